@@ -3,7 +3,7 @@
  * to the gateway and to every service. It is sent over IPC, so it must be plain JSON.
  */
 import { resolve } from "node:path";
-import { readHostName, readOrigin, readPathPrefix } from "@vitrine/api";
+import { readHostName, readOriginRule, readPathPrefix } from "@vitrine/api";
 import { isLoopback } from "@vitrine/core";
 import type { HttpApiOptions } from "@vitrine/http-api";
 import { INSTALLATION } from "./installation.ts";
@@ -75,11 +75,11 @@ export function parseHttpAccessOptions(raw: RawServerOptions): Outcome<HttpAcces
   }
   const allowedOrigins: string[] = [];
   for (const text of raw.allowOrigin ?? []) {
-    const origin = readOrigin(text);
+    const origin = readOriginRule(text);
     if (origin === null)
       return failure(
-        "--allow-origin must be one origin, such as http://localhost:5173 or https://shop.example.org, " +
-          `without path or *, not ${text}.`,
+        "--allow-origin must be one origin, such as http://localhost:5173, https://*.example.org or " +
+          `capacitor://localhost, without a path and optionally after "records:", not ${text}.`,
       );
     allowedOrigins.push(origin);
   }

@@ -22,7 +22,10 @@ test("PC15 a hook that was denied loads after a grant, and is emptied by a sign-
   const html = '<!doctype html><main></main><script type="module" src="room.js"></script>';
   await using site = await startFileServer((name) => (name === "room.js" ? output[0].code : html));
   const origin = `http://localhost:${site.port}`;
-  await using cluster = await startCluster({ secure: true, args: ["--brokers", "1", "--allow-origin", origin] });
+  await using cluster = await startCluster({
+    secure: true,
+    args: ["--brokers", "1", "--allow-origin", `records:${origin}`],
+  });
   const post = (path: string, body: object) => cluster.json(path, { method: "POST", body: JSON.stringify(body) });
   await post("/topics/rooms/records", { key: "lunch", value: "hello" });
   let keys: string[] | null = ["other"];

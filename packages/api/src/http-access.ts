@@ -16,12 +16,30 @@ export function readHostName(text: string): string | null {
  * invalid.
  */
 export function readOrigin(text: string): string | null {
-  const match = /^(https?):\/\/(\[[^\]]*\]|[^:/]*)(?::([1-9]\d{0,4}))?\/?$/.exec(text.trim().toLowerCase());
+  const match = /^([a-z][a-z0-9+.-]*):\/\/(\[[^\]]*\]|[^:/]*)(?::([1-9]\d{0,4}))?\/?$/.exec(text.trim().toLowerCase());
   const host = readHostName(match?.[2] ?? "");
   if (match === null || host === null || Number(match[3] ?? 0) > 65_535) return null;
   const [, scheme, , port] = match;
-  const isOwnPort = port === undefined || port === (scheme === "http" ? "80" : "443");
+  // No page has one of these origins.
+  if (/^(?:file|ftp|wss?)$/.test(scheme!)) return null;
+  const isOwnPort = port === undefined || ["http:80", "https:443"].includes(`${scheme}:${port}`);
   return `${scheme}://${host}${isOwnPort ? "" : `:${port}`}`;
+}
+
+/** Before an allowed origin, it limits the origin's pages to reading and writing records. */
+export const RECORDS_ONLY = "records:";
+
+/**
+ * Normalizes an entry of `--allow-origin`, or returns null if it is invalid. `*` stands for the subdomains of a site,
+ * or for every host of an app's scheme, because Firefox and Safari give each installed extension a random one.
+ */
+export function readOriginRule(text: string): string | null {
+  const rule = text.trim().toLowerCase();
+  const limit = rule.startsWith(RECORDS_ONLY) ? RECORDS_ONLY : "";
+  const pattern = rule.slice(limit.length).replace(/^(?!https?:)[^:]+:\/\/$/, "$&localhost");
+  const hasWildcard = /^(?!https?:)[^:]+:\/\/\*\/?$|:\/\/\*\.(?:.+\.[a-z]|localhost(?:[:/]|$))/.test(pattern);
+  const origin = hasWildcard ? readOrigin(pattern.replace("//*", "//x"))?.replace("//x", "//*") : readOrigin(pattern);
+  return origin ? limit + origin : null;
 }
 
 /** Parses a reverse proxy's path prefix, such as `/kafka`, or `""` for none. Returns null if it is invalid. */

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { readHostName, readOrigin, readPathPrefix } from "../src/index.ts";
+import { readHostName, readOrigin, readOriginRule, readPathPrefix } from "../src/index.ts";
 
 test.each([
   ["Kafka.Example.org", "kafka.example.org"],
@@ -44,3 +44,26 @@ test.each([
   ["/kafka?x", null],
   ['/"><script>', null],
 ])("path prefix %s", (text, path) => expect(readPathPrefix(text)).toBe(path));
+
+test.each([
+  ["https://*.Example.org:443/", "https://*.example.org"],
+  ["records:http://*.localhost:5173", "records:http://*.localhost:5173"],
+  ["capacitor://localhost", "capacitor://localhost"],
+  ["tauri://", "tauri://localhost"],
+  ["chrome-extension://abcdef", "chrome-extension://abcdef"],
+  ["moz-extension://*", "moz-extension://*"],
+  ...[
+    "*",
+    "null",
+    "records:",
+    "file://",
+    "https://",
+    "https://*",
+    "https://*.org",
+    "https://*example.org",
+    "https://a.*.example.org",
+    "https://*.*.example.org",
+    "http://*.0.0.1",
+    "record:https://example.org",
+  ].map((text): [string, null] => [text, null]),
+])("origin rule %s", (text, rule) => expect(readOriginRule(text)).toBe(rule));

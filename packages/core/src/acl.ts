@@ -95,6 +95,8 @@ export interface ApiToken {
   readonly scope: readonly Grant[] | null;
   /** Present if it was created after an OIDC sign-in. Such a token does not depend on a password. */
   readonly sso?: SsoClaims;
+  /** The rate limit of a URL token, whose `secretHash` also covers its prefix. Absent for any other token. */
+  readonly recordsPerSecond?: number;
 }
 
 const ANY = 1;

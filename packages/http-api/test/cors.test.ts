@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import { WS_SUBPROTOCOL } from "@vitrine/api";
+import { PAGE_TOKEN_ROUTES, routeName } from "@vitrine/http-server";
 import { expect, test } from "vitest";
 import { WebSocket } from "ws";
 import { liveEndpoints } from "../src/index.ts";
@@ -115,4 +116,35 @@ test("a page can read the response of a stopping server, and its EventSource is 
   expect(await write.json()).toMatchObject({ retriable: true, side_effects: "none" });
   expect(await stream.text()).toMatch(/^retry: 2000\nevent: error\ndata: .*this server is stopping/);
   await closed;
+});
+
+test("HS11: without security, a records-only origin reaches only the listed routes, and no internal topic", async () => {
+  const { app, send } = await serve({
+    guard: { clusterId: "C1", token: "t", allowedOrigins: [`records:${SHOP}`] },
+    services: () => ({}),
+  });
+  expect((await send("POST", "/topics/orders/records", { value: "first" }, page)).status).toBe(201);
+  expect((await send("GET", "/topics/orders/values", undefined, page)).text).toContain("first");
+  const denied = app.routes
+    .filter(({ method, config }) => config.permission !== "public" || !["GET", "HEAD"].includes(method))
+    .filter(({ method, url }) => method !== "HEAD" && !PAGE_TOKEN_ROUTES.api.has(routeName(method, url)))
+    .map(({ method, url }) => `${method} ${url}`);
+  expect(denied).toContain("DELETE /topics/:topic");
+  for (const route of [
+    ...denied,
+    "POST /sql",
+    "POST /sql/ksql",
+    "POST /topics/_schemas/records",
+    "GET /topics/connect-configs/records",
+    "POST /queues/connect-configs/receive",
+    "POST /groups/connect-sink/members",
+  ]) {
+    const [method, url] = route.replaceAll("::", ":").split(" ") as ["GET", string];
+    const { payload } = await app.inject({
+      method,
+      url,
+      headers: { host: "localhost", authorization: "Bearer t", ...page },
+    });
+    expect(payload, route).toContain("/problems/records-only-origin");
+  }
 });

@@ -13,7 +13,7 @@ import { memoryAccounts, memorySecurity } from "./memory-accounts.ts";
 
 export type Site = Awaited<ReturnType<typeof startSite>>;
 
-export async function startSite(options: LiveEndpointsOptions = {}) {
+export async function startSite(options: LiveEndpointsOptions = {}, allowedOrigins: readonly string[] = []) {
   const node = await startBroker();
   const { engine } = node;
   const live = new LiveCluster({ engine, version: "1", run: "r" });
@@ -23,7 +23,7 @@ export async function startSite(options: LiveEndpointsOptions = {}) {
     cluster: sharedCluster(engine),
     security: memorySecurity(accounts, { local }),
     role: "gateway",
-    guard: { clusterId: engine.clusterId, token: null },
+    guard: { clusterId: engine.clusterId, token: null, allowedOrigins },
     live: liveEndpoints(live, options),
   });
   const url = await app.listen({ port: 0, host: "127.0.0.1" });

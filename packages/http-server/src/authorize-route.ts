@@ -6,10 +6,12 @@ import {
   aclText,
   CLUSTER_RESOURCE,
   type ErrorName,
+  isHiddenGroup,
   ownValue,
   principalText,
 } from "@vitrine/core";
 import type { FastifyRequest } from "fastify";
+import { notForOrigin } from "./page-tokens.ts";
 import type { Identity, RequiredOperation } from "./security.ts";
 
 const ERRORS: Readonly<Partial<Record<AclResourceType, ErrorName>>> = {
@@ -18,13 +20,21 @@ const ERRORS: Readonly<Partial<Record<AclResourceType, ErrorName>>> = {
   TRANSACTIONAL_ID: "TRANSACTIONAL_ID_AUTHORIZATION_FAILED",
 };
 
+/** HS11: a record in one of the services' topics can create a connector, run SQL or reveal a password. */
+function isServiceResource(type: AclResourceType, name: string): boolean {
+  if (type === "GROUP" && (isHiddenGroup(name) || name.startsWith("connect-"))) return true;
+  return /^_|connect-(?:configs|offsets|status)$/.test(name);
+}
+
 /** Returns the 403 problem and records the denial, or returns null if the operation is allowed. */
 export function denialOf(
-  { principal, permissions }: Identity,
+  { principal, permissions, isRecordsOnly }: Identity,
   operation: AclOperation,
   type: AclResourceType,
   name: string,
 ): Problem | null {
+  if (isRecordsOnly && isServiceResource(type, name))
+    return notForOrigin(`${name}, which is named like an internal resource`);
   const { isAllowed, reason, acl } = permissions.authorize(operation, type, name);
   if (isAllowed) return null;
   const resource = type === "CLUSTER" ? "the cluster" : `${type.toLowerCase().replace("_", " ")} ${name}`;

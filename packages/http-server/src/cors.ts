@@ -1,19 +1,30 @@
 /**
  * CORS headers that let pages from allowed origins read responses (Fetch standard, "CORS protocol"). The guard decides
- * which origins may call. No response allows credentials, which is why `*` can cover all headers: only the console uses
- * cookies, and other clients send a token in `Authorization`.
+ * which origins may call. Only beacons may include credentials, which is why `*` can cover all headers: only the
+ * console uses cookies, and other clients send a token.
  */
 import type { IncomingHttpHeaders } from "node:http";
-import type { AccessRules } from "./host-and-origin.ts";
+import type { FastifyRequest } from "fastify";
+import { type AccessRules, originRuleFor } from "./host-and-origin.ts";
 
 /** The longest that browsers cache a preflight. If an origin is no longer allowed, the request itself is rejected. */
 const PREFLIGHT_MAX_AGE_S = 7_200;
 
-/** Headers for every response; none if no origin is allowed. */
-export function corsHeaders(rules: AccessRules, { origin }: IncomingHttpHeaders): Readonly<Record<string, string>> {
-  if (rules.origins.size === 0) return {};
-  if (origin === undefined || !rules.origins.has(origin.toLowerCase())) return { vary: "Origin" };
-  return { vary: "Origin", "access-control-allow-origin": origin, "access-control-expose-headers": "*" };
+const WRITE_PATH = /^(?:\/v1)?\/topics\/[^/?]+(?:\/partitions\/\d+)?\/(?:records|values)(?:\?|$)/;
+/** HS12: `sendBeacon` cannot omit cookies, and sends no JSON unless they are allowed. The server still ignores them. */
+const BEACON_HEADERS = { "access-control-allow-credentials": "true", "cross-origin-resource-policy": "cross-origin" };
+
+/** Headers for every response of a server that allows other origins. */
+export function corsHeaders(rules: AccessRules, request: FastifyRequest): Readonly<Record<string, string>> {
+  const { origin } = request.headers;
+  if (origin === undefined || originRuleFor(rules, origin) === undefined) return { vary: "Origin" };
+  const headers = { vary: "Origin", "access-control-allow-origin": origin, "access-control-expose-headers": "*" };
+  return mayBeBeacon(request) ? { ...headers, ...BEACON_HEADERS } : headers;
+}
+
+function mayBeBeacon({ method, url, headers }: FastifyRequest): boolean {
+  const { "access-control-request-method": requested = method, "access-control-request-headers": names } = headers;
+  return requested === "POST" && (names === undefined || names === "content-type") && WRITE_PATH.test(url);
 }
 
 /**

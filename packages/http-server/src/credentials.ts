@@ -1,6 +1,6 @@
-/** Reads the credentials in a request's headers. Never in its URL, because URLs end up in logs and browser history. */
+/** Reads the credentials in a request's headers, and takes a token out of its URL. */
 import { isUtf8 } from "node:buffer";
-import type { IncomingHttpHeaders } from "node:http";
+import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { WS_BEARER_PREFIX } from "@vitrine/api";
 
 export type Credentials =
@@ -45,6 +45,28 @@ function subprotocolToken({ upgrade, "sec-websocket-protocol": offered }: Incomi
     .filter((name) => name.startsWith(WS_BEARER_PREFIX));
   if (first === undefined) return null;
   return second === undefined ? { kind: "bearer", token: first.slice(WS_BEARER_PREFIX.length) } : MALFORMED;
+}
+
+/** RFC 6750, section 2.3. Many log tools already redact this name. */
+const TOKEN_PARAMETER = "access_token=";
+const urlTokens = new WeakMap<IncomingMessage, string>();
+
+/** HS13: call it before routing, so that nothing that repeats or forwards the URL can reveal the token. */
+export function hideUrlToken(request: IncomingMessage): void {
+  const target = request.url ?? "/";
+  const queryAt = target.indexOf("?");
+  if (queryAt === -1 || !target.includes(TOKEN_PARAMETER, queryAt)) return;
+  const parameters = target.slice(queryAt + 1).split("&");
+  const { tokens, others } = Object.groupBy(parameters, (one) =>
+    one.startsWith(TOKEN_PARAMETER) ? "tokens" : "others",
+  );
+  const url = target.slice(0, queryAt) + (others ? `?${others.join("&")}` : "");
+  if (tokens) urlTokens.set(request, tokens[0]!.slice(TOKEN_PARAMETER.length));
+  Object.assign(request, { url, originalUrl: url });
+}
+
+export function urlTokenOf(request: IncomingMessage): string | undefined {
+  return urlTokens.get(request);
 }
 
 /** The value of the first cookie with this name. */

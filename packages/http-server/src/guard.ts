@@ -6,8 +6,8 @@ import { Authorizer, permissionsOf } from "@vitrine/security";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { firstDenial } from "./authorize-route.ts";
 import { corsHeaders, preflightHeaders } from "./cors.ts";
-import { type AccessOptions, accessRules, checkHostAndOrigin } from "./host-and-origin.ts";
-import { pageTokenRouteDenial } from "./page-tokens.ts";
+import { type AccessOptions, accessRules, checkHostAndOrigin, isRecordsOnlyPage } from "./host-and-origin.ts";
+import { pageTokenRouteDenial, recordsOnlyRouteDenial } from "./page-tokens.ts";
 import { READ_METHODS } from "./route-name.ts";
 import type { Authentication, HttpSecurity, Identity, RoutePermission, Unauthenticated } from "./security.ts";
 import { PROCESS_CONTROL, UNSECURED } from "./security.ts";
@@ -100,9 +100,13 @@ export function guardRequests(app: FastifyInstance, options: GuardOptions): void
       return reject(reply.headers(result.headers ?? {}), result.problem);
     if (isRejected) request.authenticationFailure = result;
     request.identity = isRejected ? SIGNED_OUT : result;
+    const isRecordsOnly = isRecordsOnlyPage(rules, request.headers);
+    if (isRecordsOnly && !isRejected) request.identity = { ...request.identity, isRecordsOnly };
     request.principal = request.identity.principal;
-    const denial = security === undefined ? null : routeDenial(request, options);
-    if (denial !== null) return reject(reply, denial);
+    const denial = isRecordsOnly
+      ? (recordsOnlyRouteDenial(request) ?? routeDenial(request, options))
+      : security && routeDenial(request, options);
+    if (denial) return reject(reply, denial);
     if (rejectWrite !== undefined && isWrite(request)) return rejectWrite(request, reply);
     done();
   };
@@ -111,7 +115,7 @@ export function guardRequests(app: FastifyInstance, options: GuardOptions): void
     // Browsers send Origin with every POST. Other clients ignore these headers, so their writes need not pay for them.
     if (method === "POST" && headers.origin === undefined) reply.header("x-content-type-options", "nosniff");
     else reply.headers(SECURITY_HEADERS);
-    if (rules.origins.size > 0) reply.headers(corsHeaders(rules, headers));
+    if (rules.origins.length > 0) reply.headers(corsHeaders(rules, request));
     const problem = checkHostAndOrigin(rules, { method, headers, upgrade: offersWebSocket?.(request.raw) ?? false });
     if (problem !== null) return reject(reply, problem);
     // Browsers send no credentials with a preflight request, so it is handled before authentication.

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { accessRules, checkHostAndOrigin } from "./host-and-origin.ts";
+import { accessRules, checkHostAndOrigin, isRecordsOnlyPage } from "./host-and-origin.ts";
 
 const rules = accessRules({ allowedHosts: ["vitrine.lan"], allowedOrigins: ["http://localhost:5173"] });
 
@@ -111,9 +111,35 @@ test("the error identifies a proxy that does not forward the Host header", () =>
 });
 
 test.each([
-  ["http://localhost:3000", "--allow-origin http://localhost:3000 (for a standalone broker, set"],
+  ["http://localhost:3000", "--allow-origin records:http://localhost:3000 (for a standalone broker, set"],
   ["null", "serve it over HTTP"],
 ])("a page from %s gets a hint", (origin, hint) => {
   const headers = { host: "127.0.0.1:8080", origin };
   expect(checkHostAndOrigin(rules, { method: "POST", headers, upgrade: false })?.detail).toContain(hint);
+});
+
+test.each([
+  ["https://a.b.shop.test", "records"],
+  ["https://a.shop.test", "all"],
+  ["https://x.staff.shop.test", "all"],
+  ["https://blog.staff.shop.test", "records"],
+  ["https://kafka.shop.test", "all"],
+  ["moz-extension://1-2", "records"],
+  ["https://shop.test", "none"],
+  ["https://othershop.test", "none"],
+  ["https://b.shop.test.other.test", "none"],
+  ["https://b.shop.test:8443", "none"],
+  ["http://b.shop.test", "none"],
+])("HS10: the access of %s is %s", (origin, expected) => {
+  const limited = ["https://*.shop.test", "https://blog.staff.shop.test", "moz-extension://*"];
+  const allowedOrigins = [
+    "moz-extension://*",
+    "https://*.staff.shop.test",
+    ...limited.map((one) => `records:${one}`),
+    "https://a.shop.test",
+  ];
+  const shop = accessRules({ allowedHosts: ["kafka.shop.test"], allowedOrigins });
+  const headers = { host: "kafka.shop.test", origin };
+  const problem = checkHostAndOrigin(shop, { method: "POST", headers, upgrade: false });
+  expect(problem ? "none" : isRecordsOnlyPage(shop, headers) ? "records" : "all").toBe(expected);
 });

@@ -3,21 +3,27 @@
  * and cross-site requests. curl sends no browser headers and is accepted.
  */
 import type { IncomingHttpHeaders } from "node:http";
-import { httpProblem, readOrigin } from "@vitrine/api";
+import { httpProblem, readOrigin, RECORDS_ONLY } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
 
 export interface AccessOptions {
   /** Host names besides the loopback ones, without a port. "*" accepts every name (only with `--insecure`). */
   readonly allowedHosts?: readonly string[];
-  /** Other origins whose pages may call, in the form that `readOrigin` returns: `http://localhost:5173`. */
+  /** Other origins whose pages may call, in the form that `readOriginRule` returns: `http://localhost:5173`. */
   readonly allowedOrigins?: readonly string[];
 }
 
 const LOOPBACK = new Set(["localhost", "127.0.0.1", "[::1]", "::1"]);
 
+interface OriginRule {
+  readonly pattern: string;
+  readonly isRecordsOnly: boolean;
+}
+
 export interface AccessRules {
   readonly hosts: ReadonlySet<string>;
-  readonly origins: ReadonlySet<string>;
+  /** HS10: the first match applies. */
+  readonly origins: readonly OriginRule[];
 }
 
 export interface AccessRequest {
@@ -31,8 +37,32 @@ export interface AccessRequest {
 export function accessRules(options: AccessOptions): AccessRules {
   return {
     hosts: new Set([...LOOPBACK, ...(options.allowedHosts ?? []).map((host) => host.toLowerCase())]),
-    origins: new Set((options.allowedOrigins ?? []).map((origin) => origin.toLowerCase())),
+    origins: (options.allowedOrigins ?? [])
+      .map((rule) => {
+        const isRecordsOnly = rule.startsWith(RECORDS_ONLY);
+        return { pattern: rule.slice(isRecordsOnly ? RECORDS_ONLY.length : 0).toLowerCase(), isRecordsOnly };
+      })
+      .toSorted((a, b) => fixedLength(b) - fixedLength(a) || Number(b.isRecordsOnly) - Number(a.isRecordsOnly)),
   };
+}
+
+const fixedLength = ({ pattern }: OriginRule) => pattern.replace("*", "").length;
+
+export function originRuleFor({ origins }: AccessRules, header: string): OriginRule | undefined {
+  const origin = header.toLowerCase();
+  return origins.find(({ pattern }) => {
+    const [start = "", end] = pattern.split("*");
+    if (end === undefined) return origin === pattern;
+    const labels = origin.slice(start.length, origin.length - end.length);
+    return origin.startsWith(start) && origin.endsWith(end) && /^[\w.-]+$/.test(labels);
+  });
+}
+
+/** The console is not limited by a pattern that happens to cover this server's own name. */
+export function isRecordsOnlyPage(rules: AccessRules, headers: IncomingHttpHeaders): boolean {
+  const { origin, host = "" } = headers;
+  if (origin === undefined || originRuleFor(rules, origin)?.isRecordsOnly !== true) return false;
+  return !(sameOrigin(origin.toLowerCase(), host.toLowerCase()) && isSameOriginOrNoPage(headers));
 }
 
 /** Returns the reason to reject a request, or null. */
@@ -51,7 +81,7 @@ export function checkHostAndOrigin(rules: AccessRules, request: AccessRequest): 
   const origin = headers.origin?.toLowerCase();
   const foreign = site === "cross-site" || site === "same-site";
   if (origin !== undefined) {
-    if (rules.origins.has(origin)) return null;
+    if (originRuleFor(rules, origin) !== undefined) return null;
     // Behind a proxy that terminates TLS, only the browser knows that http://name and https://name differ.
     if (sameOrigin(origin, host) && !foreign) return null;
     return rejection(
@@ -91,7 +121,7 @@ function originHint(rules: AccessRules, origin: string, host: string): string {
   const name = readOrigin(origin);
   if (name === null)
     return "a page opened from a file or in a sandbox has no origin that can be allowed: serve it over HTTP";
-  return `start the server with --allow-origin ${name} (for a standalone broker, set vitrine.http.allowed.origins)`;
+  return `start the server with --allow-origin records:${name} (for a standalone broker, set vitrine.http.allowed.origins)`;
 }
 
 function rejection(status: number, slug: string, title: string, detail: string): Problem {

@@ -1,11 +1,11 @@
 /**
- * Everything that a page token may use (HS1 to HS3). Strangers hold these tokens, and a scope alone allows too much:
+ * Everything that a page token (HS1 to HS3) or a records-only origin (HS11) may use. A scope alone allows too much:
  * WRITE on a topic also registers its schemas, and READ on a group also resets its offsets or purges its queue.
  */
 import { type CLIENT_FRAMES, httpProblem, type Problem, type ViewSpec } from "@vitrine/api";
 import { invariant } from "@vitrine/core";
 import type { FastifyRequest } from "fastify";
-import { routeName } from "./route-name.ts";
+import { READ_METHODS, routeName } from "./route-name.ts";
 import type { Identity } from "./security.ts";
 
 const KSQL_ROUTES = [
@@ -18,13 +18,15 @@ const KSQL_ROUTES = [
   "POST /ksql",
 ];
 
+const TABLE_CHANGES = "GET /sql/tables/:name/changes";
+
 /** The SQL service rejects the statements that change its catalog (XC18). */
 const SQL_ROUTES = [
   "POST /sql",
   "POST /sql/check",
   "GET /sql/catalog",
   "GET /sql/topics/:topic/columns",
-  "GET /sql/tables/:name/changes",
+  TABLE_CHANGES,
 ];
 
 /** HS9: each of these applies `Identity.recordLimit`, or has no access to records. None forwards the request. */
@@ -50,30 +52,44 @@ const KEY_LIMITED_ROUTES = [
   "GET /topics/:topic/partitions/:partition/records/:offset/value",
 ];
 
+const RECORD_ROUTES = [
+  ...KEY_LIMITED_ROUTES,
+  "POST /topics/:topic/decode",
+  "POST /topics/:topic/encode",
+  "GET /groups",
+  "GET /groups/:group",
+  "GET /groups/:group/lag",
+  "GET /groups/:group/offsets",
+  "GET /groups/:group/members",
+  "POST /groups/:group/members",
+  "GET /groups/:group/members/:member/records",
+  "POST /groups/:group/members/:member/commit",
+  "PUT /groups/:group/members/:member/commit",
+  "DELETE /groups/:group/members/:member",
+  "POST /queues/:queue/receive",
+  "POST /queues/:queue/acknowledge",
+  "POST /queues/:queue/jobs/:receipt/accept",
+  "POST /queues/:queue/jobs/:receipt/release",
+  "POST /queues/:queue/jobs/:receipt/reject",
+  "POST /queues/:queue/jobs/:receipt/extend",
+  "POST /queues/:queue/jobs/:receipt/return",
+];
+
+/** HS11. Without security, the SQL service would run any statement, so such a page can only watch tables. */
+const RECORDS_ONLY_ROUTES: ReadonlySet<string> = new Set([...RECORD_ROUTES, TABLE_CHANGES]);
+
+/** The routes that accept a token in the URL: GET to read records, and POST to write them. */
+export const URL_TOKEN_ROUTES: ReadonlySet<string> = new Set([
+  ...KEY_LIMITED_ROUTES.filter((route) => /\/(?:records|values|:offset|value)$/.test(route)),
+  "GET /live",
+  TABLE_CHANGES,
+]);
+
 /** By server. Kafka Connect has none. `keyLimited` is the part of `api` that accepts a key-limited token. */
 export const PAGE_TOKEN_ROUTES: Readonly<Record<"api" | "keyLimited" | "registry" | "sql", ReadonlySet<string>>> = {
   keyLimited: new Set(KEY_LIMITED_ROUTES),
   api: new Set([
-    ...KEY_LIMITED_ROUTES,
-    "POST /topics/:topic/decode",
-    "POST /topics/:topic/encode",
-    "GET /groups",
-    "GET /groups/:group",
-    "GET /groups/:group/lag",
-    "GET /groups/:group/offsets",
-    "GET /groups/:group/members",
-    "POST /groups/:group/members",
-    "GET /groups/:group/members/:member/records",
-    "POST /groups/:group/members/:member/commit",
-    "PUT /groups/:group/members/:member/commit",
-    "DELETE /groups/:group/members/:member",
-    "POST /queues/:queue/receive",
-    "POST /queues/:queue/acknowledge",
-    "POST /queues/:queue/jobs/:receipt/accept",
-    "POST /queues/:queue/jobs/:receipt/release",
-    "POST /queues/:queue/jobs/:receipt/reject",
-    "POST /queues/:queue/jobs/:receipt/extend",
-    "POST /queues/:queue/jobs/:receipt/return",
+    ...RECORD_ROUTES,
     ...SQL_ROUTES,
     // Proxies: the service applies its own list.
     "GET /services/:name/*",
@@ -162,7 +178,23 @@ export function pageTokenRouteDenial(request: FastifyRequest, allowed?: Readonly
     : notForKeys(route);
 }
 
-export function pageTokenLiveDenial({ method, recordLimit }: Identity, feature: LiveFeature): Problem | null {
+export function recordsOnlyRouteDenial(request: FastifyRequest): Problem | null {
+  if (request.is404) return null;
+  const { method, routeOptions } = request;
+  if (routeOptions.config.permission === "public" && READ_METHODS.has(method)) return null;
+  const route = routeName(method, routeOptions.url ?? "");
+  return RECORDS_ONLY_ROUTES.has(route) ? null : notForOrigin(route);
+}
+
+export function notForOrigin(feature: string): Problem {
+  const detail = `pages from this origin may only read and write records, and cannot use ${feature}`;
+  const hint = 'send this request from your backend, or remove "records:" from the origin in --allow-origin';
+  return httpProblem({ status: 403, slug: "records-only-origin", title: "Not allowed for this origin", detail, hint });
+}
+
+export function pageTokenLiveDenial(identity: Identity, feature: LiveFeature): Problem | null {
+  const { method, recordLimit, isRecordsOnly } = identity;
+  if (isRecordsOnly && !LIVE_FEATURES.has(feature)) return notForOrigin(`the ${feature}`);
   if (method === "page-token" && !LIVE_FEATURES.has(feature)) return notForPages(`the ${feature}`);
   return recordLimit === undefined || KEY_LIMITED_FEATURES.has(feature) ? null : notForKeys(`the ${feature}`);
 }

@@ -33,6 +33,10 @@ export interface Identity {
   readonly permissions: Permissions;
   /** Set by a page token with keys or a subject. Brokers do not know it, so the route must apply it (HS9). */
   readonly recordLimit?: RecordLimit;
+  /** The caller is a page whose origin is limited to records, whatever its credentials allow (HS11). */
+  readonly isRecordsOnly?: boolean;
+  /** Set by a token in the URL. Call it for each record to be written; it throws at the token's rate limit. */
+  readonly chargeRecord?: () => void;
   /** Wall clock; null if the credential does not expire. */
   readonly expiresMs: number | null;
   /**

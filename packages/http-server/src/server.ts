@@ -5,6 +5,7 @@ import { createSecureContext, type SecureContext, type TlsOptions } from "node:t
 import type { TlsSource } from "@vitrine/security/certificates";
 import { INTERNAL_SERVER_NAME } from "@vitrine/core";
 import Fastify, { type FastifyContextConfig, type FastifyHttpOptions, type FastifyInstance } from "fastify";
+import { hideUrlToken } from "./credentials.ts";
 import type { HttpSecurity } from "./security.ts";
 import { guardTlsPort, HANDSHAKE_MS } from "./tls-port.ts";
 
@@ -52,6 +53,10 @@ export function createServer({
     forceCloseConnections: "idle",
     schemaController: { compilersFactory: NO_COMPILERS },
     ...options,
+    rewriteUrl(request) {
+      hideUrlToken(request);
+      return options.rewriteUrl?.call(this, request) ?? request.url ?? "/";
+    },
     // An HTTPS server has the same interface, so routes need no second type.
     ...(tls === undefined
       ? { http }

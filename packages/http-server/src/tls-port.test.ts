@@ -28,6 +28,8 @@ test("HTTPS is served, and plain HTTP gets an explanation or, in a browser, a re
   expect([response.status, await response.text()]).toEqual([400, expect.stringContaining("https://")]);
   expect((await plain({ accept: "text/html" })).headers.get("location")).toBe(`https://${address}?a=b`);
   expect((await plain({ accept: "text/html", authorization: "Bearer a" })).status).toBe(400);
+  const navigation = { headers: { accept: "text/html" }, redirect: "manual" } as const;
+  expect((await fetch(`http://${address}?access_token=a`, navigation)).status).toBe(400);
 });
 
 test("a silent connection is closed", async () => {

@@ -38,7 +38,7 @@ export function guardTlsPort(server: Server): void {
 function plainResponse(request: string): string {
   const path = /^GET (\/[!-~]*) /.exec(request)?.[1];
   const host = /\r\nhost: *([\w.:[\]-]+)\r\n/i.exec(request)?.[1];
-  const isBrowser = /\r\naccept: *text\/html/i.test(request) && !/\r\nauthorization:/i.test(request);
+  const isBrowser = /\r\naccept: *text\/html/i.test(request) && !/\r\nauthorization:|[?&]access_token=/i.test(request);
   const status =
     isBrowser && path && host ? `307 Temporary Redirect\r\nlocation: https://${host}${path}` : "400 Bad Request";
   const headers = `content-type: text/plain\r\ncontent-length: ${EXPLANATION.length}\r\nconnection: close`;

@@ -149,7 +149,9 @@ function warnIfUnreachable(socket: LiveSocket, url: string, origin: string | und
     if (state !== "waiting" || isUnauthorized || attempt < 4) return;
     stop();
     const allow =
-      origin === undefined || url.startsWith(origin) ? "" : `, and was it started with --allow-origin ${origin}`;
+      origin === undefined || url.startsWith(origin)
+        ? ""
+        : `, and was it started with --allow-origin records:${origin}`;
     console.warn(`Vitrine cannot be reached at ${url}; retrying. Is it running${allow}?`);
   });
 }

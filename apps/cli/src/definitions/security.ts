@@ -101,6 +101,11 @@ function defineTokens(tokens: Command): void {
   withGrants(dataCommand(tokens, "create <name>", "create an API token with your permissions, or with the given ones"))
     .option("--days <n>", "days until it expires (default: 90)", integer(1))
     .action((name, options) => run(options, async (api) => (await load()).createToken(api, name, options)));
+  dataCommand(tokens, "url <topic>", "create a token for the URL of a webhook or beacon; it only writes to this topic")
+    .option("--name <label>", "its name in the token list", "URL token")
+    .option("--days <n>", "days until it expires (default: 90)", integer(1))
+    .option("--rate <n>", "records per second (default: 100)", integer(1))
+    .action((topic, options) => run(options, async (api) => (await load()).createUrlToken(api, topic, options)));
   dataCommand(tokens, "page <topics...>", "create a short-lived token for a web page; a final * marks a topic prefix")
     .option("-o, --operation <names>", "read (default), write or describe; repeatable", operations)
     .option("-g, --group <name>", "a consumer group or queue that the page may join; repeatable", collect)
@@ -109,7 +114,7 @@ function defineTokens(tokens: Command): void {
     .option("--subject <id>", "the visitor, which is added to its records as the header vitrine-sender")
     .option("--seconds <n>", "seconds until it expires (default: 300)", integer(1))
     .action((topics, options) => run(options, async (api) => (await load()).createPageToken(api, topics, options)));
-  dataCommand(tokens, "revoke <id>", "revoke an API token").action((id, options) =>
+  dataCommand(tokens, "revoke <id>", "revoke an API token or a URL token").action((id, options) =>
     run(options, async (api) => (await load()).revokeToken(api, id, options)),
   );
 }

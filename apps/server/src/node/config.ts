@@ -1,7 +1,7 @@
 /** Parses a node's configuration: a JSON file of Kafka properties, overridden by environment variables. No I/O. */
 import { hostname } from "node:os";
 import { dirname, resolve } from "node:path";
-import { readOrigin, readPathPrefix } from "@vitrine/api";
+import { readOriginRule, readPathPrefix } from "@vitrine/api";
 import { hasNoEffect, parseStaticProperties } from "@vitrine/broker";
 import type { HostPort, PeerEndpoint, Roles } from "@vitrine/broker";
 import { ListenerSettingError } from "./listener-settings.ts";
@@ -205,7 +205,7 @@ function build(properties: ReadonlyMap<string, string>, path: string): ConfigRes
     );
   const allowedOrigins: string[] = [];
   for (const item of itemsOf(text("vitrine.http.allowed.origins"))) {
-    const origin = readOrigin(item);
+    const origin = readOriginRule(item);
     if (origin === null)
       return invalid(
         `${path}: vitrine.http.allowed.origins must be a comma-separated list of origins such as ` +

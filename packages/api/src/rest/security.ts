@@ -196,6 +196,7 @@ export const ApiTokenRow = Type.Object({
   created_ms: TimeMs,
   expires_ms: TimeMs,
   scope: Type.Union([Type.Array(GrantRow), Type.Null()], { description: "null: all of the owner's permissions" }),
+  records_per_s: Type.Optional(Type.Integer({ description: "the rate limit; only a URL token has one" })),
 });
 export type ApiTokenRow = Static<typeof ApiTokenRow>;
 export const ApiTokenList = PageSchema(ApiTokenRow);
@@ -213,6 +214,12 @@ export const CreateApiTokenBody = strictObject({
     }),
   ),
   scope: Type.Optional(Type.Array(GrantBody, { minItems: 1, maxItems: GRANTS_MAX })),
+  url: Type.Optional(
+    strictObject({
+      topic: Name("instead of scope: creates a URL token, which only writes to this topic, with ?access_token=TOKEN"),
+      records_per_s: Type.Optional(Type.Integer({ minimum: 1, maximum: 1_000_000, description: "default 100" })),
+    }),
+  ),
 });
 export type CreateApiTokenBody = Static<typeof CreateApiTokenBody>;
 export const CreatedApiToken = Type.Object({

@@ -40,6 +40,12 @@ export async function addOpenApi(app: FastifyInstance, context: HttpContext): Pr
         securitySchemes: {
           token: { type: "http", scheme: "bearer", description: "start-up token, printed by `vitrine up`" },
           password: { type: "http", scheme: "basic", description: "a user's name and password, on a secured cluster" },
+          url: {
+            type: "apiKey",
+            in: "query",
+            name: "access_token",
+            description: "a URL token or read-only page token",
+          },
           bearer: {
             type: "http",
             scheme: "bearer",

@@ -23,6 +23,14 @@ export function instrument(app: FastifyInstance, context: HttpContext): void {
     registers: [registry],
   });
   app.server.on("drop", () => rejected.inc());
+  const tokens = context.security?.authenticator?.urlTokens;
+  const counter = countersIn(context);
+  counter(
+    "vitrine_http_url_token_rejections",
+    "Invalid or unsuitable tokens in URLs",
+    () => tokens?.rejectedCount ?? 0,
+  );
+  counter("vitrine_http_url_token_throttles", "Rejections at a token's rate limit", () => tokens?.throttledCount ?? 0);
   const requests = new RequestCounts(registry);
   app.addHook("onResponse", (request, reply, done) => {
     if (!isDispatched(request))

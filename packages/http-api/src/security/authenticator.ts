@@ -32,6 +32,7 @@ import { PasswordChecks } from "./password-checks.ts";
 import * as rejections from "./rejections.ts";
 import { SESSION_MS, Sessions } from "./sessions.ts";
 import * as tokens from "./tokens.ts";
+import { UrlTokens } from "./url-tokens.ts";
 
 export interface AuthenticatorOptions extends CookieSite {
   readonly accounts: Accounts;
@@ -62,6 +63,7 @@ export class Authenticator {
   readonly oidc: OidcSignIn | null;
   readonly pathPrefix: string;
   readonly logFailure: FailureLog;
+  readonly urlTokens = new UrlTokens();
   readonly #secret: string;
   readonly #enforcesScopes: boolean;
   readonly #passwords: PasswordChecks;
@@ -126,6 +128,7 @@ export class Authenticator {
       const identity = verified && this.identityOf(request, verified.login, method, verified);
       return identity?.isValid() ? identity : reject(`invalid, expired or revoked ${method}`);
     }
+    if (token.startsWith(tokens.URL_TOKEN_PREFIX)) return rejections.NOT_FOR_URLS;
     if (this.#jwts === null) return reject("unknown kind of bearer token");
     const check = this.#jwts.check(token);
     if (check === null) return rejections.unavailable("too many tokens are waiting to be validated; retry");
@@ -138,6 +141,34 @@ export class Authenticator {
       const identity = this.identityOf(request, login, "oidc", result);
       return identity.isValid() ? identity : reject("invalid JWT: it has expired");
     });
+  }
+
+  /** HA26. Strangers hold both kinds of token, so both get the restrictions of a page token. */
+  authenticateUrlToken(token: string, request: AuthenticatedRequest): Authentication {
+    const { accounts, urlTokens } = this;
+    if (!accounts.isLoaded()) return rejections.NOT_LOADED;
+    const reject = (rejection: Unauthenticated) => {
+      urlTokens.rejectedCount++;
+      this.logFailure(`token in a URL: ${rejection.problem.detail}`, this.addressOf(request));
+      return rejection;
+    };
+    const isWrite = request.method === "POST";
+    if (!token.startsWith(isWrite ? tokens.URL_TOKEN_PREFIX : tokens.PAGE_TOKEN_PREFIX))
+      return reject(rejections.NOT_FOR_URLS);
+    const verified = isWrite
+      ? tokens.verifyApiToken(accounts, token)
+      : tokens.verifyPageToken(this.#secret, accounts, token);
+    if (!verified?.scope || !this.#enforcesScopes) return reject(rejections.INVALID_TOKEN);
+    // A page token that leaks from a proxy's log also works in a header, so it must not be able to change anything.
+    if (
+      !isWrite &&
+      verified.scope.some(({ resourceType, operation }) => resourceType !== "TOPIC" || operation === "WRITE")
+    )
+      return reject(rejections.NOT_FOR_URLS);
+    const identity = this.identityOf(request, verified.login, "page-token", verified);
+    return identity.isValid()
+      ? urlTokens.admit(token, identity, verified.recordsPerSecond)
+      : reject(rejections.INVALID_TOKEN);
   }
 
   checkPassword(request: AuthenticatedRequest, user: string, password: string) {

@@ -8,9 +8,13 @@ import {
   credentialsIn,
   type HttpSecurity,
   type Identity,
+  routeName,
   UNSECURED,
+  URL_TOKEN_ROUTES,
+  urlTokenOf,
 } from "@vitrine/http-server";
 import { isAdministrator, UNRESTRICTED } from "@vitrine/security";
+import type { FastifyRequest } from "fastify";
 import type { ApiSecurity, LocalAuthorizer, NodeCalls } from "./api-security.ts";
 import {
   andThen,
@@ -43,9 +47,16 @@ export function createApiSecurity(options: ApiSecurityOptions): ApiSecurity {
     options.servesNodesOnly === true
       ? NODES_ONLY
       : unverified({ ...ANONYMOUS, host: clientAddress(secret, request) }, "none");
-  const identify = (request: AuthenticatedRequest) => {
+  const identify = (request: FastifyRequest) => {
     // Without its address, a caller would escape the ACLs that deny a host.
     if (request.socket.remoteAddress === undefined) return unavailable("the connection is closed");
+    const token = urlTokenOf(request.raw);
+    if (
+      authenticator &&
+      token !== undefined &&
+      URL_TOKEN_ROUTES.has(routeName(request.method, request.routeOptions.url ?? ""))
+    )
+      return authenticator.authenticateUrlToken(token, request);
     const credentials = credentialsIn(request.headers);
     if (credentials?.kind !== "node") return authenticator?.authenticate(request, credentials) ?? anonymous(request);
     const principal = principalOfNodeAuthorization(secret, credentials.authorization);

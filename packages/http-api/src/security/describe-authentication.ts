@@ -1,4 +1,4 @@
-import { PROCESS_CONTROL } from "@vitrine/http-server";
+import { PROCESS_CONTROL, routeName, URL_TOKEN_ROUTES } from "@vitrine/http-server";
 import type { FastifyInstance } from "fastify";
 import { replies } from "../routes/schemas.ts";
 
@@ -8,9 +8,10 @@ export function describeAuthentication(app: FastifyInstance): void {
     const { schema, config } = route;
     if (schema?.response === undefined || config?.permission === "public") return;
     const startupToken = config?.permission === PROCESS_CONTROL ? [{ token: [] }] : [];
+    const urlToken = URL_TOKEN_ROUTES.has(routeName(String(route.method), route.url)) ? [{ url: [] }] : [];
     route.schema = {
       ...schema,
-      security: [{ password: [] }, { bearer: [] }, ...startupToken],
+      security: [{ password: [] }, { bearer: [] }, ...startupToken, ...urlToken],
       response: { ...replies({}, [401, 403, 429, 503]), ...(schema.response as object) },
     };
   });

@@ -43,6 +43,13 @@ export const INVALID_TOKEN = unauthenticated(
   "request a new token; the start-up token is accepted only for process control",
 );
 
+export const NOT_FOR_URLS = unauthenticated(
+  "misplaced-token",
+  "Token not accepted here",
+  "?access_token= takes a URL token to write records, or a page token without WRITE and groups to read them",
+  "create one with vitrine tokens url or vitrine tokens page; send any other token as Authorization: Bearer TOKEN",
+);
+
 export const SESSION_ENDED = unauthenticated(
   "session-ended",
   "Session ended",

@@ -6,7 +6,6 @@ import {
   CreatedApiToken,
   CreatedPageToken,
   CreatePageTokenBody,
-  grantOfRow,
   grantRow,
 } from "@vitrine/api";
 import type { ApiToken } from "@vitrine/core";
@@ -25,8 +24,9 @@ import { bodies, replies } from "../routes/schemas.ts";
 import { loginOf, passwordLoginOf, type TokenStore } from "./accounts.ts";
 import { CREDENTIALS_ENDED } from "./rejections.ts";
 import { authenticatorOf, rejectMethod, rejectUnauthenticated, requireScopes, unsupported } from "./requirements.ts";
-import { checkedScope, pageTokenLimit, pageTokenScope } from "./token-scope.ts";
+import { apiTokenScope, pageTokenLimit, pageTokenScope } from "./token-scope.ts";
 import { newApiToken } from "./tokens.ts";
+import { DEFAULT_RATE_PER_SECOND } from "./url-tokens.ts";
 
 const API_TOKEN_DAYS = 90;
 const DAY_MS = 86_400_000;
@@ -57,18 +57,19 @@ export function tokenRoutes(app: FastifyInstance, context: HttpContext): void {
     permission: { checkedBy: "requires a password or a session; the token has at most the caller's permissions" },
     tags: ["security"],
     operationId: "createToken",
-    summary: "Create an API token with your permissions, or with some of them",
+    summary: "Create an API token with your permissions or some of them, or a URL token",
     body: bodies({ "application/json": CreateApiTokenBody }),
     response: replies({ 201: CreatedApiToken }, [400, 401, 403, 415, 422, 501, 503, 504]),
     async handler(request, reply) {
       const tokens = store();
       const body = await readJson(request.raw, CreateApiTokenBody, bodyLimits);
       const { days, ...creator } = tokenTerms(context, request.identity, body.expires_in_days);
-      if (body.scope !== undefined) requireScopes(context);
-      const scope = body.scope === undefined ? null : checkedScope(body.scope.map(grantOfRow));
+      if ((body.scope ?? body.url) !== undefined) requireScopes(context);
+      const scope = apiTokenScope(request.identity, body);
+      const rate = body.url && { recordsPerSecond: body.url.records_per_s ?? DEFAULT_RATE_PER_SECOND };
       const createdMs = Date.now();
       const expiresMs = createdMs + days * DAY_MS;
-      const { text, stored } = newApiToken({ ...creator, name: body.name, createdMs, expiresMs, scope });
+      const { text, stored } = newApiToken({ ...creator, ...rate, name: body.name, createdMs, expiresMs, scope });
       await tokens.change(stored.id, stored, actorOf(request));
       const created: CreatedApiToken = { ...tokenRow(stored), token: text };
       return reply.code(201).header("cache-control", "no-store").send(created);
@@ -148,6 +149,15 @@ function mayManage(identity: Identity, token: ApiToken): boolean {
   return identity.principal.scope === undefined || login.apiTokenId === token.id;
 }
 
-function tokenRow({ id, owner, name, createdMs, expiresMs, scope }: ApiToken): ApiTokenRow {
-  return { id, owner, name, created_ms: createdMs, expires_ms: expiresMs, scope: scope?.map(grantRow) ?? null };
+function tokenRow({ id, owner, name, createdMs, expiresMs, scope, recordsPerSecond }: ApiToken): ApiTokenRow {
+  const rate = recordsPerSecond !== undefined && { records_per_s: recordsPerSecond };
+  return {
+    id,
+    owner,
+    name,
+    created_ms: createdMs,
+    expires_ms: expiresMs,
+    scope: scope?.map(grantRow) ?? null,
+    ...rate,
+  };
 }

@@ -1,5 +1,5 @@
 /** Works out the scope of a new token from the request and from its creator's permissions (HA11). */
-import type { CreatePageTokenBody, PageGrant } from "@vitrine/api";
+import { type CreateApiTokenBody, type CreatePageTokenBody, grantOfRow, type PageGrant } from "@vitrine/api";
 import { packScope } from "@vitrine/security/authentication";
 import type { AclOperation, AclResourceType, Grant } from "@vitrine/core";
 import { denialOf, type Identity, type KeyLimit, type RecordLimit } from "@vitrine/http-server";
@@ -29,8 +29,15 @@ export function pageTokenScope(creator: Identity, body: CreatePageTokenBody): Gr
   return checkedScope(limit === undefined ? requested : intersectScopes(requested, limit));
 }
 
+/** null: all of the owner's permissions. */
+export function apiTokenScope(creator: Identity, { scope, url }: CreateApiTokenBody): Grant[] | null {
+  if (url === undefined) return scope === undefined ? null : checkedScope(scope.map(grantOfRow));
+  if (scope !== undefined || url.topic.includes("*")) reject("a URL token writes to one topic; omit scope and *");
+  return pageTokenScope(creator, { topics: [url.topic], operations: ["WRITE"] });
+}
+
 /** Removes duplicates, and rejects the request with 422 if the scope is invalid or too large. */
-export function checkedScope(grants: readonly Grant[]): Grant[] {
+function checkedScope(grants: readonly Grant[]): Grant[] {
   const scope = [...new Map(grants.map((grant) => [JSON.stringify(packScope([grant])), grant])).values()];
   const unnamed = scope.find(({ resourceName }) => resourceName === "");
   if (unnamed) reject(`the ${unnamed.resourceType} entry has no resource_name; use * for every resource`);

@@ -17,6 +17,7 @@ export interface VerifiedToken {
   readonly scope: readonly Grant[] | null;
   readonly recordLimit?: RecordLimit | undefined;
   readonly expiresMs: number;
+  readonly recordsPerSecond?: number | undefined;
 }
 
 interface PageClaims extends Expiring {
@@ -33,7 +34,8 @@ interface PageClaims extends Expiring {
 /** The prefixes let secret scanners recognize the tokens. */
 export const API_TOKEN_PREFIX = "vitrine_api_";
 export const PAGE_TOKEN_PREFIX = "vitrine_page_";
-const API_TOKEN = new RegExp(`^${API_TOKEN_PREFIX}([0-9a-f]{16})_([\\w-]{43})$`);
+export const URL_TOKEN_PREFIX = "vitrine_url_";
+const API_TOKEN = new RegExp(`^(${API_TOKEN_PREFIX}|${URL_TOKEN_PREFIX})([0-9a-f]{16})_([\\w-]{43})$`);
 const PAGE_PURPOSE = "page-token";
 /** HA21: a release that would ignore the `keyLimit` or `recordLimit` claim finds the signature invalid. */
 const KEY_LIMITED_PURPOSE = "key-limited-page-token";
@@ -48,21 +50,27 @@ export function soleKeyLimit({ grants, subject }: RecordLimit): KeyLimit | undef
 export function newApiToken(fields: Omit<ApiToken, "id" | "secretHash">): { text: string; stored: ApiToken } {
   const id = randomBytes(8).toString("hex");
   const secret = randomBytes(32).toString("base64url");
-  const secretHash = hash("sha256", secret, "base64url");
-  return { text: `${API_TOKEN_PREFIX}${id}_${secret}`, stored: { id, ...fields, secretHash } };
+  const prefix = fields.recordsPerSecond === undefined ? API_TOKEN_PREFIX : URL_TOKEN_PREFIX;
+  const secretHash = hashOf(prefix, secret).toString("base64url");
+  return { text: `${prefix}${id}_${secret}`, stored: { id, ...fields, secretHash } };
+}
+
+/** HA27: with its prefix changed, a URL token is not a valid API token, even for a release that knows only those. */
+function hashOf(prefix: string, secret: string): Buffer {
+  return hash("sha256", prefix === URL_TOKEN_PREFIX ? prefix + secret : secret, "buffer");
 }
 
 export function verifyApiToken(accounts: Accounts, text: string): VerifiedToken | null {
-  const [, id = "", secret = ""] = API_TOKEN.exec(text) ?? [];
+  const [, prefix = "", id = "", secret = ""] = API_TOKEN.exec(text) ?? [];
   const token = accounts.tokens?.all().get(id);
   if (token === undefined || token.expiresMs <= Date.now()) return null;
   const expected = Buffer.from(token.secretHash, "base64url");
-  const given = hash("sha256", secret, "buffer");
+  const given = hashOf(prefix, secret);
   if (expected.length !== given.length || !timingSafeEqual(expected, given)) return null;
-  const { owner: user, sso, scope, expiresMs } = token;
+  const { owner: user, sso, scope, expiresMs, recordsPerSecond } = token;
   const fingerprint = sso ? null : accounts.fingerprintOf(user);
   if (!sso && fingerprint === null) return null;
-  return { login: { user, fingerprint, apiTokenId: id, ...(sso && { sso }) }, scope, expiresMs };
+  return { login: { user, fingerprint, apiTokenId: id, ...(sso && { sso }) }, scope, expiresMs, recordsPerSecond };
 }
 
 export function newPageToken(

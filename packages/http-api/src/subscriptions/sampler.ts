@@ -1,13 +1,13 @@
-/** Limits records per second with a token bucket that refills evenly and holds a quarter of a second's tokens. */
+/** Limits records per second with a token bucket that refills evenly and holds `burstSeconds` of tokens. */
 export class Sampler {
   readonly #perSecond: number;
   readonly #capacity: number;
   #tokens: number;
   #atMs = -1;
 
-  constructor(perSecond: number) {
+  constructor(perSecond: number, burstSeconds = 1 / 4) {
     this.#perSecond = perSecond;
-    this.#capacity = Math.max(1, perSecond / 4);
+    this.#capacity = Math.max(1, perSecond * burstSeconds);
     this.#tokens = this.#capacity;
   }
 

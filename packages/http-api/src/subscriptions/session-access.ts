@@ -83,7 +83,7 @@ export class SessionAccess {
     if (accessOf(result) !== accessOf(this.#identity))
       return this.#connection.close(CLOSE.identityChange, "the token has another user or scope; reconnect with it");
     this.#stopWatching();
-    this.#identity = result;
+    this.#identity = this.#identity.isRecordsOnly ? { ...result, isRecordsOnly: true } : result;
     this.#stopWatching = this.#watch();
     this.#connection.sendJson({ t: "authed", ...this.expiry });
   }

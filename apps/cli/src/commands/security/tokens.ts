@@ -1,4 +1,4 @@
-/** `vitrine tokens list|create|page|revoke`. */
+/** `vitrine tokens list|create|url|page|revoke`. */
 import { type ApiTokenRow, type CreatedApiToken, type CreatedPageToken, grantRow } from "@vitrine/api";
 import { type ClusterApi, pathSegment } from "@vitrine/app-server/cluster-api";
 import { escapeText, table } from "@vitrine/app-server/terminal-text";
@@ -7,12 +7,12 @@ import { type GrantOptions, grantsOf, resourcesOf } from "./acl-options.ts";
 
 export async function listTokens(api: ClusterApi, options: CommonOptions): Promise<void> {
   const tokens = await api.list<ApiTokenRow>("/tokens");
-  const rows = tokens.map(({ id, owner, name, expires_ms, scope }) => [
+  const rows = tokens.map(({ id, owner, name, expires_ms, scope, records_per_s }) => [
     id,
     owner,
     name,
     new Date(expires_ms).toISOString(),
-    scopeText(scope),
+    scopeText(scope) + (records_per_s === undefined ? "" : ` (in URLs, ${records_per_s} records/s)`),
   ]);
   await print(options, tokens, table([["ID", "OWNER", "NAME", "EXPIRES", "SCOPE"], ...rows]));
 }
@@ -26,6 +26,19 @@ export async function createToken(
   const { operation, producer, consumer, prefixed } = options;
   const isLimited = resourcesOf(options).length > 0 || operation || producer || consumer || prefixed;
   const json = { name, expires_in_days: options.days, scope: isLimited ? grantsOf(options).map(grantRow) : undefined };
+  await storeToken(api, json, options);
+}
+
+export async function createUrlToken(
+  api: ClusterApi,
+  topic: string,
+  options: CommonOptions & { name: string; days?: number; rate?: number },
+): Promise<void> {
+  const { name, days, rate } = options;
+  await storeToken(api, { name, expires_in_days: days, url: { topic, records_per_s: rate } }, options);
+}
+
+async function storeToken(api: ClusterApi, json: object, options: CommonOptions): Promise<void> {
   const created = await api.json<CreatedApiToken>("POST", "/tokens", { json });
   await print(options, created, created.token);
   if (!options.json)
