@@ -36,6 +36,7 @@ catalog:
   "@tanstack/react-virtual": 3.14.26
   "@types/better-sqlite3": 9.6.0
   "@types/big.js": 7.0.0
+  "@types/compression": 1.8.1
   "@types/oidc-provider": 9.13.1
   "@types/pg": 8.23.1
   "@types/pngjs": 6.0.5
@@ -50,6 +51,7 @@ catalog:
   big.js: 7.0.1
   bullmq: 6.9.0
   commander: 15.1.0
+  compression: 1.8.2
   cross-spawn: 8.0.0
   csv-parse: 7.0.3
   date-fns: 4.4.0

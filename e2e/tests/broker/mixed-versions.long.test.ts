@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { CreatedApiToken } from "@vitrine/api";
 import { expect, onTestFinished, test } from "vitest";
 import { startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
 import { type Started, startProgram } from "../../fixtures/cluster/command-line.ts";
@@ -14,7 +15,7 @@ import { CompactedTopic, EAGER_CLEANER, EAGER_TOPIC } from "../../fixtures/workl
 const REPLICAS = { "led-by-new": [2, 3, 1], "led-by-old": [3, 2, 1] };
 
 /** Creates the cluster with `entry`, and leaves its nodes to be started separately. */
-async function stoppedCluster(entry: string) {
+async function stoppedCluster(entry: string, secure = false) {
   const dataDir = mkdtempSync(join(tmpdir(), "vitrine-mixed-"));
   const nodes = new Map<number, Started>();
   const stop = async (id: number) => {
@@ -27,7 +28,7 @@ async function stoppedCluster(entry: string) {
     if (task.result?.state === "fail") for (const { stdout, stderr } of outputs) console.error(stdout, stderr);
     rmSync(dataDir, { recursive: true, force: true, maxRetries: 20 });
   });
-  await using cluster = await startCluster({ entry, dataDir, env: EAGER_CLEANER, readyTimeoutMs: 180_000 });
+  await using cluster = await startCluster({ entry, secure, dataDir, env: EAGER_CLEANER, readyTimeoutMs: 180_000 });
   for (const [name, replicas] of Object.entries(REPLICAS))
     await createTopic(cluster, name, { assignments: { 0: replicas }, config: EAGER_TOPIC });
   const start = (id: number, version: string) => {
@@ -49,7 +50,7 @@ async function stoppedCluster(entry: string) {
     }
   };
   const open = (name: keyof typeof REPLICAS) => new CompactedTopic(name, served, cluster.bootstrapServers);
-  return { start, stop, untilPreferred, open };
+  return { start, stop, untilPreferred, open, ready: cluster.ready };
 }
 
 describeWith(earlierRelease(), "release 0.3.0", ({ entry: earlier }) => {
@@ -101,5 +102,36 @@ describeWith(earlierRelease(), "release 0.3.0", ({ entry: earlier }) => {
     expect(await ledByOld.records()).toEqual(expected);
     await phase("all-upgraded", () => upgrade(3));
     for (const topic of topics) await expect.poll(() => topic.records()).toEqual(expected);
+  });
+
+  test("HA27 it stores and revokes a URL token, but grants it nothing", { timeout: 600_000 }, async () => {
+    const current = await vitrineEntry();
+    const { start, stop, ready } = await stoppedCluster(earlier, true);
+    const [upgraded, , old] = ready.brokers.map(({ http }) => http);
+    const headers = { authorization: `Basic ${btoa(`${ready.security!.username}:${ready.security!.password}`)}` };
+    const until = (status: number, url: string, init: RequestInit) =>
+      waitFor(async () => (await fetch(url, init)).status === status, { what: `${status} from ${url}` });
+    const path = "/topics/led-by-old/values";
+    const write = { method: "POST", body: "x" };
+    // The old nodes elect the controller.
+    for (const id of [2, 3]) start(id, earlier);
+    await until(200, `${old}/tokens`, { headers });
+    start(1, current);
+    await until(201, upgraded + path, { ...write, headers });
+
+    const body = JSON.stringify({ name: "hook", url: { topic: "led-by-old" } });
+    const created = await fetch(`${upgraded}/tokens`, { method: "POST", headers, body });
+    const { id, token } = (await created.json()) as CreatedApiToken;
+    const hook = `${path}?access_token=${token}`;
+    await expect.poll(async () => (await fetch(`${old}/tokens`, { headers })).text()).toContain(id);
+    expect((await fetch(old + hook, write)).status).toBe(401);
+    for (const text of [token, token.replace("_url_", "_api_")])
+      expect((await fetch(old + path, { ...write, headers: { authorization: `Bearer ${text}` } })).status).toBe(401);
+
+    await stop(1);
+    start(1, current);
+    await until(201, upgraded + hook, write);
+    expect((await fetch(`${old}/tokens/${id}`, { method: "DELETE", headers })).status).toBe(204);
+    await until(401, upgraded + hook, write);
   });
 });
