@@ -19,7 +19,7 @@ export interface CheckedResponse {
 }
 
 /** Statuses that the guard or the server may return on any route. The document covers them with `default`. */
-const DEFAULTS = new Set([403, 405, 421, 431, 500]);
+const DEFAULTS = new Set([403, 405, 412, 421, 431, 500]);
 
 export class Description {
   readonly #routes: readonly { readonly pattern: RegExp; readonly methods: Readonly<Record<string, Operation>> }[];

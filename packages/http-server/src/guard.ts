@@ -8,6 +8,7 @@ import { firstDenial } from "./authorize-route.ts";
 import { corsHeaders, preflightHeaders } from "./cors.ts";
 import { type AccessOptions, accessRules, checkHostAndOrigin, isRecordsOnlyPage } from "./host-and-origin.ts";
 import { pageTokenRouteDenial, recordsOnlyRouteDenial } from "./page-tokens.ts";
+import { unsupportedPrecondition } from "./preconditions.ts";
 import { READ_METHODS } from "./route-name.ts";
 import type { Authentication, HttpSecurity, Identity, RoutePermission, Unauthenticated } from "./security.ts";
 import { PROCESS_CONTROL, UNSECURED } from "./security.ts";
@@ -108,6 +109,8 @@ export function guardRequests(app: FastifyInstance, options: GuardOptions): void
       : security && routeDenial(request, options);
     if (denial) return reject(reply, denial);
     if (rejectWrite !== undefined && isWrite(request)) return rejectWrite(request, reply);
+    const unsupported = unsupportedPrecondition(request);
+    if (unsupported !== null) return reject(reply, unsupported);
     done();
   };
   app.addHook("onRequest", (request, reply, done) => {

@@ -91,6 +91,7 @@ export function userRoutes(app: FastifyInstance, context: HttpContext, security:
     summary: "Create, disable or enable a user, or change its password or role",
     description: "An omitted field is unchanged. With `If-None-Match: *`, an existing user is rejected with 412.",
     params: UserParams,
+    headers: Type.Object({ "if-none-match": Type.Optional(Type.String({ description: "*: only create the user" })) }),
     body: bodies({ "application/json": PutUserBody }),
     response: replies({ 200: UserRow, 201: UserRow }, [400, 409, 412, 415, 422, 501, 503]),
     async handler(request, reply) {
