@@ -27,12 +27,8 @@ const receiptsOf = (text: string): Receipt[] =>
 
 const NDJSON = { "content-type": "application/x-ndjson" };
 
-async function stream(
-  path: string,
-  body: string | Uint8Array,
-  headers: Record<string, string> = NDJSON,
-): Promise<Receipt[]> {
-  const reply = await cluster.fetch(path, { method: "POST", headers, body: body as RequestInit["body"] & {} });
+async function stream(path: string, body: string): Promise<Receipt[]> {
+  const reply = await cluster.fetch(path, { method: "POST", headers: NDJSON, body });
   expect(reply.status).toBe(200);
   expect(reply.headers.get("content-type")).toMatch(/^application\/x-ndjson/);
   return receiptsOf(await reply.text());
@@ -137,22 +133,22 @@ describe("malformed and truncated streams", () => {
   test("a truncated compressed stream writes its complete records and reports the truncation", async () => {
     const lines = Array.from({ length: 20_000 }, (_, i) => `"${i}-${(i * 2_654_435_761) % 4_294_967_296}"\n`).join("");
     const compressed = gzipSync(lines);
-    const receipts = await stream(
-      "/topics/half-gzip/values?partition=0",
-      compressed.subarray(0, compressed.length >> 1),
-      {
-        ...NDJSON,
-        "content-encoding": "gzip",
-      },
-    );
-    const taken = receipts.filter((receipt) => receipt.offset !== undefined);
-    expect(taken.length).toBeGreaterThan(100);
-    expect(taken.length).toBeLessThan(20_000);
-    expectProblemBody(receipts.at(-1)!.error!, { status: 400, sideEffects: "applied" });
+    const reply = await cluster.fetch("/topics/half-gzip/values?partition=0", {
+      method: "POST",
+      headers: { ...NDJSON, "content-encoding": "gzip" },
+      body: compressed.subarray(0, compressed.length >> 1),
+    });
+    expect(reply.status).toBe(400);
+    const problem = (await reply.json()) as ProblemBody & { taken: number };
+    const { taken } = problem;
+    expect(taken).toBeGreaterThan(100);
+    expect(taken).toBeLessThan(20_000);
+    expect(problem).toMatchObject({ receipts: [{ offset: 0, records: taken }] });
+    expectProblemBody(problem, { status: 400, sideEffects: "applied" });
     const values = await valuesOf(cluster, "half-gzip");
     expect(values.slice(0, 3)).toEqual(lines.split("\n", 3).map((line) => JSON.parse(line) as string));
     const described = await cluster.json<{ partitions: { high_watermark: number }[] }>("/topics/half-gzip");
-    expect(described.partitions[0]!.high_watermark).toBe(taken.length);
+    expect(described.partitions[0]!.high_watermark).toBe(taken);
   });
 });
 

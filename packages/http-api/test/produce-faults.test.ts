@@ -126,6 +126,28 @@ test("a rejection after a lost response reports possible side effects", async ()
   });
 });
 
+test.each([
+  [0, 1],
+  [1, 0],
+])("UP4 a rejection in partition %d does not hide an unknown outcome in partition %d", async (rejecting, unknown) => {
+  const h = await serve();
+  const records = [0, 1].map((partition) => JSON.stringify({ partition, value: 1 }));
+  const post = (topic: string, body: string, headers: Record<string, string>) => {
+    h.engine.create(topic, 2, { "min.insync.replicas": "4" });
+    h.engine.faults.set(`${topic}-${rejecting}`, { error: "NOT_ENOUGH_REPLICAS" });
+    h.engine.faults.set(`${topic}-${unknown}`, { error: "REQUEST_TIMED_OUT", appended: true });
+    return h.send("POST", `/topics/${topic}/records?timeout=300ms`, body, headers);
+  };
+  const ndjson = { "content-type": "application/x-ndjson" };
+  const responses = await Promise.all([
+    post("buffered", `[${records.join(",")}]`, {}),
+    post("streamed", `${records.join("\n")}\n`, ndjson),
+    post("minimal", `${records.join("\n")}\n`, { ...ndjson, prefer: "return=minimal" }),
+  ]);
+  expect(responses.map(({ json }) => json["side_effects"])).toEqual(["possible", "possible", "possible"]);
+  expect(responses.map(({ status }) => status)).toEqual([504, 503, 503]);
+});
+
 test("a write waits for a starting leader to load its topics", async () => {
   const h = await serve();
   h.engine.create("t");

@@ -149,23 +149,22 @@ test("the body limit applies before and after decompression", async () => {
       json: { type: "/problems/body-cut", retriable: false, side_effects: "none" },
     });
   const stream = await h.send("POST", "/topics/t/values", `1\n${"2".repeat(101)}\n3\n`, ndjson);
-  expect(lines(stream.text)).toMatchObject([
-    { n: 0, offset: 0 },
-    { error: { status: 413 }, records: 1, taken: 1 },
-  ]);
+  expect(stream).toMatchObject({
+    status: 413,
+    json: { receipts: [{ n: 0, offset: 0 }], error: { status: 413 }, records: 1, taken: 1 },
+  });
 });
 
-test("a truncated compressed stream produces its complete records, and ends with an error line", async () => {
+test("a truncated compressed stream produces its complete records, and gets 400 with their receipts", async () => {
   const h = await serve();
   const whole = gzipSync(Buffer.from('{"a":1}\n'.repeat(1_000) + '{"a":2}'));
-  const { text } = await h.send("POST", "/topics/t/values", whole.subarray(0, whole.length - 10), {
+  const { status, json } = await h.send("POST", "/topics/t/values", whole.subarray(0, whole.length - 10), {
     ...ndjson,
     "content-encoding": "gzip",
   });
-  const receipts = lines(text);
   const taken = (await valuesOf(h, "t")).length;
-  expect(receipts.at(-1)).toMatchObject({ error: { type: "/problems/body-cut" }, taken });
-  expect(receipts).toHaveLength(taken + 1);
+  expect(status).toBe(400);
+  expect(json).toMatchObject({ error: { type: "/problems/body-cut" }, taken, receipts: [{ n: 0, records: taken }] });
 });
 
 test("envelopes are accepted with the default content types of common clients", async () => {

@@ -88,7 +88,7 @@ test.each([["receipts"], ["return=minimal"]])(
     );
     expect(response.error).toBeNull();
     expect(response.text).toContain('"status":413');
-    if (prefer === "receipts") expect(response.text.endsWith("\r\n0\r\n\r\n")).toBe(true);
+    if (prefer === "receipts") expect(response.text).toMatch(/^HTTP\/1\.1 413 .*"instance":"[^"]+"\}\n$/s);
   },
 );
 
@@ -118,7 +118,7 @@ test("a keep-alive connection is reusable after the rest of the body arrives", a
     "POST /topics/t/values HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/x-ndjson\r\nTransfer-Encoding: chunked\r\n\r\n",
   );
   for (const chunk of chunked(blocks(4))) socket.write(chunk);
-  await expect.poll(() => text).toContain("\r\n0\r\n\r\n");
+  await expect.poll(() => text).toMatch(/^HTTP\/1\.1 413 .*\}\n$/s);
   socket.write("GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n");
   await expect.poll(() => text).toContain("\r\n\r\nok\n");
   socket.destroy();

@@ -135,9 +135,7 @@ test("an error in mid-stream reports that the preceding records were written", a
   const body = Buffer.concat([Buffer.from("\ufeff1\n2\n", "utf16le"), Buffer.from([0x33])]);
   const receipts = lines((await h.send("POST", "/topics/t/values", body, ndjson)).text);
   expect(receipts).toMatchObject([
-    { offset: 0 },
-    { offset: 1 },
-    { error: { status: 400, side_effects: "applied" }, taken: 2 },
+    { error: { status: 400, side_effects: "applied" }, taken: 2, receipts: [{ offset: 0, last_offset: 1 }] },
   ]);
 });
 

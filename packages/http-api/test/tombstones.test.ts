@@ -163,7 +163,7 @@ test("TB4 a streamed tombstone fails if one of its copies does", async () => {
   const h = await setUp([LOW, HIGH]);
   h.engine.faults.set(`t-${HIGH}`, { error: "INVALID_RECORD" });
   expect(receiptsOf((await h.send("POST", PATH, lines(tombstone("ann")), STREAMED)).text)).toMatchObject([
-    { n: 0, error: { side_effects: "possible" } },
+    { status: 422, side_effects: "possible", receipts: [{ n: 0, error: { side_effects: "possible" } }] },
   ]);
 });
 

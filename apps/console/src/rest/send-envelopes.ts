@@ -1,4 +1,5 @@
 import type { Problem } from "@vitrine/api";
+import { receiptsOfFailure } from "@vitrine/live-client";
 import { http } from "./http.ts";
 
 /** The limits of one request. */
@@ -50,11 +51,13 @@ export async function sendEnvelopes(
 }
 
 async function write(topic: string, lines: readonly string[], signal: AbortSignal): Promise<Sent> {
-  const text = await http.text("POST", `/topics/${encodeURIComponent(topic)}/records`, {
-    body: `${lines.join("\n")}\n`,
-    contentType: "application/x-ndjson",
-    signal,
-  });
+  const text = await http
+    .text("POST", `/topics/${encodeURIComponent(topic)}/records`, {
+      body: `${lines.join("\n")}\n`,
+      contentType: "application/x-ndjson",
+      signal,
+    })
+    .catch((error: unknown) => receiptsOfFailure(error, lines.length));
   const receipts = text
     .trimEnd()
     .split("\n")

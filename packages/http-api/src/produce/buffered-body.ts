@@ -47,9 +47,10 @@ export async function produceBatches(
     const sent = invalid
       ? Promise.resolve(invalid)
       : producer.send({ topic, partition, acks, timeoutMs }, records, identity);
-    return { partition, group, records, sent };
+    return { partition, group, records, sent, invalid };
   });
-  if (acks === "0") {
+  // A rejection that is already known is reported with acks=0 too.
+  if (acks === "0" && batches.every(({ invalid }) => invalid === null)) {
     reply.code(202);
     return { topic: topic.name, accepted: write.records.length, warning };
   }

@@ -15,9 +15,9 @@ const STALL_TIMEOUT_MS = 2_000;
 const PIECE_CHARACTERS = 64 * 1024;
 
 export class ReceiptLines implements ReceiptSink {
-  /** Records written. */
-  taken = 0;
-  readonly #out: StreamReply;
+  readonly #startReply: () => StreamReply;
+  /** Null while the status is held. */
+  #out: StreamReply | null = null;
   readonly #unreadBytes: number;
   /** Lines that do not fill a piece yet. */
   #text = "";
@@ -31,13 +31,23 @@ export class ReceiptLines implements ReceiptSink {
   #sums: ReceiptSummary | null = null;
   readonly #writeCompleted = new Latch();
 
-  constructor(out: StreamReply, unreadBytes: number) {
-    this.#out = out;
+  constructor(startReply: () => StreamReply, unreadBytes: number) {
+    this.#startReply = startReply;
     this.#unreadBytes = unreadBytes;
   }
 
+  get isFull(): boolean {
+    return this.#unread > this.#unreadBytes;
+  }
+
+  /** Starts the response, unless it has started. */
+  start(): StreamReply {
+    this.#out ??= this.#startReply();
+    this.flush();
+    return this.#out;
+  }
+
   written(n: number, metadata: RecordMetadata): void {
-    this.taken += 1;
     if (this.#sums !== null) this.#sums.written(n, metadata);
     else if (metadata.copies === undefined && metadata.warning === undefined)
       this.#add(`{"n":${n},"partition":${metadata.partition},"offset":${metadata.offset}}\n`);
@@ -49,18 +59,20 @@ export class ReceiptLines implements ReceiptSink {
   }
 
   rejected(n: number, problem: Problem): void {
+    // An outage fails all records in flight at once, and their lines would be many times the limit.
+    if (this.#out === null && this.isFull && problem.retriable) this.#sums ??= new ReceiptSummary();
     if (this.#sums !== null) this.#sums.rejected(n, problem);
     else this.#add(`${JSON.stringify({ n, error: problem })}\n`);
   }
 
   /** Sends the buffered receipts. */
   flush(): void {
-    if (!this.#isWriting) void this.#write();
+    if (!this.#isWriting && this.#out !== null) void this.#write(this.#out);
   }
 
   /** Resolves when the buffer has space, or the client turns out not to be reading. */
   async room(): Promise<void> {
-    while (this.#sums === null && this.#unread > this.#unreadBytes && !this.#out.ended) {
+    while (this.#sums === null && this.isFull && this.#out?.ended === false) {
       const before = this.#completedWrites;
       await this.#writeCompleted.wait(STALL_TIMEOUT_MS);
       if (this.#completedWrites === before) this.#sums = new ReceiptSummary();
@@ -71,7 +83,7 @@ export class ReceiptLines implements ReceiptSink {
   finish(last: string): void {
     this.#addSums();
     this.#add(last);
-    for (let piece = this.#next(); piece !== undefined; piece = this.#next()) this.#out.write(piece);
+    for (let piece = this.#next(); piece !== undefined; piece = this.#next()) this.#out?.write(piece);
   }
 
   #add(text: string): void {
@@ -99,10 +111,10 @@ export class ReceiptLines implements ReceiptSink {
     return this.#pieces.shift();
   }
 
-  async #write(): Promise<void> {
+  async #write(out: StreamReply): Promise<void> {
     this.#isWriting = true;
-    for (let piece = this.#next(); piece !== undefined && !this.#out.ended; piece = this.#next()) {
-      if (!this.#out.write(piece)) await this.#out.drained();
+    for (let piece = this.#next(); piece !== undefined && !out.ended; piece = this.#next()) {
+      if (!out.write(piece)) await out.drained();
       this.#unread -= piece.length;
       this.#completedWrites += 1;
       // The client is reading again: send the summaries, then resume one line per record.

@@ -24,7 +24,7 @@ interface WrittenRow extends Row {
 }
 
 interface RejectedRow extends Row {
-  readonly problem: Problem;
+  problem: Problem;
 }
 
 export class ReceiptSummary implements ReceiptSink {
@@ -59,17 +59,22 @@ export class ReceiptSummary implements ReceiptSink {
     if (follows) extend(last, n);
     else if (this.#rejected.length < ERRORS_MAX) this.#rejected.push({ n, lastN: n, records: 1, problem });
     else if (this.#moreRejected === null) this.#moreRejected = { n, lastN: n, records: 1, problem };
-    else extend(this.#moreRejected, n);
+    else {
+      extend(this.#moreRejected, n);
+      // The shared line must not report an unknown outcome as safe to retry.
+      if (problem.side_effects !== "none") this.#moreRejected.problem = problem;
+    }
   }
 
-  /** The lines, in the order of their first records. */
-  lines(): string {
+  /** In the order of their first records. */
+  receipts(): object[] {
     const rows: (WrittenRow | RejectedRow)[] = [...this.#written, ...this.#moreWritten.values(), ...this.#rejected];
     if (this.#moreRejected !== null) rows.push(this.#moreRejected);
-    return rows
-      .toSorted((a, b) => a.n - b.n)
-      .map((row) => `${JSON.stringify(receiptOf(row))}\n`)
-      .join("");
+    return rows.toSorted((a, b) => a.n - b.n).map(receiptOf);
+  }
+
+  lines(): string {
+    return this.receipts().reduce((text: string, receipt) => `${text}${JSON.stringify(receipt)}\n`, "");
   }
 }
 

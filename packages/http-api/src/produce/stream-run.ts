@@ -45,6 +45,9 @@ function problemOfRecord(error: unknown): Problem {
 export class StreamRun<Piece> {
   /** Why the stream ended early. The preceding records are unaffected. */
   streamError: Problem | null = null;
+  /** Bytes of the body so far, after decompression. */
+  bytes = 0;
+  isWaitingForSender = true;
   readonly #context: RequestContext;
   readonly #producer: Producer;
   readonly #write: StreamWrite<Piece>;
@@ -74,11 +77,17 @@ export class StreamRun<Piece> {
   async read(request: FastifyRequest): Promise<void> {
     const { limits } = this.#context;
     const { splitter } = this.#write.source;
+    const bodyLimits = this.#write.isBuffered
+      ? { bytesMax: limits.bufferedBodyBytes, idleMs: limits.bufferedBodyIdleMs }
+      : { bytesMax: null, idleMs: limits.streamIdleMs };
     try {
-      for await (const chunk of bodyChunks(request.raw, { bytesMax: null, idleMs: limits.streamIdleMs })) {
+      for await (const chunk of bodyChunks(request.raw, bodyLimits)) {
+        this.isWaitingForSender = false;
+        this.bytes += chunk.length;
         await this.#produce(await splitter.push(chunk), request);
         if (splitter.overflow) break;
         await this.#waitForCapacity();
+        this.isWaitingForSender = true;
       }
       if (!splitter.overflow) {
         if (splitter.flush) await this.#produce(await splitter.flush(), request);
@@ -235,6 +244,8 @@ export interface StreamWrite<Piece> {
   readonly topic: TopicInfo;
   readonly options: WriteOptions;
   readonly source: StreamSource<Piece>;
+  /** The splitter holds the whole body in memory. */
+  readonly isBuffered: boolean;
 }
 
 /** How one body becomes records. */

@@ -76,11 +76,11 @@ export const WriteQuery = querySchema({
 export const ValuesQuery = querySchema({
   ...WriteQuery.properties,
   split: Type.String({
-    enum: ["lines", "newlines", "rows", "none"],
+    enum: ["lines", "newlines", "rows", "array", "none"],
     description:
       "lines: one record per line, split at LF; a preceding CR is kept. newlines: one record per line, split at " +
-      "LF, CR LF or CR, which are removed. rows: one record per text/csv row, as on /records. none: the whole " +
-      "body is one record, regardless of its type",
+      "LF, CR LF or CR, which are removed. rows: one record per text/csv row, as on /records. array: one record " +
+      "per element of a JSON array. none: the whole body is one record, regardless of its type",
   }),
 });
 export type ValuesQuery = Static<typeof ValuesQuery>;

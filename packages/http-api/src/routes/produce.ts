@@ -41,9 +41,10 @@ export function produceRoutes(app: FastifyInstance, limits: HttpLimits): void {
     ),
     200: {
       description:
-        "Written. For a stream (NDJSON, json-seq, lines), the response is sent during the upload, one line per " +
-        "record, in order. If the client does not read while sending, one line may cover several records, given by " +
-        "`last_n`, `last_offset` and `records`",
+        "Written. A stream (NDJSON, json-seq, lines, CSV, split=array) gets one line per record, in order, and invalid " +
+        "records among valid ones fail alone. An endless upload gets them live; if it does not read them, one line " +
+        "may cover several records, given by `last_n`, `last_offset` and `records`. With an error status, they are " +
+        "in the problem's `receipts`",
       content: { "application/json": { schema: ProduceReply }, "application/x-ndjson": { schema: ReceiptLine } },
     },
   };
@@ -55,7 +56,7 @@ export function produceRoutes(app: FastifyInstance, limits: HttpLimits): void {
       tags: ["records"],
       operationId: `produceValues${suffix}`,
       permission: onTopic("WRITE"),
-      summary: "Produce bare values: the whole body, or each line, JSON item or CSV row of a stream",
+      summary: "Produce bare values: the whole body, or each line, JSON item, array element or CSV row",
       params,
       querystring: ValuesQuery,
       headers: WriteIdentityHeaders,
@@ -123,12 +124,9 @@ async function produceStreamed<Piece>(
   const known = await services.topics.topicFor(params.topic, options.timeoutMs, context.engine);
   const topic = await awaitPartitions(context.engine, known, [options.partition]);
   const withSchema = await withSchemaOf(context, topic.name, query, isCsv);
-  if (withSchema === null) return produceStream(context, services.producer, exchange, { topic, options, source });
-  return produceStream(context, services.producer, exchange, {
-    topic,
-    options,
-    source: encodeEach(source, withSchema),
-  });
+  const write = { topic, options, isBuffered: query.split === "array" };
+  if (withSchema === null) return produceStream(context, services.producer, exchange, { ...write, source });
+  return produceStream(context, services.producer, exchange, { ...write, source: encodeEach(source, withSchema) });
 }
 
 async function produceValues(request: WriteRequest, reply: FastifyReply, limits: HttpLimits) {

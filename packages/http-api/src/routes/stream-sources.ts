@@ -2,6 +2,7 @@
 import { httpProblem } from "@vitrine/api";
 import { CSV_SEPARATORS, ownValue } from "@vitrine/core";
 import { throwProblem } from "@vitrine/operations";
+import { arrayBodySplitter } from "../body/array-body-splitter.ts";
 import { CsvBodySplitter } from "../body/csv/csv-body-splitter.ts";
 import type { CsvPiece } from "../body/csv/csv-body-splitter.ts";
 import { isBlank, jsonValue, parseRecordLine } from "../body/envelope.ts";
@@ -64,7 +65,7 @@ export function csvSource(
   };
 }
 
-/** One value per line or json-seq item. Returns null if the whole body is one value. */
+/** One value per line, json-seq item or array element. Returns null if the whole body is one value. */
 export function valueSource(body: ValuesBody): StreamSource<Uint8Array> | null {
   const { type, split, options, recordBytes } = body;
   const bare = (value: Uint8Array, timestampMs: number) => ({
@@ -72,6 +73,7 @@ export function valueSource(body: ValuesBody): StreamSource<Uint8Array> | null {
     partition: options.partition,
   });
   if (split === "none") return null;
+  if (split === "array") return { splitter: arrayBodySplitter(type.charset), parse: bare };
   const splitter = jsonSplitter(body);
   if (splitter !== null)
     return { splitter, parse: (text, nowMs) => (isBlank(text) ? null : bare(jsonValue(text), nowMs)) };

@@ -1,6 +1,6 @@
 /** Sends records in bounded batches, one request at a time, and counts what happened to each record. */
 import type { ProduceReply, ReceiptLine } from "@vitrine/api";
-import type { CallOptions } from "@vitrine/live-client";
+import { type CallOptions, receiptsOfFailure } from "@vitrine/live-client";
 import { ApiError, type ClusterApi, problemText, topicPath } from "@vitrine/app-server/cluster-api";
 import { CommandError } from "@vitrine/app-server/command-error";
 
@@ -74,7 +74,7 @@ export class BatchSender {
     const before = { ...totals };
     totals.last_line = batch.at(-1)!.lastLine;
     try {
-      const receipts = await (isLarge ? this.#sendAlone(body) : this.#sendLines(body, csv));
+      const receipts = await (isLarge ? this.#sendAlone(body) : this.#sendLines(body, batch.length, csv));
       for (const receipt of receipts) this.#count(receipt, batch[receipt.n ?? 0]!.line);
     } catch (error) {
       if (error instanceof ApiError && error.problem.side_effects === "none") totals.rejected += batch.length;
@@ -85,11 +85,13 @@ export class BatchSender {
     return totals.written - before.written === batch.length;
   }
 
-  async #sendLines(body: string, csv: InputRecord["csv"]): Promise<ReceiptLine[]> {
+  async #sendLines(body: string, records: number, csv: InputRecord["csv"]): Promise<ReceiptLine[]> {
     const type = "application/x-ndjson";
     const contentType = csv === undefined ? type : `text/csv; header=${csv.hasNames ? "present" : "absent"}`;
     const options = { body: `${csv?.head ?? ""}${body}\n`, contentType, accept: type, query: this.#query };
-    const text = await this.#api.text("POST", this.#path, options);
+    const text = await this.#api
+      .text("POST", this.#path, options)
+      .catch((error: unknown) => receiptsOfFailure(error, records));
     try {
       return text.split("\n").flatMap((line) => (line === "" ? [] : [JSON.parse(line) as ReceiptLine]));
     } catch {

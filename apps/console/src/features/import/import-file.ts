@@ -1,6 +1,6 @@
 /** Checks a file, then produces it batch by batch and accounts for every record (IM5 to IM7). */
 import type { Problem } from "@vitrine/api";
-import { type CallOptions, ProblemError } from "@vitrine/live-client";
+import { type CallOptions, ProblemError, receiptsOfFailure } from "@vitrine/live-client";
 import { explain, problemText } from "../../rest/problem-error.ts";
 import { readItems, type ReadOptions } from "./read-items.ts";
 import { csvLine, type FileRecord, type RecordOptions, toRecord } from "./to-record.ts";
@@ -140,7 +140,8 @@ async function writeBatch(
   let requestFailure = { reason: "The response ended early.", isRejected: false };
   try {
     const bodies = sent.map(({ body }) => body);
-    const response = sent.length === 0 ? "" : await produce(requestOf(bodies, columns, options));
+    const recover = (failure: unknown) => receiptsOfFailure(failure, sent.length);
+    const response = sent.length === 0 ? "" : await produce(requestOf(bodies, columns, options)).catch(recover);
     const lines = response.split("\n").filter((line) => line !== "");
     receipts = new Map(lines.map((line) => JSON.parse(line) as Receipt).map((receipt) => [receipt.n, receipt]));
     const ended = receipts.get(undefined)?.error;

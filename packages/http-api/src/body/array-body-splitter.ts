@@ -1,0 +1,37 @@
+/** Splits a JSON array into its elements' bytes. The whole body is validated first, so invalid JSON writes nothing. */
+import { rejectRequest } from "@vitrine/operations";
+import type { BodySplitter } from "./body-splitter.ts";
+import { jsonValue } from "./envelope.ts";
+import { walkArray } from "./json-scanner.ts";
+import { toUtf8 } from "./text-encoding.ts";
+
+const OPEN_BRACKET = 0x5b;
+/** All elements are in flight at once, and a short one needs far more memory than its bytes. */
+const ELEMENTS_MAX = 200_000;
+
+/** The caller must limit the body's size. */
+export function arrayBodySplitter(charset: string | null): BodySplitter<Uint8Array> {
+  const chunks: Uint8Array[] = [];
+  return {
+    overflow: false,
+    push(chunk) {
+      chunks.push(chunk);
+      return [];
+    },
+    end: () => elementsOf(jsonValue(toUtf8(Buffer.concat(chunks.splice(0)), charset))),
+  };
+}
+
+function elementsOf(json: Uint8Array): Uint8Array[] {
+  if (json[0] !== OPEN_BRACKET) {
+    const detail = "split=array requires a JSON array; wrap the value in [], or remove the parameter";
+    rejectRequest({ status: 422, slug: "not-an-array", title: "Not an array", detail });
+  }
+  const elements: Uint8Array[] = [];
+  walkArray(json, 0, json.length, ({ start, end }) => {
+    if (elements.push(json.subarray(start, end)) <= ELEMENTS_MAX) return;
+    const detail = `the array has more than ${ELEMENTS_MAX} elements; send smaller arrays, or application/x-ndjson`;
+    rejectRequest({ status: 413, slug: "body-too-large", title: "Body too large", detail });
+  });
+  return elements;
+}

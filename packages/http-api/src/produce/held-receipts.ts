@@ -1,0 +1,59 @@
+/** Passes receipts on, and starts the response or stops the upload if its status is due before the body ends. */
+import type { IncomingMessage } from "node:http";
+import type { Problem } from "@vitrine/api";
+import { rejectBody } from "../body/read-body.ts";
+import { ReceiptSummary } from "./receipt-summary.ts";
+import type { RecordMetadata } from "./receipts.ts";
+import type { StreamReceipts } from "./stream-run.ts";
+import { UploadStatus } from "./upload-status.ts";
+
+interface Output extends StreamReceipts {
+  readonly isFull?: boolean;
+  /** Sends status 200 and the receipts so far. */
+  start?(): unknown;
+}
+
+export class HeldReceipts implements StreamReceipts {
+  readonly status = new UploadStatus();
+  /** The receipts for an error response. */
+  readonly summary = new ReceiptSummary();
+  state: "held" | "live" | "stopped" = "held";
+  readonly #body: IncomingMessage;
+  readonly #output: Output;
+
+  constructor(body: IncomingMessage, output: Output) {
+    this.#body = body;
+    this.#output = output;
+  }
+
+  written(n: number, metadata: RecordMetadata): void {
+    this.status.taken += 1;
+    if (this.state !== "live") this.summary.written(n, metadata);
+    this.#output.written(n, metadata);
+  }
+
+  rejected(n: number, problem: Problem): void {
+    this.status.rejected(problem);
+    if (this.state !== "live") this.summary.rejected(n, problem);
+    this.#output.rejected(n, problem);
+  }
+
+  flush(): void {
+    if (this.status.outage !== null) this.decide();
+    this.#output.flush?.();
+  }
+
+  async room(): Promise<void> {
+    if (this.#output.isFull === true) this.decide();
+    await this.#output.room?.();
+  }
+
+  /** Decides the status from the receipts so far. */
+  decide(): void {
+    if (this.state !== "held") return;
+    const problem = this.status.problem(null);
+    this.state = problem === null ? "live" : "stopped";
+    if (problem === null) this.#output.start?.();
+    else rejectBody(this.#body, problem);
+  }
+}

@@ -1,0 +1,58 @@
+/** Decides the status of a streamed upload, and when it is due (SPEC.md). */
+import type { Problem } from "@vitrine/api";
+
+export const TICK_MS = 100;
+const WAIT_MS = { chunked: 1_000, allRejected: 5_000, withLength: 30_000 };
+/** A sender that delivers this much in a tick is probably limited by its network, not by its source. */
+const BUSY_BYTES = 4_000;
+
+export interface UploadProgress {
+  readonly records: number;
+  readonly bytes: number;
+  readonly isWaitingForSender: boolean;
+}
+
+export class UploadStatus {
+  /** Records written. */
+  taken = 0;
+  /** The first failure that was not the record's fault. */
+  outage: Problem | null = null;
+  #failed = 0;
+  #firstFailure: Problem | null = null;
+  #sideEffects: Problem["side_effects"] = "none";
+  #waitedMs = 0;
+  #bytes = 0;
+  /** How many records decide the status of an endless upload; 0 until it counts as one. */
+  #deciding = 0;
+
+  rejected(problem: Problem): void {
+    this.#failed += 1;
+    this.#firstFailure ??= problem;
+    if (this.#sideEffects === "none") this.#sideEffects = problem.side_effects;
+    if (problem.retriable || problem.status >= 500) this.outage ??= problem;
+  }
+
+  /** UP5. Call it every TICK_MS while the body is arriving. Returns whether the status is due. */
+  tick({ records, bytes, isWaitingForSender }: UploadProgress, hasLength: boolean): boolean {
+    if (isWaitingForSender) this.#waitedMs += bytes - this.#bytes < BUSY_BYTES ? TICK_MS : TICK_MS / 10;
+    this.#bytes = bytes;
+    const kind = hasLength ? "withLength" : this.#failed === records ? "allRejected" : "chunked";
+    if (this.#waitedMs < WAIT_MS[kind]) return false;
+    this.#deciding ||= records;
+    return this.#deciding > 0 && this.taken + this.#failed >= this.#deciding;
+  }
+
+  /** UP2 to UP4. Null stands for 200. */
+  problem(streamError: Problem | null): Problem | null {
+    const cause = this.outage ?? streamError ?? (this.taken === 0 ? this.#firstFailure : null);
+    if (cause === null) return null;
+    const isOutage = cause === this.outage;
+    const isPartial = isOutage && this.taken > 0;
+    return {
+      ...cause,
+      status: isOutage && (cause.status < 500 || cause.status === 504) ? 503 : cause.status,
+      detail: isPartial ? `only ${this.taken} of the records succeeded; first failure: ${cause.detail}` : cause.detail,
+      side_effects: this.taken > 0 ? "applied" : this.#sideEffects,
+    };
+  }
+}

@@ -1,0 +1,161 @@
+/** What a client learns from the status of a write. */
+import { once } from "node:events";
+import { type IncomingMessage, request } from "node:http";
+import { text } from "node:stream/consumers";
+import { gzipSync } from "node:zlib";
+import { HttpClient, receiptsOfFailure } from "@vitrine/live-client";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { serve, valuesOf } from "./harness.ts";
+
+const NDJSON = { "content-type": "application/x-ndjson" };
+const h = await serve();
+// A streamed request makes the harness listen.
+await h.send("POST", "/topics/t/values", "1\n", NDJSON);
+let topics = 0;
+
+/** Partition 0 accepts writes, and partition 1 rejects them. */
+function degradedTopic(): string {
+  const name = `degraded${topics++}`;
+  h.engine.create(name, 2, { "min.insync.replicas": "4" });
+  h.engine.faults.set(`${name}-1`, { error: "NOT_ENOUGH_REPLICAS" });
+  return name;
+}
+
+const linesTo = (...partitions: number[]) => partitions.map((one) => `{"partition":${one},"value":1}\n`).join("");
+const parsed = (lines: string) =>
+  lines
+    .trimEnd()
+    .split("\n")
+    .map((line): unknown => JSON.parse(line));
+
+function openUpload(topic: string) {
+  const body = request(`${h.app.listeningOrigin}/topics/${topic}/records`, { method: "POST", headers: NDJSON });
+  return { body, response: once(body, "response").then(([response]) => response as IncomingMessage) };
+}
+
+test.each([
+  ["NDJSON", "", "1\n2\n", NDJSON],
+  ["gzip", "", gzipSync("1\n".repeat(100_000)), { ...NDJSON, "content-encoding": "gzip" }],
+  ["lines", "&split=lines", "a\nb", {}],
+  ["CSV", "", "a,b\n1,2\n", { "content-type": "text/csv" }],
+  ["an array", "&split=array", "[1,2]", {}],
+  ["an invalid line first", "", "x\n2\n", NDJSON],
+  ["return=minimal", "", "x\n2\n", { ...NDJSON, prefer: "return=minimal" }],
+])("UP2 an outage gives 503: %s", async (_name, query, body, headers) => {
+  expect(await h.send("POST", `/topics/${degradedTopic()}/values?partition=1${query}`, body, headers)).toMatchObject({
+    status: 503,
+    headers: { "retry-after": "1", "content-type": "application/problem+json" },
+    json: { kafka_error: "NOT_ENOUGH_REPLICAS", retriable: true, side_effects: "none" },
+  });
+});
+
+test("UP2 UP4 a partial write gives 503, and its receipts account for each record", async () => {
+  const path = `/topics/${degradedTopic()}/records`;
+  const body = linesTo(0, 0, 1, 1);
+  const minimal = await h.send("POST", path, body, { ...NDJSON, prefer: "return=minimal" });
+  expect(minimal).toMatchObject({ status: 503, json: { taken: 2, failed: 2 } });
+  const client = new HttpClient({ baseUrl: h.app.listeningOrigin });
+  const sent = client.text("POST", path, { body, contentType: NDJSON["content-type"] });
+  await expect(sent).rejects.toMatchObject({ problem: { status: 503, side_effects: "applied", records: 4, taken: 2 } });
+  const error = { side_effects: "none" };
+  expect(parsed(await sent.catch((failure: unknown) => receiptsOfFailure(failure, 5)))).toMatchObject([
+    { n: 0, offset: 2 },
+    { n: 1, offset: 3 },
+    { n: 2, error },
+    { n: 3, error },
+    // A record that the server did not read.
+    { n: 4, error },
+  ]);
+});
+
+test.each([
+  ["records", '{"level":"info"}\n{"level":"warn"}\n', {}, 422],
+  ["values", "x\ny\n", {}, 400],
+  ["values", "1\n", { "content-encoding": "lzma" }, 415],
+  ["values?partition=9", "1\n", {}, 404],
+  ["values", "x\n1\n", {}, 200],
+  ["values", "\n", {}, 200],
+])("UP3 /%s with %j and %j gives %d", async (route, body, headers, status) => {
+  expect((await h.send("POST", `/topics/t/${route}`, body, { ...NDJSON, ...headers })).status).toBe(status);
+});
+
+test("UP1 a chunked body's status waits for its later chunks", async () => {
+  vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const topic = degradedTopic();
+  const { body, response } = openUpload(topic);
+  body.write(linesTo(0));
+  while (h.engine.batches(topic).length === 0) await new Promise(setImmediate);
+  await vi.advanceTimersByTimeAsync(900);
+  body.end(linesTo(1));
+  expect((await response).resume().statusCode).toBe(503);
+});
+
+test("UP2 an endless upload gets an error status if its first write fails", async () => {
+  const { body, response } = openUpload(degradedTopic());
+  body.write(linesTo(1));
+  expect((await response).statusCode).toBe(503);
+  expect(parsed(await text(await response))).toMatchObject([{ side_effects: "none", truncated: true }]);
+  body.destroy();
+});
+
+test("UP5 UP6 an endless upload gets live receipts, and outlasts a later failure", async () => {
+  const { body, response } = openUpload(degradedTopic());
+  body.write(linesTo(0));
+  const reply = await response;
+  expect(reply.statusCode).toBe(200);
+  let received = "";
+  reply.on("data", (chunk: Buffer) => (received += chunk.toString()));
+  body.write(linesTo(1));
+  await expect.poll(() => received).toContain('"error"');
+  body.end(linesTo(0));
+  await once(reply, "end");
+  expect(parsed(received)).toMatchObject([{ offset: 0 }, { error: { status: 503 } }, { offset: 1 }]);
+});
+
+test("split=array stores each element's bytes, in as many batches as they need", async () => {
+  h.engine.create("array", 1, { "max.message.bytes": "1000" });
+  const long = `"${"x".repeat(600)}"`;
+  const elements = ['{"z":12345678901234567890,\n "a":1.0}', '"\\u00eb],ë"', "[ 1,[] ]", "null", long, long];
+  expect((await h.send("POST", "/topics/array/values?split=array", ` [ ${elements.join(" ,\n")}]\n`)).status).toBe(200);
+  expect(await valuesOf(h, "array")).toEqual(elements);
+});
+
+test.each([
+  ["an empty array", "[]", 200],
+  ["invalid JSON", "[1,2,", 400],
+  ["an object", "{}", 422],
+  ["too many elements", `[${"1,".repeat(200_000)}1]`, 413],
+  ["too many bytes", `[1${" ".repeat(16 << 20)}]`, 413],
+])("split=array writes nothing for %s", async (_name, body, status) => {
+  const response = await h.send("POST", "/topics/none/values?split=array", gzipSync(body), {
+    "content-encoding": "gzip",
+  });
+  expect(response.status).toBe(status);
+  expect(await valuesOf(h, "none")).toEqual([]);
+});
+
+test("acks=0 reports a record that is rejected before it is sent", async () => {
+  h.engine.create("compacted", 1, { "cleanup.policy": "compact" });
+  expect((await h.send("POST", "/topics/compacted/values?acks=0", "no key")).status).toBe(422);
+});
+
+test.each(["if-match", "if-none-match", "if-unmodified-since"])(
+  "a write with an unevaluated %s changes nothing",
+  async (name) => {
+    h.engine.create(name);
+    const rejected = { status: 412, json: { type: "/problems/unsupported-precondition" } };
+    expect(await h.send("POST", `/topics/${name}/values`, "x", { [name]: "*" })).toMatchObject(rejected);
+    expect(await h.send("DELETE", `/v1/topics/${name}`, undefined, { [name]: "*" })).toMatchObject(rejected);
+    expect(await valuesOf(h, name)).toEqual([]);
+  },
+);
+
+test.each([
+  ["if-none-match", 200],
+  ["if-modified-since", 200],
+  ["if-range", 200],
+  ["if-match", 412],
+])("a read with %s gets %d", async (name, status) => {
+  expect((await h.send("GET", "/topics", undefined, { [name]: '"other"' })).status).toBe(status);
+});

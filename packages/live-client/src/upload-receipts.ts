@@ -1,0 +1,26 @@
+import type { Problem, ReceiptLine } from "@vitrine/api";
+
+/**
+ * Converts the error of a streamed upload to the NDJSON of a 200 response, for callers that account for each record.
+ * Rethrows an error without receipts.
+ */
+export function receiptsOfFailure(error: unknown, sentRecords: number): string {
+  const { problem } = error as { readonly problem?: Problem };
+  const receipts = (problem?.["receipts"] ?? []) as readonly ReceiptLine[];
+  if (receipts.length === 0) throw error;
+  const read = problem!["records"] as number;
+  const notRead = { ...(problem!["error"] as Problem), side_effects: "none" };
+  const unread = Array.from({ length: sentRecords - read }, (_, i) => ({ n: read + i, error: notRead }));
+  return [...receipts.flatMap(perRecord), ...unread].map((line) => `${JSON.stringify(line)}\n`).join("");
+}
+
+/** A summary of records that are not adjacent cannot be expanded. */
+function perRecord(summary: ReceiptLine): object[] {
+  const { n = 0, last_n: lastN, records = 1, partition, offset, error, warning } = summary;
+  if (lastN !== n + records - 1) return [summary];
+  return Array.from({ length: records }, (_, i) =>
+    offset === undefined
+      ? { n: n + i, error }
+      : { n: n + i, partition, offset: offset + i, ...(i === 0 && { warning }) },
+  );
+}
