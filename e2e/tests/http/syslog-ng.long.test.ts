@@ -1,0 +1,76 @@
+/** A real log shipper, which retries by status and never reads a response's body. */
+import { once } from "node:events";
+import { writeFileSync } from "node:fs";
+import { connect } from "node:net";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { startCluster } from "../../fixtures/cluster/cluster.ts";
+import { createTopic, valuesOf } from "../../fixtures/cluster/topics.ts";
+import { dataDirectory, startServer } from "../../fixtures/connect/other-servers.ts";
+import { installed } from "../../fixtures/manual/installed.ts";
+import { freePorts } from "../../fixtures/system/free-ports.ts";
+import { describeWith } from "../../fixtures/system/prerequisite.ts";
+
+const LINES = Array.from({ length: 300 }, (_, n) => `{"line":${n}}`);
+/** syslog-ng drops a batch after three attempts with certain statuses, so the outage must outlast them. */
+const ATTEMPTS = 4;
+const POLL = { timeout: 60_000, interval: 250 };
+/** Each has its own route, so that the metrics count their requests separately. */
+const DESTINATIONS = [
+  { topic: "lines", route: ":topic/values", path: "values?split=lines", options: "" },
+  {
+    topic: "arrays",
+    route: ":partition/values",
+    path: "partitions/0/values?split=array",
+    options: 'batch-lines(10) body-prefix("[") delimiter(",") body-suffix("]")',
+  },
+];
+
+/** Retries and response actions have their defaults. `timeout` and `time-reopen` only shorten each attempt. */
+async function startSyslogNg(program: string, url: string) {
+  const dataDir = dataDirectory("syslog-ng");
+  const [port] = await freePorts(1);
+  const destinations = DESTINATIONS.map(
+    ({ topic, path, options }) => `destination { http(url("${url}/topics/${topic}/${path}&timeout=1s") ${options}); };`,
+  );
+  const config = `@version: 3.38
+    options { time-reopen(1); use-dns(no); };
+    log { source { network(ip("127.0.0.1") port(${port}) flags(no-parse)); }; ${destinations.join(" ")} };`;
+  writeFileSync(join(dataDir, "cfgfile"), config);
+  const files = ["cfgfile", "persist-file", "pidfile", "control"].map((name) => `--${name}=${join(dataDir, name)}`);
+  const args = ["--foreground", "--stderr", "--no-caps", ...files];
+  return startServer({ program, args, dataDir, env: { no_proxy: "*" } }, port!);
+}
+
+describeWith(installed("syslog-ng", ["/usr/sbin"]), "syslog-ng", ({ path: program }) => {
+  test("UP2 no line is lost in a broker outage", { timeout: 240_000 }, async () => {
+    await using cluster = await startCluster({ args: ["--brokers", "1"] });
+    for (const { topic } of DESTINATIONS) await createTopic(cluster, topic);
+    await using shipper = await startSyslogNg(program, cluster.url);
+    const log = (lines: readonly string[]) =>
+      once(connect(shipper.port, "127.0.0.1").end(`${lines.join("\n")}\n`), "close");
+    const expectStored = async (lines: readonly string[]) => {
+      for (const { topic } of DESTINATIONS) {
+        await expect.poll(() => valuesOf(cluster, topic), POLL).toContain(lines.at(-1));
+        // The retry of an unknown outcome may repeat lines.
+        expect([...new Set(await valuesOf(cluster, topic))]).toEqual(lines);
+      }
+    };
+    const requests = async (route: string) =>
+      (await (await cluster.fetch("/metrics")).text())
+        .split("\n")
+        .filter((line) => line.startsWith("vitrine_http_requests") && line.includes(route))
+        .reduce((sum, line) => sum + Number(line.split(" ").at(-1)), 0);
+
+    await log(LINES.slice(0, 100));
+    await expectStored(LINES.slice(0, 100));
+    await cluster.control("/brokers/1/kill");
+    const before = await Promise.all(DESTINATIONS.map(({ route }) => requests(route)));
+    await log(LINES.slice(100, 200));
+    for (const [index, { route }] of DESTINATIONS.entries())
+      await expect.poll(() => requests(route), POLL).toBeGreaterThanOrEqual(before[index]! + ATTEMPTS);
+    await cluster.control("/brokers/1/restart");
+    await log(LINES.slice(200));
+    await expectStored(LINES);
+  });
+});
