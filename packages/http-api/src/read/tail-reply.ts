@@ -42,7 +42,7 @@ const ID_CHARS_MAX = 7_500;
 const SSE_RECORDS = new LastResult<RecordsEvent, string | Uint8Array>();
 const SSE_IDS = new LastResult<Positions, string>();
 
-/** Server-sent events: `records` or one unnamed event per record, with the whole cursor as id, `gap`, `caught_up`, `error`. */
+/** Server-sent events: `records` or unnamed ones, with the whole cursor as id, `gap`, `caught_up`, `error`. */
 export async function followSse(
   context: RequestContext,
   exchange: Exchange,
