@@ -5,6 +5,8 @@ import { GO_RUNTIME_ENV } from "./e2e/fixtures/system/go-env.ts";
 
 // Shared by the test workers and by the threads and processes that tests start, which all load the same sources.
 process.env["NODE_COMPILE_CACHE"] ??= join(import.meta.dirname, "node_modules/.cache/test-compile");
+// As in a node's process. A test thread cannot set it for native code.
+process.env["SQLITE_USE_URI"] = "1";
 // For the tests that start the TypeScript compiler.
 Object.assign(process.env, GO_RUNTIME_ENV);
 

@@ -16,6 +16,8 @@ const ORPHAN_STOP_WITHIN_MS = 1_000;
 const SIGNAL_STOP_WITHIN_MS = 10_000;
 
 export async function runNode(path: string | undefined, { isSupervised = false } = {}): Promise<void> {
+  // Lets the storage open sealed files as immutable. better-sqlite3 reads this when it is first used.
+  process.env["SQLITE_USE_URI"] = "1";
   // Signals and supervisor messages can arrive before the node has started.
   let node: RunningNode | null = null;
   let ending = false;

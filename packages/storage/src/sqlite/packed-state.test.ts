@@ -1,5 +1,5 @@
 /** Old state in blocks. The storage thread's code runs in this thread, so that each test decides when files change. */
-import { existsSync, renameSync, rmSync } from "node:fs";
+import { existsSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { Offset, ZERO_UUID } from "@vitrine/core";
 import { type Batch, type LogDisk, QueuedStore } from "@vitrine/storage/log";
 import fc from "fast-check";
@@ -142,6 +142,25 @@ test("a file change posts only the new segment of an old log", () => {
   expect(node.storage.writer.takeLayouts()).toMatchObject([
     { segments: segments.slice(-1), keptSegments: segments.length - 1 },
   ]);
+});
+
+test("reading a sealed file writes nothing, and still finds the commits that a reader kept in its WAL", () => {
+  age(1);
+  append(1);
+  const blocking = new ReadFiles();
+  blocking.inTransaction(() => {
+    blocking.open(activeFile().path).commits.get();
+    age(1);
+  });
+  blocking.forgetAll();
+  const names = readdirSync(dir);
+  const files = new ReadFiles();
+  const extents = extentsIn(layoutOf(state()), 0, written.length);
+  const sealed = extents.map((extent) => ({ ...extent, path: node.shards.pathOf(extent.fileNo), isSealed: true }));
+  expect(sealed.map(({ path }) => existsSync(`${path}-wal`))).toEqual([false, true]);
+  expect([...files.batches(state().id, sealed, 0, Infinity)]).toHaveLength(written.length);
+  expect(readdirSync(dir)).toEqual(names);
+  files.forgetAll();
 });
 
 test("L134 the scrub reads every batch, in steps that open few files", () => {

@@ -1,7 +1,10 @@
 /** Connections to files that may be missing or damaged. */
 import { accessSync, constants, statSync } from "node:fs";
+import { pathToFileURL } from "node:url";
 import Database from "better-sqlite3";
-import { CorruptData, isDamage, isMissing } from "../disk/disk-errors.ts";
+import { CorruptData, isDamage, isMissing, sqliteCode } from "../disk/disk-errors.ts";
+import { TIMES_VERSION, timesVersionOf } from "../recovery/times-version.ts";
+import { rollbackJournalPath } from "./file-names.ts";
 
 /**
  * Throws CorruptData unless the file has contents that this process may read. SQLite's own error does not distinguish
@@ -22,7 +25,33 @@ export function requireContents(path: string): void {
 /** Opens as much of a file as is readable. */
 export function openReadOnly(path: string): Database.Database {
   requireContents(path);
-  const db = new Database(path, { readonly: true, fileMustExist: true, timeout: 1000 });
+  return connect(path);
+}
+
+/**
+ * Opens a sealed file as immutable if nothing can change it any more. SQLite otherwise writes a 32 KB WAL index at each
+ * opening, which is most of the cost of a cold read. It needs URI file names, which a node's own process enables.
+ */
+export function openSealedReadOnly(path: string): Database.Database {
+  requireContents(path);
+  const hasContents = (journal: string) => (statSync(journal, { throwIfNoEntry: false })?.size ?? 0) > 0;
+  if (process.env["SQLITE_USE_URI"] !== "1" || [`${path}-wal`, rollbackJournalPath(path)].some(hasContents))
+    return connect(path);
+  let db: Database.Database | undefined;
+  try {
+    db = connect(`${pathToFileURL(path).href}?immutable=1`);
+    // The timestamp repair still writes to files of earlier versions.
+    if (timesVersionOf(db) >= TIMES_VERSION) return db;
+  } catch (error) {
+    // The ordinary connection reports the error, unless the URI was its cause, as for a network path on Windows.
+    if (sqliteCode(error) === null) throw error;
+  }
+  db?.close();
+  return connect(path);
+}
+
+function connect(name: string): Database.Database {
+  const db = new Database(name, { readonly: true, fileMustExist: true, timeout: 1000 });
   try {
     db.pragma("trusted_schema=OFF");
     db.pragma("cell_size_check=ON");

@@ -132,7 +132,7 @@ function batchesOf(
   { partitionId, search }: KeyMessage,
   extent: FileExtent,
 ): IterableIterator<BatchRow> {
-  const file = files.open(extent.path);
+  const file = files.open(extent.path, extent.isSealed);
   const from = Math.max(extent.fromOffset, search.from);
   const statement = file.db.prepare<[number, number, number, number, number], BatchRow>(
     `SELECT base_offset, last_offset, size_bytes, max_timestamp_ms, leader_epoch, bytes FROM batches

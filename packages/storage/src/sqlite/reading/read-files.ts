@@ -5,7 +5,7 @@
 import { Offset } from "@vitrine/core";
 import { type AbortedTransaction } from "@vitrine/storage/log";
 import { type AbortedRow } from "../files/statements.ts";
-import { openReadOnly } from "../files/open-existing.ts";
+import { openReadOnly, openSealedReadOnly } from "../files/open-existing.ts";
 import { type FileExtent, ExtentReader } from "./extent-reader.ts";
 import { type BatchRow, type IndexRow, prepareReads, type ReadFile } from "./read-statements.ts";
 
@@ -29,8 +29,8 @@ export class ReadFiles {
     }
   }
 
-  open(path: string): ReadFile {
-    const file = this.#connection(path);
+  open(path: string, isSealed = false): ReadFile {
+    const file = this.#connection(path, isSealed);
     if (this.#locked?.has(file) === false) {
       this.#locked.add(file);
       file.begin.run();
@@ -38,7 +38,7 @@ export class ReadFiles {
     return file;
   }
 
-  #connection(path: string): ReadFile {
+  #connection(path: string, isSealed: boolean): ReadFile {
     const known = this.#files.get(path);
     if (known) {
       this.#files.delete(path);
@@ -49,7 +49,7 @@ export class ReadFiles {
       if (this.#files.size < FILES_OPEN_MAX) break;
       this.forget(oldest);
     }
-    const file = openFile(path);
+    const file = prepareFile(isSealed ? openSealedReadOnly(path) : openReadOnly(path));
     this.#files.set(path, file);
     return file;
   }
@@ -64,7 +64,7 @@ export class ReadFiles {
   }
 
   reader(id: number, extent: FileExtent): ExtentReader {
-    return new ExtentReader((path) => this.open(path), id, extent);
+    return new ExtentReader((path) => this.open(path, extent.isSealed), id, extent);
   }
 
   /** The batches with last offset in [from, upTo), in order. This and the following methods throw DamagedRange. */
@@ -105,8 +105,7 @@ function abortedOf(row: AbortedRow): AbortedTransaction {
   };
 }
 
-function openFile(path: string): ReadFile {
-  const db = openReadOnly(path);
+function prepareFile(db: ReadFile["db"]): ReadFile {
   try {
     return prepareReads(db);
   } catch (error) {

@@ -2,6 +2,7 @@
  * Plans disk reads and dispatches them to the reader threads. It knows which files hold each log's batches, and retries
  * a read if the batches moved to another file in the meantime.
  */
+import { basename } from "node:path";
 import { invariant, type MemoryHolds, Offset } from "@vitrine/core";
 import type {
   CleanRequest,
@@ -27,7 +28,7 @@ import { fromSharedMemory } from "../transfer/shared-batches.ts";
 import { ShortLivedGarbage } from "../transfer/shared-garbage.ts";
 import { fromTransferred } from "../transfer/transferred-batches.ts";
 import { damageReport } from "../damage/damage-report.ts";
-import { missingFileName } from "../files/file-names.ts";
+import { missingFileName, parseDataFileName } from "../files/file-names.ts";
 import { extentsIn, extentsToCheck, readEnd, timeRetentionEnd } from "./plan-extents.ts";
 import { EXITS_MAX, type ReadThread, ReadThreads } from "./read-threads.ts";
 
@@ -64,6 +65,7 @@ export class ReadPool {
   readonly #threads: ReadThreads;
   readonly #layouts = new Map<string, LogLayout>();
   readonly #paths = new Map<number, string>();
+  readonly #newestFileNos = new Map<string | undefined, number>();
   readonly #pending = new Map<number, Pending>();
   #listener: (report: DiskReport) => void = () => {};
   readonly #garbage = new ShortLivedGarbage();
@@ -121,7 +123,11 @@ export class ReadPool {
   }
 
   update(layouts: readonly LogLayout[], files: readonly { readonly fileNo: number; readonly path: string }[]): void {
-    for (const { fileNo, path } of files) this.#paths.set(fileNo, path);
+    for (const { fileNo, path } of files) {
+      this.#paths.set(fileNo, path);
+      const shard = parseDataFileName(basename(path))?.shard;
+      this.#newestFileNos.set(shard, Math.max(fileNo, this.#newestFileNos.get(shard) ?? 0));
+    }
     for (const { keptSegments = 0, ...layout } of layouts) {
       const kept = this.#layouts.get(layout.key)?.segments.slice(0, keptSegments) ?? [];
       invariant(kept.length === keptSegments, `the previous layout of ${layout.key} is missing`);
@@ -294,7 +300,12 @@ export class ReadPool {
 
   #withPaths(extents: readonly Extent[]): (Extent & { path: string })[] {
     const pathOf = (fileNo: number) => this.#paths.get(fileNo) ?? missingFileName(fileNo);
-    return extents.map((extent) => ({ ...extent, path: pathOf(extent.fileNo) }));
+    const active = [...this.#newestFileNos.values()];
+    return extents.map((extent) => ({
+      ...extent,
+      path: pathOf(extent.fileNo),
+      isSealed: !active.includes(extent.fileNo),
+    }));
   }
 
   #onResponse(message: FromReader): void {

@@ -85,7 +85,10 @@ function readBatches(request: ReadRequest): Buffer[] {
 function nextSizeBytes({ partitionId, upTo }: ReadRequest, extent: FileExtent, row: BatchRow): number {
   const from = row.last_offset + 1;
   const until = Math.min(upTo, extent.untilOffset);
-  return unlessDamaged(() => files.open(extent.path).firstEntry.get(partitionId, from, from, until))?.size_bytes ?? 0;
+  return (
+    unlessDamaged(() => files.open(extent.path, extent.isSealed).firstEntry.get(partitionId, from, from, until))
+      ?.size_bytes ?? 0
+  );
 }
 
 function findTimestamp(request: FindRequest): Buffer[] {
@@ -96,7 +99,7 @@ function findTimestamp(request: FindRequest): Buffer[] {
     const { partitionId, timestampMs } = request;
     const reader = files.reader(partitionId, extent);
     const search = () => {
-      const file = files.open(extent.path);
+      const file = files.open(extent.path, extent.isSealed);
       const row = file.byTimestamp.get(partitionId, floorOf(file, partitionId, from), from, upTo, timestampMs);
       return row ? Math.max(from, Math.min(row.base_offset, row.last_offset)) : upTo;
     };

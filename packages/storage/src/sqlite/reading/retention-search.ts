@@ -33,7 +33,7 @@ export function findSizeRetentionOffset(
         offset: isFirst || sizeBytes === null ? null : at,
         damage: damageIn(() => reader.entries(at, Infinity).forEach(() => {})),
       };
-    const file = files.open(extent.path);
+    const file = files.open(extent.path, extent.isSealed);
     const until = Math.min(extent.untilOffset, Number.MAX_SAFE_INTEGER);
     let offset: number | null = null;
     let hasOlder = !isFirst;
@@ -65,7 +65,7 @@ export function findTimeRetentionOffset(files: ReadFiles, request: TimeRetention
       continue;
     }
     try {
-      const hasCorrectTimestamps = unlessDamaged(() => files.open(extent.path).hasCorrectTimestamps);
+      const hasCorrectTimestamps = unlessDamaged(() => files.open(extent.path, extent.isSealed).hasCorrectTimestamps);
       for (const row of files.reader(partitionId, extent).entries(from, Infinity)) {
         if (!hasCorrectTimestamps || isUnexpired(row.max_timestamp_ms, sinceMs))
           return { offset: end === null ? null : row.base_offset, damage };
@@ -89,7 +89,7 @@ function endIfExpired(
 ): number | null {
   const { fromOffset, untilOffset, maxTimestampMs } = extent;
   if (maxTimestampMs < 0 || maxTimestampMs >= sinceMs) return null;
-  const file = files.open(extent.path);
+  const file = files.open(extent.path, extent.isSealed);
   const range = [partitionId, floorOf(file, partitionId, fromOffset), fromOffset, untilOffset] as const;
   if (!file.hasCorrectTimestamps || file.firstUnexpired.get(...range, sinceMs, -sinceMs)) return null;
   return file.lastEntry.get(...range)?.last_offset === untilOffset - 1 ? untilOffset : null;

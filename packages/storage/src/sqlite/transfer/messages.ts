@@ -113,6 +113,8 @@ export interface Extent {
   readonly abortedFrom: number;
   /** See `Segment`. */
   readonly fileCommits?: number;
+  /** The file has a successor, so it gets no more commits. */
+  readonly isSealed?: boolean;
 }
 
 /** Batches of one log that one file has lost. */
