@@ -28,7 +28,7 @@ export interface SqliteDiskOptions {
   readonly segmentBytes?: number;
   /** The age at which a non-empty data file is rotated. Default 6 hours. */
   readonly segmentMs?: number;
-  /** The segment rows that all logs together may have before older ones are packed. Default 4096. */
+  /** The segment rows that all logs together may have before older ones are packed. Default 2048. */
   readonly segmentRowsMax?: number;
   /** Below this much free space, the disk is nearly full and produce requests are rejected. Default 512 MB. */
   readonly freeBytesMin?: number;
@@ -101,7 +101,7 @@ export function resolveOptions(options: SqliteDiskOptions): ResolvedOptions {
     scrubIntervalMs: options.scrubIntervalMs ?? 6 * 3_600_000,
     segmentBytes: options.segmentBytes ?? 256 * MEBIBYTE,
     segmentMs: options.segmentMs ?? 6 * 3_600_000,
-    segmentRowsMax: options.segmentRowsMax ?? 4096,
+    segmentRowsMax: options.segmentRowsMax ?? 2048,
     freeBytesMin: options.freeBytesMin ?? FREE_BYTES_MIN,
     ballastBytes: options.ballastBytes ?? (options.ephemeral ? 0 : 64 * MEBIBYTE),
     indexesKeys: options.indexesKeys ?? true,

@@ -3,9 +3,9 @@ import type { ProducerTable } from "./producer-table.ts";
 
 const PRODUCER_IDS_MAX = 2_000_000;
 /** Unpacked producers are rows that every new data file copies. */
-export const UNPACKED_PRODUCERS_MAX = 4096;
+export const UNPACKED_PRODUCERS_MAX = 2048;
 /** The share of the unpacked limit that one round of packing frees. It is small, because a write waits for it. */
-const PACKED_SHARE = 1 / 16;
+const PACKED_SHARE = 1 / 8;
 /** The share of the id limit that one eviction frees, so that not every write causes one. */
 const EVICTED_SHARE = 1 / 1000;
 

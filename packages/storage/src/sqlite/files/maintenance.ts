@@ -34,6 +34,8 @@ export class Maintenance {
   #isReclaimDue = true;
   #isPackingDue = true;
   #reclaimByMs = Infinity;
+  #hasChangedFile = false;
+  #hasYielded = false;
   /** Set while files of an earlier version are being repaired. */
   #timestampRepair: TimestampRepair | null = null;
 
@@ -58,8 +60,11 @@ export class Maintenance {
   }
 
   step(): "idle" | "finished" | "unfinished" {
-    // A file change is the longest step, so the commits that have waited for it come next.
-    if (this.#rotateDueFiles()) return "unfinished";
+    this.#rotateDueFiles();
+    // The commits that have waited for a file change come first, but constant changes must not stop all maintenance.
+    this.#hasYielded = this.#hasChangedFile && !this.#hasYielded;
+    this.#hasChangedFile = false;
+    if (this.#hasYielded) return "unfinished";
     const nowMs = performance.now();
     if (nowMs >= this.#reclaimByMs) this.schedule();
     const isReclaimDue = this.#isReclaimDue || this.#timestampRepair !== null || this.#reclaimer.isDue(nowMs);
@@ -99,7 +104,7 @@ export class Maintenance {
     this.#port.post({ type: "moved", layouts, added: [], unlinked });
   }
 
-  #rotateDueFiles(): boolean {
+  #rotateDueFiles(): void {
     const shards = this.#shards;
     const files = shards.active.filter(({ shard }) => shard !== METADATA_SHARD);
     for (const file of files) if (file.journal === "rollback" && file.wantedJournal === "wal") file.beginWal();
@@ -107,7 +112,7 @@ export class Maintenance {
       (file) => shards.isDamaged(file.fileNo) || (shouldRotate(file, shards.options) && file.hasBatches),
     );
     this.seal(due);
-    return due.length > 0;
+    this.#hasChangedFile ||= due.length > 0;
   }
 
   #pack(): boolean {
