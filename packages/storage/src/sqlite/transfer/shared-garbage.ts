@@ -24,14 +24,19 @@ const LONG_LIVED_MIN_BYTES = 8 * MEBIBYTE;
 /**
  * Starts a major collection in the calling worker thread at a fixed interval, which takes a few milliseconds. A lightly
  * loaded worker otherwise never runs one. Its old generation then keeps growing, and each promoted reference to a slab
- * retains that whole slab.
+ * retains that whole slab. Once the thread is idle after its work, it also returns its free pages to the system.
  */
 export function collectPeriodically(intervalMs = COLLECTION_INTERVAL_MS): void {
   let collectedAt = performance.eventLoopUtilization();
   let intervals = 0;
+  let hasFreePages = true;
   setInterval(() => {
     const { active: activeMs } = performance.eventLoopUtilization(collectedAt);
-    if (++intervals < IDLE_INTERVALS_MAX && activeMs < intervalMs * ACTIVE_SHARE_MIN) return;
+    const isIdle = activeMs < ++intervals * intervalMs * ACTIVE_SHARE_MIN;
+    if (isIdle && hasFreePages)
+      (collect ??= findCollect())?.({ type: "major", execution: "sync", flavor: "last-resort" });
+    hasFreePages = !isIdle;
+    if (isIdle && intervals < IDLE_INTERVALS_MAX) return;
     collectedAt = performance.eventLoopUtilization();
     intervals = collectAll();
   }, intervalMs).unref();
@@ -108,7 +113,7 @@ function collectAll(): number {
   return new ArrayBuffer(PRESSURE_BYTES).byteLength - PRESSURE_BYTES;
 }
 
-type Collect = (options: { readonly type: "minor"; readonly execution: "sync" }) => void;
+type Collect = (options: { type: "minor" | "major"; execution: "sync"; flavor?: "last-resort" }) => void;
 let collect: Collect | null = null;
 
 /** Runs a minor collection. Returns false if `gc` is unavailable. */
