@@ -98,7 +98,7 @@ async function measure(dataDirs: readonly string[], run: Run): Promise<CpuSecond
     timesNew(2),
   );
   report(
-    "idle writes KiB",
+    "idle disk writes KiB",
     idle.map(({ writtenBytes }) => writtenBytes / 1024),
     aboveNew(HOUSEKEEPING_KIB),
   );
@@ -175,7 +175,7 @@ function methodOf({ rounds }: Run): string {
     "after a clean shutdown. Writes: sequential HTTP requests, one per partition and round. File change: one client " +
     "fills the active file, and the figure is another client's longest write within " +
     `${AROUND_FILE_CHANGE_MS / 1_000} s of any change. Idle: ${IDLE_MS / 1_000} s that include the scrub and one ` +
-    "retention check, whose CPU time is spread over its five-minute interval. Idle figures are the broker's, and " +
+    "retention check, with the last minute's CPU time extended to five minutes. Idle figures are the broker's, and " +
     "memory is the sum of the resident set sizes of the broker, gateway and supervisor. " +
     `Finally, ${SAMPLES} old records, keys and group offsets each must be served correctly.`
   );

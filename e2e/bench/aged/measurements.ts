@@ -14,9 +14,10 @@ const LARGE_VALUE = Buffer.alloc(256 * 1024, "x");
 const FILL_BYTES_MAX = 512 * 1024 * 1024;
 export const AROUND_FILE_CHANGE_MS = 1_000;
 const IDLE_DELAY_MS = 10_000;
-/** The first of two such periods includes the first retention check, 30 s after the start. */
+/** It includes the first retention check, and the collections with which V8 shrinks its heaps once after a start. */
+const FIRST_PERIOD_MS = 120_000;
 const IDLE_PERIOD_MS = 60_000;
-export const IDLE_MS = 2 * IDLE_PERIOD_MS;
+export const IDLE_MS = FIRST_PERIOD_MS + IDLE_PERIOD_MS;
 const RETENTION_CHECK_INTERVAL_MS = 300_000;
 
 async function writeMs(cluster: RunningCluster, count: number, body: Buffer, key?: string): Promise<number> {
@@ -85,15 +86,15 @@ export async function idleLoad({ ready, dataDir }: RunningCluster): Promise<Idle
     await delay(ms);
     return {
       cpuMs: (cpuSecondsOf(pid) ?? Number.NaN) * 1_000,
-      // Unlike `write_bytes`, this also counts on a memory file system. It includes the wake-ups of threads.
-      writtenBytes: Number(/^wchar: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, "utf8"))?.[1]),
+      writtenBytes: Number(/^write_bytes: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, "utf8"))?.[1]),
     };
   };
   const files = new Set(dataFilesOf(dataDir));
   const first = await sampleAfter(IDLE_DELAY_MS);
-  const middle = await sampleAfter(IDLE_PERIOD_MS);
+  if (first.writtenBytes === 0) throw new Error(`Linux counts no disk writes for ${dataDir}. Set TMPDIR to a disk.`);
+  const middle = await sampleAfter(FIRST_PERIOD_MS);
   const last = await sampleAfter(IDLE_PERIOD_MS);
-  const laterPeriods = RETENTION_CHECK_INTERVAL_MS / IDLE_PERIOD_MS - 1;
+  const laterPeriods = (RETENTION_CHECK_INTERVAL_MS - FIRST_PERIOD_MS) / IDLE_PERIOD_MS;
   return {
     cores: (middle.cpuMs - first.cpuMs + laterPeriods * (last.cpuMs - middle.cpuMs)) / RETENTION_CHECK_INTERVAL_MS,
     writtenBytes: last.writtenBytes - first.writtenBytes,
