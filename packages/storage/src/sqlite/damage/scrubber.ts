@@ -12,7 +12,7 @@ const STEP_BYTES = 1024 * 1024;
 /** Each pass may work this long before `scrubTimeShare` applies, so that a small directory is checked promptly. */
 const FREE_WORK_MS = 400;
 const PAUSE_MS_MAX = 30_000;
-const SAVE_INTERVAL_MS = 10_000;
+const SAVE_INTERVAL_MS = 60_000;
 
 export interface ScrubStats {
   /** Batch bytes verified since the start. */
