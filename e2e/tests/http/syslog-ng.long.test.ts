@@ -17,12 +17,12 @@ const ATTEMPTS = 4;
 const POLL = { timeout: 60_000, interval: 250 };
 /** Each has its own route, so that the metrics count their requests separately. */
 const DESTINATIONS = [
-  { topic: "lines", route: ":topic/values", path: "values?split=lines", options: "" },
+  { topic: "single", route: ":topic/values", path: "/topics/single/values?", options: "" },
   {
-    topic: "arrays",
+    topic: "batched",
     route: ":partition/values",
-    path: "partitions/0/values?split=array",
-    options: 'batch-lines(10) body-prefix("[") delimiter(",") body-suffix("]")',
+    path: "/topics/batched/partitions/0/values?split=lines&",
+    options: "batch-lines(10)",
   },
 ];
 
@@ -31,7 +31,7 @@ async function startSyslogNg(program: string, url: string) {
   const dataDir = dataDirectory("syslog-ng");
   const [port] = await freePorts(1);
   const destinations = DESTINATIONS.map(
-    ({ topic, path, options }) => `destination { http(url("${url}/topics/${topic}/${path}&timeout=1s") ${options}); };`,
+    ({ path, options }) => `destination { http(url("${url}${path}timeout=1s") ${options}); };`,
   );
   const config = `@version: 3.38
     options { time-reopen(1); use-dns(no); };

@@ -157,8 +157,9 @@ test("a write waits for a starting leader to load its topics", async () => {
   await expect.poll(() => h.engine.calls.length, { timeout: 10_000 }).toBeGreaterThan(0);
   await vi.advanceTimersByTimeAsync(2_300);
   expect(await response).toMatchObject({
-    status: 504,
+    status: 503,
     json: {
+      kafka_error: "REQUEST_TIMED_OUT",
       retriable: true,
       side_effects: "none",
       detail: expect.stringMatching(/^nothing was written within 2300 ms: /),

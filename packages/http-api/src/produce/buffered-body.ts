@@ -144,5 +144,7 @@ export function rangeOf(
 
 /** If all partitions failed, an unknown outcome takes precedence, so that clients do not retry by mistake. */
 function worst(failures: readonly (Problem & { records: number })[]): Problem {
-  return failures.find((problem) => problem.side_effects !== "none") ?? failures[0]!;
+  const problem = failures.find(({ side_effects: effects }) => effects !== "none") ?? failures[0]!;
+  // syslog-ng drops a record after three 504s, but retries a 503 until the outage ends.
+  return problem.status === 504 && problem.side_effects === "none" ? { ...problem, status: 503 } : problem;
 }
