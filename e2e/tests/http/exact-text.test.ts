@@ -122,7 +122,7 @@ beforeAll(async () => {
   await writeEveryWay();
 });
 afterAll(async () => {
-  await client?.close();
+  client?.close();
   await cluster?.stop();
 });
 
