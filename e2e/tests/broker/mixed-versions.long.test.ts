@@ -111,7 +111,7 @@ describeWith(earlierRelease(), "release 0.3.0", ({ entry: earlier }) => {
     const headers = { authorization: `Basic ${btoa(`${ready.security!.username}:${ready.security!.password}`)}` };
     const until = (status: number, url: string, init: RequestInit) =>
       waitFor(async () => (await fetch(url, init)).status === status, { what: `${status} from ${url}` });
-    const path = "/topics/led-by-old/values";
+    const path = "/topics/led-by-old/values?key=k";
     const write = { method: "POST", body: "x" };
     // The old nodes elect the controller.
     for (const id of [2, 3]) start(id, earlier);
@@ -122,7 +122,7 @@ describeWith(earlierRelease(), "release 0.3.0", ({ entry: earlier }) => {
     const body = JSON.stringify({ name: "hook", url: { topic: "led-by-old" } });
     const created = await fetch(`${upgraded}/tokens`, { method: "POST", headers, body });
     const { id, token } = (await created.json()) as CreatedApiToken;
-    const hook = `${path}?access_token=${token}`;
+    const hook = `${path}&access_token=${token}`;
     await expect.poll(async () => (await fetch(`${old}/tokens`, { headers })).text()).toContain(id);
     expect((await fetch(old + hook, write)).status).toBe(401);
     for (const text of [token, token.replace("_url_", "_api_")])
