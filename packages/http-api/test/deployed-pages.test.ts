@@ -82,6 +82,9 @@ test("HA28: each token's requests and records are limited, and the rejections ar
   clock.mockReturnValue(nowMs + 1_000);
   expect((await write(1)).status).toBe(201);
   expect(await counted("throttles")).toBe(before + 2);
+  clock.mockReturnValue(nowMs + 2_000);
+  const lines = { method: "POST", headers: { "content-type": "application/x-ndjson" }, body: "1\n2\n" };
+  expect((await send(slow, `/topics/${topic}/values`, lines)).status).toBe(503);
 });
 
 test("HS12: a beacon may include cookies, but they do not authenticate it", async () => {
