@@ -54,17 +54,14 @@ function envelope(topic: string, record: ConsumedRecord): string {
   return `${head.slice(0, -1)}${keyJson},${valueField(record)}${schemas === "{}" ? "}" : `,${schemas.slice(1)}`}`;
 }
 
-function valueField({ value, schema }: ConsumedRecord): string {
+function valueField({ value, schema, encoding }: ConsumedRecord): string {
   if (value === null) return '"value":null,"tombstone":true';
   if (!isUtf8(value)) return `"value_b64":"${value.toString("base64")}"`;
-  // A value with a schema stays embedded, because it is encoded again and not copied.
-  const text =
-    schema === undefined
-      ? value.toString()
-      : value
-          .toString()
-          .replace(/[\r\n]/g, " ")
-          .trim();
+  const text = value.toString();
+  // With --decode, JSON is always in `value`, and `text` has its exact form, as in an HTTP read.
+  const inline = encoding === "json" ? text.replace(/[\r\n]/g, " ").trim() : text;
+  if (inline !== text && inline !== "null")
+    return `"value":${inline}${schema === undefined ? `,"text":${JSON.stringify(text)}` : ""}`;
   // Embedded JSON would lose line breaks and surrounding spaces, and null would look like a tombstone.
   const canEmbed = text !== "null" && text === text.trim() && !/[\r\n]/.test(text) && isJson(text);
   return canEmbed ? `"value":${text}` : `"value_text":${JSON.stringify(text)}`;

@@ -63,6 +63,7 @@ function envelopeFields(line: Buffer, options: InputOptions): Map<string, string
   if (!text.startsWith("{") || !isJson(text))
     throw new CommandError('expected one JSON object per line, such as {"key":"a","value":{"n":1}}');
   const fields = memberSlices(text, 0);
+  restoreExactText(fields);
   const unknown = [...fields.keys()].find((name) => !FIELDS.has(name));
   if (unknown !== undefined)
     throw new CommandError(`unknown field ${JSON.stringify(unknown)}; the fields are ${ENVELOPE_MEMBERS.join(", ")}`);
@@ -82,6 +83,17 @@ function envelopeFields(line: Buffer, options: InputOptions): Map<string, string
   if (fields.get("timestamp") === "-1") fields.delete("timestamp");
   for (const name of READ_FIELDS) fields.delete(name);
   return fields;
+}
+
+/** Uses the `text` that `consume --decode` adds to JSON with line breaks, unless a script has since changed `value`. */
+function restoreExactText(fields: Map<string, string>): void {
+  const text: unknown = JSON.parse(fields.get("text") ?? "null");
+  if (typeof text !== "string" || !fields.has("value") || !isJson(text)) return;
+  if (fields.get("value") === text.replace(/[\r\n]/g, " ").trim()) {
+    fields.delete("value");
+    fields.set("value_text", fields.get("text")!);
+  }
+  fields.delete("text");
 }
 
 function withHeaders(json: string | undefined, added: readonly (readonly [string, string])[]): string {
