@@ -76,14 +76,14 @@ test("HA28: each token's requests and records are limited, and the rejections ar
   onTestFinished(() => clock.mockRestore());
   const write = (length: number) =>
     send(slow, RECORDS, { ...POST, body: JSON.stringify(Array.from({ length }, () => ({ value: 1 }))) });
-  expect([(await write(9)).status, (await write(2)).status]).toEqual([200, 429]);
+  expect([(await write(9)).status, (await write(100)).status, (await write(1)).status]).toEqual([200, 200, 429]);
   expect((await write(1)).headers.get("retry-after")).toBe("1");
   expect((await send(writer, RECORDS, POST)).status).toBe(201);
-  clock.mockReturnValue(nowMs + 1_000);
+  clock.mockReturnValue(nowMs + 100_000);
   expect((await write(1)).status).toBe(201);
   expect(await counted("throttles")).toBe(before + 2);
-  clock.mockReturnValue(nowMs + 2_000);
-  const lines = { method: "POST", headers: { "content-type": "application/x-ndjson" }, body: "1\n2\n" };
+  clock.mockReturnValue(nowMs + 101_000);
+  const lines = { method: "POST", headers: { "content-type": "application/x-ndjson" }, body: "1\n".repeat(102) };
   expect((await send(slow, `/topics/${topic}/values`, lines)).status).toBe(503);
 });
 

@@ -7,6 +7,8 @@ import { Sampler } from "../subscriptions/sampler.ts";
 
 export const DEFAULT_RATE_PER_SECOND = 100;
 const BURST_SECONDS = 10;
+/** An admitted batch may borrow this much. If it failed halfway, each retry would repeat its first records. */
+const CREDIT_SECONDS = 100;
 const BUCKETS_MAX = 10_000;
 
 export class UrlTokens {
@@ -26,14 +28,14 @@ export class UrlTokens {
     if (!bucket.take(performance.now())) return { problem: this.#throttle(perSecond) };
     let records = 0;
     const chargeRecord = () => {
-      if (++records > 1 && !bucket.take(performance.now())) throwProblem(this.#throttle(perSecond));
+      if (++records > 1 && !bucket.take(performance.now(), CREDIT_SECONDS)) throwProblem(this.#throttle(perSecond));
     };
     return { ...identity, chargeRecord };
   }
 
   #throttle(perSecond: number): Problem {
     this.throttledCount++;
-    const detail = `this token allows ${perSecond} requests or written records per second, and ${perSecond * BURST_SECONDS} at once`;
+    const detail = `this token allows ${perSecond} records per second, in batches up to ${perSecond * CREDIT_SECONDS}`;
     const hint = "retry later with fewer records, or create a URL token with a higher records_per_s";
     return httpProblem({
       status: 429,

@@ -11,12 +11,13 @@ export class Sampler {
     this.#tokens = this.#capacity;
   }
 
-  take(nowMs: number): boolean {
+  /** `creditSeconds` of future tokens may be taken too. */
+  take(nowMs: number, creditSeconds = 0): boolean {
     if (this.#atMs >= 0) {
       this.#tokens = Math.min(this.#capacity, this.#tokens + ((nowMs - this.#atMs) * this.#perSecond) / 1000);
     }
     this.#atMs = nowMs;
-    if (this.#tokens < 1) return false;
+    if (this.#tokens < 1 - creditSeconds * this.#perSecond) return false;
     this.#tokens--;
     return true;
   }
