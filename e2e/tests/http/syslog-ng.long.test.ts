@@ -12,9 +12,12 @@ import { freePorts } from "../../fixtures/system/free-ports.ts";
 import { describeWith } from "../../fixtures/system/prerequisite.ts";
 
 const LINES = Array.from({ length: 300 }, (_, n) => `{"line":${n}}`);
-/** syslog-ng drops a batch after three attempts with certain statuses, so the outage must outlast them. */
-const ATTEMPTS = 4;
-const POLL = { timeout: 60_000, interval: 250 };
+const TIMINGS = [
+  { title: "default settings", query: "", reopen: "", attempts: 1 },
+  // syslog-ng drops a batch after three attempts with certain statuses, which takes minutes by default.
+  { title: "many short attempts", query: "timeout=1s", reopen: "time-reopen(1);", attempts: 4 },
+];
+const POLL = { timeout: 120_000, interval: 250 };
 /** Each has its own route, so that the metrics count their requests separately. */
 const DESTINATIONS = [
   { topic: "single", route: ":topic/values", path: "/topics/single/values?", options: "" },
@@ -26,15 +29,14 @@ const DESTINATIONS = [
   },
 ];
 
-/** Retries and response actions have their defaults. `timeout` and `time-reopen` only shorten each attempt. */
-async function startSyslogNg(program: string, url: string) {
+async function startSyslogNg(program: string, url: string, { query, reopen }: (typeof TIMINGS)[number]) {
   const dataDir = dataDirectory("syslog-ng");
   const [port] = await freePorts(1);
   const destinations = DESTINATIONS.map(
-    ({ path, options }) => `destination { http(url("${url}${path}timeout=1s") ${options}); };`,
+    ({ path, options }) => `destination { http(url("${url}${path}${query}") ${options}); };`,
   );
   const config = `@version: 3.38
-    options { time-reopen(1); use-dns(no); };
+    options { ${reopen} use-dns(no); };
     log { source { network(ip("127.0.0.1") port(${port}) flags(no-parse)); }; ${destinations.join(" ")} };`;
   writeFileSync(join(dataDir, "cfgfile"), config);
   const files = ["cfgfile", "persist-file", "pidfile", "control"].map((name) => `--${name}=${join(dataDir, name)}`);
@@ -43,10 +45,10 @@ async function startSyslogNg(program: string, url: string) {
 }
 
 describeWith(installed("syslog-ng", ["/usr/sbin"]), "syslog-ng", ({ path: program }) => {
-  test("UP2 no line is lost in a broker outage", { timeout: 240_000 }, async () => {
+  test.each(TIMINGS)("UP2 no line is lost in a broker outage: $title", { timeout: 240_000 }, async (timing) => {
     await using cluster = await startCluster({ args: ["--brokers", "1"] });
     for (const { topic } of DESTINATIONS) await createTopic(cluster, topic);
-    await using shipper = await startSyslogNg(program, cluster.url);
+    await using shipper = await startSyslogNg(program, cluster.url, timing);
     const log = (lines: readonly string[]) =>
       once(connect(shipper.port, "127.0.0.1").end(`${lines.join("\n")}\n`), "close");
     const expectStored = async (lines: readonly string[]) => {
@@ -68,7 +70,7 @@ describeWith(installed("syslog-ng", ["/usr/sbin"]), "syslog-ng", ({ path: progra
     const before = await Promise.all(DESTINATIONS.map(({ route }) => requests(route)));
     await log(LINES.slice(100, 200));
     for (const [index, { route }] of DESTINATIONS.entries())
-      await expect.poll(() => requests(route), POLL).toBeGreaterThanOrEqual(before[index]! + ATTEMPTS);
+      await expect.poll(() => requests(route), POLL).toBeGreaterThanOrEqual(before[index]! + timing.attempts);
     await cluster.control("/brokers/1/restart");
     await log(LINES.slice(200));
     await expectStored(LINES);
