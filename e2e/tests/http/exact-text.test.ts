@@ -85,10 +85,11 @@ async function writeEveryWay(): Promise<void> {
   });
   await producer.disconnect();
   const exported = await call(`${T}/search?order=oldest&download=ndjson`);
+  await cli("produce texts --format envelopes", await cli("consume texts --exit-at-end --json --decode"));
   await cli("produce texts --format envelopes", exported);
   await call(`${T}/records`, exported, NDJSON);
   await call(`${T}/records`, `[${ROWS.map(envelopeOf).join()}]`);
-  written.push(...ROWS, ...ROWS, ...ROWS, ...ROWS);
+  written.push(...ROWS, ...ROWS, ...ROWS, ...ROWS, ...ROWS);
 
   await client.produce(
     "texts",
