@@ -76,15 +76,30 @@ test("HA28: each token's requests and records are limited, and the rejections ar
   onTestFinished(() => clock.mockRestore());
   const write = (length: number) =>
     send(slow, RECORDS, { ...POST, body: JSON.stringify(Array.from({ length }, () => ({ value: 1 }))) });
-  expect([(await write(9)).status, (await write(100)).status, (await write(1)).status]).toEqual([200, 200, 429]);
-  expect((await write(1)).headers.get("retry-after")).toBe("1");
+  expect(JSON.parse((await write(101)).text)).toMatchObject({ status: 413, retriable: false });
+  expect([(await write(8)).status, (await write(100)).status, (await write(1)).status]).toEqual([200, 200, 429]);
+  expect((await write(1)).headers.get("retry-after")).toBe("100");
   expect((await send(writer, RECORDS, POST)).status).toBe(201);
   clock.mockReturnValue(nowMs + 100_000);
   expect((await write(1)).status).toBe(201);
-  expect(await counted("throttles")).toBe(before + 2);
-  clock.mockReturnValue(nowMs + 101_000);
-  const lines = { method: "POST", headers: { "content-type": "application/x-ndjson" }, body: "1\n".repeat(102) };
-  expect((await send(slow, `/topics/${topic}/values`, lines)).status).toBe(503);
+  expect(await counted("throttles")).toBe(before + 3);
+});
+
+test.each([
+  ["its rate allows the rest", { records: 112, taken: 112, failed: 0 }],
+  ["its token is revoked", { taken: 110, error: { status: 401 } }],
+])("HA28: a stream beyond the credit waits until %s", async (_, expected) => {
+  const slow = await apiToken({ url: { topic, records_per_s: 1 } });
+  const before = await counted("slowdowns");
+  const nowMs = Math.ceil(performance.now());
+  const clock = vi.spyOn(performance, "now").mockReturnValue(nowMs);
+  onTestFinished(() => clock.mockRestore());
+  const lines = { method: "POST", headers: { prefer: "return=minimal" }, body: "1\n".repeat(112) };
+  const response = send(slow, `/topics/${topic}/values?split=lines`, lines);
+  await expect.poll(() => counted("slowdowns")).toBe(before + 1);
+  if ("error" in expected) await fetch(`${site.url}/tokens/${slow.id}`, { method: "DELETE", headers: site.headers });
+  else clock.mockReturnValue(nowMs + 2_000);
+  expect(JSON.parse((await response).text)).toMatchObject(expected);
 });
 
 test("HS12: a beacon may include cookies, but they do not authenticate it", async () => {

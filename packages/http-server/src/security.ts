@@ -35,8 +35,10 @@ export interface Identity {
   readonly recordLimit?: RecordLimit;
   /** The caller is a page whose origin is limited to records, whatever its credentials allow (HS11). */
   readonly isRecordsOnly?: boolean;
-  /** Set by a token in the URL. Call it for each record to be written; it throws at the token's rate limit. */
-  readonly chargeRecord?: () => void;
+  /** Set by a token in the URL. Charges all records of a buffered body to its rate limit, or none and throws. */
+  readonly chargeBatch?: (count: number) => void;
+  /** Likewise for the next record of a stream, which must wait if this returns false. */
+  readonly admitRecord?: () => boolean;
   /** Wall clock; null if the credential does not expire. */
   readonly expiresMs: number | null;
   /**

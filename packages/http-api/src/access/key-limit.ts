@@ -52,7 +52,7 @@ export function allowsKey(limit: KeyLimit | undefined, key: Uint8Array | null): 
  * record as it will be stored, after any schema encoding. Null if the caller has no page token.
  */
 export function pageWriteCheck(
-  identity: Pick<Identity, "method" | "recordLimit" | "chargeRecord">,
+  identity: Pick<Identity, "method" | "recordLimit">,
   topic: string,
 ): ((record: NewRecord) => NewRecord) | null {
   if (identity.method !== "page-token") return null;
@@ -64,7 +64,6 @@ export function pageWriteCheck(
     if (record.headers.some(({ key }) => key.toLowerCase() === SENDER_HEADER)) throwProblem(RESERVED_HEADER);
     const denial = keyWriteDenial(limit, record);
     if (denial !== null) throwProblem(denial);
-    identity.chargeRecord?.();
     return sender === null ? record : { ...record, headers: [...record.headers, sender] };
   };
 }

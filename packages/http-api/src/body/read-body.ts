@@ -46,6 +46,11 @@ export function rejectBody(request: IncomingMessage, problem: Problem): void {
   if (!request.complete) abortBody(request.socket, problem.detail);
 }
 
+export function throwIfInterrupted(request: IncomingMessage): void {
+  if (rejectedBodies.has(request) || request.socket.destroyed)
+    throw rejectedBodies.get(request) ?? new IncompleteBodyError("the connection closed");
+}
+
 /**
  * Yields decompressed chunks as they arrive. Leaving the loop stops reading. Throws `ProblemError` or
  * `IncompleteBodyError`.

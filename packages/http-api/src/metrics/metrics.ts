@@ -31,6 +31,7 @@ export function instrument(app: FastifyInstance, context: HttpContext): void {
     () => tokens?.rejectedCount ?? 0,
   );
   counter("vitrine_http_url_token_throttles", "Rejections at a token's rate limit", () => tokens?.throttledCount ?? 0);
+  counter("vitrine_http_url_token_slowdowns", "Uploads slowed to a token's rate", () => tokens?.slowedCount ?? 0);
   const requests = new RequestCounts(registry);
   app.addHook("onResponse", (request, reply, done) => {
     if (!isDispatched(request))

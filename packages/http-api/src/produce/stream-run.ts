@@ -6,8 +6,8 @@ import type { FastifyRequest } from "fastify";
 import { httpProblem } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
 import { pageWriteCheck } from "../access/key-limit.ts";
-import { IncompleteBodyError, bodyChunks } from "../body/read-body.ts";
-import { awaitPartitions, type NewRecord, type Producer, recordCheck, sizeOf } from "@vitrine/kafka-client";
+import { IncompleteBodyError, bodyChunks, throwIfInterrupted } from "../body/read-body.ts";
+import { awaitPartitions, type NewRecord, type Producer, recordCheck, sizeOf, sleep } from "@vitrine/kafka-client";
 import { expectedProblem, problemOf } from "@vitrine/operations";
 import type { BodySplitter } from "../body/body-splitter.ts";
 import { Latch } from "../latch.ts";
@@ -19,6 +19,7 @@ import type { ReceiptSink } from "./receipts.ts";
 import { partitionFor, withDelay, type WriteOptions } from "./write-options.ts";
 
 const PENDING_RECORDS_MAX = 200_000;
+const RATE_PAUSE_MS_MAX = 200;
 
 export interface StreamReceipts extends ReceiptSink {
   /** Called after receipts were added. */
@@ -84,20 +85,33 @@ export class StreamRun<Piece> {
       for await (const chunk of bodyChunks(request.raw, bodyLimits)) {
         this.isWaitingForSender = false;
         this.bytes += chunk.length;
-        await this.#produce(await splitter.push(chunk), request);
+        await this.#produceAtRate(await splitter.push(chunk), request);
         if (splitter.overflow) break;
         await this.#waitForCapacity();
         this.isWaitingForSender = true;
       }
       if (!splitter.overflow) {
-        if (splitter.flush) await this.#produce(await splitter.flush(), request);
-        await this.#produce(await splitter.end(), request);
+        if (splitter.flush) await this.#produceAtRate(await splitter.flush(), request);
+        await this.#produceAtRate(await splitter.end(), request);
       }
       if (splitter.overflow) this.streamError = this.#tooLong(limits.recordBytes);
     } catch (error) {
       this.streamError = this.#streamProblem(error);
     }
     await this.#drain();
+  }
+
+  /** HA28. The pauses are random, so that concurrent uploads share their token's rate. */
+  async #produceAtRate(pieces: readonly Piece[], request: FastifyRequest): Promise<void> {
+    const { admitRecord } = request.identity;
+    if (admitRecord === undefined) return this.#produce(pieces, request);
+    for (let from = 0, to = 0; ; from = to) {
+      while (to < pieces.length && admitRecord()) to++;
+      await this.#produce(pieces.slice(from, to), request);
+      if (to === pieces.length) return;
+      await sleep(Math.random() * RATE_PAUSE_MS_MAX);
+      throwIfInterrupted(request.raw);
+    }
   }
 
   async #produce(pieces: readonly Piece[], request: FastifyRequest): Promise<void> {

@@ -176,6 +176,7 @@ function produceAllowed(request: WriteRequest, reply: FastifyReply, given: Buffe
   const check = pageWriteCheck(request.identity, given.topic.name);
   const write =
     check === null ? given : { ...given, records: given.records.map((one) => ({ ...one, record: check(one.record) })) };
+  request.identity.chargeBatch?.(write.records.length);
   if (write.records.some(needsPlan)) return produceWithTombstones(request, reply, write);
   return produceBatches(request.services.producer, reply, write);
 }

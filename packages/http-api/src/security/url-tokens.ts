@@ -1,6 +1,6 @@
 /** The rate limits of tokens in URLs, and the counts of their rejections (HA28). */
 import { hash } from "node:crypto";
-import { httpProblem, type Problem } from "@vitrine/api";
+import { httpProblem } from "@vitrine/api";
 import type { Authentication, Identity } from "@vitrine/http-server";
 import { throwProblem } from "@vitrine/operations";
 import { Sampler } from "../subscriptions/sampler.ts";
@@ -14,6 +14,7 @@ const BUCKETS_MAX = 10_000;
 export class UrlTokens {
   rejectedCount = 0;
   throttledCount = 0;
+  slowedCount = 0;
   /** Least recently used first. */
   readonly #buckets = new Map<string, Sampler>();
 
@@ -25,25 +26,29 @@ export class UrlTokens {
     this.#buckets.delete(key);
     this.#buckets.set(key, bucket);
     if (this.#buckets.size > BUCKETS_MAX) this.#buckets.delete(this.#buckets.keys().next().value!);
-    if (!bucket.take(performance.now())) return { problem: this.#throttle(perSecond) };
-    let records = 0;
-    const chargeRecord = () => {
-      if (++records > 1 && !bucket.take(performance.now(), CREDIT_SECONDS)) throwProblem(this.#throttle(perSecond));
+    if (!bucket.take(performance.now())) return this.#reject(perSecond, bucket);
+    let [records, isSlowed] = [0, false];
+    const admitRecord = () => {
+      if (++records === 1 || bucket.take(performance.now(), CREDIT_SECONDS)) return true;
+      if (!isSlowed) this.slowedCount++;
+      isSlowed = true;
+      return false;
     };
-    return { ...identity, chargeRecord };
+    const chargeBatch = (count: number) => {
+      const canFit = count <= perSecond * CREDIT_SECONDS;
+      if (canFit && bucket.take(performance.now(), CREDIT_SECONDS, count - 1)) return;
+      const { problem, headers } = this.#reject(perSecond, bucket, canFit);
+      throwProblem(problem, headers);
+    };
+    return { ...identity, admitRecord, chargeBatch };
   }
 
-  #throttle(perSecond: number): Problem {
+  #reject(perSecond: number, bucket: Sampler, retriable = true) {
     this.throttledCount++;
     const detail = `this token allows ${perSecond} records per second, in batches up to ${perSecond * CREDIT_SECONDS}`;
-    const hint = "retry later with fewer records, or create a URL token with a higher records_per_s";
-    return httpProblem({
-      status: 429,
-      slug: "token-rate",
-      title: "Rate limit exceeded",
-      detail,
-      hint,
-      retriable: true,
-    });
+    const hint = `${retriable ? "retry later" : "split the batch"}, or create a URL token with a higher records_per_s`;
+    const status = retriable ? 429 : 413;
+    const problem = httpProblem({ status, slug: "token-rate", title: "Rate limit exceeded", detail, hint, retriable });
+    return { problem, ...(retriable && { headers: { "retry-after": String(Math.ceil(bucket.waitSeconds)) } }) };
   }
 }

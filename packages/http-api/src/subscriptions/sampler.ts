@@ -12,13 +12,18 @@ export class Sampler {
   }
 
   /** `creditSeconds` of future tokens may be taken too. */
-  take(nowMs: number, creditSeconds = 0): boolean {
+  take(nowMs: number, creditSeconds = 0, count = 1): boolean {
     if (this.#atMs >= 0) {
       this.#tokens = Math.min(this.#capacity, this.#tokens + ((nowMs - this.#atMs) * this.#perSecond) / 1000);
     }
     this.#atMs = nowMs;
-    if (this.#tokens < 1 - creditSeconds * this.#perSecond) return false;
-    this.#tokens--;
+    if (this.#tokens < count - creditSeconds * this.#perSecond) return false;
+    this.#tokens -= count;
     return true;
+  }
+
+  /** From the last `take` until there is a token without credit. */
+  get waitSeconds(): number {
+    return (1 - this.#tokens) / this.#perSecond;
   }
 }
