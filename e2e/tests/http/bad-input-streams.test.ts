@@ -82,15 +82,16 @@ describe("malformed and truncated streams", () => {
     },
   );
 
-  test("an oversized line ends the stream with an error receipt, and the earlier lines are written", async () => {
+  test("an oversized line gets an error receipt, and the other lines are written", async () => {
     const socket = await openUpload("/topics/long-line/values?split=lines", "text/plain");
     socket.writeChunk("short\n");
     for (let i = 0; i < 40; i++) socket.writeChunk("x".repeat(64 << 10));
-    const received = await socket.until((bytes) => bytes.includes('"error"'), "the receipt of the long line");
+    socket.writeChunk("\nlater\n");
+    const received = await socket.until((bytes) => receiptCount(bytes) === 3, "three receipts");
     expect(received.toString()).toMatch(/"status":413/);
     socket.destroy();
     await barrier("long-line");
-    expect(await valuesOf(cluster, "long-line")).toEqual(["short", "barrier"]);
+    expect(await valuesOf(cluster, "long-line")).toEqual(["short", "later", "barrier"]);
   });
 
   test("a record over max.message.bytes in a stream fails alone", async () => {

@@ -14,6 +14,7 @@ const RS = 0x1e;
 export class RecordSplitter {
   readonly #findBreak: FindBreak;
   readonly #recordBytesMax: number;
+  readonly #keptBytes: number;
   #held: Uint8Array[] = [];
   /** No record precedes the first RS of a sequence. */
   #skipsEmpty: boolean;
@@ -24,10 +25,12 @@ export class RecordSplitter {
   /** A record exceeded the limit. All later input is ignored. */
   overflow = false;
 
-  constructor(mode: SplitMode | FindBreak, recordBytesMax = Infinity) {
+  /** A record longer than `keptBytes` may lose bytes, but stays longer than that. The caller must reject it. */
+  constructor(mode: SplitMode | FindBreak, recordBytesMax = Infinity, keptBytes = Infinity) {
     const separator = mode === "lines" ? LF : RS;
     this.#findBreak = typeof mode === "function" ? mode : (chunk, from) => chunk.indexOf(separator, from);
     this.#recordBytesMax = recordBytesMax;
+    this.#keptBytes = keptBytes;
     this.#skipsEmpty = mode === "json-seq";
   }
 
@@ -58,7 +61,8 @@ export class RecordSplitter {
     this.heldBytes += restBytes;
     this.overflow = this.heldBytes > this.#recordBytesMax;
     if (this.overflow) this.#held = [];
-    else if (restBytes > 0) this.#held.push(chunk.subarray(from, from + restBytes));
+    else if (restBytes > 0 && this.heldBytes - restBytes <= this.#keptBytes)
+      this.#held.push(chunk.subarray(from, from + restBytes));
     return records;
   }
 

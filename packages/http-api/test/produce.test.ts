@@ -148,11 +148,30 @@ test("the body limit applies before and after decompression", async () => {
       status: 400,
       json: { type: "/problems/body-cut", retriable: false, side_effects: "none" },
     });
-  const stream = await h.send("POST", "/topics/t/values", `1\n${"2".repeat(101)}\n3\n`, ndjson);
+  const stream = await h.send("POST", "/topics/t/values", `1\n${"2".repeat(6_401)}\n3\n`, ndjson);
   expect(stream).toMatchObject({
     status: 413,
     json: { receipts: [{ n: 0, offset: 0 }], error: { status: 413 }, records: 1, taken: 1 },
   });
+});
+
+test.each([
+  ["values?split=lines", "text/plain", "\n"],
+  ["values", "application/x-ndjson", "\n"],
+  ["records", "application/json-seq", "\x1e"],
+])("UP7: an oversized line fails alone (%s, %s)", async (path, type, separator) => {
+  const h = await serve({ limits: { recordBytes: 100 } });
+  const body = [101, 100, 5_000, 20, 101].map((length) => '{"value":1}'.padEnd(length)).join(separator);
+  const { status, text } = await h.send("POST", `/topics/t/${path}`, body, { "content-type": type });
+  const skipped = { error: { status: 413 } };
+  expect(status).toBe(200);
+  expect(JSON.parse(`[${text.trim().replaceAll("\n", ",")}]`)).toMatchObject([
+    skipped,
+    { offset: 0 },
+    skipped,
+    { offset: 1 },
+    skipped,
+  ]);
 });
 
 test("a truncated compressed stream produces its complete records, and gets 400 with their receipts", async () => {

@@ -76,3 +76,9 @@ test("binary content is not transcoded", () => {
   const splitter = new LineBodySplitter({ ...TEXT, content: "bytes" });
   expect(splitter.push(Buffer.from([0xef, 0xbb, 0xbf, 0xff, 0x0a]))).toEqual([Buffer.from([0xef, 0xbb, 0xbf, 0xff])]);
 });
+
+test("UP7: an oversized line is not buffered, and what is left of it is still oversized", () => {
+  const bytes = Buffer.from(`\n\ufeff[${"1,".repeat(2_000)}1]\n2`);
+  const chunks = Array.from(bytes, (byte) => Buffer.of(byte));
+  expect(cut(NDJSON, chunks).map((line) => line.length)).toEqual([0, NDJSON.recordBytes + 1, 1]);
+});

@@ -4,7 +4,7 @@
  */
 import { httpProblem } from "@vitrine/api";
 import { RecordSplitter, type SplitMode } from "@vitrine/formats/lines";
-import { throwProblem } from "@vitrine/operations";
+import { rejectRequest, throwProblem } from "@vitrine/operations";
 import { opensArray, skipSpace } from "./json-scanner.ts";
 import { LineEnds } from "./line-ends.ts";
 import type { LineEndRule } from "./line-ends.ts";
@@ -12,6 +12,9 @@ import type { BodySplitter } from "./body-splitter.ts";
 import { Utf8Converter } from "./text-encoding.ts";
 
 const CR = 0x0d;
+const BOM_BYTES = 3;
+/** A line of this many times the limit ends the upload, because it may be endless. */
+const SKIP_FACTOR = 64;
 
 export interface LineBodyOptions {
   readonly mode: SplitMode;
@@ -34,7 +37,11 @@ export class LineBodySplitter implements BodySplitter<Uint8Array> {
 
   constructor(options: LineBodyOptions) {
     this.#options = options;
-    this.#splitter = new RecordSplitter(options.mode, options.recordBytes);
+    this.#splitter = new RecordSplitter(
+      options.mode,
+      options.recordBytes * SKIP_FACTOR,
+      options.recordBytes + BOM_BYTES,
+    );
     this.#converter = options.content === "bytes" ? null : new Utf8Converter(options.charset);
     this.#ends = options.ends === null ? null : new LineEnds(options.ends);
   }
@@ -55,6 +62,13 @@ export class LineBodySplitter implements BodySplitter<Uint8Array> {
     return [...lines, this.#options.content === "json" ? withoutBom(last) : last];
   }
 
+  /** Every line must pass through this, because an oversized one is incomplete (UP7). */
+  checked(line: Uint8Array): Uint8Array {
+    if (line.length <= this.#options.recordBytes) return line;
+    const detail = `the line is longer than ${this.#options.recordBytes} bytes; shorten it, or send it as a whole body`;
+    return rejectRequest({ status: 413, slug: "record-too-large", title: "Record too large", detail });
+  }
+
   #split(text: Uint8Array): readonly Uint8Array[] {
     const rawLines = this.#splitter.push(this.#ends === null ? text : this.#ends.push(text));
     const lines = this.#options.content === "json" ? rawLines.map(withoutBom) : rawLines;
@@ -62,7 +76,8 @@ export class LineBodySplitter implements BodySplitter<Uint8Array> {
       const first = lines.find((line) => skipSpace(line, 0, line.length) < line.length);
       if (first !== undefined) {
         this.#begun = true;
-        if (this.#options.content === "json" && this.#options.mode === "lines" && opensArray(first))
+        const { content, mode, recordBytes } = this.#options;
+        if (content === "json" && mode === "lines" && first.length <= recordBytes && opensArray(first))
           throwProblem(ARRAY);
       } else if (this.#splitter.overflow) this.#checkLineEnds(text);
     }
@@ -79,7 +94,7 @@ export class LineBodySplitter implements BodySplitter<Uint8Array> {
 
 /** Strips a byte-order mark, which concatenated files can have at the start of any line. */
 function withoutBom(line: Uint8Array): Uint8Array {
-  return line[0] === 0xef && line[1] === 0xbb && line[2] === 0xbf ? line.subarray(3) : line;
+  return line[0] === 0xef && line[1] === 0xbb && line[2] === 0xbf ? line.subarray(BOM_BYTES) : line;
 }
 
 const ARRAY = httpProblem({

@@ -225,12 +225,8 @@ export class StreamRun<Piece> {
   }
 
   #tooLong(limit: number): Problem {
-    return this.#ended(
-      413,
-      "record-too-large",
-      "Record too large",
-      `record ${this.records} is longer than ${limit} bytes`,
-    );
+    const what = `record ${this.records} is longer than ${limit} bytes`;
+    return this.#ended(413, "record-too-large", "Record too large", what);
   }
 
   #streamProblem(error: unknown): Problem {

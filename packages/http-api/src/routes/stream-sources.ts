@@ -76,20 +76,17 @@ export function valueSource(body: ValuesBody): StreamSource<Uint8Array> | null {
   if (split === "array") return { splitter: arrayBodySplitter(type.charset), parse: bare };
   const splitter = jsonSplitter(body);
   if (splitter !== null)
-    return { splitter, parse: (text, nowMs) => (isBlank(text) ? null : bare(jsonValue(text), nowMs)) };
+    return {
+      splitter,
+      parse: (text, nowMs) => (isBlank(splitter.checked(text)) ? null : bare(jsonValue(text), nowMs)),
+    };
   if (split === undefined) return null;
   if (!LINES.has(type.name)) throwProblem(notSplit(split, "text/plain", type));
   const content = type.name === "application/octet-stream" ? "bytes" : "text";
-  return {
-    splitter: new LineBodySplitter({
-      mode: "lines",
-      content,
-      ends: split === "newlines" ? "any" : null,
-      charset: type.charset,
-      recordBytes,
-    }),
-    parse: content === "text" ? (line, nowMs) => bare(textLine(line), nowMs) : bare,
-  };
+  const ends = split === "newlines" ? "any" : null;
+  const lines = new LineBodySplitter({ mode: "lines", content, ends, charset: type.charset, recordBytes });
+  const valueOf = content === "text" ? textLine : (line: Uint8Array) => line;
+  return { splitter: lines, parse: (line, nowMs) => bare(valueOf(lines.checked(line)), nowMs) };
 }
 
 function notSplit(split: string, takes: string, { name }: MediaType) {
@@ -104,7 +101,10 @@ export function envelopeSource(
 ): StreamSource<Uint8Array> | null {
   const splitter = jsonSplitter(body);
   if (splitter === null) return null;
-  return { splitter, parse: (text, nowMs) => (isBlank(text) ? null : withKey(parseRecordLine(text, nowMs))) };
+  return {
+    splitter,
+    parse: (text, nowMs) => (isBlank(splitter.checked(text)) ? null : withKey(parseRecordLine(text, nowMs))),
+  };
 }
 
 function jsonSplitter({ type: { name, charset }, recordBytes }: JsonBody): LineBodySplitter | null {
