@@ -347,3 +347,18 @@ test("a stopping server closes the connection of a finished tail, although the c
   await Promise.all([app.close(), once(socket, "close")]);
   expect(text).toMatch(/\r\n0\r\n\r\n$/);
 });
+
+test("an EventSource past the end continues after a gap, and other clients get an error", async () => {
+  const path = "/topics/restored/records?cursor=0:999";
+  await h.send("POST", "/topics/restored/values", "kept");
+  const read = (headers: Record<string, string>) => until(path, headers, (seen) => seen.includes("caught_up"));
+  expect(await read({ ...sse, "cache-control": "no-cache" })).toMatch(
+    /"from":999,"to":1,"reason":"truncated".*caught_up/s,
+  );
+  expect(await read(sse)).toContain("OFFSET_OUT_OF_RANGE");
+});
+
+test("an EventSource on /values is rejected without waiting for the topic", async () => {
+  const { json } = await h.send("GET", "/topics/absent/values", undefined, { ...sse, "cache-control": "no-cache" });
+  expect(json).toMatchObject({ status: 406, detail: expect.stringContaining("/records?events=unnamed") });
+});

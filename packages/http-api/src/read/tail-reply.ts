@@ -3,7 +3,7 @@ import type { FastifyReply, FastifyRequest } from "fastify";
 import { formatCursor, formatPosition } from "@vitrine/api";
 import { objectOf, lagOf } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
-import { FIRST_RECORD_ID, problemText, RETRY_MS } from "../errors/error-reply.ts";
+import { FIRST_RECORD_ID, isEventSource, problemText, RETRY_MS } from "../errors/error-reply.ts";
 import type { RequestContext } from "../options.ts";
 import { earlierPositions } from "@vitrine/kafka-client";
 import { RecordDecoder } from "../schemas/decoded-records.ts";
@@ -50,7 +50,7 @@ export async function followSse(
   options: ReadOptions,
   { ids: withIds = true, events }: Pick<ReadQuery, "ids" | "events">,
 ): Promise<void> {
-  const tail = await open(context, topic, options);
+  const tail = await open(context, topic, options, isEventSource(exchange.request));
   const out = new StreamReply(exchange.request, exchange.reply, "text/event-stream");
   out.endIfRevoked((problem) => `event: error\ndata: ${problemText(problem)}\n`);
   out.write(`: connected\nretry: ${RETRY_MS}\n\n`);
@@ -192,10 +192,10 @@ export async function followValues(
   out.end();
 }
 
-async function open(context: RequestContext, { name: topic }: TopicInfo, options: ReadOptions): Promise<TailReader> {
+async function open(context: RequestContext, { name: topic }: TopicInfo, options: ReadOptions, resetsPastEnd = false) {
   const { whole, partitions, isolation, filter, start } = options;
   const terms = { topic, isolation, filter, fetchBytes: FETCH_BYTES, isLimited: true, ...(!whole && { partitions }) };
-  return (await TailReader.open(context, terms, start)).reader;
+  return (await TailReader.open(context, { ...terms, resetsPastEnd }, start)).reader;
 }
 
 function decoderOf(context: RequestContext, topic: TopicInfo, { format, serdes }: ReadOptions): RecordDecoder | null {

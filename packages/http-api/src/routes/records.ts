@@ -2,7 +2,7 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { formatCursor, isBackwardCursor, ReadReply, strictObject } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
-import { throwProblem } from "@vitrine/operations";
+import { rejectRequest, throwProblem } from "@vitrine/operations";
 import Type from "typebox";
 import { keyFilterDenial, keyLimitOf } from "../access/key-limit.ts";
 import { onTopic } from "../access/permissions.ts";
@@ -228,6 +228,10 @@ async function keyed(
 }
 
 async function values(gate: TailGate, request: ReadRequest, reply: FastifyReply) {
+  if ((request.query.accept ?? request.headers.accept) === "text/event-stream") {
+    const detail = "server-sent events cannot carry bare values exactly; use /records?events=unnamed";
+    rejectRequest({ status: 406, slug: "not-acceptable", title: "Not acceptable", detail });
+  }
   const { context } = request;
   const known = await findTopicToRead(context.engine, request);
   const type = negotiate(request.headers.accept, request.query.accept, ValueTypes);

@@ -19,7 +19,10 @@ export interface OpenedReader {
 }
 
 export interface ReaderOptions
-  extends MemberOptions, Pick<TailOptions, "fetchBytes" | "prefetchBytes">, Pick<HistoryQuery, "matches"> {
+  extends
+    MemberOptions,
+    Pick<TailOptions, "fetchBytes" | "prefetchBytes" | "resetsPastEnd">,
+    Pick<HistoryQuery, "matches"> {
   /** Ends the search for the start. */
   readonly signal?: AbortSignal;
   /** Its own consumer counts against the limit on private streams. */

@@ -33,6 +33,8 @@ export interface TailOptions {
   readonly fetchBytes?: number;
   /** Fetching continues until this much is buffered. Default: any record stops it. */
   readonly prefetchBytes?: number;
+  /** Any start past the end is a gap, not an error, for a reader that would retry it forever. */
+  readonly resetsPastEnd?: boolean;
 }
 
 export type TailEvent =
@@ -245,7 +247,7 @@ export class RecordTail {
     const { from, reason } = reset;
     if (reason === "topic_recreated") this.#isCaughtUp = false;
     // Without an epoch, the position was never in the log: the reader requested an offset that does not exist yet.
-    if (reason === "beyond_end" && from.epoch < 0)
+    if (reason === "beyond_end" && from.epoch < 0 && this.#options.resetsPastEnd !== true)
       return { type: "error", failure: outsideLog(batch, from.offset, log!) };
     const gap = { partition, from: from.offset, to: next.offset, next };
     return { type: "gap", ...gap, reason: reason === "beyond_end" ? "truncated" : reason };
