@@ -255,6 +255,7 @@ test("HA12: an SSO user's tokens have its group's role on every port, in a servi
   const env = { VITRINE_URL: cluster.url, VITRINE_CA_FILE: cluster.security.ca_file, VITRINE_TOKEN: created.token };
   const { run } = await commandLine(() => ({ cwd: directory, env }));
   expect(await run(["tokens", "revoke", created.id])).toMatchObject({ code: 0 });
+  expect((await run(["tokens", "url", "absent"])).stderr).toContain("Topic absent does not exist");
   for (const headers of [api, page]) await everywhere("/topics/orders", headers, 401);
 });
 

@@ -23,7 +23,14 @@ import {
   type AuthenticatorOptions,
   clientAddress,
 } from "./authenticator.ts";
-import { INVALID_TOKEN, NODES_ONLY, NOT_LOADED, unavailable } from "./rejections.ts";
+import {
+  INVALID_TOKEN,
+  NO_CREDENTIALS,
+  NODES_ONLY,
+  NOT_A_URL_TOKEN_ROUTE,
+  NOT_LOADED,
+  unavailable,
+} from "./rejections.ts";
 
 export interface ApiSecurityOptions
   extends Omit<AuthenticatorOptions, "isHttps">, Pick<HttpSecurity, "tls" | "nodeTls"> {
@@ -58,7 +65,10 @@ export function createApiSecurity(options: ApiSecurityOptions): ApiSecurity {
     )
       return authenticator.authenticateUrlToken(token, request);
     const credentials = credentialsIn(request.headers);
-    if (credentials?.kind !== "node") return authenticator?.authenticate(request, credentials) ?? anonymous(request);
+    if (credentials?.kind !== "node") {
+      const result = authenticator?.authenticate(request, credentials) ?? anonymous(request);
+      return result === NO_CREDENTIALS && token !== undefined ? NOT_A_URL_TOKEN_ROUTE : result;
+    }
     const principal = principalOfNodeAuthorization(secret, credentials.authorization);
     if (principal !== null) return unverified(principal, "node");
     const reason = "invalid node assertion; check that the hosts have the same cluster secret and time";

@@ -50,6 +50,13 @@ export const NOT_FOR_URLS = unauthenticated(
   "create one with vitrine tokens url or vitrine tokens page; send any other token as Authorization: Bearer TOKEN",
 );
 
+export const NOT_A_URL_TOKEN_ROUTE = unauthenticated(
+  "misplaced-token",
+  "Token not accepted here",
+  "this method and path do not accept ?access_token=",
+  "write with POST (curl -T needs -X POST) to /topics/TOPIC/values or /records, without a trailing slash",
+);
+
 export const SESSION_ENDED = unauthenticated(
   "session-ended",
   "Session ended",

@@ -1,6 +1,6 @@
 /** `vitrine tokens list|create|url|page|revoke`. */
 import { type ApiTokenRow, type CreatedApiToken, type CreatedPageToken, grantRow } from "@vitrine/api";
-import { type ClusterApi, pathSegment } from "@vitrine/app-server/cluster-api";
+import { type ClusterApi, pathSegment, topicPath } from "@vitrine/app-server/cluster-api";
 import { escapeText, table } from "@vitrine/app-server/terminal-text";
 import { type CommonOptions, print, warn } from "../run-command.ts";
 import { type GrantOptions, grantsOf, resourcesOf } from "./acl-options.ts";
@@ -35,6 +35,8 @@ export async function createUrlToken(
   options: CommonOptions & { name: string; days?: number; rate?: number },
 ): Promise<void> {
   const { name, days, rate } = options;
+  if ((await api.find(topicPath(topic))) === null)
+    warn(`Topic ${topic} does not exist, and a URL token cannot create it. Run: vitrine topics create ${topic}`);
   await storeToken(api, { name, expires_in_days: days, url: { topic, records_per_s: rate } }, options);
 }
 
