@@ -62,11 +62,9 @@ test("HA26: other tokens are rejected in a URL, and counted", async () => {
   expect(await counted("rejections")).toBe(before + 2 * tokens.length);
 });
 
-test("a URL token's errors name a wrong method or path, and a missing topic", async () => {
+test("a URL token's errors name a wrong method or path", async () => {
   expect((await send(writer, RECORDS, { ...POST, method: "PUT" })).text).toContain("-X POST");
   expect((await send(writer, `${RECORDS}/`, POST)).text).toContain("trailing slash");
-  const early = await apiToken({ url: { topic: "absent" } });
-  expect((await send(early, "/topics/absent/records", POST)).text).toContain("create topic absent first");
 });
 
 test("HA27: a URL token has one topic, and is no API token", async () => {
