@@ -63,6 +63,25 @@ describe.concurrent("jobs", () => {
     expect(values((await Promise.all(polls)).flat()).toSorted()).toEqual(["v0", "v1", "v2", "v3"]);
   });
 
+  test("large receives and group polls are compressed", async () => {
+    await filledQueue("large", 500);
+    await callJson(cluster, "POST", "/groups/large-readers/members", { topics: ["large"], member: "m" });
+    for (const [method, path] of [
+      ["POST", "/queues/large/receive?max=100"],
+      ["GET", "/groups/large-readers/members/m/records?limit=500"],
+    ] as const)
+      await eventuallyMatches(
+        async () => {
+          const response = await cluster.fetch(`${path}&wait=5s`, { method, headers: { "accept-encoding": "gzip" } });
+          return {
+            coding: response.headers.get("content-encoding"),
+            hasFirst: (await response.text()).includes('"v0"'),
+          };
+        },
+        { coding: "gzip", hasFirst: true },
+      );
+  });
+
   test("a slow job does not stall its partition beyond the window", async () => {
     const queue = await filledQueue("slow", 250, { max_in_flight: 100 });
     const [slow, ...others] = await queue.take(100);

@@ -29,6 +29,7 @@ import { inFormat } from "../schemas/decoded-records.ts";
 import { BYTES_DEFAULT, LIMIT_DEFAULT, ReadQuery, WAIT_MS_MAX } from "../read/read-options.ts";
 import type { TailGate } from "../read/tail-gate.ts";
 import { checkQuota } from "../access/quota.ts";
+import { COMPRESSIBLE } from "../http/compression.ts";
 import { addRoute } from "./add-route.ts";
 import { GroupParams, offsetsOf } from "./groups.ts";
 import { bodies, replies } from "./schemas.ts";
@@ -109,7 +110,7 @@ export function groupMemberRoutes(app: FastifyInstance, context: HttpContext, ga
     querystring: PollQuery,
     response: replies({ 200: MemberRecordsReply }, [404, 406, 409, 422, 429, 502, 503]),
     // A poll advances the member's position, so a HEAD request would lose records.
-    options: { exposeHeadRoute: false, preHandler },
+    options: { ...COMPRESSIBLE, exposeHeadRoute: false, preHandler },
     async handler(request, reply) {
       const { query } = request;
       const session = await request.services.sessions.find(request.params.group, request.params.member);

@@ -30,6 +30,7 @@ import { hasBody, rejectOptionsInBody } from "../queues/reject-body.ts";
 import type { ValueFormat } from "../read/format.ts";
 import { preferredWait, ReadQuery, WAIT_MS_MAX } from "../read/read-options.ts";
 import type { TailGate } from "../read/tail-gate.ts";
+import { COMPRESSIBLE } from "../http/compression.ts";
 import { addRoute } from "./add-route.ts";
 import { QueueParams, sendJobs } from "./queues.ts";
 import { bodies, replies } from "./schemas.ts";
@@ -74,6 +75,7 @@ export function queueJobRoutes(app: FastifyInstance, context: HttpContext, gate:
       "response has no jobs if none became available during the wait.",
     params: QueueParams,
     querystring: ReceiveQuery,
+    options: COMPRESSIBLE,
     response: replies({ 200: ReceiveReply }, [404, 409, 422, 429, 501, 503]),
     async handler(request, reply) {
       const { query, headers, params, services } = request;
