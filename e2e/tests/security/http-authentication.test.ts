@@ -255,8 +255,15 @@ test("HA12: an SSO user's tokens have its group's role on every port, in a servi
   const env = { VITRINE_URL: cluster.url, VITRINE_CA_FILE: cluster.security.ca_file, VITRINE_TOKEN: created.token };
   const { run } = await commandLine(() => ({ cwd: directory, env }));
   expect(await run(["tokens", "revoke", created.id])).toMatchObject({ code: 0 });
-  expect((await run(["tokens", "url", "absent"])).stderr).toContain("Topic absent does not exist");
   for (const headers of [api, page]) await everywhere("/topics/orders", headers, 401);
+});
+
+test("a URL token for a missing topic gets a warning, and its writes name the fix", async () => {
+  const { run } = await commandLine(() => ({ cwd: directory, env: {} }));
+  const { stdout, stderr } = await run(["tokens", "url", "absent", "--data-dir", cluster.dataDir]);
+  expect(stderr).toContain("Topic absent does not exist");
+  const { text } = await send("POST", `/topics/absent/values?access_token=${stdout.trim()}`, {}, {});
+  expect(text).toContain("create topic absent first");
 });
 
 test("without a controller quorum, an administrator can sign in and restore it", async () => {
