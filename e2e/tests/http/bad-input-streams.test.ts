@@ -87,7 +87,7 @@ describe("malformed and truncated streams", () => {
     socket.writeChunk("short\n");
     for (let i = 0; i < 40; i++) socket.writeChunk("x".repeat(64 << 10));
     socket.writeChunk("\nlater\n");
-    const received = await socket.until((bytes) => receiptCount(bytes) === 3, "three receipts");
+    const received = await socket.until((bytes) => bytes.includes('"n":2,'), "the third receipt");
     expect(received.toString()).toMatch(/"status":413/);
     socket.destroy();
     await barrier("long-line");
