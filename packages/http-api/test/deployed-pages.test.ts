@@ -107,6 +107,15 @@ test.each([
   expect(JSON.parse((await response).text)).toMatchObject(expected);
 });
 
+test("HA28: a slowed stream gets live receipts, whose failure reveals a disconnect", async () => {
+  const { token } = await apiToken({ url: { topic, records_per_s: 1 } });
+  const body = new ReadableStream({ start: (lines) => lines.enqueue(Buffer.from("1\n".repeat(1_000))) });
+  const url = `${site.url}/topics/${topic}/values?split=lines&access_token=${token}`;
+  const response = await fetch(url, { method: "POST", body, duplex: "half" });
+  expect(response.status).toBe(200);
+  await response.body!.cancel();
+});
+
 test("HS12: a beacon may include cookies, but they do not authenticate it", async () => {
   const allowsCookies = async (method: string, path: string) => {
     const headers = {

@@ -109,7 +109,10 @@ export class StreamRun<Piece> {
       while (to < pieces.length && admitRecord()) to++;
       await this.#produce(pieces.slice(from, to), request);
       if (to === pieces.length) return;
+      // This makes the upload count as endless. While its socket is not read, only live receipts reveal a disconnect.
+      this.isWaitingForSender = true;
       await sleep(Math.random() * RATE_PAUSE_MS_MAX);
+      this.isWaitingForSender = false;
       throwIfInterrupted(request.raw);
     }
   }
