@@ -14,7 +14,9 @@ describeWith(compiler, "reads that fail with EIO", () => {
   const dataDir = join(root, "data");
   const flag = join(root, "failing");
   const env = { LD_PRELOAD: join(root, "failing-reads.so"), FAILING_READS: flag };
-  const start = () => startCluster({ dataDir, env, args: ["--brokers", "1"] });
+  // After a slow start, the scrub would already have cached the pages whose reads must fail.
+  const noScrub = { VITRINE_SET_VITRINE_SCRUB_BYTES_PER_SECOND: "0" };
+  const start = () => startCluster({ dataDir, env: { ...env, ...noScrub }, args: ["--brokers", "1"] });
   const names = () => readdirSync(join(dataDir, "broker-1"));
   const values = ["a", "b", "c"];
 
