@@ -130,7 +130,7 @@ test("PB37: the next records of dormant groups are all read, a few at a time", (
   for (let second = 1; second <= 120; second++) {
     setLog("old", 0, 20 + second);
     pass(1);
-    expect(reads).toBeLessThanOrEqual(50 + 3 * second);
+    expect(reads).toBeLessThanOrEqual(20 + 3 * second);
   }
   expect(reads).toBe(300);
 });

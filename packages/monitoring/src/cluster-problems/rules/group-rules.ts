@@ -27,7 +27,7 @@ const OFFSETS_OUTAGES = topicOutages(["__consumer_offsets"]);
 /** Outlasts the election and loading of the group coordinators. */
 const RECHECK_MS = 30_000;
 /** The next record of a dormant group is in an old file, and thousands of such reads in a row would delay writes. */
-const DORMANT_READS = { perEvaluation: 3, burst: 50 };
+const DORMANT_READS = { perEvaluation: 3, burst: 20 };
 
 interface GroupState {
   readonly progress: GroupProgress;

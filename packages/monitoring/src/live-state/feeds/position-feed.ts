@@ -114,7 +114,6 @@ export class BrokerPositionFeed implements PositionFeed {
     this.#damage?.second();
     this.#lastWrites.sweep();
     this.#showMissingTopics();
-    this.#producers.sweep((topic, partition) => this.#cluster.hasPartition(topic, partition));
     this.#last = { atMs: nowMs, metrics };
   }
 
@@ -168,6 +167,7 @@ export class BrokerPositionFeed implements PositionFeed {
     const { offset } = engine.metadataPosition();
     if (offset === this.#sweptOffset) return;
     this.#sweptOffset = offset;
+    this.#producers.sweep((topic, partition) => engine.topic(topic)?.partitions[partition] !== undefined);
     for (const [key, { topicId, positions }] of this.#tracked)
       if (engine.topic(positions.topic)?.topicId !== topicId) this.#tracked.delete(key);
   }
