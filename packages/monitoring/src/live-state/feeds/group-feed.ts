@@ -141,8 +141,13 @@ export class GroupFeed {
         return [this.#event(notice.groupId, { change: "member-left", member: notice.memberId, reason: notice.reason })];
       case "groupDeleted":
         return [this.#event(notice.groupId, { change: "deleted", state: "Dead", members: 0, reason: notice.reason })];
-      case "loaded":
-        return notice.groupIds.slice(0, MOVE_EVENTS_MAX).map((id) => this.#event(id, { change: "coordinator" }));
+      case "loaded": {
+        // Abandoned groups must not crowd out those in use, or fill the event history at each start.
+        const isListed = (id: string) =>
+          notice.groupIds.length <= MOVE_EVENTS_MAX || (this.#groups.describe(id)?.members.length ?? 0) > 0;
+        const ids = notice.groupIds.values().filter(isListed).take(MOVE_EVENTS_MAX);
+        return Array.from(ids, (id) => this.#event(id, { change: "coordinator" }));
+      }
       case "unloaded":
         return [];
       default:
