@@ -1,5 +1,5 @@
 /** Whether accumulated state slows a broker: the same measurements on a new directory and on two with a history. */
-import { cpSync, mkdtempSync, rmSync } from "node:fs";
+import { cpSync, mkdtempSync, readdirSync, rmSync, statSync, utimesSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { RunningCluster } from "../../fixtures/cluster/cluster.ts";
@@ -58,6 +58,7 @@ export const aged: Bench = {
         // The measurements write, so they get a copy.
         const copy = join(workDir, `copy-${dataDirs.length}`);
         cpSync(built, copy, { recursive: true });
+        markAsRead(copy);
         dataDirs.push(copy);
       }
       const cpuSeconds = await measure(dataDirs, run);
@@ -67,6 +68,13 @@ export const aged: Bench = {
     }
   },
 };
+
+/** Linux stores a file's access time at its first read after a copy, and counts that as a write of the broker. */
+function markAsRead(dir: string): void {
+  const afterCopy = new Date(Date.now() + 60_000);
+  for (const name of readdirSync(dir, { recursive: true, encoding: "utf8" }))
+    utimesSync(join(dir, name), afterCopy, statSync(join(dir, name)).mtime);
+}
 
 async function measure(dataDirs: readonly string[], run: Run): Promise<CpuSeconds> {
   const { histories, rounds, log, report } = run;
