@@ -89,9 +89,11 @@ export class TopicAutoCreator {
     return new Admin(caller).autoCreateTopic(name, timeoutMs).catch((error: unknown) => {
       if (!(error instanceof KafkaError)) throw error;
       const required = { operation: "CREATE", resource_type: "TOPIC", resource_name: name };
-      const hint = `create topic ${name} first, or grant CREATE with vitrine acls add; a URL token cannot create topics`;
-      if (error.failure.error === "TOPIC_AUTHORIZATION_FAILED")
-        throwProblem({ ...problemOf(error.failure), required, hint });
+      if (error.failure.error === "TOPIC_AUTHORIZATION_FAILED") {
+        const problem = problemOf(error.failure);
+        const hint = `create topic ${name} first, as a URL token requires; otherwise ${String(problem.hint)}`;
+        throwProblem({ ...problem, required, hint });
+      }
       if (error.failure.error !== "INVALID_REPLICATION_FACTOR") throw error;
       // The producer chose no replication factor, so the cause is that brokers are missing, which may be temporary.
       return throwProblem({ ...problemOf(error.failure), status: 503, retriable: true });
