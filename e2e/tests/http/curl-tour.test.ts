@@ -26,6 +26,8 @@ afterAll(async () => {
  * The options that the manual may use, with the curl release that added each (https://curl.se/docs/optionswhen.html).
  */
 const INTRODUCED: Readonly<Record<string, string>> = {
+  "--compressed": "7.10",
+  "--fail": "4.0",
   "-d": "4.0",
   "-fsS": "5.9",
   "-G": "7.8.1",
