@@ -34,7 +34,9 @@ const PROGRESS_FILES = 100;
 type Log = (line: string) => void;
 
 export function startBroker(dataDir: string): Promise<RunningCluster> {
-  return startCluster({ dataDir, args: ["--brokers", "1"], readyTimeoutMs: TIMEOUT_MS });
+  // Node may rewrite its compile cache when a thread exits, which would count as disk writes of an idle broker.
+  const env = { NODE_COMPILE_CACHE: "/dev/shm/vitrine-compile-cache" };
+  return startCluster({ dataDir, env, args: ["--brokers", "1"], readyTimeoutMs: TIMEOUT_MS });
 }
 
 /** Returns the data directory with this history in `parent`. Builds it unless a recent run has. */
