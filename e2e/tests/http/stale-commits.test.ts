@@ -45,7 +45,8 @@ function pollUntil(gateway: Gateway, name: string, holds: (reply: MemberRecordsR
 async function readAndRecreate(gateway: Gateway, name: string, options: object = {}): Promise<MemberRecordsReply> {
   await createTopic(cluster, name);
   await write(name, 5);
-  await callJson(gateway, "POST", `/groups/${name}/members`, { topics: [name], member: "m", ...options });
+  const join = await callJson(gateway, "POST", `/groups/${name}/members`, { topics: [name], member: "m", ...options });
+  expect(join.status, JSON.stringify(join)).toBeLessThan(300);
   const old = await pollUntil(gateway, name, ({ records }) => records.length > 0);
   await callJson(cluster, "DELETE", `/topics/${name}`);
   // With another partition count, the group rebalances, and the member continues at the committed offsets.
