@@ -11,7 +11,7 @@ export const EXITS_MAX = 10;
 const COOLDOWN_MS = 30_000;
 /** Longer than any pause between the steps of a scrub. */
 const IDLE_MS = 60_000;
-/** Nobody waits for these requests, so they can bear the start of a thread. */
+/** No client waits for these requests, so the delay of starting a thread is acceptable. */
 const BACKGROUND_TYPES = new Set<ToReader["type"]>([
   "check",
   "survey",
