@@ -6,7 +6,7 @@ import { type KafkaEngine, openKafkaEngine } from "@vitrine/kafka-client/network
 import { putTopic, TopicSearch } from "@vitrine/operations";
 import { hashOfKeyText } from "@vitrine/protocol";
 import kafkajs from "kafkajs";
-import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { startCluster, type RunningCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
 import { createTopic } from "../../fixtures/cluster/topics.ts";
 import { callJson, writeNumbered } from "../../fixtures/http/json-call.ts";
@@ -29,6 +29,20 @@ async function deleteBefore(topic: string, offset: number): Promise<void> {
   const { status } = await callJson(cluster, "DELETE", `/topics/${topic}/partitions/0/records?before=${offset}`);
   expect(status).toBe(200);
 }
+
+test("a new topic is found although no metadata refresh is due", async () => {
+  // As after slow refreshes, which postpone the next one.
+  const spies = [
+    vi.spyOn(engine, "refreshMetadata").mockReturnValue(),
+    vi.spyOn(engine, "loadTopics").mockResolvedValue(true),
+  ];
+  onTestFinished(() => spies.forEach((spy) => spy.mockRestore()));
+  for (const name of ["late-1", "late-2", "late-3"]) {
+    await expect(findTopic(engine, name)).rejects.toThrow("does not exist");
+    await createTopic(cluster, name);
+    expect(await findTopic(engine, name)).toMatchObject({ name });
+  }
+});
 
 test.each(["newest", "oldest"] as const)("a key search, %s first, ends if its range was deleted", async (order) => {
   const [name, count, random] = [`keyed-${order}`, 300, seededRandom(1)];

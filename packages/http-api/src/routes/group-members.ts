@@ -73,9 +73,6 @@ export function groupMemberRoutes(app: FastifyInstance, context: HttpContext, ga
     async handler(request, reply) {
       const body = await readJson(request.raw, JoinGroupBody, { idleMs });
       authorizeTopics(request.identity, "READ", body.topics);
-      // An attached gateway spaces its ordinary refreshes, so it may not know a new topic before `findTopic` gives up.
-      const unknown = body.topics.filter((topic) => request.engine.topic(topic) === undefined);
-      if (unknown.length > 0) await request.engine.reloadMetadata?.(unknown);
       for (const topic of body.topics) await findTopic(request.engine, topic);
       const { session, created } = request.services.sessions.join(request.params.group, body);
       session.usedBy(request.identity);

@@ -11,15 +11,21 @@ const REQUEST_TIMEOUT_MS = 2_000;
  * reports the error only for a request by name, whether or not the topic exists.
  */
 export async function hiddenTopic(engine: Engine, name: string): Promise<Failure | null> {
+  return (await requestTopicError(engine, name)) === "TOPIC_AUTHORIZATION_FAILED" ? topicDenied(engine, name) : null;
+}
+
+/** Asks an attached cluster about a topic, bypassing the cache. Null if it is not attached or does not respond. */
+export async function requestTopicError(engine: Engine, name: string): Promise<ErrorName | null> {
   if (engine.isAttached !== true) return null;
   const topics = [newMetadataRequestMetadataRequestTopic({ name })];
   const request = newMetadataRequest({ topics, allowAutoTopicCreation: false });
   const response = await engine.call(ApiKey.Metadata, request, { to: "controller", timeoutMs: REQUEST_TIMEOUT_MS });
-  const error = response.ok ? errorFromCode(response.body.topics[0]?.errorCode ?? 0).name : "NONE";
-  if (error !== "TOPIC_AUTHORIZATION_FAILED") return null;
-  return failureOf(error, `${userOf(engine)} is not authorized to describe topic ${name}, which may or may not exist`, {
-    topic: name,
-  });
+  return response.ok ? errorFromCode(response.body.topics[0]?.errorCode ?? 0).name : null;
+}
+
+export function topicDenied(engine: Engine, topic: string): Failure {
+  const message = `${userOf(engine)} is not authorized to describe topic ${topic}, which may or may not exist`;
+  return failureOf("TOPIC_AUTHORIZATION_FAILED", message, { topic });
 }
 
 /**

@@ -3,7 +3,7 @@ import { checkTopicName, closest } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { fail, type Failure, failureOf } from "../failure.ts";
 import { untilMetadata } from "./metadata-wait.ts";
-import { hiddenTopic } from "./authorization.ts";
+import { requestTopicError, topicDenied } from "./authorization.ts";
 
 /** How long a lookup waits for the metadata of a topic that another node may just have created. */
 export const FRESHNESS_MS = 250;
@@ -24,7 +24,7 @@ export async function findTopic(engine: Engine, name: string): Promise<TopicInfo
   if (!(await untilMetadata(engine, hasMetadata, performance.now() + FIRST_METADATA_MS)))
     fail(failureOf("BROKER_NOT_AVAILABLE", "this server has not received metadata from any broker yet; retry shortly"));
   await untilMetadata(engine, () => engine.topic(name) !== undefined, performance.now() + FRESHNESS_MS, [name]);
-  return engine.topic(name) ?? (await missingTopic(engine, name));
+  return engine.topic(name) ?? (await findUncachedTopic(engine, name));
 }
 
 /** Returns the current topic of this name, after waiting briefly for the metadata to show a recreation. */
@@ -68,10 +68,13 @@ export function checkName(name: string): void {
 
 const COMPARED_MAX = 2_000;
 
-/** Throws because the topic does not exist or is hidden by ACLs. */
-async function missingTopic(engine: Engine, name: string): Promise<never> {
-  const hidden = await hiddenTopic(engine, name);
-  return hidden === null ? unknownTopic(engine, name) : fail(hidden);
+/** Throws if the topic does not exist or is hidden by ACLs. */
+async function findUncachedTopic(engine: Engine, name: string): Promise<TopicInfo> {
+  const error = await requestTopicError(engine, name);
+  if (error === "TOPIC_AUTHORIZATION_FAILED") fail(topicDenied(engine, name));
+  // After slow refreshes, an attached engine delays the next one for longer than a lookup waits.
+  if (error === "NONE") await engine.reloadMetadata?.([name]);
+  return engine.topic(name) ?? unknownTopic(engine, name);
 }
 
 /** Throws, and suggests the most similar existing topic. */
