@@ -91,7 +91,7 @@ const SINGLE_READS = routesLike(/:offset/);
 const WRITES = routesLike(/^POST .*\/(records|values)$/);
 
 test("HS9 every route and frame that accepts the token is tested here, or has no records", () => {
-  const tested = new Set([...READS, ...SEARCHES, ...SINGLE_READS, ...WRITES]);
+  const tested = new Set([...READS, ...SEARCHES, ...SINGLE_READS, ...WRITES, "GET /topics/:topic/latest"]);
   expect(routesLike(/./).filter((route) => !tested.has(route))).toEqual([
     "GET /ws",
     // It runs the same frames, and page-sessions.test.ts checks them on both transports.
@@ -143,8 +143,12 @@ test.each(SEARCHES)("HA19 %s finds only the token's keys", async (route) => {
     expect(valuesIn(await (await search(query)).text()), query).toEqual(OWN.toReversed());
 });
 
+test("HA19 the latest records are only those of the token's keys", async () => {
+  expect(valuesIn(await (await send(ann, "/topics/inbox/latest")).text())).toEqual(OWN);
+});
+
 test("HA19 a lookup compares the stored key, and one for another key is rejected", async () => {
-  for (const query of ["records?key=", "search?key=", "search?filter=key%20%3D%20"]) {
+  for (const query of ["records?key=", "latest?key=", "search?key=", "search?filter=key%20%3D%20"]) {
     expect(await valuesOf(await send(ann, `/topics/inbox/${query}ann`)), query).toEqual(["own-1"]);
     expect(await (await send(ann, `/topics/inbox/${query}bob`)).json()).toMatchObject({
       status: 403,

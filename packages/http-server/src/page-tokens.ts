@@ -44,6 +44,7 @@ const KEY_LIMITED_ROUTES = [
   "GET /topics/:topic/partitions/:partition/values",
   "POST /topics/:topic/records",
   "POST /topics/:topic/values",
+  "GET /topics/:topic/latest",
   "GET /topics/:topic/search",
   "POST /topics/:topic/search",
   "POST /topics/:topic/partitions/:partition/records",

@@ -115,6 +115,18 @@ export interface HistoryPage<Value = unknown> {
   readonly records: readonly ConsumerRecord<Value>[];
   /** Null if no earlier record exists. Until then a page may be short, or empty, if a limit ended its search. */
   readonly earlier: string | null;
+  /** Pass it as `from` to get exactly the records after this page. */
+  readonly cursor: string;
+}
+
+export type LatestOptions = Pick<HistoryOptions, "filter" | "partitions">;
+
+/** Plain JSON, which a server can pass to a page. */
+export interface LatestState<Value = unknown> {
+  /** The latest record of each key, in no particular order. Deleted keys and records without a key are left out. */
+  readonly records: readonly ConsumerRecord<Value>[];
+  /** Pass it as `from` to get exactly the changes after this state. */
+  readonly cursor: string;
 }
 
 export type From = string | number | Date;
@@ -259,6 +271,8 @@ export interface RecordsClient {
   ): Subscription;
   /** Reads the newest records, or those before a cursor. Rejects with an error that has a `problem`. */
   history<Value = unknown>(topic: string, options?: HistoryOptions): Promise<HistoryPage<Value>>;
+  /** Reads the latest record of each key. A missing topic has none. Rejects with an error that has a `problem`. */
+  latest<Value = unknown>(topic: string, options?: LatestOptions): Promise<LatestState<Value>>;
   /**
    * Produces records. Resolves when all in-sync replicas have stored them, or rejects with an error that has a
    * `problem`. Calls are written in order, and resent without duplicates if the connection is lost.

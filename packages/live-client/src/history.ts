@@ -1,6 +1,6 @@
-import type { ReadRecord } from "@vitrine/api";
-import type { ConsumerRecord, HistoryOptions, HistoryPage } from "./browser-types.ts";
-import type { HttpCalls } from "./http-calls.ts";
+import type { ReadRecord, ReadReply } from "@vitrine/api";
+import type { ConsumerRecord, HistoryOptions, HistoryPage, LatestOptions, LatestState } from "./browser-types.ts";
+import type { CallOptions, HttpCalls } from "./http-calls.ts";
 import { itemSlices, memberSlices } from "./json-slices.ts";
 import type { LiveConnection } from "./live-connection.ts";
 import type { ProblemError } from "./problem-error.ts";
@@ -8,7 +8,10 @@ import { storedJson } from "./stored-json.ts";
 import { wireFilter } from "./subscribe-options.ts";
 import { consumerRecordOf } from "./tail-record.ts";
 
-/** Reads one page of a topic's newest records. After a 403, it renews the token and retries once. */
+/** The server reads a long log for 10 s per request. */
+const LOADING_REQUESTS_MAX = 30;
+
+/** Reads one page of a topic's newest records. */
 export async function readHistory<Value>(
   http: HttpCalls,
   connection: LiveConnection,
@@ -17,18 +20,58 @@ export async function readHistory<Value>(
 ): Promise<HistoryPage<Value>> {
   const { limit = 50, before, partitions } = options;
   // A caller that passes on `earlier` without checking it must not get the newest page again.
-  if (before === null) return { records: [], earlier: null };
+  if (before === null) return { records: [], earlier: null, cursor: "earliest" };
   const query = { ...wireFilter(options), order: "newest", limit, cursor: before, partitions: partitions?.join() };
-  const read = () => http.text("GET", `/topics/${encodeURIComponent(topic)}/records`, { query });
-  const text = await read().catch(async (error: Partial<ProblemError>) => {
+  const { records, next, up_to_date, end } = await read<Value>(http, connection, topic, "records", query);
+  // Release 0.3.0 sends no `end`. No match follows a partition's newest one, so the offset after that serves as well.
+  const afterNewest = (position: string, partition: string) => {
+    const newest = records.find((record) => record.partition === +partition);
+    return newest ? `${partition}:${newest.offset + 1}` : position;
+  };
+  const cursor = end ?? next.replace(/(\d+):\d+/g, afterNewest);
+  return { records: records.reverse(), earlier: up_to_date ? null : next, cursor };
+}
+
+/** Reads the latest record of each key. */
+export async function readLatest<Value>(
+  http: HttpCalls,
+  connection: LiveConnection,
+  topic: string,
+  options: LatestOptions,
+): Promise<LatestState<Value>> {
+  const query = { ...wireFilter(options), partitions: options.partitions?.join() };
+  for (let requests = 1; ; requests++)
+    try {
+      const { records, end } = await read<Value>(http, connection, topic, "latest", query);
+      return { records, cursor: end! };
+    } catch (error) {
+      const { problem } = error as Partial<ProblemError>;
+      // A subscription waits for a missing topic, and all of its records will be new.
+      if (problem?.status === 404 && problem.kafka_error && problem["partition"] === undefined)
+        return { records: [], cursor: "earliest" };
+      if (!problem?.type.endsWith("state-loading") || requests === LOADING_REQUESTS_MAX) throw error;
+    }
+}
+
+/** After a 403, it renews the token and retries once. */
+async function read<Value>(
+  http: HttpCalls,
+  connection: LiveConnection,
+  topic: string,
+  route: string,
+  query: NonNullable<CallOptions["query"]>,
+) {
+  // Next.js ignores the response's Cache-Control, and would otherwise render the page once, at build time.
+  const get = () => http.text("GET", `/topics/${encodeURIComponent(topic)}/${route}`, { query, cache: "no-store" });
+  const text = await get().catch(async (error: Partial<ProblemError>) => {
     if (error.problem?.status !== 403 || !connection.canRenew) throw error;
     await connection.renew();
-    return read();
+    return get();
   });
-  const reply = memberSlices(text, 0);
-  const records = itemSlices(reply.get("records")!, 0).map((item) => recordOf(topic, item) as ConsumerRecord<Value>);
-  const earlier = reply.get("up_to_date") === "true" ? null : (JSON.parse(reply.get("next")!) as string);
-  return { records: records.reverse(), earlier };
+  const list = memberSlices(text, 0).get("records")!;
+  // This also throws if a proxy has cut the response off.
+  const rest = JSON.parse(text.replace(list, "0")) as ReadReply;
+  return { ...rest, records: itemSlices(list, 0).map((item) => recordOf(topic, item) as ConsumerRecord<Value>) };
 }
 
 function recordOf(topic: string, text: string): ConsumerRecord {

@@ -32,6 +32,7 @@ export interface CallOptions {
   readonly ifNoneMatch?: string;
   /** Makes a produce request safe to repeat. */
   readonly idempotencyKey?: string;
+  readonly cache?: "no-store";
   readonly signal?: AbortSignal;
 }
 
@@ -73,12 +74,13 @@ export class HttpCalls {
       response = await send(url, {
         method,
         headers: this.#headers(options, token),
-        ...(body === undefined ? {} : { body }),
+        ...definedFields({ body, cache: options.cache }),
         signal,
       });
       text = await response.text();
     } catch (error) {
-      if (options.signal?.aborted === true) throw error;
+      // During a build, Next.js throws an error with a digest from `fetch`, and must get it back.
+      if (options.signal?.aborted === true || (error as { digest?: string } | null)?.digest) throw error;
       throw new ProblemError(noResponse(method, path));
     }
     if (!response.ok) throw new ProblemError(problemOf(response.status, text));

@@ -12,7 +12,7 @@ import type {
   Subscription,
 } from "./browser-types.ts";
 import { definedFields } from "./defined-fields.ts";
-import { readHistory } from "./history.ts";
+import { readHistory, readLatest } from "./history.ts";
 import { HttpCalls } from "./http-calls.ts";
 import { LiveSocket } from "./live-socket.ts";
 import type { LiveStatus, RecordsEvent } from "./live-types.ts";
@@ -115,6 +115,7 @@ export function openRecordsClient(address: string | undefined, { token, faults }
       };
     },
     history: (topic, options = {}) => readHistory(http, connection, topic, options),
+    latest: (topic, options = {}) => readLatest(http, connection, topic, options),
     async produce(topic, records) {
       const body = envelopesJson("produce", records);
       usedSocket();

@@ -28,7 +28,7 @@ export {
 export { Reassignments } from "./reassignments/reassignments.ts";
 export type { ValueDecoder } from "./search/record-texts.ts";
 export type { OffsetRange, SearchOrder } from "./search/search-window.ts";
-export type { FoundRecord } from "./search/time-merge.ts";
+export { type FoundRecord, heldBytesOf } from "./search/time-merge.ts";
 export { TopicSearch, type SearchPlan } from "./search/topic-search.ts";
 export { deleteRecords } from "./topics/delete-records.ts";
 export { leaderEpochs } from "./topics/leader-epochs.ts";

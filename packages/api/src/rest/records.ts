@@ -146,6 +146,9 @@ export const ReadReply = Type.Object({
   }),
   up_to_date: Type.Boolean(),
   search: Type.Optional(SearchProgress),
+  end: Type.Optional(
+    Type.String({ description: "in a newest-first lookup: the cursor from which to read the records after this page" }),
+  ),
   high_watermark: Type.Record(Type.String(), OffsetSchema),
   log_start: Type.Record(Type.String(), OffsetSchema),
   gaps: Type.Optional(

@@ -13,7 +13,7 @@ const CursorText = Type.String({
   maxLength: 65_536,
   description:
     "0:1042@7,1:998@7~dW5kX2 (partition:offset@leaderEpoch, then ~ and a prefix of the topic id), earliest, " +
-    "latest, -N, or an ISO 8601 time",
+    "latest, -N, an ISO 8601 time, or a duration before the server's time, such as 15m or 1h",
 });
 export const From = Type.Union([CursorText, Type.Record(Type.String(), CursorText)]);
 

@@ -12,3 +12,9 @@ export function durationMs(text: string): number | null {
   const match = /^(\d{1,12}(?:\.\d{1,3})?)(ms|s|m|h|d|w)?$/.exec(text);
   return match === null ? null : Math.round(Number(match[1]) * UNIT_MS.get(match[2] ?? "s")!);
 }
+
+/** The time that a duration such as `1h` lies in the past. It needs a unit, because a bare number is a time. */
+export function timeAgoMs(text: string): number | null {
+  const agoMs = /\d$/.test(text) ? null : durationMs(text);
+  return agoMs === null ? null : Math.max(0, Date.now() - agoMs);
+}

@@ -8,7 +8,7 @@ import { awaitPartitions, fail, findTopic, noPartition } from "@vitrine/kafka-cl
 import { DURATION, querySchema, rejectParameter } from "../http/query.ts";
 import type { TailStart } from "@vitrine/kafka-client";
 import { rejectRequest } from "@vitrine/operations";
-import { durationMs, parseDateMs } from "../http/parse-date.ts";
+import { durationMs, parseDateMs, timeAgoMs } from "../http/parse-date.ts";
 import type { KeyFilter } from "../shared-tail/state/key-index.ts";
 import { VALUE_FORMATS } from "./format.ts";
 import type { ValueFormat } from "./format.ts";
@@ -28,7 +28,10 @@ export const ReadQuery = querySchema({
     description: "a number, -N (the last N per partition), earliest (default; a tail starts at latest) or latest",
   }),
   since: Type.String({ ...DURATION, description: "start this long ago, for example 15m, 2h or 7d" }),
-  timestamp: Type.String({ maxLength: 40, description: "start at this time, in ISO 8601 or milliseconds since 1970" }),
+  timestamp: Type.String({
+    maxLength: 40,
+    description: "start at this time: ISO 8601, milliseconds since 1970, or a duration before now",
+  }),
   cursor: Type.String({
     maxLength: 400_000,
     description:
@@ -198,7 +201,7 @@ function startOf(
 }
 
 export function timeParameter(pointer: string, text: string): number {
-  const ms = /^\d{1,16}$/.test(text) ? Number(text) : parseDateMs(text);
+  const ms = /^\d{1,16}$/.test(text) ? Number(text) : (timeAgoMs(text) ?? parseDateMs(text));
   if (!Number.isSafeInteger(ms)) rejectParameter(pointer, "must be an ISO 8601 time or milliseconds since 1970");
   return ms;
 }

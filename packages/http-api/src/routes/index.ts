@@ -33,6 +33,7 @@ import { recordRoutes } from "./records.ts";
 import { resetRoutes } from "./reset.ts";
 import { schemaCodecRoutes } from "./schema-codec.ts";
 import { schemaSubjectRoutes } from "./schema-subjects.ts";
+import { latestRoute } from "./latest.ts";
 import { searchRoutes } from "./search.ts";
 import { sessionRoutes } from "./session.ts";
 import { streamsRoutes } from "./streams.ts";
@@ -88,6 +89,7 @@ function clusterRoutes(app: FastifyInstance, context: HttpContext, options: Rout
   recordRoutes(app, context, gate);
   oneRecordRoutes(app, gate);
   batchRoutes(app, gate);
+  latestRoute(app, gate);
   searchRoutes(app, context, gate);
   schemaCodecRoutes(app, context);
   schemaSubjectRoutes(app);

@@ -17,7 +17,7 @@ import { readRecord, wireRecord } from "../read/record-json.ts";
 import { inFormatEach } from "../schemas/decoded-records.ts";
 import { POSITION_HEADERS_MAX } from "../read/position-headers.ts";
 import { BYTES_DEFAULT, LIMIT_DEFAULT, ReadQuery } from "../read/read-options.ts";
-import { planOf } from "../search/search-plan.ts";
+import { endCursorOf, planOf } from "../search/search-plan.ts";
 
 /** A page ends after this long, even if it is not full. Without a key index, all records must be scanned. */
 const PAGE_MS = 5_000;
@@ -68,7 +68,11 @@ export async function recordsOfKey(
     );
   const limit = query.limit ?? LIMIT_DEFAULT;
   const partitions = partition === null ? {} : { partitions: String(partition) };
-  const search = new TopicSearch(engine, await planOf(context, topic, { ...terms, ...partitions }, limit));
+  const isNewest = query.order !== "oldest";
+  // A partition that the server's own cursor lacks was added later, so none of its records are before that cursor.
+  const end = isNewest && query.cursor?.includes("~") === true && { end: query.cursor };
+  const plan = await planOf(context, topic, { ...terms, ...partitions, ...end }, limit);
+  const search = new TopicSearch(engine, plan);
   const found: FoundRecord[] = [];
   const endMs = performance.now() + PAGE_MS;
   let bytes = 0;
@@ -82,14 +86,22 @@ export async function recordsOfKey(
   throwIfRevoked(reply);
   const format = (query.value_format ?? "auto") as ValueFormat;
   const shown = await inFormatEach(context, topic.name, format, found, serdesOf(query));
-  const next = (query.order === "oldest" ? formatCursor : formatBackwardCursor)(search.positions(), topic.topicId);
+  const next = (isNewest ? formatBackwardCursor : formatCursor)(search.positions(), topic.topicId);
+  reply.header("cache-control", "no-store");
   if (type === "application/x-ndjson") {
     const lines = shown.map(({ record, partition: of }) => `${wireRecord(record, { format, partition: of })}\n`);
     if (next.length <= POSITION_HEADERS_MAX) reply.header("next-cursor", next);
     return reply.header("content-type", type).send(Buffer.from(lines.join("")));
   }
   const records = shown.map(({ record, partition: of }) => readRecord(record, of, format)).join(",");
-  const rest = { next, up_to_date: search.isDone, high_watermark: {}, log_start: {}, search: search.progress };
+  const rest = {
+    next,
+    ...(isNewest && { end: endCursorOf(plan) }),
+    up_to_date: search.isDone,
+    high_watermark: {},
+    log_start: {},
+    search: search.progress,
+  };
   return reply
     .type("application/json; charset=utf-8")
     .send(`{"records":[${records}],${JSON.stringify(rest).slice(1)}\n`);

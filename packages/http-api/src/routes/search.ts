@@ -25,7 +25,7 @@ import { findTopicToRead, LIMIT_DEFAULT, ReadQuery, SERDE_PARAMETERS } from "../
 import { type FoundRecord, problemOf, TopicSearch } from "@vitrine/operations";
 import { unreadable, findTopic } from "@vitrine/kafka-client";
 import { querySchema } from "../http/query.ts";
-import { planOf } from "../search/search-plan.ts";
+import { endCursorOf, planOf } from "../search/search-plan.ts";
 import { StreamReply } from "../http/stream-reply.ts";
 import { wireRecord } from "../subscriptions/wire-record.ts";
 import type { TailGate } from "../read/tail-gate.ts";
@@ -54,7 +54,7 @@ const SearchQuery = querySchema({
   timestamp,
   until: Type.String({
     maxLength: 40,
-    description: "only records before this time, in ISO 8601 or milliseconds since 1970",
+    description: "only records before this time: ISO 8601, milliseconds since 1970, or a duration before now",
   }),
   partitions,
   limit,
@@ -145,12 +145,11 @@ async function search(gate: TailGate, request: SearchRequest, reply: FastifyRepl
   const found = new TopicSearch(context.engine, plan);
   const exchange = { request, reply };
   const kind = query.download;
-  const ends = new Map(Array.from(plan.ranges, ([partition, { until }]) => [partition, { offset: until, epoch: -1 }]));
   const format = (query.value_format ?? "auto") as ValueFormat;
   // RS4: a decoded value replaces the stored one, so the request must name its serde.
   const value = query.value_serde === undefined ? "auto" : plan.serdes.value;
   const serdes = kind === "ndjson" ? DEFAULT_SERDES : { ...plan.serdes, value };
-  const shape = { format, serdes, previewBytes: query.preview ?? Infinity, end: formatCursor(ends, topic.topicId) };
+  const shape = { format, serdes, previewBytes: query.preview ?? Infinity, end: endCursorOf(plan) };
   return gate.hold(reply, () =>
     kind === undefined
       ? stream(context, exchange, topic, found, shape)

@@ -1,6 +1,7 @@
 /** Builds a search plan from the request: the record predicate and the range to scan in each partition. */
 import { CONSUMER_OFFSETS_TOPIC, isInTopic, type Position } from "@vitrine/core";
 import {
+  formatCursor,
   parseCursor,
   parseRecordFilter,
   parseRecordRanges,
@@ -219,4 +220,10 @@ function cursorOf(
   if (![...cursor.values()].every((position) => isInTopic(position, topicId)))
     rejectParameter(pointer, `belongs to another topic, or to a deleted topic named ${name}`, "search without it");
   return cursor;
+}
+
+/** The cursor from which a forward read continues after the searched ranges. */
+export function endCursorOf({ topic, ranges }: SearchPlan): string {
+  const ends = new Map(Array.from(ranges, ([partition, { until }]) => [partition, { offset: until, epoch: -1 }]));
+  return formatCursor(ends, topic.topicId);
 }

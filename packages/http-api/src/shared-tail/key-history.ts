@@ -168,11 +168,32 @@ export class KeyHistory {
   }
 }
 
-function partitionsOf({ topic, partitions }: HistoryQuery): readonly number[] {
+/** Each key's newest record before `positions`. Null if the key index cannot find them all in time. */
+export async function lastOfEachKey(engine: Engine, query: HistoryQuery) {
+  if (query.keys === null || !isIndexed(query.keys) || engine.isAttached) return null;
+  const { earliest: from, latest: until } = await boundsOf(engine, query);
+  const deadlineMs = performance.now() + START_TIMEOUT_MS;
+  const found: FoundRecord[] = [];
+  for (const key of query.keys.keys) {
+    const ofKey = { ...query, keys: { keys: [key], prefixes: [] } };
+    const search = searchOf(engine, ofKey, { from, until, order: "newest", count: 1 });
+    while (!search.isDone && !search.isFull) {
+      const { step } = await stepInTurn(search, query.signal);
+      if (step.kind === "failed") fail(unreadable(engine, query.topic.name, step.partition, step.error));
+      if (query.signal.aborted || search.progress.skipped > 0 || performance.now() > deadlineMs) return null;
+      found.push(...step.records);
+    }
+  }
+  return { found, positions: until };
+}
+
+type LogQuery = Pick<HistoryQuery, "topic" | "partitions" | "isolation">;
+
+function partitionsOf({ topic, partitions }: LogQuery): readonly number[] {
   return partitions ?? topic.partitions.map(({ partition }) => partition);
 }
 
-async function boundsOf(engine: Engine, query: HistoryQuery): Promise<LogBounds> {
+export async function boundsOf(engine: Engine, query: LogQuery): Promise<LogBounds> {
   const { topic, isolation } = query;
   const terms = { topic, isolation, partitions: partitionsOf(query), deadline: performance.now() + START_TIMEOUT_MS };
   const list = (from: "earliest" | "latest") => startPositions(engine, { ...terms, start: { from } });

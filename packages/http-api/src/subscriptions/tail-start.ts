@@ -1,8 +1,8 @@
 import { httpProblem, parseCursor, type Problem } from "@vitrine/api";
 import type { TailStart } from "@vitrine/kafka-client";
-import { parseDateMs } from "../http/parse-date.ts";
+import { parseDateMs, timeAgoMs } from "../http/parse-date.ts";
 
-/** Parses a subscription's `from`: a cursor, earliest, latest, -N, or a time. Returns null if it is invalid. */
+/** Parses a subscription's `from`: a cursor, earliest, latest, -N, a time or a duration. Null if it is invalid. */
 export function parseFrom(text: string | undefined): TailStart | null {
   if (text === undefined || text === "latest") return { from: "latest" };
   if (text === "earliest") return { from: "earliest" };
@@ -10,7 +10,7 @@ export function parseFrom(text: string | undefined): TailStart | null {
   if (last) return { from: "last", count: Number(last[1]) };
   const positions = parseCursor(text);
   if (positions !== null) return { from: "cursor", positions, otherwise: "earliest" };
-  const timestampMs = /^\d{1,15}$/.test(text) ? Number(text) : isoTime(text);
+  const timestampMs = /^\d{1,15}$/.test(text) ? Number(text) : (timeAgoMs(text) ?? isoTime(text));
   return timestampMs === null ? null : { from: "timestamp", timestampMs };
 }
 
@@ -28,6 +28,6 @@ export function badFromProblem(text: string): Problem {
     title: "Invalid position",
     detail:
       `from ${JSON.stringify(text.slice(0, 100))} is not a valid position; use a cursor such as ` +
-      "0:1042@7,1:998@7~dW5kX2, earliest, latest, -10, or a time such as 2026-11-20T09:30:00Z",
+      "0:1042@7,1:998@7~dW5kX2, earliest, latest, -10, a duration such as 1h, or a time such as 2026-11-20T09:30:00Z",
   });
 }

@@ -37,7 +37,7 @@ function asStored(text: string): string {
   return byteText(Buffer.from(text));
 }
 
-function hasKey(set: KeySet, key: string): boolean {
+export function hasKey(set: KeySet, key: string): boolean {
   return set.keys.includes(key) || hasPrefix(set, key);
 }
 

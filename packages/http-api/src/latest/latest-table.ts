@@ -1,0 +1,78 @@
+/** The last record of each key (LV1). Its long loops are generators, so that the caller can pause them. */
+import type { LogRecord } from "@vitrine/kafka-client";
+import { readRecord } from "../read/record-json.ts";
+import { keyTextOf } from "../shared-tail/state/shared-record.ts";
+import type { Positions } from "../shared-tail/state/tail-state.ts";
+
+export interface LatestRecord {
+  /** One character per stored byte. */
+  readonly key: string;
+  readonly json: string;
+}
+
+interface Entry extends LatestRecord {
+  readonly partition: number;
+  readonly offset: number;
+  readonly timestampMs: number;
+}
+
+/** A tombstone's `json`. It is kept because it may hide a record of another partition. */
+const DELETED = "";
+/** The approximate heap size of an entry, without its strings. */
+const ENTRY_BYTES = 200;
+
+export class LatestTable {
+  /** Of the encoded records. */
+  sizeBytes = 0;
+  /** By key, with one entry for each partition that has it. */
+  readonly #entries = new Map<string, readonly Entry[]>();
+  /** By partition and key. Most are replaced before they are encoded, but they retain their fetch responses. */
+  readonly #added = new Map<number, Map<string, LogRecord>>();
+
+  /** Takes each partition's records in offset order. */
+  add(partition: number, records: readonly LogRecord[]): void {
+    const added = this.#added.get(partition) ?? new Map<string, LogRecord>();
+    this.#added.set(partition, added);
+    for (const record of records) if (record.key !== null) added.set(keyTextOf(record)!, record);
+  }
+
+  /** Releases the added records. */
+  *encode(): Generator<void, void> {
+    for (const [partition, added] of this.#added)
+      for (const [key, record] of added) {
+        const json = record.value === null ? DELETED : readRecord(record, partition, "auto");
+        const others = this.#entries.get(key)?.filter((entry) => entry.partition !== partition) ?? [];
+        this.#set(key, others.concat({ key, json, partition, offset: record.offset, timestampMs: record.timestampMs }));
+        yield;
+      }
+    this.#added.clear();
+  }
+
+  /** Later changes of the table do not affect the result. */
+  *snapshot(logStarts: Positions): Generator<void, LatestRecord[]> {
+    const isRetained = ({ partition, offset }: Entry) => offset >= (logStarts.get(partition)?.offset ?? 0);
+    const records: LatestRecord[] = [];
+    for (const [key, all] of this.#entries) {
+      const entries = all.every(isRetained) ? all : this.#set(key, all.filter(isRetained));
+      const newest = entries.length === 0 ? null : entries.reduce(newerOf);
+      if (newest !== null && newest.json !== DELETED) records.push(newest);
+      yield;
+    }
+    return records;
+  }
+
+  #set(key: string, entries: readonly Entry[]): readonly Entry[] {
+    this.sizeBytes += sizeOf(entries) - sizeOf(this.#entries.get(key) ?? []);
+    if (entries.length === 0) this.#entries.delete(key);
+    else this.#entries.set(key, entries);
+    return entries;
+  }
+}
+
+function newerOf(a: Entry, b: Entry): Entry {
+  return (a.timestampMs - b.timestampMs || b.partition - a.partition) > 0 ? a : b;
+}
+
+function sizeOf(entries: readonly Entry[]): number {
+  return entries.reduce((sum, { key, json }) => sum + ENTRY_BYTES + key.length + json.length, 0);
+}

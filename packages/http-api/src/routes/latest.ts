@@ -1,0 +1,81 @@
+/** GET /topics/{topic}/latest: the latest record of each key, and the cursor from which to follow the changes. */
+import { formatCursor, ReadReply } from "@vitrine/api";
+import { throwProblem } from "@vitrine/operations";
+import type { FastifyInstance } from "fastify";
+import Type from "typebox";
+import { keyFilterDenial, keyLimitOf } from "../access/key-limit.ts";
+import { onTopic } from "../access/permissions.ts";
+import { checkQuota } from "../access/quota.ts";
+import { throwIfRevoked } from "../access/revocation.ts";
+import { querySchema } from "../http/query.ts";
+import { StreamReply } from "../http/stream-reply.ts";
+import { takeTurn } from "../http/take-turn.ts";
+import type { LatestRecord } from "../latest/latest-table.ts";
+import { findTopicToRead, listedPartitions, ReadQuery } from "../read/read-options.ts";
+import type { TailGate } from "../read/tail-gate.ts";
+import { hasKey, type KeySet, selectKeys } from "../shared-tail/state/key-index.ts";
+import { addRoute } from "./add-route.ts";
+import { replies, TopicParams } from "./schemas.ts";
+
+const CHARS_PER_TURN = 64 * 1024;
+const KEYS_PER_TURN = 5_000;
+
+const LatestQuery = querySchema({
+  key: Type.String({ maxLength: 8_000, description: "only this stored key" }),
+  key_prefix: Type.String({ maxLength: 8_000, description: "only the stored keys that start with this" }),
+  partitions: ReadQuery.properties.partitions,
+});
+
+const LatestReply = Type.Object({
+  records: ReadReply.properties.records,
+  end: Type.String({ description: "the cursor from which a read or subscription gets every later change" }),
+});
+
+export function latestRoute(app: FastifyInstance, gate: TailGate): void {
+  addRoute(app, "GET", "/topics/:topic/latest", {
+    tags: ["records"],
+    operationId: "readLatestRecords",
+    permission: onTopic("READ"),
+    summary: "Get the latest record of each key, and the cursor from which to follow the changes",
+    description:
+      "Returns the whole state, in no particular order, without deleted keys. If reading the log takes more than " +
+      "10 seconds, the response is the 503 problem `state-loading`, and a repeated request continues the read.",
+    params: TopicParams,
+    querystring: LatestQuery,
+    response: replies({ 200: LatestReply }, [404, 422, 429, 503]),
+    async handler(request, reply) {
+      const { context, query } = request;
+      const topic = await findTopicToRead(context.engine, request);
+      const limit = keyLimitOf(context, "READ", topic.name);
+      const denial = keyFilterDenial(limit, query);
+      if (denial !== null) throwProblem(denial);
+      checkQuota(context.engine, reply, "fetch");
+      const wanted = { topic, partitions: listedPartitions(topic, query.partitions), keys: selectKeys(limit, query) };
+      return gate.hold(reply, async () => {
+        const { records, positions } = await context.tails.all.latest.read(context, wanted, gate.signalOf(reply));
+        await takeTurn();
+        throwIfRevoked(reply);
+        const out = new StreamReply(request, reply, "application/json; charset=utf-8");
+        await send(out, records, wanted.keys, formatCursor(positions, topic.topicId));
+      });
+    },
+  });
+}
+
+/** The cursor comes last, so that a response that was cut off has none. */
+async function send(out: StreamReply, records: readonly LatestRecord[], keys: KeySet | null, end: string) {
+  let [text, separator, count] = ['{"records":[', "", 0];
+  for (const { key, json } of records) {
+    if (keys === null || hasKey(keys, key)) {
+      text += separator + json;
+      separator = ",";
+    }
+    if (++count % KEYS_PER_TURN !== 0 && text.length < CHARS_PER_TURN) continue;
+    if (!out.write(text)) await out.drained();
+    text = "";
+    await takeTurn();
+    if (out.ended) return;
+  }
+  out.write(`${text}],"end":"${end}"}\n`);
+  out.end();
+}
