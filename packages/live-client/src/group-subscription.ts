@@ -6,6 +6,7 @@ import type { LiveSocket } from "./live-socket.ts";
 import type { GroupHandle, GroupHandlers, GroupRequest } from "./live-types.ts";
 import type { SubscriptionChannel } from "./subscription-channel.ts";
 import { Subscription } from "./subscription.ts";
+import type { RecordBatch } from "./tail-record.ts";
 
 /** The minimum interval between acknowledgements. A revocation is acknowledged immediately. */
 const ACK_MS = 1_000;
@@ -32,6 +33,8 @@ class GroupSubscription extends Subscription {
   readonly #channel: SubscriptionChannel;
   /** Processed and not yet acknowledged, by topic. */
   #processed = new Map<string, Cursor>();
+  /** The last position that the handlers got in each partition, on any connection. */
+  readonly #seen = new Map<string, Cursor>();
   #ackTimer: ReturnType<typeof setTimeout> | null = null;
 
   constructor(request: GroupRequest, handlers: GroupHandlers, channel: SubscriptionChannel) {
@@ -58,7 +61,11 @@ class GroupSubscription extends Subscription {
       case "gap": {
         const { topic = this.#request.topics[0]!, p = 0, from = 0, to = 0, reason } = frame;
         this.topicIds.follow(topic, frame.topic_id);
-        return this.queue.add(() => void this.#handlers.gap?.({ topic, partition: p, from, to, reason }));
+        const next = this.positionOf(topic, frame.next ?? "");
+        return this.queue.add(() => {
+          this.#see(topic, p, next, reason === "topic_recreated" ? null : from);
+          this.#handlers.gap?.({ topic, partition: p, from, to, reason });
+        });
       }
       case "caught_up":
         return this.queue.add(() => void this.#handlers.caughtUp?.(frame.topic ?? this.#request.topics[0]!));
@@ -87,6 +94,27 @@ class GroupSubscription extends Subscription {
       default:
         return;
     }
+  }
+
+  override onRecords(batch: RecordBatch, chars: number): void {
+    const { partition, records } = batch;
+    const topic = batch.topic ?? this.#request.topics[0]!;
+    const next = this.positionOf(topic, batch.next);
+    if (records[0]) this.queue.add(() => this.#see(topic, partition, next, records[0]!.offset));
+    super.onRecords(batch, chars);
+  }
+
+  /**
+   * Reports a recreated topic that continues at `to`, which is null if the server reports it. The server's gap can be
+   * lost with a connection, and a restarted server does not know the earlier topic.
+   */
+  #see(topic: string, partition: number, next: Cursor | null, to: number | null): void {
+    if (next === null) return;
+    const seen = this.#seen.get(topic) ?? next;
+    const last = seen.get(partition);
+    this.#seen.set(topic, mergeCursor(seen, next));
+    if (to !== null && last?.topic && last.topic !== next.get(partition)?.topic)
+      this.#handlers.gap?.({ topic, partition, from: last.offset, to, reason: "topic_recreated" });
   }
 
   /** After a retriable commit failure, the next acknowledgement includes the same offsets. */
