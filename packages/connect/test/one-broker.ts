@@ -1,10 +1,10 @@
 /** A complete broker in a test's process, with real groups and logs, but without a disk or a port. */
 import { Broker, type PeerNetwork, type Scheduler } from "@vitrine/broker";
-import { randomUuid, seededRandom } from "@vitrine/core";
+import { type Random, randomUuid, seededRandom } from "@vitrine/core";
 import type { SharedEngine } from "@vitrine/kafka-client/engine";
 import { embeddedEngine } from "@vitrine/broker/embedded-engine";
 import { Admin, Producer } from "@vitrine/kafka-client";
-import { MemoryLogStore } from "@vitrine/storage/log";
+import { type DurableState, MemoryLogStore } from "@vitrine/storage/log";
 
 const ALONE: PeerNetwork = {
   setEndpoints: () => undefined,
@@ -20,6 +20,8 @@ export interface OneBroker {
   /** Writes values as JSON, and texts as they are. */
   write(topic: string, records: readonly TestValue[]): Promise<void>;
   stop(): Promise<void>;
+  /** Stops the broker, and starts another one with its logs. */
+  restart(): Promise<OneBroker>;
 }
 
 export interface TestValue {
@@ -27,11 +29,21 @@ export interface TestValue {
   readonly value: unknown;
 }
 
-export async function startBroker(settings: Readonly<Record<string, string>> = {}): Promise<OneBroker> {
-  const random = seededRandom(5);
+export function startBroker(settings: Readonly<Record<string, string>> = {}): Promise<OneBroker> {
+  return start(settings, seededRandom(5));
+}
+
+async function start(
+  settings: Readonly<Record<string, string>>,
+  random: Random,
+  disk?: DurableState,
+): Promise<OneBroker> {
   const nowMs = () => performance.now();
   const at = { host: "127.0.0.1", port: 1 };
-  const store = new MemoryLogStore(randomUuid(random), { format: recordFormat, auto: (run) => void setImmediate(run) });
+  const store = new MemoryLogStore(disk ?? randomUuid(random), {
+    format: recordFormat,
+    auto: (run) => void setImmediate(run),
+  });
   const broker = new Broker({
     config: {
       nodeId: 1,
@@ -67,6 +79,7 @@ export async function startBroker(settings: Readonly<Record<string, string>> = {
   });
   await promise;
   stopLooking();
+  const stop = () => new Promise<void>((stopped) => broker.stop(0, stopped));
   return {
     broker,
     engine,
@@ -81,7 +94,8 @@ export async function startBroker(settings: Readonly<Record<string, string>> = {
       const outcome = await producer.send({ topic, partition: 0, acks: "all", timeoutMs: 5_000 }, made);
       if (!outcome.ok) throw new Error(outcome.failure.message);
     },
-    stop: () => new Promise((stopped) => broker.stop(0, stopped)),
+    stop,
+    restart: () => stop().then(() => start(settings, random, store.disk.crash())),
   };
 }
 

@@ -71,6 +71,8 @@ export async function startSite(options: LiveEndpointsOptions = {}, allowedOrigi
 
 /** A TCP relay. Chunks stay in order within each direction of a connection. */
 export class Network {
+  /** The server's port for new connections. They wait while it is pending. */
+  port: number | Promise<number>;
   blocksWebSockets: boolean;
   /** Called for each chunk. */
   delayMs: () => number = () => 0;
@@ -81,14 +83,18 @@ export class Network {
 
   constructor(port: number, blocksWebSockets: boolean) {
     this.blocksWebSockets = blocksWebSockets;
-    this.#server = createServer({ noDelay: true }, (page) => {
-      const server = connectTcp({ port, host: "127.0.0.1", noDelay: true });
-      void this.#relay(page, server, (chunk) => {
-        if (this.blocksWebSockets && /^upgrade: websocket/im.test(chunk.toString())) throw new Error("blocked");
-        return true;
-      });
-      void this.#relay(server, page, () => !this.dropsResponses);
+    this.port = port;
+    this.#server = createServer({ noDelay: true }, (page) => void this.#accept(page));
+  }
+
+  async #accept(page: Socket): Promise<void> {
+    this.#sockets.add(page.on("error", () => {}));
+    const server = connectTcp({ port: await this.port, host: "127.0.0.1", noDelay: true });
+    void this.#relay(page, server, (chunk) => {
+      if (this.blocksWebSockets && /^upgrade: websocket/im.test(chunk.toString())) throw new Error("blocked");
+      return true;
     });
+    void this.#relay(server, page, () => !this.dropsResponses);
   }
 
   async listen(): Promise<string> {
