@@ -89,6 +89,7 @@ const MACHINES = [
   "packages/broker/src",
   "packages/monitoring/src/cluster-problems/rules",
   "packages/connect/src/cluster",
+  "packages/http-api/src/reader",
   "packages/kafka-client/src/consumer/state",
   "packages/kafka-client/src/produce/state",
   "packages/sql/src/expressions",

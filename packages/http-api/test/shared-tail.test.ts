@@ -183,7 +183,7 @@ test("TL9, TL10: a record costs only the readers of its key, and the other curso
   const all = await subscribe(gateway, 100, (at) => ({
     filter: at % 2 ? { key: `u${at}/` } : { key_prefix: `u${at}/` },
   }));
-  const poll = vi.spyOn(TailReader.prototype, "poll");
+  const poll = vi.spyOn(TailReader.prototype, "peek");
   onTestFinished(() => void vi.restoreAllMocks());
   await deliver(gateway, [all[0]!], "u0/");
   poll.mockClear();

@@ -14,7 +14,8 @@ export { QUOTA_WAIT_MS_MAX } from "./quota-wait.ts";
 // Consumer
 export { Consumer } from "./consumer/consumer.ts";
 export type { ConsumerGroupMetadata, ConsumerOptions } from "./consumer/options.ts";
-export { RecordTail, type TailEvent, type TailOptions, findTailTopic, openRecordTail } from "./consumer/record-tail.ts";
+export type { TailEvent, TailOptions } from "./consumer/record-tail.ts";
+export { RecordTail, eventOf, findTailTopic, openRecordTail, recreationGaps } from "./consumer/record-tail.ts";
 export type { ConsumerBatch, TopicPosition } from "./consumer/state/types.ts";
 
 // Admin

@@ -92,8 +92,6 @@ export interface ReadOptions {
   /** Whether all partitions are read. A tail then includes partitions that are added later. */
   readonly whole: boolean;
   readonly start: TailStart;
-  /** Set if `start` is a cursor that the server has computed, and not one that the caller sent. */
-  readonly isStartResolved?: true;
   /** Whether an out-of-range offset fails with 410 or 416 instead of being clamped. */
   readonly strict: boolean;
   readonly until: number | null;

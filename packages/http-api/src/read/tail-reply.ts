@@ -1,16 +1,16 @@
 /** Tails over plain HTTP: records as SSE or NDJSON, or bare values as lines. */
 import type { FastifyReply, FastifyRequest } from "fastify";
-import { formatCursor, formatPosition } from "@vitrine/api";
-import { objectOf, lagOf } from "@vitrine/core";
+import { formatCursor, type Problem } from "@vitrine/api";
+import { objectOf } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { FIRST_RECORD_ID, isEventSource, problemText, RETRY_MS } from "../errors/error-reply.ts";
 import type { RequestContext } from "../options.ts";
 import { earlierPositions } from "@vitrine/kafka-client";
+import { gapFields, progressFields } from "../reader/event-fields.ts";
+import type { Positions, RecordsEvent } from "../reader/reader-state.ts";
 import { RecordDecoder } from "../schemas/decoded-records.ts";
 import { LastResult } from "../shared-tail/last-result.ts";
-import type { RecordsEvent } from "../shared-tail/state/partition-buffer.ts";
 import { encodeOnce, isShared } from "../shared-tail/state/shared-record.ts";
-import type { Positions } from "../shared-tail/state/tail-state.ts";
 import { TailReader } from "../shared-tail/tail-reader.ts";
 import { StreamPump } from "./stream-pump.ts";
 import { valueLines, type ValueFormat } from "./format.ts";
@@ -19,7 +19,6 @@ import { putWireRecord, outputFor, readRecord, sharedLines, wireLines, wireRecor
 import { valueNdjson } from "./value-ndjson.ts";
 import { encodeCompactCursor } from "./compact-cursor.ts";
 import { type ReadOptions, type ReadQuery, TOO_LONG_ID } from "./read-options.ts";
-import { SingleRecords } from "./single-records.ts";
 import type { LogRecord, TailEvent } from "@vitrine/kafka-client";
 import { problemOf } from "@vitrine/operations";
 import { errorLine, StreamReply } from "../http/stream-reply.ts";
@@ -52,7 +51,7 @@ export async function followSse(
 ): Promise<void> {
   const tail = await open(context, topic, options, isEventSource(exchange.request));
   const out = new StreamReply(exchange.request, exchange.reply, "text/event-stream");
-  out.endIfRevoked((problem) => `event: error\ndata: ${problemText(problem)}\n`);
+  out.endIfRevoked(sseError);
   out.write(`: connected\nretry: ${RETRY_MS}\n\n`);
   if (withIds) {
     const start = formatCursor(tail.positions());
@@ -64,19 +63,24 @@ export async function followSse(
   const comments = setInterval(() => out.write(": alive\n\n"), COMMENT_MS);
   out.gone.addEventListener("abort", () => clearInterval(comments));
   const { format } = options;
-  const source = events === "unnamed" ? new SingleRecords(tail) : tail;
   await new StreamPump(tail, out, {
-    source,
+    splitsBatches: events === "unnamed",
     decoder: decoderOf(context, topic, options),
-    prefix: (event) => (withIds && event.type !== "error" ? `id: ${idOf(source.positions(), tail.topicId)}\n` : ""),
+    prefix: (event) => (withIds && event.type !== "error" ? `id: ${idOf(tail.positions(), tail.topicId)}\n` : ""),
     encode(event) {
-      if (event.type === "records" && events === "unnamed") return sseMessage(event, format);
-      if (event.type === "records") return SSE_RECORDS.of(event, format, () => sseRecords(event, format));
-      const [name, data] = sseBody(event, tail);
-      return `event: ${name}\ndata: ${data}\n\n`;
+      switch (event.type) {
+        case "records":
+          if (events === "unnamed") return sseMessage(event, format);
+          return SSE_RECORDS.of(event, format, () => sseRecords(event, format));
+        case "gap":
+          return `event: gap\ndata: {${gapFields(event, tail.topicId)}}\n\n`;
+        case "caught-up":
+          return "event: caught_up\ndata: {}\n\n";
+        case "error":
+          return sseError(problemOf(event.failure));
+      }
     },
   }).run();
-  out.end();
 }
 
 /** Without a record, the event only advances the id, and the page does not see it. */
@@ -85,10 +89,9 @@ function sseMessage({ partition, records: [record] }: RecordsEvent, format: Valu
 }
 
 function sseRecords(event: RecordsEvent, format: ValueFormat): string | Uint8Array {
-  const { partition, records, next, logStart, highWatermark } = event;
-  const lag = lagOf(next.offset, { logStart, end: highWatermark });
+  const { partition, records } = event;
   const before = `event: records\ndata: {"p":${partition},"r":[`;
-  const after = `],"next":"${formatPosition(partition, next)}","hw":${highWatermark},"lag":${lag}}\n\n`;
+  const after = `],${progressFields(event)}}\n\n`;
   if (isShared(records)) {
     const texts = records.map((record) => encodeOnce(record, format, () => wireRecord(record, { format })));
     return before + texts.join(",") + after;
@@ -105,25 +108,8 @@ function sseRecords(event: RecordsEvent, format: ValueFormat): string | Uint8Arr
   return to.bytes();
 }
 
-function sseBody(event: Exclude<TailEvent, RecordsEvent>, { topicId }: TailReader): [string, string] {
-  switch (event.type) {
-    case "gap":
-      return [
-        "gap",
-        JSON.stringify({
-          p: event.partition,
-          from: event.from,
-          to: event.to,
-          reason: event.reason,
-          next: formatPosition(event.partition, event.next),
-          ...(event.reason === "topic_recreated" ? { topic_id: topicId } : {}),
-        }),
-      ];
-    case "caught-up":
-      return ["caught_up", "{}"];
-    case "error":
-      return ["error", problemText(problemOf(event.failure)).trimEnd()];
-  }
+function sseError(problem: Problem): string {
+  return `event: error\ndata: ${problemText(problem)}\n`;
 }
 
 /** Text form for up to 8 partitions and compact form beyond, so that ids stay small relative to small records. */
@@ -153,7 +139,7 @@ export async function followNdjson(
           partition: event.partition,
         });
       case "gap":
-        return `${JSON.stringify({ gap: { p: event.partition, from: event.from, to: event.to, reason: event.reason } })}\n`;
+        return `{"gap":{${gapFields(event, null)}}}\n`;
       case "caught-up":
         return "";
       case "error":
@@ -161,7 +147,6 @@ export async function followNdjson(
     }
   };
   await new StreamPump(tail, out, { decoder: decoderOf(context, topic, options), encode }).run();
-  out.end();
 }
 
 /** Streams raw values, like `tail -f`. */
@@ -189,7 +174,6 @@ export async function followValues(
     return event.records.map((record) => encodeOnce(record, `value ${format}`, encodeValue)).join("");
   };
   await new StreamPump(tail, out, { decoder: decoderOf(context, topic, options), encode }).run();
-  out.end();
 }
 
 async function open(context: RequestContext, { name: topic }: TopicInfo, options: ReadOptions, resetsPastEnd = false) {

@@ -93,7 +93,7 @@ async function oneRecord(
     { offset: String(offset), limit: 1, isolation: query.isolation ?? "committed" },
     { topic, partition, fallback: "earliest", prefer: undefined, resume: undefined },
   );
-  const read = async () => (await readRecords(context.engine, topic, options, signal)).parts[0]!;
+  const read = async () => (await readRecords(context.engine, { topic, options, keys: null, signal })).parts[0]!;
   let part = await read();
   if (part.records.length === 0 && (await endOf(context, topic, partition, options.isolation)) > offset)
     part = await read();

@@ -4,6 +4,7 @@ import type { Identity, RecordLimit } from "@vitrine/http-server";
 import { earlierPositions, startPositions, type TailEvent } from "@vitrine/kafka-client";
 import type { TailOptions, TailStart } from "@vitrine/kafka-client";
 import { keyLimitOf } from "../access/key-limit.ts";
+import { cursorAt, type Source } from "../reader/reader-state.ts";
 import type { LogBounds, SharedTail } from "./shared-tail.ts";
 import type { SharedTails } from "./shared-tails.ts";
 import { type KeyFilter, type KeySet, selectKeys } from "./state/key-index.ts";
@@ -31,7 +32,7 @@ export interface MemberOptions extends Pick<TailOptions, "topic" | "partitions" 
 }
 
 interface MemberOwner {
-  /** `take` may have something new. It must not call the member synchronously. */
+  /** `poll` may have something new. It must not call the member synchronously. */
   readonly notify: () => void;
   /** Called when the server closes. */
   close(): void;
@@ -39,7 +40,7 @@ interface MemberOwner {
 
 const START_TIMEOUT_MS = 10_000;
 
-export class TailMember {
+export class TailMember implements Source {
   readonly keys: KeySet | null;
   readonly #context: TailContext;
   readonly #options: MemberOptions;
@@ -65,8 +66,8 @@ export class TailMember {
     return this.#tail.isWorthSharing && this.#isAllowed() && this.#context.tails.engine.quota("fetch") === null;
   }
 
-  get isAttached(): boolean {
-    return this.#cursor?.finalPositions === null;
+  get isDone(): boolean {
+    return this.#cursor?.finalPositions !== null;
   }
 
   /** Whether records may be missing because a leader is unavailable. */
@@ -105,9 +106,8 @@ export class TailMember {
     return admission.bounds;
   }
 
-  /** After null, check `isAttached`. */
-  take(): TailEvent | null {
-    if (!this.isAttached) return null;
+  poll(): TailEvent | null {
+    if (this.isDone) return null;
     const { version } = this.#context.tails.identity.permissions;
     const { metadataVersion, state } = this.#tail.feed!;
     if (version !== this.#permissionsVersion || metadataVersion !== this.#metadataVersion) {
@@ -123,9 +123,8 @@ export class TailMember {
     return this.#cursor!.state.positionsOf(this.#cursor!);
   }
 
-  /** It must be attached. */
-  logOf(partition: number): LogOffsets {
-    return this.#cursor!.state.buffers.get(partition)!.log!;
+  logOf(partition: number): LogOffsets | null {
+    return this.#cursor!.state.buffers.get(partition)?.log ?? null;
   }
 
   detach(): void {
@@ -160,8 +159,4 @@ export class TailMember {
     const mayRead = tails.identity.permissions.allows("READ", "TOPIC", topic) && engine.topic(topic) !== undefined;
     return mayRead && engine.quota("fetch") === null;
   }
-}
-
-export function cursorAt(positions: Positions): Extract<TailStart, { from: "cursor" }> {
-  return { from: "cursor", positions, otherwise: "earliest" };
 }

@@ -1,15 +1,19 @@
 /**
- * Follows one topic with the events of a `RecordTail`: from the shared tail when it can, and otherwise with its own
- * consumer (TL6). With keys, it starts with their history, and a `records` event may be empty, and then only reports
- * progress.
+ * Drives the `ReaderState` of a stream: it opens and loads the sources that the state requests, and runs the transport
+ * from the delivery queue. With keys, a `records` event may be empty, and then only reports progress.
  */
+import type { Problem } from "@vitrine/api";
 import type { Uuid } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { findTailTopic, RecordTail, type TailEvent, type TailOptions, type TailStart } from "@vitrine/kafka-client";
+import { expectedProblem } from "@vitrine/operations";
+import { toProblem } from "../errors/to-problem.ts";
+import { cursorAt, type Positions, ReaderState, type Request, type Source } from "../reader/reader-state.ts";
+import { runSoon } from "./delivery-queue.ts";
 import { type HistoryQuery, KeyHistory } from "./key-history.ts";
 import type { LogBounds } from "./shared-tail.ts";
-import { type Positions, selected } from "./state/tail-state.ts";
-import { cursorAt, type MemberOptions, type TailContext, TailMember } from "./tail-member.ts";
+import { selected } from "./state/tail-state.ts";
+import { type MemberOptions, type TailContext, TailMember } from "./tail-member.ts";
 import type { SubscriberCounts } from "./topic-subscribers.ts";
 
 export interface OpenedReader {
@@ -31,32 +35,33 @@ export interface ReaderOptions
   readonly isGroupMember?: boolean;
 }
 
+export interface Transport {
+  /** Takes the events that it has room for. An exception ends the reader. */
+  deliver(): void;
+  /** Called once. `problem` is null after `close`, and after an `error` event. */
+  ended(problem: Problem | null): void;
+}
+
 export class TailReader {
-  /** Called after `poll` returned null, when it may have something new. It must not poll synchronously. */
-  onReady: (() => void) | null = null;
-  readonly notify = (): void => this.onReady?.();
+  /** Schedules a delivery. Call it when the transport has room again. */
+  readonly notify = (): void => runSoon(this.#topic.name, this.#deliver);
+  readonly #state: ReaderState;
   readonly #context: TailContext;
   readonly #options: ReaderOptions;
   readonly #member: TailMember;
-  readonly #counts: SubscriberCounts | null;
+  #counts: SubscriberCounts | null;
   #topic: TopicInfo;
   #own: RecordTail | null = null;
-  #history: KeyHistory | null = null;
-  /** From `#own.next`, for the next poll. */
-  #received: TailEvent | null = null;
-  #seek: TailStart | null = null;
-  #error: { readonly cause: unknown } | null = null;
-  /** An asynchronous step is in progress. There is one at a time. */
-  #isBusy = false;
-  #isCaughtUp = false;
-  #isClosed = false;
+  #transport: Transport | null = null;
+  #problem: Problem | null = null;
   #rejoinAtMs = 0;
 
   /** Resolves once the start is known. Throws for an unknown topic or partition, or an unavailable leader. */
   static async open(context: TailContext, options: ReaderOptions, start: TailStart): Promise<OpenedReader> {
-    const reader = new TailReader(context, options, await findTailTopic(context.engine, { ...options, start }));
+    const topic = await findTailTopic(context.engine, { ...options, start });
+    const reader = new TailReader(context, options, topic, start);
     try {
-      const bounds = await reader.#startAt(start);
+      const bounds = await reader.#perform(reader.#state.nextRequest()!);
       if (context.closing.aborted) reader.close();
       return { reader, bounds };
     } catch (error) {
@@ -65,7 +70,8 @@ export class TailReader {
     }
   }
 
-  private constructor(context: TailContext, options: ReaderOptions, topic: TopicInfo) {
+  private constructor(context: TailContext, options: ReaderOptions, topic: TopicInfo, start: TailStart) {
+    this.#state = new ReaderState(start);
     this.#context = context;
     this.#options = options;
     this.#topic = topic;
@@ -81,144 +87,147 @@ export class TailReader {
     return (this.#own ?? this.#topic).topicId;
   }
 
-  get isClosed(): boolean {
-    return this.#isClosed;
+  get taken(): number {
+    return this.#state.taken;
   }
 
-  /** Valid after opening, and directly after `poll` has returned an event. */
   positions(): Positions {
-    return (this.#history ?? this.#own ?? this.#member).positions();
+    return this.#state.positions();
   }
 
-  /** The next event, or null. Throws if a seek or a fallback has failed. */
-  poll(): TailEvent | null {
-    while (!this.#isClosed && !this.#isBusy) {
-      if (this.#error !== null) throw this.#error.cause;
-      if (this.#seek !== null) {
-        void this.#run(this.#startAt(this.#seek));
-        this.#seek = null;
-        return null;
-      }
-      const event = this.#pollSource();
-      if (event === null) return null;
-      // Each source reports the end of the log when the reader switches to it.
-      if (event.type === "caught-up" && this.#isCaughtUp) continue;
-      this.#isCaughtUp = event.type === "caught-up";
-      if (event.type === "error") this.close();
-      if (event.type === "records" && this.#counts !== null) this.#counts.records += event.records.length;
+  start(transport: Transport): void {
+    this.#transport = transport;
+    this.notify();
+  }
+
+  /** Never throws, so that the transport still sends what it took before. */
+  peek(): TailEvent | null {
+    try {
+      const event = this.#state.peek();
+      const request = this.#state.nextRequest();
+      if (request !== null) void this.#settle(this.#perform(request));
       return event;
+    } catch (error) {
+      this.#fail(error);
+      return null;
     }
-    return null;
   }
 
-  /** Discards the events that were not taken. The next poll starts the lookup. */
+  take(until = Infinity): void {
+    const event = this.#state.peek();
+    if (event?.type === "records" && this.#counts !== null)
+      this.#counts.records += Math.min(until, event.records.length) - this.taken;
+    this.#state.take(until);
+    if (event?.type === "error") this.close();
+  }
+
   seek(start: TailStart): void {
-    this.#seek = start;
-    this.#isCaughtUp = false;
+    this.#state.seek(start);
     this.#own?.interrupt();
+    this.notify();
+  }
+
+  /** Nothing is delivered until the transport's work is done. If that fails, the reader ends. */
+  pauseFor(work: Promise<void>): void {
+    this.#state.isPaused = true;
+    void this.#settle(work.finally(() => (this.#state.isPaused = false)));
   }
 
   close(): void {
-    if (!this.#isClosed) this.notify();
-    if (!this.#isClosed && this.#counts !== null) this.#context.tails.all.subscribers.leave(this.#options.topic);
-    this.#isClosed = true;
+    this.#state.end();
+    if (this.#counts !== null) this.#context.tails.all.subscribers.leave(this.#options.topic);
+    this.#counts = null;
     this.#own?.close();
     this.#member.close();
+    this.notify();
   }
 
-  #pollSource(): TailEvent | null {
-    const history = this.#history;
-    if (history === null) return this.#own === null ? this.#pollShared() : this.#pollOwn(this.#own);
-    const event = history.poll();
-    if (event === null) void this.#run(history.isDone ? this.#moveTo(cursorAt(history.positions())) : history.load());
-    return event;
-  }
-
-  #pollShared(): TailEvent | null {
-    const event = this.#member.take();
-    if (event === null && !this.#member.isAttached) void this.#run(this.#resume());
-    return event;
-  }
-
-  #pollOwn(own: RecordTail): TailEvent | null {
-    const event = this.#received ?? own.poll();
-    this.#received = null;
-    if (event === null) void this.#run(this.#receive(own));
-    else if (event.type === "records") return selected(event, this.#member.keys);
-    else if (event.type === "caught-up" && this.#member.mayAttach && performance.now() >= this.#rejoinAtMs)
-      void this.#run(this.#rejoin(own));
-    return event;
-  }
-
-  async #run(step: Promise<unknown>): Promise<void> {
-    this.#isBusy = true;
+  readonly #deliver = (): void => {
+    const transport = this.#transport;
     try {
-      await step;
-    } catch (cause) {
-      this.#error = { cause };
+      if (this.#state.phase === "ended") {
+        this.#transport = null;
+        transport?.ended(this.#problem);
+      } else if (!this.#state.isPaused) transport?.deliver();
+    } catch (error) {
+      this.#fail(error);
     }
-    this.#isBusy = false;
-    if (this.#isClosed) this.close();
+  };
+
+  /** Ends only this reader. A bug is also logged and counted (RD9). */
+  #fail(error: unknown): void {
+    if (this.#state.phase === "ended") return;
+    if (expectedProblem(error) === null) this.#context.tails.all.onError(error);
+    this.#problem = toProblem(error);
+    this.close();
+  }
+
+  async #settle(work: Promise<unknown>): Promise<void> {
+    await work.catch((error: unknown) => this.#fail(error));
+    // A source may have opened after the reader ended.
+    if (this.#state.phase === "ended") this.close();
     else this.notify();
   }
 
-  async #receive(own: RecordTail): Promise<void> {
-    this.#received = await own.next();
+  /** Returns the log's bounds if it looked them up. */
+  async #perform(request: Request): Promise<LogBounds | null> {
+    if (request.type === "seek" || request.type === "resume") return this.#openSource(request);
+    if (request.type === "load") await request.source.load!();
+    this.#state.completed(request.type === "rejoin" ? await this.#rejoin(request.start) : null);
+    return null;
   }
 
-  async #rejoin(own: RecordTail): Promise<void> {
-    if ((await this.#member.attach(own.topic, cursorAt(own.positions()))) !== null) this.#closeOwn();
-    else this.#rejoinAtMs = performance.now() + this.#context.tails.all.rejoinBackoffMs;
-  }
-
-  /** Continues after the cursor was detached. */
-  async #resume(): Promise<void> {
-    const positions = new Map(this.#member.positions());
-    this.#refreshTopic();
-    // All records of an added partition are new.
-    if (this.#options.partitions === undefined)
-      for (const { partition } of this.#topic.partitions)
-        if (!positions.has(partition)) positions.set(partition, { offset: 0, epoch: -1 });
-    if ((await this.#moveTo(cursorAt(positions))) === null) this.#context.tails.all.fallbacks++;
-  }
-
-  /** Like `#moveTo`, but a reader with keys first gets their history (TL17, TL18). */
-  async #startAt(start: TailStart): Promise<LogBounds | null> {
+  /** Prefers the shared tail, then the history of the reader's keys, and then a private consumer (RD5). */
+  async #openSource(request: Exclude<Request, { type: "load" }>): Promise<LogBounds | null> {
+    const { engine, closing, tails } = this.#context;
     const { keys } = this.#member;
-    const { engine, closing } = this.#context;
-    const isSelective = keys !== null || this.#options.matches !== undefined;
-    // A group member's commits need the positions of a consumer.
-    if (!isSelective || this.#options.isGroupMember === true || !this.#leaveSource()) return this.#moveTo(start);
-    const query = { signal: closing, ...this.#options, topic: this.#topic, keys };
-    const bounds = start.from === "last" ? null : await this.#member.attach(this.#topic, start);
-    if (bounds !== null) return bounds;
-    const history = await (start.from === "last"
-      ? KeyHistory.last(engine, query, start.count)
-      : KeyHistory.since(engine, query, start));
-    if (history === null) await this.#openOwn(start);
-    this.#history = history;
-    return history?.bounds ?? null;
-  }
-
-  async #moveTo(start: TailStart): Promise<LogBounds | null> {
-    const bounds = this.#leaveSource() ? await this.#member.attach(this.#topic, start) : null;
-    if (bounds === null) await this.#openOwn(start);
-    return bounds;
-  }
-
-  /** Returns false if the topic was deleted. */
-  #leaveSource(): boolean {
-    this.#history = null;
+    const wasShared = request.type === "resume" && this.#state.source === this.#member;
     this.#closeOwn();
     this.#member.detach();
-    return this.#refreshTopic();
+    const exists = this.#refreshTopic();
+    const start = wasShared ? this.#withAddedPartitions(request.start.positions) : request.start;
+    // A group member's commits need the positions of a consumer.
+    const isSelective = (keys !== null || this.#options.matches !== undefined) && this.#options.isGroupMember !== true;
+    const maySearch = exists && isSelective && request.type === "seek";
+    const query = { signal: closing, ...this.#options, topic: this.#topic, keys };
+    let history = maySearch && start.from === "last" ? await KeyHistory.last(engine, query, start.count) : null;
+    const bounds = exists && history === null ? await this.#member.attach(this.#topic, start) : null;
+    if (maySearch && bounds === null) history ??= await KeyHistory.since(engine, query, start);
+    this.#state.completed(bounds === null ? (history ?? (await this.#openOwn(start))) : this.#member);
+    if (wasShared && bounds === null) tails.all.fallbacks++;
+    return history?.bounds ?? bounds;
   }
 
-  async #openOwn(start: TailStart): Promise<void> {
+  async #openOwn(start: TailStart): Promise<Source> {
     if (this.#options.isLimited === true) this.#member.takePrivateSlot();
     // Given the topic that the positions are in, the tail reports its deletion or recreation.
-    this.#own = new RecordTail(this.#context, this.#options, this.#topic);
-    await this.#own.seek(start);
+    const own = (this.#own = new RecordTail(this.#context, this.#options, this.#topic));
+    await own.seek(start);
+    let loaded: TailEvent | null = null;
+    return {
+      isDone: false,
+      positions: () => own.positions(),
+      load: async () => (loaded = await own.next()),
+      mayRejoin: () => this.#member.mayAttach && performance.now() >= this.#rejoinAtMs,
+      poll: () => {
+        const event = loaded ?? own.poll();
+        loaded = null;
+        return event?.type === "records" ? selected(event, this.#member.keys) : event;
+      },
+    };
+  }
+
+  async #rejoin(start: TailStart): Promise<Source | null> {
+    const isAdmitted = (await this.#member.attach(this.#own!.topic, start)) !== null;
+    if (isAdmitted) this.#closeOwn();
+    else this.#rejoinAtMs = performance.now() + this.#context.tails.all.rejoinBackoffMs;
+    return isAdmitted ? this.#member : null;
+  }
+
+  /** All records of an added partition are new. */
+  #withAddedPartitions(positions: Positions): TailStart {
+    const all = this.#options.partitions ?? this.#topic.partitions.map(({ partition }) => partition);
+    return cursorAt(new Map(all.map((partition) => [partition, positions.get(partition) ?? { offset: 0, epoch: -1 }])));
   }
 
   /**
@@ -238,6 +247,5 @@ export class TailReader {
     this.#topic = this.#own.topic;
     this.#own.close();
     this.#own = null;
-    this.#received = null;
   }
 }

@@ -61,7 +61,7 @@ export abstract class RecordFlow<Frame extends SubRecordsFrame | SubGroupFrame> 
   }
 
   wake(): void {
-    for (const pump of this.pumps.values()) pump.wake();
+    for (const pump of this.pumps.values()) pump.tail.notify();
   }
 
   room(): number {

@@ -1,15 +1,14 @@
-import { lagOf, type Position } from "@vitrine/core";
-import { formatCursor, formatPosition, type Problem, type SubId } from "@vitrine/api";
-import { toProblem } from "../errors/to-problem.ts";
+import type { Position } from "@vitrine/core";
+import { formatCursor, type Problem, type SubId } from "@vitrine/api";
 import type { LogRecord, TailEvent, TailStart } from "@vitrine/kafka-client";
 import { problemOf } from "@vitrine/operations";
+import { type Gap, gapFields, progressFields } from "../reader/event-fields.ts";
+import { positionBefore, type Positions, type RecordsEvent } from "../reader/reader-state.ts";
 import type { RecordDecoder } from "../schemas/decoded-records.ts";
-import { isBusy, runAt, runSoon, TIMER_STEP_MS } from "../shared-tail/delivery-queue.ts";
+import { isBusy, runAt, TIMER_STEP_MS } from "../shared-tail/delivery-queue.ts";
 import { LastResult } from "../shared-tail/last-result.ts";
-import type { RecordsEvent } from "../shared-tail/state/partition-buffer.ts";
 import { encodeOnce, SharedRecord } from "../shared-tail/state/shared-record.ts";
-import type { Positions } from "../shared-tail/state/tail-state.ts";
-import type { TailReader } from "../shared-tail/tail-reader.ts";
+import type { TailReader, Transport } from "../shared-tail/tail-reader.ts";
 import type { RecordFilter } from "./record-filter.ts";
 import { Sampler } from "./sampler.ts";
 import { wireRecord } from "./wire-record.ts";
@@ -79,11 +78,8 @@ const RECORDS_FRAMES = new LastResult<RecordsEvent, string>();
 const CURSORS = new LastResult<Positions, string>();
 const CAUGHT_UP_FRAMES = new LastResult<Positions, string>();
 
-/**
- * Delivers one topic's tail to a subscription. It takes a batch only when there is credit, trims it to the window, and
- * holds at most one batch. It runs in the delivery queue, and is synchronous unless records have schemas.
- */
-export class RecordPump {
+/** Turns one topic's events into frames, within the subscription's credit. It is synchronous without schemas. */
+export class RecordPump implements Transport {
   readonly tail: TailReader;
   readonly #window: PumpWindow;
   readonly #host: PumpHost;
@@ -94,11 +90,8 @@ export class RecordPump {
   readonly #head: string;
   #gen = "";
   #variant: string;
-  #held: TailEvent | null = null;
-  #heldAt = 0;
   /** Records of the held batch whose schemas have been applied. */
   #decoded: Selection | null = null;
-  #state: "new" | "ready" | "decoding" | "closed" = "new";
   #isDelayed = false;
   #lastSentMs = 0;
   /** Records are batched until then. */
@@ -112,17 +105,10 @@ export class RecordPump {
     this.#isPlain = host.maxRate === null && host.filter === null && host.previewBytes === Infinity;
     const topic = host.topic === null ? "" : `"topic":${JSON.stringify(host.topic)},`;
     this.#variant = this.#head = `"id":${JSON.stringify(host.id)},${topic}`;
-    tail.onReady = () => this.wake();
   }
 
   start(): void {
-    if (this.#state === "new") this.#state = "ready";
-    this.wake();
-  }
-
-  /** Call when records or credit arrive, the subscription resumes, or the socket drains. */
-  wake(): void {
-    runSoon(this.tail.topicName, this.#run);
+    this.tail.start(this);
   }
 
   /** Later frames carry `gen`, the client's number for this seek. */
@@ -130,34 +116,31 @@ export class RecordPump {
     this.#gen = gen === undefined ? "" : `,"gen":${gen}`;
     this.#variant = this.#head + this.#gen;
     this.#dueMs = 0;
-    this.#release();
+    this.#decoded = null;
     this.tail.seek(start);
-    this.wake();
   }
 
   close(): void {
-    this.#state = "closed";
-    this.#release();
     this.tail.close();
   }
 
-  readonly #run = (): void => {
-    if (this.#state !== "ready" || this.#window.room() <= 0) return;
+  deliver(): void {
+    if (this.#window.room() <= 0) return;
     const nowMs = performance.now();
-    try {
-      const roomBytes = this.#window.socket.roomBytes();
-      if (roomBytes !== Infinity && !this.#nextRecordFits(roomBytes)) this.#delay(nowMs + BLOCKED_RETRY_MS);
-      else if (nowMs < this.#dueMs - TIMER_STEP_MS) this.#delay(this.#dueMs);
-      else this.#sendMessage(nowMs, roomBytes);
-    } catch (error) {
-      this.#fail(toProblem(error));
-    }
-  };
+    const roomBytes = this.#window.socket.roomBytes();
+    if (roomBytes !== Infinity && !this.#nextRecordFits(roomBytes)) this.#delay(nowMs + BLOCKED_RETRY_MS);
+    else if (nowMs < this.#dueMs - TIMER_STEP_MS) this.#delay(this.#dueMs);
+    else this.#sendMessage(nowMs, roomBytes);
+  }
+
+  ended(problem: Problem | null): void {
+    if (problem !== null) this.#host.failed(problem);
+  }
 
   #nextRecordFits(roomBytes: number): boolean {
     if (roomBytes === 0) return false;
-    const event = this.#take();
-    const record = event?.type === "records" ? event.records[this.#heldAt] : undefined;
+    const event = this.tail.peek();
+    const record = event?.type === "records" ? event.records[this.tail.taken] : undefined;
     return record === undefined || this.#fits(record, roomBytes);
   }
 
@@ -172,7 +155,7 @@ export class RecordPump {
     this.#isDelayed = true;
     runAt(untilMs, this.tail.topicName, () => {
       this.#isDelayed = false;
-      this.#run();
+      this.tail.notify();
     });
   }
 
@@ -182,8 +165,8 @@ export class RecordPump {
     const room = this.#window.room();
     const charsMax = Math.min(MESSAGE_CHARS, this.#window.roomChars(), roomBytes);
     let [records, chars] = [0, 0];
-    let event = this.#take();
-    for (; event?.type === "records" && records < room && chars < charsMax; event = this.#take()) {
+    let event = this.tail.peek();
+    for (; event?.type === "records" && records < room && chars < charsMax; event = this.tail.peek()) {
       if (roomBytes !== Infinity && !this.#nextRecordFits(roomBytes)) break;
       const built = this.#nextFrame(event, room - records, charsMax - chars);
       if (built === null) break;
@@ -197,29 +180,14 @@ export class RecordPump {
       // This limits the average rate, so a record that is only a little early is not delayed.
       this.#dueMs = hasBacklog ? 0 : Math.max(nowMs, this.#dueMs + waitMs * INTERVAL_SHARE);
       this.#lastSentMs = nowMs;
-      const caughtUp = event?.type === "caught-up" ? this.#caughtUpFrame() : null;
-      if (caughtUp !== null) {
-        this.#release();
-        event = this.#take();
-      }
+      const caughtUp = event?.type === "caught-up" ? this.#takeCaughtUp() : null;
       this.#window.sendRecords(frames.length === 1 ? frames[0]! : `[${frames.join(",")}]`, records, caughtUp);
+      // Sending may have closed the socket, and with it the reader.
+      event &&= this.tail.peek();
     }
-    if (event === null || this.#state !== "ready") return;
-    if (event.type !== "records") {
-      this.#release();
-      this.#sendOther(event);
-    }
-    this.wake();
-  }
-
-  #take(): TailEvent | null {
-    return (this.#held ??= this.tail.poll());
-  }
-
-  #release(): void {
-    this.#held = null;
-    this.#heldAt = 0;
-    this.#decoded = null;
+    if (event === null) return;
+    if (event.type !== "records") this.#sendOther(event);
+    this.tail.notify();
   }
 
   /** null: the records are being decoded. */
@@ -230,46 +198,32 @@ export class RecordPump {
       const selection = this.#decoded;
       this.#decoded = null;
       if (selection !== null && selection.indexes.length <= room) return this.#buildFrame(event, selection, chars);
-      void this.#decode(event, decoder);
+      this.tail.pauseFor(this.#decode(event, decoder));
       return null;
     }
-    const isWhole = this.#isPlain && this.#heldAt === 0 && records.length <= room;
+    const isWhole = this.#isPlain && this.tail.taken === 0 && records.length <= room;
     const list = isWhole && records[0] instanceof SharedRecord ? RECORD_LISTS.of(event, "", wholeList) : null;
     if (list === null || list.length > chars) return this.#buildFrame(event, this.#select(event, room, chars), chars);
-    this.#release();
+    this.tail.take();
     this.#host.moved?.(event.partition, event.next);
     const frame = RECORDS_FRAMES.of(event, this.#variant, () => this.#recordsFrame(event, list, event.next));
     return { frame, records: records.length };
   }
 
-  /** Never rejects. */
+  /** A seek may discard the batch in the meantime. */
   async #decode(event: RecordsEvent, decoder: RecordDecoder): Promise<void> {
-    this.#state = "decoding";
-    try {
-      await decoder.learn(event.records, this.#host.filter === null ? [] : ["key"]);
-      if (this.#held !== event) return;
-      const selection = this.#select(event, this.#window.room(), Math.min(MESSAGE_CHARS, this.#window.roomChars()));
-      // Only the selected records are decoded, so sampling a busy topic is cheap.
-      await decoder.learn(selection.indexes.map((index) => event.records[index]!));
-      if (this.#held === event) this.#decoded = selection;
-    } catch (error) {
-      this.#fail(toProblem(error));
-    } finally {
-      if (this.#state === "decoding") this.#state = "ready";
-      this.wake();
-    }
-  }
-
-  #fail(problem: Problem): void {
-    if (this.#state === "closed") return;
-    this.close();
-    this.#host.failed(problem);
+    await decoder.learn(event.records, this.#host.filter === null ? [] : ["key"]);
+    if (this.tail.peek() !== event) return;
+    const selection = this.#select(event, this.#window.room(), Math.min(MESSAGE_CHARS, this.#window.roomChars()));
+    // Only the selected records are decoded, so sampling a busy topic is cheap.
+    await decoder.learn(selection.indexes.map((index) => event.records[index]!));
+    if (this.tail.peek() === event) this.#decoded = selection;
   }
 
   /** Selects the next records of the held batch that pass the filter and the sampler, within the credit. */
   #select({ records }: RecordsEvent, room: number, chars: number): Selection {
     const indexes: number[] = [];
-    let [at, used, skippedAt] = [this.#heldAt, 0, Infinity];
+    let [at, used, skippedAt] = [this.tail.taken, 0, Infinity];
     for (; at < records.length && indexes.length < room && used < chars; at++) {
       const record = records[at]!;
       if (this.#host.filter !== null && !this.#host.filter(record, this.#host.decoder?.keyJson(record) ?? null))
@@ -299,12 +253,12 @@ export class RecordPump {
       texts.push(text);
       used += text.length;
     }
-    const skippedFrom = selection.skippedAt < at ? event.records[selection.skippedAt]!.offset : -1;
-    const done = at >= event.records.length;
-    const next = done ? event.next : this.#positionAfter(event, at);
-    if (skippedFrom >= 0) this.#sendSampledGap(event.partition, skippedFrom, next);
-    this.#heldAt = at;
-    if (done) this.#release();
+    this.tail.take(at);
+    const next = positionBefore(event, at);
+    if (selection.skippedAt < at) {
+      const from = event.records[selection.skippedAt]!.offset;
+      this.#sendGap({ partition: event.partition, from, to: next.offset, reason: "sampled", next });
+    }
     // If the filter removed all records, an empty frame occasionally advances the cursor, so that resuming does not
     // rescan them.
     if (texts.length === 0 && performance.now() - this.#lastSentMs < QUIET_MS) return { frame: null, records: 0 };
@@ -312,46 +266,24 @@ export class RecordPump {
     return { frame: this.#recordsFrame(event, texts.join(","), next), records: texts.length };
   }
 
-  /**
-   * Uses the epoch at the end of the batch. It is at least the record's own, so it cannot cause a false truncation
-   * report.
-   */
-  #positionAfter(event: RecordsEvent, at: number): Position {
-    return { offset: event.records[at]!.offset, epoch: event.next.epoch };
-  }
-
   #recordsFrame(event: RecordsEvent, list: string, next: Position): string {
-    const position = formatPosition(event.partition, next);
-    const lag = lagOf(next.offset, { logStart: event.logStart, end: event.highWatermark });
-    return `{"t":"records",${this.#head}"p":${event.partition},"r":[${list}],"next":"${position}","hw":${event.highWatermark},"lag":${lag}${this.#gen}}`;
+    return `{"t":"records",${this.#head}"p":${event.partition},"r":[${list}],${progressFields(event, next)}${this.#gen}}`;
   }
 
-  #sendSampledGap(partition: number, from: number, next: Position): void {
-    this.#window.socket.send(
-      `{"t":"gap",${this.#head}"p":${partition},"from":${from},"to":${next.offset},"reason":"sampled","next":"${formatPosition(partition, next)}"${this.#gen}}`,
-    );
+  #sendGap(gap: Gap): void {
+    this.#window.socket.send(`{"t":"gap",${this.#head}${gapFields(gap, this.tail.topicId)}${this.#gen}}`);
   }
 
   #sendOther(event: Exclude<TailEvent, RecordsEvent>): void {
-    switch (event.type) {
-      case "gap": {
-        const { partition, from, to, reason } = event;
-        const next = formatPosition(partition, event.next);
-        const topicId = reason === "topic_recreated" ? `,"topic_id":"${this.tail.topicId}"` : "";
-        this.#host.moved?.(partition, event.next);
-        this.#window.socket.send(
-          `{"t":"gap",${this.#head}"p":${partition},"from":${from},"to":${to},"reason":"${reason}","next":"${next}"${topicId}${this.#gen}}`,
-        );
-        return;
-      }
-      case "caught-up":
-        return this.#window.socket.send(this.#caughtUpFrame());
-      case "error":
-        this.#fail(problemOf(event.failure));
-    }
+    if (event.type === "caught-up") return this.#window.socket.send(this.#takeCaughtUp());
+    this.tail.take();
+    if (event.type === "error") return this.#host.failed(problemOf(event.failure));
+    this.#host.moved?.(event.partition, event.next);
+    this.#sendGap(event);
   }
 
-  #caughtUpFrame(): string {
+  #takeCaughtUp(): string {
+    this.tail.take();
     return CAUGHT_UP_FRAMES.of(
       this.tail.positions(),
       this.#variant,

@@ -18,7 +18,7 @@ import type { OffsetToCommit } from "../groups/commit-offsets.ts";
 import { groupFailure } from "../requests/coordinator-call.ts";
 import { byTopic, type Committed, committedOffsets } from "../groups/fetch-offsets.ts";
 import { isRetriable } from "../retry.ts";
-import { Fetcher } from "./fetcher.ts";
+import { Fetcher, type FetchTerms } from "./fetcher.ts";
 import { Membership } from "./membership.ts";
 import type { ConsumerGroupMetadata, ConsumerOptions, PollOptions, RebalanceListener } from "./options.ts";
 import { StartOffsets } from "./start-offsets.ts";
@@ -150,6 +150,28 @@ export class Consumer<Bytes extends RecordBytes = Uint8Array> {
     const batches = this.#take(limits);
     this.#prefetch();
     return batches;
+  }
+
+  /** One fetch for these partitions, in place of `poll`, for a caller with its own retry policy (CO18). */
+  async fetchOnce(partitions: readonly TopicPartition[], terms: Omit<FetchTerms, "isolation">, signal: AbortSignal) {
+    const { isolation } = this.#options;
+    const states = partitions.map((partition) => this.#assigned(partition));
+    for (const state of this.#state.all) state.isPaused = true;
+    for (const state of states) Object.assign(state, { isPaused: false, retryAtMs: 0 });
+    try {
+      this.#startPoll();
+      this.#fetcher.send(isolation, { isolation, ...terms });
+      const sent = this.#fetcher.fetchCount;
+      while (!signal.aborted && (this.#fetcher.awaitsResponse || (sent > 0 && this.#fetcher.fetchCount === sent))) {
+        await this.#changed.wait(Infinity, signal);
+        if (states.some(needsReset)) this.#fetcher.send(isolation, null);
+      }
+      if (this.#error !== null) throw this.#error.cause;
+      const budget = { records: Infinity, bytes: Infinity, isUnused: true };
+      return states.map((state) => ({ batch: state.take(budget), status: state.status }));
+    } finally {
+      this.#stopFetching();
+    }
   }
 
   /** Ends the current poll without records. Cheaper than a signal for each poll. */
@@ -315,8 +337,7 @@ export class Consumer<Bytes extends RecordBytes = Uint8Array> {
     const terms = { isolation, maxWaitMs: isFirst ? 0 : remainingMs, maxBytes, maxRecords };
     this.#state.hasProgress = false;
     // A position that turned out to be out of range gets one attempt at its reset, even after the timeout.
-    const needsReset = this.#state.active.some(({ step, lastError }) => step.kind === "out-of-range" && !lastError);
-    if (!isDone || needsReset) this.#fetcher.send(isolation, isDone ? null : terms);
+    if (!isDone || this.#state.active.some(needsReset)) this.#fetcher.send(isolation, isDone ? null : terms);
     return this.#fetcher.awaitsResponse ? null : this.#take(options);
   }
 
@@ -397,4 +418,8 @@ export class Consumer<Bytes extends RecordBytes = Uint8Array> {
     this.#state.assign([]);
     this.#changed.all();
   }
+}
+
+function needsReset({ step, lastError }: PartitionState): boolean {
+  return step.kind === "out-of-range" && lastError === null;
 }

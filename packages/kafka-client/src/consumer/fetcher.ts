@@ -72,6 +72,10 @@ export class Fetcher {
     return this.#lookups.size > 0 || this.#fetches.values().some(({ waitsUntilMs }) => waitsUntilMs === 0);
   }
 
+  get fetchCount(): number {
+    return this.#fetches.size;
+  }
+
   /** Detects recreated topics, and abandons requests to former leaders, which may never respond. */
   followMetadata(): void {
     for (const state of this.#state.all) {

@@ -88,6 +88,30 @@ export async function findTailTopic(engine: Engine, options: TailOptions): Promi
   return topic;
 }
 
+/** The gaps between a cursor's positions in an earlier topic and the `positions` at which reading starts. */
+export function recreationGaps(topic: TopicInfo, start: TailStart, positions: ReadonlyMap<number, Position>) {
+  return [...earlierPositions(topic, start)].flatMap(([partition, { offset: from }]) => {
+    const to = positions.get(partition)?.offset;
+    return to === undefined ? [] : { partition, from, to, reason: "topic_recreated" as const };
+  });
+}
+
+/** A batch as records or as a gap, for a reader of the topic with this id. */
+export function eventOf(batch: ConsumerBatch, topicId: Uuid): TailEvent {
+  const { partition, records, reset, log, leader } = batch;
+  const next = local(batch.next, topicId);
+  if (reset !== null) {
+    const reason = reset.reason === "beyond_end" ? "truncated" : reset.reason;
+    return { type: "gap", partition, from: reset.from.offset, to: next.offset, next, reason };
+  }
+  const { highWatermark, logStart } = log!;
+  return { type: "records", partition, records, next, highWatermark, logStart, leader };
+}
+
+function local(position: Position, topicId: Uuid): Position {
+  return position.topic === topicId ? { offset: position.offset, epoch: position.epoch } : position;
+}
+
 export class RecordTail {
   readonly #context: TailContext;
   readonly #options: Omit<TailOptions, "start">;
@@ -137,7 +161,7 @@ export class RecordTail {
   /** The positions after the events that were taken. Only those in an earlier topic have a topic id. */
   positions(): ReadonlyMap<number, Position> {
     const positions = new Map<number, Position>();
-    for (const { partition, next } of this.#consumer.positions()) positions.set(partition, this.#local(next));
+    for (const { partition, next } of this.#consumer.positions()) positions.set(partition, local(next, this.topicId));
     for (const [partition, position] of this.#earlier) positions.set(partition, position);
     return positions;
   }
@@ -152,10 +176,8 @@ export class RecordTail {
     this.#assign(positions);
     this.#isCaughtUp = false;
     this.#earlier = new Map([...earlierPositions(topic, start)].filter(([partition]) => positions.has(partition)));
-    this.#events = Array.from(this.#earlier, ([partition, { offset: from }]) => {
-      const next = positions.get(partition)!;
-      return { type: "gap", partition, from, to: next.offset, reason: "topic_recreated", next };
-    });
+    const gaps = recreationGaps(topic, start, positions);
+    this.#events = gaps.map((gap) => ({ type: "gap", ...gap, next: positions.get(gap.partition)! }));
   }
 
   /** The next event if one is available now, else null. */
@@ -218,10 +240,6 @@ export class RecordTail {
       this.#consumer.seek({ topic, partition }, { ...position, topic: topicId });
   }
 
-  #local(position: Position): Position {
-    return position.topic === this.topicId ? { offset: position.offset, epoch: position.epoch } : position;
-  }
-
   /** Queues the event for a batch, and `caught-up` if the end has been reached. */
   #add(batch: ConsumerBatch | undefined): void {
     if (batch !== undefined) this.#events.push(this.#eventOf(batch));
@@ -232,25 +250,12 @@ export class RecordTail {
   }
 
   #eventOf(batch: ConsumerBatch): TailEvent {
-    const { partition, records, reset, log, leader } = batch;
-    const next = this.#local(batch.next);
-    if (reset === null)
-      return {
-        type: "records",
-        partition,
-        records,
-        next,
-        highWatermark: log!.highWatermark,
-        logStart: log!.logStart,
-        leader,
-      };
-    const { from, reason } = reset;
-    if (reason === "topic_recreated") this.#isCaughtUp = false;
+    const { reset, log } = batch;
+    if (reset?.reason === "topic_recreated") this.#isCaughtUp = false;
     // Without an epoch, the position was never in the log: the reader requested an offset that does not exist yet.
-    if (reason === "beyond_end" && from.epoch < 0 && this.#options.resetsPastEnd !== true)
-      return { type: "error", failure: outsideLog(batch, from.offset, log!) };
-    const gap = { partition, from: from.offset, to: next.offset, next };
-    return { type: "gap", ...gap, reason: reason === "beyond_end" ? "truncated" : reason };
+    if (reset?.reason === "beyond_end" && reset.from.epoch < 0 && this.#options.resetsPastEnd !== true)
+      return { type: "error", failure: outsideLog(batch, reset.from.offset, log!) };
+    return eventOf(batch, this.topicId);
   }
 
   #followTopic(): void {
