@@ -37,7 +37,7 @@ export async function startSite(options: LiveEndpointsOptions = {}, allowedOrigi
   const admin = async <Result>(method: string, path: string, body?: object): Promise<Result> => {
     const response = await fetch(url + path, { method, headers, ...(body && { body: JSON.stringify(body) }) });
     if (!response.ok) throw new Error(await response.text());
-    return (await response.json()) as Result;
+    return (response.status === 204 ? null : await response.json()) as Result;
   };
   let topics = 0;
   return {
@@ -78,6 +78,7 @@ export class Network {
   delayMs: () => number = () => 0;
   /** Responses are lost, and the connections stay open. */
   dropsResponses = false;
+  responseBytes = 0;
   readonly #sockets = new Set<Socket>();
   readonly #server;
 

@@ -1,7 +1,8 @@
 import type { Cluster, ConnectOptions, GroupState, OnTable, TopicState } from "./browser-types.ts";
 import { definedFields } from "./defined-fields.ts";
 import { joinGroup } from "./group-subscription.ts";
-import { listOf, logProblem, openRecordsClient, recordsHandler } from "./records-client.ts";
+import { logProblem } from "./problem-error.ts";
+import { listOf, openRecordsClient, recordsHandler } from "./records-client.ts";
 import { watchRows } from "./watch-rows.ts";
 import { watchTable } from "./watch-table.ts";
 

@@ -4,6 +4,9 @@ import type { Cluster, ConnectOptions, RecordsClient } from "./browser-types.ts"
 import { openRecordsClient } from "./records-client.ts";
 
 export type * from "./browser-types.ts";
+export { feedStore } from "./stores/feed-store.ts";
+export { latestStore } from "./stores/latest-store.ts";
+export type * from "./stores/store-types.ts";
 
 /**
  * Connects to a gateway or broker, such as `http://localhost:8080`. The URL defaults to the page's origin. Returns

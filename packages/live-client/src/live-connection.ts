@@ -74,6 +74,8 @@ export interface LiveTraffic {
 }
 
 export class LiveConnection {
+  /** The wall clock at the last frame, or 0 before the first. */
+  contactMs = 0;
   readonly #options: LiveSocketOptions;
   readonly #traffic: LiveTraffic;
   readonly #backoff: Backoff;
@@ -353,6 +355,7 @@ export class LiveConnection {
 
   #onProgress(): void {
     this.#lastFrameAt = performance.now();
+    this.contactMs = Date.now();
     this.#probeEndMs = Infinity;
     this.#wasSilent = false;
   }

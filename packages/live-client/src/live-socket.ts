@@ -4,6 +4,7 @@
  * subscriptions resume at their cursors.
  */
 import type { ClientFrame, Problem, SubId, WelcomeFrame } from "@vitrine/api";
+import type { ScopeChange } from "./client-activity.ts";
 import { LiveConnection, type SubscriptionFrame } from "./live-connection.ts";
 import type {
   LiveSocketOptions,
@@ -24,11 +25,8 @@ import { isViewFrame, ViewSubscription } from "./view-subscription.ts";
 interface SocketOwner {
   /** Gets the responses to requests that are sent on `connection`, among other frames. */
   frame(frame: SubscriptionFrame): void;
-  /**
-   * Called before the subscriptions resume for another user, or for the same one with a token that has lost keys.
-   * Without a subject, that is how another visitor looks.
-   */
-  userChanged(isSameUser: boolean): void;
+  /** Called before the subscriptions resume. Without a subject, another visitor looks like a token that lost keys. */
+  scopeChanged(change: ScopeChange): void;
 }
 
 export class LiveSocket {
@@ -173,14 +171,11 @@ export class LiveSocket {
   }
 
   #onWelcome(welcome: WelcomeFrame): void {
-    const { caller, key_ids: keyIds = [] } = this.#welcome ?? {};
+    const change = this.#welcome && scopeChangeOf(this.#welcome, welcome);
     const readers = [...this.#readers];
     this.#welcome = welcome;
     this.#byId.clear();
-    // A server of an earlier release does not name the caller.
-    const isKnown = caller !== undefined && welcome.caller !== undefined;
-    if (isKnown && (caller !== welcome.caller || keyIds.some((id) => welcome.key_ids?.includes(id) === false)))
-      this.#owner?.userChanged(caller === welcome.caller);
+    if (change) this.#owner?.scopeChanged(change);
     for (const view of this.#views.values()) this.#subscribe(view);
     // The batch that is being processed must not be delivered again.
     for (const reader of readers)
@@ -230,4 +225,12 @@ export class LiveSocket {
   #sendTo(subscription: ViewSubscription | Subscription, frame: ClientFrame): void {
     if (this.#byId.get(subscription.id) === subscription) this.#connection.send(frame);
   }
+}
+
+function scopeChangeOf(before: WelcomeFrame, now: WelcomeFrame): ScopeChange | undefined {
+  // A server of an earlier release does not name the caller.
+  if (before.caller === undefined || now.caller === undefined) return undefined;
+  if (before.caller !== now.caller) return "user";
+  if (before.key_ids?.some((id) => now.key_ids?.includes(id) === false)) return "lostKeys";
+  return before.key_ids && before.key_ids.length !== now.key_ids?.length ? "gainedKeys" : undefined;
 }

@@ -64,3 +64,8 @@ export function handlerFailed(error: unknown, after: string): Problem {
     detail: `a batch could not be processed: ${cause}; ${after}`,
   });
 }
+
+/** The default `onError`. */
+export function logProblem({ detail }: Pick<Problem, "detail">): void {
+  console.error(`Vitrine: ${detail}`);
+}

@@ -6,18 +6,18 @@ import type {
   ConnectOptions,
   ConsumerRecord,
   OnRecords,
-  Problem,
   RecordsClient,
   SubscribeOptions,
   Subscription,
 } from "./browser-types.ts";
+import { ACTIVITY, type ClientActivity, type ScopeChange } from "./client-activity.ts";
 import { definedFields } from "./defined-fields.ts";
 import { readHistory, readLatest } from "./history.ts";
 import { HttpCalls } from "./http-calls.ts";
 import { LiveSocket } from "./live-socket.ts";
 import type { LiveStatus, RecordsEvent } from "./live-types.ts";
 import { notifyAll } from "./notify-listeners.ts";
-import type { ProblemError } from "./problem-error.ts";
+import { logProblem, type ProblemError } from "./problem-error.ts";
 import { Producer } from "./produce/producer.ts";
 import { envelopesJson } from "./produce-json.ts";
 import { wireFilter, wireFrom } from "./subscribe-options.ts";
@@ -39,11 +39,13 @@ export function openRecordsClient(address: string | undefined, { token, faults }
   const tokens = token === undefined ? undefined : new TokenSource(token);
   const socketOptions = () => ({ gateways: [url], client: "vitrine-browser", tokens, faults });
   const subscriptions = new Set<WaitingSubscription>();
-  const socket = new LiveSocket(socketOptions(), {
-    frame: (frame) => producer.onFrame(frame),
+  let changes = { user: 0, lostKeys: 0, gainedKeys: 0 };
+  const scopeChanged = (change: ScopeChange) => {
+    changes = { ...changes, [change]: changes[change] + 1 };
     // A restart opens new subscriptions on the socket, but adds none here.
-    userChanged: (isSameUser) => subscriptions.forEach((subscription) => subscription.restart(isSameUser)),
-  });
+    if (change !== "gainedKeys") for (const subscription of subscriptions) subscription.restart(change === "lostKeys");
+  };
+  const socket = new LiveSocket(socketOptions(), { frame: (frame) => producer.onFrame(frame), scopeChanged });
   const { connection } = socket;
   const http = new HttpCalls({ baseUrl: url, tokens, faults });
   const producer: Producer = new Producer(
@@ -91,8 +93,9 @@ export function openRecordsClient(address: string | undefined, { token, faults }
     return subscription;
   };
 
-  const client: RecordsClient = {
+  const client: RecordsClient & { [ACTIVITY](): ClientActivity } = {
     url,
+    [ACTIVITY]: () => ({ changes, contactMs: connection.contactMs }),
     subscribe(topics, onRecords, options = {}): Subscription {
       const names = listOf(topics);
       let subscription: WaitingSubscription | undefined;
@@ -124,9 +127,11 @@ export function openRecordsClient(address: string | undefined, { token, faults }
     async renewToken() {
       const renewed = tokens?.renew(true);
       if (renewed) connection.reconnect();
+      // A store can have records before the first `welcome`, which has no earlier user to compare with.
+      if (renewed && connection.contactMs === 0) changes = { ...changes, user: changes.user + 1 };
       await renewed?.catch((error: unknown) => {
         // After a sign-out, the user's records must not stay on the page.
-        for (const subscription of subscriptions) subscription.restart(false);
+        scopeChanged("user");
         throw error;
       });
     },
@@ -172,10 +177,6 @@ export function recordsHandler<Value>(
     const parsed = records.map((record) => consumerRecordOf(topic, partition, record) as ConsumerRecord<Value>);
     return onRecords(parsed, { cursor: cursorAfter(batch) });
   };
-}
-
-export function logProblem({ detail }: Problem): void {
-  console.error(`Vitrine: ${detail}`);
 }
 
 function statusOf({ state, reason, isUnauthorized }: LiveStatus): ConnectionStatus {

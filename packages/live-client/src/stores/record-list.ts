@@ -1,6 +1,7 @@
 /** The newest records of a subscription, and where those before them end (PC12). It has no I/O. */
 import { parseCursor } from "@vitrine/api";
-import type { ConsumerRecord, Gap, HistoryPage, Start } from "./browser-types.ts";
+import type { ConsumerRecord, Gap, HistoryPage, Start } from "../browser-types.ts";
+import type { Initial } from "./store-types.ts";
 
 interface Earlier {
   /** By partition: every record of the subscription from this offset on is in the list. */
@@ -23,7 +24,18 @@ export class RecordList<Value> {
     return [...this.#earlier.values()].some(({ exists }) => exists);
   }
 
+  /** Starts with a page of `history()`. */
+  seed(topic: string, { records, cursor, earlier = null }: Initial<Value>): void {
+    const keep = this.#keep;
+    this.start({ topic, cursor, hasEarlier: false });
+    this.addEarlier(topic, { records, earlier });
+    this.#keep = keep;
+    this.#trim();
+  }
+
+  /** Only a topic's first start counts, because later ones continue after the list. */
   start({ topic, cursor, hasEarlier }: Start): void {
+    if (this.#earlier.has(topic)) return;
     const offsets = new Map(Array.from(parseCursor(cursor) ?? [], ([partition, { offset }]) => [partition, offset]));
     this.#earlier.set(topic, { offsets, exists: hasEarlier });
   }
@@ -51,7 +63,7 @@ export class RecordList<Value> {
     );
   }
 
-  addEarlier(topic: string, { records, earlier }: HistoryPage<Value>): void {
+  addEarlier(topic: string, { records, earlier }: Pick<HistoryPage<Value>, "records" | "earlier">): void {
     const known = this.#earlier.get(topic)!;
     known.exists = earlier !== null;
     for (const partition of known.offsets.keys()) known.offsets.set(partition, 0);

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import type { ConsumerRecord } from "./browser-types.ts";
+import type { ConsumerRecord } from "../browser-types.ts";
 import { RecordList } from "./record-list.ts";
 
 const recordOf = (partition: number, offset: number, timestampMs: number) =>

@@ -1,0 +1,81 @@
+import type { ConsumerRecord, Gap, Problem, RecordsClient, Start } from "../browser-types.ts";
+import { RecordList } from "./record-list.ts";
+import { RecordStore } from "./record-store.ts";
+import type { Feed, FeedStoreOptions, Store, SubscriptionState } from "./store-types.ts";
+
+const KEEP_DEFAULT = 100;
+/** The default limit of `history()`. */
+const PAGE_RECORDS = 50;
+
+/** A store of the most recent records of the topics. Throws a TypeError if `initial` is invalid. */
+export function feedStore<Value = unknown>(
+  client: RecordsClient,
+  topics: string | readonly string[],
+  options: FeedStoreOptions<Value> = {},
+): Store<Feed<Value>> {
+  return new FeedStore(client, [topics].flat(), withFeedDefaults(options)).store;
+}
+
+/** A feed whose `initial` no longer applies, as after a change of user, starts with a page of its own. */
+export function withFeedDefaults<Options extends FeedStoreOptions>(options: Options): Options {
+  const count = options.initial?.records?.length ?? 0;
+  const from = options.from ?? (options.initial ? -Math.max(count, PAGE_RECORDS) : "latest");
+  return { ...options, from, keep: options.keep ?? Math.max(count, KEEP_DEFAULT) };
+}
+
+class FeedStore<Value> extends RecordStore<Value, Omit<Feed<Value>, keyof SubscriptionState>> {
+  readonly #options: FeedStoreOptions<Value>;
+  #list: RecordList<Value>;
+
+  constructor(client: RecordsClient, topics: readonly string[], options: FeedStoreOptions<Value>) {
+    super(client, topics, options);
+    this.#options = options;
+    this.#list = new RecordList(options.keep!);
+    if (options.initial) this.#list.seed(topics[0]!, options.initial);
+  }
+
+  protected view() {
+    const { records, hasEarlier, isLoadingEarlier } = this.#list;
+    return { records, hasEarlier, isLoadingEarlier, loadEarlier: this.#loadEarlier };
+  }
+
+  protected clear(): void {
+    this.#list = new RecordList(this.#options.keep!);
+  }
+
+  protected open(): void {
+    this.follow(this.#options.from);
+  }
+
+  protected override onStart(start: Start): void {
+    this.#list.start(start);
+  }
+
+  protected onRecords(records: readonly ConsumerRecord<Value>[]): void {
+    this.#list.add(records);
+  }
+
+  protected onGap(gap: Gap, isVoid: boolean): void {
+    if (isVoid) this.#list.discard(gap);
+  }
+
+  readonly #loadEarlier = async (count?: number): Promise<void> => {
+    const list = this.#list;
+    if (list.isLoadingEarlier || !list.hasEarlier) return;
+    const { filter, partitions } = this.#options;
+    // As a click handler, it gets an event.
+    const limit = typeof count === "number" ? count : undefined;
+    // The error that ended the subscription stays, because a 403 is retried after a reconnect.
+    const report = (error: Problem | null) =>
+      this.update(list === this.#list && this.store.getSnapshot().status !== "error" ? { error } : {});
+    report(null);
+    try {
+      for (const [topic, before] of list.beginLoading())
+        list.addEarlier(topic, await this.client.history<Value>(topic, { filter, partitions, before, limit }));
+    } catch (error) {
+      report((error as { readonly problem: Problem }).problem);
+    }
+    list.endLoading();
+    this.update();
+  };
+}

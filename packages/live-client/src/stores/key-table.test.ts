@@ -1,0 +1,56 @@
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import type { ConsumerRecord } from "../browser-types.ts";
+import { KeyTable } from "./key-table.ts";
+
+const recordOf = (key: number, value: number | null, partition = 0, timestampMs = 0) =>
+  ({ key: `${key}`, value, text: value?.toString() ?? null, partition, timestampMs }) as ConsumerRecord<number>;
+const range = (length: number) => Array.from({ length }, (_, at) => at);
+
+test("ST2 ST8 every snapshot stays equal to a copy of a Map that got the same changes", () => {
+  const step = fc.record({ first: fc.nat(300), count: fc.nat(900), value: fc.option(fc.nat(9), { freq: 2 }) });
+  const read = (map: ReadonlyMap<string, number>) =>
+    JSON.stringify([map.size, [...map], range(1_200).map((key) => [map.has(`${key}`), map.get(`${key}`)])]);
+  const property = fc.property(fc.array(step, { minLength: 6, maxLength: 12 }), (steps) => {
+    const [table, model] = [new KeyTable<number>(50), new Map<string, number>()];
+    const snapshots = steps.map(({ first, count, value }) => {
+      const records = range(count).map((at) => recordOf(first + at, value));
+      table.add(records);
+      for (const { key } of records)
+        if (value === null) model.delete(key!);
+        else model.set(key!, value);
+      return [table.values(), read(model)] as const;
+    });
+    for (const [values, expected] of snapshots) expect(read(values)).toBe(expected);
+  });
+  fc.assert(property, { numRuns: 20 });
+});
+
+test("ST8 an update of a large table reads no other record, and gives a new Map", () => {
+  let reads = 0;
+  const table = new KeyTable<number>();
+  table.add(range(10_001).map((key) => Object.defineProperty(recordOf(key, 0), "value", { get: () => ++reads })));
+  const before = table.values();
+  table.add([recordOf(7, 70)]);
+  const after = table.values();
+  expect([reads, after.get("7"), after === before, after === table.values()]).toEqual([0, 70, false, true]);
+});
+
+test("ST8 a view has a Map's methods, and changing it leaves the table alone", () => {
+  const table = new KeyTable<number>(0);
+  table.add([recordOf(1, 10), recordOf(2, 20)]);
+  const values = table.values() as Map<string, number>;
+  const visited: unknown[] = [];
+  values.forEach((value, key) => visited.push([key, value]));
+  expect(visited).toEqual([...new Map(values)]);
+  expect([values instanceof Map, ...values.keys(), ...values.values()]).toEqual([true, "1", "2", 10, 20]);
+  values.delete("1");
+  table.add([recordOf(3, 30)]);
+  expect([values.size, table.values().size]).toEqual([1, 3]);
+});
+
+test("an older record from another partition does not bring back a deleted key", () => {
+  const table = new KeyTable<number>();
+  table.add([recordOf(1, null, 1, 20), recordOf(1, 10, 0, 10)]);
+  expect(table.values()).toEqual(new Map());
+});

@@ -1,0 +1,130 @@
+/**
+ * The latest record of each key, with immutable snapshots that do not copy it (ST8). Records are in numbered slots, in
+ * a Map's order. Snapshots share the chunks of slots, and a write copies only its chunk.
+ */
+import type { ConsumerRecord } from "../browser-types.ts";
+
+const CHUNK_SLOTS = 512;
+/** Up to this size a snapshot is a plain Map, which debuggers show and `structuredClone` accepts. */
+const COPIED_KEYS_MAX = 10_000;
+const TOMBSTONES_MAX = 10_000;
+
+type Chunk<Value> = (ConsumerRecord<Value> | undefined)[];
+
+interface Slots<Value> {
+  /** The slots that each key has had, ascending. It only grows, so snapshots share it. */
+  readonly index: Map<string, number[]>;
+  readonly chunks: Chunk<Value>[];
+  /** Includes the emptied slots. */
+  count: number;
+  size: number;
+}
+
+export class KeyTable<Value> {
+  readonly #tombstones = new Map<string, ConsumerRecord<Value>>();
+  /** The numbers of the chunks that no snapshot has. */
+  readonly #writable = new Set<number>();
+  readonly #copiedKeysMax: number;
+  #slots: Slots<Value> = { index: new Map(), chunks: [], count: 0, size: 0 };
+  #values: ReadonlyMap<string, Value> | undefined;
+
+  constructor(copiedKeysMax = COPIED_KEYS_MAX) {
+    this.#copiedKeysMax = copiedKeysMax;
+  }
+
+  get size(): number {
+    return this.#slots.size;
+  }
+
+  add(records: readonly ConsumerRecord<Value>[]): void {
+    for (const record of records) {
+      const { key, partition, timestampMs, text } = record;
+      if (key === null) continue;
+      const current = find(this.#slots, key);
+      const known = current ?? this.#tombstones.get(key);
+      // A key moves when partitions are added, and only timestamps order records across partitions.
+      if (known && known.partition !== partition && known.timestampMs > timestampMs) continue;
+      if (text === null) this.#tombstones.set(key, record);
+      else this.#tombstones.delete(key);
+      if (this.#tombstones.size > TOMBSTONES_MAX) this.#tombstones.delete(this.#tombstones.keys().next().value!);
+      if (current) this.#write(this.#slots.index.get(key)!.at(-1)!, text === null ? undefined : record);
+      else if (text !== null) this.#append(record);
+    }
+    if (this.#slots.count > 2 * this.size + CHUNK_SLOTS) this.#dropEmptySlots();
+  }
+
+  /** The same object until a value changes. */
+  values(): ReadonlyMap<string, Value> {
+    if (this.#values) return this.#values;
+    this.#writable.clear();
+    const slots = { ...this.#slots, chunks: [...this.#slots.chunks] };
+    return (this.#values = slots.size > this.#copiedKeysMax ? viewOf(slots) : copyInto(new Map(), slots));
+  }
+
+  #append(record: ConsumerRecord<Value>): void {
+    const { index } = this.#slots;
+    const slot = this.#slots.count++;
+    if (index.has(record.key!)) index.get(record.key!)!.push(slot);
+    else index.set(record.key!, [slot]);
+    this.#slots.size++;
+    this.#write(slot, record);
+  }
+
+  #write(slot: number, record: ConsumerRecord<Value> | undefined): void {
+    const { chunks } = this.#slots;
+    const at = Math.floor(slot / CHUNK_SLOTS);
+    if (!this.#writable.has(at)) chunks[at] = chunks[at]?.slice() ?? [];
+    this.#writable.add(at);
+    chunks[at]![slot % CHUNK_SLOTS] = record;
+    if (record === undefined) this.#slots.size--;
+    this.#values = undefined;
+  }
+
+  #dropEmptySlots(): void {
+    const { chunks } = this.#slots;
+    this.#slots = { index: new Map(), chunks: [], count: 0, size: 0 };
+    this.#writable.clear();
+    for (const record of chunks.flat()) if (record) this.#append(record);
+  }
+}
+
+function find<Value>({ index, chunks, count }: Slots<Value>, key: string): ConsumerRecord<Value> | undefined {
+  const slot = index.get(key)?.findLast((one) => one < count);
+  return slot === undefined ? undefined : chunks[Math.floor(slot / CHUNK_SLOTS)]![slot % CHUNK_SLOTS];
+}
+
+function copyInto<Value>(map: Map<string, Value>, { chunks }: Slots<Value>): Map<string, Value> {
+  for (const chunk of chunks) for (const record of chunk) if (record) map.set(record.key!, record.value);
+  return map;
+}
+
+/** A proxy, because `structuredClone` would silently turn a subclass of Map into an empty one. */
+function viewOf<Value>(slots: Slots<Value>): ReadonlyMap<string, Value> {
+  function* each<Item>(read: (record: ConsumerRecord<Value>) => Item) {
+    for (const chunk of slots.chunks) for (const record of chunk) if (record) yield read(record);
+  }
+  const entries = () => each(({ key, value }) => [key!, value] as const);
+  const reads = {
+    size: slots.size,
+    get: (key: string) => find(slots, key)?.value,
+    has: (key: string) => find(slots, key) !== undefined,
+    keys: () => each(({ key }) => key),
+    values: () => each(({ value }) => value),
+    entries,
+    [Symbol.iterator]: entries,
+    forEach(visit: (value: Value, key: string, map: unknown) => void, self?: unknown) {
+      for (const [key, value] of entries()) visit.call(self, value, key, view);
+    },
+  };
+  let copy: Map<string, Value> | undefined;
+  const view = new Proxy(new Map<string, Value>(), {
+    get(map, name) {
+      if (!copy && Object.hasOwn(reads, name)) return Reflect.get(reads, name) as unknown;
+      const member: unknown = Reflect.get(map, name);
+      if (typeof member !== "function" || name in Object.prototype) return member;
+      // Plain JavaScript may change its snapshot, which then becomes a copy.
+      return (...parameters: unknown[]) => member.apply((copy ??= copyInto(map, slots)), parameters) as unknown;
+    },
+  });
+  return view;
+}

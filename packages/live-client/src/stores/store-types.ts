@@ -1,0 +1,61 @@
+/** The public types of the stores. */
+import type { ConsumerRecord, Gap, Problem, SubscribeOptions } from "../browser-types.ts";
+
+/** Owns the records of a subscription. Its functions need no `this`. */
+export interface Store<Snapshot> {
+  /**
+   * Calls the listener now and after changes, and returns a function that removes it. Without listeners the store
+   * retains its records, and the next listener makes it continue after them.
+   */
+  readonly subscribe: (listener: (snapshot: Snapshot) => void) => () => void;
+  /** Returns the same immutable object until something changes. It never connects, so a server can call it. */
+  readonly getSnapshot: () => Snapshot;
+}
+
+export type StoreOptions = Pick<SubscribeOptions, "from" | "partitions" | "filter" | "onError">;
+
+/** The result of `history()` or `latest()`. */
+export interface Initial<Value = unknown> {
+  readonly records: readonly ConsumerRecord<Value>[];
+  readonly cursor: string;
+  readonly earlier?: string | null;
+}
+
+export interface LatestStoreOptions<Value = unknown> extends StoreOptions {
+  /** The result of `latest()` for the same topic and filter. It is shown at once, and followed from its cursor. */
+  readonly initial?: Initial<Value> | undefined;
+}
+
+export interface FeedStoreOptions<Value = unknown> extends StoreOptions {
+  /** The result of `history()` for the same topic and filter. It is shown at once, and followed from its cursor. */
+  readonly initial?: Initial<Value> | undefined;
+  /** How many of the most recent records to keep. Default 100, or all of `initial` if that has more. */
+  readonly keep?: number;
+}
+
+export interface SubscriptionState {
+  /** `caught-up`: the records that existed at the start have arrived. `error`: the subscription has ended. */
+  readonly status: "loading" | "caught-up" | "error";
+  /** The latest range of records that could not be delivered. */
+  readonly gap: Gap | null;
+  /** Why the subscription ended, or why the last `loadEarlier()` failed. */
+  readonly error: Problem | null;
+}
+
+export interface Feed<Value> extends SubscriptionState {
+  /** Oldest first: by timestamp, and within a partition by offset. */
+  readonly records: readonly ConsumerRecord<Value>[];
+  /** Whether `loadEarlier()` may find more. */
+  readonly hasEarlier: boolean;
+  readonly isLoadingEarlier: boolean;
+  /** Adds up to `count` earlier records of each topic (default 50), and raises `keep` by as many. Never rejects. */
+  readonly loadEarlier: (count?: number) => Promise<void>;
+}
+
+export interface Latest<Value> extends SubscriptionState {
+  /**
+   * By key. A tombstone removes its key, and records without a key are ignored. Above 10,000 keys it is a view, which
+   * `structuredClone` and `postMessage` accept only as `new Map(values)`.
+   */
+  readonly values: ReadonlyMap<string, Value>;
+}
