@@ -54,7 +54,6 @@ test("a failed call rejects with a problem, and a failed subscription calls onEr
   );
   expect(problem).toMatchObject({ status: 404 });
   expect(() => connect("localhost:8080")).toThrow("such as http://localhost:8080, but got localhost:8080");
-  expect(() => connect()).toThrow("but got nothing");
 });
 
 test("a subscription waits for a topic that does not exist yet", async () => {

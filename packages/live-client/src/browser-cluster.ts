@@ -1,3 +1,4 @@
+import { checkAbsolute } from "./base-url.ts";
 import type { Cluster, ConnectOptions, GroupState, OnTable, TopicState } from "./browser-types.ts";
 import { definedFields } from "./defined-fields.ts";
 import { joinGroup } from "./group-subscription.ts";
@@ -26,6 +27,7 @@ export function openCluster(address: string | undefined, connectOptions?: Connec
     watchTopics: (listener) => watchRows(usedSocket(), "topics", topicOf, listener),
     watchGroups: (listener) => watchRows(usedSocket(), "groups", groupOf, listener),
     watchTable(name, listener, { onError = logProblem, ...options } = {}) {
+      checkAbsolute(client.url);
       const stopped = new AbortController();
       const signal = AbortSignal.any([stopped.signal, closed.signal]);
       const url = `${client.url}/sql/tables/${encodeURIComponent(name)}/changes`;

@@ -11,7 +11,7 @@ export type * from "./stores/store-types.ts";
 /**
  * Connects to a gateway or broker, such as `http://localhost:8080`. The URL defaults to the page's origin. Returns
  * immediately; the connection is opened at first use, and maintained in the background. Throws a TypeError if the URL
- * is invalid.
+ * is invalid. Outside a browser, a missing or relative URL throws only at first use.
  */
 export function connect(url?: string, options?: ConnectOptions): Cluster {
   return openCluster(url, options);

@@ -1,4 +1,5 @@
 /** `vitrine/queues` and `/queues.js`: job queues for browsers and Node. */
+import { checkAbsolute } from "./base-url.ts";
 import { parseJobs, wireAcknowledgement } from "./queues/job-json.ts";
 import { HttpQueue } from "./queues/http-queue.ts";
 import { addDelayMs, checkInteger, defaultWorkerName, receiveRequest, TIMER_MS_MAX } from "./queues/options.ts";
@@ -23,6 +24,7 @@ export function worker<Value = unknown>(
 ): QueueWorker {
   if (typeof handler !== "function") throw new TypeError(`the handler must be a function, but got ${typeof handler}`);
   const http = new HttpQueue(queue, options);
+  http.urls.forEach(checkAbsolute);
   checkInteger("concurrency", options.concurrency, 1, 1_000);
   checkInteger("lockMs", options.lockMs, 1_000, 43_200_000);
   checkInteger("jobTimeoutMs", options.jobTimeoutMs, 1, TIMER_MS_MAX);
@@ -43,6 +45,7 @@ export function openQueue<Value = unknown>(queue: string, options: QueueOptions)
   });
   return {
     async add(jobs, addOptions) {
+      http.urls.forEach(checkAbsolute);
       const envelopes = envelopesJson("add", jobs);
       return producer.produce(options.topic ?? queue, envelopes, addDelayMs(addOptions));
     },

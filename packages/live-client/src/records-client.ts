@@ -1,6 +1,6 @@
 /** The part of the browser client that every page needs: subscriptions, history and writes. */
 import { httpProblem } from "@vitrine/api";
-import { baseUrlOf } from "./base-url.ts";
+import { baseUrlOf, checkAbsolute } from "./base-url.ts";
 import type {
   ConnectionStatus,
   ConnectOptions,
@@ -35,7 +35,7 @@ export interface OpenedClient {
 /** Throws a TypeError if the URL is invalid. */
 export function openRecordsClient(address: string | undefined, { token, faults }: ConnectOptions = {}): OpenedClient {
   const page = (globalThis as { location?: { readonly origin: string } }).location;
-  const url = baseUrlOf("connect()", address ?? page?.origin);
+  const url = baseUrlOf("connect()", address ?? "/");
   const tokens = token === undefined ? undefined : new TokenSource(token);
   const socketOptions = () => ({ gateways: [url], client: "vitrine-browser", tokens, faults });
   const subscriptions = new Set<WaitingSubscription>();
@@ -67,6 +67,7 @@ export function openRecordsClient(address: string | undefined, { token, faults }
   };
   socket.onStatus(failIfRefused);
   const usedSocket = () => {
+    checkAbsolute(url);
     if (socket.status.state === "idle") socket.start();
     return socket;
   };

@@ -1,6 +1,6 @@
 /** The routes of one queue, at the first URL that responds (WK9). */
 import type { Acknowledgement, AcknowledgementResult, AcknowledgeReply, ProduceReply } from "@vitrine/api";
-import { baseUrlOf } from "../base-url.ts";
+import { baseUrlOf, checkAbsolute } from "../base-url.ts";
 import { HttpCalls } from "../http-calls.ts";
 import { ProblemError } from "../problem-error.ts";
 import { TokenSource } from "../token-source.ts";
@@ -65,6 +65,7 @@ export class HttpQueue implements QueueCalls {
     waitMs = 0,
     cancelled?: AbortSignal,
   ): Promise<Result> {
+    this.urls.forEach(checkAbsolute);
     const index = this.#urlIndex;
     const { tokens, faults } = this;
     const http = new HttpCalls({ baseUrl: this.urls[index]!, tokens, faults, timeoutMs: waitMs + RESPONSE_MS });
