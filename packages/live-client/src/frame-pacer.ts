@@ -1,32 +1,29 @@
 /** Keeps a connection's frames below the server's rate limit (PC3). */
 import type { ClientFrame } from "@vitrine/api";
+import type { Transport } from "./transport.ts";
 
 const WINDOW_MS = 1_000;
 
 export class FramePacer {
-  readonly #send: (frame: ClientFrame) => void;
-  #perWindow = Infinity;
+  readonly #transport: Transport;
+  readonly #perWindow: number;
   #waiting: ClientFrame[] = [];
   #sentCount = 0;
   #windowEndMs = 0;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(send: (frame: ClientFrame) => void) {
-    this.#send = send;
+  constructor(transport: Transport, perWindow: number) {
+    this.#transport = transport;
+    this.#perWindow = perWindow;
   }
 
-  /** Discards the waiting frames, for a new connection. */
-  restart(perWindow = Infinity): void {
+  stop(): void {
     clearTimeout(this.#timer);
-    this.#timer = undefined;
-    this.#perWindow = perWindow;
-    this.#waiting = [];
-    this.#windowEndMs = 0;
   }
 
   add(frame: ClientFrame): void {
     // The server does not count these, and they do not depend on an earlier frame.
-    if (frame.t === "produce" || frame.t === "pong" || frame.t === "cancel") return this.#send(frame);
+    if (frame.t === "produce" || frame.t === "pong" || frame.t === "cancel") return this.#transport.send(frame);
     // A subscription that ends before it was sent costs the server nothing.
     if (frame.t === "unsub" && this.#waiting.some((other) => other.t === "sub" && other.id === frame.id))
       this.#waiting = this.#waiting.filter((other) => !("id" in other) || other.id !== frame.id);
@@ -40,7 +37,7 @@ export class FramePacer {
     while (this.#waiting.length > 0 && this.#sentCount < this.#perWindow) {
       const frame = this.#waiting.shift()!;
       if (frame.t !== "credit") this.#sentCount++;
-      this.#send(frame);
+      this.#transport.send(frame);
     }
     if (this.#waiting.length === 0) return;
     this.#timer ??= setTimeout(() => {

@@ -1,11 +1,10 @@
-import { type ClientFrame, type Cursor, formatCursor, mergeCursor, type Problem, type SubId } from "@vitrine/api";
+import type { ClientFrame, Cursor, Problem, SubId } from "@vitrine/api";
 import { objectOf } from "@vitrine/core";
 import { definedFields } from "./defined-fields.ts";
 import type { SubscriptionFrame } from "./live-connection.ts";
 import type { LiveSocket } from "./live-socket.ts";
 import type { GroupHandle, GroupHandlers, GroupRequest } from "./live-types.ts";
-import type { SubscriptionChannel } from "./subscription-channel.ts";
-import { Subscription } from "./subscription.ts";
+import { Subscription, wirePositions } from "./subscription.ts";
 import type { RecordBatch } from "./tail-record.ts";
 
 /** The minimum interval between acknowledgements. A revocation is acknowledged immediately. */
@@ -27,26 +26,15 @@ export function joinGroup(socket: LiveSocket, request: GroupRequest, handlers: G
  * the background, and always before partitions are released. After a reconnect, consumption resumes at the position
  * that the group provides.
  */
-class GroupSubscription extends Subscription {
-  readonly #request: GroupRequest;
-  readonly #handlers: GroupHandlers;
-  readonly #channel: SubscriptionChannel;
-  /** Processed and not yet acknowledged, by topic. */
-  #processed = new Map<string, Cursor>();
+class GroupSubscription extends Subscription<GroupRequest, GroupHandlers> {
+  protected readonly afterFailure = "the member leaves the group, and the batch is redelivered to another member";
   /** The last position that the handlers got in each partition, on any connection. */
   readonly #seen = new Map<string, Cursor>();
   #ackTimer: ReturnType<typeof setTimeout> | null = null;
 
-  constructor(request: GroupRequest, handlers: GroupHandlers, channel: SubscriptionChannel) {
-    super(request, handlers, channel, "the member leaves the group, and the batch is redelivered to another member");
-    this.#request = request;
-    this.#handlers = handlers;
-    this.#channel = channel;
-  }
-
   subFrame(id: SubId): ClientFrame {
-    this.#processed.clear();
-    const { group, member, assignor, commit, from, graceMs } = this.#request;
+    this.processed.clear();
+    const { group, member, assignor, commit, from, graceMs } = this.request;
     return {
       ...this.restart(id),
       group,
@@ -59,21 +47,20 @@ class GroupSubscription extends Subscription {
       case "subbed":
         return this.restorePause();
       case "gap": {
-        const { topic = this.#request.topics[0]!, p = 0, from = 0, to = 0, reason } = frame;
-        this.topicIds.follow(topic, frame.topic_id);
-        const next = this.positionOf(topic, frame.next ?? "");
+        const gap = this.readGap(frame);
+        const next = this.positionOf(gap.topic, frame.next ?? "");
         return this.queue.add(() => {
-          this.#see(topic, p, next, reason === "topic_recreated" ? null : from);
-          this.#handlers.gap?.({ topic, partition: p, from, to, reason });
+          this.#see(gap.topic, gap.partition, next, gap.reason === "topic_recreated" ? null : gap.from);
+          this.handlers.gap?.(gap);
         });
       }
       case "caught_up":
-        return this.queue.add(() => void this.#handlers.caughtUp?.(frame.topic ?? this.#request.topics[0]!));
+        return this.queue.add(() => void this.handlers.caughtUp?.(this.topicOf(frame)));
       case "assigned": {
         const { generation, member_id: memberId } = frame;
         const partitions = objectOf(Object.entries(frame.partitions));
-        this.topicIds.learn(frame.topic_ids);
-        this.queue.add(() => this.#handlers.assigned?.({ partitions, generation, memberId }));
+        this.learnTopicIds(frame.topic_ids);
+        this.queue.add(() => this.handlers.assigned?.({ partitions, generation, memberId }));
         return;
       }
       case "revoking":
@@ -83,11 +70,11 @@ class GroupSubscription extends Subscription {
       case "revoked":
         this.queue.add(() => {
           this.#forget(frame.partitions);
-          this.#handlers.revoked?.(objectOf(Object.entries(frame.partitions)), frame.reason);
+          this.handlers.revoked?.(objectOf(Object.entries(frame.partitions)), frame.reason);
         });
         return;
       case "acked":
-        this.#handlers.committed?.(
+        this.handlers.committed?.(
           typeof frame.committed === "string" ? frame.committed : objectOf(Object.entries(frame.committed)),
         );
         return;
@@ -98,7 +85,7 @@ class GroupSubscription extends Subscription {
 
   override onRecords(batch: RecordBatch, chars: number): void {
     const { partition, records } = batch;
-    const topic = batch.topic ?? this.#request.topics[0]!;
+    const topic = this.topicOf(batch);
     const next = this.positionOf(topic, batch.next);
     if (records[0]) this.queue.add(() => this.#see(topic, partition, next, records[0]!.offset));
     super.onRecords(batch, chars);
@@ -110,11 +97,10 @@ class GroupSubscription extends Subscription {
    */
   #see(topic: string, partition: number, next: Cursor | null, to: number | null): void {
     if (next === null) return;
-    const seen = this.#seen.get(topic) ?? next;
-    const last = seen.get(partition);
-    this.#seen.set(topic, mergeCursor(seen, next));
+    const last = this.#seen.get(topic)?.get(partition);
+    super.advance(topic, next, this.#seen);
     if (to !== null && last?.topic && last.topic !== next.get(partition)?.topic)
-      this.#handlers.gap?.({ topic, partition, from: last.offset, to, reason: "topic_recreated" });
+      this.handlers.gap?.({ topic, partition, from: last.offset, to, reason: "topic_recreated" });
   }
 
   /** After a retriable commit failure, the next acknowledgement includes the same offsets. */
@@ -124,7 +110,7 @@ class GroupSubscription extends Subscription {
     return !problem.retriable;
   }
 
-  override fail(problem: Problem): void {
+  protected override fail(problem: Problem): void {
     this.#stopTimer();
     super.fail(problem);
   }
@@ -140,14 +126,12 @@ class GroupSubscription extends Subscription {
    */
   #ack(always: boolean): void {
     this.#stopTimer();
-    if (this.#request.commit === "delivered") return;
-    if (this.#processed.size === 0) {
-      if (always) this.#channel.send({ t: "ack", id: this.id, commit: false });
+    if (this.request.commit === "delivered") return;
+    if (this.processed.size === 0) {
+      if (always) this.channel.send({ t: "ack", id: this.id, commit: false });
       return;
     }
-    const cursors = Array.from(this.#processed, ([topic, at]) => [topic, formatCursor(at)] as const);
-    const next = this.#request.topics.length === 1 ? cursors[0]![1] : Object.fromEntries(cursors);
-    this.#channel.send({ t: "ack", id: this.id, next });
+    this.channel.send({ t: "ack", id: this.id, next: wirePositions(this.request.topics, this.cursors()) });
   }
 
   #ackLater(): void {
@@ -157,17 +141,16 @@ class GroupSubscription extends Subscription {
     }, ACK_MS);
   }
 
-  advance(topic: string, next: Cursor | null): void {
-    if (next === null) return;
-    this.#processed.set(topic, mergeCursor(this.#processed.get(topic) ?? new Map(), next));
-    this.#ackLater();
+  protected override advance(topic: string, next: Cursor | null): void {
+    super.advance(topic, next);
+    if (next !== null) this.#ackLater();
   }
 
   #forget(partitions: Readonly<Record<string, readonly number[]>>): void {
     for (const [topic, gone] of Object.entries(partitions)) {
-      const rest = new Map([...(this.#processed.get(topic) ?? [])].filter(([partition]) => !gone.includes(partition)));
-      if (rest.size === 0) this.#processed.delete(topic);
-      else this.#processed.set(topic, rest);
+      const rest = new Map([...(this.processed.get(topic) ?? [])].filter(([partition]) => !gone.includes(partition)));
+      if (rest.size === 0) this.processed.delete(topic);
+      else this.processed.set(topic, rest);
     }
   }
 

@@ -3,6 +3,7 @@
  * SSE if WebSockets are blocked. `LiveSocket` manages the subscriptions on it.
  *
  * idle -> connecting -> live -> waiting -> connecting ...; `refused` until `retryNow`, `stopped` until `start`.
+ * `#enter` leaves a state, and ends what it owned: an attempt (`connecting`, `live`) or a retry timer (`waiting`).
  */
 import {
   type ClientFrame,
@@ -17,11 +18,11 @@ import {
   type WelcomeFrame,
 } from "@vitrine/api";
 import { Backoff } from "./backoff.ts";
-import { FramePacer } from "./frame-pacer.ts";
+import { ConnectionAttempt } from "./connection-attempt.ts";
 import type { LiveSocketOptions, LiveStatus } from "./live-types.ts";
 import { openSse } from "./sse-transport.ts";
 import { notifyAll } from "./notify-listeners.ts";
-import type { Transport } from "./transport.ts";
+import type { TransportEvents } from "./transport.ts";
 import { TransportChoice } from "./transport-choice.ts";
 import { openWebSocket } from "./ws-transport.ts";
 
@@ -41,12 +42,11 @@ const WELCOME_MS = 8_000;
 const REACHABLE_WELCOME_MS = 4_000;
 /** After an outage all clients queue at the gateway, so timing out early would only add handshakes. */
 const RESTART_WELCOME_MS = 20_000;
-/** How often a connection checks for silence, or with a token also for a newer one. */
-const CHECK_MS = 900;
-const TOKEN_CHECK_MS = 200;
 /** The limit on known gateways. Alternatives from `goodbye` frames evict the oldest. */
 const GATEWAYS_MAX = 16;
 
+const TRANSPORTS = { websocket: openWebSocket, sse: openSse };
+const UNCONNECTED = { transport: null, retryInMs: null };
 const PAGE_EVENTS = ["online", "offline", "visibilitychange"];
 
 export type SubscriptionFrame = Exclude<
@@ -63,7 +63,7 @@ const page = globalThis as Partial<Pick<EventTarget, "addEventListener" | "remov
 /** The receiver of a connection's frames. */
 export interface LiveTraffic {
   /** Called on `welcome`. The new session has no subscriptions yet. */
-  welcomed(frame: WelcomeFrame): void;
+  welcomed(frame: WelcomeFrame, previous: WelcomeFrame | undefined): void;
   continuation?(id: SubId): ClientFrame | undefined;
   /** Receives a `records` frame unparsed, to preserve its values. `chars` is the credit that it used. */
   records(text: string, chars: number): void;
@@ -79,31 +79,18 @@ export class LiveConnection {
   readonly #options: LiveSocketOptions;
   readonly #traffic: LiveTraffic;
   readonly #backoff: Backoff;
-  #gateways: string[];
-  #transport: Transport | null = null;
-  #welcomed = false;
-  /** The last one. The next connection sends its session id, to resume its group members. */
-  #welcome: WelcomeFrame | undefined;
-  readonly #pacer = new FramePacer((frame) => this.#transport?.send(frame));
-  /** Less than half of the server's rate limit, because one of its periods can span two of the pacer's. */
-  #rateShare = 0.45;
+  readonly #choice = new TransportChoice();
   readonly #listeners = new Set<(status: LiveStatus) => void>();
   #status: LiveStatus;
-  readonly #choice = new TransportChoice();
-  #timer: ReturnType<typeof setTimeout> | undefined;
-  #watchdog: ReturnType<typeof setInterval> | undefined;
+  #attempt: ConnectionAttempt | undefined;
+  #retryTimer: ReturnType<typeof setTimeout> | undefined;
+  #gateways: readonly string[];
+  /** The next connection sends its session id, to resume its group members. */
+  #lastWelcome: WelcomeFrame | undefined;
   #lastFrameAt: number | null = null;
-  /** The connection counts as dead unless something arrives by then. */
-  #probeEndMs = Infinity;
-  #wasSilent = false;
-  #goodbyeMs: number | null = null;
-  #token: string | undefined;
+  /** Less than half of the server's rate limit, because one of its periods can span two of the pacer's. */
+  #rateShare = 0.45;
   #tokenFailures = 0;
-  /** Resolves when the server has accepted the `auth` frame in progress, or the connection has ended. */
-  #authed: Promise<void> | undefined;
-  #onAuthed = () => {};
-  /** Counts dropped connections, so that a token that arrives too late opens nothing. */
-  #drops = 0;
 
   constructor(options: LiveSocketOptions, traffic: LiveTraffic) {
     this.#options = options;
@@ -111,16 +98,7 @@ export class LiveConnection {
     this.#gateways = [...options.gateways];
     this.#backoff = new Backoff(options.random ?? Math.random);
     const gateway = this.#gateways[0] ?? "";
-    this.#status = {
-      state: "idle",
-      transport: null,
-      gateway,
-      attempt: 0,
-      retryInMs: null,
-      reason: null,
-      paused: false,
-      broker: null,
-    };
+    this.#status = { ...UNCONNECTED, state: "idle", gateway, attempt: 0, reason: null, paused: false, broker: null };
   }
 
   get status(): LiveStatus {
@@ -129,17 +107,17 @@ export class LiveConnection {
 
   /** Whether `welcome` has arrived, so that frames can be sent. */
   get isWelcomed(): boolean {
-    return this.#welcomed;
+    return this.#attempt?.welcome !== undefined;
   }
 
   /** Whether a server is connected, and its `welcome` listed the feature. */
   offers(feature: string): boolean {
-    return this.#welcomed && this.#welcome!.features?.includes(feature);
+    return this.#attempt?.welcome?.features?.includes(feature) === true;
   }
 
   /** The user of the latest `welcome`. */
   get caller(): string | undefined {
-    return this.#welcome?.caller;
+    return this.#lastWelcome?.caller;
   }
 
   get canRenew(): boolean {
@@ -151,10 +129,10 @@ export class LiveConnection {
     const { tokens } = this.#options;
     try {
       await tokens!.renew();
-      await this.#authed;
+      await this.#attempt?.auth;
       const token = await tokens!.get();
-      if (this.#welcomed) await this.#useToken(token);
-      else if (this.#token !== undefined && this.#token !== token) this.#connect();
+      if (this.#attempt?.welcome) await this.#attempt.useToken(token);
+      else if (this.#attempt?.transport && this.#attempt.token !== token) this.#connect();
     } catch {
       // The caller's retry is rejected again, and reports that.
     }
@@ -180,15 +158,14 @@ export class LiveConnection {
   /** Replaces the connection at once, unless it is not started. */
   reconnect(): void {
     if (this.#status.state === "idle" || this.#status.state === "stopped") return;
-    if (this.#welcomed) this.#choice.keep(this.#status.transport);
+    if (this.isWelcomed) this.#choice.keep(this.#status.transport);
     this.#connect();
   }
 
   /** Closes the connection without reconnecting, until `start` is called. */
   stop(): void {
     for (const type of PAGE_EVENTS) page.removeEventListener?.(type, this.#onPageEvent);
-    this.#drop();
-    this.#set({ state: "stopped", retryInMs: null, transport: null });
+    this.#enter({ state: "stopped" });
   }
 
   /** Reconnects immediately if the state is `waiting` or `refused`. */
@@ -199,21 +176,21 @@ export class LiveConnection {
 
   /** Reconnects if a welcomed connection has been silent for this long. */
   checkSilence(limitMs: number): void {
-    if (this.#welcomed && this.ageMs()! > limitMs) this.#lost(LOST, "the gateway stopped responding");
+    if (this.isWelcomed && this.ageMs()! > limitMs) this.#lost(LOST, "the gateway stopped responding");
   }
 
-  setPaused(paused: boolean): void {
+  protected setPaused(paused: boolean): void {
     this.#set({ paused });
   }
 
   /** Frames before `welcome` are dropped. The owner resends its subscriptions when it arrives. */
   send(frame: ClientFrame): void {
-    if (this.#welcomed) this.#pacer.add(frame);
+    this.#attempt?.send(frame);
   }
 
   /** Sends the frames in one message, so that the server handles them in one turn. Needs a WebSocket. */
   sendAll(frames: readonly ClientFrame[]): void {
-    if (this.#welcomed) this.#transport?.sendAll?.(frames);
+    if (this.#attempt?.welcome) this.#attempt.transport!.sendAll?.(frames);
   }
 
   /** These events are only hints: a server on the same host is reachable while the browser is offline. */
@@ -221,7 +198,7 @@ export class LiveConnection {
     const { state, transport } = this.#status;
     if (type === "visibilitychange" && page.document?.hidden) return;
     if (this.offers("heartbeat")) {
-      this.#probeEndMs = Math.min(this.#probeEndMs, performance.now() + PROBE_MS[transport!]);
+      this.#attempt!.probeEndMs = Math.min(this.#attempt!.probeEndMs, performance.now() + PROBE_MS[transport!]);
       this.send({ t: "heartbeat" });
     } else if (state === "waiting" ? type !== "offline" : state === "connecting" && type === "online") {
       this.#backoff.reset();
@@ -230,182 +207,113 @@ export class LiveConnection {
   };
 
   #connect(): void {
-    this.#drop();
-    this.#goodbyeMs = null;
+    const { tokens, transport: requested = "auto" } = this.#options;
     const gateway = this.#gateways[this.#status.attempt % this.#gateways.length] ?? "";
-    const kind = this.#kind();
-    const drops = this.#drops;
-    this.#set({ state: "connecting", gateway, transport: kind, retryInMs: null, broker: null });
-    if (drops !== this.#drops) return;
-    const { tokens } = this.#options;
-    if (tokens === undefined) return this.#open(gateway, kind);
-    tokens.get().then(
-      (token) => drops === this.#drops && this.#open(gateway, kind, token),
-      (error: Error) => drops === this.#drops && this.#lost(CLOSE_UNAUTHENTICATED, error.message),
-    );
-  }
-
-  #open(gateway: string, kind: "websocket" | "sse", token?: string): void {
-    this.#token = token;
-    const open =
-      kind === "websocket" ? (this.#options.open?.websocket ?? openWebSocket) : (this.#options.open?.sse ?? openSse);
-    const startedAt = performance.now();
-    const transport: Transport = open(
-      gateway,
-      {
-        open: () => {
-          const resume = this.#welcome === undefined ? {} : { resume: this.#welcome.session };
-          transport.send({ t: "hello", client: this.#options.client ?? "vitrine-client", ...resume });
-        },
-        frame: (text, chars) => {
-          if (this.#transport === transport) this.#onText(text, chars);
-        },
-        progress: () => this.#onProgress(),
-        continuation: (id) => this.#traffic.continuation?.(id),
-        closed: (code, reason) => {
-          if (this.#transport === transport) this.#lost(code, reason);
-        },
-      },
-      token,
-      this.#options.faults,
-    );
-    this.#transport = transport;
-    this.#watchdog = setInterval(() => this.#watch(startedAt), token === undefined ? CHECK_MS : TOKEN_CHECK_MS);
-  }
-
-  #kind(): "websocket" | "sse" {
-    const requested = this.#options.transport ?? "auto";
-    return requested === "auto" ? this.#choice.next(this.#backoff.attempt) : requested;
-  }
-
-  /** Whether to continue with the transport that just connected. */
-  #acceptsTransport(): boolean {
-    const { transport } = this.#status;
-    const isChosen = (this.#options.transport ?? "auto") === "auto" && transport !== null;
-    return !isChosen || this.#choice.welcomed(transport);
+    const transport = requested === "auto" ? this.#choice.next(this.#backoff.attempt) : requested;
+    const attempt = new ConnectionAttempt();
+    const isCurrent = () => attempt === this.#attempt;
+    const hello = { t: "hello", client: this.#options.client ?? "vitrine-client" } as const;
+    const events: TransportEvents = {
+      open: () =>
+        attempt.transport!.send({ ...hello, ...(this.#lastWelcome && { resume: this.#lastWelcome.session }) }),
+      frame: (text, chars) => isCurrent() && this.#onText(attempt, text, chars),
+      progress: () => this.#onProgress(attempt),
+      continuation: (id) => this.#traffic.continuation?.(id),
+      closed: (code, reason) => isCurrent() && this.#lost(code, reason),
+    };
+    const open = (token?: string) => {
+      if (!isCurrent()) return;
+      const opened = (this.#options.open ?? TRANSPORTS)[transport](gateway, events, token, this.#options.faults);
+      attempt.opened(opened, token, (openMs) => this.#check(attempt, openMs));
+    };
+    this.#enter({ state: "connecting", gateway, transport, broker: null }, attempt);
+    if (tokens === undefined) open();
+    else if (isCurrent())
+      tokens.get().then(open, (error: Error) => events.closed(CLOSE_UNAUTHENTICATED, error.message));
   }
 
   #lost(code: number, reason: string, isTimeout = false): void {
+    const { auth, welcome, token, goodbyeMs } = this.#attempt!;
     // A token with another scope needs another connection, and nothing is wrong.
-    if (code === CLOSE_IDENTITY_CHANGE && this.#authed !== undefined) return this.reconnect();
-    const { transport } = this.#status;
+    if (code === CLOSE_IDENTITY_CHANGE && auth) return this.reconnect();
     // Vitrine's close codes start at 4000. A lower one means that a proxy intervened or the server is unreachable.
-    if (!this.#welcomed && transport !== null && code < CLOSE_SHUTDOWN) this.#choice.failed(transport, isTimeout);
+    if (!welcome && code < CLOSE_SHUTDOWN) this.#choice.failed(this.#status.transport!, isTimeout);
     const needsToken = code === CLOSE_UNAUTHENTICATED && this.canRenew;
-    if (needsToken) this.#options.tokens!.rejected(this.#token);
+    if (needsToken) this.#options.tokens!.rejected(token);
     // A token that has expired is routine, unless it cannot be replaced although the network works.
-    const hasNoToken = needsToken && !this.#welcomed && page.navigator?.onLine !== false;
+    const hasNoToken = needsToken && !welcome && page.navigator?.onLine !== false;
     const unauthorized = hasNoToken && ++this.#tokenFailures > 1 && { isUnauthorized: true };
     // A stalled network can deliver the frames of several seconds at once.
     if (code === CLOSE_TOO_MANY) this.#rateShare = Math.max(0.1, this.#rateShare / 2);
-    this.#drop();
     const attempt = this.#status.attempt + 1;
     // This client always sends hello, so a timeout means a suspended page or an overloaded server.
-    if (!needsToken && !isReconnectable(code) && code !== CLOSE_HELLO_TIMEOUT && code !== CLOSE_TOO_MANY) {
-      this.#set({ state: "refused", attempt, reason, retryInMs: null, transport: null });
-      return;
-    }
-    const isImmediate = this.#choice.isBlocked && !needsToken;
-    const retryInMs = isImmediate ? 0 : (this.#goodbyeMs ?? this.#backoff.nextMs());
-    this.#timer = setTimeout(() => this.#connect(), retryInMs);
-    this.#set({
-      state: "waiting",
-      attempt,
-      reason: reason === "" ? "the connection was lost" : reason,
-      retryInMs,
-      transport: null,
-      ...unauthorized,
-    });
+    if (!needsToken && !isReconnectable(code) && code !== CLOSE_HELLO_TIMEOUT && code !== CLOSE_TOO_MANY)
+      return this.#enter({ state: "refused", attempt, reason });
+    const retryInMs = this.#choice.isBlocked && !needsToken ? 0 : (goodbyeMs ?? this.#backoff.nextMs());
+    this.#enter({ state: "waiting", attempt, reason: reason || "the connection was lost", retryInMs, ...unauthorized });
   }
 
-  #watch(startedAt: number): void {
-    const now = performance.now();
-    if (!this.#welcomed) {
+  #check(attempt: ConnectionAttempt, openMs: number): void {
+    if (!attempt.welcome) {
       const firstMs = this.#choice.isReachable ? REACHABLE_WELCOME_MS : WELCOME_MS;
-      const welcomeMs = this.#welcome && this.#status.attempt > 1 ? RESTART_WELCOME_MS : firstMs;
-      if (now - startedAt > welcomeMs) this.#lost(LOST, "the gateway did not respond", true);
+      const welcomeMs = this.#lastWelcome && this.#status.attempt > 1 ? RESTART_WELCOME_MS : firstMs;
+      if (openMs > welcomeMs) this.#lost(LOST, "the gateway did not respond", true);
       return;
     }
     const idleMs = this.offers("heartbeat") ? SILENT_MS : SILENT_WITHOUT_HEARTBEAT_MS;
-    const isSilent =
-      now > this.#probeEndMs || this.ageMs()! > (this.#traffic.isWatching() ? SILENT_WATCHED_MS : idleMs);
+    const isSilent = this.ageMs()! > (this.#traffic.isWatching() ? SILENT_WATCHED_MS : idleMs);
+    attempt.silentChecks = isSilent || performance.now() > attempt.probeEndMs ? attempt.silentChecks + 1 : 0;
     // After the page was blocked or suspended, this timer can run before the messages that have arrived meanwhile.
-    if (isSilent && this.#wasSilent) return this.#lost(LOST, "the gateway stopped responding");
-    this.#wasSilent = isSilent;
+    if (attempt.silentChecks > 1) return this.#lost(LOST, "the gateway stopped responding");
     // If there is no new token in time, the server closes the connection.
     this.#options.tokens?.get().then(
-      (token) => void this.#useToken(token),
+      (token) => void this.#attempt?.useToken(token),
       () => {},
     );
   }
 
-  #useToken(token: string): Promise<void> | undefined {
-    if (token !== this.#token && this.#welcomed && this.#authed === undefined) {
-      this.#token = token;
-      this.#authed = new Promise((resolve) => (this.#onAuthed = resolve));
-      this.send({ t: "auth", token });
-    }
-    return this.#authed;
-  }
-
-  #endAuth(): void {
-    this.#authed = undefined;
-    this.#onAuthed();
-  }
-
-  #onProgress(): void {
+  #onProgress(attempt: ConnectionAttempt): void {
     this.#lastFrameAt = performance.now();
     this.contactMs = Date.now();
-    this.#probeEndMs = Infinity;
-    this.#wasSilent = false;
+    attempt.probeEndMs = Infinity;
+    attempt.silentChecks = 0;
   }
 
-  #onText(text: string, chars: number): void {
-    this.#onProgress();
-    if (text.startsWith('{"t":"records"')) this.#traffic.records(text, chars);
-    else this.#onFrame(JSON.parse(text) as Exclude<ServerFrame, { t: "records" }>, text);
-  }
-
-  #onFrame(frame: Exclude<ServerFrame, { t: "records" }>, text: string): void {
+  #onText(attempt: ConnectionAttempt, text: string, chars: number): void {
+    this.#onProgress(attempt);
+    if (text.startsWith('{"t":"records"')) return this.#traffic.records(text, chars);
+    const frame = JSON.parse(text) as Exclude<ServerFrame, { t: "records" }>;
     switch (frame.t) {
       case "welcome":
-        if (!this.#acceptsTransport()) {
-          this.#connect();
-          return;
-        }
-        this.#welcome = frame;
-        this.#tokenFailures = 0;
-        this.#pacer.restart((frame.limits?.messages_per_second ?? Infinity) * this.#rateShare);
-        this.#welcomed = true;
-        this.#backoff.reset();
-        this.#options.tokens?.expiresIn(this.#token, frame.expires_in_ms);
-        if (this.offers("heartbeat")) this.send({ t: "heartbeat" });
-        this.#traffic.welcomed(frame);
-        this.#set({
-          state: "live",
-          attempt: 0,
-          retryInMs: null,
-          reason: null,
-          broker: frame.broker,
-          ...(this.#status.isUnauthorized && { isUnauthorized: false }),
-        });
-        return;
+        return this.#onWelcome(attempt, frame);
       case "authed":
-        this.#options.tokens?.expiresIn(this.#token, frame.expires_in_ms);
-        this.#endAuth();
-        return;
+        this.#options.tokens?.expiresIn(attempt.token, frame.expires_in_ms);
+        return attempt.endAuth();
       case "heartbeat":
         return;
       case "ping":
-        this.send({ t: "pong", ts: frame.ts });
-        return;
+        return this.send({ t: "pong", ts: frame.ts });
       case "goodbye":
-        this.#goodbyeMs = frame.reconnect_ms;
-        for (const url of frame.alt) this.#addGateway(url);
-        return;
+        attempt.goodbyeMs = frame.reconnect_ms;
+        return frame.alt.forEach((url) => this.#addGateway(url));
       default:
         this.#traffic.frame(frame, text);
     }
+  }
+
+  #onWelcome(attempt: ConnectionAttempt, frame: WelcomeFrame): void {
+    const { tokens, transport = "auto" } = this.#options;
+    if (transport === "auto" && !this.#choice.welcomed(this.#status.transport!)) return this.#connect();
+    const previous = this.#lastWelcome;
+    this.#lastWelcome = frame;
+    this.#tokenFailures = 0;
+    this.#backoff.reset();
+    attempt.welcomed(frame, this.#rateShare);
+    tokens?.expiresIn(attempt.token, frame.expires_in_ms);
+    if (this.offers("heartbeat")) this.send({ t: "heartbeat" });
+    this.#traffic.welcomed(frame, previous);
+    const authorized = this.#status.isUnauthorized && { isUnauthorized: false };
+    this.#set({ state: "live", attempt: 0, reason: null, broker: frame.broker, ...authorized });
   }
 
   #addGateway(url: string): void {
@@ -413,19 +321,15 @@ export class LiveConnection {
     if (!this.#gateways.includes(base)) this.#gateways = [...this.#gateways, base].slice(-GATEWAYS_MAX);
   }
 
-  #drop(): void {
-    clearTimeout(this.#timer);
-    clearInterval(this.#watchdog);
-    this.#drops++;
-    this.#pacer.restart();
-    this.#endAuth();
-    this.#token = undefined;
-    this.#transport?.close();
-    this.#transport = null;
-    this.#welcomed = false;
+  #enter(status: Partial<LiveStatus>, attempt?: ConnectionAttempt): void {
+    clearTimeout(this.#retryTimer);
+    this.#attempt?.close();
+    this.#attempt = attempt;
+    if (status.state === "waiting") this.#retryTimer = setTimeout(() => this.#connect(), status.retryInMs!);
+    this.#set({ ...UNCONNECTED, ...status });
   }
 
-  /** Listeners may subscribe, stop or retry, so call this last, or check `#drops` afterwards. */
+  /** Listeners may subscribe, stop or retry, so call this last, or check `#attempt` afterwards. */
   #set(change: Partial<LiveStatus>): void {
     this.#status = { ...this.#status, ...change };
     notifyAll(this.#listeners, (listener) => listener(this.#status));

@@ -8,7 +8,6 @@ import type { ScopeChange } from "./client-activity.ts";
 import { LiveConnection, type SubscriptionFrame } from "./live-connection.ts";
 import type {
   LiveSocketOptions,
-  LiveStatus,
   RecordsHandle,
   RecordsHandlers,
   RecordsRequest,
@@ -16,8 +15,7 @@ import type {
   WatchOptions,
 } from "./live-types.ts";
 import { RecordSubscription } from "./record-subscription.ts";
-import type { Subscription } from "./subscription.ts";
-import type { SubscriptionChannel } from "./subscription-channel.ts";
+import type { Subscription, SubscriptionChannel } from "./subscription.ts";
 import { parseRecordsFrame } from "./tail-record.ts";
 import { notifyAll } from "./notify-listeners.ts";
 import { isViewFrame, ViewSubscription } from "./view-subscription.ts";
@@ -29,21 +27,17 @@ interface SocketOwner {
   scopeChanged(change: ScopeChange): void;
 }
 
-export class LiveSocket {
-  readonly #connection: LiveConnection;
+export class LiveSocket extends LiveConnection {
   readonly #views = new Map<string, ViewSubscription>();
   readonly #readers = new Set<Subscription>();
   readonly #byId = new Map<SubId, ViewSubscription | Subscription>();
   readonly #clockListeners = new Set<(serverTs: number) => void>();
-  readonly #owner: SocketOwner | undefined;
-  #welcome: WelcomeFrame | undefined;
   #lastId = 0;
   #ages: Readonly<Record<string, number>> = {};
 
   constructor(options: LiveSocketOptions, owner?: SocketOwner) {
-    this.#owner = owner;
-    this.#connection = new LiveConnection(options, {
-      welcomed: (frame) => this.#onWelcome(frame),
+    super(options, {
+      welcomed: (frame, previous) => this.#onWelcome(previous && scopeChangeOf(previous, frame), owner),
       continuation: (id) => {
         const target = this.#byId.get(id);
         return target instanceof RecordSubscription ? target.continuation() : target?.subFrame(id);
@@ -57,19 +51,6 @@ export class LiveSocket {
     });
   }
 
-  get connection(): LiveConnection {
-    return this.#connection;
-  }
-
-  get status(): LiveStatus {
-    return this.#connection.status;
-  }
-
-  /** Returns a function that removes the listener. */
-  onStatus(listener: (status: LiveStatus) => void): () => void {
-    return this.#connection.onStatus(listener);
-  }
-
   /**
    * Reports the server's wall clock every second while a view is watched. Returns a function that removes the listener.
    */
@@ -78,28 +59,9 @@ export class LiveSocket {
     return () => this.#clockListeners.delete(listener);
   }
 
-  /** Milliseconds since the last frame, or null before the first. */
-  ageMs(): number | null {
-    return this.#connection.ageMs();
-  }
-
   /** The age of each node's data, as of the last `onClock` call. */
   ages(): ReadonlyMap<number, number> {
     return new Map(Object.entries(this.#ages).map(([node, ms]) => [Number(node), ms]));
-  }
-
-  start(): void {
-    this.#connection.start();
-  }
-
-  /** Closes the connection without reconnecting, until `start` is called. */
-  stop(): void {
-    this.#connection.stop();
-  }
-
-  /** Reconnects immediately if the state is `waiting` or `refused`. */
-  retryNow(): void {
-    this.#connection.retryNow();
   }
 
   /** Watchers of the same view share one subscription. Returns a function that stops watching. */
@@ -142,15 +104,15 @@ export class LiveSocket {
   /** Pauses the deltas of all views, as for a hidden tab. Events continue. */
   pause(): void {
     if (this.status.paused) return;
-    this.#connection.setPaused(true);
-    this.#connection.send({ t: "pause" });
+    this.setPaused(true);
+    this.send({ t: "pause" });
   }
 
   /** Resumes all views. Each gets a new snapshot. */
   resume(): void {
     if (!this.status.paused) return;
-    this.#connection.setPaused(false);
-    this.#connection.send({ t: "resume" });
+    this.setPaused(false);
+    this.send({ t: "resume" });
   }
 
   #onRecords(text: string, chars: number): void {
@@ -170,18 +132,16 @@ export class LiveSocket {
     else if (isViewFrame(frame) && !target.take(frame)) this.#resubscribe(target);
   }
 
-  #onWelcome(welcome: WelcomeFrame): void {
-    const change = this.#welcome && scopeChangeOf(this.#welcome, welcome);
+  #onWelcome(change: ScopeChange | undefined, owner: SocketOwner | undefined): void {
     const readers = [...this.#readers];
-    this.#welcome = welcome;
     this.#byId.clear();
-    if (change) this.#owner?.scopeChanged(change);
+    if (change) owner?.scopeChanged(change);
     for (const view of this.#views.values()) this.#subscribe(view);
     // The batch that is being processed must not be delivered again.
     for (const reader of readers)
       if (reader instanceof RecordSubscription) reader.queue.add(() => this.#subscribe(reader));
       else this.#subscribe(reader);
-    if (this.status.paused) this.#connection.send({ t: "pause" });
+    if (this.status.paused) this.send({ t: "pause" });
   }
 
   #onError(target: ViewSubscription | Subscription, problem: Problem): void {
@@ -193,19 +153,19 @@ export class LiveSocket {
   }
 
   #subscribe(subscription: ViewSubscription | Subscription): void {
-    if (!this.#connection.isWelcomed) return;
+    if (!this.isWelcomed) return;
     const id = ++this.#lastId;
     const frame = subscription.subFrame(id);
     this.#byId.set(id, subscription);
-    this.#connection.send(frame);
+    this.send(frame);
   }
 
   #resubscribe(subscription: ViewSubscription): void {
-    if (!this.#connection.isWelcomed) return;
+    if (!this.isWelcomed) return;
     this.#byId.delete(subscription.id);
-    this.#connection.send({ t: "unsub", id: subscription.id });
+    this.send({ t: "unsub", id: subscription.id });
     this.#subscribe(subscription);
-    if (this.status.paused) this.#connection.send({ t: "pause", id: subscription.id });
+    if (this.status.paused) this.send({ t: "pause", id: subscription.id });
   }
 
   #unwatch(view: string, handlers: WatchHandlers): void {
@@ -223,7 +183,7 @@ export class LiveSocket {
 
   /** Drops the frame unless the subscription is active on the current connection. */
   #sendTo(subscription: ViewSubscription | Subscription, frame: ClientFrame): void {
-    if (this.#byId.get(subscription.id) === subscription) this.#connection.send(frame);
+    if (this.#byId.get(subscription.id) === subscription) this.send(frame);
   }
 }
 

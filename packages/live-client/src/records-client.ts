@@ -46,7 +46,6 @@ export function openRecordsClient(address: string | undefined, { token, faults }
     if (change !== "gainedKeys") for (const subscription of subscriptions) subscription.restart(change === "lostKeys");
   };
   const socket = new LiveSocket(socketOptions(), { frame: (frame) => producer.onFrame(frame), scopeChanged });
-  const { connection } = socket;
   const http = new HttpCalls({ baseUrl: url, tokens, faults });
   const producer: Producer = new Producer(
     {
@@ -54,13 +53,13 @@ export function openRecordsClient(address: string | undefined, { token, faults }
       socketOptions,
       heldFrom: (topic) => [...subscriptions].find((one) => one.holdsWrites(topic))?.number ?? Infinity,
     },
-    connection,
+    socket,
   );
   warnIfUnreachable(socket, url, page?.origin);
   // Without a token callback, nothing can make the server accept this client later.
   const failIfRefused = () => {
     const { state, reason } = socket.status;
-    if (state !== "refused" || connection.canRenew) return;
+    if (state !== "refused" || socket.canRenew) return;
     const detail = `the server rejected the connection: ${reason}`;
     const problem = httpProblem({ status: 0, slug: "connection-refused", title: "Connection rejected", detail });
     notifyAll(subscriptions, (subscription) => subscription.fail(problem));
@@ -96,7 +95,7 @@ export function openRecordsClient(address: string | undefined, { token, faults }
 
   const client: RecordsClient & { [ACTIVITY](): ClientActivity } = {
     url,
-    [ACTIVITY]: () => ({ changes, contactMs: connection.contactMs }),
+    [ACTIVITY]: () => ({ changes, contactMs: socket.contactMs }),
     subscribe(topics, onRecords, options = {}): Subscription {
       const names = listOf(topics);
       let subscription: WaitingSubscription | undefined;
@@ -118,8 +117,8 @@ export function openRecordsClient(address: string | undefined, { token, faults }
         cursor: (topic = names[0] ?? "") => subscription?.cursor(topic) ?? null,
       };
     },
-    history: (topic, options = {}) => readHistory(http, connection, topic, options),
-    latest: (topic, options = {}) => readLatest(http, connection, topic, options),
+    history: (topic, options = {}) => readHistory(http, socket, topic, options),
+    latest: (topic, options = {}) => readLatest(http, socket, topic, options),
     async produce(topic, records) {
       const body = envelopesJson("produce", records);
       usedSocket();
@@ -127,9 +126,9 @@ export function openRecordsClient(address: string | undefined, { token, faults }
     },
     async renewToken() {
       const renewed = tokens?.renew(true);
-      if (renewed) connection.reconnect();
+      if (renewed) socket.reconnect();
       // A store can have records before the first `welcome`, which has no earlier user to compare with.
-      if (renewed && connection.contactMs === 0) changes = { ...changes, user: changes.user + 1 };
+      if (renewed && socket.contactMs === 0) changes = { ...changes, user: changes.user + 1 };
       await renewed?.catch((error: unknown) => {
         // After a sign-out, the user's records must not stay on the page.
         scopeChanged("user");

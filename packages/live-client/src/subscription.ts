@@ -1,51 +1,58 @@
-import type { ClientFrame, Cursor, Problem, SubId } from "@vitrine/api";
-import { CreditAccount } from "./credit-account.ts";
+import {
+  type ClientFrame,
+  type Cursor,
+  formatCursor,
+  type GapFrame,
+  mergeCursor,
+  parseCursor,
+  type Problem,
+  type SubId,
+} from "@vitrine/api";
 import { definedFields } from "./defined-fields.ts";
 import type { SubscriptionFrame } from "./live-connection.ts";
-import type { GroupHandlers, GroupRequest, RecordsHandlers, RecordsRequest } from "./live-types.ts";
+import type { GroupRequest, RecordsGap, RecordsHandlers, RecordsRequest } from "./live-types.ts";
 import { handlerFailed } from "./problem-error.ts";
-import type { SubscriptionChannel } from "./subscription-channel.ts";
 import type { RecordBatch } from "./tail-record.ts";
-import { TopicIds } from "./topic-ids.ts";
 import { WorkQueue } from "./work-queue.ts";
 
-type Handlers = Pick<RecordsHandlers | GroupHandlers, "records" | "failed">;
+const DEFAULT_CREDIT = { records: 500, bytes: 1_048_576 };
+const NO_CREDIT = { records: 0, bytes: 0 };
 
-/** The base of record and group subscriptions: sequential processing, credit and pausing. */
-export abstract class Subscription {
+/** A subscription's handle on its connection. */
+export interface SubscriptionChannel {
+  /** Drops the frame unless the subscription is active on the current connection. */
+  send(frame: ClientFrame): void;
+  /** Removes the subscription, so that it is not resumed after a reconnect. */
+  ended(): void;
+}
+
+/** The base of record and group subscriptions: sequential processing, positions, credit and pausing. */
+export abstract class Subscription<
+  Request extends RecordsRequest | GroupRequest = RecordsRequest | GroupRequest,
+  Handlers extends RecordsHandlers = RecordsHandlers,
+> {
   id: SubId = 0;
-  readonly topicIds = new TopicIds();
-  readonly queue: WorkQueue;
-  readonly #request: RecordsRequest | GroupRequest;
-  readonly #handlers: Handlers;
-  readonly #channel: SubscriptionChannel;
-  readonly #credit: CreditAccount;
+  readonly queue = new WorkQueue((error) => {
+    this.#leave();
+    this.fail(handlerFailed(error, this.afterFailure));
+  });
+  protected readonly request: Request;
+  protected readonly handlers: Handlers;
+  protected readonly channel: SubscriptionChannel;
+  /** By topic: everything before it has been processed. */
+  protected readonly processed = new Map<string, Cursor>();
+  /** The part of the error message that states what happens to a batch whose handler throws. */
+  protected abstract readonly afterFailure: string;
+  /** Frames state a topic's id only once. Stored cursors need it, to detect a recreated topic after a reconnect. */
+  readonly #topicIds = new Map<string, string>();
+  /** The credit of processed records, which is returned once it reaches half of the window. */
+  #owed = NO_CREDIT;
   #paused = false;
 
-  /** `afterFailure` is the part of the error message that states what happens to a batch whose handler throws. */
-  constructor(
-    request: RecordsRequest | GroupRequest,
-    handlers: Handlers,
-    channel: SubscriptionChannel,
-    afterFailure: string,
-  ) {
-    this.#request = request;
-    this.#handlers = handlers;
-    this.#channel = channel;
-    this.#credit = new CreditAccount(request);
-    this.queue = new WorkQueue((error) => {
-      channel.send({ t: "unsub", id: this.id });
-      channel.ended();
-      this.fail(handlerFailed(error, afterFailure));
-    });
-  }
-
-  /** Everything before `next` has been processed. */
-  abstract advance(topic: string, next: Cursor | null): void;
-
-  /** Parses the position in a frame that has just arrived. */
-  positionOf(topic: string, text: string): Cursor | null {
-    return this.topicIds.read(topic, text);
+  constructor(request: Request, handlers: Handlers, channel: SubscriptionChannel) {
+    this.request = request;
+    this.handlers = handlers;
+    this.channel = channel;
   }
 
   abstract subFrame(id: SubId): ClientFrame;
@@ -56,61 +63,108 @@ export abstract class Subscription {
   /** Returns whether the error ends the subscription. */
   abstract onError(problem: Problem): boolean;
 
-  /** Starts over on a new connection, and returns the common fields of the `sub` frame. */
-  restart(id: SubId) {
-    this.id = id;
-    this.queue.restart();
-    this.#credit.restart();
-    const { topics, isolation, maxWaitMs, preview, valueFormat, serdes, filter } = this.#request;
-    return {
-      t: "sub" as const,
-      id,
-      topics: [...topics],
-      credit: { ...this.#credit.window },
-      ...definedFields({ isolation, max_wait_ms: maxWaitMs, preview, value_format: valueFormat, serdes, filter }),
-    };
-  }
-
-  /** A pause must be sent again on a new connection. */
-  restorePause(): void {
-    if (this.#paused) this.pause();
-  }
-
   onRecords(batch: RecordBatch, chars: number): void {
-    const topic = batch.topic ?? this.#request.topics[0]!;
+    const topic = this.topicOf(batch);
     const { partition, records, highWatermark, lag } = batch;
     const next = this.positionOf(topic, batch.next);
     this.queue.add(async (isCurrent) => {
-      await this.#handlers.records({ topic, partition, records, next, highWatermark, lag, bytes: chars });
+      await this.handlers.records({ topic, partition, records, next, highWatermark, lag, bytes: chars });
       if (!isCurrent()) return;
       this.advance(topic, next);
-      const due = this.#credit.processed(records.length, chars);
-      if (due !== null) this.credit(due.records, due.bytes);
+      const { credit = DEFAULT_CREDIT, autoCredit = true } = this.request;
+      const owed = { records: this.#owed.records + records.length, bytes: this.#owed.bytes + chars };
+      const isDue = owed.records * 2 >= credit.records || owed.bytes * 2 >= credit.bytes;
+      this.#owed = isDue ? NO_CREDIT : owed;
+      if (isDue && autoCredit) this.credit(owed.records, owed.bytes);
     });
   }
 
-  fail(problem: Problem): void {
-    if (!this.queue.isClosed) this.#handlers.failed?.(problem);
-    this.queue.close();
+  cursors(positions = this.processed): ReadonlyMap<string, string> {
+    return new Map(Array.from(positions, ([topic, cursor]) => [topic, formatCursor(cursor)]));
   }
 
   credit(records: number, bytes: number): void {
-    this.#channel.send({ t: "credit", id: this.id, records, bytes });
+    this.channel.send({ t: "credit", id: this.id, records, bytes });
   }
 
   pause(): void {
     this.#paused = true;
-    this.#channel.send({ t: "pause", id: this.id });
+    this.channel.send({ t: "pause", id: this.id });
   }
 
   resume(): void {
     this.#paused = false;
-    this.#channel.send({ t: "resume", id: this.id });
+    this.channel.send({ t: "resume", id: this.id });
   }
 
   close(): void {
     this.queue.close();
-    this.#channel.send({ t: "unsub", id: this.id });
-    this.#channel.ended();
+    this.#leave();
   }
+
+  protected fail(problem: Problem): void {
+    if (!this.queue.isClosed) this.handlers.failed?.(problem);
+    this.queue.close();
+  }
+
+  /** Starts over on a new connection, and returns the common fields of the `sub` frame. */
+  protected restart(id: SubId) {
+    this.id = id;
+    this.queue.restart();
+    this.#owed = NO_CREDIT;
+    const {
+      topics,
+      credit = DEFAULT_CREDIT,
+      isolation,
+      maxWaitMs,
+      preview,
+      valueFormat,
+      serdes,
+      filter,
+    } = this.request;
+    const options = { isolation, max_wait_ms: maxWaitMs, preview, value_format: valueFormat, serdes, filter };
+    return { t: "sub" as const, id, topics: [...topics], credit, ...definedFields(options) };
+  }
+
+  /** A pause must be sent again on a new connection. */
+  protected restorePause(): void {
+    if (this.#paused) this.pause();
+  }
+
+  protected advance(topic: string, next: Cursor | null, positions = this.processed): void {
+    if (next !== null) positions.set(topic, mergeCursor(positions.get(topic) ?? next, next));
+  }
+
+  /** Frames omit the topic if there is only one. */
+  protected topicOf(frame: { readonly topic?: string | null }): string {
+    return frame.topic ?? this.request.topics[0]!;
+  }
+
+  protected learnTopicIds(ids: Readonly<Record<string, string>> = {}): void {
+    for (const [topic, id] of Object.entries(ids)) this.#topicIds.set(topic, id);
+  }
+
+  /** Parses the position in a frame that has just arrived, and adds the topic id. Returns null if it is invalid. */
+  protected positionOf(topic: string, text: string): Cursor | null {
+    const [cursor, id] = [parseCursor(text), this.#topicIds.get(topic)];
+    if (cursor === null || id === undefined) return cursor;
+    return new Map(Array.from(cursor, ([partition, position]) => [partition, { topic: id, ...position }]));
+  }
+
+  /** Also takes the new id of a recreated topic. */
+  protected readGap(frame: GapFrame): RecordsGap {
+    const { p: partition = 0, from = 0, to = 0, reason, topic_id: id } = frame;
+    if (id !== undefined) this.#topicIds.set(this.topicOf(frame), id);
+    return { topic: this.topicOf(frame), partition, from, to, reason };
+  }
+
+  #leave(): void {
+    this.channel.send({ t: "unsub", id: this.id });
+    this.channel.ended();
+  }
+}
+
+/** Frames have a plain position if the subscription has one topic, and otherwise an object by topic. */
+export function wirePositions(topics: readonly string[], positions: ReadonlyMap<string, string>) {
+  return topics.length === 1 ? positions.get(topics[0]!)! : Object.fromEntries(positions);
 }

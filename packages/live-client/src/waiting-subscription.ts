@@ -8,6 +8,7 @@ import { nextCallNumber } from "./call-order.ts";
 import type { LiveSocket } from "./live-socket.ts";
 import type { KeyIds, RecordsEvent, RecordsHandle, RecordsHandlers, RecordsRequest } from "./live-types.ts";
 import { notifyAll } from "./notify-listeners.ts";
+import { wirePositions } from "./subscription.ts";
 import { watchRows } from "./watch-rows.ts";
 
 /** The minimum interval between retries for a topic that exists but is still rejected. */
@@ -23,17 +24,21 @@ interface Handlers extends Omit<RecordsHandlers, "opened"> {
   closed(): void;
 }
 
+/** A topic is being read, is `waiting` until it exists, or is `idle`: closed, or about to be read with a new token. */
+interface TopicState {
+  reader: RecordsHandle | "waiting" | "idle";
+  /** Where it starts, if not at `from`: at the last cursor of an ended subscription, or at the beginning. */
+  resumeAt?: string | undefined;
+  /** Its first cursor, and the keys that the token could read when the server last confirmed it. */
+  started?: { readonly cursor: string; readonly keyIds: readonly string[] | undefined };
+}
+
 export class WaitingSubscription {
   readonly number = nextCallNumber();
   readonly #socket: LiveSocket;
   readonly #request: Request;
   readonly #handlers: Handlers;
-  /** Where a topic starts, if not at `from`: at the last cursor of an ended subscription, or at the beginning. */
-  readonly #starts = new Map<string, string>();
-  /** Each topic's first cursor, and the keys that the token could read when the server last confirmed it. */
-  readonly #started = new Map<string, { readonly cursor: string; readonly keyIds: readonly string[] | undefined }>();
-  readonly #handles = new Set<RecordsHandle>();
-  readonly #waiting = new Set<string>();
+  readonly #topics = new Map<string, TopicState>();
   #stopWatching: (() => void) | undefined;
   #existing: readonly string[] = [];
   #timer: ReturnType<typeof setTimeout> | undefined;
@@ -50,37 +55,32 @@ export class WaitingSubscription {
     this.#socket = socket;
     this.#request = request;
     this.#handlers = handlers;
-    this.#open([...new Set(request.topics)]);
+    this.#start();
   }
 
   /** Whether a record that is written now could be missed, because the server has not chosen the start yet. */
   holdsWrites(topic: string): boolean {
-    return (
-      !this.#started.has(topic) && !this.#starts.has(topic) && /^(latest|-)/.test(this.#request.from.get(topic) ?? "")
-    );
+    const { started, resumeAt } = this.#topics.get(topic) ?? {};
+    return !started && !resumeAt && /^(latest|-)/.test(this.#request.from.get(topic) ?? "");
   }
 
   /** Inside the records handler, it includes the handler's batch. */
   cursor(topic: string, batch = this.#batch): string | null {
-    const open = [...this.#handles].map((handle) => handle.cursors().get(topic)).find(Boolean);
-    const cursor = parseCursor(open ?? this.#starts.get(topic) ?? "");
+    const cursor = parseCursor(this.#positionOf(topic) ?? "");
     return cursor && formatCursor(batch?.topic === topic && batch.next ? mergeCursor(cursor, batch.next) : cursor);
   }
 
   setPaused(isPaused: boolean): void {
     this.#isPaused = isPaused;
-    for (const handle of this.#handles) handle[isPaused ? "pause" : "resume"]();
+    for (const handle of this.#handles()) handle[isPaused ? "pause" : "resume"]();
   }
 
   /** Starts over for another user. `isSameUser`: the token only lost keys, which cannot concern a single key. */
   restart(isSameUser: boolean): void {
     if (isSameUser && this.#request.filter?.key !== undefined) return;
     this.#stop();
-    this.#starts.clear();
-    this.#started.clear();
-    this.#hasRenewed = false;
     this.#notify(() => this.#handlers.reset?.());
-    this.#open([...new Set(this.#request.topics)]);
+    this.#start();
   }
 
   close(): void {
@@ -93,19 +93,31 @@ export class WaitingSubscription {
     this.#handlers.failed?.(problem);
   }
 
-  #stop(): void {
-    this.#run++;
-    this.#waiting.clear();
-    this.#unwatch();
-    clearTimeout(this.#timer);
-    this.#timer = undefined;
-    for (const handle of this.#handles) this.#end(handle);
+  #start(): void {
+    this.#hasRenewed = false;
+    for (const topic of this.#request.topics) this.#topics.set(topic, { reader: "idle" });
+    this.#open([...this.#topics.keys()]);
   }
 
-  #end(handle: RecordsHandle): void {
-    for (const [topic, cursor] of handle.cursors()) this.#starts.set(topic, cursor);
-    this.#handles.delete(handle);
-    handle.close();
+  #stop(): void {
+    this.#run++;
+    this.#unwatch();
+    for (const handle of this.#handles()) handle.close();
+    this.#move(this.#topics.keys(), "idle");
+  }
+
+  /** The only transition. A topic's position survives its reader. */
+  #move(topics: Iterable<string>, reader: TopicState["reader"]): void {
+    for (const topic of topics) Object.assign(this.#topics.get(topic)!, { resumeAt: this.#positionOf(topic), reader });
+  }
+
+  #positionOf(topic: string): string | undefined {
+    const { reader, resumeAt } = this.#topics.get(topic) ?? {};
+    return (typeof reader === "object" && reader.cursors().get(topic)) || resumeAt;
+  }
+
+  #handles(): Set<RecordsHandle> {
+    return new Set(Array.from(this.#topics.values(), ({ reader }) => reader).filter((one) => typeof one === "object"));
   }
 
   /** Serializes the handler calls, because topics that appear later have separate subscriptions. */
@@ -122,10 +134,10 @@ export class WaitingSubscription {
 
   #open(topics: readonly string[]): void {
     this.#openedMs = performance.now();
-    const starts = topics.map((topic) => [topic, this.#starts.get(topic) ?? this.#request.from.get(topic)!] as const);
+    const starts = new Map(topics.map((topic) => [topic, this.#positionOf(topic) ?? this.#request.from.get(topic)!]));
     const { gap, caughtUp } = this.#handlers;
     const handle = this.#socket.records(
-      { ...this.#request, topics, from: topics.length === 1 ? starts[0]![1] : Object.fromEntries(starts) },
+      { ...this.#request, topics, from: wirePositions(topics, starts) },
       {
         records: (batch) => this.#inTurn(() => this.#deliver(batch)),
         gap: (lost) => this.#inTurn(() => gap?.(lost)),
@@ -137,7 +149,7 @@ export class WaitingSubscription {
         failed: (problem) => this.#onFailed(handle, topics, problem),
       },
     );
-    this.#handles.add(handle);
+    this.#move(topics, handle);
     if (this.#isPaused) handle.pause();
   }
 
@@ -152,8 +164,9 @@ export class WaitingSubscription {
 
   #onOpened(cursors: ReadonlyMap<string, string>, withEarlier: ReadonlySet<string>, keyIdsByTopic: KeyIds): void {
     for (const [topic, cursor] of cursors) {
-      const [earlier, keyIds] = [this.#started.get(topic), keyIdsByTopic.get(topic)];
-      this.#started.set(topic, { cursor: earlier?.cursor ?? cursor, keyIds });
+      const state = this.#topics.get(topic)!;
+      const [earlier, keyIds] = [state.started, keyIdsByTopic.get(topic)];
+      state.started = { cursor: earlier?.cursor ?? cursor, keyIds };
       if (earlier === undefined) {
         this.#notify(() => this.#handlers.started?.({ topic, cursor, hasEarlier: withEarlier.has(topic) }));
         this.#handlers.released();
@@ -172,52 +185,48 @@ export class WaitingSubscription {
   }
 
   #onFailed(handle: RecordsHandle, topics: readonly string[], problem: Problem): void {
-    this.#end(handle);
-    const { connection } = this.#socket;
+    handle.close();
+    this.#move(topics, "idle");
     const isMissing = problem.kafka_error === "UNKNOWN_TOPIC_OR_PARTITION" && problem["partition"] === undefined;
-    if (problem.status === 403 && connection.canRenew && !this.#hasRenewed) {
+    if (problem.status === 403 && this.#socket.canRenew && !this.#hasRenewed) {
       const run = this.#run;
       this.#hasRenewed = true;
-      return void connection.renew().then(() => run === this.#run && this.#open(topics));
+      return void this.#socket.renew().then(() => run === this.#run && this.#open(topics));
     }
     if (!isMissing && !problem.retriable) return this.fail(problem);
     const missing = String(problem["topic"]);
     const others = isMissing ? topics.filter((topic) => topic !== missing) : [];
-    for (const topic of topics) if (!others.includes(topic)) this.#waiting.add(topic);
+    this.#move(topics, "waiting");
     if (others.length > 0) this.#open(others);
-    if (isMissing && !this.#starts.has(missing)) {
-      this.#starts.set(missing, "earliest");
+    const state = this.#topics.get(missing);
+    if (isMissing && state && !state.resumeAt) {
+      state.resumeAt = "earliest";
       this.#handlers.released();
       // A topic that does not exist has no records to wait for.
       this.#notify(() => this.#handlers.caughtUp?.(missing));
     }
-    this.#stopWatching ??= watchRows(
-      this.#socket,
-      "topics",
-      (cell) => String(cell("name")),
-      (names) => this.#retryExisting((this.#existing = names)),
-    );
+    const nameOf = (cell: (column: string) => unknown) => String(cell("name"));
+    this.#stopWatching ??= watchRows(this.#socket, "topics", nameOf, (names) => this.#retryExisting(names));
     this.#retryExisting(this.#existing);
   }
 
   #retryExisting(names: readonly string[]): void {
-    const available = () => [...this.#waiting].filter((topic) => this.#existing.includes(topic));
-    if (!names.some((name) => this.#waiting.has(name))) return;
-    this.#timer ??= setTimeout(
-      () => {
-        this.#timer = undefined;
-        const topics = available();
-        for (const topic of topics) this.#waiting.delete(topic);
-        if (this.#waiting.size === 0) this.#unwatch();
-        if (topics.length > 0) this.#open(topics);
-      },
-      Math.max(0, this.#openedMs + RETRY_MS - performance.now()),
-    );
+    this.#existing = names;
+    const isWaiting = (topic: string) => this.#topics.get(topic)?.reader === "waiting";
+    const retry = () => {
+      this.#timer = undefined;
+      const topics = this.#existing.filter(isWaiting);
+      if (topics.length > 0) this.#open(topics);
+      if (!this.#request.topics.some(isWaiting)) this.#unwatch();
+    };
+    const delayMs = Math.max(0, this.#openedMs + RETRY_MS - performance.now());
+    if (names.some(isWaiting)) this.#timer ??= setTimeout(retry, delayMs);
   }
 
   #unwatch(): void {
     this.#stopWatching?.();
-    this.#stopWatching = undefined;
+    clearTimeout(this.#timer);
+    this.#stopWatching = this.#timer = undefined;
     this.#existing = [];
   }
 }
