@@ -95,7 +95,10 @@ export class Network {
       if (this.blocksWebSockets && /^upgrade: websocket/im.test(chunk.toString())) throw new Error("blocked");
       return true;
     });
-    void this.#relay(server, page, () => !this.dropsResponses);
+    void this.#relay(server, page, (chunk) => {
+      this.responseBytes += chunk.length;
+      return !this.dropsResponses;
+    });
   }
 
   async listen(): Promise<string> {

@@ -187,10 +187,9 @@ export class LiveSocket extends LiveConnection {
   }
 }
 
-function scopeChangeOf(before: WelcomeFrame, now: WelcomeFrame): ScopeChange | undefined {
+function scopeChangeOf(before: WelcomeFrame, now: WelcomeFrame): ScopeChange {
   // A server of an earlier release does not name the caller.
-  if (before.caller === undefined || now.caller === undefined) return undefined;
+  if (before.caller === undefined || now.caller === undefined) return "reconnect";
   if (before.caller !== now.caller) return "user";
-  if (before.key_ids?.some((id) => now.key_ids?.includes(id) === false)) return "lostKeys";
-  return before.key_ids && before.key_ids.length !== now.key_ids?.length ? "gainedKeys" : undefined;
+  return before.key_ids?.some((id) => now.key_ids?.includes(id) === false) ? "lostKeys" : "reconnect";
 }

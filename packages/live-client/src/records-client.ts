@@ -10,7 +10,7 @@ import type {
   SubscribeOptions,
   Subscription,
 } from "./browser-types.ts";
-import { ACTIVITY, type ClientActivity, type ScopeChange } from "./client-activity.ts";
+import { ACTIVITY, type ClientActivity, ON_KEYS, type OnKeys, type ScopeChange } from "./client-activity.ts";
 import { definedFields } from "./defined-fields.ts";
 import { readHistory, readLatest } from "./history.ts";
 import { HttpCalls } from "./http-calls.ts";
@@ -39,11 +39,11 @@ export function openRecordsClient(address: string | undefined, { token, faults }
   const tokens = token === undefined ? undefined : new TokenSource(token);
   const socketOptions = () => ({ gateways: [url], client: "vitrine-browser", tokens, faults });
   const subscriptions = new Set<WaitingSubscription>();
-  let changes = { user: 0, lostKeys: 0, gainedKeys: 0 };
+  let changes = { user: 0, lostKeys: 0, reconnect: 0 };
   const scopeChanged = (change: ScopeChange) => {
     changes = { ...changes, [change]: changes[change] + 1 };
     // A restart opens new subscriptions on the socket, but adds none here.
-    if (change !== "gainedKeys") for (const subscription of subscriptions) subscription.restart(change === "lostKeys");
+    if (change !== "reconnect") for (const subscription of subscriptions) subscription.restart(change === "lostKeys");
   };
   const socket = new LiveSocket(socketOptions(), { frame: (frame) => producer.onFrame(frame), scopeChanged });
   const http = new HttpCalls({ baseUrl: url, tokens, faults });
@@ -81,6 +81,7 @@ export function openRecordsClient(address: string | undefined, { token, faults }
     const subscription: WaitingSubscription = new WaitingSubscription(usedSocket(), request, {
       records: recordsHandler(onRecords, (batch) => subscription.cursor(batch.topic, batch)),
       failed: onError,
+      keys: (options as { readonly [ON_KEYS]?: OnKeys })[ON_KEYS],
       ...definedFields({ started: onStart, caughtUp: onCaughtUp, gap: onGap, reset: onReset }),
       released: () => producer.wake(),
       closed() {

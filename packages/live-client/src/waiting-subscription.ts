@@ -5,6 +5,7 @@
 import { formatCursor, mergeCursor, parseCursor, type Problem } from "@vitrine/api";
 import type { Start } from "./browser-types.ts";
 import { nextCallNumber } from "./call-order.ts";
+import { hasGainedKeys, type OnKeys } from "./client-activity.ts";
 import type { LiveSocket } from "./live-socket.ts";
 import type { KeyIds, RecordsEvent, RecordsHandle, RecordsHandlers, RecordsRequest } from "./live-types.ts";
 import { notifyAll } from "./notify-listeners.ts";
@@ -19,6 +20,7 @@ type Request = Omit<RecordsRequest, "from"> & { readonly from: ReadonlyMap<strin
 interface Handlers extends Omit<RecordsHandlers, "opened"> {
   started?(start: Start): void;
   reset?(): void;
+  readonly keys: OnKeys | undefined;
   /** Called when `holdsWrites` may have become false for a topic. */
   released(): void;
   closed(): void;
@@ -167,11 +169,11 @@ export class WaitingSubscription {
       const state = this.#topics.get(topic)!;
       const [earlier, keyIds] = [state.started, keyIdsByTopic.get(topic)];
       state.started = { cursor: earlier?.cursor ?? cursor, keyIds };
+      this.#notify(() => this.#handlers.keys?.(topic, keyIds));
       if (earlier === undefined) {
         this.#notify(() => this.#handlers.started?.({ topic, cursor, hasEarlier: withEarlier.has(topic) }));
         this.#handlers.released();
-      } else if (earlier.keyIds && keyIds?.every((id) => earlier.keyIds!.includes(id)) !== true)
-        this.#reportGranted(topic, earlier.cursor, cursor);
+      } else if (hasGainedKeys(earlier.keyIds, keyIds)) this.#reportGranted(topic, earlier.cursor, cursor);
     }
   }
 

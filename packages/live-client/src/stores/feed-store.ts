@@ -1,3 +1,4 @@
+import { parseCursor } from "@vitrine/api";
 import type { ConsumerRecord, Gap, Problem, RecordsClient, Start } from "../browser-types.ts";
 import { RecordList } from "./record-list.ts";
 import { RecordStore } from "./record-store.ts";
@@ -25,6 +26,8 @@ export function withFeedDefaults<Options extends FeedStoreOptions>(options: Opti
 
 class FeedStore<Value> extends RecordStore<Value, Omit<Feed<Value>, keyof SubscriptionState>> {
   readonly #options: FeedStoreOptions<Value>;
+  /** By name: the id of the last deleted topic whose records were discarded. */
+  readonly #deletedIds = new Map<string, string>();
   #list: RecordList<Value>;
 
   constructor(client: RecordsClient, topics: readonly string[], options: FeedStoreOptions<Value>) {
@@ -56,7 +59,17 @@ class FeedStore<Value> extends RecordStore<Value, Omit<Feed<Value>, keyof Subscr
   }
 
   protected onGap(gap: Gap, isVoid: boolean): void {
+    if (gap.reason === "topic_recreated") this.#forgetDeleted(gap);
     if (isVoid) this.#list.discard(gap);
+  }
+
+  /** Only the partitions that the new topic also has get a gap, so the first gap stands for all. */
+  #forgetDeleted({ topic, partition }: Gap): void {
+    const cursor = parseCursor(this.cursors.get(topic) ?? "");
+    const id = cursor?.get(partition)?.topic;
+    if (id === undefined || id === this.#deletedIds.get(topic)) return;
+    this.#deletedIds.set(topic, id);
+    this.#list.forget(topic, new Set([...cursor!.keys()].filter((one) => cursor!.get(one)!.topic === id)));
   }
 
   readonly #loadEarlier = async (count?: number): Promise<void> => {

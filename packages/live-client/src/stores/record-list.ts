@@ -33,9 +33,9 @@ export class RecordList<Value> {
     this.#trim();
   }
 
-  /** Only a topic's first start counts, because later ones continue after the list. */
+  /** A later start of a topic continues after the list, unless it is the beginning of a new topic. */
   start({ topic, cursor, hasEarlier }: Start): void {
-    if (this.#earlier.has(topic)) return;
+    if (this.#earlier.has(topic) && (hasEarlier || this.records.some((one) => one.topic === topic))) return;
     const offsets = new Map(Array.from(parseCursor(cursor) ?? [], ([partition, { offset }]) => [partition, offset]));
     this.#earlier.set(topic, { offsets, exists: hasEarlier });
   }
@@ -53,6 +53,14 @@ export class RecordList<Value> {
     this.records = this.records.filter((one) => one.topic !== topic || one.partition !== partition || one.offset < to);
     const offsets = this.#earlier.get(topic)?.offsets;
     offsets?.set(partition, Math.min(to, offsets.get(partition) ?? to));
+  }
+
+  /** For the partitions of a deleted topic, which its successor may not have. */
+  forget(topic: string, partitions: ReadonlySet<number>): void {
+    this.records = this.records.filter((one) => one.topic !== topic || !partitions.has(one.partition));
+    const earlier = this.#earlier.get(topic)!;
+    for (const partition of partitions) earlier.offsets.delete(partition);
+    earlier.exists = [...earlier.offsets.values()].some((offset) => offset > 0);
   }
 
   /** The cursor of each topic that has earlier records. Nothing is dropped until `endLoading`, so no hole opens. */

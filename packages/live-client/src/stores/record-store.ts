@@ -13,7 +13,7 @@ import type {
   Start,
   SubscribeOptions,
 } from "../browser-types.ts";
-import { activityOf, type ClientActivity } from "../client-activity.ts";
+import { activityOf, type ClientActivity, hasGainedKeys, ON_KEYS, type OnKeys } from "../client-activity.ts";
 import { notifyAll } from "../notify-listeners.ts";
 import { logProblem } from "../problem-error.ts";
 import type { LatestStoreOptions, Store, SubscriptionState } from "./store-types.ts";
@@ -30,8 +30,7 @@ export abstract class RecordStore<Value, View> {
   readonly #topics: readonly string[];
   readonly #options: LatestStoreOptions<Value>;
   readonly #listeners = new Set<() => void>();
-  /** The topics of which the store has records from before its current subscription. */
-  #resumedTopics: readonly string[] = [];
+  readonly #keyIds = new Map<string, readonly string[] | undefined>();
   #state = LOADING;
   #snapshot: (View & SubscriptionState) | undefined;
   /** Those that the store has acted on. */
@@ -102,7 +101,14 @@ export abstract class RecordStore<Value, View> {
   /** Subscribes at the cursors, and at `from` for topics without one. */
   protected follow(from: SubscribeOptions["from"]): void {
     const signal = this.nextRun();
-    this.#resumedTopics = [...this.cursors.keys()];
+    const resumed = new Set(this.cursors.keys());
+    // The subscription reports only the offsets that it has passed itself, and not those before its start (PC14).
+    const onKeys: OnKeys = (topic, keyIds) => {
+      const hasGained = hasGainedKeys(this.#keyIds.get(topic), keyIds);
+      this.#keyIds.set(topic, keyIds);
+      if (hasGained && resumed.has(topic)) this.#reportPassed(topic, "granted");
+    };
+    const options = { ...this.#options, [ON_KEYS]: onKeys };
     const loading = new Set(this.#topics);
     const start = this.cursors.size === 0 ? from : this.#resumedFrom(from);
     const subscription = this.client.subscribe<Value>(
@@ -113,7 +119,7 @@ export abstract class RecordStore<Value, View> {
         this.update();
       },
       {
-        ...this.#options,
+        ...options,
         from: start ?? "latest",
         onStart: (started) => {
           if (!this.cursors.has(started.topic)) this.cursors.set(started.topic, started.cursor);
@@ -139,6 +145,7 @@ export abstract class RecordStore<Value, View> {
   protected reset(): void {
     this.#changes = activityOf(this.client).changes;
     this.cursors.clear();
+    this.#keyIds.clear();
     this.clear();
     this.update(LOADING);
   }
@@ -176,14 +183,6 @@ export abstract class RecordStore<Value, View> {
     this.open();
   }
 
-  /** A subscription knows only the offsets that it has passed itself, and not those of `initial` or of a load. */
-  #reportGainedKeys(): void {
-    const before = this.#changes;
-    this.#changes = activityOf(this.client).changes;
-    if (before.gainedKeys === this.#changes.gainedKeys || this.#options.filter?.key !== undefined) return;
-    for (const topic of this.#resumedTopics) this.#reportPassed(topic, "granted");
-  }
-
   #onConnection(state: ConnectionStatus["state"]): void {
     const wasLive = this.connection === "live";
     const { status, error } = this.#state;
@@ -193,7 +192,6 @@ export abstract class RecordStore<Value, View> {
     else if (wasLive && state !== "live") this.onInterrupted?.();
     // `renewToken()` and a token with another scope both reconnect, and the new token may permit the subscription.
     else if (!wasLive && state === "live" && status === "error" && error?.status === 403) this.#restart();
-    else this.#reportGainedKeys();
   }
 
   #resumedFrom(from: SubscribeOptions["from"]): Record<string, From> {
