@@ -65,6 +65,10 @@ export function openRecordsClient(address: string | undefined, { token, faults }
     notifyAll(subscriptions, (subscription) => subscription.fail(problem));
   };
   socket.onStatus(failIfRefused);
+  const usedHttp = () => {
+    checkAbsolute(url);
+    return http;
+  };
   const usedSocket = () => {
     checkAbsolute(url);
     if (socket.status.state === "idle") socket.start();
@@ -118,8 +122,8 @@ export function openRecordsClient(address: string | undefined, { token, faults }
         cursor: (topic = names[0] ?? "") => subscription?.cursor(topic) ?? null,
       };
     },
-    history: (topic, options = {}) => readHistory(http, socket, topic, options),
-    latest: (topic, options = {}) => readLatest(http, socket, topic, options),
+    history: async (topic, options = {}) => readHistory(usedHttp(), socket, topic, options),
+    latest: async (topic, options = {}) => readLatest(usedHttp(), socket, topic, options),
     async produce(topic, records) {
       const body = envelopesJson("produce", records);
       usedSocket();
