@@ -5,7 +5,7 @@ import { heldBytesOf, rejectRequest } from "@vitrine/operations";
 import { takeTurn } from "../http/take-turn.ts";
 import { boundsOf } from "../shared-tail/key-history.ts";
 import { isSelected, type KeySet } from "../shared-tail/state/key-index.ts";
-import type { Positions } from "../shared-tail/state/tail-state.ts";
+import type { Positions } from "../reader/reader-state.ts";
 import { type LatestRecord, LatestTable } from "./latest-table.ts";
 
 export interface LatestQuery {

@@ -2,7 +2,7 @@
 import type { LogRecord } from "@vitrine/kafka-client";
 import { readRecord } from "../read/record-json.ts";
 import { keyTextOf } from "../shared-tail/state/shared-record.ts";
-import type { Positions } from "../shared-tail/state/tail-state.ts";
+import type { Positions } from "../reader/reader-state.ts";
 
 export interface LatestRecord {
   /** One character per stored byte. */

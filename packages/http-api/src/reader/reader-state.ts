@@ -4,10 +4,9 @@
  */
 import { invariant, InvariantViolation, type Position } from "@vitrine/core";
 import type { TailEvent, TailStart } from "@vitrine/kafka-client";
-import type { RecordsEvent } from "../shared-tail/state/partition-buffer.ts";
-import type { Positions } from "../shared-tail/state/tail-state.ts";
 
-export type { Positions, RecordsEvent };
+export type Positions = ReadonlyMap<number, Position>;
+export type RecordsEvent = Extract<TailEvent, { type: "records" }>;
 export type GapEvent = Extract<TailEvent, { type: "gap" }>;
 
 /** Events that are in memory: those of the shared tail, a private consumer, a key history or a bounded scan. */

@@ -3,7 +3,7 @@ import type { Position } from "@vitrine/core";
 import { fetchFromLeader, type PartitionChunk } from "@vitrine/kafka-client";
 import type { PartitionBuffer } from "./state/partition-buffer.ts";
 import { readSharedBatch, type SharedRecord } from "./state/shared-record.ts";
-import type { Positions } from "./state/tail-state.ts";
+import type { Positions } from "../reader/reader-state.ts";
 import type { TailFeed } from "./tail-feed.ts";
 
 interface Fill {

@@ -9,7 +9,7 @@ import { type FoundRecord, type SearchOrder, type SearchPlan, TopicSearch } from
 import { hashOfKey, readRecordsOfKeys } from "@vitrine/protocol";
 import type { LogBounds } from "./shared-tail.ts";
 import { isSelected, type KeySet } from "./state/key-index.ts";
-import type { Positions } from "./state/tail-state.ts";
+import type { Positions } from "../reader/reader-state.ts";
 
 export interface HistoryQuery {
   readonly topic: TopicInfo;

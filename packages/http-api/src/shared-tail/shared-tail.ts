@@ -1,8 +1,9 @@
 /** The readers of one topic at one isolation level. It starts their feed, and admits them to it in rounds (TL4). */
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { KafkaError, startPositions, type TailStart } from "@vitrine/kafka-client";
+import type { Positions } from "../reader/reader-state.ts";
 import { backfill } from "./backfill.ts";
-import type { CursorOptions, Positions, SharedCursor } from "./state/tail-state.ts";
+import type { CursorOptions, SharedCursor } from "./state/tail-state.ts";
 import { type FeedHost, isSameTopic, TailFeed } from "./tail-feed.ts";
 
 interface AdmissionRequest extends CursorOptions {

@@ -4,12 +4,12 @@ import type { Identity, RecordLimit } from "@vitrine/http-server";
 import { earlierPositions, startPositions, type TailEvent } from "@vitrine/kafka-client";
 import type { TailOptions, TailStart } from "@vitrine/kafka-client";
 import { keyLimitOf } from "../access/key-limit.ts";
-import { cursorAt, type Source } from "../reader/reader-state.ts";
+import { cursorAt, type Positions, type Source } from "../reader/reader-state.ts";
 import type { LogBounds, SharedTail } from "./shared-tail.ts";
 import type { SharedTails } from "./shared-tails.ts";
 import { type KeyFilter, type KeySet, selectKeys } from "./state/key-index.ts";
 import type { LogOffsets } from "./state/partition-buffer.ts";
-import type { Positions, SharedCursor } from "./state/tail-state.ts";
+import type { SharedCursor } from "./state/tail-state.ts";
 
 export interface CallerTails {
   readonly all: SharedTails;

@@ -1,11 +1,8 @@
 /** Flow control that record and group subscriptions share: one credit window over a pump for each topic. */
-import { serdesOf } from "@vitrine/api";
 import type { CreditFrame, Problem, SubGroupFrame, SubId, SubRecordsFrame } from "@vitrine/api";
 import type { TailStart } from "@vitrine/kafka-client";
 import type { RequestContext } from "../options.ts";
-import { RecordDecoder } from "../schemas/decoded-records.ts";
 import { type OpenedReader, type ReaderOptions, TailReader } from "../shared-tail/tail-reader.ts";
-import { recordFilter } from "./record-filter.ts";
 import { type PumpHost, type PumpWindow, RecordPump } from "./record-pump.ts";
 
 /** The socket as a record subscription sees it. */
@@ -87,20 +84,8 @@ export abstract class RecordFlow<Frame extends SubRecordsFrame | SubGroupFrame> 
   }
 
   /** Adds the topic's pump, which is not started yet. */
-  addPump(topic: string, tail: TailReader, hooks: Pick<PumpHost, "maxRate" | "moved" | "failed">) {
-    const { frame } = this;
-    const pump = new RecordPump(tail, this, {
-      id: frame.id,
-      topic: frame.topics.length === 1 ? null : topic,
-      maxWaitMs: frame.max_wait_ms ?? null,
-      previewBytes: frame.preview ?? Infinity,
-      filter: recordFilter(frame.filter),
-      decoder:
-        frame.value_format === "schema"
-          ? new RecordDecoder(this.context, topic, { serdes: serdesOf(frame.serdes) })
-          : null,
-      ...hooks,
-    });
+  addPump(topic: string, tail: TailReader, hooks: PumpHost) {
+    const pump = new RecordPump(tail, this, hooks);
     this.pumps.set(topic, pump);
     return pump;
   }

@@ -1,20 +1,23 @@
 import type { Position } from "@vitrine/core";
-import { formatCursor, type Problem, type SubId } from "@vitrine/api";
+import { formatCursor, type Problem, serdesOf, type SubGroupFrame, type SubRecordsFrame } from "@vitrine/api";
 import type { LogRecord, TailEvent, TailStart } from "@vitrine/kafka-client";
 import { problemOf } from "@vitrine/operations";
+import type { RequestContext } from "../options.ts";
 import { type Gap, gapFields, progressFields } from "../reader/event-fields.ts";
 import { positionBefore, type Positions, type RecordsEvent } from "../reader/reader-state.ts";
-import type { RecordDecoder } from "../schemas/decoded-records.ts";
+import { RecordDecoder } from "../schemas/decoded-records.ts";
 import { isBusy, runAt, TIMER_STEP_MS } from "../shared-tail/delivery-queue.ts";
 import { LastResult } from "../shared-tail/last-result.ts";
 import { encodeOnce, SharedRecord } from "../shared-tail/state/shared-record.ts";
 import type { TailReader, Transport } from "../shared-tail/tail-reader.ts";
-import type { RecordFilter } from "./record-filter.ts";
+import { type RecordFilter, recordFilter } from "./record-filter.ts";
 import { Sampler } from "./sampler.ts";
 import { wireRecord } from "./wire-record.ts";
 
-/** The credit window and the socket, which the pumps of a subscription share. */
+/** The settings, credit window and socket that the pumps of a subscription share. */
 export interface PumpWindow {
+  readonly frame: SubRecordsFrame | SubGroupFrame;
+  readonly context: RequestContext;
   /** Records that may be sent now; 0 while starved or paused. */
   room(): number;
   /** The remaining credit in characters. The last record sent may exceed it. */
@@ -24,17 +27,7 @@ export interface PumpWindow {
   readonly socket: { send(text: string): void; roomBytes(): number };
 }
 
-/** The settings and callbacks of one pump. */
 export interface PumpHost {
-  readonly id: SubId;
-  /** Null if the subscription has only one topic. */
-  readonly topic: string | null;
-  /** Null: records are batched only while the process is busy (TL15). */
-  readonly maxWaitMs: number | null;
-  readonly previewBytes: number;
-  readonly filter: RecordFilter | null;
-  /** Null if values are not decoded. */
-  readonly decoder: RecordDecoder | null;
   /** Records per second in sample mode. */
   readonly maxRate: number | null;
   /** Called before a frame is sent, with the position at which to resume after it. */
@@ -84,8 +77,10 @@ export class RecordPump implements Transport {
   readonly #window: PumpWindow;
   readonly #host: PumpHost;
   readonly #sampler: Sampler | null;
-  /** Every record is sent as it is stored. */
-  readonly #isPlain: boolean;
+  readonly #filter: RecordFilter | null;
+  /** Null if values are not decoded. */
+  readonly #decoder: RecordDecoder | null;
+  readonly #previewBytes: number;
   /** The fields at the start and end of each frame, and their concatenation as a cache key. */
   readonly #head: string;
   #gen = "";
@@ -102,9 +97,13 @@ export class RecordPump implements Transport {
     this.#window = window;
     this.#host = host;
     this.#sampler = host.maxRate === null ? null : new Sampler(host.maxRate);
-    this.#isPlain = host.maxRate === null && host.filter === null && host.previewBytes === Infinity;
-    const topic = host.topic === null ? "" : `"topic":${JSON.stringify(host.topic)},`;
-    this.#variant = this.#head = `"id":${JSON.stringify(host.id)},${topic}`;
+    const { id, topics, filter, preview = Infinity, value_format: format, serdes } = window.frame;
+    const topic = tail.topicName;
+    this.#filter = recordFilter(filter);
+    this.#decoder = format === "schema" ? new RecordDecoder(window.context, topic, { serdes: serdesOf(serdes) }) : null;
+    this.#previewBytes = preview;
+    const topicField = topics.length === 1 ? "" : `"topic":${JSON.stringify(topic)},`;
+    this.#variant = this.#head = `"id":${JSON.stringify(id)},${topicField}`;
   }
 
   start(): void {
@@ -128,7 +127,7 @@ export class RecordPump implements Transport {
     if (this.#window.room() <= 0) return;
     const nowMs = performance.now();
     const roomBytes = this.#window.socket.roomBytes();
-    if (roomBytes !== Infinity && !this.#nextRecordFits(roomBytes)) this.#delay(nowMs + BLOCKED_RETRY_MS);
+    if (!this.#nextRecordFits(roomBytes)) this.#delay(nowMs + BLOCKED_RETRY_MS);
     else if (nowMs < this.#dueMs - TIMER_STEP_MS) this.#delay(this.#dueMs);
     else this.#sendMessage(nowMs, roomBytes);
   }
@@ -138,14 +137,15 @@ export class RecordPump implements Transport {
   }
 
   #nextRecordFits(roomBytes: number): boolean {
-    if (roomBytes === 0) return false;
+    if (roomBytes === 0 || roomBytes === Infinity) return roomBytes > 0;
     const event = this.tail.peek();
     const record = event?.type === "records" ? event.records[this.tail.taken] : undefined;
     return record === undefined || this.#fits(record, roomBytes);
   }
 
   #fits({ key, value, headers }: LogRecord, roomBytes: number): boolean {
-    const valueBytes = Math.min(value?.length ?? 0, this.#host.previewBytes);
+    if (roomBytes === Infinity) return true;
+    const valueBytes = Math.min(value?.length ?? 0, this.#previewBytes);
     const ownBytes = (key?.length ?? 0) + valueBytes;
     return headers.reduce((sum, header) => sum + (header.value?.length ?? 0), ownBytes) <= roomBytes;
   }
@@ -167,7 +167,7 @@ export class RecordPump implements Transport {
     let [records, chars] = [0, 0];
     let event = this.tail.peek();
     for (; event?.type === "records" && records < room && chars < charsMax; event = this.tail.peek()) {
-      if (roomBytes !== Infinity && !this.#nextRecordFits(roomBytes)) break;
+      if (!this.#nextRecordFits(roomBytes)) break;
       const built = this.#nextFrame(event, room - records, charsMax - chars);
       if (built === null) break;
       if (built.frame !== null) frames.push(built.frame);
@@ -176,7 +176,7 @@ export class RecordPump implements Transport {
     }
     if (frames.length > 0) {
       const hasBacklog = event?.type === "records" || chars >= MESSAGE_CHARS / 2;
-      const waitMs = this.#host.maxWaitMs ?? (isBusy(nowMs) ? BUSY_WAIT_MS : 0);
+      const waitMs = this.#window.frame.max_wait_ms ?? (isBusy(nowMs) ? BUSY_WAIT_MS : 0);
       // This limits the average rate, so a record that is only a little early is not delayed.
       this.#dueMs = hasBacklog ? 0 : Math.max(nowMs, this.#dueMs + waitMs * INTERVAL_SHARE);
       this.#lastSentMs = nowMs;
@@ -192,7 +192,7 @@ export class RecordPump implements Transport {
 
   /** null: the records are being decoded. */
   #nextFrame(event: RecordsEvent, room: number, chars: number): BuiltFrame | null {
-    const { decoder } = this.#host;
+    const decoder = this.#decoder;
     const { records } = event;
     if (decoder !== null && records.some((record) => decoder.mayDecode(record))) {
       const selection = this.#decoded;
@@ -201,7 +201,8 @@ export class RecordPump implements Transport {
       this.tail.pauseFor(this.#decode(event, decoder));
       return null;
     }
-    const isWhole = this.#isPlain && this.tail.taken === 0 && records.length <= room;
+    const isPlain = this.#sampler === null && this.#filter === null && this.#previewBytes === Infinity;
+    const isWhole = isPlain && this.tail.taken === 0 && records.length <= room;
     const list = isWhole && records[0] instanceof SharedRecord ? RECORD_LISTS.of(event, "", wholeList) : null;
     if (list === null || list.length > chars) return this.#buildFrame(event, this.#select(event, room, chars), chars);
     this.tail.take();
@@ -212,7 +213,7 @@ export class RecordPump implements Transport {
 
   /** A seek may discard the batch in the meantime. */
   async #decode(event: RecordsEvent, decoder: RecordDecoder): Promise<void> {
-    await decoder.learn(event.records, this.#host.filter === null ? [] : ["key"]);
+    await decoder.learn(event.records, this.#filter === null ? [] : ["key"]);
     if (this.tail.peek() !== event) return;
     const selection = this.#select(event, this.#window.room(), Math.min(MESSAGE_CHARS, this.#window.roomChars()));
     // Only the selected records are decoded, so sampling a busy topic is cheap.
@@ -226,14 +227,13 @@ export class RecordPump implements Transport {
     let [at, used, skippedAt] = [this.tail.taken, 0, Infinity];
     for (; at < records.length && indexes.length < room && used < chars; at++) {
       const record = records[at]!;
-      if (this.#host.filter !== null && !this.#host.filter(record, this.#host.decoder?.keyJson(record) ?? null))
-        continue;
+      if (this.#filter !== null && !this.#filter(record, this.#decoder?.keyJson(record) ?? null)) continue;
       if (this.#sampler !== null && !this.#sampler.take(performance.now())) {
         skippedAt = Math.min(skippedAt, at);
         continue;
       }
       indexes.push(at);
-      used += FRAMING_CHARS + Math.min(record.value?.length ?? 0, this.#host.previewBytes);
+      used += FRAMING_CHARS + Math.min(record.value?.length ?? 0, this.#previewBytes);
     }
     return { indexes, skippedAt, until: at };
   }
@@ -245,11 +245,11 @@ export class RecordPump implements Transport {
     let [at, used] = [selection.until, 0];
     for (const index of selection.indexes) {
       const record = event.records[index]!;
-      if (used >= chars || (roomBytes !== Infinity && !this.#fits(record, roomBytes))) {
+      if (used >= chars || !this.#fits(record, roomBytes)) {
         at = index;
         break;
       }
-      const text = recordText(this.#host.decoder?.decode(record) ?? record, this.#host.previewBytes);
+      const text = recordText(this.#decoder?.decode(record) ?? record, this.#previewBytes);
       texts.push(text);
       used += text.length;
     }

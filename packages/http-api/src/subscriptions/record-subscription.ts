@@ -5,7 +5,7 @@ import { ProblemError, rejectRequest } from "@vitrine/operations";
 import { keyIdsOf, keyLimitOf } from "../access/key-limit.ts";
 import type { RequestContext } from "../options.ts";
 import type { LogBounds } from "../shared-tail/shared-tail.ts";
-import type { Positions } from "../shared-tail/state/tail-state.ts";
+import type { Positions } from "../reader/reader-state.ts";
 import { recordFilter } from "./record-filter.ts";
 import { RecordFlow, type RecordSocket } from "./record-flow.ts";
 import { badFromProblem, parseFrom } from "./tail-start.ts";
@@ -48,16 +48,8 @@ export class RecordSubscription extends RecordFlow<SubRecordsFrame> {
       throw error;
     }
     const bounds = new Map<string, string[]>();
-    for (const [topic, { positions, bounds: known }] of opened) {
-      const partitions = [...positions.keys()];
-      const lists = known
-        ? [known.earliest, known.latest].map((all) => new Map(partitions.map((at) => [at, all.get(at)!])))
-        : await Promise.all([EARLIEST, LATEST].map((end) => this.#listOffsets(topic, partitions, end)));
-      bounds.set(
-        topic,
-        lists.map((list) => formatCursor(list)),
-      );
-    }
+    for (const [topic, one] of opened)
+      bounds.set(topic, await Promise.all([this.#bound(topic, one, "earliest"), this.#bound(topic, one, "latest")]));
     const keyIds = (this.frame.filter?.key === undefined ? this.frame.topics : []).flatMap((topic) => {
       const limit = keyLimitOf(this.context, "READ", topic);
       return limit === undefined ? [] : [[topic, keyIdsOf(limit)] as const];
@@ -122,14 +114,16 @@ export class RecordSubscription extends RecordFlow<SubRecordsFrame> {
   }
 
   /** The log start or end offsets of the partitions, without epochs. Never rejects. */
-  async #listOffsets(name: string, partitions: readonly number[], timestamp: number): Promise<Positions> {
+  async #bound(name: string, { positions, bounds }: OpenedTopic, end: keyof LogBounds): Promise<string> {
+    const partitions = [...positions.keys()];
+    if (bounds !== null) return formatCursor(new Map(partitions.map((at) => [at, bounds[end].get(at)!])));
     const { engine } = this.context;
     const topic = engine.topic(name);
-    if (topic === undefined) return new Map();
+    if (topic === undefined) return "";
     const { isolation = "committed" } = this.frame;
-    const request = { partitions, isolation, timestamp, timeoutMs: BOUNDS_MS };
+    const request = { partitions, isolation, timestamp: end === "latest" ? LATEST : EARLIEST, timeoutMs: BOUNDS_MS };
     const known = [...(await new Admin(engine).listOffsets(topic, request))].filter(([, { offset }]) => offset >= 0);
-    return new Map(known.map(([partition, { offset }]) => [partition, { offset, epoch: -1 }]));
+    return formatCursor(new Map(known.map(([partition, { offset }]) => [partition, { offset, epoch: -1 }])));
   }
 
   #fail(problem: Problem): void {

@@ -1,9 +1,9 @@
 /** The recent records of one partition: every readable record from `start` to `head` (TL3). */
 import type { Position } from "@vitrine/core";
-import type { ConsumerBatch, TailEvent } from "@vitrine/kafka-client";
+import type { ConsumerBatch } from "@vitrine/kafka-client";
+import type { RecordsEvent } from "../../reader/reader-state.ts";
 import type { SharedRecord } from "./shared-record.ts";
 
-export type RecordsEvent = Extract<TailEvent, { type: "records" }>;
 export type LogOffsets = NonNullable<ConsumerBatch["log"]>;
 
 /** The size of one event, and so what a stalled reader can retain after an eviction. */

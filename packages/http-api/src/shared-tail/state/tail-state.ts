@@ -1,11 +1,10 @@
 /** The buffers of one topic and the cursors of its readers. It does no I/O. The rules are in `../SPEC.md`. */
 import type { Position } from "@vitrine/core";
 import type { TailEvent } from "@vitrine/kafka-client";
+import type { Positions, RecordsEvent } from "../../reader/reader-state.ts";
 import { isSelected, KeyIndex, type KeySet } from "./key-index.ts";
-import { EVENT_BYTES, type LogOffsets, PartitionBuffer, type RecordsEvent } from "./partition-buffer.ts";
+import { EVENT_BYTES, type LogOffsets, PartitionBuffer } from "./partition-buffer.ts";
 import type { SharedRecord } from "./shared-record.ts";
-
-export type Positions = ReadonlyMap<number, Position>;
 
 export interface CursorOptions {
   /** null: all partitions of the topic. */
