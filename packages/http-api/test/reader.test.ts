@@ -50,3 +50,10 @@ test("RD13 CO18: a long poll still watches a leader that returned only an aborte
   engine.write(0, [null]);
   expect(await (await response).json()).toMatchObject({ records: [{ partition: 0, value: 1 }] });
 });
+
+test("RD2: a page fills leader by leader, and keeps the position of a batch that does not fit", async () => {
+  const { engine, get } = await start(4);
+  for (const partition of [0, 1, 2, 3]) engine.write(partition, ["k"]);
+  const next = `0:1@0,1:0,2:0,3:1@0${engine.mark(TOPIC)}`;
+  expect(await (await get("records?max_bytes=5")).json()).toMatchObject({ next });
+});

@@ -98,10 +98,11 @@ export class LogScan implements Source {
   async #fetch(partitions: readonly number[], maxWaitMs: number): Promise<void> {
     const { options, keys, count, sizeBytes, signal } = this.#page;
     const { name: topic, topicId } = this.#page.topic;
-    if (this.#engine.topicById(topicId) === undefined) rejectDeleted(topic);
+    const current = this.#engine.topicById(topicId) ?? rejectDeleted(topic);
     const maxRecords = keys === null ? options.limit - count : Infinity;
     const maxBytes = Math.min(options.bytes - sizeBytes, Math.max(FETCH_BYTES_MIN, maxRecords * 2_048));
-    const wanted = partitions.map((partition) => ({ topic, partition }));
+    const byLeader = Map.groupBy(partitions, (partition) => current.partitions[partition]?.leader);
+    const wanted = [...byLeader.values()].flat().map((partition) => ({ topic, partition }));
     const results = await this.#consumer.fetchOnce(wanted, { maxWaitMs, maxBytes, maxRecords }, signal);
     for (const { status, batch } of results) {
       const { partition, position, log, lastError, failure } = status;
@@ -132,7 +133,8 @@ export class LogScan implements Source {
     const until = this.#page.options.until ?? Infinity;
     const records = event.records.filter((record) => record.offset < until && isSelected(this.#page.keys, record));
     const next = event.records.at(-1)!.offset < until ? event.next : { ...event.next, offset: until };
-    if (records.length > 0) this.#events.push({ ...event, records, next });
+    if (records.length > 0)
+      this.#events.push({ ...event, records, next, start: this.#positions.get(event.partition)! });
     else this.#positions.set(event.partition, next);
   }
 

@@ -88,10 +88,9 @@ export class ReaderState {
   positions(): Positions {
     const positions = this.#source!.positions();
     if (this.#held?.type !== "records") return positions;
-    const { partition, records, next } = this.#held;
+    const { partition, records, next, start = positionBefore(this.#held, 0) } = this.#held;
     const last = records[this.#taken - 1];
-    const position = last === undefined ? positionBefore(this.#held, 0) : { ...next, offset: last.offset + 1 };
-    return new Map(positions).set(partition, position);
+    return new Map(positions).set(partition, last === undefined ? start : { ...next, offset: last.offset + 1 });
   }
 
   /** The I/O that is due, one request at a time (RD4). */

@@ -43,6 +43,8 @@ export type TailEvent =
       readonly partition: number;
       /** Never empty, ascending. */
       readonly records: readonly LogRecord[];
+      /** The position before the batch, if its source provides it. */
+      readonly start?: Position;
       /** The position after the last record. */
       readonly next: Position;
       readonly highWatermark: number;
