@@ -57,3 +57,12 @@ test("RD2: a page fills leader by leader, and keeps the position of a batch that
   const next = `0:1@0,1:0,2:0,3:1@0${engine.mark(TOPIC)}`;
   expect(await (await get("records?max_bytes=5")).json()).toMatchObject({ next });
 });
+
+test("the ETag of a clamped range changes when some of its records are deleted", async () => {
+  const { engine, get } = await start(1);
+  engine.write(0, [null, null, null]);
+  const tagOf = async () => (await get("records?offset=0&until=3&clamp=1")).headers.get("etag");
+  const before = await tagOf();
+  engine.log(0).start = 1;
+  expect(await tagOf()).not.toBe(before);
+});

@@ -143,12 +143,14 @@ export class LogScan implements Source {
     const { reason, from } = batch.reset!;
     if (reason === "topic_recreated") rejectDeleted(topic);
     // Retention moved the log start after the lookup. A request that arrived now would start here.
-    if (reason === "retention" && this.#isAtResolvedStart(partition, from)) this.#page.start!.set(partition, next);
-    else if (this.#page.options.strict) {
+    const isOvertaken = reason === "retention" && this.#isAtResolvedStart(partition, from);
+    if (this.#page.options.strict && !isOvertaken) {
       if (reason === "truncated") rejectTruncated(batch, from);
       throwProblem(offsetOutOfRange({ topic, partition, offset: from.offset, logStart: log!.logStart, end: log!.end }));
     }
-    // It comes first, so that the cursor moves even if other partitions fill the page.
+    // The ETag covers the start, so that a cache does not keep deleted records.
+    if (reason === "retention") this.#page.start!.set(partition, next);
+    // The gap comes first, so that the cursor moves even if other partitions fill the page.
     this.#events.unshift(eventOf(batch, this.#page.topic.topicId));
   }
 
