@@ -5,6 +5,7 @@ import { type RunningCluster, startCluster } from "../../fixtures/cluster/cluste
 import { createTopic } from "../../fixtures/cluster/topics.ts";
 import { median } from "../percentiles.ts";
 import { type Bench, type BenchRow, rounded } from "../result.ts";
+import { measureReplays, REPLAY_METHOD } from "./key-replays.ts";
 import { progressLine } from "./measure-feed.ts";
 
 const WORKLOADS = [
@@ -20,7 +21,7 @@ const TEXT = "x".repeat(40);
 export const keyHistory: Bench = {
   name: "key-history",
   title: "The history of a key",
-  shapes: WORKLOADS.map(({ name }) => name),
+  shapes: [...WORKLOADS.map(({ name }) => name), "reloads"],
   isScalable: true,
   async run(options) {
     const rows: BenchRow[] = [];
@@ -33,11 +34,17 @@ export const keyHistory: Bench = {
       rows.push({ shape, figures: await measure(cluster, topic, Math.min(LAST, Math.floor(count / KEYS))) });
       options.log(progressLine(rows.at(-1)!));
     }
+    if (options.only?.includes("reloads") !== false) {
+      for await (const row of measureReplays(options.scale)) {
+        rows.push(row);
+        options.log(progressLine(row));
+      }
+    }
     return {
       method:
         `One broker, and a topic with three partitions and ${KEYS.toLocaleString("en-US")} keys in turn, so each of a ` +
         `key's records is in another batch. The JavaScript client gets the last ${LAST} records of a key through the ` +
-        `gateway. Medians of ${LOOKUPS} keys. The first lookup builds the index of the active file.`,
+        `gateway. Medians of ${LOOKUPS} keys. The first lookup builds the index of the active file. ${REPLAY_METHOD}`,
       cpuSeconds: { brokers: null, gateway: null, client: null, reason: "it measures latency" },
       rows,
     };

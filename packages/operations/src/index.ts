@@ -29,7 +29,7 @@ export { Reassignments } from "./reassignments/reassignments.ts";
 export type { ValueDecoder } from "./search/record-texts.ts";
 export type { OffsetRange, SearchOrder } from "./search/search-window.ts";
 export { type FoundRecord, heldBytesOf } from "./search/time-merge.ts";
-export { TopicSearch, type SearchPlan } from "./search/topic-search.ts";
+export { TopicSearch, type SearchPlan, type SearchStep } from "./search/topic-search.ts";
 export { deleteRecords } from "./topics/delete-records.ts";
 export { leaderEpochs } from "./topics/leader-epochs.ts";
 export { logBounds } from "./topics/log-bounds.ts";

@@ -24,6 +24,7 @@ export * from "./records/dead-letter-batch.ts";
 export { recordFormat } from "./records/filter.ts";
 export * from "./records/find-time.ts";
 export * from "./records/group-records.ts";
+export * from "./records/hashed-batch.ts";
 export * from "./records/key-hashes.ts";
 export * from "./records/metadata-records.ts";
 export * from "./records/read.ts";

@@ -31,6 +31,10 @@ export const RETENTION_TAG = FIRST_PRIVATE_TAG + 3;
 /** On a ListOffsets partition and its response: a key search (`key-search-tags.ts`). */
 export const KEY_SEARCH_TAG = FIRST_PRIVATE_TAG + 4;
 
+/** Beside a key search: the ranges to read. On the response: where each range ends in `KEY_BATCHES_TAG`. */
+export const KEY_READ_TAG = FIRST_PRIVATE_TAG + 86;
+export const KEY_BATCHES_TAG = FIRST_PRIVATE_TAG + 87;
+
 /** On a NoOpRecord of the metadata log, and on a request that alters no configs: a change of API tokens. */
 export const API_TOKEN_TAG = FIRST_PRIVATE_TAG + 5;
 

@@ -18,6 +18,8 @@ import type { Batch } from "@vitrine/storage/log";
 import { findRecordByTime, ProtocolError, type TimedOffset } from "@vitrine/protocol";
 import {
   keyQueryOf,
+  type KeyReadQuery,
+  keyReadOf,
   newListOffsetsResponse,
   newListOffsetsResponseListOffsetsPartitionResponse,
   type ListOffsetsRequest,
@@ -27,6 +29,7 @@ import {
 import type { Partition } from "@vitrine/replication";
 import type { BrokerParts, Handler } from "../requests/request.ts";
 import { previewedChanges, previewRetention } from "../log/retention-preview.ts";
+import { isMetered, quotaClient } from "../quotas/request-meter.ts";
 import type { SearchRange } from "../runtime/runtime.ts";
 import { KeySearches } from "./key-ranges.ts";
 import { readErrorFor } from "../repair/read-error.ts";
@@ -49,10 +52,12 @@ const KNOWN_SINCE: ReadonlyMap<number, number> = new Map([
   [EARLIEST_PENDING_UPLOAD, 11],
 ]);
 
-export const listOffsets: Handler = (parts, request, _from, reply) => {
+export const listOffsets: Handler = (parts, request, from, reply) => {
   const body = request.body as ListOffsetsRequest;
   const changes = previewedChanges(body);
   const keySearches = new KeySearches(parts.runtime);
+  // Only fetches count towards a byte rate.
+  const hasQuota = () => isMetered(request, from) && parts.quotas.maxFetchBytes(quotaClient(request, from)) < Infinity;
   let waiting = 1;
   const done = () => {
     waiting -= 1;
@@ -81,10 +86,12 @@ export const listOffsets: Handler = (parts, request, _from, reply) => {
         previewRetention(parts.runtime, parts.shares.retention, partition, changed, response, done);
         return response;
       }
+      const keyRead = keyReadOf(requested);
       const reader = {
         asReplica: body.replicaId >= 0,
         readsCommitted: body.isolationLevel === READ_COMMITTED,
         keySearches,
+        keyRead: keyRead?.topicId === found.id && !hasQuota() ? keyRead : null,
       };
       find(parts, partition, requested, reader, response, () => {
         if (!includesEpoch) response.leaderEpoch = -1;
@@ -104,14 +111,18 @@ function isKnown(timestamp: number, apiVersion: number): boolean {
   return timestamp >= 0 || (since !== undefined && (apiVersion < 0 || apiVersion >= since));
 }
 
+interface Lookup {
+  readonly asReplica: boolean;
+  readonly readsCommitted: boolean;
+  readonly keySearches: KeySearches;
+  readonly keyRead: KeyReadQuery | null;
+}
+
 function find(
   parts: BrokerParts,
   partition: Partition,
   requested: ListOffsetsRequestListOffsetsPartition,
-  {
-    keySearches,
-    ...reader
-  }: { readonly asReplica: boolean; readonly readsCommitted: boolean; readonly keySearches: KeySearches },
+  { keySearches, keyRead, ...reader }: Lookup,
   response: ListOffsetsResponseListOffsetsPartitionResponse,
   done: () => void,
 ): void {
@@ -128,7 +139,7 @@ function find(
   const error = partition.checkLeaderEpoch(requested.currentLeaderEpoch);
   if (error) return fail(error);
   const keyQuery = keyQueryOf(requested);
-  if (keyQuery) return keySearches.add(partition, keyQuery, response, done);
+  if (keyQuery) return keySearches.add(partition, { ...keyQuery, read: keyRead }, response, done);
   const { log } = partition;
   const latest = partition.latestOffset({ ...reader, currentLeaderEpoch: requested.currentLeaderEpoch });
   /**

@@ -1,9 +1,11 @@
 /**
- * A private ListOffsets query that returns the offset ranges that may contain a key. The caller then fetches those
- * ranges as usual, so this query exposes no records.
+ * A private ListOffsets query that returns the offset ranges that may contain a key. A second form returns the key's
+ * records in such ranges, which a storage thread selects. The caller fetches whatever that form does not return.
  */
 import { errorCode, Offset } from "@vitrine/core";
 import {
+  keyBatchesTags,
+  type KeyReadQuery,
   keyResultTag,
   type KeySearchQuery,
   type KeySearchResult,
@@ -16,6 +18,8 @@ import type { Runtime } from "../runtime/runtime.ts";
 export const SEARCHES_IN_FLIGHT_MAX = 8;
 /** Well below the caller's timeout. */
 export const REQUEST_MS = 1_000;
+/** A response with this much of records gets no more. */
+const RESPONSE_BYTES = 2 * 1024 * 1024;
 
 /** The key searches of one request. It responds in time for any number of partitions and files (L113). */
 export class KeySearches {
@@ -23,6 +27,7 @@ export class KeySearches {
   readonly #deadlineMs: number;
   readonly #waiting: Parameters<KeySearches["add"]>[] = [];
   #inFlight = 0;
+  #responseBytes = 0;
   #isStarting = false;
 
   constructor(runtime: Runtime) {
@@ -32,7 +37,7 @@ export class KeySearches {
 
   add(
     partition: Partition,
-    query: KeySearchQuery,
+    query: KeySearchQuery & { readonly read: KeyReadQuery | null },
     response: ListOffsetsResponseListOffsetsPartitionResponse,
     done: () => void,
   ): void {
@@ -54,13 +59,38 @@ export class KeySearches {
         continue;
       }
       this.#inFlight++;
-      findKeyRanges(this.#runtime, partition, query, response, () => {
+      const next = () => {
         this.#inFlight--;
         done();
         this.#start();
-      });
+      };
+      if (query.read === null) findKeyRanges(this.#runtime, partition, query, response, next);
+      else this.#read(partition, query.read, response, next);
     }
     this.#isStarting = false;
+  }
+
+  /** Only a fetch reports deleted, damaged and unavailable offsets, so the response has no records for those. */
+  #read(
+    { log }: Partition,
+    query: KeyReadQuery,
+    response: ListOffsetsResponseListOffsetsPartitionResponse,
+    done: () => void,
+  ): void {
+    const ranges = query.ranges.map(({ from, upTo }) => ({ from: Offset(from), upTo: Offset(upTo) }));
+    const from = Offset(Math.min(...ranges.map((range) => range.from)));
+    const end = query.isCommitted ? log.lastStableOffset : log.highWatermark;
+    const { rewrites } = log;
+    const isIntact = () => from >= log.logStartOffset && log.damaged.length === 0 && log.rewrites === rewrites;
+    if (!isIntact() || ranges.some(({ upTo }) => upTo > end) || this.#responseBytes >= RESPONSE_BYTES) return done();
+    const search = { hash: 0, from, upTo: log.highWatermark, order: "oldest", read: { ...query, ranges } } as const;
+    this.#runtime.findKey(log, search, (found) => {
+      if (found?.records && isIntact()) {
+        this.#responseBytes += found.records.batches.length;
+        Object.assign(response, { unknownTags: keyBatchesTags(found.records.batches, found.records.ends) });
+      }
+      done();
+    });
   }
 }
 

@@ -17,10 +17,13 @@ import { readRecord, wireRecord } from "../read/record-json.ts";
 import { inFormatEach } from "../schemas/decoded-records.ts";
 import { POSITION_HEADERS_MAX } from "../read/position-headers.ts";
 import { BYTES_DEFAULT, LIMIT_DEFAULT, ReadQuery } from "../read/read-options.ts";
+import { pacedStep } from "../search/paced-step.ts";
 import { endCursorOf, planOf } from "../search/search-plan.ts";
 
 /** A page ends after this long, even if it is not full. Without a key index, all records must be scanned. */
 const PAGE_MS = 5_000;
+/** Including the turns of other searches. */
+const PAGE_WITH_WAITS_MS = 20_000;
 /** Read parameters that cannot be combined with a key lookup. */
 const INCOMPATIBLE_PARAMETERS = ["offset", "until", "wait", "follow", "clamp", "ids", "events"] as const;
 
@@ -74,10 +77,12 @@ export async function recordsOfKey(
   const plan = await planOf(context, topic, { ...terms, ...partitions, ...end }, limit);
   const search = new TopicSearch(engine, plan);
   const found: FoundRecord[] = [];
-  const endMs = performance.now() + PAGE_MS;
-  let bytes = 0;
-  while (!search.isDone && !search.isFull && bytes < (query.max_bytes ?? BYTES_DEFAULT) && performance.now() < endMs) {
-    const step = await search.step(signal);
+  const endMs = performance.now() + PAGE_WITH_WAITS_MS;
+  let [bytes, searchedMs] = [0, 0];
+  const hasTime = () => searchedMs < PAGE_MS && performance.now() < endMs;
+  while (!search.isDone && !search.isFull && bytes < (query.max_bytes ?? BYTES_DEFAULT) && hasTime()) {
+    const { step, tookMs } = await pacedStep(search, signal);
+    searchedMs += tookMs;
     if (step.kind === "failed") fail(unreadable(engine, topic.name, step.partition, step.error));
     if (signal.aborted) break;
     found.push(...step.records);

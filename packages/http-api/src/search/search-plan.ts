@@ -24,7 +24,7 @@ import type { RequestContext } from "../options.ts";
 import { listedPartitions, timeParameter } from "../read/read-options.ts";
 import { RecordDecoder } from "../schemas/decoded-records.ts";
 import { hasSerde } from "../serdes/decode-part.ts";
-import { keyLookup } from "../shared-tail/key-history.ts";
+import { keyLookup } from "../shared-tail/key-lookup.ts";
 import { isSelected, selectKeys } from "../shared-tail/state/key-index.ts";
 import { withLateMargins } from "./late-margin.ts";
 

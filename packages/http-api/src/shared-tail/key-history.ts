@@ -5,8 +5,9 @@
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { earlierPositions, fail, fetchFromLeader, startPositions, unreadable } from "@vitrine/kafka-client";
 import type { LogRecord, TailEvent, TailStart } from "@vitrine/kafka-client";
-import { type FoundRecord, type SearchOrder, type SearchPlan, TopicSearch } from "@vitrine/operations";
-import { hashOfKey, readRecordsOfKeys } from "@vitrine/protocol";
+import { type FoundRecord, type SearchOrder, TopicSearch } from "@vitrine/operations";
+import { pacedStep } from "../search/paced-step.ts";
+import { isIndexed, keyLookup, prefersKeyIndex } from "./key-lookup.ts";
 import type { LogBounds } from "./shared-tail.ts";
 import { isSelected, type KeySet } from "./state/key-index.ts";
 import type { Positions } from "../reader/reader-state.ts";
@@ -27,27 +28,12 @@ const SCANNED_BYTES_MAX = 64 * 1024 * 1024;
 const SEARCH_MS_MAX = 20_000;
 /** Last records beyond this size are read a second time instead of being kept. */
 const HELD_BYTES_MAX = 1024 * 1024;
-/** Each key takes a request to every leader. */
-export const INDEXED_KEYS_MAX = 32;
-/** A consumer reads fewer offsets than this faster than a search. */
-const SKIPPED_OFFSETS_MIN = 10_000;
 const START_TIMEOUT_MS = 10_000;
 const STEPS_IN_PROGRESS_MAX = 8;
 
 let stepsInProgress = 0;
 /** Bounded by the limits on readers. */
 const waitingSteps: (() => void)[] = [];
-
-/** The part of a search plan that uses the key index, for a key's hash or a set of keys. */
-export function keyLookup(keys: KeySet | number | null): Pick<SearchPlan, "keyHashes" | "readMatches"> {
-  if (keys === null || (typeof keys !== "number" && !isIndexed(keys))) return { keyHashes: null };
-  const keyHashes = typeof keys === "number" ? [keys] : keys.keys.map((key) => hashOfKey(Buffer.from(key, "latin1")));
-  return { keyHashes, readMatches: (batch) => readRecordsOfKeys(batch, keyHashes) };
-}
-
-function isIndexed({ keys, prefixes }: KeySet): boolean {
-  return prefixes.length === 0 && keys.length > 0 && keys.length <= INDEXED_KEYS_MAX;
-}
 
 export class KeyHistory {
   readonly bounds: LogBounds;
@@ -96,9 +82,8 @@ export class KeyHistory {
     if (isLeaderless || earlierPositions(topic, start).size > 0) return null;
     const deadline = performance.now() + START_TIMEOUT_MS;
     const from = await startPositions(engine, { topic, partitions, start, isolation, deadline });
-    const bounds = await boundsIfValid(engine, query, from);
-    const lag = [...(bounds?.latest ?? [])].reduce((sum, [at, { offset }]) => sum + offset - from.get(at)!.offset, 0);
-    if (bounds === null || lag < SKIPPED_OFFSETS_MIN) return null;
+    const bounds = await (start.from === "cursor" ? boundsIfValid(engine, query, from) : boundsOf(engine, query));
+    if (bounds === null || !prefersKeyIndex(keys, from, bounds.latest)) return null;
     const history = new KeyHistory(engine, query, bounds, from);
     history.#startSearch();
     return history;
@@ -130,9 +115,13 @@ export class KeyHistory {
   /** Searches for more records. After a failure, or if retention has overtaken it, it leaves the rest to a consumer. */
   async load(): Promise<void> {
     const search = this.#search!;
+    const { fetches } = search;
     const { step } = await stepInTurn(search, this.#query.signal);
     const isUsable = step.kind === "found" && search.progress.skipped === 0 && !this.#query.signal.aborted;
-    if (!isUsable || (await boundsIfValid(this.#engine, this.#query, this.#reached)) === null) this.#search = null;
+    // A leader checks the ranges from which it selects records itself.
+    const isConfirmed = async () =>
+      search.fetches === fetches || (await boundsIfValid(this.#engine, this.#query, this.#reached)) !== null;
+    if (!isUsable || !(await isConfirmed())) this.#search = null;
     else this.#add(step.records, search.positions());
     if (search.isDone) this.#search = null;
   }
@@ -249,9 +238,8 @@ function searchOf(
 async function stepInTurn(search: TopicSearch, signal: AbortSignal) {
   if (stepsInProgress < STEPS_IN_PROGRESS_MAX) stepsInProgress++;
   else await new Promise<void>((resolve) => waitingSteps.push(resolve));
-  const startMs = performance.now();
   try {
-    return { step: await search.step(signal), tookMs: performance.now() - startMs };
+    return await pacedStep(search, signal);
   } finally {
     const next = waitingSteps.shift();
     if (next === undefined) stepsInProgress--;

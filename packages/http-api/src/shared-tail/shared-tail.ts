@@ -3,6 +3,7 @@ import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { KafkaError, startPositions, type TailStart } from "@vitrine/kafka-client";
 import type { Positions } from "../reader/reader-state.ts";
 import { backfill } from "./backfill.ts";
+import { prefersKeyIndex } from "./key-lookup.ts";
 import type { CursorOptions, SharedCursor } from "./state/tail-state.ts";
 import { type FeedHost, isSameTopic, TailFeed } from "./tail-feed.ts";
 
@@ -123,7 +124,9 @@ export class SharedTail {
     const behind = round
       .map((waiting) => ({ ...waiting, positions: positionsOf(waiting.request, whole, bounds) }))
       .filter((waiting) => !tryAttach(waiting));
-    const wanted = behind.map(({ positions }) => positions);
+    const wanted = behind
+      .filter(({ request, positions }) => engine.isAttached || !prefersKeyIndex(request.keys, positions, latest))
+      .map(({ positions }) => positions);
     await backfill(feed, wanted, this.#stepDeadlineMs());
     for (const waiting of behind) tryAttach(waiting);
   }

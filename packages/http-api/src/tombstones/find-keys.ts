@@ -2,7 +2,7 @@
 import { Backoff, KafkaError, logEndOffsets, type LogRecord, startPositions } from "@vitrine/kafka-client";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { type OffsetRange, TopicSearch, waitAtMost } from "@vitrine/operations";
-import { INDEXED_KEYS_MAX, keyLookup } from "../shared-tail/key-history.ts";
+import { INDEXED_KEYS_MAX, keyLookup } from "../shared-tail/key-lookup.ts";
 
 const LOOKUPS_MAX = 8;
 const HELD_BYTES_MAX = 1024 * 1024;

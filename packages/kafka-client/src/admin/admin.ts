@@ -218,6 +218,11 @@ export class Admin {
     return logs.locateKey(this.engine, topic, queries);
   }
 
+  /** By partition, the keys' records in each of the first ranges. The other ranges, possibly all, need a fetch. */
+  readKeys(topic: TopicInfo, reads: ReadonlyMap<number, logs.KeyRead>) {
+    return logs.readKeys(this.engine, topic, reads);
+  }
+
   /** Best effort: the groups of the brokers in `unavailable` are missing. */
   listGroups(types: readonly string[] = []) {
     return groups.listGroups(this.engine, types);

@@ -1,6 +1,7 @@
 /** Requests about partition logs: their start, epochs and size, and Vitrine's extensions of ListOffsets. */
 import { errorFromCode, type ErrorName, type NodeId, type TopicPartition } from "@vitrine/core";
 import type { CallFailure, Engine, TopicInfo } from "@vitrine/kafka-client/engine";
+import { ProtocolError, readRecords, splitBatches } from "@vitrine/protocol";
 import {
   ACCEPT_LOSS_TAG,
   ApiKey,
@@ -8,6 +9,9 @@ import {
   type DeleteRecordsResponse,
   jsonTag,
   type KeySearchResult,
+  keyBatchesOf,
+  type KeyReadQuery,
+  keyReadTags,
   keyResultOf,
   keyQueryTag,
   type ListOffsetsRequest,
@@ -24,6 +28,7 @@ import { ADMIN_MS, type ChangeOptions, check } from "../requests/admin-call.ts";
 import { Attempts } from "../requests/attempts.ts";
 import { fail, failureOf } from "../failure.ts";
 import { byTopic } from "../groups/fetch-offsets.ts";
+import type { LogRecord } from "../read/log-record.ts";
 import { EARLIEST, LATEST } from "../read/list-offsets.ts";
 import type { ConfigChanges } from "./configs.ts";
 import { leaderCall } from "../requests/leader-call.ts";
@@ -156,6 +161,8 @@ async function taggedListOffsets(
   partitions: readonly Omit<ListOffsetsRequest["topics"][number]["partitions"][number], "currentLeaderEpoch">[],
   tags: Pick<ListOffsetsRequest, "unknownTags"> = {},
 ) {
+  // A Vitrine broker reads its disk for these, and writes must not wait behind them on the connection.
+  const longPoll = !engine.isAttached;
   const byLeader = Map.groupBy(partitions, ({ partitionIndex }) => topic.partitions[partitionIndex]?.leader ?? -1);
   const results = Array.from(byLeader, async ([node, led]) => {
     const topics = [{ name: topic.name, partitions: led.map((row) => ({ ...row, currentLeaderEpoch: -1 })) }];
@@ -163,7 +170,7 @@ async function taggedListOffsets(
     const result =
       node === -1
         ? ({ ok: false, reason: "LEADER_NOT_AVAILABLE" } as const)
-        : await engine.call(ApiKey.ListOffsets, request, { to: { node }, timeoutMs: EXTENSION_MS });
+        : await engine.call(ApiKey.ListOffsets, request, { to: { node }, timeoutMs: EXTENSION_MS, longPoll });
     const rows = new Map(result.ok ? result.body.topics[0]?.partitions.map((row) => [row.partitionIndex, row]) : []);
     return led.map(({ partitionIndex: partition }) => {
       const row = rows.get(partition);
@@ -218,4 +225,40 @@ export async function locateKey(
   }));
   const results = await taggedListOffsets(engine, topic, partitions);
   return results.map(({ partition, error, row }) => ({ partition, error, ranges: row ? keyResultOf(row) : null }));
+}
+
+export type KeyRead = Omit<KeyReadQuery, "topicId">;
+
+export async function readKeys(
+  engine: Engine,
+  topic: TopicInfo,
+  reads: ReadonlyMap<number, KeyRead>,
+): Promise<Map<number, LogRecord[][]>> {
+  const partitions = Array.from(reads, ([partitionIndex, read]) => ({
+    partitionIndex,
+    timestamp: LATEST,
+    unknownTags: keyReadTags({ ...read, topicId: topic.topicId }),
+  }));
+  const results = await taggedListOffsets(engine, topic, partitions);
+  return new Map(
+    results.map(({ partition, row }) => [partition, decodeRanges(keyBatchesOf(row ?? {}), reads.get(partition)!)]),
+  );
+}
+
+function decodeRanges(batches: readonly Uint8Array[], { ranges }: KeyRead): LogRecord[][] {
+  const decoded: LogRecord[][] = [];
+  try {
+    for (const [at, bytes] of batches.entries()) {
+      const { from, upTo } = ranges[at]!;
+      const records: LogRecord[] = [];
+      for (const batch of splitBatches(bytes).batches)
+        for (const record of readRecords(batch.bytes))
+          if (record.offset >= from && record.offset < upTo) records.push(record);
+      decoded.push(records);
+    }
+  } catch (error) {
+    // The caller's fetch of that range reports it.
+    if (!(error instanceof ProtocolError)) throw error;
+  }
+  return decoded;
 }

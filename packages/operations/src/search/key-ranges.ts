@@ -19,18 +19,20 @@ export async function fetchKeyRanges(
 ): Promise<PartitionFailure | null> {
   const admin = new Admin(engine);
   const ranges = windows.map(({ partition, left }) => ({ partition, from: left.from, upTo: left.until, order }));
-  // A request names each partition once.
-  const locate = (hash: number) =>
-    admin.locateKey(
-      topic,
-      ranges.map((range) => ({ ...range, hash })),
-    );
-  const locations = (await Promise.all(hashes.map(locate))).flat();
+  const locations: Awaited<ReturnType<Admin["locateKey"]>> = [];
+  // A request names each partition once, and occupies a connection.
+  for (const hash of hashes) {
+    const queries = ranges.map((range) => ({ ...range, hash }));
+    const ofKey = await admin.locateKey(topic, queries);
+    locations.push(...ofKey);
+    if (ofKey.some(({ error }) => error !== "NONE")) break;
+  }
   const byPartition = Map.groupBy(locations, ({ partition }) => partition);
   for (const window of windows) {
     const found = byPartition.get(window.partition) ?? [];
     if (found.length < hashes.length || found.some(({ error }) => error !== "NONE")) continue;
     const results = found.map((location) => location.ranges);
+    window.readsKeys = engine.quota("fetch") === null;
     if (results.every((result) => result !== null)) window.restrictTo(unionOf(results, order));
     else window.scanAll();
   }

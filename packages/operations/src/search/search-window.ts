@@ -2,7 +2,7 @@
  * The search state of one partition. Fetches only read forwards, so a newest-first search reads successive windows from
  * the end of the log.
  */
-import type { KeySearchResult } from "@vitrine/protocol/types";
+import { KEY_READ_RANGES_MAX, type KeySearchResult } from "@vitrine/protocol/types";
 
 export interface OffsetRange {
   readonly from: number;
@@ -16,13 +16,15 @@ const WINDOW_BYTES = 1024 * 1024;
 const RECORDS_FIRST = 1_000;
 const RECORDS_MIN = 10;
 const RECORDS_MAX = 500_000;
-/** Key ranges that are read in one step. Each is usually one batch. */
-const RANGES_PER_STEP = 25;
+/** Key ranges that are fetched in one step. Each is usually one batch. */
+export const RANGES_PER_STEP = 25;
 /** A key range up to this length is not split, because each part would fetch the same batch again. */
 const BATCH_OFFSETS_MAX = 50_000;
 
 export class SearchWindow {
   readonly partition: number;
+  /** Whether the leader is asked to select the records of the key ranges, which saves fetching their batches. */
+  readsKeys = false;
   readonly #order: SearchOrder;
   readonly #range: OffsetRange;
   /** The offsets that have not been scanned. */
@@ -89,6 +91,7 @@ export class SearchWindow {
   /** For a broker without a key index. */
   scanAll(): void {
     this.#scansAll = true;
+    this.readsKeys = false;
     this.#candidates = null;
   }
 
@@ -105,7 +108,8 @@ export class SearchWindow {
     let { left } = this;
     // Each key range has a match, and may have many. Until their density is known, few offsets are read.
     let offsetsLeft = this.#matches === 0 ? this.#records : (matchesMax * this.#readOffsets) / this.#matches;
-    const rangesMax = this.#candidates === null ? 1 : Math.min(matchesMax, RANGES_PER_STEP);
+    const perStep = this.readsKeys ? KEY_READ_RANGES_MAX : RANGES_PER_STEP;
+    const rangesMax = this.#candidates === null ? 1 : Math.min(matchesMax, perStep);
     while (ranges.length < rangesMax && offsetsLeft > 0) {
       const candidate = this.#firstCandidateIn(left);
       if (candidate === null) break;
@@ -160,8 +164,17 @@ export class SearchWindow {
   #firstCandidateIn({ from, until }: OffsetRange): OffsetRange | null {
     if (from >= until) return null;
     if (this.#candidates === null) return { from, until };
-    const span = this.#candidates.spans.find((candidate) => candidate.from < until && candidate.upTo > from);
-    return span === undefined ? null : { from: Math.max(from, span.from), until: Math.min(until, span.upTo) };
+    const { spans } = this.#candidates;
+    let [low, high] = [0, spans.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      const isPassed = this.#order === "newest" ? spans[middle]!.from >= until : spans[middle]!.upTo <= from;
+      if (isPassed) low = middle + 1;
+      else high = middle;
+    }
+    const span = spans[low];
+    if (span === undefined || span.from >= until || span.upTo <= from) return null;
+    return { from: Math.max(from, span.from), until: Math.min(until, span.upTo) };
   }
 
   /** Skips the offsets that cannot contain the key. */

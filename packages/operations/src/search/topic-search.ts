@@ -4,12 +4,19 @@
 import { FilteredRecord, type RecordFilter, type RecordRanges } from "@vitrine/api";
 import type { ErrorName, Position } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
-import { Backoff, fetchFromLeader, isBatchError, type LogRecord, type PartitionChunk } from "@vitrine/kafka-client";
+import {
+  Admin,
+  Backoff,
+  fetchFromLeader,
+  isBatchError,
+  type LogRecord,
+  type PartitionChunk,
+} from "@vitrine/kafka-client";
 import { DecodedMatches } from "./decoded-matches.ts";
 import { fetchKeyRanges, type PartitionFailure } from "./key-ranges.ts";
 import { NewestKeys } from "./newest-keys.ts";
 import { RecordTexts, type ValueDecoder } from "./record-texts.ts";
-import { type OffsetRange, type SearchOrder, SearchWindow } from "./search-window.ts";
+import { type OffsetRange, RANGES_PER_STEP, type SearchOrder, SearchWindow } from "./search-window.ts";
 import { type FoundRecord, heldBytesOf, TimeMerge } from "./time-merge.ts";
 
 const FETCH_BYTES = 2 * 1024 * 1024;
@@ -99,6 +106,8 @@ interface Scan {
 }
 
 export class TopicSearch {
+  /** Rounds of fetches so far. Records that the leaders select by key need none. */
+  fetches = 0;
   readonly #engine: Engine;
   readonly #plan: SearchPlan;
   readonly #windows: readonly SearchWindow[];
@@ -192,7 +201,7 @@ export class TopicSearch {
     this.#shareBytes = this.#share();
     const refillBelowBytes = this.#shareBytes * (1 - WINDOW_FILL);
     const withRoom = this.#windows.filter(({ partition }) => this.#merge.heldBytes(partition) < refillBelowBytes);
-    const scans = withRoom.flatMap((window) =>
+    const planned = withRoom.flatMap((window) =>
       window.next(this.#plan.limit - this.#found).map((range, index): Scan => ({
         window,
         range,
@@ -208,7 +217,8 @@ export class TopicSearch {
         cutAt: null,
       })),
     );
-    for (let open = scans; open.length > 0 && !signal.aborted; open = open.filter(isOpen)) {
+    const scans = await this.#readKeys(planned);
+    for (let open = scans.filter(isOpen); open.length > 0 && !signal.aborted; open = open.filter(isOpen)) {
       if (this.isDeleted) return { kind: "failed", partition: open[0]!.window.partition, error: "UNKNOWN_TOPIC_ID" };
       const failure = await this.#round(open, signal);
       if (failure === null) continue;
@@ -249,12 +259,39 @@ export class TopicSearch {
     }
   }
 
+  /** Has the leaders select the records in the key ranges. Returns the scans of this step; open ones need a fetch. */
+  async #readKeys(scans: readonly Scan[]): Promise<readonly Scan[]> {
+    const { keyHashes: hashes, isolation, decoder } = this.#plan;
+    const wanted = Map.groupBy(
+      scans.filter(({ window }) => window.readsKeys),
+      ({ window }) => window.partition,
+    );
+    if (hashes === null || wanted.size === 0) return scans;
+    const reads = Array.from(wanted, ([partition, own]) => {
+      const ranges = own.map(({ range }) => ({ from: range.from, upTo: range.until }));
+      return [partition, { hashes, ranges, isCommitted: isolation === "committed" }] as const;
+    });
+    const results = await new Admin(this.#engine).readKeys(this.#topic, new Map(reads));
+    for (const [partition, ofRanges] of results) {
+      const own = wanted.get(partition)!;
+      own[0]!.window.readsKeys = ofRanges.length > 0;
+      for (const [index, records] of ofRanges.entries()) {
+        const scan = own[index]!;
+        if (decoder !== null) await this.#decode(scan, records);
+        this.#collect(scan, records);
+        scan.next = { offset: scan.range.until, epoch: -1 };
+      }
+    }
+    return scans.filter((scan) => (scan.window.readsKeys ? !isOpen(scan) : scan.index < RANGES_PER_STEP));
+  }
+
   get #topic(): TopicInfo {
     return this.#engine.topicById(this.#plan.topic.topicId) ?? this.#plan.topic;
   }
 
   /** One fetch from each leader. Returns the first retriable failure. */
   async #round(scans: readonly Scan[], signal: AbortSignal): Promise<PartitionFailure | null> {
+    this.fetches++;
     const topic = this.#topic;
     const leaderOf = ({ window }: Scan) => topic.partitions[window.partition]?.leader ?? -1;
     // A request names each partition once.
@@ -333,8 +370,15 @@ export class TopicSearch {
     if (chunk.error !== "NONE") return chunk.error;
     // A new leader's high watermark lags until its followers have fetched.
     if (chunk.end <= scan.next.offset) return "OFFSET_NOT_AVAILABLE";
+    this.#collect(scan, chunk.records);
+    const isCut = this.#plan.order === "oldest" && scan.cutAt !== null;
+    scan.next = isAllRead || isCut ? end : { offset: chunk.next.offset, epoch: -1 };
+    return null;
+  }
+
+  #collect(scan: Scan, records: readonly LogRecord[]): void {
     const isNewest = this.#plan.order === "newest";
-    for (const record of chunk.records) {
+    for (const record of records) {
       if (record.offset >= scan.range.until) break;
       if (!isNewest && scan.foundBytes > this.#shareBytes) {
         scan.cutAt = record.offset;
@@ -352,8 +396,6 @@ export class TopicSearch {
       scan.foundBytes += heldBytesOf(record);
     }
     if (isNewest) dropOldest(scan, this.#shareBytes);
-    scan.next = isAllRead || (!isNewest && scan.cutAt !== null) ? end : { offset: chunk.next.offset, epoch: -1 };
-    return null;
   }
 
   #matches({ window, decoded }: Scan, record: LogRecord): boolean {

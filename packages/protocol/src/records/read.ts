@@ -67,7 +67,7 @@ function readAll<Bytes>(batch: Uint8Array, maxBytes: number, readBytes: ReadByte
   return records;
 }
 
-function openBatch(batch: Uint8Array, maxBytes: number) {
+export function openBatch(batch: Uint8Array, maxBytes = MAX_DECOMPRESSED_BYTES) {
   const meta = readBatchMetadata(batch);
   if (isBatchError(meta)) throw new ProtocolError(meta.message, "CORRUPT_MESSAGE");
   const compression = compressionOf(meta.attributes);
@@ -78,7 +78,7 @@ function openBatch(batch: Uint8Array, maxBytes: number) {
   return { reader: new Reader(payload), payload, meta, stampMs };
 }
 
-function checkEnd(reader: Reader): void {
+export function checkEnd(reader: Reader): void {
   if (reader.remaining > 0)
     throw new ProtocolError(`${reader.remaining} bytes follow the last record`, "CORRUPT_MESSAGE");
 }

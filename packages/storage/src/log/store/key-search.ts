@@ -14,6 +14,22 @@ export interface KeySearch extends OffsetRange {
    * Set by the log. It changes whenever stored batches are replaced, so the disk may remember keys while it is equal.
    */
   readonly contentVersion?: number;
+  /** Read instead of searching. The search's range must include the markers of the transactions in these ranges. */
+  readonly read?: KeyRead;
+}
+
+export interface KeyRead {
+  readonly hashes: readonly number[];
+  readonly ranges: readonly OffsetRange[];
+  /** Leaves out aborted records. */
+  readonly isCommitted: boolean;
+}
+
+export interface KeyRecords {
+  /** Reduced to the records with the hashes. They may extend beyond their range. */
+  readonly batches: Uint8Array;
+  /** Where each of the first ranges ends in `batches`. The other ranges were not read. */
+  readonly ends: readonly number[];
 }
 
 export interface KeyMatches {
@@ -23,6 +39,8 @@ export interface KeyMatches {
   readonly reached: Offset;
   /** The number of offsets that an index covered, so that no batch was read. */
   readonly indexed: number;
+  /** The result of `read`. Absent if the disk cannot inspect keys. */
+  readonly records?: KeyRecords;
 }
 
 /** The result if keys cannot be inspected: the key may be anywhere. */

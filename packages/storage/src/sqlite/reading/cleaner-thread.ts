@@ -8,6 +8,7 @@ import {
   type Batch,
   CleaningRun,
   type CleanStep,
+  entireRange,
   NO_TIME_MS,
   SegmentSplitter,
   type Survey,
@@ -17,6 +18,7 @@ import { batchOf } from "../writing/batch-header.ts";
 import { serveRequests } from "./file-requests.ts";
 import { findKey } from "../key-index/find-key.ts";
 import { KeyIndexBuilder } from "../key-index/key-index-builder.ts";
+import { KeyReader } from "../key-index/key-reader.ts";
 import { RecentKeys } from "../key-index/recent-keys.ts";
 import type { CleanMessage, FromReader, IndexMessage, IndexStep, SurveyMessage } from "../transfer/messages.ts";
 import { ReadFiles } from "./read-files.ts";
@@ -28,6 +30,7 @@ const EXTENTS_MAX = 256;
 
 const files = new ReadFiles();
 const recentKeys = new RecentKeys();
+const keyReader = new KeyReader(files);
 const garbage = new ShortLivedGarbage();
 /** The compaction in progress, which holds the key map. */
 let current: { readonly number: number; readonly run: CleaningRun } | null = null;
@@ -40,7 +43,11 @@ serveRequests(
     if (request.type === "survey") return { type: "surveyed", id: request.id, survey: survey(request) };
     if (request.type === "find-key") {
       const unindexed = new Set<number>();
-      return { type: "key-found", id: request.id, matches: findKey(files, recentKeys, request, unindexed), unindexed };
+      const { read } = request.search;
+      const matches = read
+        ? { ...entireRange(request.search), records: files.inTransaction(() => keyReader.read(request, read)) }
+        : findKey(files, recentKeys, request, unindexed);
+      return { type: "key-found", id: request.id, matches, unindexed };
     }
     return request.type === "clean" ? stepResponse(request.id, clean(request)) : null;
   },
