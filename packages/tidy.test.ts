@@ -90,6 +90,7 @@ const MACHINES = [
   "packages/monitoring/src/cluster-problems/rules",
   "packages/connect/src/cluster",
   "packages/http-api/src/reader",
+  "packages/http-api/src/groups/state",
   "packages/kafka-client/src/consumer/state",
   "packages/kafka-client/src/produce/state",
   "packages/sql/src/expressions",

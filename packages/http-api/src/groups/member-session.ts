@@ -1,7 +1,6 @@
 /**
- * The group membership of a REST client: a `Consumer` that this process runs on the client's behalf while the client
- * polls. It buffers no records. Partitions are revoked at the next poll, which shows that the previous records were
- * processed.
+ * Adapts a hosted member to REST polls. It buffers no records. Partitions are released at the next poll, which shows
+ * that the previous records were processed.
  */
 import { setImmediate } from "node:timers/promises";
 import type { JoinGroupBody, MemberRecordsReply, MemberReply, OffsetsByTopic, Problem } from "@vitrine/api";
@@ -11,7 +10,6 @@ import { partitionId } from "@vitrine/kafka-client/group-member";
 import { denialOf, type Identity } from "@vitrine/http-server";
 import {
   byTopic,
-  Consumer,
   type ConsumerBatch,
   fail,
   failureOf,
@@ -24,15 +22,13 @@ import {
 import { asOffsets } from "@vitrine/operations";
 import { hasExpired, watchAccess } from "../access/access-watch.ts";
 import { topicsDenial } from "../access/permissions.ts";
-import { DeliveredTopics } from "./delivered-topics.ts";
+import { HostedMember } from "./hosted-member.ts";
 import { type MemberIdentity, notCommitted } from "./member-identity.ts";
 
 interface SessionNames {
   readonly group: string;
   /** The member's name in paths. */
   readonly member: string;
-  /** The client chose the name, which is then the `group.instance.id`. */
-  readonly isStatic: boolean;
   readonly servedBy: string;
 }
 
@@ -63,77 +59,47 @@ const DELETED = "the topic was deleted after the member read it";
 
 const gapKey = (reason: Gap["reason"], at: TopicPartition) => `${reason} ${partitionId(at)}`;
 
-export class MemberSession {
+export class MemberSession extends HostedMember {
   readonly names: SessionNames;
-  readonly #consumer: Consumer;
-  readonly #commitsDelivered: boolean;
+  readonly #forget: (reason: string) => void;
   readonly #from: "earliest" | "latest";
   #topics: readonly string[];
   /** Aborted and replaced when the assignment or the state changes, or a new poll takes over. */
   #changed = new AbortController();
-  #revocation: { readonly partitions: readonly TopicPartition[]; readonly finish: () => void } | null = null;
-  /** Partitions that have delivered records. `commit {}` commits their positions. */
-  readonly #delivered = new Set<string>();
-  /** Partitions that the client has seen in a response since they were assigned. */
-  #reported = new Set<string>();
-  /** Partitions that were revoked and not reported as assigned since. The client's offsets for them are stale. */
-  readonly #lost = new Set<string>();
   /** For the next response, by reason and partition. */
   readonly #gaps = new Map<string, Gap>();
-  readonly #deliveredTopics: DeliveredTopics;
   #reportedAssignment = "";
   #ended: { readonly error: ErrorName | null; readonly reason: string } | null = null;
   #polls = 0;
   #stopWatching = () => {};
 
-  constructor(
-    engine: Engine,
-    names: SessionNames,
-    body: JoinGroupBody,
-    onEnded: (session: MemberSession, reason: string) => void,
-  ) {
+  constructor(engine: Engine, names: SessionNames, body: JoinGroupBody, forget: (reason: string) => void) {
+    super(engine, { ...body, group: names.group });
     this.names = names;
-    this.#deliveredTopics = new DeliveredTopics(engine);
+    this.#forget = forget;
     this.#topics = body.topics;
-    this.#commitsDelivered = body.commit === "delivered";
     this.#from = body.from ?? "earliest";
-    this.#consumer = new Consumer(engine, {
-      groupId: names.group,
-      instanceId: names.isStatic ? names.member : null,
-      offsetReset: this.#from,
-      prefetchBytes: 0,
-      verifyTopicIds: engine.isAttached === true,
-      ...(body.assignor !== undefined && { assignors: [body.assignor] }),
-      ...(body.session_timeout_ms !== undefined && { sessionTimeoutMs: body.session_timeout_ms }),
-      ...(body.max_poll_interval_ms !== undefined && { maxPollIntervalMs: body.max_poll_interval_ms }),
-    });
-    this.#consumer.subscribe(body.topics, {
-      onAssigned: (added) => {
-        this.#drop([...added, ...(this.#revocation?.partitions ?? [])]);
-        this.#loadStart();
-      },
-      onRevoked: (partitions) =>
-        new Promise((finish) => {
-          this.#revocation = { partitions, finish };
-          this.#wake();
-        }),
-      onLost: (partitions) => this.#drop(partitions),
-      onEnded: (error, reason) => {
-        this.#ended = { error, reason };
-        this.#stopWatching();
-        this.#wake();
-        onEnded(this, reason);
-      },
-    });
+    this.join(body.topics);
   }
 
-  get #isStable(): boolean {
-    return this.#consumer.groupState().isStable;
+  protected onAssigned(): void {
+    this.#wake();
+    this.#loadStart();
+  }
+
+  protected readonly onRevoking = () => this.#wake();
+  protected readonly onReleased = () => this.#wake();
+
+  protected onEnded(error: ErrorName | null, reason: string): void {
+    this.#ended = { error, reason };
+    this.#stopWatching();
+    this.#wake();
+    this.#forget(reason);
   }
 
   /** The member has its partitions, and will not miss a record that is written from now on. */
   get isReady(): boolean {
-    return this.#isStable && (this.#from === "earliest" || this.#consumer.assignment().every((at) => at.position));
+    return this.isStable && (this.#from === "earliest" || this.consumer.assignment().every((at) => at.position));
   }
 
   get topics(): readonly string[] {
@@ -141,17 +107,16 @@ export class MemberSession {
   }
 
   get assigned(): Record<string, number[]> {
-    return byTopic(this.#consumer.assignment());
+    return byTopic(this.consumer.assignment());
   }
 
   /** The client joins again, possibly after a restart and with other topics. */
   subscribe(topics: readonly string[]): void {
     this.keepAlive();
-    if (!this.#commitsDelivered) this.#rewind();
+    if (!this.commitsDelivered) this.#rewind();
     if (topics.toSorted().join() === this.#topics.toSorted().join()) return;
     this.#topics = topics;
-    this.#deliveredTopics.retain(topics);
-    this.#consumer.subscribe(topics);
+    this.join(topics);
   }
 
   /** Resolves when the member is ready, or after `waitMs`. Throws if the membership has ended. */
@@ -160,12 +125,12 @@ export class MemberSession {
     while (!this.isReady && this.#ended === null && !signal.aborted && performance.now() < deadline) {
       this.keepAlive();
       const changed = this.#changed.signal;
-      if (this.#revocation !== null) await this.#finishRevocation();
-      else if (this.#isStable) this.#loadStart();
+      if (this.revoking.length > 0) await this.#finishRevocation();
+      else if (this.isStable) this.#loadStart();
       await sleep(Math.min(KEEP_ALIVE_MS, deadline - performance.now()), changed);
     }
     this.#checkNotEnded();
-    this.#report();
+    for (const at of this.unannounced) this.partitions.announce(at);
   }
 
   /**
@@ -183,10 +148,6 @@ export class MemberSession {
     });
   }
 
-  keepAlive(): void {
-    this.#consumer.keepAlive();
-  }
-
   /** The next records. A new poll ends the previous one. Throws if the membership has ended. */
   async poll(options: PollOptions): Promise<PollResult> {
     const poll = ++this.#polls;
@@ -194,7 +155,7 @@ export class MemberSession {
     this.keepAlive();
     const alive = setInterval(() => this.keepAlive(), KEEP_ALIVE_MS);
     try {
-      if (this.#commitsDelivered) await this.#commitDelivered();
+      if (this.commitsDelivered) await this.commitDelivered();
       const result = await this.#pollUntil(performance.now() + options.waitMs, options, poll);
       for (const at of result.positions) this.#noteGap({ ...at, records: [], reset: null });
       const gaps = [...this.#gaps.values()];
@@ -207,13 +168,13 @@ export class MemberSession {
   }
 
   async #pollUntil(deadline: number, options: PollOptions, poll: number): Promise<Omit<PollResult, "gaps">> {
-    const consumer = this.#consumer;
+    const consumer = this.consumer;
     const empty = { batches: [], positions: [], lag: 0 };
     const isCurrent = () => poll === this.#polls && !options.signal.aborted;
     for (;;) {
-      if (this.#revocation !== null) await this.#finishRevocation();
+      if (this.revoking.length > 0) await this.#finishRevocation();
       const changed = this.#changed.signal;
-      const canRead = this.#isStable && isCurrent() && (await consumer.loadPositions());
+      const canRead = this.isStable && isCurrent() && (await consumer.loadPositions());
       this.#checkNotEnded();
       if (options.signal.aborted) return { ...empty, rebalanced: false };
       if (changed.aborted) continue;
@@ -223,21 +184,21 @@ export class MemberSession {
         if (batches.length > 0 || (performance.now() >= deadline && isCurrent() && !changed.aborted))
           return { batches, positions: consumer.positions(), lag: consumer.lag(), rebalanced: this.#reportChange() };
       } else if (timeoutMs === 0 || !isCurrent()) return { ...empty, rebalanced: this.#reportChange() };
-      else if (!this.#isStable) await sleep(Math.min(KEEP_ALIVE_MS, timeoutMs), changed);
+      else if (!this.isStable) await sleep(Math.min(KEEP_ALIVE_MS, timeoutMs), changed);
     }
   }
 
   /** The batches that have records. */
   async #read({ limit, bytes, isolation }: PollOptions, timeoutMs: number, signal: AbortSignal) {
     try {
-      const polled = await this.#consumer.poll({ maxRecords: limit, maxBytes: bytes, isolation, timeoutMs, signal });
+      const polled = await this.consumer.poll({ maxRecords: limit, maxBytes: bytes, isolation, timeoutMs, signal });
       for (const batch of polled) this.#noteGap(batch);
       const batches = polled.filter(({ records }) => records.length > 0);
-      for (const batch of batches) this.#delivered.add(partitionId(batch));
+      for (const batch of batches) this.partitions.update(batch, { isDelivered: true });
       return batches;
     } catch (error) {
       // The client gets past an unreadable batch by committing an offset after it.
-      for (const at of this.#consumer.positions()) this.#lost.delete(partitionId(at));
+      for (const at of this.consumer.positions()) this.partitions.update(at, { isStale: false });
       throw error;
     }
   }
@@ -245,7 +206,7 @@ export class MemberSession {
   /** Several resets of a partition between two responses become one gap. */
   #noteGap(batch: TopicPosition & Pick<ConsumerBatch, "records" | "reset">): void {
     const { topic, partition, records, next } = batch;
-    const earlier = this.#deliveredTopics.advance(batch);
+    const earlier = this.partitions.advance(batch);
     const reset = batch.reset ?? (earlier && { reason: "topic_recreated" as const, from: earlier });
     if (reset === null) return;
     const reason = reset.reason === "beyond_end" ? "truncated" : reset.reason;
@@ -256,9 +217,7 @@ export class MemberSession {
 
   /** Throws if the client has not been told yet that the topic of one of its offsets was replaced. */
   #checkNotRecreated(offsets: readonly TopicPartition[]): void {
-    const stale = offsets.find(
-      (at) => this.#deliveredTopics.isDeleted(at) || this.#gaps.has(gapKey("topic_recreated", at)),
-    );
+    const stale = offsets.find((at) => this.partitions.isDeleted(at) || this.#gaps.has(gapKey("topic_recreated", at)));
     if (stale) fail(notCommitted("ILLEGAL_GENERATION", this.names, stale, DELETED));
   }
 
@@ -266,24 +225,25 @@ export class MemberSession {
   async commit(named: readonly OffsetToCommit[] | null): Promise<OffsetsByTopic> {
     this.#checkNotEnded();
     this.keepAlive();
-    const lost = named?.find((at) => this.#lost.has(partitionId(at)));
-    if (lost && this.#consumer.groupState().canCommit) fail(notCommitted("ILLEGAL_GENERATION", this.names, lost, LOST));
-    return this.commitAsOwner(named ?? this.#deliveredPositions());
+    const lost = named?.find((at) => this.partitions.get(at).isStale);
+    if (lost && this.consumer.groupState().canCommit) fail(notCommitted("ILLEGAL_GENERATION", this.names, lost, LOST));
+    return this.commitAsOwner(named ?? this.positions());
   }
 
   /** Commits offsets of partitions that the member owns now, whether or not its client has seen them. */
-  async commitAsOwner(offsets: readonly (OffsetToCommit | TopicPosition)[]): Promise<OffsetsByTopic> {
-    await this.#deliveredTopics.confirm(offsets, this.#consumer.coordinator);
-    // Positions have a topic id, which the consumer checks.
-    this.#checkNotRecreated(offsets.filter((at) => !("next" in at)));
-    try {
-      return asOffsets(await this.#consumer.commit(offsets));
-    } catch (error) {
-      if (!(error instanceof KafkaError)) throw error;
-      const { error: name, topic = "", partition = -1, sideEffects } = error.failure;
-      if (sideEffects === "none") this.#checkNotEnded();
-      return fail(notCommitted(name, this.names, { topic, partition, sideEffects }));
-    }
+  commitAsOwner(offsets: readonly (OffsetToCommit | TopicPosition)[]): Promise<OffsetsByTopic> {
+    return this.withCurrentTopics(offsets, async () => {
+      // Positions have a topic id, which the consumer checks.
+      this.#checkNotRecreated(offsets.filter((at) => !("next" in at)));
+      try {
+        return asOffsets(await this.consumer.commit(offsets));
+      } catch (error) {
+        if (!(error instanceof KafkaError)) throw error;
+        const { error: name, topic = "", partition = -1, sideEffects } = error.failure;
+        if (sideEffects === "none") this.#checkNotEnded();
+        return fail(notCommitted(name, this.names, { topic, partition, sideEffects }));
+      }
+    });
   }
 
   /**
@@ -291,45 +251,31 @@ export class MemberSession {
    * the client's last response, because another member may have processed the client's records in between.
    */
   async identityFor(partitions: readonly TopicPartition[]): Promise<MemberIdentity> {
-    await this.#deliveredTopics.confirm(partitions, this.#consumer.coordinator);
+    await this.withCurrentTopics(partitions, () => {});
     this.#checkNotEnded();
     this.keepAlive();
-    if (!this.#consumer.groupState().canCommit) fail(notCommitted("REBALANCE_IN_PROGRESS", this.names, partitions[0]!));
+    if (!this.consumer.groupState().canCommit) fail(notCommitted("REBALANCE_IN_PROGRESS", this.names, partitions[0]!));
     this.#checkNotRecreated(partitions);
-    const unreported = partitions.find((at) => !this.#reported.has(partitionId(at)));
+    const unreported = partitions.find((at) => this.partitions.get(at).phase !== "announced");
     if (unreported) fail(notCommitted("ILLEGAL_GENERATION", this.names, unreported));
-    const { memberId, generation, instanceId } = this.#consumer.groupMetadata();
+    const { memberId, generation, instanceId } = this.consumer.groupMetadata();
     return { member: this.names.member, memberId, generation, instanceId };
-  }
-
-  async leave(reason: string): Promise<void> {
-    if (this.#commitsDelivered) await this.#commitDelivered();
-    await this.#consumer.close(reason);
   }
 
   reply(): MemberReply {
     const { group, member, servedBy } = this.names;
-    const { memberId, generation } = this.#consumer.groupMetadata();
+    const { memberId, generation } = this.consumer.groupMetadata();
     return {
       group,
       member,
       member_id: memberId,
       state: this.isReady ? "stable" : "joining",
       generation,
-      protocol: this.#consumer.groupState().assignor,
+      protocol: this.consumer.groupState().assignor,
       assignment: this.assigned,
       served_by: servedBy,
       records: `/v1/groups/${encodeURIComponent(group)}/members/${encodeURIComponent(member)}/records`,
     };
-  }
-
-  /** If the commit fails, the records are delivered again or the next commit covers them. */
-  async #commitDelivered(): Promise<void> {
-    await this.commitAsOwner(this.#deliveredPositions()).catch(() => undefined);
-  }
-
-  #deliveredPositions(): TopicPosition[] {
-    return this.#consumer.positions().filter((at) => this.#delivered.has(partitionId(at)));
   }
 
   /**
@@ -339,48 +285,32 @@ export class MemberSession {
   #loadStart(): void {
     if (this.#from === "earliest") return;
     // The next poll retries and reports a failure.
-    this.#consumer.loadPositions().then(
+    this.consumer.loadPositions().then(
       (isLoaded) => isLoaded && this.#wake(),
       () => undefined,
     );
   }
 
   async #finishRevocation(): Promise<void> {
-    const { partitions, finish } = this.#revocation!;
-    this.#drop(partitions);
-    finish();
+    await this.release();
     // Lets the consumer release the partitions before a response lists the assignment.
     await setImmediate();
-  }
-
-  #drop(partitions: readonly TopicPartition[]): void {
-    for (const id of partitions.map(partitionId)) {
-      this.#delivered.delete(id);
-      if (this.#reported.delete(id)) this.#lost.add(id);
-    }
-    this.#revocation = null;
-    this.#wake();
   }
 
   /** Returns to the committed offsets, because a restarted client does not know what it had received. */
   #rewind(): void {
     this.#polls++;
     this.#wake();
-    for (const partition of this.#consumer.assignment()) this.#consumer.seek(partition, "committed");
-    this.#delivered.clear();
-  }
-
-  #report(): void {
-    this.#reported = new Set(this.#consumer.assignment().map(partitionId));
-    for (const id of this.#reported) this.#lost.delete(id);
+    for (const at of this.positions()) this.partitions.update(at, { isDelivered: false });
+    for (const at of this.consumer.assignment()) this.consumer.seek(at, "committed");
   }
 
   /** Whether the assignment differs from that of the previous response. */
   #reportChange(): boolean {
-    this.#report();
+    for (const at of this.unannounced) this.partitions.announce(at);
     const before = this.#reportedAssignment;
     const assigned = Object.entries(this.assigned).toSorted(([a], [b]) => compareText(a, b));
-    this.#reportedAssignment = `${this.#consumer.groupMetadata().generation} ${JSON.stringify(assigned)}`;
+    this.#reportedAssignment = `${this.generation} ${JSON.stringify(assigned)}`;
     return this.#reportedAssignment !== before;
   }
 

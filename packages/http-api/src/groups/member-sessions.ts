@@ -7,8 +7,8 @@ import type { JoinGroupBody } from "@vitrine/api";
 import { ownValue, type TopicPartition } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin, fail } from "@vitrine/kafka-client";
-import { waitAtMost } from "@vitrine/operations";
 import { SharedLimit } from "../access/shared-limit.ts";
+import { leaveAll } from "./hosted-member.ts";
 import { memberGone, MemberSession } from "./member-session.ts";
 
 /** The limit on REST and WebSocket group members per process. Each sends a heartbeat every three seconds. */
@@ -54,10 +54,10 @@ export class MemberSessions {
       return { session: known, created: false };
     }
     const release = this.#takeSlot();
-    const names = { group, member, isStatic: body.member !== undefined, servedBy: this.servedBy };
-    const session = new MemberSession(this.#engine, names, body, (ended, reason) => {
+    const names = { group, member, servedBy: this.servedBy };
+    const session = new MemberSession(this.#engine, names, body, (reason) => {
       release();
-      this.#forget(ended, reason);
+      this.#forget(key, reason);
     });
     this.#sessions.set(key, session);
     return { session, created: true };
@@ -78,11 +78,8 @@ export class MemberSessions {
     return null;
   }
 
-  /** Leaves all groups, so that partitions are reassigned without waiting for the session timeout. */
-  async closeAll(): Promise<void> {
-    const all = [...this.#sessions.values()];
-    const left = Promise.all(all.map((session) => session.leave(`${this.servedBy} is stopping`)));
-    await waitAtMost(CLOSE_MS, left);
+  closeAll(): Promise<void> {
+    return leaveAll(this.#sessions.values(), `${this.servedBy} is stopping`);
   }
 
   /** This process's name in responses. */
@@ -96,9 +93,7 @@ export class MemberSessions {
     return selfId === null ? "gateway-" : `broker${selfId}-`;
   }
 
-  #forget(session: MemberSession, reason: string): void {
-    const { group, member } = session.names;
-    const key = keyOf(group, member);
+  #forget(key: string, reason: string): void {
     // A session that ends during construction is registered after this, and fails on its next use.
     this.#sessions.delete(key);
     this.#departed.delete(key);
@@ -125,8 +120,6 @@ export class MemberSessions {
     return `${this.servedBy} does not host this member; it may have restarted, which removes its members`;
   }
 }
-
-const CLOSE_MS = 2_000;
 
 function keyOf(group: string, member: string): string {
   return `${group}\n${member}`;

@@ -1,15 +1,14 @@
 /**
- * The group member behind a WebSocket subscription, which survives a disconnect for a grace period. It tracks its
- * partitions and the sent and acknowledged offsets, commits, and releases partitions when the subscriber has finished
- * with them or times out.
+ * Adapts a hosted member to WebSocket subscriptions, and survives a disconnect for a grace period. The subscription's
+ * tails do the fetching, and the consumer's positions are those after the records that were sent.
  */
-import type { Position, TopicPartition } from "@vitrine/core";
+import type { ErrorName, Position, TopicPartition } from "@vitrine/core";
 import { kafkaProblem, type Problem, type SubGroupFrame } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { partitionId } from "@vitrine/kafka-client/group-member";
-import { Consumer, type Failure, KafkaError, type OffsetToCommit, type TopicPosition } from "@vitrine/kafka-client";
+import type { OffsetToCommit, TopicPosition } from "@vitrine/kafka-client";
 import { toProblem } from "../errors/to-problem.ts";
-import { DeliveredTopics } from "../groups/delivered-topics.ts";
+import { HostedMember, type ReleaseReason } from "../groups/hosted-member.ts";
 
 /** The subscription that a membership serves. */
 export interface GroupListener {
@@ -19,7 +18,7 @@ export interface GroupListener {
   recreated(at: TopicPosition, from: Position): void;
   /** No further record of these partitions may be sent. */
   revoking(partitions: readonly TopicPartition[], generation: number, leftMs: number): void;
-  revoked(partitions: readonly TopicPartition[], generation: number, reason: "rebalance" | "lost"): void;
+  revoked(partitions: readonly TopicPartition[], generation: number, reason: ReleaseReason): void;
   ended(problem: Problem): void;
 }
 
@@ -30,64 +29,26 @@ const COMMIT_MS = 5_000;
 /** The part of a revocation's timeout that is reserved for the commit. */
 const COMMIT_MARGIN_MS = 1_000;
 
-export class GroupMembership {
+export class GroupMembership extends HostedMember {
   readonly frame: SubGroupFrame;
-  readonly #engine: Engine;
-  /** Its positions are those after the records that were sent. The subscription's tails do the fetching. */
-  readonly #consumer: Consumer;
-  readonly #onEnded: () => void;
-  readonly #alive: ReturnType<typeof setInterval>;
+  readonly #forget: () => void;
+  readonly #alive = setInterval(() => this.#tick(), KEEP_ALIVE_MS).unref();
   #listener: GroupListener | null = null;
-  /** For each partition that is being served: its committed offset, or else the offset at which it started. */
-  readonly #committed = new Map<string, number>();
-  /** For each partition that was ever assigned: lower offsets were sent before it was lost and assigned again. */
-  readonly #ackFloors = new Map<string, number>();
-  /** Assigned partitions whose positions are being looked up. */
-  readonly #starting = new Set<string>();
-  readonly #deliveredTopics: DeliveredTopics;
-  /** Partitions for which acks of an earlier topic may still arrive. */
-  readonly #recreated = new Set<string>();
-  /** Commits that first confirm their topic ids. They would fail if the member gave up its partitions meanwhile. */
-  readonly #deferredCommits = new Set<Promise<unknown>>();
   #assignments = 0;
-  #revoking: readonly TopicPartition[] = [];
-  #finishRevocation = () => {};
   #revocationTimer: ReturnType<typeof setTimeout> | undefined;
   #graceTimer: ReturnType<typeof setTimeout> | undefined;
   #commitAtMs = 0;
   #problem: Problem | null = null;
 
-  constructor(engine: Engine, frame: SubGroupFrame, onEnded: () => void) {
+  constructor(engine: Engine, frame: SubGroupFrame, forget: () => void) {
+    super(engine, frame);
     this.frame = frame;
-    this.#engine = engine;
-    this.#onEnded = onEnded;
-    this.#deliveredTopics = new DeliveredTopics(engine);
-    this.#consumer = new Consumer(engine, {
-      groupId: frame.group,
-      instanceId: frame.member ?? null,
-      offsetReset: frame.from ?? "earliest",
-      isolation: frame.isolation ?? "committed",
-      ...(frame.assignor !== undefined && { assignors: [frame.assignor] }),
-      ...(frame.session_timeout_ms !== undefined && { sessionTimeoutMs: frame.session_timeout_ms }),
-    });
-    this.#alive = setInterval(() => this.#tick(), KEEP_ALIVE_MS);
-    this.#alive.unref();
-    this.#consumer.subscribe(frame.topics, {
-      onAssigned: (added) => void this.#onAssigned(added),
-      onRevoked: (partitions, leftMs) => new Promise((finish) => this.#onRevoked(partitions, leftMs, finish)),
-      onLost: (partitions) => this.#release(partitions, "lost"),
-      onEnded: (error, reason) =>
-        this.#end(error === null ? left(frame.group, reason) : rejected(frame.group, error, reason)),
-    });
+    this.#forget = forget;
+    this.join(frame.topics);
   }
 
   get memberId(): string {
-    return this.#consumer.groupMetadata().memberId;
-  }
-
-  /** The id of the topic that has the name now. */
-  topicId(topic: string): string | undefined {
-    return this.#engine.topic(topic)?.topicId;
+    return this.consumer.groupMetadata().memberId;
   }
 
   get isParked(): boolean {
@@ -100,202 +61,132 @@ export class GroupMembership {
     clearTimeout(this.#graceTimer);
     this.#listener = listener;
     if (this.#problem !== null) listener.ended(this.#problem);
-    else if (this.#consumer.groupState().isStable && this.#starting.size === 0) this.#reportAssignment();
+    else if (this.isStable && this.unannounced.length === 0) this.#reportAssignment();
   }
 
   /** Detaches the subscription. The member leaves unless another one binds within the grace period. */
   unbind(listener: GroupListener, graceMs: number): void {
     if (this.#listener !== listener) return;
     this.#listener = null;
-    this.#release(this.#revoking, "rebalance");
+    void this.release();
     // A subscriber that reconnects does not know what it received without acknowledging it.
-    if (this.frame.commit !== "delivered") this.#rewind();
-    this.#graceTimer = setTimeout(() => void this.leave("its socket was closed"), graceMs);
-    this.#graceTimer.unref();
-  }
-
-  async leave(reason: string): Promise<void> {
-    if (this.#problem !== null) return;
-    if (this.frame.commit === "delivered") await this.#commit(this.positions());
-    if (this.#deferredCommits.size > 0) await Promise.allSettled(this.#deferredCommits);
-    await this.#consumer.close(reason);
+    if (!this.commitsDelivered) this.#rewind();
+    this.#graceTimer = setTimeout(() => void this.leave("its socket was closed"), graceMs).unref();
   }
 
   /** Records were sent up to this position. */
   sent(at: TopicPosition): void {
-    const id = partitionId(at);
     if (!this.#isServed(at)) return;
-    this.#consumer.seek(at, at.next);
-    if (this.#deliveredTopics.advance(at) !== null) this.#recreated.add(id);
-    // After a truncation or a recreation of the topic, higher offsets are invalid.
-    if (at.next.offset < this.#committed.get(id)!) this.#committed.set(id, at.next.offset);
-    if (at.next.offset < this.#ackFloors.get(id)!) this.#ackFloors.set(id, 0);
-  }
-
-  positions(): readonly TopicPosition[] {
-    return this.#consumer.positions().filter((at) => this.#isServed(at));
+    this.consumer.seek(at, at.next);
+    this.partitions.advance(at);
   }
 
   /** The subscriber has processed everything before these positions, or with null everything that was sent. */
-  async ack(next: readonly TopicPosition[] | null, commit: boolean): Promise<OffsetToCommit[] | Failure> {
+  async ack(next: readonly TopicPosition[] | null, commit: boolean): Promise<OffsetToCommit[]> {
+    const { partitions } = this;
     const acked = commit ? (next?.filter((at) => this.#acceptsAck(at)) ?? this.positions()) : [];
-    const result = await this.#commit(acked.map((at) => this.#deliveredTopics.withTopicId(at)));
-    // The offsets of a deleted topic were skipped, but a revocation must not wait for these records again.
-    for (const at of acked)
-      if (this.#isServed(at) && this.#deliveredTopics.isDeleted(at))
-        this.#committed.set(partitionId(at), at.next.offset);
-    if (this.#isProcessed(this.#revoking, next)) this.#release(this.#revoking, "rebalance");
-    return result;
+    // A position without a topic id gets that of the client's last position.
+    const withIds = acked.map((at) => ({ ...at, next: { ...partitions.get(at).last, ...at.next } }));
+    return this.commitPositions(withIds).finally(() => {
+      // The offsets of a deleted topic were skipped, but a revocation must not wait for these records again.
+      for (const at of acked) if (partitions.isDeleted(at)) partitions.update(at, { committed: at.next.offset });
+      if (next === null || this.#isProcessed(this.revoking, next)) void this.release();
+    });
   }
 
   /** An ack can race with a `revoked` or `gap` frame, and then belongs to a lost partition or to an earlier topic. */
   #acceptsAck(at: TopicPosition): boolean {
-    const id = partitionId(at);
-    if (!this.#isServed(at) || at.next.offset < this.#ackFloors.get(id)!) return false;
-    return !this.#recreated.has(id) || at.next.offset <= this.#consumer.position(at)!.offset;
-  }
-
-  get #generation(): number {
-    return this.#consumer.groupMetadata().generation;
+    const { floor, wasRecreated } = this.partitions.get(at);
+    if (!this.#isServed(at) || at.next.offset < floor) return false;
+    return !wasRecreated || at.next.offset <= this.consumer.position(at)!.offset;
   }
 
   #isServed(at: TopicPartition): boolean {
-    return this.#committed.has(partitionId(at)) && this.#consumer.position(at) !== null;
+    return this.partitions.get(at).phase === "announced" && this.consumer.position(at) !== null;
   }
 
   /** Whether all records sent from these partitions are committed, or acknowledged by `next`. */
-  #isProcessed(partitions: readonly TopicPartition[], next: readonly TopicPosition[] | null = []): boolean {
-    if (next === null) return true;
+  #isProcessed(partitions: readonly TopicPartition[], next: readonly TopicPosition[] = []): boolean {
     const acked = new Map(next.map((at) => [partitionId(at), at.next.offset]));
-    return partitions.every((at) => {
-      const id = partitionId(at);
-      return !this.#isServed(at) || (acked.get(id) ?? this.#committed.get(id)!) >= this.#consumer.position(at)!.offset;
-    });
+    const processed = (at: TopicPartition) => acked.get(partitionId(at)) ?? this.partitions.get(at).committed;
+    return partitions.every((at) => !this.#isServed(at) || processed(at) >= this.consumer.position(at)!.offset);
   }
 
-  async #onAssigned(added: readonly TopicPartition[]): Promise<void> {
+  protected async onAssigned(): Promise<void> {
     const assignment = ++this.#assignments;
     const isCurrent = () => assignment === this.#assignments && this.#problem === null;
-    this.#forget(added);
-    for (const at of added) this.#starting.add(partitionId(at));
     try {
       // During a rebalance, the next assignment continues the lookup.
-      while (!(await this.#consumer.loadPositions())) if (!isCurrent() || !this.#consumer.groupState().isStable) return;
+      while (!(await this.consumer.loadPositions())) if (!isCurrent() || !this.isStable) return;
     } catch (error) {
       // The member cannot find where to start, so it leaves the partitions to another one.
-      if (isCurrent()) await this.#consumer.close(toProblem(error).detail);
+      if (isCurrent()) await this.consumer.close(toProblem(error).detail);
       return;
     }
     if (!isCurrent()) return;
-    for (const at of this.#consumer.positions()) {
-      const id = partitionId(at);
-      if (!this.#starting.has(id)) continue;
-      this.#ackFloors.set(id, this.#ackFloors.has(id) ? at.next.offset : 0);
-      this.#committed.set(id, at.next.offset);
+    for (const at of this.unannounced) {
+      this.partitions.announce(at, at.position?.offset);
+      this.partitions.update(at, { isDelivered: true });
     }
-    this.#starting.clear();
     this.#reportAssignment();
   }
 
   #reportAssignment(): void {
-    const revoking = new Set(this.#revoking.map(partitionId));
+    const revoking = new Set(this.revoking.map(partitionId));
     const positions = this.positions().filter((at) => !revoking.has(partitionId(at)));
     const listener = this.#listener;
     if (listener === null) return;
-    listener.assigned(positions, this.#generation);
+    listener.assigned(positions, this.generation);
     for (const at of positions) {
-      const from = this.#deliveredTopics.advance(at);
-      if (from === null) continue;
-      this.#recreated.add(partitionId(at));
-      listener.recreated(at, from);
+      const from = this.partitions.advance(at);
+      if (from !== null) listener.recreated(at, from);
     }
   }
 
-  #onRevoked(partitions: readonly TopicPartition[], leftMs: number, finish: () => void): void {
-    this.#revoking = partitions;
-    this.#finishRevocation = finish;
+  protected onRevoking(leftMs: number): void {
     const waitMs = Math.max(0, leftMs - COMMIT_MARGIN_MS);
-    this.#listener?.revoking(partitions, this.#generation, waitMs);
-    const release = () => this.#release(this.#revoking, "rebalance");
-    if (this.frame.commit === "delivered") void this.#commit(this.positions()).then(release);
-    else if (this.#listener === null || this.#isProcessed(partitions)) release();
+    this.#listener?.revoking(this.revoking, this.generation, waitMs);
+    const release = () => void this.release();
+    if (this.commitsDelivered) void this.commitDelivered().then(release);
+    else if (this.#listener === null || this.#isProcessed(this.revoking)) release();
     else this.#revocationTimer = setTimeout(release, waitMs);
   }
 
-  #release(partitions: readonly TopicPartition[], reason: "rebalance" | "lost"): void {
-    if (partitions.length === 0) return;
+  protected onReleased(partitions: readonly TopicPartition[], reason: ReleaseReason): void {
     clearTimeout(this.#revocationTimer);
-    this.#revoking = [];
-    this.#forget(partitions);
-    this.#listener?.revoked(partitions, this.#generation, reason);
-    if (this.#deferredCommits.size === 0) this.#finishRevocation();
-    else void Promise.allSettled(this.#deferredCommits).then(this.#finishRevocation);
-  }
-
-  #forget(partitions: readonly TopicPartition[]): void {
-    for (const id of partitions.map(partitionId)) {
-      this.#committed.delete(id);
-      this.#starting.delete(id);
-    }
+    this.#listener?.revoked(partitions, this.generation, reason);
   }
 
   /** Returns to the committed offsets. */
   #rewind(): void {
     for (const at of this.positions()) {
-      const offset = this.#committed.get(partitionId(at))!;
-      if (offset !== at.next.offset) this.#consumer.seek(at, { ...at.next, offset, epoch: -1 });
+      const offset = this.partitions.get(at).committed;
+      if (offset !== at.next.offset) this.consumer.seek(at, { ...at.next, offset, epoch: -1 });
     }
   }
 
   #tick(): void {
-    this.#consumer.keepAlive();
+    this.keepAlive();
     const nowMs = performance.now();
-    if (this.frame.commit !== "delivered" || nowMs < this.#commitAtMs) return;
+    if (!this.commitsDelivered || nowMs < this.#commitAtMs) return;
     this.#commitAtMs = nowMs + COMMIT_MS;
-    if (this.#revoking.length === 0) void this.#commit(this.positions().filter((at) => !this.#isProcessed([at])));
+    if (this.revoking.length === 0)
+      void this.commitDelivered(this.positions().filter((at) => !this.#isProcessed([at])));
   }
 
-  async #commit(positions: readonly TopicPosition[]): Promise<OffsetToCommit[] | Failure> {
-    try {
-      const committed = await (this.#engine.isAttached
-        ? this.#confirmAndCommit(positions)
-        : this.#consumer.commit(positions));
-      for (const row of committed) if (this.#isServed(row)) this.#committed.set(partitionId(row), row.offset);
-      return committed;
-    } catch (error) {
-      if (error instanceof KafkaError) return error.failure;
-      throw error;
-    }
-  }
-
-  #confirmAndCommit(positions: readonly TopicPosition[]): Promise<OffsetToCommit[]> {
-    const commit = this.#deliveredTopics
-      .confirm(positions, this.#consumer.coordinator)
-      .then(() => this.#consumer.commit(positions));
-    this.#deferredCommits.add(commit);
-    return commit.finally(() => this.#deferredCommits.delete(commit));
-  }
-
-  #end(problem: Problem): void {
-    this.#problem = problem;
-    clearInterval(this.#alive);
-    clearTimeout(this.#graceTimer);
-    clearTimeout(this.#revocationTimer);
-    this.#listener?.ended(problem);
+  protected onEnded(error: ErrorName | null, reason: string): void {
+    this.#problem = endProblem(this.frame, error, reason);
+    for (const timer of [this.#alive, this.#graceTimer, this.#revocationTimer]) clearTimeout(timer);
+    this.#listener?.ended(this.#problem);
     this.#listener = null;
-    this.#onEnded();
+    this.#forget();
   }
 }
 
-function left(group: string, reason: string): Problem {
-  return kafkaProblem("UNKNOWN_MEMBER_ID", `the member of group ${group} left: ${reason}`, {
-    group,
-    hint: "subscribe again",
-  });
-}
-
-function rejected(group: string, error: Parameters<typeof kafkaProblem>[0], reason: string): Problem {
-  return kafkaProblem(error, `membership in group ${group} failed: ${reason}`, { group });
+function endProblem({ group }: SubGroupFrame, error: ErrorName | null, reason: string): Problem {
+  if (error !== null) return kafkaProblem(error, `membership in group ${group} failed: ${reason}`, { group });
+  const detail = `the member of group ${group} left: ${reason}`;
+  return kafkaProblem("UNKNOWN_MEMBER_ID", detail, { group, hint: "subscribe again" });
 }
 
 function takenOver({ group, member }: SubGroupFrame): Problem {

@@ -5,8 +5,8 @@
 import type { SubGroupFrame } from "@vitrine/api";
 import { type Principal, principalText } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { waitAtMost } from "@vitrine/operations";
 import type { SharedLimit } from "../access/shared-limit.ts";
+import { leaveAll } from "../groups/hosted-member.ts";
 import { GroupMembership } from "./group-membership.ts";
 
 export class GroupMemberships {
@@ -44,10 +44,8 @@ export class GroupMemberships {
     return created;
   }
 
-  /** Leaves all groups, waiting at most CLOSE_MS for the coordinators. */
-  async closeAll(reason: string): Promise<void> {
-    const left = Promise.all(Array.from(this.#memberships.keys(), (membership) => membership.leave(reason)));
-    await waitAtMost(CLOSE_MS, left);
+  closeAll(reason: string): Promise<void> {
+    return leaveAll(this.#memberships.keys(), reason);
   }
 
   #find(owner: string, frame: SubGroupFrame, resumed: string | undefined): GroupMembership | undefined {
@@ -58,8 +56,6 @@ export class GroupMemberships {
     return undefined;
   }
 }
-
-const CLOSE_MS = 2_000;
 
 /** Whether one subscription can resume the other's membership. */
 function isSame(a: SubGroupFrame, b: SubGroupFrame): boolean {

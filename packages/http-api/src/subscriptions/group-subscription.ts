@@ -12,7 +12,7 @@ import {
 } from "@vitrine/api";
 import { objectOf, ownValue, type Position, type TopicPartition } from "@vitrine/core";
 import { partitionId } from "@vitrine/kafka-client/group-member";
-import { groupFailure, byTopic } from "@vitrine/kafka-client";
+import { groupFailure, byTopic, KafkaError } from "@vitrine/kafka-client";
 import type { OffsetToCommit, TopicPosition } from "@vitrine/kafka-client";
 import { problemOf, throwProblem } from "@vitrine/operations";
 import type { RequestContext } from "../options.ts";
@@ -58,21 +58,15 @@ export class GroupSubscription extends RecordFlow<SubGroupFrame> implements Grou
   }
 
   async #ack(next: readonly TopicPosition[] | null, commit: boolean): Promise<void> {
-    const result = await this.#membership.ack(next, commit);
-    if (this.#closed) return;
-    if (Array.isArray(result))
-      this.socket.send(JSON.stringify({ t: "acked", id: this.id, committed: this.#vectors(result) }));
-    else {
-      const { sideEffects } = result;
+    try {
+      this.#send("acked", { committed: this.#vectors(await this.#membership.ack(next, commit)) });
+    } catch (cause) {
+      if (!(cause instanceof KafkaError)) throw cause;
+      const [{ error, topic, partition, sideEffects }, { group }] = [cause.failure, this.frame];
       const outcome = sideEffects === "possible" ? "may or may not have been committed" : "was not committed";
-      const detail = `${result.topic}-${result.partition} ${outcome} for group ${this.frame.group}`;
-      const failure = groupFailure(
-        result.error,
-        this.frame.group,
-        `${detail}: uncommitted records are redelivered to the partition's owner`,
-        { sideEffects },
-      );
-      this.socket.send(JSON.stringify({ t: "error", id: this.id, problem: problemOf(failure) }));
+      const effect = "uncommitted records are redelivered to the partition's owner";
+      const detail = `${topic}-${partition} ${outcome} for group ${group}: ${effect}`;
+      this.#send("error", { problem: problemOf(groupFailure(error, group, detail, { sideEffects })) });
     }
   }
 
@@ -84,7 +78,7 @@ export class GroupSubscription extends RecordFlow<SubGroupFrame> implements Grou
       generation,
       partitions: byTopic(positions),
       start,
-      topic_ids: objectOf(Object.keys(start).map((topic) => [topic, this.#membership.topicId(topic)])),
+      topic_ids: objectOf(Object.keys(start).map((topic) => [topic, this.#membership.engine.topic(topic)?.topicId])),
     });
     void this.#read(positions);
   }
@@ -175,9 +169,7 @@ export class GroupSubscription extends RecordFlow<SubGroupFrame> implements Grou
   /** Leaves the group after a read error, so that another member can take over the partitions. */
   #fail(problem: Problem): void {
     if (this.#closed) return;
-    this.#closed = true;
-    this.#closePumps();
-    this.#membership.unbind(this, 0);
+    this.close(false);
     this.socket.ended(this.id, problem);
   }
 
