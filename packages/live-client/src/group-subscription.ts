@@ -52,6 +52,8 @@ class GroupSubscription extends Subscription<GroupRequest, GroupHandlers> {
         return this.queue.add(() => {
           this.#see(gap.topic, gap.partition, next, gap.reason === "topic_recreated" ? null : gap.from);
           this.handlers.gap?.(gap);
+          // A revocation waits for the ack of these offsets too.
+          if (gap.reason === "retention") this.advance(gap.topic, next);
         });
       }
       case "caught_up":
