@@ -35,6 +35,9 @@ export class GroupMembership extends HostedMember {
   readonly #alive = setInterval(() => this.#tick(), KEEP_ALIVE_MS).unref();
   #listener: GroupListener | null = null;
   #assignments = 0;
+  #pendingAcks = 0;
+  /** The next subscription starts where the pending acks of the previous one end (HM7). */
+  #awaitsAcks = false;
   #revocationTimer: ReturnType<typeof setTimeout> | undefined;
   #graceTimer: ReturnType<typeof setTimeout> | undefined;
   #commitAtMs = 0;
@@ -58,10 +61,12 @@ export class GroupMembership extends HostedMember {
   /** Attaches a subscription, which receives the assignment at once, and ends the previous one. */
   bind(listener: GroupListener): void {
     this.#listener?.ended(takenOver(this.frame));
+    // Its connection may have died unnoticed, with records on their way.
+    if (this.#listener !== null) this.unbind(this.#listener, 0);
     clearTimeout(this.#graceTimer);
     this.#listener = listener;
     if (this.#problem !== null) listener.ended(this.#problem);
-    else if (this.isStable && this.unannounced.length === 0) this.#reportAssignment();
+    else this.#reportIfAssigned();
   }
 
   /** Detaches the subscription. The member leaves unless another one binds within the grace period. */
@@ -87,10 +92,14 @@ export class GroupMembership extends HostedMember {
     const acked = commit ? (next?.filter((at) => this.#acceptsAck(at)) ?? this.positions()) : [];
     // A position without a topic id gets that of the client's last position.
     const withIds = acked.map((at) => ({ ...at, next: { ...partitions.get(at).last, ...at.next } }));
+    this.#pendingAcks++;
     return this.commitPositions(withIds).finally(() => {
       // The offsets of a deleted topic were skipped, but a revocation must not wait for these records again.
       for (const at of acked) if (partitions.isDeleted(at)) partitions.update(at, { committed: at.next.offset });
       if (next === null || this.#isProcessed(this.revoking, next)) void this.release();
+      if (--this.#pendingAcks > 0 || !this.#awaitsAcks) return;
+      this.#rewind();
+      this.#reportIfAssigned();
     });
   }
 
@@ -131,11 +140,15 @@ export class GroupMembership extends HostedMember {
     this.#reportAssignment();
   }
 
+  #reportIfAssigned(): void {
+    if (this.isStable && this.unannounced.length === 0) this.#reportAssignment();
+  }
+
   #reportAssignment(): void {
     const revoking = new Set(this.revoking.map(partitionId));
     const positions = this.positions().filter((at) => !revoking.has(partitionId(at)));
     const listener = this.#listener;
-    if (listener === null) return;
+    if (listener === null || this.#awaitsAcks) return;
     listener.assigned(positions, this.generation);
     for (const at of positions) {
       const from = this.partitions.advance(at);
@@ -159,6 +172,7 @@ export class GroupMembership extends HostedMember {
 
   /** Returns to the committed offsets. */
   #rewind(): void {
+    this.#awaitsAcks = this.#pendingAcks > 0;
     for (const at of this.positions()) {
       const offset = this.partitions.get(at).committed;
       if (offset !== at.next.offset) this.consumer.seek(at, { ...at.next, offset, epoch: -1 });
