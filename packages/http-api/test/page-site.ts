@@ -80,6 +80,8 @@ export class Network {
   dropsResponses = false;
   responseBytes = 0;
   readonly #sockets = new Set<Socket>();
+  /** Connections to the server whose page has gone without notice. */
+  readonly #abandoned = new WeakSet<Socket>();
   readonly #server;
 
   constructor(port: number, blocksWebSockets: boolean) {
@@ -110,6 +112,14 @@ export class Network {
     for (const socket of this.#sockets) socket.destroy();
   }
 
+  /** As after a change of network, the pages lose their connections and the server does not notice. */
+  abandonConnections(): void {
+    const { port } = this.#server.address() as AddressInfo;
+    for (const socket of this.#sockets)
+      if (socket.localPort === port) socket.destroy();
+      else this.#abandoned.add(socket);
+  }
+
   close(): void {
     this.#server.close();
     this.dropConnections();
@@ -125,7 +135,7 @@ export class Network {
       }
       to.end();
     } catch {
-      to.destroy();
+      if (!this.#abandoned.has(to)) to.destroy();
     }
     this.#sockets.delete(from);
   }

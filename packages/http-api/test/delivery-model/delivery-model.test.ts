@@ -11,5 +11,5 @@ test("PC2 every kind of reader gets each record once and in order, or a gap", as
   expect(run.readersWithoutGap("retention")).toEqual([]);
   await run.play(["none", "recreation"]);
   await run.play(["brokerRestart", "write"]);
-  await run.play(["lostResponses", "recreation"]);
+  await run.play(["halfOpen", "recreation"]);
 });

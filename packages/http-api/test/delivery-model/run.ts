@@ -26,11 +26,12 @@ export const DISRUPTIONS = [
   "reload",
   "outage",
   "lostResponses",
+  "halfOpen",
   "busyReconnect",
   "gatewayRestart",
   "brokerRestart",
 ] as const;
-export const CHANGES = ["write", "retention", "compaction", "recreation"] as const;
+export const CHANGES = ["write", "retention", "compaction", "recreation", "absence"] as const;
 export type Round = readonly [disruption: (typeof DISRUPTIONS)[number], ...changes: (typeof CHANGES)[number][]];
 
 /** The key of the filtered subscriber. Other keys are mostly unique, so that they survive compaction. */
@@ -115,12 +116,8 @@ export class ModelRun {
     write: () => this.#write(40),
     retention: () => this.#topic.deleteRecords(this.#below(PARTITIONS.length), this.#below(2)),
     compaction: () => this.#topic.compact(),
-    recreation: async () => {
-      await this.#topic.delete();
-      // The pause is an input: it decides which readers notice that the topic is missing.
-      await sleep(this.#below(3) * 30);
-      await this.#topic.create();
-    },
+    recreation: () => this.#topic.recreate(this.#below(3) * 30),
+    absence: () => this.#topic.recreate(this.#below(1_500)),
   };
 
   readonly #disruptions: Record<Round[0], (change: () => Promise<void>) => Promise<void>> = {
@@ -136,13 +133,8 @@ export class ModelRun {
         for (const reader of this.#readers) reader.reload?.();
       }),
     outage: (change) => this.#whileOffline(change),
-    lostResponses: async (change) => {
-      for (const { network } of this.#readers) network.dropsResponses = true;
-      await change();
-      await this.#whileOffline(async () => {
-        for (const { network } of this.#readers) network.dropsResponses = false;
-      });
-    },
+    lostResponses: (change) => this.#withoutResponses(change, (network) => network.dropConnections()),
+    halfOpen: (change) => this.#withoutResponses(change, (network) => network.abandonConnections()),
     busyReconnect: (change) =>
       this.#whileBusy(async () => {
         const clients = this.#readers.filter((reader) => "connection" in reader);
@@ -166,6 +158,15 @@ export class ModelRun {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#hold = promise;
     await act().finally(resolve);
+  }
+
+  async #withoutResponses(act: () => Promise<void>, disconnect: (network: Network) => void): Promise<void> {
+    for (const { network } of this.#readers) network.dropsResponses = true;
+    await act();
+    for (const { network } of this.#readers) {
+      disconnect(network);
+      network.dropsResponses = false;
+    }
   }
 
   /** New connections wait until `act` has finished. */

@@ -1,4 +1,5 @@
 /** The server under test, and the changes to its topic, each of which is also applied to the model. */
+import { setTimeout as sleep } from "node:timers/promises";
 import { expect, onTestFinished, vi } from "vitest";
 import type { OffsetsByTopic } from "@vitrine/api";
 import { LiveCluster } from "@vitrine/monitoring/live-state";
@@ -56,8 +57,11 @@ export class SiteTopic implements Topic {
     incarnation.id = (await this.#call<{ next: string }>("GET", `${this.#path}/records`)).next.split("~")[1]!;
   }
 
-  async delete(): Promise<void> {
+  /** The pause is an input: it decides which readers notice that the topic is missing. */
+  async recreate(pauseMs: number): Promise<void> {
     await this.#call("DELETE", this.#path);
+    await sleep(pauseMs);
+    await this.create();
   }
 
   async write(rows: readonly { readonly partition: number; readonly key: string }[]): Promise<void> {
