@@ -135,7 +135,7 @@ export interface SubscribeOptions {
   /**
    * Where to start. `latest` (default): new records only. `earliest`: all records. `-100`: the last 100 of each
    * partition; with a filter or a token that is limited to keys, the last 100 that match. Also accepts a time (a Date,
-   * milliseconds since 1970 or ISO 8601) or a value from `cursor()`, or an object with one of these for each topic.
+   * milliseconds since 1970 or ISO 8601), an age such as `1h`, a cursor, or an object with one of these for each topic.
    */
   readonly from?: From | Readonly<Record<string, From>>;
   readonly partitions?: readonly number[];
