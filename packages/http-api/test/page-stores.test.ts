@@ -79,6 +79,7 @@ test.each(["listening", "hidden", "hidden until it is deleted"])("ST4 a topic is
     numbered(0, 2).map((record) => ({ ...record, partition: 2 * record.value })),
   );
   const stores = [feedStore(client, topic, { from: "earliest" }), latestStore(client, topic)] as const;
+  const { cursor: from } = await client.latest(topic);
   const stops = stores.map(listen);
   await Promise.all([expectShown(stores[0], [0, 1]), expectShown(stores[1], { k0: 0, k1: 1 })]);
   if (mode !== "listening") for (const stop of stops) stop();
@@ -92,6 +93,9 @@ test.each(["listening", "hidden", "hidden until it is deleted"])("ST4 a topic is
   stores.forEach(listen);
   await Promise.all([expectShown(stores[0], [9]), expectShown(stores[1], { new: 9 })]);
   expect(stores.map((store) => store.getSnapshot().gap?.reason)).toEqual(["topic_recreated", "topic_recreated"]);
+  const fromDeleted = latestStore(client, topic, { from });
+  listen(fromDeleted);
+  await expectShown(fromDeleted, { new: 9 });
 });
 
 test.each(["listening", "hidden"])("ST3 the token gains a key, and then the user changes, while %s", async (mode) => {

@@ -32,10 +32,10 @@ export function useStartKey(from: unknown): string {
 
 function movesWithClock(held: Held, text: string): boolean {
   if (text.replace(TIME, "") !== held.text.replace(TIME, "")) return false;
-  const before = agesMs(held.text, held.atMs);
-  return agesMs(text, Date.now()).every((ageMs, at) => Math.abs(ageMs - before[at]!) < DRIFT_MAX_MS);
+  const [before, elapsedMs] = [timesMs(held.text), Date.now() - held.atMs];
+  return timesMs(text).every((ms, at) => ms === before[at] || Math.abs(ms - before[at]! - elapsedMs) < DRIFT_MAX_MS);
 }
 
-function agesMs(text: string, nowMs: number): number[] {
-  return (text.match(TIME) ?? []).map((time) => nowMs - (Number(time) || Date.parse(time)));
+function timesMs(text: string): number[] {
+  return (text.match(TIME) ?? []).map((time) => Number(time) || Date.parse(time));
 }

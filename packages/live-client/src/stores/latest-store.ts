@@ -74,6 +74,9 @@ class LatestStore<Value> extends RecordStore<Value, Pick<Latest<Value>, "values"
   protected onGap({ reason }: Gap, isVoid: boolean): void {
     if (isVoid) {
       this.reset();
+      // A cursor in `from` would cause the same gap again.
+      const { from } = this.#options;
+      if (typeof from === "string" && parseCursor(from)) this.#phase = "outdated";
       this.open();
     } else if (this.#phase === "following" && reason !== "not_searched") this.#load();
   }
