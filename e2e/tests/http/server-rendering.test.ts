@@ -8,14 +8,20 @@ const PAGE = `
   import { renderToString } from "react-dom/server";
 
   const cluster = connect("http://127.0.0.1:1", { token: () => process.exit(1) });
+  const initial = { records: [{ topic: "stock", partition: 0, offset: 0, key: "lamp", value: 3 }], cursor: "0:1" };
+  const sameOrigin = connect();
+  const Stock = () =>
+    useRecords(cluster, "stock", { initial })[0].key + useLatest(sameOrigin, "stock", { initial }).values.get("lamp");
   function Page() {
     const { status, records } = useFeed(cluster, "chat", { from: -20 });
     const lists = [records, useRecords(cluster, "chat"), useTopics(cluster), useTable(cluster, "scores")];
     return [useStatus(cluster).state, status, lists.flat().length, useLatest(cluster, "stock").values.size].join(" ");
   }
-  console.log(renderToString(createElement(Page)));`;
+  console.log(renderToString(createElement(Page)), renderToString(createElement(Stock)));`;
 
 test("PC1 hooks render on the server, and the client neither connects nor keeps the process alive", () => {
   const options = { cwd: import.meta.dirname, encoding: "utf8", timeout: 60_000 } as const;
-  expect(execFileSync(process.execPath, ["--input-type=module", "-e", PAGE], options)).toBe("connecting loading 0 0\n");
+  expect(execFileSync(process.execPath, ["--input-type=module", "-e", PAGE], options)).toBe(
+    "connecting loading 0 0 lamp3\n",
+  );
 });
