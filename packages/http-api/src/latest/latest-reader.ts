@@ -39,6 +39,7 @@ export class LatestReader {
   #table = new LatestTable();
   #positions: Positions = new Map();
   #isTooLarge = false;
+  #hasReachedEnd = false;
   #roundStartMs = performance.now();
   #current: Promise<unknown> = Promise.resolve();
   #next: Promise<LatestState | null> | null = null;
@@ -70,7 +71,10 @@ export class LatestReader {
   async #round(engine: Engine): Promise<LatestState | null> {
     const { partitions } = this.#query;
     const topic = engine.topicById(this.#query.topic.topicId) ?? this.#query.topic;
-    if (pauseOutlastsTombstones(topic, performance.now() - this.#roundStartMs)) this.#clear();
+    // Only a load that takes several rounds could start over forever, so otherwise the shortest pause counts.
+    const pauseMinMs = this.#hasReachedEnd ? 0 : undefined;
+    if (pauseOutlastsTombstones(topic, performance.now() - this.#roundStartMs, undefined, pauseMinMs)) this.#clear();
+    this.#hasReachedEnd = false;
     this.#roundStartMs = performance.now();
     const isolation = "committed";
     const { earliest, latest } = await boundsOf(engine, { topic, partitions, isolation });
@@ -80,6 +84,7 @@ export class LatestReader {
       const retained = [...this.#positions].filter(([at, { offset }]) => offset >= earliest.get(at)!.offset);
       await tail.seek({ from: "cursor", positions: new Map([...earliest, ...retained]), otherwise: "earliest" });
       await this.#readUpTo(tail, latest);
+      this.#hasReachedEnd = true;
     } finally {
       tail.close();
       await this.#encode();

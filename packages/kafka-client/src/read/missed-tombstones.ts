@@ -13,7 +13,8 @@ export function pauseOutlastsTombstones(
   { config }: TopicInfo,
   pauseMs: number,
   defaultRetentionMs = ASSUMED_RETENTION_MS,
+  pauseMinMs = PAUSE_MIN_MS,
 ): boolean {
-  if (pauseMs <= PAUSE_MIN_MS || config.get("cleanup.policy")?.includes("compact") === false) return false;
+  if (pauseMs <= pauseMinMs || config.get("cleanup.policy")?.includes("compact") === false) return false;
   return pauseMs > Number(config.get("delete.retention.ms") ?? defaultRetentionMs);
 }
