@@ -12,7 +12,7 @@ import { createTopic } from "../../fixtures/cluster/topics.ts";
 const topic = "rooms";
 
 test("L135 TL18 a key's replay equals the log, with transactions, compression and deleted records", async () => {
-  await using cluster = await startCluster({ ephemeral: true, args: ["--brokers", "1"] });
+  await using cluster = await startCluster({ args: ["--brokers", "1"] });
   await using stack = new AsyncDisposableStack();
   await createTopic(cluster, topic, { partitions: 1, replication: 1 });
   const { hostname: host, port } = new URL(`kafka://${cluster.ready.brokers[0]!.kafka}`);

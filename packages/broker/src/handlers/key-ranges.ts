@@ -77,13 +77,14 @@ export class KeySearches {
     response: ListOffsetsResponseListOffsetsPartitionResponse,
     done: () => void,
   ): void {
-    const ranges = query.ranges.map(({ from, upTo }) => ({ from: Offset(from), upTo: Offset(upTo) }));
+    const ranges = query.ranges.map((range) => ({ from: Offset(range.from), upTo: Offset(range.upTo) }));
     const from = Offset(Math.min(...ranges.map((range) => range.from)));
+    const upTo = Offset(Math.max(...ranges.map((range) => range.upTo)));
     const end = query.isCommitted ? log.lastStableOffset : log.highWatermark;
     const { rewrites } = log;
     const isIntact = () => from >= log.logStartOffset && log.damaged.length === 0 && log.rewrites === rewrites;
-    if (!isIntact() || ranges.some(({ upTo }) => upTo > end) || this.#responseBytes >= RESPONSE_BYTES) return done();
-    const search = { hash: 0, from, upTo: log.highWatermark, order: "oldest", read: { ...query, ranges } } as const;
+    if (!isIntact() || upTo > end || this.#responseBytes >= RESPONSE_BYTES) return done();
+    const search = { hash: 0, from, upTo, order: "oldest", read: { ...query, ranges } } as const;
     this.#runtime.findKey(log, search, (found) => {
       if (found?.records && isIntact()) {
         this.#responseBytes += found.records.batches.length;

@@ -3,7 +3,7 @@
  * compare the keys of the records it reads.
  */
 import type { Offset } from "@vitrine/core";
-import type { OffsetRange } from "../types.ts";
+import type { AbortedTransaction, OffsetRange } from "../types.ts";
 
 export interface KeySearch extends OffsetRange {
   /** The hash of the key. */
@@ -14,8 +14,10 @@ export interface KeySearch extends OffsetRange {
    * Set by the log. It changes whenever stored batches are replaced, so the disk may remember keys while it is equal.
    */
   readonly contentVersion?: number;
-  /** Read instead of searching. The search's range must include the markers of the transactions in these ranges. */
+  /** Read instead of searching. The search's range must include its ranges. */
   readonly read?: KeyRead;
+  /** Set by the log for a read: the aborted transactions in the range that may not be on disk yet. */
+  readonly recentAborted?: readonly AbortedTransaction[];
 }
 
 export interface KeyRead {

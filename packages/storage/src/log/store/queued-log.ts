@@ -339,7 +339,8 @@ export class QueuedLog implements PartitionLog {
   }
 
   findKey(id: number, search: KeySearch): void {
-    this.#queue.findKey(id, this, { ...search, contentVersion: this.#contentVersion });
+    const forRead = search.read && { recentAborted: abortedIn(this.#aborted.all, search.from, search.upTo) };
+    this.#queue.findKey(id, this, { ...search, ...forRead, contentVersion: this.#contentVersion });
   }
 
   survey(id: number, spec: SurveySpec): void {

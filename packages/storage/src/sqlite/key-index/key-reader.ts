@@ -44,7 +44,11 @@ export class KeyReader {
     return { batches: Buffer.concat(parts), ends };
   }
 
-  #load({ partitionId, extents }: KeyMessage, { from, upTo }: OffsetRange, isCommitted: boolean): HashedBatch[] | null {
+  #load(
+    { partitionId, extents, search }: KeyMessage,
+    { from, upTo }: OffsetRange,
+    isCommitted: boolean,
+  ): HashedBatch[] | null {
     const batches: HashedBatch[] = [];
     let bytes = 0;
     // A range may end inside a batch.
@@ -57,7 +61,7 @@ export class KeyReader {
       if (row.last_offset + 1 >= upTo) break;
     }
     if (!isCommitted || !batches.some(({ meta }) => meta.isTransactional)) return batches;
-    const aborted = this.#files.aborted(partitionId, extents, from, upTo);
+    const aborted = this.#files.aborted(partitionId, extents, from, upTo).concat(search.recentAborted ?? []);
     const isAborted = ({ meta: { isTransactional, producerId, lastOffset } }: HashedBatch) =>
       isTransactional &&
       aborted.some(

@@ -245,7 +245,7 @@ export class ReadPool {
     this.#dispatch(id, key, () => {
       const layout = this.#layouts.get(key);
       if (!layout) return removed(id, key);
-      const extents = this.#extents(layout, search.from, search.upTo);
+      const extents = this.#extents(layout, search.from, search.upTo, search.read?.isCommitted);
       return { type: "find-key", id, key, partitionId: layout.partitionId, extents, search };
     });
   }
