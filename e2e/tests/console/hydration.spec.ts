@@ -47,7 +47,7 @@ async function openPage(page: Page, topic: string, config: object = {}) {
   return { client, write };
 }
 
-test("ST1 ST9 hooks miss nothing before hydration or while hidden, and restart only for new arguments", async ({
+test("CS1 CS9 hooks miss nothing before hydration or while hidden, and restart only for new arguments", async ({
   page,
 }) => {
   const errors: string[] = [];
@@ -81,7 +81,7 @@ test("ST1 ST9 hooks miss nothing before hydration or while hidden, and restart o
   expect(errors).toEqual([]);
 });
 
-test("ST7 a cached page drops a key whose tombstone was compacted away", async ({ page }) => {
+test("CS7 a cached page drops a key whose tombstone was compacted away", async ({ page }) => {
   const eager = { "segment.ms": "100", "delete.retention.ms": "1", "min.cleanable.dirty.ratio": "0.001" };
   const { client, write } = await openPage(page, "stock", { "cleanup.policy": "compact", ...eager });
   await write("b");

@@ -40,7 +40,7 @@ async function renew(client: RecordsClient): Promise<void> {
   await new Promise((resolve) => client.onStatus(({ state }) => state === "live" && resolve(state)));
 }
 
-test("ST1 a feed continues after its initial page, and loads the records before it", async () => {
+test("CS1 a feed continues after its initial page, and loads the records before it", async () => {
   const topic = await site.newTopic(3);
   const { client } = await site.page(() => ALL);
   await site.write(topic, numbered(0, 10));
@@ -54,7 +54,7 @@ test("ST1 a feed continues after its initial page, and loads the records before 
   expect(() => feedStore(client, topic, { initial: initial.records as never })).toThrow("no cursor");
 });
 
-test("ST1 ST2 a feed whose listener leaves at every change gets each record once", async () => {
+test("CS1 CS2 a feed whose listener leaves at every change gets each record once", async () => {
   const { client } = await site.page(() => ALL);
   const topics = [await site.newTopic(2), "created-later"];
   const feed = feedStore(client, topics);
@@ -71,7 +71,7 @@ test("ST1 ST2 a feed whose listener leaves at every change gets each record once
   }
 });
 
-test.each(["listening", "hidden", "hidden until it is deleted"])("ST4 a topic is recreated while %s", async (mode) => {
+test.each(["listening", "hidden", "hidden until it is deleted"])("CS4 a topic is recreated while %s", async (mode) => {
   const topic = await site.newTopic(3);
   const { client } = await site.page(() => ALL);
   await site.write(
@@ -98,7 +98,7 @@ test.each(["listening", "hidden", "hidden until it is deleted"])("ST4 a topic is
   await expectShown(fromDeleted, { new: 9 });
 });
 
-test.each(["listening", "hidden"])("ST3 the token gains a key, and then the user changes, while %s", async (mode) => {
+test.each(["listening", "hidden"])("CS3 the token gains a key, and then the user changes, while %s", async (mode) => {
   const topic = await site.newTopic();
   await site.write(topic, numbered(0, 2));
   let grant = { subject: "ann", keys: ["k0"] };
@@ -121,7 +121,7 @@ test.each(["listening", "hidden"])("ST3 the token gains a key, and then the user
   await Promise.all([expectShown(feed, [1]), expectShown(latest, { k1: 1 })]);
 });
 
-test("ST5 ST6 the bytes of a latest store grow with the keys, at its start and after a long absence", async () => {
+test("CS5 CS6 the bytes of a latest store grow with the keys, at its start and after a long absence", async () => {
   const topic = await site.newTopic();
   const { client, network } = await site.page(() => ALL);
   await site.write(topic, [{ key: "other", value: 0 }, ...numbered(0, 5_000)]);
@@ -136,7 +136,7 @@ test("ST5 ST6 the bytes of a latest store grow with the keys, at its start and a
   expect(network.responseBytes).toBeLessThan(150_000);
 });
 
-test("ST6 ST7 a complete backlog needs no load, and one whose delete has expired does", async () => {
+test("CS6 CS7 a complete backlog needs no load, and one whose delete has expired does", async () => {
   const topic = await site.newTopic();
   const { client } = await site.page(() => ALL);
   await site.write(topic, numbered(0, 2));
@@ -152,7 +152,7 @@ test("ST6 ST7 a complete backlog needs no load, and one whose delete has expired
   }
 });
 
-test("ST5 a latest store waits for its topic, and one that was denied loads after a grant", async () => {
+test("CS5 a latest store waits for its topic, and one that was denied loads after a grant", async () => {
   let topics = ["other"];
   const { client } = await site.page(() => ({ topics }));
   const latest = latestStore(client, "awaited", { onError() {} });
@@ -168,7 +168,7 @@ test("ST5 a latest store waits for its topic, and one that was denied loads afte
 test.each([
   [404, "reads the log", 1],
   [503, "retries", 2],
-])("ST5 after a proxy's %d, a latest store %s", async (status, _outcome, expectedLoads) => {
+])("CS5 after a proxy's %d, a latest store %s", async (status, _outcome, expectedLoads) => {
   const topic = await site.newTopic();
   const { client } = await site.page(() => ALL);
   await site.write(topic, numbered(0, 4));

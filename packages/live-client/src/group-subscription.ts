@@ -27,7 +27,7 @@ export function joinGroup(socket: LiveSocket, request: GroupRequest, handlers: G
  * that the group provides.
  */
 class GroupSubscription extends Subscription<GroupRequest, GroupHandlers> {
-  protected readonly afterFailure = "the member leaves the group, and the batch is redelivered to another member";
+  readonly afterFailure = "the member leaves the group, and the batch is redelivered to another member";
   /** The last position that the handlers got in each partition, on any connection. */
   readonly #seen = new Map<string, Cursor>();
   #ackTimer: ReturnType<typeof setTimeout> | null = null;
@@ -112,7 +112,7 @@ class GroupSubscription extends Subscription<GroupRequest, GroupHandlers> {
     return !problem.retriable;
   }
 
-  protected override fail(problem: Problem): void {
+  override fail(problem: Problem): void {
     this.#stopTimer();
     super.fail(problem);
   }
@@ -143,7 +143,7 @@ class GroupSubscription extends Subscription<GroupRequest, GroupHandlers> {
     }, ACK_MS);
   }
 
-  protected override advance(topic: string, next: Cursor | null): void {
+  override advance(topic: string, next: Cursor | null): void {
     super.advance(topic, next);
     if (next !== null) this.#ackLater();
   }

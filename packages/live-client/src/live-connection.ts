@@ -179,7 +179,7 @@ export class LiveConnection {
     if (this.isWelcomed && this.ageMs()! > limitMs) this.#lost(LOST, "the gateway stopped responding");
   }
 
-  protected setPaused(paused: boolean): void {
+  setPaused(paused: boolean): void {
     this.#set({ paused });
   }
 

@@ -1,4 +1,4 @@
-/** Keeps a start such as `Date.now() - 3_600_000`, which differs in every render, from restarting a hook (ST9). */
+/** Keeps a start such as `Date.now() - 3_600_000`, which differs in every render, from restarting a hook (CS9). */
 import { useEffect, useState } from "react";
 
 /** Milliseconds since 1970 or ISO 8601, in JSON. */

@@ -19,7 +19,7 @@ import type { RecordBatch } from "./tail-record.ts";
  * unprocessed record. The granted credit window bounds the queued batches.
  */
 export class RecordSubscription extends Subscription<RecordsRequest> {
-  protected readonly afterFailure = "the cursor remains before that batch";
+  readonly afterFailure = "the cursor remains before that batch";
   /** Like `processed`, including the batches that still wait for the handler. */
   #received = new Map<string, Cursor>();
   #subFrame: ClientFrame | undefined;
@@ -47,7 +47,7 @@ export class RecordSubscription extends Subscription<RecordsRequest> {
     return { ...this.#subFrame, ...(from === undefined ? {} : { from }) } as ClientFrame;
   }
 
-  protected override positionOf(topic: string, text: string): Cursor | null {
+  override positionOf(topic: string, text: string): Cursor | null {
     const next = super.positionOf(topic, text);
     this.advance(topic, next, this.#received);
     return next;

@@ -36,13 +36,13 @@ export abstract class Subscription<
     this.#leave();
     this.fail(handlerFailed(error, this.afterFailure));
   });
-  protected readonly request: Request;
-  protected readonly handlers: Handlers;
-  protected readonly channel: SubscriptionChannel;
+  readonly request: Request;
+  readonly handlers: Handlers;
+  readonly channel: SubscriptionChannel;
   /** By topic: everything before it has been processed. */
-  protected readonly processed = new Map<string, Cursor>();
+  readonly processed = new Map<string, Cursor>();
   /** The part of the error message that states what happens to a batch whose handler throws. */
-  protected abstract readonly afterFailure: string;
+  abstract readonly afterFailure: string;
   /** Frames state a topic's id only once. Stored cursors need it, to detect a recreated topic after a reconnect. */
   readonly #topicIds = new Map<string, string>();
   /** The credit of processed records, which is returned once it reaches half of the window. */
@@ -102,13 +102,13 @@ export abstract class Subscription<
     this.#leave();
   }
 
-  protected fail(problem: Problem): void {
+  fail(problem: Problem): void {
     if (!this.queue.isClosed) this.handlers.failed?.(problem);
     this.queue.close();
   }
 
   /** Starts over on a new connection, and returns the common fields of the `sub` frame. */
-  protected restart(id: SubId) {
+  restart(id: SubId) {
     this.id = id;
     this.queue.restart();
     this.#owed = NO_CREDIT;
@@ -127,32 +127,32 @@ export abstract class Subscription<
   }
 
   /** A pause must be sent again on a new connection. */
-  protected restorePause(): void {
+  restorePause(): void {
     if (this.#paused) this.pause();
   }
 
-  protected advance(topic: string, next: Cursor | null, positions = this.processed): void {
+  advance(topic: string, next: Cursor | null, positions = this.processed): void {
     if (next !== null) positions.set(topic, mergeCursor(positions.get(topic) ?? next, next));
   }
 
   /** Frames omit the topic if there is only one. */
-  protected topicOf(frame: { readonly topic?: string | null }): string {
+  topicOf(frame: { readonly topic?: string | null }): string {
     return frame.topic ?? this.request.topics[0]!;
   }
 
-  protected learnTopicIds(ids: Readonly<Record<string, string>> = {}): void {
+  learnTopicIds(ids: Readonly<Record<string, string>> = {}): void {
     for (const [topic, id] of Object.entries(ids)) this.#topicIds.set(topic, id);
   }
 
   /** Parses the position in a frame that has just arrived, and adds the topic id. Returns null if it is invalid. */
-  protected positionOf(topic: string, text: string): Cursor | null {
+  positionOf(topic: string, text: string): Cursor | null {
     const [cursor, id] = [parseCursor(text), this.#topicIds.get(topic)];
     if (cursor === null || id === undefined) return cursor;
     return new Map(Array.from(cursor, ([partition, position]) => [partition, { topic: id, ...position }]));
   }
 
   /** Also takes the new id of a recreated topic. */
-  protected readGap(frame: GapFrame): RecordsGap {
+  readGap(frame: GapFrame): RecordsGap {
     const { p: partition = 0, from = 0, to = 0, reason, topic_id: id } = frame;
     if (id !== undefined) this.#topicIds.set(this.topicOf(frame), id);
     return { topic: this.topicOf(frame), partition, from, to, reason };

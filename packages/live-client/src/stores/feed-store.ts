@@ -37,28 +37,28 @@ class FeedStore<Value> extends RecordStore<Value, Omit<Feed<Value>, keyof Subscr
     if (options.initial) this.#list.seed(topics[0]!, options.initial);
   }
 
-  protected view() {
+  view() {
     const { records, hasEarlier, isLoadingEarlier } = this.#list;
     return { records, hasEarlier, isLoadingEarlier, loadEarlier: this.#loadEarlier };
   }
 
-  protected clear(): void {
+  clear(): void {
     this.#list = new RecordList(this.#options.keep!);
   }
 
-  protected open(): void {
+  open(): void {
     this.follow(this.#options.from);
   }
 
-  protected override onStart(start: Start): void {
+  override onStart(start: Start): void {
     this.#list.start(start);
   }
 
-  protected onRecords(records: readonly ConsumerRecord<Value>[]): void {
+  onRecords(records: readonly ConsumerRecord<Value>[]): void {
     this.#list.add(records);
   }
 
-  protected onGap(gap: Gap, isVoid: boolean): void {
+  onGap(gap: Gap, isVoid: boolean): void {
     if (gap.reason === "topic_recreated") this.#forgetDeleted(gap);
     if (isVoid) this.#list.discard(gap);
   }

@@ -7,7 +7,7 @@ const recordOf = (key: number, value: number | null, partition = 0, timestampMs 
   ({ key: `${key}`, value, text: value?.toString() ?? null, partition, timestampMs }) as ConsumerRecord<number>;
 const range = (length: number) => Array.from({ length }, (_, at) => at);
 
-test("ST2 ST8 every snapshot stays equal to a copy of a Map that got the same changes", () => {
+test("CS2 CS8 every snapshot stays equal to a copy of a Map that got the same changes", () => {
   const step = fc.record({ first: fc.nat(300), count: fc.nat(900), value: fc.option(fc.nat(9), { freq: 2 }) });
   const read = (map: ReadonlyMap<string, number>) =>
     JSON.stringify([map.size, [...map], range(1_200).map((key) => [map.has(`${key}`), map.get(`${key}`)])]);
@@ -26,7 +26,7 @@ test("ST2 ST8 every snapshot stays equal to a copy of a Map that got the same ch
   fc.assert(property, { numRuns: 20 });
 });
 
-test("ST8 an update of a large table reads no other record, and gives a new Map", () => {
+test("CS8 an update of a large table reads no other record, and gives a new Map", () => {
   let reads = 0;
   const table = new KeyTable<number>();
   table.add(range(10_001).map((key) => Object.defineProperty(recordOf(key, 0), "value", { get: () => ++reads })));
@@ -36,7 +36,7 @@ test("ST8 an update of a large table reads no other record, and gives a new Map"
   expect([reads, after.get("7"), after === before, after === table.values()]).toEqual([0, 70, false, true]);
 });
 
-test("ST8 a view has a Map's methods, and changing it leaves the table alone", () => {
+test("CS8 a view has a Map's methods, and changing it leaves the table alone", () => {
   const table = new KeyTable<number>(0);
   table.add([recordOf(1, 10), recordOf(2, 20)]);
   const values = table.values() as Map<string, number>;

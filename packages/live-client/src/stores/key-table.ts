@@ -1,5 +1,5 @@
 /**
- * The latest record of each key, with immutable snapshots that do not copy it (ST8). Records are in numbered slots, in
+ * The latest record of each key, with immutable snapshots that do not copy it (CS8). Records are in numbered slots, in
  * a Map's order. Snapshots share the chunks of slots, and a write copies only its chunk.
  */
 import type { ConsumerRecord } from "../browser-types.ts";

@@ -1,4 +1,4 @@
-/** Loads the latest record of each key, follows from there, and loads again if it may have missed one (ST5 to ST7). */
+/** Loads the latest record of each key, follows from there, and loads again if it may have missed one (CS5 to CS7). */
 import { parseCursor } from "@vitrine/api";
 import { Backoff } from "../backoff.ts";
 import type { ConsumerRecord, Gap, Problem, RecordsClient } from "../browser-types.ts";
@@ -46,11 +46,11 @@ class LatestStore<Value> extends RecordStore<Value, Pick<Latest<Value>, "values"
     this.#backlog = { sinceMs: 0, offsets: this.#offsets(), records: 0 };
   }
 
-  protected view() {
+  view() {
     return { values: this.#table.values() };
   }
 
-  protected clear(): void {
+  clear(): void {
     const { from, filter } = this.#options;
     this.#table = new KeyTable();
     this.#backlog = undefined;
@@ -58,20 +58,20 @@ class LatestStore<Value> extends RecordStore<Value, Pick<Latest<Value>, "values"
     this.#phase = from !== undefined ? "replaying" : filter?.key === undefined ? "outdated" : "following";
   }
 
-  protected open(): void {
+  open(): void {
     const { from, filter } = this.#options;
     if (this.#phase === "outdated") this.#load();
     else this.follow(from ?? (filter?.key === undefined ? "earliest" : -1));
   }
 
-  protected onRecords(records: readonly ConsumerRecord<Value>[]): void {
+  onRecords(records: readonly ConsumerRecord<Value>[]): void {
     this.#table.add(records);
     if (this.#backlog === undefined) return;
     this.#backlog.records += records.length;
     if (this.#backlog.records > Math.max(BACKLOG_RECORDS, this.#table.size)) this.#load();
   }
 
-  protected onGap({ reason }: Gap, isVoid: boolean): void {
+  onGap({ reason }: Gap, isVoid: boolean): void {
     if (isVoid) {
       this.reset();
       // A cursor in `from` would cause the same gap again.
@@ -81,13 +81,13 @@ class LatestStore<Value> extends RecordStore<Value, Pick<Latest<Value>, "values"
     } else if (this.#phase === "following" && reason !== "not_searched") this.#load();
   }
 
-  protected override onInterrupted(): void {
+  override onInterrupted(): void {
     if (this.#phase !== "following" || !this.cursors.has(this.#topic)) return;
     this.#backlog ??= { sinceMs: activityOf(this.client).contactMs, offsets: this.#offsets(), records: 0 };
   }
 
   /** Compaction removes tombstones without a gap, so any offset that had no record may have been a delete. */
-  protected override confirm(): boolean {
+  override confirm(): boolean {
     const backlog = this.#backlog;
     this.#backlog = undefined;
     this.#backoff.reset();

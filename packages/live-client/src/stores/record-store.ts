@@ -1,5 +1,5 @@
 /**
- * The lifecycle that both stores share (ST1 to ST4). The records and the cursors after them always change together, so
+ * The lifecycle that both stores share (CS1 to CS4). The records and the cursors after them always change together, so
  * the subscription can be closed and opened at any time.
  */
 import { parseCursor } from "@vitrine/api";
@@ -23,10 +23,10 @@ const LOADING: SubscriptionState = { status: "loading", gap: null, error: null }
 const NOTIFY_INTERVAL_MS = 10;
 
 export abstract class RecordStore<Value, View> {
-  protected readonly client: RecordsClient;
+  readonly client: RecordsClient;
   /** By topic: the position after the records in the store. */
-  protected readonly cursors = new Map<string, string>();
-  protected connection: ConnectionStatus["state"] = "connecting";
+  readonly cursors = new Map<string, string>();
+  connection: ConnectionStatus["state"] = "connecting";
   readonly #topics: readonly string[];
   readonly #options: LatestStoreOptions<Value>;
   readonly #listeners = new Set<() => void>();
@@ -55,18 +55,18 @@ export abstract class RecordStore<Value, View> {
     this.cursors.set(topics[0]!, initial.cursor);
   }
 
-  protected abstract view(): View;
-  protected abstract clear(): void;
+  abstract view(): View;
+  abstract clear(): void;
   /** Continues at the cursors, or starts if there are none. */
-  protected abstract open(): void;
-  protected abstract onRecords(records: readonly ConsumerRecord<Value>[]): void;
+  abstract open(): void;
+  abstract onRecords(records: readonly ConsumerRecord<Value>[]): void;
   /** `isVoid`: the records from the gap's end on no longer exist. */
-  protected abstract onGap(gap: Gap, isVoid: boolean): void;
-  protected onStart?(start: Start): void;
+  abstract onGap(gap: Gap, isVoid: boolean): void;
+  onStart?(start: Start): void;
   /** Returns false if the records may be outdated although the subscription has reached the end. */
-  protected confirm?(): boolean;
+  confirm?(): boolean;
   /** The connection was lost, or the last listener has left. */
-  protected onInterrupted?(): void;
+  onInterrupted?(): void;
 
   readonly store: Store<View & SubscriptionState> = {
     subscribe: (listener) => {
@@ -85,7 +85,7 @@ export abstract class RecordStore<Value, View> {
   };
 
   /** Listeners are called later, so that they cannot end the subscription in the middle of a change. */
-  protected update(change?: Partial<SubscriptionState>): void {
+  update(change?: Partial<SubscriptionState>): void {
     this.#state = { ...this.#state, ...change };
     this.#snapshot = undefined;
     if (this.#notification === "none") queueMicrotask(() => this.#notify());
@@ -93,13 +93,13 @@ export abstract class RecordStore<Value, View> {
   }
 
   /** Ends the subscription or load in progress, and returns the signal of the next. */
-  protected nextRun(): AbortSignal {
+  nextRun(): AbortSignal {
     this.#run.abort();
     return (this.#run = new AbortController()).signal;
   }
 
   /** Subscribes at the cursors, and at `from` for topics without one. */
-  protected follow(from: SubscribeOptions["from"]): void {
+  follow(from: SubscribeOptions["from"]): void {
     const signal = this.nextRun();
     const resumed = new Set(this.cursors.keys());
     // The subscription reports only the offsets that it has passed itself, and not those before its start (PC14).
@@ -142,7 +142,7 @@ export abstract class RecordStore<Value, View> {
     signal.addEventListener("abort", () => subscription.close());
   }
 
-  protected reset(): void {
+  reset(): void {
     this.#changes = activityOf(this.client).changes;
     this.cursors.clear();
     this.#keyIds.clear();
@@ -151,7 +151,7 @@ export abstract class RecordStore<Value, View> {
   }
 
   /** Applies PC8 to a store without a subscription. Returns whether it was reset. */
-  protected dropIfOtherUser(): boolean {
+  dropIfOtherUser(): boolean {
     const { user, lostKeys } = activityOf(this.client).changes;
     const hasLostKeys = lostKeys !== this.#changes.lostKeys && this.#options.filter?.key === undefined;
     const isOther = user !== this.#changes.user || hasLostKeys;
