@@ -121,7 +121,7 @@ function viewOf<Value>(slots: Slots<Value>): ReadonlyMap<string, Value> {
     get(map, name) {
       if (!copy && Object.hasOwn(reads, name)) return Reflect.get(reads, name) as unknown;
       const member: unknown = Reflect.get(map, name);
-      if (typeof member !== "function" || name in Object.prototype) return member;
+      if (typeof member !== "function" || Object.hasOwn(Object.prototype, name)) return member;
       // Plain JavaScript may change its snapshot, which then becomes a copy.
       return (...parameters: unknown[]) => member.apply((copy ??= copyInto(map, slots)), parameters) as unknown;
     },
