@@ -10,7 +10,9 @@ import { throwIfRevoked } from "../access/revocation.ts";
 import { querySchema } from "../http/query.ts";
 import { StreamReply } from "../http/stream-reply.ts";
 import { takeTurn } from "../http/take-turn.ts";
+import { LatestStates } from "../latest/latest-states.ts";
 import type { LatestRecord } from "../latest/latest-table.ts";
+import type { RequestContext } from "../options.ts";
 import { findTopicToRead, listedPartitions, ReadQuery } from "../read/read-options.ts";
 import type { TailGate } from "../read/tail-gate.ts";
 import { hasKey, type KeySet, selectKeys } from "../shared-tail/state/key-index.ts";
@@ -30,6 +32,14 @@ const LatestReply = Type.Object({
   records: ReadReply.properties.records,
   end: Type.String({ description: "the cursor from which a read or subscription gets every later change" }),
 });
+
+/** One for each cluster that the process serves, although the route is registered under several prefixes. */
+const statesByCluster = new WeakMap<object, LatestStates>();
+
+function statesOf({ tails, closing }: RequestContext): LatestStates {
+  if (!statesByCluster.has(tails.all)) statesByCluster.set(tails.all, new LatestStates(closing));
+  return statesByCluster.get(tails.all)!;
+}
 
 export function latestRoute(app: FastifyInstance, gate: TailGate): void {
   addRoute(app, "GET", "/topics/:topic/latest", {
@@ -52,7 +62,7 @@ export function latestRoute(app: FastifyInstance, gate: TailGate): void {
       checkQuota(context.engine, reply, "fetch");
       const wanted = { topic, partitions: listedPartitions(topic, query.partitions), keys: selectKeys(limit, query) };
       return gate.hold(reply, async () => {
-        const { records, positions } = await context.tails.all.latest.read(context, wanted, gate.signalOf(reply));
+        const { records, positions } = await statesOf(context).read(context, wanted, gate.signalOf(reply));
         await takeTurn();
         throwIfRevoked(reply);
         const out = new StreamReply(request, reply, "application/json; charset=utf-8");

@@ -2,7 +2,6 @@
 import type { ContainedErrors } from "@vitrine/core";
 import type { TailOptions } from "@vitrine/kafka-client";
 import { SharedLimit } from "../access/shared-limit.ts";
-import { LatestStates } from "../latest/latest-states.ts";
 import { SharedTail } from "./shared-tail.ts";
 import type { PartitionBuffer } from "./state/partition-buffer.ts";
 import type { SharedRecord } from "./state/shared-record.ts";
@@ -25,7 +24,6 @@ export class SharedTails implements FeedHost {
   /** How often a reader had to leave a shared tail for its own consumer. */
   fallbacks = 0;
   readonly subscribers = new TopicSubscribers();
-  readonly latest: LatestStates;
   readonly #totalBytes: number;
   readonly #errors: ContainedErrors;
   /** Bounded by the limits on readers. */
@@ -43,7 +41,6 @@ export class SharedTails implements FeedHost {
       title: "Too many tails",
       detail: `${limits.privateStreamsMax} tails and long polls are already reading the log separately; retry later`,
     });
-    this.latest = new LatestStates(context.closing);
     this.partitionBytes = limits.partitionBytes;
     this.rejoinBackoffMs = limits.rejoinBackoffMs;
     this.#totalBytes = limits.totalBytes;
