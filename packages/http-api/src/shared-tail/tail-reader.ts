@@ -42,10 +42,10 @@ export interface Transport {
   ended(problem: Problem | null): void;
 }
 
-export class TailReader {
+/** It extends its state, because a second object costs a cache miss for each subscriber of a broadcast. */
+export class TailReader extends ReaderState {
   /** Schedules a delivery. Call it when the transport has room again. */
   readonly notify = (): void => runSoon(this.#topic.name, this.#deliver);
-  readonly #state: ReaderState;
   readonly #context: TailContext;
   readonly #options: ReaderOptions;
   readonly #member: TailMember;
@@ -61,7 +61,7 @@ export class TailReader {
     const topic = await findTailTopic(context.engine, { ...options, start });
     const reader = new TailReader(context, options, topic, start);
     try {
-      const bounds = await reader.#perform(reader.#state.nextRequest()!);
+      const bounds = await reader.#perform(reader.nextRequest()!);
       if (context.closing.aborted) reader.close();
       return { reader, bounds };
     } catch (error) {
@@ -71,7 +71,7 @@ export class TailReader {
   }
 
   private constructor(context: TailContext, options: ReaderOptions, topic: TopicInfo, start: TailStart) {
-    this.#state = new ReaderState(start);
+    super(start);
     this.#context = context;
     this.#options = options;
     this.#topic = topic;
@@ -87,24 +87,16 @@ export class TailReader {
     return (this.#own ?? this.#topic).topicId;
   }
 
-  get taken(): number {
-    return this.#state.taken;
-  }
-
-  positions(): Positions {
-    return this.#state.positions();
-  }
-
   start(transport: Transport): void {
     this.#transport = transport;
     this.notify();
   }
 
   /** Never throws, so that the transport still sends what it took before. */
-  peek(): TailEvent | null {
+  override peek(): TailEvent | null {
     try {
-      const event = this.#state.peek();
-      const request = this.#state.nextRequest();
+      const event = super.peek();
+      const request = this.nextRequest();
       if (request !== null) void this.#settle(this.#perform(request));
       return event;
     } catch (error) {
@@ -113,28 +105,28 @@ export class TailReader {
     }
   }
 
-  take(until = Infinity): void {
-    const event = this.#state.peek();
+  override take(until = Infinity): void {
+    const event = super.peek();
     if (event?.type === "records" && this.#counts !== null)
       this.#counts.records += Math.min(until, event.records.length) - this.taken;
-    this.#state.take(until);
+    super.take(until);
     if (event?.type === "error") this.close();
   }
 
-  seek(start: TailStart): void {
-    this.#state.seek(start);
+  override seek(start: TailStart): void {
+    super.seek(start);
     this.#own?.interrupt();
     this.notify();
   }
 
   /** Nothing is delivered until the transport's work is done. If that fails, the reader ends. */
   pauseFor(work: Promise<void>): void {
-    this.#state.isPaused = true;
-    void this.#settle(work.finally(() => (this.#state.isPaused = false)));
+    this.isPaused = true;
+    void this.#settle(work.finally(() => (this.isPaused = false)));
   }
 
   close(): void {
-    this.#state.end();
+    this.end();
     if (this.#counts !== null) this.#context.tails.all.subscribers.leave(this.#options.topic);
     this.#counts = null;
     this.#own?.close();
@@ -145,10 +137,10 @@ export class TailReader {
   readonly #deliver = (): void => {
     const transport = this.#transport;
     try {
-      if (this.#state.phase === "ended") {
+      if (this.phase === "ended") {
         this.#transport = null;
         transport?.ended(this.#problem);
-      } else if (!this.#state.isPaused) transport?.deliver();
+      } else if (!this.isPaused) transport?.deliver();
     } catch (error) {
       this.#fail(error);
     }
@@ -156,7 +148,7 @@ export class TailReader {
 
   /** Ends only this reader. A bug is also logged and counted (RD9). */
   #fail(error: unknown): void {
-    if (this.#state.phase === "ended") return;
+    if (this.phase === "ended") return;
     if (expectedProblem(error) === null) this.#context.tails.all.onError(error);
     this.#problem = toProblem(error);
     this.close();
@@ -165,7 +157,7 @@ export class TailReader {
   async #settle(work: Promise<unknown>): Promise<void> {
     await work.catch((error: unknown) => this.#fail(error));
     // A source may have opened after the reader ended.
-    if (this.#state.phase === "ended") this.close();
+    if (this.phase === "ended") this.close();
     else this.notify();
   }
 
@@ -173,7 +165,7 @@ export class TailReader {
   async #perform(request: Request): Promise<LogBounds | null> {
     if (request.type === "seek" || request.type === "resume") return this.#openSource(request);
     if (request.type === "load") await request.source.load!();
-    this.#state.completed(request.type === "rejoin" ? await this.#rejoin(request.start) : null);
+    this.completed(request.type === "rejoin" ? await this.#rejoin(request.start) : null);
     return null;
   }
 
@@ -181,7 +173,7 @@ export class TailReader {
   async #openSource(request: Exclude<Request, { type: "load" }>): Promise<LogBounds | null> {
     const { engine, closing, tails } = this.#context;
     const { keys } = this.#member;
-    const wasShared = request.type === "resume" && this.#state.source === this.#member;
+    const wasShared = request.type === "resume" && this.source === this.#member;
     this.#closeOwn();
     this.#member.detach();
     const exists = this.#refreshTopic();
@@ -193,7 +185,7 @@ export class TailReader {
     let history = maySearch && start.from === "last" ? await KeyHistory.last(engine, query, start.count) : null;
     const bounds = exists && history === null ? await this.#member.attach(this.#topic, start) : null;
     if (maySearch && bounds === null) history ??= await KeyHistory.since(engine, query, start);
-    this.#state.completed(bounds === null ? (history ?? (await this.#openOwn(start))) : this.#member);
+    this.completed(bounds === null ? (history ?? (await this.#openOwn(start))) : this.#member);
     if (wasShared && bounds === null) tails.all.fallbacks++;
     return history?.bounds ?? bounds;
   }

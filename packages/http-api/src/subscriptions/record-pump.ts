@@ -81,6 +81,8 @@ export class RecordPump implements Transport {
   /** Null if values are not decoded. */
   readonly #decoder: RecordDecoder | null;
   readonly #previewBytes: number;
+  /** Null: records are batched only while the process is busy (TL15). */
+  readonly #maxWaitMs: number | null;
   /** The fields at the start and end of each frame, and their concatenation as a cache key. */
   readonly #head: string;
   #gen = "";
@@ -102,6 +104,7 @@ export class RecordPump implements Transport {
     this.#filter = recordFilter(filter);
     this.#decoder = format === "schema" ? new RecordDecoder(window.context, topic, { serdes: serdesOf(serdes) }) : null;
     this.#previewBytes = preview;
+    this.#maxWaitMs = window.frame.max_wait_ms ?? null;
     const topicField = topics.length === 1 ? "" : `"topic":${JSON.stringify(topic)},`;
     this.#variant = this.#head = `"id":${JSON.stringify(id)},${topicField}`;
   }
@@ -176,7 +179,7 @@ export class RecordPump implements Transport {
     }
     if (frames.length > 0) {
       const hasBacklog = event?.type === "records" || chars >= MESSAGE_CHARS / 2;
-      const waitMs = this.#window.frame.max_wait_ms ?? (isBusy(nowMs) ? BUSY_WAIT_MS : 0);
+      const waitMs = this.#maxWaitMs ?? (isBusy(nowMs) ? BUSY_WAIT_MS : 0);
       // This limits the average rate, so a record that is only a little early is not delayed.
       this.#dueMs = hasBacklog ? 0 : Math.max(nowMs, this.#dueMs + waitMs * INTERVAL_SHARE);
       this.#lastSentMs = nowMs;
