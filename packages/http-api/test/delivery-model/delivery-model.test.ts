@@ -11,5 +11,6 @@ test("PC2 every kind of reader gets each record once and in order, or a gap", as
   expect(run.readersWithoutGap("retention")).toEqual([]);
   await run.play(["none", "recreation"]);
   await run.play(["brokerRestart", "write"]);
-  await run.play(["halfOpen", "recreation"]);
+  await run.play(["halfOpen", "write"]);
+  await run.play(["lostResponses", "recreation"]);
 });

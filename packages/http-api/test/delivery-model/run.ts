@@ -161,6 +161,8 @@ export class ModelRun {
   }
 
   async #withoutResponses(act: () => Promise<void>, disconnect: (network: Network) => void): Promise<void> {
+    // Readers that are up to date wait for records, so these are what they lose.
+    await this.#settle();
     for (const { network } of this.#readers) network.dropsResponses = true;
     await act();
     for (const { network } of this.#readers) {
