@@ -17,11 +17,11 @@ export async function leaveAll(members: Iterable<HostedMember>, reason: string):
 
 export abstract class HostedMember {
   readonly engine: Engine;
-  protected readonly consumer: Consumer;
-  protected readonly partitions: MemberPartitions;
-  protected readonly commitsDelivered: boolean;
+  readonly consumer: Consumer;
+  readonly partitions: MemberPartitions;
+  readonly commitsDelivered: boolean;
   /** The partitions whose release a rebalance waits for. */
-  protected revoking: readonly TopicPartition[] = [];
+  revoking: readonly TopicPartition[] = [];
   /** Commits that first confirm their topic ids. They would fail if the member gave up its partitions meanwhile. */
   readonly #deferredCommits = new Set<Promise<unknown>>();
   #finishRevocation = () => {};
@@ -43,11 +43,11 @@ export abstract class HostedMember {
     });
   }
 
-  protected abstract onAssigned(): unknown;
+  abstract onAssigned(): unknown;
   /** The adapter calls `release` when its client has finished with the `revoking` partitions (HM3). */
-  protected abstract onRevoking(leftMs: number): void;
-  protected abstract onReleased(partitions: readonly TopicPartition[], reason: ReleaseReason): void;
-  protected abstract onEnded(error: ErrorName | null, reason: string): void;
+  abstract onRevoking(leftMs: number): void;
+  abstract onReleased(partitions: readonly TopicPartition[], reason: ReleaseReason): void;
+  abstract onEnded(error: ErrorName | null, reason: string): void;
 
   keepAlive(): void {
     this.consumer.keepAlive();
@@ -64,19 +64,19 @@ export abstract class HostedMember {
     await this.consumer.close(reason);
   }
 
-  protected get isStable(): boolean {
+  get isStable(): boolean {
     return this.consumer.groupState().isStable;
   }
 
-  protected get generation(): number {
+  get generation(): number {
     return this.consumer.groupMetadata().generation;
   }
 
-  protected get unannounced() {
+  get unannounced() {
     return this.consumer.assignment().filter((at) => this.partitions.get(at).phase === "assigned");
   }
 
-  protected join(topics: readonly string[]): void {
+  join(topics: readonly string[]): void {
     this.partitions.retain(new Set(topics));
     this.consumer.subscribe(topics, {
       onAssigned: (added) => {
@@ -94,7 +94,7 @@ export abstract class HostedMember {
     });
   }
 
-  protected async release(partitions = this.revoking, reason: ReleaseReason = "rebalance"): Promise<void> {
+  async release(partitions = this.revoking, reason: ReleaseReason = "rebalance"): Promise<void> {
     if (partitions.length === 0) return;
     const finish = this.#finishRevocation;
     this.revoking = [];
@@ -105,10 +105,7 @@ export abstract class HostedMember {
   }
 
   /** Runs `commit` once the topic ids are current. An attached cluster's cache may have missed a recreation (HM6). */
-  protected async withCurrentTopics<Result>(
-    offsets: readonly TopicPartition[],
-    commit: () => Promise<Result> | Result,
-  ) {
+  async withCurrentTopics<Result>(offsets: readonly TopicPartition[], commit: () => Promise<Result> | Result) {
     const { coordinator } = this.consumer;
     if (this.engine.isAttached !== true || coordinator === null) return commit();
     const done = confirmTopicIds(this.engine, coordinator, [...new Set(offsets.map((at) => at.topic))]).then(commit);
@@ -116,14 +113,14 @@ export abstract class HostedMember {
     return done.finally(() => this.#deferredCommits.delete(done));
   }
 
-  protected async commitPositions(positions: readonly TopicPosition[]): Promise<OffsetToCommit[]> {
+  async commitPositions(positions: readonly TopicPosition[]): Promise<OffsetToCommit[]> {
     const rows = await this.withCurrentTopics(positions, () => this.consumer.commit(positions));
     for (const row of rows) this.partitions.update(row, { committed: row.offset });
     return rows;
   }
 
   /** If the commit fails, the records are delivered again or the next commit covers them. */
-  protected async commitDelivered(positions = this.positions()): Promise<void> {
+  async commitDelivered(positions = this.positions()): Promise<void> {
     await this.commitPositions(positions).catch(() => undefined);
   }
 }

@@ -82,15 +82,15 @@ export class MemberSession extends HostedMember {
     this.join(body.topics);
   }
 
-  protected onAssigned(): void {
+  onAssigned(): void {
     this.#wake();
     this.#loadStart();
   }
 
-  protected readonly onRevoking = () => this.#wake();
-  protected readonly onReleased = () => this.#wake();
+  readonly onRevoking = () => this.#wake();
+  readonly onReleased = () => this.#wake();
 
-  protected onEnded(error: ErrorName | null, reason: string): void {
+  onEnded(error: ErrorName | null, reason: string): void {
     this.#ended = { error, reason };
     this.#stopWatching();
     this.#wake();

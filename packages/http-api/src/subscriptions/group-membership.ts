@@ -121,7 +121,7 @@ export class GroupMembership extends HostedMember {
     return partitions.every((at) => !this.#isServed(at) || processed(at) >= this.consumer.position(at)!.offset);
   }
 
-  protected async onAssigned(): Promise<void> {
+  async onAssigned(): Promise<void> {
     const assignment = ++this.#assignments;
     const isCurrent = () => assignment === this.#assignments && this.#problem === null;
     try {
@@ -156,7 +156,7 @@ export class GroupMembership extends HostedMember {
     }
   }
 
-  protected onRevoking(leftMs: number): void {
+  onRevoking(leftMs: number): void {
     const waitMs = Math.max(0, leftMs - COMMIT_MARGIN_MS);
     this.#listener?.revoking(this.revoking, this.generation, waitMs);
     const release = () => void this.release();
@@ -165,7 +165,7 @@ export class GroupMembership extends HostedMember {
     else this.#revocationTimer = setTimeout(release, waitMs);
   }
 
-  protected onReleased(partitions: readonly TopicPartition[], reason: ReleaseReason): void {
+  onReleased(partitions: readonly TopicPartition[], reason: ReleaseReason): void {
     clearTimeout(this.#revocationTimer);
     this.#listener?.revoked(partitions, this.generation, reason);
   }
@@ -188,7 +188,7 @@ export class GroupMembership extends HostedMember {
       void this.commitDelivered(this.positions().filter((at) => !this.#isProcessed([at])));
   }
 
-  protected onEnded(error: ErrorName | null, reason: string): void {
+  onEnded(error: ErrorName | null, reason: string): void {
     this.#problem = endProblem(this.frame, error, reason);
     for (const timer of [this.#alive, this.#graceTimer, this.#revocationTimer]) clearTimeout(timer);
     this.#listener?.ended(this.#problem);
