@@ -69,6 +69,7 @@ test("a topic that may not be read is 403 for every reader", async () => {
   let text = "";
   for await (const piece of body!.pipeThrough(new TextDecoderStream())) text += piece;
   expect(text).toMatch(/event: error\ndata: .*is not authorized to read secret/);
+  await expect(fetch(`${base}/topics/secret/values?follow=1`).then((bare) => bare.text())).rejects.toThrow(TypeError);
 });
 
 test("a member gets a damaged batch's error once it has no other records", async () => {

@@ -168,6 +168,8 @@ export async function followValues(
   const { format } = options;
   const encodeValue = (record: LogRecord) => Buffer.from(valueNdjson([record], format)).toString();
   const encode = (event: TailEvent) => {
+    // Bare values have no error format, and a normal end would look like success.
+    if (event.type === "error") out.abort();
     if (event.type !== "records") return "";
     if (!ndjson) return valueLines(event.records);
     if (!isShared(event.records)) return valueNdjson(event.records, format);
