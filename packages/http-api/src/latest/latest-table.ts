@@ -28,12 +28,23 @@ export class LatestTable {
   readonly #entries = new Map<string, readonly Entry[]>();
   /** By partition and key. Most are replaced before they are encoded, but they retain their fetch responses. */
   readonly #added = new Map<number, Map<string, LogRecord>>();
+  /** The added keys that were deleted and then written again. They move to the end, as in a Map (LV7). */
+  readonly #recreated = new Set<string>();
 
   /** Takes each partition's records in offset order. */
   add(partition: number, records: readonly LogRecord[]): void {
     const added = this.#added.get(partition) ?? new Map<string, LogRecord>();
     this.#added.set(partition, added);
-    for (const record of records) if (record.key !== null) added.set(keyTextOf(record)!, record);
+    for (const record of records) {
+      const key = keyTextOf(record);
+      if (key === null) continue;
+      const previous = added.get(key);
+      if (previous?.value === null) {
+        added.delete(key);
+        this.#recreated.add(key);
+      }
+      added.set(key, record);
+    }
   }
 
   /** Releases the added records. */
@@ -41,7 +52,9 @@ export class LatestTable {
     for (const [partition, added] of this.#added)
       for (const [key, record] of added) {
         const json = record.value === null ? DELETED : readRecord(record, partition, "auto");
-        const others = this.#entries.get(key)?.filter((entry) => entry.partition !== partition) ?? [];
+        const entries = this.#entries.get(key) ?? [];
+        if (this.#recreated.delete(key) || entries.every((entry) => entry.json === DELETED)) this.#set(key, []);
+        const others = entries.filter((entry) => entry.partition !== partition);
         this.#set(key, others.concat({ key, json, partition, offset: record.offset, timestampMs: record.timestampMs }));
         yield;
       }

@@ -105,7 +105,7 @@ class LatestStore<Value> extends RecordStore<Value, Pick<Latest<Value>, "values"
 
   #replace({ records, cursor }: Initial<Value>): void {
     this.#table = new KeyTable();
-    this.#table.add(records.toSorted((a, b) => a.timestampMs - b.timestampMs || a.offset - b.offset));
+    this.#table.add(records);
     this.cursors.set(this.#topic, cursor);
     this.#phase = "following";
   }
