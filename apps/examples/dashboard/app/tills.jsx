@@ -10,7 +10,7 @@ export function Tills({ state, history }) {
     <main>
       <h1>Tills</h1>
       <p role="status">{tills.error?.detail ?? tills.status}</p>
-      <Rows title="Totals" rows={[...tills.values].toSorted()} />
+      <Rows title="Totals" rows={[...tills.values].toSorted(([a], [b]) => a.localeCompare(b))} />
       <Rows title="Changes" rows={changes.records.map(({ key, value }) => [key, value]).toReversed()} />
     </main>
   );
