@@ -24,18 +24,23 @@ export const REPLAY_METHOD =
   `interleaved keys, and each reads another key, or the whole state. Another topic gets a write every ` +
   `${WRITE_INTERVAL_MS} ms. Its p99 is of the writes during ${ROUNDS} such reloads, and during equally long pauses.`;
 
+function subscribe(client: RecordsClient, key: string, from: string, expected: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    let count = 0;
+    client.subscribe(TOPIC, ({ length }) => void (count += length), {
+      from,
+      filter: { key },
+      onCaughtUp: () => resolve(count === expected),
+      onError: () => resolve(false),
+    });
+  });
+}
+
 /** Each resolves to whether the page got all its records. */
 const LOADS: Record<string, (client: RecordsClient, key: string) => Promise<boolean>> = {
-  "subscribe()": (client, key) =>
-    new Promise((resolve) => {
-      let count = 0;
-      client.subscribe(TOPIC, ({ length }) => void (count += length), {
-        from: "earliest",
-        filter: { key },
-        onCaughtUp: () => resolve(count === RECORDS_PER_KEY),
-        onError: () => resolve(false),
-      });
-    }),
+  "subscribe()": (client, key) => subscribe(client, key, "earliest", RECORDS_PER_KEY),
+  // The cost of the connections alone, for comparison.
+  "no replay": (client, key) => subscribe(client, key, "latest", 0),
   "history()": async (client, key) =>
     (await client.history(TOPIC, { filter: { key }, limit: RECORDS_PER_KEY })).records.length === RECORDS_PER_KEY,
   "latest()": async (client) => (await client.latest(TOPIC)).records.length === KEYS,
