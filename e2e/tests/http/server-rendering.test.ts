@@ -6,12 +6,16 @@ const PAGE = `
   import { useFeed, useLatest, useRecords, useStatus, useTable, useTopics } from "@vitrine/live-client/react";
   import { createElement } from "react";
   import { renderToString } from "react-dom/server";
+  import { scopeOf } from "../../../packages/live-client/src/snapshot-scope.ts";
 
   const cluster = connect("http://127.0.0.1:1", { token: () => process.exit(1) });
-  const initial = { records: [{ topic: "stock", partition: 0, offset: 0, key: "lamp", value: 3 }], cursor: "0:1" };
+  const lamp = { topic: "stock", partition: 0, offset: 0, key: "lamp", value: 3 };
+  const from = (kind) => ({ initial: { records: [lamp], cursor: "0:1", scope: scopeOf(kind, "stock", {}) } });
   const sameOrigin = connect();
   const Stock = () =>
-    useRecords(cluster, "stock", { initial })[0].key + useLatest(sameOrigin, "stock", { initial }).values.get("lamp");
+    useRecords(cluster, "stock", from("history"))[0].key +
+    useLatest(sameOrigin, "stock", from("latest")).values.get("lamp") +
+    useRecords(cluster, "stock", { ...from("history"), filter: { key: "desk" } }).length;
   function Page() {
     const { status, records } = useFeed(cluster, "chat", { from: -20 });
     const lists = [records, useRecords(cluster, "chat"), useTopics(cluster), useTable(cluster, "scores")];
@@ -22,6 +26,6 @@ const PAGE = `
 test("PC1 hooks render on the server, and the client neither connects nor keeps the process alive", () => {
   const options = { cwd: import.meta.dirname, encoding: "utf8", timeout: 60_000 } as const;
   expect(execFileSync(process.execPath, ["--input-type=module", "-e", PAGE], options)).toBe(
-    "connecting loading 0 0 lamp3\n",
+    "connecting loading 0 0 lamp30\n",
   );
 });

@@ -71,7 +71,9 @@ test("CS1 CS2 a feed whose listener leaves at every change gets each record once
   }
 });
 
-test.each(["listening", "hidden", "hidden until it is deleted"])("CS4 a topic is recreated while %s", async (mode) => {
+const MODES = ["listening", "listening after it is deleted", "hidden", "hidden until it is deleted"];
+
+test.each(MODES)("CS4 a topic is recreated while %s", async (mode) => {
   const topic = await site.newTopic(3);
   const { client } = await site.page(() => ALL);
   await site.write(
@@ -82,9 +84,9 @@ test.each(["listening", "hidden", "hidden until it is deleted"])("CS4 a topic is
   const { cursor: from } = await client.latest(topic);
   const stops = stores.map(listen);
   await Promise.all([expectShown(stores[0], [0, 1]), expectShown(stores[1], { k0: 0, k1: 1 })]);
-  if (mode !== "listening") for (const stop of stops) stop();
+  if (mode.startsWith("hidden")) for (const stop of stops) stop();
   await site.admin("DELETE", `/topics/${topic}`);
-  if (mode === "hidden until it is deleted") {
+  if (mode.endsWith("deleted")) {
     stores.forEach(listen);
     await Promise.all([expectShown(stores[0], []), expectShown(stores[1], {})]);
   }
@@ -92,7 +94,7 @@ test.each(["listening", "hidden", "hidden until it is deleted"])("CS4 a topic is
   await site.write(topic, [{ key: "new", value: 9 }]);
   stores.forEach(listen);
   await Promise.all([expectShown(stores[0], [9]), expectShown(stores[1], { new: 9 })]);
-  expect(stores.map((store) => store.getSnapshot().gap?.reason)).toEqual(["topic_recreated", "topic_recreated"]);
+  expect(stores.map((store) => store.getSnapshot().gap?.reason)).toEqual(["topic_recreated", undefined]);
   const fromDeleted = latestStore(client, topic, { from });
   listen(fromDeleted);
   await expectShown(fromDeleted, { new: 9 });
@@ -178,8 +180,57 @@ test.each([
     url.includes("/latest") && ++loads === 1 ? new Response("", { status }) : send(url, init),
   );
   onTestFinished(() => void vi.unstubAllGlobals());
+  await renew(client);
   const latest = latestStore(client, topic);
+  const errors: unknown[] = [];
+  const load = client.latest.bind(client);
+  vi.spyOn(client, "latest").mockImplementation((...call) => {
+    errors.push(latest.getSnapshot().error?.status);
+    return load(...call);
+  });
   listen(latest);
   await expectShown(latest, { k0: 2, k1: 3 });
+  expect([errors.includes(503), latest.getSnapshot().error]).toEqual([status === 503, null]);
   expect(loads).toBe(expectedLoads);
+});
+
+test.each([
+  ["the same keys", { keys: ["k0", "k1"] }, {}, 0],
+  ["fewer keys", { keys: ["k0"] }, {}, 1],
+  ["all keys", {}, {}, 1],
+  ["another filter", { keys: ["k0", "k1"] }, { filter: { keyPrefix: "k0" } }, 1],
+])("CS10 stores show their own view after an initial with %s", async (_name, limit, options, expectedLoads) => {
+  const topic = await site.newTopic();
+  await site.write(topic, [...numbered(0, 2), { key: "other", value: 2 }]);
+  const { client: server } = await site.page(() => ({ topics: [topic], ...limit }));
+  const { client } = await site.page(() => ({ topics: [topic], keys: ["k1", "k0"] }));
+  const loads = vi.spyOn(client, "latest");
+  const initial = await server.history(topic, options);
+  const feed = feedStore(client, topic, { initial });
+  const latest = latestStore(client, topic, { initial: await server.latest(topic, options) });
+  [feed, latest].forEach(listen);
+  await Promise.all([expectShown(feed, [0, 1]), expectShown(latest, { k0: 0, k1: 1 })]);
+  expect(loads).toHaveBeenCalledTimes(expectedLoads);
+  expect(feed.getSnapshot().records[0] === initial.records[0]).toBe(expectedLoads === 0);
+  expect(contents(latestStore(client, topic, { initial }))).toEqual({});
+});
+
+test("CS11 keys below the log start are dropped at the start, with a record, and by a probe", async () => {
+  const topic = await site.newTopic();
+  const { client } = await site.page(() => ALL);
+  const trim = (before: number) => site.admin("DELETE", `/topics/${topic}/partitions/0/records?before=${before}`);
+  await site.write(topic, numbered(0, 2));
+  const latest = latestStore(client, topic, { initial: await client.latest(topic) });
+  await trim(1);
+  const timers = vi.spyOn(globalThis, "setTimeout");
+  listen(latest);
+  const [probe] = timers.mock.calls.find(([, delayMs]) => delayMs === 5_000)!;
+  timers.mockRestore();
+  await expectShown(latest, { k1: 1 });
+  await trim(2);
+  await site.write(topic, numbered(2, 3));
+  await expectShown(latest, { k0: 2 });
+  await trim(3);
+  (probe as unknown as (isForLogStart: boolean) => void)(true);
+  await expectShown(latest, {});
 });

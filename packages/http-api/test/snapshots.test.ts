@@ -104,7 +104,9 @@ async function isStable(topic: string): Promise<boolean> {
 test("LV1 LV3 the state follows the creation, trimming and recreation of its topic", async () => {
   const client = await clientOf("late");
   const empty = await client.latest("late");
-  expect(empty).toEqual({ records: [], cursor: "earliest" });
+  expect(empty).toEqual({ records: [], cursor: "earliest", scope: expect.any(String) });
+  await expect(client.history("late")).rejects.toMatchObject({ problem: { status: 404 } });
+  expect(await client.history("late", { allowMissing: true })).toMatchObject({ records: [], cursor: "earliest" });
   await site.admin("PUT", "/topics/late", { partitions: 1 });
   await site.write(
     "late",
@@ -123,6 +125,14 @@ test("LV1 LV3 the state follows the creation, trimming and recreation of its top
     expect(valuesOf(await untilCaughtUp(client, "late", { from, onGap: (gap) => gaps.push(gap) }))).toEqual([3]);
     expect(gaps).toMatchObject([{ reason: "topic_recreated" }]);
   }
+});
+
+test("history() reads since a time, and latest() rejects that option", async () => {
+  const topic = await site.newTopic();
+  const client = await clientOf(topic);
+  await site.write(topic, [{ value: "old", timestamp: Date.now() - 7_200_000 }, { value: "new" }]);
+  expect(valuesOf((await client.history(topic, { since: "1h" })).records)).toEqual(["new"]);
+  await expect(client.latest(topic, { since: "1h" } as never)).rejects.toThrow("no option since");
 });
 
 /** A topic that takes several fetches, and a server's tables with these limits. */

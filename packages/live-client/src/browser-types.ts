@@ -108,9 +108,21 @@ export interface HistoryOptions {
   readonly limit?: number | undefined;
   /** `earlier` of the previous page, or the cursor from `onStart`. Default: the end of the topic. */
   readonly before?: string | null | undefined;
+  /** Only records from this time on: an age such as `1h`, or ISO 8601. */
+  readonly since?: string | undefined;
+  /** With true, a topic that does not exist has an empty page instead of an error. */
+  readonly allowMissing?: boolean | undefined;
 }
 
-export interface HistoryPage<Value = unknown> {
+/** Opaque values, with which a store checks that its `initial` applies. */
+export interface Coverage {
+  /** The method, topic, filter and partitions. */
+  readonly scope: string;
+  /** The keys that the token was limited to. */
+  readonly keyIds?: readonly string[];
+}
+
+export interface HistoryPage<Value = unknown> extends Coverage {
   /** Oldest first. */
   readonly records: readonly ConsumerRecord<Value>[];
   /** Null if no earlier record exists. Until then a page may be short, or empty, if a limit ended its search. */
@@ -122,7 +134,7 @@ export interface HistoryPage<Value = unknown> {
 export type LatestOptions = Pick<HistoryOptions, "filter" | "partitions">;
 
 /** Plain JSON, which a server can pass to a page. */
-export interface LatestState<Value = unknown> {
+export interface LatestState<Value = unknown> extends Coverage {
   /** The latest record of each key, in no particular order. Deleted keys and records without a key are left out. */
   readonly records: readonly ConsumerRecord<Value>[];
   /** Pass it as `from` to get exactly the changes after this state. */

@@ -1,3 +1,5 @@
+import type { Problem } from "./browser-types.ts";
+
 /** What a store must know about the time in which it had no subscription. It is not public API. */
 export interface ClientActivity {
   /** Counts, in a new object after each change. `reconnect`: any other connection, whose token may have more keys. */
@@ -11,9 +13,19 @@ export type ScopeChange = "user" | "lostKeys" | "reconnect";
 /** A registered symbol, because `vitrine/react` and the client are separate bundles. */
 export const ACTIVITY = Symbol.for("vitrine.activity");
 
-/** A subscribe option that gets the ids of the keys that the token reads, whenever the server confirms a topic. */
-export const ON_KEYS = Symbol.for("vitrine.onKeys");
-export type OnKeys = (topic: string, keyIds: readonly string[] | undefined) => void;
+/** The subscribe option for an `Observer`. */
+export const OBSERVER = Symbol.for("vitrine.observer");
+
+/** What a subscription tells only a store. */
+export interface Observer {
+  /** It needs no records, so writes do not wait for its start. */
+  readonly isProbe?: boolean;
+  /** The ids of the keys that the token reads, whenever the server confirms a topic. */
+  keys?(topic: string, keyIds: readonly string[] | undefined): void;
+  readonly logStart: (partition: number, offset: number) => void;
+  missing?(topic: string): void;
+  readonly retrying: (problem: Problem) => void;
+}
 
 /** Undefined stands for all keys. */
 export function hasGainedKeys(before: readonly string[] | undefined, now: readonly string[] | undefined): boolean {

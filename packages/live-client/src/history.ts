@@ -4,8 +4,9 @@ import type { CallOptions, HttpCalls } from "./http-calls.ts";
 import { itemSlices, memberSlices } from "./json-slices.ts";
 import type { LiveConnection } from "./live-connection.ts";
 import type { ProblemError } from "./problem-error.ts";
+import { scopeOf } from "./snapshot-scope.ts";
 import { storedJson } from "./stored-json.ts";
-import { wireFilter } from "./subscribe-options.ts";
+import { reject, wireFilter } from "./subscribe-options.ts";
 import { consumerRecordOf } from "./tail-record.ts";
 
 /** The server reads a long log for 10 s per request. */
@@ -18,18 +19,32 @@ export async function readHistory<Value>(
   topic: string,
   options: HistoryOptions,
 ): Promise<HistoryPage<Value>> {
-  const { limit = 50, before, partitions } = options;
+  const { limit = 50, before, partitions, since, allowMissing } = options;
+  if ("from" in options) console.warn('history() ignores from; use limit, or since: "1h"');
+  const scope = scopeOf("history", topic, options);
+  const empty = { records: [], earlier: null, cursor: "earliest", scope };
   // A caller that passes on `earlier` without checking it must not get the newest page again.
-  if (before === null) return { records: [], earlier: null, cursor: "earliest" };
-  const query = { ...wireFilter(options), order: "newest", limit, cursor: before, partitions: partitions?.join() };
-  const { records, next, up_to_date, end } = await read<Value>(http, connection, topic, "records", query);
+  if (before === null) return empty;
+  const query = {
+    ...wireFilter(options),
+    order: "newest",
+    limit,
+    since,
+    cursor: before,
+    partitions: partitions?.join(),
+  };
+  const page = await read<Value>(http, connection, topic, "records", query).catch((error: Partial<ProblemError>) => {
+    if (!allowMissing || !isMissingTopic(error)) throw error;
+  });
+  if (!page) return empty;
+  const { records, next, up_to_date, end, key_ids: keyIds } = page;
   // Release 0.3.0 sends no `end`. No match follows a partition's newest one, so the offset after that serves as well.
   const afterNewest = (position: string, partition: string) => {
     const newest = records.find((record) => record.partition === +partition);
     return newest ? `${partition}:${newest.offset + 1}` : position;
   };
   const cursor = end ?? next.replace(/(\d+):\d+/g, afterNewest);
-  return { records: records.reverse(), earlier: up_to_date ? null : next, cursor };
+  return { records: records.reverse(), earlier: up_to_date ? null : next, cursor, scope, ...(keyIds && { keyIds }) };
 }
 
 /** Reads the latest record of each key. */
@@ -40,17 +55,23 @@ export async function readLatest<Value>(
   options: LatestOptions,
 ): Promise<LatestState<Value>> {
   const query = { ...wireFilter(options), partitions: options.partitions?.join() };
+  for (const name of ["from", "since", "before", "limit"])
+    if (name in options) reject(`latest() has no option ${name}; use history()`);
+  const scope = scopeOf("latest", topic, options);
   for (let requests = 1; ; requests++)
     try {
-      const { records, end } = await read<Value>(http, connection, topic, "latest", query);
-      return { records, cursor: end! };
+      const { records, end, key_ids: keyIds } = await read<Value>(http, connection, topic, "latest", query);
+      return { records, cursor: end!, scope, ...(keyIds && { keyIds }) };
     } catch (error) {
       const { problem } = error as Partial<ProblemError>;
       // A subscription waits for a missing topic, and all of its records will be new.
-      if (problem?.status === 404 && problem.kafka_error && problem["partition"] === undefined)
-        return { records: [], cursor: "earliest" };
+      if (isMissingTopic(error as ProblemError)) return { records: [], cursor: "earliest", scope };
       if (!problem?.type.endsWith("state-loading") || requests === LOADING_REQUESTS_MAX) throw error;
     }
+}
+
+function isMissingTopic({ problem }: Partial<ProblemError>): boolean {
+  return problem?.status === 404 && Boolean(problem.kafka_error) && problem["partition"] === undefined;
 }
 
 /** After a 403, it renews the token and retries once. */

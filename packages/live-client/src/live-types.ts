@@ -163,6 +163,8 @@ export interface RecordsHandlers {
    * `withEarlier` the topics whose log starts before them.
    */
   opened?(start: ReadonlyMap<string, string>, withEarlier: ReadonlySet<string>, keyIds: KeyIds): void;
+  /** Reports the log start of a partition, in order with its records. */
+  logStart?(partition: number, offset: number): void;
   /** The subscription was rejected or has failed permanently. */
   failed?(problem: Problem): void;
 }

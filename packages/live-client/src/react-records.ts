@@ -1,8 +1,9 @@
 /** The hooks that subscribe to records. Each reads a store of its own. */
-import { useEffect, useMemo, useRef, useState, useSyncExternalStore } from "react";
+import { useEffect, useMemo, useRef, useSyncExternalStore } from "react";
 import type { ConsumerRecord, Problem, RecordsClient } from "./browser-types.ts";
 import { logProblem } from "./problem-error.ts";
 import { useStartKey } from "./react-start.ts";
+import { withMatchingInitial } from "./snapshot-scope.ts";
 import { feedStore, withFeedDefaults } from "./stores/feed-store.ts";
 import { latestStore } from "./stores/latest-store.ts";
 import type { Feed, FeedStoreOptions, Latest, LatestStoreOptions, Store } from "./stores/store-types.ts";
@@ -33,7 +34,8 @@ export function useFeed<Value = unknown>(
   topics: string | readonly string[],
   options: UseRecordsOptions<Value> | UseRecordsOptions = {},
 ): Feed<Value> {
-  return useStore(cluster, topics, withFeedDefaults(options), (current) => feedStore<Value>(cluster, topics, current));
+  const matching = withMatchingInitial("history", topics, withFeedDefaults(options));
+  return useStore(cluster, topics, matching, (current) => feedStore<Value>(cluster, topics, current));
 }
 
 /** Returns the latest value of each key of a topic. It loads one record per key, and then follows the changes. */
@@ -42,7 +44,8 @@ export function useLatest<Value = unknown>(
   topic: string,
   options: UseLatestOptions<Value> | UseLatestOptions = {},
 ): Latest<Value> {
-  return useStore(cluster, topic, options, (current) => latestStore<Value>(cluster, topic, current));
+  const matching = withMatchingInitial("latest", topic, options);
+  return useStore(cluster, topic, matching, (current) => latestStore<Value>(cluster, topic, current));
 }
 
 function useStore<Options extends UseLatestOptions<unknown>, Snapshot>(
@@ -52,21 +55,16 @@ function useStore<Options extends UseLatestOptions<unknown>, Snapshot>(
   create: (options: Options) => Store<Snapshot>,
 ): Snapshot {
   const { initial, from, onError, ...others } = options;
-  const selection = keyOf([topics, options.filter, options.partitions]);
-  const last = initial?.records?.at(-1);
-  const page = keyOf([initial?.cursor, initial?.records?.length, last?.partition, last?.offset]);
-  // A component that changes its topic or filter usually still passes the `initial` of the first one.
-  const [origin, setOrigin] = useState({ page, selection });
-  if (origin.page !== page) setOrigin({ page, selection });
-  const applies = origin.page !== page || origin.selection === selection;
+  const last = initial?.records.at(-1);
+  const page = keyOf([initial?.cursor, initial?.records.length, last?.partition, last?.offset]);
   const handler = useRef(onError);
   useEffect(() => {
     handler.current = onError;
   });
   const report = (error: Problem) => (handler.current ?? logProblem)(error);
   const { subscribe, getSnapshot } = useMemo(
-    () => create({ ...options, initial: applies ? initial : undefined, onError: report }),
-    [cluster, selection, page, keyOf(others), useStartKey(from)],
+    () => create({ ...options, onError: report }),
+    [cluster, page, keyOf([topics, others]), useStartKey(from)],
   );
   // The store changes only after an effect has subscribed, so hydration sees what the server saw.
   return useSyncExternalStore(options.enabled === false ? subscribeToNothing : subscribe, getSnapshot, getSnapshot);

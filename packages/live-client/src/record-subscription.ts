@@ -76,6 +76,7 @@ export class RecordSubscription extends Subscription<RecordsRequest> {
       for (const cursors of [this.processed, this.#received])
         cursors.set(topic, mergeCursor(start, cursors.get(topic) ?? start));
       const logStart = parseCursor(logStarts.get(topic) ?? "");
+      for (const [partition, { offset }] of logStart ?? []) this.handlers.logStart?.(partition, offset);
       for (const [partition, { offset }] of start)
         if (offset > (logStart?.get(partition)?.offset ?? 0)) withEarlier.add(topic);
     }

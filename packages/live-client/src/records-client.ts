@@ -10,7 +10,7 @@ import type {
   SubscribeOptions,
   Subscription,
 } from "./browser-types.ts";
-import { ACTIVITY, type ClientActivity, ON_KEYS, type OnKeys, type ScopeChange } from "./client-activity.ts";
+import { ACTIVITY, type ClientActivity, OBSERVER, type Observer, type ScopeChange } from "./client-activity.ts";
 import { definedFields } from "./defined-fields.ts";
 import { readHistory, readLatest } from "./history.ts";
 import { HttpCalls } from "./http-calls.ts";
@@ -85,7 +85,7 @@ export function openRecordsClient(address: string | undefined, { token, faults }
     const subscription: WaitingSubscription = new WaitingSubscription(usedSocket(), request, {
       records: recordsHandler(onRecords, (batch) => subscription.cursor(batch.topic, batch)),
       failed: onError,
-      keys: (options as { readonly [ON_KEYS]?: OnKeys })[ON_KEYS],
+      observer: (options as { readonly [OBSERVER]?: Observer })[OBSERVER],
       ...definedFields({ started: onStart, caughtUp: onCaughtUp, gap: onGap, reset: onReset }),
       released: () => producer.wake(),
       closed() {

@@ -37,12 +37,14 @@ export function wireFrom(topics: readonly string[], { from }: SubscribeOptions):
 }
 
 function positionOf(from: From | undefined): string {
+  if (typeof from === "string" && /^[1-9]\d{0,10}$/.test(from))
+    console.warn(`from ${from} is in milliseconds since 1970; for an age, use "${from}s"`);
   if (typeof from !== "number" && !(from instanceof Date)) return from ?? "latest";
   if (!Number.isInteger(+from) || (typeof from === "number" && from > 0 && from < TIME_MS_MIN))
     reject(`from ${+from} is not a position; use -20 for the last 20 records, a time, or a cursor such as "0:42"`);
   return Object.is(from, -0) ? "latest" : String(+from);
 }
 
-function reject(detail: string): never {
+export function reject(detail: string): never {
   throw new ProblemError(httpProblem({ status: 422, slug: "invalid-option", title: "Invalid option", detail }));
 }

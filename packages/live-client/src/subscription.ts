@@ -68,6 +68,7 @@ export abstract class Subscription<
     const { partition, records, highWatermark, lag } = batch;
     const next = this.positionOf(topic, batch.next);
     this.queue.add(async (isCurrent) => {
+      if (batch.logStart) this.handlers.logStart?.(partition, batch.logStart);
       await this.handlers.records({ topic, partition, records, next, highWatermark, lag, bytes: chars });
       if (!isCurrent()) return;
       this.advance(topic, next);

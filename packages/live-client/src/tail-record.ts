@@ -31,6 +31,7 @@ export interface RecordBatch {
   readonly next: string;
   readonly highWatermark: number;
   readonly lag: number;
+  readonly logStart: number | null;
   readonly gen: number | null;
 }
 
@@ -45,6 +46,7 @@ export function parseRecordsFrame(text: string): RecordBatch {
     next: field("next") as string,
     highWatermark: field("hw") as number,
     lag: field("lag") as number,
+    logStart: field("log_start") as number | null,
     gen: field("gen") as number | null,
   };
 }

@@ -5,7 +5,7 @@
 import { formatCursor, mergeCursor, parseCursor, type Problem } from "@vitrine/api";
 import type { Start } from "./browser-types.ts";
 import { nextCallNumber } from "./call-order.ts";
-import { hasGainedKeys, type OnKeys } from "./client-activity.ts";
+import { hasGainedKeys, type Observer } from "./client-activity.ts";
 import type { LiveSocket } from "./live-socket.ts";
 import type { KeyIds, RecordsEvent, RecordsHandle, RecordsHandlers, RecordsRequest } from "./live-types.ts";
 import { notifyAll } from "./notify-listeners.ts";
@@ -20,7 +20,7 @@ type Request = Omit<RecordsRequest, "from"> & { readonly from: ReadonlyMap<strin
 interface Handlers extends Omit<RecordsHandlers, "opened"> {
   started?(start: Start): void;
   reset?(): void;
-  readonly keys: OnKeys | undefined;
+  readonly observer: Observer | undefined;
   /** Called when `holdsWrites` may have become false for a topic. */
   released(): void;
   closed(): void;
@@ -62,6 +62,7 @@ export class WaitingSubscription {
 
   /** Whether a record that is written now could be missed, because the server has not chosen the start yet. */
   holdsWrites(topic: string): boolean {
+    if (this.#handlers.observer?.isProbe) return false;
     const { started, resumeAt } = this.#topics.get(topic) ?? {};
     return !started && !resumeAt && /^(latest|-)/.test(this.#request.from.get(topic) ?? "");
   }
@@ -137,7 +138,7 @@ export class WaitingSubscription {
   #open(topics: readonly string[]): void {
     this.#openedMs = performance.now();
     const starts = new Map(topics.map((topic) => [topic, this.#positionOf(topic) ?? this.#request.from.get(topic)!]));
-    const { gap, caughtUp } = this.#handlers;
+    const { gap, caughtUp, observer } = this.#handlers;
     const handle = this.#socket.records(
       { ...this.#request, topics, from: wirePositions(topics, starts) },
       {
@@ -147,6 +148,7 @@ export class WaitingSubscription {
           this.#hasRenewed = false;
           return this.#inTurn(() => caughtUp?.(topic));
         },
+        logStart: (partition, offset) => observer && this.#notify(() => observer.logStart(partition, offset)),
         opened: (cursors, withEarlier, keyIds) => this.#onOpened(cursors, withEarlier, keyIds),
         failed: (problem) => this.#onFailed(handle, topics, problem),
       },
@@ -169,7 +171,7 @@ export class WaitingSubscription {
       const state = this.#topics.get(topic)!;
       const [earlier, keyIds] = [state.started, keyIdsByTopic.get(topic)];
       state.started = { cursor: earlier?.cursor ?? cursor, keyIds };
-      this.#notify(() => this.#handlers.keys?.(topic, keyIds));
+      this.#notify(() => this.#handlers.observer?.keys?.(topic, keyIds));
       if (earlier === undefined) {
         this.#notify(() => this.#handlers.started?.({ topic, cursor, hasEarlier: withEarlier.has(topic) }));
         this.#handlers.released();
@@ -197,6 +199,8 @@ export class WaitingSubscription {
     }
     if (!isMissing && !problem.retriable) return this.fail(problem);
     const missing = String(problem["topic"]);
+    const { observer } = this.#handlers;
+    this.#notify(() => (isMissing ? observer?.missing?.(missing) : observer?.retrying(problem)));
     const others = isMissing ? topics.filter((topic) => topic !== missing) : [];
     this.#move(topics, "waiting");
     if (others.length > 0) this.#open(others);

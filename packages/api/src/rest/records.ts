@@ -146,6 +146,9 @@ export const ReadReply = Type.Object({
   }),
   up_to_date: Type.Boolean(),
   search: Type.Optional(SearchProgress),
+  key_ids: Type.Optional(
+    Type.Array(Type.String(), { description: "with `end`: the token's key limits, as in the `subbed` frame" }),
+  ),
   end: Type.Optional(
     Type.String({ description: "in a newest-first lookup: the cursor from which to read the records after this page" }),
   ),

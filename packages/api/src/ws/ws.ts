@@ -227,6 +227,7 @@ export const RecordsFrame = Type.Object({
   next: Type.String({ description: "position after these records in this partition; merge it into your cursor" }),
   hw: OffsetSchema,
   lag: Type.Integer(),
+  log_start: Type.Optional(Type.Integer({ description: "the log start offset, unless it is 0" })),
   gen: Type.Optional(Type.Integer()),
 });
 

@@ -3,7 +3,7 @@ import { formatCursor, ReadReply } from "@vitrine/api";
 import { throwProblem } from "@vitrine/operations";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
-import { keyFilterDenial, keyLimitOf } from "../access/key-limit.ts";
+import { keyFilterDenial, keyIdsOf, keyLimitOf } from "../access/key-limit.ts";
 import { onTopic } from "../access/permissions.ts";
 import { checkQuota } from "../access/quota.ts";
 import { throwIfRevoked } from "../access/revocation.ts";
@@ -30,6 +30,7 @@ const LatestQuery = querySchema({
 
 const LatestReply = Type.Object({
   records: ReadReply.properties.records,
+  key_ids: ReadReply.properties.key_ids,
   end: Type.String({ description: "the cursor from which a read or subscription gets every later change" }),
 });
 
@@ -66,14 +67,15 @@ export function latestRoute(app: FastifyInstance, gate: TailGate): void {
         await takeTurn();
         throwIfRevoked(reply);
         const out = new StreamReply(request, reply, "application/json; charset=utf-8");
-        await send(out, records, wanted.keys, formatCursor(positions, topic.topicId));
+        const keyIds = limit && query.key === undefined && { key_ids: keyIdsOf(limit) };
+        await send(out, records, wanted.keys, { ...keyIds, end: formatCursor(positions, topic.topicId) });
       });
     },
   });
 }
 
 /** The cursor comes last, so that a response that was cut off has none. */
-async function send(out: StreamReply, records: readonly LatestRecord[], keys: KeySet | null, end: string) {
+async function send(out: StreamReply, records: readonly LatestRecord[], keys: KeySet | null, rest: object) {
   let [text, separator, count] = ['{"records":[', "", 0];
   for (const { key, json } of records) {
     if (keys === null || hasKey(keys, key)) {
@@ -86,6 +88,6 @@ async function send(out: StreamReply, records: readonly LatestRecord[], keys: Ke
     await takeTurn();
     if (out.ended) return;
   }
-  out.write(`${text}],"end":"${end}"}\n`);
+  out.write(`${text}],${JSON.stringify(rest).slice(1)}\n`);
   out.end();
 }

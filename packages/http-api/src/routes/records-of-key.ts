@@ -9,6 +9,7 @@ import Type from "typebox";
 import type { Static } from "typebox";
 import { fail, unreadable } from "@vitrine/kafka-client";
 import { type FoundRecord, TopicSearch } from "@vitrine/operations";
+import { keyIdsOf, keyLimitOf } from "../access/key-limit.ts";
 import { throwIfRevoked } from "../access/revocation.ts";
 import type { RequestContext } from "../options.ts";
 import { querySchema, rejectParameter } from "../http/query.ts";
@@ -99,8 +100,10 @@ export async function recordsOfKey(
     return reply.header("content-type", type).send(Buffer.from(lines.join("")));
   }
   const records = shown.map(({ record, partition: of }) => readRecord(record, of, format)).join(",");
+  const keyLimit = query.key === undefined && keyLimitOf(context, "READ", topic.name);
   const rest = {
     next,
+    ...(keyLimit && { key_ids: keyIdsOf(keyLimit) }),
     ...(isNewest && { end: endCursorOf(plan) }),
     up_to_date: search.isDone,
     high_watermark: {},

@@ -270,7 +270,8 @@ export class RecordPump implements Transport {
   }
 
   #recordsFrame(event: RecordsEvent, list: string, next: Position): string {
-    return `{"t":"records",${this.#head}"p":${event.partition},"r":[${list}],${progressFields(event, next)}${this.#gen}}`;
+    const logStart = event.logStart > 0 ? `,"log_start":${event.logStart}` : "";
+    return `{"t":"records",${this.#head}"p":${event.partition},"r":[${list}],${progressFields(event, next)}${logStart}${this.#gen}}`;
   }
 
   #sendGap(gap: Gap): void {

@@ -1,5 +1,6 @@
 import { parseCursor } from "@vitrine/api";
 import type { ConsumerRecord, Gap, Problem, RecordsClient, Start } from "../browser-types.ts";
+import { withMatchingInitial } from "../snapshot-scope.ts";
 import { RecordList } from "./record-list.ts";
 import { RecordStore } from "./record-store.ts";
 import type { Feed, FeedStoreOptions, Store, SubscriptionState } from "./store-types.ts";
@@ -14,7 +15,8 @@ export function feedStore<Value = unknown>(
   topics: string | readonly string[],
   options: FeedStoreOptions<Value> = {},
 ): Store<Feed<Value>> {
-  return new FeedStore(client, [topics].flat(), withFeedDefaults(options)).store;
+  return new FeedStore(client, [topics].flat(), withMatchingInitial("history", topics, withFeedDefaults(options)))
+    .store;
 }
 
 /** A feed whose `initial` no longer applies, as after a change of user, starts with a page of its own. */

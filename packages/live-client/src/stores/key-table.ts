@@ -25,6 +25,8 @@ export class KeyTable<Value> {
   /** The numbers of the chunks that no snapshot has. */
   readonly #writable = new Set<number>();
   readonly #copiedKeysMax: number;
+  readonly #logStarts = new Map<number, number>();
+  #hasNewLogStart = false;
   #slots: Slots<Value> = { index: new Map(), chunks: [], count: 0, size: 0 };
   #values: ReadonlyMap<string, Value> | undefined;
 
@@ -51,6 +53,21 @@ export class KeyTable<Value> {
       else if (text !== null) this.#append(record);
     }
     if (this.#slots.count > 2 * this.size + CHUNK_SLOTS) this.#dropEmptySlots();
+  }
+
+  setLogStart(partition: number, offset: number): void {
+    this.#hasNewLogStart ||= offset !== (this.#logStarts.get(partition) ?? 0);
+    this.#logStarts.set(partition, offset);
+  }
+
+  /** Removes the records below the log starts. Returns whether there were any. */
+  dropExpired(): boolean {
+    if (!this.#hasNewLogStart) return false;
+    this.#hasNewLogStart = false;
+    const { size, chunks } = this.#slots;
+    for (const [slot, record] of chunks.flat().entries())
+      if (record && record.offset < (this.#logStarts.get(record.partition) ?? 0)) this.#write(slot, undefined);
+    return this.size < size;
   }
 
   /** The same object until a value changes. */

@@ -3,6 +3,7 @@ import { parseCursor } from "@vitrine/api";
 import { Backoff } from "../backoff.ts";
 import type { ConsumerRecord, Gap, Problem, RecordsClient } from "../browser-types.ts";
 import { activityOf } from "../client-activity.ts";
+import { withMatchingInitial } from "../snapshot-scope.ts";
 import { KeyTable } from "./key-table.ts";
 import { RecordStore } from "./record-store.ts";
 import type { Initial, Latest, LatestStoreOptions, Store } from "./store-types.ts";
@@ -20,7 +21,7 @@ export function latestStore<Value = unknown>(
   topic: string,
   options: LatestStoreOptions<Value> = {},
 ): Store<Latest<Value>> {
-  return new LatestStore(client, topic, options).store;
+  return new LatestStore(client, topic, withMatchingInitial("latest", topic, options)).store;
 }
 
 class LatestStore<Value> extends RecordStore<Value, Pick<Latest<Value>, "values">> {
@@ -76,9 +77,17 @@ class LatestStore<Value> extends RecordStore<Value, Pick<Latest<Value>, "values"
       this.reset();
       // A cursor in `from` would cause the same gap again.
       const { from } = this.#options;
-      if (typeof from === "string" && parseCursor(from)) this.#phase = "outdated";
+      if (from === undefined || (typeof from === "string" && parseCursor(from))) this.#phase = "outdated";
       this.open();
     } else if (this.#phase === "following" && reason !== "not_searched") this.#load();
+  }
+
+  override onLogStart(partition: number, offset: number): void {
+    this.#table.setLogStart(partition, offset);
+  }
+
+  override dropExpired(): void {
+    if (this.#table.dropExpired()) this.update();
   }
 
   override onInterrupted(): void {
@@ -134,6 +143,7 @@ class LatestStore<Value> extends RecordStore<Value, Pick<Latest<Value>, "values"
     // The response may be that of the earlier token.
     if (activityOf(this.client).changes !== changes) return this.#load();
     if ((problem?.retriable || problem?.status === 401) && this.connection !== "refused") {
+      if (this.connection === "live") this.onRetry(problem);
       const isOutage = this.connection !== "live" || problem.status === 429 || problem.status === 503;
       if (isOutage || failures + 1 < LOAD_ATTEMPTS) return this.#load(isOutage ? failures : failures + 1);
     }
@@ -143,7 +153,7 @@ class LatestStore<Value> extends RecordStore<Value, Pick<Latest<Value>, "values"
       this.cursors.clear();
       [this.#table, this.#phase] = [new KeyTable(), "replaying"];
     }
-    this.update(state ? {} : { status: "loading" });
+    this.update(state ? { gap: null } : { status: "loading" });
     this.open();
   }
 }

@@ -25,10 +25,15 @@ export class RecordList<Value> {
   }
 
   /** Starts with a page of `history()`. */
-  seed(topic: string, { records, cursor, earlier = null }: Initial<Value>): void {
+  seed(topic: string, { records, cursor, earlier = null }: Omit<Initial<Value>, "scope">): void {
     const keep = this.#keep;
     this.start({ topic, cursor, hasEarlier: false });
+    const { offsets } = this.#earlier.get(topic)!;
+    const firsts = new Map(offsets);
+    for (const { partition, offset } of [...records].reverse()) firsts.set(partition, offset);
     this.addEarlier(topic, { records, earlier });
+    // With `since`, the last page does not reach the beginning of the log.
+    if (earlier === null) for (const [partition, offset] of firsts) offsets.set(partition, offset);
     this.#keep = keep;
     this.#trim();
   }

@@ -12,15 +12,18 @@ import type {
   RecordsClient,
   Start,
   SubscribeOptions,
+  Subscription,
 } from "../browser-types.ts";
-import { activityOf, type ClientActivity, hasGainedKeys, ON_KEYS, type OnKeys } from "../client-activity.ts";
+import { activityOf, type ClientActivity, hasGainedKeys, OBSERVER, type Observer } from "../client-activity.ts";
 import { notifyAll } from "../notify-listeners.ts";
 import { logProblem } from "../problem-error.ts";
-import type { LatestStoreOptions, Store, SubscriptionState } from "./store-types.ts";
+import type { Initial, LatestStoreOptions, Store, SubscriptionState } from "./store-types.ts";
 
 const LOADING: SubscriptionState = { status: "loading", gap: null, error: null };
 /** React renders at once for each notification, so changes that follow one within this period share the next. */
 const NOTIFY_INTERVAL_MS = 10;
+const FIRST_PROBE_MS = 5_000;
+const PROBE_INTERVAL_MS = 60_000;
 
 export abstract class RecordStore<Value, View> {
   readonly client: RecordsClient;
@@ -31,6 +34,9 @@ export abstract class RecordStore<Value, View> {
   readonly #options: LatestStoreOptions<Value>;
   readonly #listeners = new Set<() => void>();
   readonly #keyIds = new Map<string, readonly string[] | undefined>();
+  /** `initial`, until its keys have been compared with those of the token. */
+  #unverified: Initial<Value> | undefined;
+  #retried: Problem | undefined;
   #state = LOADING;
   #snapshot: (View & SubscriptionState) | undefined;
   /** Those that the store has acted on. */
@@ -47,11 +53,7 @@ export abstract class RecordStore<Value, View> {
     this.#changes = activityOf(client).changes;
     const { initial } = options;
     if (!initial) return;
-    if (typeof initial.cursor !== "string" || !Array.isArray(initial.records))
-      throw new TypeError(
-        "initial has no records or no cursor; pass the whole, awaited result of history() or latest()",
-      );
-    if (topics.length !== 1) throw new TypeError(`initial is of one topic, but got [${topics.join()}]; pass only that`);
+    if (parseCursor(initial.cursor)) this.#unverified = initial;
     this.cursors.set(topics[0]!, initial.cursor);
   }
 
@@ -63,6 +65,9 @@ export abstract class RecordStore<Value, View> {
   /** `isVoid`: the records from the gap's end on no longer exist. */
   abstract onGap(gap: Gap, isVoid: boolean): void;
   onStart?(start: Start): void;
+  onLogStart?(partition: number, offset: number): void;
+  /** Removes the records below the reported log starts. */
+  dropExpired?(): void;
   /** Returns false if the records may be outdated although the subscription has reached the end. */
   confirm?(): boolean;
   /** The connection was lost, or the last listener has left. */
@@ -102,13 +107,13 @@ export abstract class RecordStore<Value, View> {
   follow(from: SubscribeOptions["from"]): void {
     const signal = this.nextRun();
     const resumed = new Set(this.cursors.keys());
-    // The subscription reports only the offsets that it has passed itself, and not those before its start (PC14).
-    const onKeys: OnKeys = (topic, keyIds) => {
-      const hasGained = hasGainedKeys(this.#keyIds.get(topic), keyIds);
-      this.#keyIds.set(topic, keyIds);
-      if (hasGained && resumed.has(topic)) this.#reportPassed(topic, "granted");
+    const observer: Observer = {
+      keys: (topic, keyIds) => this.#onKeys(topic, keyIds, resumed.has(topic)),
+      logStart: (partition, offset) => this.onLogStart?.(partition, offset),
+      missing: (topic) => this.#onMissing(topic),
+      retrying: (problem) => this.onRetry(problem),
     };
-    const options = { ...this.#options, [ON_KEYS]: onKeys };
+    const options = { ...this.#options, [OBSERVER]: observer };
     const loading = new Set(this.#topics);
     const start = this.cursors.size === 0 ? from : this.#resumedFrom(from);
     const subscription = this.client.subscribe<Value>(
@@ -126,13 +131,12 @@ export abstract class RecordStore<Value, View> {
           this.onStart?.(started);
         },
         onCaughtUp: (topic) => {
-          const cursor = subscription.cursor(topic);
-          // The topic does not exist, and a new subscription cannot know that it once did.
-          if (cursor === null) this.#reportPassed(topic, "topic_recreated");
-          if (signal.aborted) return;
-          this.cursors.set(topic, cursor ?? "earliest");
+          this.cursors.set(topic, subscription.cursor(topic) ?? "earliest");
           if (this.confirm?.() === false) return;
-          if (loading.delete(topic) && loading.size === 0) this.update({ status: "caught-up" });
+          // Not earlier, because the backlog may have a newer record of an expired key.
+          this.dropExpired?.();
+          if (loading.delete(topic) && loading.size === 0)
+            this.update({ status: "caught-up", ...(this.#state.error === this.#retried && { error: null }) });
         },
         onReset: () => this.#restart(),
         onGap: (gap) => this.#report(gap),
@@ -140,12 +144,19 @@ export abstract class RecordStore<Value, View> {
       },
     );
     signal.addEventListener("abort", () => subscription.close());
+    this.#startProbes(observer, signal);
+  }
+
+  /** Shows why the store is still loading. */
+  onRetry(problem: Problem): void {
+    if (this.#state.status === "loading") this.update({ error: (this.#retried = problem) });
   }
 
   reset(): void {
     this.#changes = activityOf(this.client).changes;
     this.cursors.clear();
     this.#keyIds.clear();
+    this.#unverified = undefined;
     this.clear();
     this.update(LOADING);
   }
@@ -157,6 +168,51 @@ export abstract class RecordStore<Value, View> {
     const isOther = user !== this.#changes.user || hasLostKeys;
     if (isOther) this.reset();
     return isOther;
+  }
+
+  /** The server reports a quiet partition's log start, or its missing leader, only to a new subscription (CS11). */
+  #startProbes({ logStart, retrying }: Observer, signal: AbortSignal): void {
+    let probe: Subscription | undefined;
+    const close = () => probe?.close();
+    const onStart = () => {
+      close();
+      this.dropExpired?.();
+    };
+    const observer: Observer = { isProbe: true, logStart, retrying, missing: close };
+    const options = { ...this.#options, from: "latest", onStart, onError: close, [OBSERVER]: observer };
+    const run = (isForLogStart: boolean) => {
+      stop();
+      if (this.#state.status === "loading" || (isForLogStart && this.#state.status === "caught-up"))
+        probe = this.client.subscribe(this.#topics, () => {}, options);
+      timer = setTimeout(run, PROBE_INTERVAL_MS, this.dropExpired !== undefined);
+    };
+    let timer = setTimeout(run, FIRST_PROBE_MS, false);
+    const stop = () => {
+      close();
+      clearTimeout(timer);
+    };
+    signal.addEventListener("abort", stop);
+  }
+
+  #onKeys(topic: string, keyIds: readonly string[] | undefined, isResumed: boolean): void {
+    const initial = this.#unverified;
+    this.#unverified = undefined;
+    if (initial && (hasGainedKeys(initial.keyIds, keyIds) || hasGainedKeys(keyIds, initial.keyIds)))
+      return this.#restart();
+    const hasGained = hasGainedKeys(this.#keyIds.get(topic), keyIds);
+    this.#keyIds.set(topic, keyIds);
+    // The subscription reports only the offsets that it has passed itself, and not those before its start (PC14).
+    if (hasGained && isResumed) this.#reportPassed(topic, "granted");
+  }
+
+  /** A topic in which the store has a position was deleted. */
+  #onMissing(topic: string): void {
+    const { signal } = this.#run;
+    if (!parseCursor(this.cursors.get(topic) ?? "")) return;
+    this.#reportPassed(topic, "topic_recreated");
+    if (signal.aborted) return;
+    this.cursors.set(topic, "earliest");
+    this.open();
   }
 
   #resume(): void {

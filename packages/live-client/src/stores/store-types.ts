@@ -1,5 +1,5 @@
 /** The public types of the stores. */
-import type { ConsumerRecord, Gap, Problem, SubscribeOptions } from "../browser-types.ts";
+import type { ConsumerRecord, Coverage, Gap, Problem, SubscribeOptions } from "../browser-types.ts";
 
 /** Owns the records of a subscription. Its functions need no `this`. */
 export interface Store<Snapshot> {
@@ -15,7 +15,7 @@ export interface Store<Snapshot> {
 export type StoreOptions = Pick<SubscribeOptions, "from" | "partitions" | "filter" | "onError">;
 
 /** The result of `history()` or `latest()`. */
-export interface Initial<Value = unknown> {
+export interface Initial<Value = unknown> extends Coverage {
   readonly records: readonly ConsumerRecord<Value>[];
   readonly cursor: string;
   readonly earlier?: string | null;
@@ -36,9 +36,9 @@ export interface FeedStoreOptions<Value = unknown> extends StoreOptions {
 export interface SubscriptionState {
   /** `caught-up`: the records that existed at the start have arrived. `error`: the subscription has ended. */
   readonly status: "loading" | "caught-up" | "error";
-  /** The latest range of records that could not be delivered. */
+  /** The latest range of records that could not be delivered. A latest store clears it when it has loaded again. */
   readonly gap: Gap | null;
-  /** Why the subscription ended, or why the last `loadEarlier()` failed. */
+  /** Why the subscription ended, why it is still loading, or why the last `loadEarlier()` failed. */
   readonly error: Problem | null;
 }
 

@@ -1,0 +1,23 @@
+/** What a result of `history()` or `latest()` covers, so that a store can tell whether it applies (CS10). */
+import type { LatestOptions } from "./browser-types.ts";
+import type { LatestStoreOptions } from "./stores/store-types.ts";
+
+export type SnapshotKind = "history" | "latest";
+
+export function scopeOf(kind: SnapshotKind, topic: string, { filter, partitions }: LatestOptions): string {
+  const sorted = partitions && [...partitions].sort((a, b) => a - b);
+  return JSON.stringify([kind, topic, filter?.key, filter?.keyPrefix ?? filter?.key_prefix, sorted]);
+}
+
+/** Removes an `initial` that covers something else. Throws a TypeError if it is invalid. */
+export function withMatchingInitial<Options extends LatestStoreOptions>(
+  kind: SnapshotKind,
+  topics: string | readonly string[],
+  options: Options,
+): Options {
+  const { initial } = options;
+  if (!initial) return options;
+  if (!initial.scope || typeof initial.cursor !== "string" || !Array.isArray(initial.records))
+    throw new TypeError(`initial has no cursor, records or scope; pass the whole, awaited result of ${kind}()`);
+  return initial.scope === scopeOf(kind, String(topics), options) ? options : { ...options, initial: undefined };
+}
