@@ -92,21 +92,19 @@ export class Subscriber {
     const subscription = (this.subscription = new RecordSubscription(
       { t: "sub", id: 1, topics: [TOPIC], credit: "auto", max_wait_ms: 0, ...this.#options, ...from },
       {
-        send: (text) => this.#receive(text),
+        send: (text) => (text.startsWith('{"t":"subbed"') ? this.#receiveStart(text) : this.#receive(text)),
         sendBoth: (first, second) => this.#receive(first, second),
         roomBytes: () => (this.isBlocked ? 0 : Infinity),
         ended: (_id, problem) => (this.problem = problem),
       },
       this.#context as RequestContext,
     ));
-    const { start } = JSON.parse(await subscription.open()) as { start: string };
-    if (subscription.closed) return this;
-    this.#receiveStart(parseCursor(start)!);
-    subscription.start();
+    await subscription.open();
     return this;
   }
 
-  #receiveStart(start: Cursor): void {
+  #receiveStart(subbed: string): void {
+    const start = parseCursor((JSON.parse(subbed) as { start: string }).start)!;
     this.start = mergeCursor(start, this.start === null ? new Map() : mergeCursor(zeros(this.cursor), this.start));
     this.cursor = start;
   }

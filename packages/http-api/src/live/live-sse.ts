@@ -11,7 +11,7 @@ import Type from "typebox";
 import { watchAccess } from "../access/access-watch.ts";
 import { SharedLimit } from "../access/shared-limit.ts";
 import { toProblem } from "../errors/to-problem.ts";
-import type { LiveViews, RingEntry } from "@vitrine/monitoring/live-state";
+import type { RingEntry } from "@vitrine/monitoring/live-state";
 import { snapBody, type ViewMessage, type ViewSink, viewQuery } from "@vitrine/monitoring/live-state";
 import { ProblemError, throwProblem } from "@vitrine/operations";
 import { afterCatchingUp, needsMetadata } from "../access/catching-up.ts";
@@ -212,7 +212,11 @@ function clusterEvents(request: FastifyRequest, reply: FastifyReply, parts: Part
   const type = negotiate(request.headers.accept, query.one("accept"), [JSON_TYPE, SSE, NDJSON]);
   const from = cursorOf(request, query);
   if (type === SSE || (type === NDJSON && follow)) {
-    followEvents(openStream(request, reply, parts, type), { from, type, views: request.live });
+    const stream = openStream(request, reply, parts, type);
+    const sink = type === SSE ? sseSink(stream, "") : linesSink(stream);
+    const subscription = request.live.subscribe({ view: { kind: "events" }, from, sink });
+    stream.gone.addEventListener("abort", () => subscription.close());
+    subscription.begin();
     return reply;
   }
   const { entries, next } = request.live.events(from, limit);
@@ -223,26 +227,18 @@ function clusterEvents(request: FastifyRequest, reply: FastifyReply, parts: Part
   );
 }
 
-/** Streams the `events` view. NDJSON omits the snapshot, so every line is an event or a gap. */
-function followEvents(
-  stream: StreamReply,
-  { views, from, type }: { readonly views: LiveViews; readonly from: string | undefined; readonly type: string },
-): void {
-  const write = (messages: readonly ViewMessage[]) => {
-    for (const message of messages) {
-      if (message.t === "event") stream.write(`{${message.body}}\n`);
-      else if (message.t === "gap") stream.write(`{"gap":{${message.body}}}\n`);
-    }
-  };
-  const lines: ViewSink = {
-    write,
+/** NDJSON omits the snapshot, so every line is an event or a gap. */
+function linesSink(stream: StreamReply): ViewSink {
+  return {
+    write(messages) {
+      for (const message of messages) {
+        if (message.t === "event") stream.write(`{${message.body}}\n`);
+        else if (message.t === "gap") stream.write(`{"gap":{${message.body}}}\n`);
+      }
+    },
     blocked: () => stream.bufferedBytes > BUFFER_MAX,
     failed: () => stream.end(),
   };
-  const sink = type === SSE ? sseSink(stream, "") : lines;
-  const subscription = views.subscribe({ view: { kind: "events" }, from, sink });
-  stream.gone.addEventListener("abort", () => subscription.close());
-  subscription.begin();
 }
 
 /** Includes the event's message, for reading in a terminal. */

@@ -8,7 +8,6 @@ import { everySecond } from "@vitrine/monitoring/live-state";
 // Imported for the `hide` field that it adds to a route's schema.
 import type {} from "@fastify/swagger";
 import type { FastifyInstance, FastifyRequest } from "fastify";
-import type { RawData } from "ws";
 import { actorOf } from "../access/caller.ts";
 import { SharedLimit } from "../access/shared-limit.ts";
 import { sendProblem } from "../errors/error-reply.ts";
@@ -137,15 +136,12 @@ export function serveSessions(
       wsHandler(socket, request) {
         releaseRequest(socket);
         const session = open(request, new SocketWriter(socket, request.socket, unsent), sockets.add(request.principal));
-        socket.on("message", (data, isBinary) => session.receive(isBinary ? null : parseMessage(textOf(data))));
+        socket.on("message", (data: Buffer, isBinary) =>
+          session.receive(isBinary ? null : parseMessage(data.toString())),
+        );
         socket.on("close", () => session.end());
       },
     });
-}
-
-function textOf(data: RawData): string {
-  if (Array.isArray(data)) return Buffer.concat(data).toString("utf8");
-  return (data instanceof ArrayBuffer ? Buffer.from(data) : data).toString("utf8");
 }
 
 function tokenCheck({ security }: HttpContext, request: FastifyRequest): SessionHost["authenticateToken"] {
@@ -176,7 +172,7 @@ function upgradeNeeded(): Problem {
 /** The `clock` frame has the server's time and the age of each node's data. It is the same for every principal. */
 function sendClock(sessions: ReadonlySet<Session>): void {
   let text: string | undefined;
-  for (const session of sessions)
-    if (session.watches)
-      session.sendShared((text ??= JSON.stringify({ t: "clock", ts: Date.now(), ages: session.ages() })));
+  const textOf = (live: SessionHost["live"]) =>
+    (text ??= JSON.stringify({ t: "clock", ts: Date.now(), ages: live.ages() }));
+  for (const session of sessions) session.sendClock(textOf);
 }

@@ -30,10 +30,11 @@ export class GroupMemberships {
   ): GroupMembership {
     // On an attached cluster, a membership uses the connections of the login that created it.
     const owner = JSON.stringify([principalText(principal), principal.loginId]);
-    const known = this.#find(owner, frame, resumed);
-    if (known !== undefined) {
-      this.#memberships.set(known, { owner, session });
-      return known;
+    for (const [membership, held] of this.#memberships) {
+      const mayResume = frame.member !== undefined || (held.session === resumed && membership.isParked);
+      if (!mayResume || held.owner !== owner || termsOf(membership.frame) !== termsOf(frame)) continue;
+      this.#memberships.set(membership, { owner, session });
+      return membership;
     }
     const release = this.#limit.take(principal);
     const created = new GroupMembership(engine, frame, () => {
@@ -47,27 +48,9 @@ export class GroupMemberships {
   closeAll(reason: string): Promise<void> {
     return leaveAll(this.#memberships.keys(), reason);
   }
-
-  #find(owner: string, frame: SubGroupFrame, resumed: string | undefined): GroupMembership | undefined {
-    for (const [membership, held] of this.#memberships) {
-      if (held.owner !== owner || !isSame(membership.frame, frame)) continue;
-      if (frame.member !== undefined || (held.session === resumed && membership.isParked)) return membership;
-    }
-    return undefined;
-  }
 }
 
-/** Whether one subscription can resume the other's membership. */
-function isSame(a: SubGroupFrame, b: SubGroupFrame): boolean {
-  const settings = (frame: SubGroupFrame) =>
-    JSON.stringify([
-      frame.group,
-      frame.member,
-      frame.assignor,
-      frame.commit,
-      frame.from,
-      frame.isolation,
-      [...frame.topics].sort(),
-    ]);
-  return settings(a) === settings(b);
+/** A subscription can resume another's membership only if these are equal. */
+function termsOf({ group, member, assignor, commit, from, isolation, topics }: SubGroupFrame): string {
+  return JSON.stringify([group, member, assignor, commit, from, isolation, topics.toSorted()]);
 }

@@ -2,24 +2,20 @@
  * A record subscription in a consumer group: one tail per topic over the assigned partitions, reopened as the
  * assignment changes.
  */
-import {
-  type AckFrame,
-  formatCursor,
-  formatPosition,
-  parseCursor,
-  type Problem,
-  type SubGroupFrame,
-} from "@vitrine/api";
+import { type AckFrame, formatCursor, parseCursor, type Problem, type SubGroupFrame } from "@vitrine/api";
 import { objectOf, ownValue, type Position, type TopicPartition } from "@vitrine/core";
 import { partitionId } from "@vitrine/kafka-client/group-member";
 import { groupFailure, byTopic, KafkaError } from "@vitrine/kafka-client";
 import type { OffsetToCommit, TopicPosition } from "@vitrine/kafka-client";
 import { problemOf, throwProblem } from "@vitrine/operations";
 import type { RequestContext } from "../options.ts";
+import { gapFields } from "../reader/event-fields.ts";
+import type { TailReader } from "../shared-tail/tail-reader.ts";
 import type { GroupListener, GroupMembership } from "./group-membership.ts";
 
 import { toProblem } from "../errors/to-problem.ts";
 import { RecordFlow, type RecordSocket } from "./record-flow.ts";
+import { frameHead, RecordPump } from "./record-pump.ts";
 import { invalidFrame } from "./subscription-problems.ts";
 
 const DEFAULT_GRACE_MS = 10_000;
@@ -28,7 +24,6 @@ export class GroupSubscription extends RecordFlow<SubGroupFrame> implements Grou
   readonly #membership: GroupMembership;
   /** For each topic, the partitions that its pump was opened with. */
   readonly #partitions = new Map<string, ReadonlySet<number>>();
-  #closed = false;
   /** Incremented on each assignment change, so that tails opened for an older assignment are closed. */
   #run = 0;
 
@@ -39,15 +34,14 @@ export class GroupSubscription extends RecordFlow<SubGroupFrame> implements Grou
 
   /** Confirms the subscription. The assignment follows asynchronously. */
   open(): void {
-    this.socket.send(JSON.stringify({ t: "subbed", id: this.id }));
+    this.#send("subbed", {});
     this.#membership.bind(this);
   }
 
   /** With `grace`, the member waits for the client to reconnect. Otherwise it leaves immediately. */
-  close(grace: boolean): void {
-    if (this.#closed) return;
-    this.#closed = true;
-    this.#closePumps();
+  override close(grace = false): void {
+    if (this.isClosed) return;
+    super.close();
     this.#membership.unbind(this, grace ? (this.frame.grace_ms ?? DEFAULT_GRACE_MS) : 0);
   }
 
@@ -83,16 +77,13 @@ export class GroupSubscription extends RecordFlow<SubGroupFrame> implements Grou
     void this.#read(positions);
   }
 
-  recreated({ topic, partition, next: { offset, epoch, topic: topicId } }: TopicPosition, from: Position): void {
-    this.#send("gap", {
-      ...(this.frame.topics.length > 1 && { topic }),
-      p: partition,
-      from: from.offset,
-      to: offset,
-      reason: "topic_recreated",
-      next: formatPosition(partition, { offset, epoch }),
-      topic_id: topicId,
-    });
+  moved(tail: TailReader, partition: number, next: Position): void {
+    this.#membership.sent({ topic: tail.topicName, partition, next: { topic: tail.topicId, ...next } });
+  }
+
+  recreated({ topic, partition, next: { topic: topicId, ...next } }: TopicPosition, from: Position): void {
+    const gap = { partition, from: from.offset, to: next.offset, reason: "topic_recreated", next } as const;
+    this.socket.send(`{"t":"gap",${frameHead(this.frame, topic)}${gapFields(gap, topicId!)}}`);
   }
 
   revoking(partitions: readonly TopicPartition[], generation: number, leftMs: number): void {
@@ -108,9 +99,8 @@ export class GroupSubscription extends RecordFlow<SubGroupFrame> implements Grou
   }
 
   ended(problem: Problem): void {
-    if (this.#closed) return;
-    this.#closed = true;
-    this.#closePumps();
+    if (this.isClosed) return;
+    super.close();
     this.socket.ended(this.id, problem);
   }
 
@@ -127,56 +117,27 @@ export class GroupSubscription extends RecordFlow<SubGroupFrame> implements Grou
       const partitions = this.#partitions.get(topic)!;
       const rows = wanted.get(topic) ?? [];
       if (rows.length === partitions.size && rows.every((at) => partitions.has(at.partition))) continue;
-      pump.close();
+      pump.tail.close();
       this.pumps.delete(topic);
     }
-    for (const [topic, rows] of wanted) {
-      if (this.pumps.has(topic)) continue;
-      try {
-        await this.#openPump(topic, rows, run);
-      } catch (error) {
-        if (run !== this.#run || this.#closed) return;
-        this.#fail(toProblem(error));
-        return;
+    try {
+      for (const [topic, rows] of wanted) {
+        if (this.pumps.has(topic)) continue;
+        const starts = new Map(rows.map((at) => [at.partition, at.next]));
+        // Without the key index, because a member commits the `next` of each partition's frames.
+        const { reader } = await this.openTail(
+          { topic, partitions: [...starts.keys()] },
+          { from: "cursor", positions: starts, otherwise: this.frame.from ?? "earliest" },
+        );
+        if (run !== this.#run || this.isClosed) return reader.close();
+        const pump = new RecordPump(reader, this);
+        this.pumps.set(topic, pump);
+        this.#partitions.set(topic, new Set(starts.keys()));
+        reader.start(pump);
       }
-      if (run !== this.#run) return;
+    } catch (error) {
+      if (run === this.#run) this.fail(toProblem(error));
     }
-  }
-
-  async #openPump(topic: string, rows: readonly TopicPosition[], run: number): Promise<void> {
-    // Without the key index, because a member commits the `next` of each partition's frames.
-    const { reader: tail } = await this.openTail(
-      { topic, partitions: rows.map((at) => at.partition) },
-      {
-        from: "cursor",
-        positions: new Map(rows.map((at) => [at.partition, at.next])),
-        otherwise: this.frame.from ?? "earliest",
-      },
-    );
-    if (run !== this.#run || this.#closed) {
-      tail.close();
-      return;
-    }
-    this.#partitions.set(topic, new Set(rows.map((at) => at.partition)));
-    const pump = this.addPump(topic, tail, {
-      maxRate: null,
-      moved: (partition, next) => this.#membership.sent({ topic, partition, next: { topic: tail.topicId, ...next } }),
-      failed: (problem) => this.#fail(problem),
-    });
-    pump.start();
-  }
-
-  /** Leaves the group after a read error, so that another member can take over the partitions. */
-  #fail(problem: Problem): void {
-    if (this.#closed) return;
-    this.close(false);
-    this.socket.ended(this.id, problem);
-  }
-
-  #closePumps(): void {
-    this.#run++;
-    for (const pump of this.pumps.values()) pump.close();
-    this.pumps.clear();
   }
 
   #positionsOf(next: NonNullable<AckFrame["next"]>): TopicPosition[] {
@@ -214,6 +175,6 @@ export class GroupSubscription extends RecordFlow<SubGroupFrame> implements Grou
   }
 
   #send(t: string, fields: Record<string, unknown>): void {
-    if (!this.#closed) this.socket.send(JSON.stringify({ t, id: this.id, ...fields }));
+    if (!this.isClosed) this.socket.send(JSON.stringify({ t, id: this.id, ...fields }));
   }
 }

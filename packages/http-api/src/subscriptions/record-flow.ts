@@ -1,9 +1,9 @@
-/** Flow control that record and group subscriptions share: one credit window over a pump for each topic. */
+/** What record and group subscriptions share: one credit window over a pump for each topic, and how they end. */
 import type { CreditFrame, Problem, SubGroupFrame, SubId, SubRecordsFrame } from "@vitrine/api";
 import type { TailStart } from "@vitrine/kafka-client";
 import type { RequestContext } from "../options.ts";
 import { type OpenedReader, type ReaderOptions, TailReader } from "../shared-tail/tail-reader.ts";
-import { type PumpHost, type PumpWindow, RecordPump } from "./record-pump.ts";
+import type { PumpWindow, RecordPump } from "./record-pump.ts";
 
 /** The socket as a record subscription sees it. */
 export interface RecordSocket {
@@ -32,6 +32,7 @@ export abstract class RecordFlow<Frame extends SubRecordsFrame | SubGroupFrame> 
   /** The remaining credit. With `auto` it is unlimited, and only socket backpressure applies. */
   readonly #credit: { records: number; bytes: number };
   #paused = false;
+  isClosed = false;
 
   constructor(frame: Frame, socket: RecordSocket, context: RequestContext) {
     const { id, credit = DEFAULT_CREDIT } = frame;
@@ -83,10 +84,15 @@ export abstract class RecordFlow<Frame extends SubRecordsFrame | SubGroupFrame> 
     return TailReader.open(this.context, { isolation, isGroupMember, ...sizes, ...options }, start);
   }
 
-  /** Adds the topic's pump, which is not started yet. */
-  addPump(topic: string, tail: TailReader, hooks: PumpHost) {
-    const pump = new RecordPump(tail, this, hooks);
-    this.pumps.set(topic, pump);
-    return pump;
+  close(): void {
+    this.isClosed = true;
+    for (const { tail } of this.pumps.values()) tail.close();
+  }
+
+  /** A group member also leaves, so that another member can take over its partitions. */
+  fail(problem: Problem): void {
+    if (this.isClosed) return;
+    this.close();
+    this.socket.ended(this.id, problem);
   }
 }

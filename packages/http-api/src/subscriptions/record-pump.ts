@@ -14,7 +14,7 @@ import { type RecordFilter, recordFilter } from "./record-filter.ts";
 import { Sampler } from "./sampler.ts";
 import { wireRecord } from "./wire-record.ts";
 
-/** The settings, credit window and socket that the pumps of a subscription share. */
+/** The subscription: the settings, credit window and socket that its pumps share. */
 export interface PumpWindow {
   readonly frame: SubRecordsFrame | SubGroupFrame;
   readonly context: RequestContext;
@@ -25,15 +25,10 @@ export interface PumpWindow {
   /** Sends `records` frames, and takes the records and the message's length off the window. */
   sendRecords(message: string, records: number, caughtUp: string | null): void;
   readonly socket: { send(text: string): void; roomBytes(): number };
-}
-
-export interface PumpHost {
-  /** Records per second in sample mode. */
-  readonly maxRate: number | null;
   /** Called before a frame is sent, with the position at which to resume after it. */
-  moved?(partition: number, next: Position): void;
+  moved?(tail: TailReader, partition: number, next: Position): void;
   /** Called when the tail fails permanently. */
-  failed(problem: Problem): void;
+  fail(problem: Problem): void;
 }
 
 /** The size limit of one message, which bounds how far a socket can exceed its buffer limit. */
@@ -75,7 +70,6 @@ const CAUGHT_UP_FRAMES = new LastResult<Positions, string>();
 export class RecordPump implements Transport {
   readonly tail: TailReader;
   readonly #window: PumpWindow;
-  readonly #host: PumpHost;
   readonly #sampler: Sampler | null;
   readonly #filter: RecordFilter | null;
   /** Null if values are not decoded. */
@@ -94,23 +88,18 @@ export class RecordPump implements Transport {
   /** Records are batched until then. */
   #dueMs = 0;
 
-  constructor(tail: TailReader, window: PumpWindow, host: PumpHost) {
+  constructor(tail: TailReader, window: PumpWindow) {
     this.tail = tail;
     this.#window = window;
-    this.#host = host;
-    this.#sampler = host.maxRate === null ? null : new Sampler(host.maxRate);
-    const { id, topics, filter, preview = Infinity, value_format: format, serdes } = window.frame;
+    const { mode, max_rate: maxRate }: Pick<SubRecordsFrame, "id" | "mode" | "max_rate"> = window.frame;
+    this.#sampler = mode === "sample" ? new Sampler(maxRate!) : null;
+    const { filter, preview = Infinity, value_format: format, serdes } = window.frame;
     const topic = tail.topicName;
     this.#filter = recordFilter(filter);
     this.#decoder = format === "schema" ? new RecordDecoder(window.context, topic, { serdes: serdesOf(serdes) }) : null;
     this.#previewBytes = preview;
     this.#maxWaitMs = window.frame.max_wait_ms ?? null;
-    const topicField = topics.length === 1 ? "" : `"topic":${JSON.stringify(topic)},`;
-    this.#variant = this.#head = `"id":${JSON.stringify(id)},${topicField}`;
-  }
-
-  start(): void {
-    this.tail.start(this);
+    this.#variant = this.#head = frameHead(window.frame, topic);
   }
 
   /** Later frames carry `gen`, the client's number for this seek. */
@@ -120,10 +109,6 @@ export class RecordPump implements Transport {
     this.#dueMs = 0;
     this.#decoded = null;
     this.tail.seek(start);
-  }
-
-  close(): void {
-    this.tail.close();
   }
 
   deliver(): void {
@@ -136,7 +121,7 @@ export class RecordPump implements Transport {
   }
 
   ended(problem: Problem | null): void {
-    if (problem !== null) this.#host.failed(problem);
+    if (problem !== null) this.#window.fail(problem);
   }
 
   #nextRecordFits(roomBytes: number): boolean {
@@ -209,7 +194,7 @@ export class RecordPump implements Transport {
     const list = isWhole && records[0] instanceof SharedRecord ? RECORD_LISTS.of(event, "", wholeList) : null;
     if (list === null || list.length > chars) return this.#buildFrame(event, this.#select(event, room, chars), chars);
     this.tail.take();
-    this.#host.moved?.(event.partition, event.next);
+    this.#window.moved?.(this.tail, event.partition, event.next);
     const frame = RECORDS_FRAMES.of(event, this.#variant, () => this.#recordsFrame(event, list, event.next));
     return { frame, records: records.length };
   }
@@ -265,7 +250,7 @@ export class RecordPump implements Transport {
     // If the filter removed all records, an empty frame occasionally advances the cursor, so that resuming does not
     // rescan them.
     if (texts.length === 0 && performance.now() - this.#lastSentMs < QUIET_MS) return { frame: null, records: 0 };
-    this.#host.moved?.(event.partition, next);
+    this.#window.moved?.(this.tail, event.partition, next);
     return { frame: this.#recordsFrame(event, texts.join(","), next), records: texts.length };
   }
 
@@ -281,8 +266,8 @@ export class RecordPump implements Transport {
   #sendOther(event: Exclude<TailEvent, RecordsEvent>): void {
     if (event.type === "caught-up") return this.#window.socket.send(this.#takeCaughtUp());
     this.tail.take();
-    if (event.type === "error") return this.#host.failed(problemOf(event.failure));
-    this.#host.moved?.(event.partition, event.next);
+    if (event.type === "error") return this.#window.fail(problemOf(event.failure));
+    this.#window.moved?.(this.tail, event.partition, event.next);
     this.#sendGap(event);
   }
 
@@ -294,6 +279,11 @@ export class RecordPump implements Transport {
       (positions) => `{"t":"caught_up",${this.#head}"next":"${CURSORS.of(positions, "", formatCursor)}"${this.#gen}}`,
     );
   }
+}
+
+/** The fields with which a frame names its subscription and topic. */
+export function frameHead({ id, topics }: PumpWindow["frame"], topic: string): string {
+  return `"id":${JSON.stringify(id)},${topics.length === 1 ? "" : `"topic":${JSON.stringify(topic)},`}`;
 }
 
 function recordText(record: LogRecord, previewBytes: number): string {

@@ -1,14 +1,14 @@
-import { type Problem, type SeekFrame, type SubRecordsFrame, WS_LIMITS, formatCursor } from "@vitrine/api";
-import { ownValue } from "@vitrine/core";
+import { type SeekFrame, type SubRecordsFrame, WS_LIMITS, formatCursor } from "@vitrine/api";
 import { Admin, EARLIEST, LATEST, type LogRecord, type TailStart } from "@vitrine/kafka-client";
-import { ProblemError, rejectRequest } from "@vitrine/operations";
+import { rejectRequest } from "@vitrine/operations";
 import { keyIdsOf, keyLimitOf } from "../access/key-limit.ts";
 import type { RequestContext } from "../options.ts";
 import type { LogBounds } from "../shared-tail/shared-tail.ts";
 import type { Positions } from "../reader/reader-state.ts";
 import { recordFilter } from "./record-filter.ts";
 import { RecordFlow, type RecordSocket } from "./record-flow.ts";
-import { badFromProblem, parseFrom } from "./tail-start.ts";
+import { RecordPump } from "./record-pump.ts";
+import { startsOf } from "./tail-start.ts";
 
 /** Log bounds are only for display, so a slow leader is left out. */
 const BOUNDS_MS = 1_000;
@@ -23,7 +23,6 @@ export class RecordSubscription extends RecordFlow<SubRecordsFrame> {
   /** Called once. */
   onClosed: (() => void) | null = null;
   #seek: SeekFrame | null = null;
-  #closed = false;
   #searches: AbortController | undefined;
 
   /** Throws a ProblemError if the frame is invalid. The tails are opened by `open`. */
@@ -36,8 +35,8 @@ export class RecordSubscription extends RecordFlow<SubRecordsFrame> {
     startsOf(frame.topics, frame.from);
   }
 
-  /** Opens the tails and returns the `subbed` frame. Delivery begins at `start`. Rejects with a `ProblemError`. */
-  async open(): Promise<string> {
+  /** Opens the tails, sends the `subbed` frame, and starts the delivery. Rejects with a `ProblemError`. */
+  async open(): Promise<void> {
     const starts = startsOf(this.frame.topics, this.frame.from);
     const opened = new Map<string, OpenedTopic>();
     try {
@@ -54,7 +53,8 @@ export class RecordSubscription extends RecordFlow<SubRecordsFrame> {
       const limit = keyLimitOf(this.context, "READ", topic);
       return limit === undefined ? [] : [[topic, keyIdsOf(limit)] as const];
     });
-    return JSON.stringify({
+    if (this.isClosed) return;
+    const subbed = {
       t: "subbed",
       id: this.id,
       start: this.#vectors((topic) => formatCursor(opened.get(topic)!.positions)),
@@ -62,11 +62,13 @@ export class RecordSubscription extends RecordFlow<SubRecordsFrame> {
       log_start: this.#vectors((topic) => bounds.get(topic)![0]!),
       topic_ids: Object.fromEntries(Array.from(this.pumps, ([topic, { tail }]) => [topic, tail.topicId])),
       ...(keyIds.length > 0 && { key_ids: Object.fromEntries(keyIds) }),
-    });
+    };
+    this.socket.send(JSON.stringify(subbed));
+    for (const pump of this.pumps.values()) pump.tail.start(pump);
   }
 
   async #openTopic(topic: string, start: TailStart): Promise<OpenedTopic> {
-    const { partitions, mode, max_rate: maxRate = null } = this.frame;
+    const { partitions } = this.frame;
     // With schemas, the filter also matches decoded keys, which the index does not have.
     const filter = this.frame.value_format === "schema" ? undefined : this.frame.filter;
     const hasHeader = filter?.header && recordFilter({ header: filter.header });
@@ -75,13 +77,11 @@ export class RecordSubscription extends RecordFlow<SubRecordsFrame> {
     const signal = start.from === "last" && { signal: (this.#searches ??= new AbortController()).signal };
     const options = { topic, filter, matches, ...signal, ...(partitions && { partitions }) };
     const { reader, bounds } = await this.openTail(options, start);
-    const pump = this.addPump(topic, reader, {
-      maxRate: mode === "sample" ? maxRate : null,
-      failed: (problem) => this.#fail(problem),
-    });
+    const pump = new RecordPump(reader, this);
+    this.pumps.set(topic, pump);
     // A seek may have arrived while the tail was being opened.
     if (this.#seek !== null) pump.seek(startsOf([topic], this.#seek.from).get(topic)!, this.#seek.gen);
-    if (this.#closed) this.close();
+    if (this.isClosed) this.close();
     return { positions: reader.positions(), bounds };
   }
 
@@ -91,14 +91,6 @@ export class RecordSubscription extends RecordFlow<SubRecordsFrame> {
     return this.frame.topics.length === 1 ? pairs[0]![1] : Object.fromEntries(pairs);
   }
 
-  start(): void {
-    for (const pump of this.pumps.values()) pump.start();
-  }
-
-  get closed(): boolean {
-    return this.#closed;
-  }
-
   /** Throws a `ProblemError` if `from` is invalid. */
   seek(frame: SeekFrame): void {
     const starts = startsOf(this.frame.topics, frame.from);
@@ -106,11 +98,10 @@ export class RecordSubscription extends RecordFlow<SubRecordsFrame> {
     for (const [topic, pump] of this.pumps) pump.seek(starts.get(topic)!, frame.gen);
   }
 
-  close(_grace = false): void {
-    if (!this.#closed) this.onClosed?.();
-    this.#closed = true;
+  override close(): void {
+    if (!this.isClosed) this.onClosed?.();
     this.#searches?.abort();
-    for (const pump of this.pumps.values()) pump.close();
+    super.close();
   }
 
   /** The log start or end offsets of the partitions, without epochs. Never rejects. */
@@ -125,12 +116,6 @@ export class RecordSubscription extends RecordFlow<SubRecordsFrame> {
     const known = [...(await new Admin(engine).listOffsets(topic, request))].filter(([, { offset }]) => offset >= 0);
     return formatCursor(new Map(known.map(([partition, { offset }]) => [partition, { offset, epoch: -1 }])));
   }
-
-  #fail(problem: Problem): void {
-    if (this.#closed) return;
-    this.close();
-    this.socket.ended(this.id, problem);
-  }
 }
 
 function checkPartitions(partitions: number): void {
@@ -139,16 +124,4 @@ function checkPartitions(partitions: number): void {
     `the subscription covers ${partitions} partitions, but the limit is ${WS_LIMITS.partitions}; select fewer ` +
     "topics or partitions";
   rejectRequest({ status: 422, slug: "too-many-partitions", title: "Too many partitions", detail });
-}
-
-/** Parses each topic's start position. Throws a `ProblemError` if one is invalid. */
-function startsOf(topics: readonly string[], from: SubRecordsFrame["from"]): Map<string, TailStart> {
-  const starts = new Map<string, TailStart>();
-  for (const topic of topics) {
-    const text = typeof from === "object" ? ownValue(from, topic) : from;
-    const start = parseFrom(text);
-    if (start === null) throw new ProblemError(badFromProblem(text ?? ""));
-    starts.set(topic, start);
-  }
-  return starts;
 }

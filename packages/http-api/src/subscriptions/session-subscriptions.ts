@@ -17,6 +17,7 @@ import {
 } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import type { Identity } from "@vitrine/http-server";
+import { throwProblem } from "@vitrine/operations";
 import { toProblem } from "../errors/to-problem.ts";
 import { readOnlyProblem } from "../access/read-only.ts";
 import type { SharedLimit } from "../access/shared-limit.ts";
@@ -25,7 +26,7 @@ import type { RequestContext } from "../options.ts";
 import { frameDenial } from "./frame-permissions.ts";
 import type { GroupMemberships } from "./group-memberships.ts";
 import { GroupSubscription } from "./group-subscription.ts";
-import type { RecordSocket } from "./record-flow.ts";
+import { RecordFlow, type RecordSocket } from "./record-flow.ts";
 import { RecordSubscription } from "./record-subscription.ts";
 import { badEventCursor, tooManySubs, unknownView, invalidFrame } from "./subscription-problems.ts";
 
@@ -59,9 +60,7 @@ export interface SessionConnection {
   close(code: number, reason: string): void;
 }
 
-type Subscription =
-  | { readonly kind: "view"; readonly view: ViewSubscription; readonly frame: SubViewFrame }
-  | { readonly kind: "records"; readonly records: RecordSubscription | GroupSubscription };
+type OpenView = { readonly view: ViewSubscription; readonly frame: SubViewFrame };
 
 /** Unsent bytes per socket at which record subscriptions pause, and at which views skip ticks. */
 export const RECORDS_BUFFER = 256 * 1024;
@@ -70,7 +69,7 @@ export const VIEWS_BUFFER = 1024 * 1024;
 export class SessionSubscriptions {
   readonly #connection: SessionConnection;
   readonly #host: SubscriptionHost;
-  readonly #subs = new Map<SubId, Subscription>();
+  readonly #subs = new Map<SubId, OpenView | RecordSubscription | GroupSubscription>();
   readonly #recordSocket: RecordSocket;
 
   constructor(connection: SessionConnection, host: SubscriptionHost) {
@@ -80,12 +79,8 @@ export class SessionSubscriptions {
       send: (text) => connection.send(text),
       sendBoth: (first, second) => connection.sendBoth(first, second),
       roomBytes: () => (connection.bufferedAmount > RECORDS_BUFFER ? 0 : connection.roomBytes),
-      ended: (id, problem) => {
-        // A revoked topic may look deleted to its tail before the next check of the permissions.
-        const denial = this.#denialOf(id);
-        this.#subs.delete(id);
-        connection.error(id, denial ?? withRequired(problem));
-      },
+      // A revoked topic may look deleted to its tail before the next check of the permissions.
+      ended: (id, problem) => this.#ended(id, this.#denialOf(id) ?? withRequired(problem)),
     };
   }
 
@@ -94,13 +89,13 @@ export class SessionSubscriptions {
   }
 
   get hasView(): boolean {
-    for (const sub of this.#subs.values()) if (sub.kind === "view") return true;
+    for (const sub of this.#subs.values()) if ("view" in sub) return true;
     return false;
   }
 
   /** The frames that opened the record subscriptions. */
   recordFrames(): (SubRecordsFrame | SubGroupFrame)[] {
-    return [...this.#subs.values()].flatMap((sub) => (sub.kind === "records" ? [sub.records.frame] : []));
+    return [...this.#subs.values()].flatMap((sub) => (sub instanceof RecordFlow ? [sub.frame] : []));
   }
 
   groupOf(id: SubId): string | undefined {
@@ -108,33 +103,25 @@ export class SessionSubscriptions {
     return records instanceof GroupSubscription ? records.frame.group : undefined;
   }
 
-  /** An invalid subscription gets an `error` frame. A duplicate id closes the socket. */
+  /** Throws a `ProblemError` for an invalid subscription. A duplicate id closes the socket. */
   subscribe(frame: SubRecordsFrame | SubViewFrame | SubGroupFrame): void {
     if (this.#subs.has(frame.id)) {
       this.#connection.close(CLOSE.duplicateId, `subscription ${String(frame.id).slice(0, 40)} already exists`);
       return;
     }
-    if (this.#subs.size >= WS_LIMITS.subs) {
-      this.#connection.error(frame.id, tooManySubs(WS_LIMITS.subs, "subscriptions"));
-      return;
-    }
+    if (this.#subs.size >= WS_LIMITS.subs) throwProblem(tooManySubs(WS_LIMITS.subs, "subscriptions"));
     if ("topics" in frame && !("group" in frame)) return this.#subscribeRecords(frame);
-    if (this.#subs.values().reduce((count, sub) => count + Number(!isPlain(sub)), 0) >= WS_LIMITS.views_and_groups)
-      this.#connection.error(frame.id, tooManySubs(WS_LIMITS.views_and_groups, "views and group members"));
-    else if ("view" in frame) this.#subscribeView(frame);
+    const count = this.#subs.values().reduce((sum, sub) => sum + Number(!(sub instanceof RecordSubscription)), 0);
+    if (count >= WS_LIMITS.views_and_groups)
+      throwProblem(tooManySubs(WS_LIMITS.views_and_groups, "views and group members"));
+    if ("view" in frame) this.#subscribeView(frame);
     else this.#subscribeGroup(frame);
   }
 
   #subscribeView(frame: SubViewFrame): void {
-    const view = parseView(frame.view);
-    if (view === null) {
-      this.#connection.error(frame.id, unknownView(frame.view));
-      return;
-    }
-    if (frame.from !== undefined && !this.#host.live.isEventCursor(frame.from)) {
-      this.#connection.error(frame.id, badEventCursor(frame.from));
-      return;
-    }
+    const view = parseView(frame.view) ?? throwProblem(unknownView(frame.view));
+    if (frame.from !== undefined && !this.#host.live.isEventCursor(frame.from))
+      throwProblem(badEventCursor(frame.from));
     const head = `"id":${JSON.stringify(frame.id)}`;
     const focused = view.kind === "partition" && this.#hasFastPartition();
     const subscription = this.#host.live.subscribe({
@@ -144,13 +131,10 @@ export class SessionSubscriptions {
       sink: {
         write: (messages) => this.#connection.send(viewText(head, messages)),
         blocked: () => this.#connection.bufferedAmount > VIEWS_BUFFER || this.#connection.roomBytes === 0,
-        failed: (error) => {
-          this.#subs.delete(frame.id);
-          this.#connection.error(frame.id, toProblem(error));
-        },
+        failed: (error) => this.#ended(frame.id, toProblem(error)),
       },
     });
-    this.#subs.set(frame.id, { kind: "view", view: subscription, frame });
+    this.#subs.set(frame.id, { view: subscription, frame });
     this.#connection.sendJson({ t: "subbed", id: frame.id, hz: subscription.hz });
     subscription.begin();
   }
@@ -158,26 +142,27 @@ export class SessionSubscriptions {
   /** Only one `partition:` view per connection may exceed 4 Hz. */
   #hasFastPartition(): boolean {
     for (const sub of this.#subs.values())
-      if (sub.kind === "view" && sub.frame.view.startsWith("partition:") && sub.view.hz > 4) return true;
+      if ("view" in sub && sub.frame.view.startsWith("partition:") && sub.view.hz > 4) return true;
     return false;
   }
 
   #subscribeRecords(frame: SubRecordsFrame): void {
     const records = new RecordSubscription(frame, this.#recordSocket, this.#host.context);
     records.onClosed = this.#host.subscriptions.take(this.#connection.identity.principal);
-    this.#subs.set(frame.id, { kind: "records", records });
-    void this.#openRecords(records);
+    this.#subs.set(frame.id, records);
+    records.open().catch((error: unknown) => {
+      // The client may have ended the subscription while it was opening.
+      if (this.#subs.get(frame.id) === records) this.#ended(frame.id, toProblem(error));
+    });
   }
 
   #subscribeGroup(frame: SubGroupFrame): void {
-    if (this.#host.engine.isReadOnly === true) {
-      this.#connection.error(frame.id, readOnlyProblem("joining a consumer group", "subscribe without a group"));
-      return;
-    }
+    if (this.#host.engine.isReadOnly === true)
+      throwProblem(readOnlyProblem("joining a consumer group", "subscribe without a group"));
     const caller = { principal: this.#connection.identity.principal, engine: this.#host.engine };
     const membership = this.#host.groups.take(caller, frame, this.#connection.id, this.#connection.resumed);
     const records = new GroupSubscription(frame, this.#recordSocket, this.#host.context, membership);
-    this.#subs.set(frame.id, { kind: "records", records });
+    this.#subs.set(frame.id, records);
     records.open();
   }
 
@@ -185,8 +170,7 @@ export class SessionSubscriptions {
     const records = this.#records(frame.id);
     if (records instanceof RecordSubscription) records.seek(frame);
     else if (records !== undefined)
-      this.#connection.error(
-        frame.id,
+      throwProblem(
         invalidFrame("a group member reads from the committed offsets: reset the group's offsets instead of seeking"),
       );
   }
@@ -195,36 +179,18 @@ export class SessionSubscriptions {
     const records = this.#records(frame.id);
     if (records instanceof GroupSubscription) records.ack(frame);
     else if (records !== undefined)
-      this.#connection.error(
-        frame.id,
-        invalidFrame("ack applies only to group subscriptions; other subscribers track their own cursor"),
-      );
+      throwProblem(invalidFrame("ack applies only to group subscriptions; other subscribers track their own cursor"));
   }
 
-  /** Never rejects. */
-  async #openRecords(records: RecordSubscription): Promise<void> {
-    try {
-      const subbed = await records.open();
-      if (records.closed) return;
-      this.#connection.send(subbed);
-      records.start();
-    } catch (error) {
-      // The subscription was closed while it was opening.
-      if (this.#records(records.id) !== records) return;
-      this.#subs.delete(records.id);
-      this.#connection.error(records.id, toProblem(error));
-    }
+  #ended(id: SubId, problem: Problem): void {
+    this.#subs.delete(id);
+    this.#connection.error(id, problem);
   }
 
   /** Without an id, this applies to all views. */
   pauseOrResume(what: "pause" | "resume", id: SubId | undefined): void {
-    const subs =
-      id === undefined ? [...this.#subs.values()].filter((sub) => sub.kind === "view") : [this.#subs.get(id)];
-    for (const sub of subs) {
-      const target = sub?.kind === "view" ? sub.view : sub?.records;
-      if (what === "pause") target?.pause();
-      else target?.resume();
-    }
+    const subs = id === undefined ? [...this.#subs.values()].filter((sub) => "view" in sub) : [this.#subs.get(id)];
+    for (const sub of subs) (sub instanceof RecordFlow ? sub : sub?.view)?.[what]();
   }
 
   credit(frame: CreditFrame): void {
@@ -233,7 +199,7 @@ export class SessionSubscriptions {
 
   /** Called when the socket has drained. */
   wake(): void {
-    for (const sub of this.#subs.values()) if (sub.kind === "records") sub.records.wake();
+    for (const sub of this.#subs.values()) if (sub instanceof RecordFlow) sub.wake();
   }
 
   /** Ends the subscriptions that the caller is no longer authorized for. */
@@ -248,7 +214,7 @@ export class SessionSubscriptions {
 
   #denialOf(id: SubId): Problem | null {
     const sub = this.#subs.get(id);
-    return sub ? frameDenial(this.#connection.identity, sub.kind === "view" ? sub.frame : sub.records.frame) : null;
+    return sub ? frameDenial(this.#connection.identity, sub.frame) : null;
   }
 
   /** Ends all subscriptions. With `grace`, group members wait a while for the client to reconnect. */
@@ -258,20 +224,16 @@ export class SessionSubscriptions {
 
   #records(id: SubId): RecordSubscription | GroupSubscription | undefined {
     const sub = this.#subs.get(id);
-    return sub?.kind === "records" ? sub.records : undefined;
+    return sub instanceof RecordFlow ? sub : undefined;
   }
 
   /** Ends a subscription, ignoring unknown ids. With `grace`, a group member waits for the client to reconnect. */
   drop(id: SubId, grace = false): void {
     const sub = this.#subs.get(id);
     this.#subs.delete(id);
-    if (sub?.kind === "view") sub.view.close();
-    else sub?.records.close(grace);
+    if (sub instanceof RecordFlow) sub.close(grace);
+    else sub?.view.close();
   }
-}
-
-function isPlain(sub: Subscription): boolean {
-  return sub.kind === "records" && sub.records instanceof RecordSubscription;
 }
 
 /** A partition's leader may apply an ACL change before this process does, and its denial names no operation. */

@@ -76,7 +76,7 @@ export class Session implements SessionConnection {
   /** Created when the connection first meets a fault rule. */
   #faults: FrameFaults | undefined;
   #ready = false;
-  #resumed: string | undefined;
+  resumed: string | undefined;
   #ended = false;
   #missedPings = 0;
   /** Rate-limited frames received in the second that began at `#windowMs`. */
@@ -95,10 +95,6 @@ export class Session implements SessionConnection {
     writer.onDrain(() => this.#subs.wake());
   }
 
-  get resumed(): string | undefined {
-    return this.#resumed;
-  }
-
   get identity(): Identity {
     return this.#access.identity;
   }
@@ -115,18 +111,9 @@ export class Session implements SessionConnection {
     return this.#writer.roomBytes;
   }
 
-  /** Only sessions with a view subscription receive `clock` frames. */
-  get watches(): boolean {
-    return this.#subs.hasView;
-  }
-
-  ages(): Record<number, number> {
-    return this.#host.live.ages();
-  }
-
-  /** Sends a broadcast message, unless the socket's view buffer is full. */
-  sendShared(text: string): void {
-    if (this.#ready && this.bufferedAmount <= VIEWS_BUFFER) this.send(text);
+  /** Only sessions with a view subscription receive `clock` frames, and not while the socket's view buffer is full. */
+  sendClock(textOf: (live: SessionHost["live"]) => string): void {
+    if (this.#subs.hasView && this.bufferedAmount <= VIEWS_BUFFER) this.send(textOf(this.#host.live));
   }
 
   /** Sends `goodbye` and closes the connection. */
@@ -232,7 +219,7 @@ export class Session implements SessionConnection {
 
   #welcome(resume: string | undefined): void {
     this.#ready = true;
-    this.#resumed = resume;
+    this.resumed = resume;
     clearTimeout(this.#timer);
     this.#timer = setInterval(() => this.#ping(), this.#host.timing.pingMs);
     const { frame, subs, partitions, messages_per_second } = WS_LIMITS;

@@ -1,28 +1,25 @@
-import { httpProblem, parseCursor, type Problem } from "@vitrine/api";
+import { parseCursor, type SubRecordsFrame } from "@vitrine/api";
+import { ownValue } from "@vitrine/core";
 import type { TailStart } from "@vitrine/kafka-client";
+import { rejectRequest } from "@vitrine/operations";
 import { parseDateMs, timeAgoMs } from "../http/parse-date.ts";
 
-/** Parses a subscription's `from`: a cursor, earliest, latest, -N, a time or a duration. Null if it is invalid. */
-export function parseFrom(text: string | undefined): TailStart | null {
-  if (text === undefined || text === "latest") return { from: "latest" };
-  if (text === "earliest") return { from: "earliest" };
+/** Parses each topic's start position. Throws a `ProblemError` if one is invalid. */
+export function startsOf(topics: readonly string[], from: SubRecordsFrame["from"]): Map<string, TailStart> {
+  return new Map(topics.map((topic) => [topic, parseFrom(typeof from === "object" ? ownValue(from, topic) : from)]));
+}
+
+/** A cursor, earliest, latest, -N, a time or a duration. */
+function parseFrom(text = "latest"): TailStart {
+  if (text === "earliest" || text === "latest") return { from: text };
   const last = /^-(\d{1,9})$/.exec(text);
   if (last) return { from: "last", count: Number(last[1]) };
   const positions = parseCursor(text);
   if (positions !== null) return { from: "cursor", positions, otherwise: "earliest" };
-  const timestampMs = /^\d{1,15}$/.test(text) ? Number(text) : (timeAgoMs(text) ?? isoTime(text));
-  return timestampMs === null ? null : { from: "timestamp", timestampMs };
-}
-
-function isoTime(text: string): number | null {
-  if (!/^\d{4}-\d\d-\d\d/.test(text)) return null;
-  const ms = parseDateMs(text);
-  return Number.isNaN(ms) ? null : ms;
-}
-
-/** The problem for a `from` that `parseFrom` cannot read. */
-export function badFromProblem(text: string): Problem {
-  return httpProblem({
+  const dateMs = /^\d{4}-\d\d-\d\d/.test(text) ? parseDateMs(text) : NaN;
+  const timestampMs = /^\d{1,15}$/.test(text) ? Number(text) : (timeAgoMs(text) ?? dateMs);
+  if (!Number.isNaN(timestampMs)) return { from: "timestamp", timestampMs };
+  return rejectRequest({
     status: 422,
     slug: "invalid-cursor",
     title: "Invalid position",
