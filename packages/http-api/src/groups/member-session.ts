@@ -22,6 +22,7 @@ import {
 import { asOffsets } from "@vitrine/operations";
 import { hasExpired, watchAccess } from "../access/access-watch.ts";
 import { topicsDenial } from "../access/permissions.ts";
+import type { ReadOptions } from "../read/read-options.ts";
 import { HostedMember } from "./hosted-member.ts";
 import { type MemberIdentity, notCommitted } from "./member-identity.ts";
 
@@ -32,11 +33,7 @@ interface SessionNames {
   readonly servedBy: string;
 }
 
-interface PollOptions {
-  readonly limit: number;
-  readonly bytes: number;
-  readonly waitMs: number;
-  readonly isolation: "committed" | "uncommitted";
+interface PollOptions extends Pick<ReadOptions, "limit" | "bytes" | "waitMs" | "isolation"> {
   /** The client has disconnected, or the server is closing. */
   readonly signal: AbortSignal;
 }
@@ -63,7 +60,7 @@ export class MemberSession extends HostedMember {
   readonly names: SessionNames;
   readonly #forget: (reason: string) => void;
   readonly #from: "earliest" | "latest";
-  #topics: readonly string[];
+  topics: readonly string[];
   /** Aborted and replaced when the assignment or the state changes, or a new poll takes over. */
   #changed = new AbortController();
   /** For the next response, by reason and partition. */
@@ -77,7 +74,7 @@ export class MemberSession extends HostedMember {
     super(engine, { ...body, group: names.group });
     this.names = names;
     this.#forget = forget;
-    this.#topics = body.topics;
+    this.topics = body.topics;
     this.#from = body.from ?? "earliest";
     this.join(body.topics);
   }
@@ -102,10 +99,6 @@ export class MemberSession extends HostedMember {
     return this.isStable && (this.#from === "earliest" || this.consumer.assignment().every((at) => at.position));
   }
 
-  get topics(): readonly string[] {
-    return this.#topics;
-  }
-
   get assigned(): Record<string, number[]> {
     return byTopic(this.consumer.assignment());
   }
@@ -114,8 +107,8 @@ export class MemberSession extends HostedMember {
   subscribe(topics: readonly string[]): void {
     this.keepAlive();
     if (!this.commitsDelivered) this.#rewind();
-    if (topics.toSorted().join() === this.#topics.toSorted().join()) return;
-    this.#topics = topics;
+    if (topics.toSorted().join() === this.topics.toSorted().join()) return;
+    this.topics = topics;
     this.join(topics);
   }
 
@@ -144,7 +137,7 @@ export class MemberSession extends HostedMember {
     this.#stopWatching = watchAccess(identity, {
       onInvalid: (problem) => leaveFor(hasExpired(identity) ? null : problem),
       onPermissionsChanged: () =>
-        leaveFor(denialOf(identity, "READ", "GROUP", this.names.group) ?? topicsDenial(identity, "READ", this.#topics)),
+        leaveFor(denialOf(identity, "READ", "GROUP", this.names.group) ?? topicsDenial(identity, "READ", this.topics)),
     });
   }
 

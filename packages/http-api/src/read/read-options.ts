@@ -9,6 +9,7 @@ import { DURATION, querySchema, rejectParameter } from "../http/query.ts";
 import type { TailStart } from "@vitrine/kafka-client";
 import { rejectRequest } from "@vitrine/operations";
 import { durationMs, parseDateMs, timeAgoMs } from "../http/parse-date.ts";
+import { cursorAt } from "../reader/reader-state.ts";
 import type { KeyFilter } from "../shared-tail/state/key-index.ts";
 import { VALUE_FORMATS } from "./format.ts";
 import type { ValueFormat } from "./format.ts";
@@ -116,7 +117,9 @@ export function readOptions(
   },
 ): ReadOptions {
   const { topic } = context;
-  const partitions = partitionsOf(topic, context.partition, query.partitions);
+  if (context.partition !== null && query.partitions !== undefined)
+    rejectParameter("?partitions", "cannot be used when the path specifies a partition");
+  const partitions = listedPartitions(topic, context.partition?.toString() ?? query.partitions);
   const start = startOf(query, context, partitions);
   return {
     partitions,
@@ -124,17 +127,21 @@ export function readOptions(
     start,
     strict: query.clamp !== true,
     until: query.until ?? null,
-    limit: query.limit ?? LIMIT_DEFAULT,
-    bytes: query.max_bytes ?? BYTES_DEFAULT,
-    waitMs: Math.min(
-      WAIT_MS_MAX,
-      (query.wait === undefined ? preferredWait(context.prefer) : durationMs(query.wait)) ?? 0,
-    ),
-    isolation: query.isolation === "uncommitted" ? "uncommitted" : "committed",
-    format: (query.value_format ?? "auto") as ValueFormat,
+    ...pollOptions(query, preferredWait(context.prefer) ?? 0),
     serdes: serdesOf(query),
     filter: { key: query.key, key_prefix: query.key_prefix },
   };
+}
+
+/** The parameters that reads share with the requests of group members. */
+export function pollOptions(query: ReadQuery, defaultWaitMs = 0) {
+  return {
+    limit: query.limit ?? LIMIT_DEFAULT,
+    bytes: query.max_bytes ?? BYTES_DEFAULT,
+    waitMs: Math.min(WAIT_MS_MAX, query.wait === undefined ? defaultWaitMs : (durationMs(query.wait) ?? 0)),
+    isolation: query.isolation === "uncommitted" ? "uncommitted" : "committed",
+    format: (query.value_format ?? "auto") as ValueFormat,
+  } as const;
 }
 
 /** Finds the topic of a read, and waits briefly for partitions that the request names and that may be new. */
@@ -144,15 +151,6 @@ export async function findTopicToRead(
 ): Promise<TopicInfo> {
   const listed = "partitions" in query ? String(query.partitions).split(",").map(Number) : [];
   return awaitPartitions(engine, await findTopic(engine, params.topic), [params.partition, ...listed]);
-}
-
-function partitionsOf(topic: TopicInfo, partition: number | null, listed: string | undefined): readonly number[] {
-  if (partition !== null) {
-    if (listed !== undefined) rejectParameter("?partitions", "cannot be used when the path specifies a partition");
-    if (topic.partitions[partition] === undefined) fail(noPartition(topic, partition));
-    return [partition];
-  }
-  return listedPartitions(topic, listed);
 }
 
 /** The partitions in `?partitions=`, or all of them. */
@@ -191,11 +189,7 @@ function startOf(
   const number = Number(offset);
   if (!Number.isSafeInteger(number)) rejectParameter("?offset", "exceeds 2^53");
   if (offset.startsWith("-")) return { from: "last", count: -number };
-  return {
-    from: "cursor",
-    positions: new Map(partitions.map((partition) => [partition, { offset: number, epoch: -1 }])),
-    otherwise: "earliest",
-  };
+  return cursorAt(new Map(partitions.map((partition) => [partition, { offset: number, epoch: -1 }])));
 }
 
 export function timeParameter(pointer: string, text: string): number {
@@ -230,7 +224,7 @@ function cursorStart(
   const wanted = new Set(partitions);
   const positions = new Map([...cursor].filter(([partition]) => wanted.has(partition)));
   // Partitions missing from the cursor were added later or never read, so they start at the earliest offset.
-  return { from: "cursor", positions, otherwise: "earliest" };
+  return cursorAt(positions);
 }
 
 export function preferredWait(prefer: string | undefined): number | null {

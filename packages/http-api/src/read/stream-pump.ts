@@ -6,7 +6,7 @@ import type { RecordsEvent } from "../reader/reader-state.ts";
 import type { RecordDecoder } from "../schemas/decoded-records.ts";
 import type { TailReader, Transport } from "../shared-tail/tail-reader.ts";
 
-interface StreamFormat {
+export interface StreamFormat {
   /** Null if values are not decoded. */
   readonly decoder: RecordDecoder | null;
   /** Each record is an event of its own, so that a reader can resume after any. */

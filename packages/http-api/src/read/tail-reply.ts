@@ -12,7 +12,7 @@ import { RecordDecoder } from "../schemas/decoded-records.ts";
 import { LastResult } from "../shared-tail/last-result.ts";
 import { encodeOnce, isShared } from "../shared-tail/state/shared-record.ts";
 import { TailReader } from "../shared-tail/tail-reader.ts";
-import { StreamPump } from "./stream-pump.ts";
+import { type StreamFormat, StreamPump } from "./stream-pump.ts";
 import { valueLines, type ValueFormat } from "./format.ts";
 import { pieceOf } from "./json-bytes.ts";
 import { putWireRecord, outputFor, readRecord, sharedLines, wireLines, wireRecord } from "./record-json.ts";
@@ -23,11 +23,18 @@ import type { LogRecord, TailEvent } from "@vitrine/kafka-client";
 import { problemOf } from "@vitrine/operations";
 import { errorLine, StreamReply } from "../http/stream-reply.ts";
 
-interface Exchange {
-  readonly request: FastifyRequest;
-  readonly reply: FastifyReply;
+interface TailRequest {
+  readonly request: FastifyRequest<{ Querystring: ReadQuery }>;
+  readonly topic: TopicInfo;
+  readonly options: ReadOptions;
+  readonly path: "records" | "values";
+  /** The negotiated media type. */
+  readonly type: string;
 }
 
+type Encoding = Omit<StreamFormat, "decoder">;
+
+const NDJSON = "application/x-ndjson";
 /** Keeps proxies from closing a quiet stream. */
 const COMMENT_MS = 15_000;
 /** A stalled client retains up to three fetches: one buffered and two being written. */
@@ -41,16 +48,27 @@ const ID_CHARS_MAX = 7_500;
 const SSE_RECORDS = new LastResult<RecordsEvent, string | Uint8Array>();
 const SSE_IDS = new LastResult<Positions, string>();
 
+/** Resolves when the response has ended. */
+export async function followTail(context: RequestContext, reply: FastifyReply, read: TailRequest): Promise<void> {
+  const { whole, partitions, isolation, filter, start, format, serdes } = read.options;
+  const topic = read.topic.name;
+  const isSse = read.type === "text/event-stream";
+  const isBare = read.path === "values";
+  const terms = { topic, isolation, filter, fetchBytes: FETCH_BYTES, isLimited: true, ...(!whole && { partitions }) };
+  const resetsPastEnd = isSse && isEventSource(read.request);
+  const { reader: tail } = await TailReader.open(context, { ...terms, resetsPastEnd }, start);
+  // A stream of raw values cannot report a gap in its body.
+  if (isBare && earlierPositions(tail, start).size > 0) reply.header("vitrine-gap", "topic_recreated");
+  const linesType = isBare && read.type !== NDJSON ? "text/plain; charset=utf-8" : NDJSON;
+  const out = new StreamReply(read.request, reply, isSse ? read.type : linesType);
+  const encoding = isSse ? startSse(out, read, tail) : (isBare ? startValues : startNdjson)(out, read);
+  const decoder = format === "schema" ? new RecordDecoder(context, topic, { serdes }) : null;
+  return new StreamPump(tail, out, { decoder, ...encoding }).run();
+}
+
 /** Server-sent events: `records` or unnamed ones, with the whole cursor as id, `gap`, `caught_up`, `error`. */
-export async function followSse(
-  context: RequestContext,
-  exchange: Exchange,
-  topic: TopicInfo,
-  options: ReadOptions,
-  { ids: withIds = true, events }: Pick<ReadQuery, "ids" | "events">,
-): Promise<void> {
-  const tail = await open(context, topic, options, isEventSource(exchange.request));
-  const out = new StreamReply(exchange.request, exchange.reply, "text/event-stream");
+function startSse(out: StreamReply, { request, topic, options }: TailRequest, tail: TailReader): Encoding {
+  const { ids: withIds = true, events } = request.query;
   out.endIfRevoked(sseError);
   out.write(`: connected\nretry: ${RETRY_MS}\n\n`);
   if (withIds) {
@@ -59,13 +77,12 @@ export async function followSse(
     out.write(`id: ${idOf(tail.positions(), tail.topicId)}\nevent: subbed\ndata: ${JSON.stringify(subbed)}\n\n`);
   }
   // No later id would replace this one, so every reconnect would replay the topic.
-  if (!withIds && exchange.request.headers["last-event-id"] === FIRST_RECORD_ID) out.write("id:\n\n");
+  if (!withIds && request.headers["last-event-id"] === FIRST_RECORD_ID) out.write("id:\n\n");
   const comments = setInterval(() => out.write(": alive\n\n"), COMMENT_MS);
   out.gone.addEventListener("abort", () => clearInterval(comments));
   const { format } = options;
-  await new StreamPump(tail, out, {
+  return {
     splitsBatches: events === "unnamed",
-    decoder: decoderOf(context, topic, options),
     prefix: (event) => (withIds && event.type !== "error" ? `id: ${idOf(tail.positions(), tail.topicId)}\n` : ""),
     encode(event) {
       switch (event.type) {
@@ -80,7 +97,7 @@ export async function followSse(
           return sseError(problemOf(event.failure));
       }
     },
-  }).run();
+  };
 }
 
 /** Without a record, the event only advances the id, and the page does not see it. */
@@ -122,14 +139,7 @@ function idOf(positions: Positions, topicId: string): string {
 }
 
 /** One record per line; gaps and errors are lines of their own, with `gap` or `error` as their only member. */
-export async function followNdjson(
-  context: RequestContext,
-  exchange: Exchange,
-  topic: TopicInfo,
-  options: ReadOptions,
-): Promise<void> {
-  const tail = await open(context, topic, options);
-  const out = new StreamReply(exchange.request, exchange.reply, "application/x-ndjson");
+function startNdjson(out: StreamReply, { options }: TailRequest): Encoding {
   out.endIfRevoked(errorLine);
   const encode = (event: TailEvent) => {
     switch (event.type) {
@@ -146,44 +156,19 @@ export async function followNdjson(
         return errorLine(problemOf(event.failure));
     }
   };
-  await new StreamPump(tail, out, { decoder: decoderOf(context, topic, options), encode }).run();
+  return { encode };
 }
 
 /** Streams raw values, like `tail -f`. */
-export async function followValues(
-  context: RequestContext,
-  exchange: Exchange,
-  topic: TopicInfo,
-  options: ReadOptions,
-  ndjson: boolean,
-): Promise<void> {
-  const tail = await open(context, topic, options);
-  // A stream of raw values cannot report a gap in its body.
-  if (earlierPositions(tail, options.start).size > 0) exchange.reply.header("vitrine-gap", "topic_recreated");
-  const out = new StreamReply(
-    exchange.request,
-    exchange.reply,
-    ndjson ? "application/x-ndjson" : "text/plain; charset=utf-8",
-  );
-  const { format } = options;
+function startValues(out: StreamReply, { type, options: { format } }: TailRequest): Encoding {
   const encodeValue = (record: LogRecord) => Buffer.from(valueNdjson([record], format)).toString();
   const encode = (event: TailEvent) => {
     // Bare values have no error format, and a normal end would look like success.
     if (event.type === "error") out.abort();
     if (event.type !== "records") return "";
-    if (!ndjson) return valueLines(event.records);
+    if (type !== NDJSON) return valueLines(event.records);
     if (!isShared(event.records)) return valueNdjson(event.records, format);
     return event.records.map((record) => encodeOnce(record, `value ${format}`, encodeValue)).join("");
   };
-  await new StreamPump(tail, out, { decoder: decoderOf(context, topic, options), encode }).run();
-}
-
-async function open(context: RequestContext, { name: topic }: TopicInfo, options: ReadOptions, resetsPastEnd = false) {
-  const { whole, partitions, isolation, filter, start } = options;
-  const terms = { topic, isolation, filter, fetchBytes: FETCH_BYTES, isLimited: true, ...(!whole && { partitions }) };
-  return (await TailReader.open(context, { ...terms, resetsPastEnd }, start)).reader;
-}
-
-function decoderOf(context: RequestContext, topic: TopicInfo, { format, serdes }: ReadOptions): RecordDecoder | null {
-  return format === "schema" ? new RecordDecoder(context, topic.name, { serdes }) : null;
+  return { encode };
 }

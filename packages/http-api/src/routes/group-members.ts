@@ -21,12 +21,11 @@ import type { MemberSession, PollResult } from "../groups/member-session.ts";
 import { describeAnyGroup } from "../groups/share-groups.ts";
 import { negotiate } from "../http/negotiation.ts";
 import type { HttpContext } from "../options.ts";
-import { durationMs } from "../http/parse-date.ts";
 import { DURATION, querySchema } from "../http/query.ts";
 import type { ValueFormat } from "../read/format.ts";
 import { readRecord, wireRecord } from "../read/record-json.ts";
 import { inFormat } from "../schemas/decoded-records.ts";
-import { BYTES_DEFAULT, LIMIT_DEFAULT, ReadQuery, WAIT_MS_MAX } from "../read/read-options.ts";
+import { pollOptions, ReadQuery } from "../read/read-options.ts";
 import type { TailGate } from "../read/tail-gate.ts";
 import { checkQuota } from "../access/quota.ts";
 import { COMPRESSIBLE } from "../http/compression.ts";
@@ -76,9 +75,9 @@ export function groupMemberRoutes(app: FastifyInstance, context: HttpContext, ga
       for (const topic of body.topics) await findTopic(request.engine, topic);
       const { session, created } = request.services.sessions.join(request.params.group, body);
       session.usedBy(request.identity);
-      const waitMs = request.query.wait === undefined ? JOIN_WAIT_MS : (durationMs(request.query.wait) ?? 0);
+      const { waitMs } = pollOptions(request.query, JOIN_WAIT_MS);
       const signal = gate.signalOf(reply);
-      await gate.count(reply, () => session.untilStable(Math.min(WAIT_MS_MAX, waitMs), signal));
+      await gate.count(reply, () => session.untilStable(waitMs, signal));
       throwIfRevoked(reply);
       const response = session.reply();
       return reply
@@ -115,20 +114,11 @@ export function groupMemberRoutes(app: FastifyInstance, context: HttpContext, ga
       const { query } = request;
       const session = await request.services.sessions.find(request.params.group, request.params.member);
       const type = negotiate(request.headers.accept, query.accept, RecordTypes);
-      const format = (query.value_format ?? "auto") as ValueFormat;
-      const waitMs = query.wait === undefined ? 0 : (durationMs(query.wait) ?? 0);
+      const { format, ...limits } = pollOptions(query);
       session.usedBy(request.identity);
       session.keepAlive();
       checkQuota(request.engine, reply, "fetch");
-      const polled = await gate.count(reply, () =>
-        session.poll({
-          limit: query.limit ?? LIMIT_DEFAULT,
-          bytes: query.max_bytes ?? BYTES_DEFAULT,
-          waitMs: Math.min(WAIT_MS_MAX, waitMs),
-          isolation: query.isolation === "uncommitted" ? "uncommitted" : "committed",
-          signal: gate.signalOf(reply),
-        }),
-      );
+      const polled = await gate.count(reply, () => session.poll({ ...limits, signal: gate.signalOf(reply) }));
       // Records that the member has taken must be delivered, or a later commit would skip them.
       if (polled.batches.length === 0) throwIfRevoked(reply);
       const batches = [];

@@ -32,14 +32,14 @@ import { readForCaller } from "../read/read-records.ts";
 import type { ReadResult } from "../read/read-records.ts";
 import { querySchema, rejectParameter } from "../http/query.ts";
 import { checkQuota } from "../access/quota.ts";
-import { followNdjson, followSse, followValues } from "../read/tail-reply.ts";
+import { followTail } from "../read/tail-reply.ts";
 import type { TailGate } from "../read/tail-gate.ts";
 import { isShared } from "../shared-tail/state/shared-record.ts";
 import { addRoute } from "./add-route.ts";
 import { recordsOfKey, RecordsQuery } from "./records-of-key.ts";
 import { ByMediaType, PartitionParams, TopicParams, bodies, replies } from "./schemas.ts";
 
-const ReadHeaders = { prefer: "prefer", resume: "last-event-id" } as const;
+const JSON_TYPE = "application/json; charset=utf-8";
 const RecordTypes = ["application/json", "application/x-ndjson", "text/event-stream"] as const;
 const ValueTypes = ["text/plain", "application/x-ndjson", "application/json", "application/octet-stream"] as const;
 
@@ -57,6 +57,7 @@ const ValuesReply = new ByMediaType({
   "application/octet-stream": Lines,
 });
 
+type ReadPath = "records" | "values";
 type ReadRequest = FastifyRequest<{ Params: { topic: string; partition?: number }; Querystring: ValuesReadQuery }>;
 
 export function recordRoutes(app: FastifyInstance, context: HttpContext, gate: TailGate): void {
@@ -74,7 +75,8 @@ export function recordRoutes(app: FastifyInstance, context: HttpContext, gate: T
       querystring: RecordsQuery,
       options: COMPRESSIBLE,
       response: replies({ 200: RecordsReply, 304: Type.Null() }, problems),
-      handler: (request, reply) => (isKeyLookup(request) ? keyed(gate, request, reply) : records(gate, request, reply)),
+      handler: (request, reply) =>
+        isKeyLookup(request) ? keyed(gate, request, reply) : serveRead(gate, request, reply, "records"),
     });
     addRoute(app, "GET", `${path}/values`, {
       tags: ["records"],
@@ -88,48 +90,34 @@ export function recordRoutes(app: FastifyInstance, context: HttpContext, gate: T
       querystring: ValuesReadQuery,
       options: COMPRESSIBLE,
       response: replies({ 200: ValuesReply, 304: Type.Null() }, problems),
-      handler: (request, reply) => values(gate, request, reply),
+      handler: (request, reply) => serveRead(gate, request, reply, "values"),
     });
   }
-  cursorInBody(app, context, {
-    path: "records",
-    operationId: "readRecordsFrom",
-    query: ReadQuery,
-    schema: RecordsReply,
-    read: (request, reply) => records(gate, request, reply),
-  });
-  cursorInBody(app, context, {
-    path: "values",
-    operationId: "readValuesFrom",
-    query: ValuesReadQuery,
-    schema: ValuesReply,
-    read: (request, reply) => values(gate, request, reply),
-  });
+  cursorInBody(app, context, gate, "records");
+  cursorInBody(app, context, gate, "values");
 }
 
 const CursorBody = strictObject({
   cursor: Type.String({ maxLength: 400_000, description: "`next` from an earlier response" }),
 });
 
-interface CursorRead {
-  readonly path: "records" | "values";
-  readonly operationId: string;
-  readonly query: typeof ReadQuery | typeof ValuesReadQuery;
-  readonly schema: ByMediaType;
-  read(request: ReadRequest, reply: FastifyReply): Promise<FastifyReply>;
-}
+const CURSOR_READS = {
+  records: { operationId: "readRecordsFrom", query: ReadQuery, schema: RecordsReply },
+  values: { operationId: "readValuesFrom", query: ValuesReadQuery, schema: ValuesReply },
+};
 
 /**
  * Adds a POST variant of a read route, because a cursor for hundreds of partitions exceeds the URL limits of servers
  * and proxies.
  */
-function cursorInBody(app: FastifyInstance, context: HttpContext, route: CursorRead): void {
+function cursorInBody(app: FastifyInstance, context: HttpContext, gate: TailGate, path: ReadPath): void {
+  const route = CURSOR_READS[path];
   const { offset: _offset, since: _since, timestamp: _timestamp, cursor: _cursor, ...rest } = route.query.properties;
-  addRoute(app, "POST", `/topics/:topic/${route.path}/read`, {
+  addRoute(app, "POST", `/topics/:topic/${path}/read`, {
     tags: ["records"],
     operationId: route.operationId,
     permission: onTopic("READ"),
-    summary: `Same as GET /topics/{topic}/${route.path}, for cursors that are too long for a URL`,
+    summary: `Same as GET /topics/{topic}/${path}, for cursors that are too long for a URL`,
     params: TopicParams,
     querystring: querySchema(rest),
     body: bodies({ "application/json": CursorBody }),
@@ -138,13 +126,13 @@ function cursorInBody(app: FastifyInstance, context: HttpContext, route: CursorR
     async handler(request, reply) {
       const { cursor } = await readJson(request.raw, CursorBody, { idleMs: context.limits.bufferedBodyIdleMs });
       Object.assign(request.query, { cursor });
-      return route.read(request, reply);
+      return serveRead(gate, request, reply, path);
     },
   });
 }
 
 function optionsOf(request: ReadRequest, topic: TopicInfo, fallback: "earliest" | "latest"): ReadOptions {
-  const header = (name: (typeof ReadHeaders)[keyof typeof ReadHeaders]) => {
+  const header = (name: string) => {
     const value = request.headers[name];
     return typeof value === "string" ? value : undefined;
   };
@@ -152,8 +140,8 @@ function optionsOf(request: ReadRequest, topic: TopicInfo, fallback: "earliest" 
     topic,
     partition: request.params.partition ?? null,
     fallback,
-    prefer: header(ReadHeaders.prefer),
-    resume: header(ReadHeaders.resume),
+    prefer: header("prefer"),
+    resume: header("last-event-id"),
   });
 }
 
@@ -175,25 +163,29 @@ async function resolveRead(
   return { topic, options: optionsOf(request, topic, fallback) };
 }
 
-async function records(gate: TailGate, request: ReadRequest, reply: FastifyReply) {
-  const { context } = request;
-  const known = await findTopicToRead(context.engine, request);
-  const type = negotiate(request.headers.accept, request.query.accept, RecordTypes);
-  if (type === "text/event-stream" || request.query.follow === true) {
-    rejectBoundedParameters(request.query);
-    const { topic, options } = await resolveRead(context, request, known, "latest");
-    if (type === "text/event-stream")
-      return gate.hold(reply, () => followSse(context, { request, reply }, topic, options, request.query));
-    return gate.hold(reply, () => followNdjson(context, { request, reply }, topic, options));
+async function serveRead(gate: TailGate, request: ReadRequest, reply: FastifyReply, path: ReadPath) {
+  const { context, query, headers } = request;
+  if (path === "values" && (query.accept ?? headers.accept) === "text/event-stream") {
+    const detail = "server-sent events cannot carry bare values exactly; use /records?events=unnamed";
+    rejectRequest({ status: 406, slug: "not-acceptable", title: "Not acceptable", detail });
   }
-  const { topic, options } = await resolveRead(context, request, known, "earliest");
+  const known = await findTopicToRead(context.engine, request);
+  const type = negotiate(headers.accept, query.accept, path === "values" ? ValueTypes : RecordTypes);
+  const isTail = type === "text/event-stream" || query.follow === true;
+  if (isTail) rejectBoundedParameters(query);
+  const { topic, options } = await resolveRead(context, request, known, isTail ? "latest" : "earliest");
+  if (isTail) return gate.hold(reply, () => followTail(context, reply, { request, topic, options, path, type }));
   checkQuota(context.engine, reply, "fetch");
   const result = await boundedRead(context, gate, reply, topic, options);
   resultHeaders(request, reply, topic, result);
-  if (cacheHeaders(reply, topic, options, result, `records-${type}-${options.format}`) && isNotModified(request, reply))
+  const form = query.raw === true || type === "application/octet-stream" ? "raw" : type;
+  if (cacheHeaders(reply, topic, options, result, `${path}-${form}-${options.format}`) && isNotModified(request, reply))
     return reply.code(304).send();
+  return (path === "values" ? sendValues : sendRecords)(reply, form, topic, result, options);
+}
+
+function sendRecords(reply: FastifyReply, type: string, topic: TopicInfo, result: ReadResult, { format }: ReadOptions) {
   if (type === "application/x-ndjson") {
-    const { format } = options;
     const lines = result.parts.map(({ records: found, partition }) =>
       isShared(found)
         ? Buffer.from(sharedLines(found, { format, partition }))
@@ -201,7 +193,8 @@ async function records(gate: TailGate, request: ReadRequest, reply: FastifyReply
     );
     return sendNdjson(reply, Buffer.concat(lines));
   }
-  return reply.type("application/json; charset=utf-8").send(readReply(topic, result, options));
+  const list = result.parts.flatMap((part) => part.records.map((record) => readRecord(record, part.partition, format)));
+  return reply.type(JSON_TYPE).send(`{"records":[${list.join(",")}],${trailingFields(topic, result)}}\n`);
 }
 
 /** In a read that goes forward from a position, or waits for records, `key` is a filter instead. */
@@ -227,42 +220,16 @@ async function keyed(
   return recordsOfKey(context, reply, { topic, partition, query, type, signal: gate.signalOf(reply) });
 }
 
-async function values(gate: TailGate, request: ReadRequest, reply: FastifyReply) {
-  if ((request.query.accept ?? request.headers.accept) === "text/event-stream") {
-    const detail = "server-sent events cannot carry bare values exactly; use /records?events=unnamed";
-    rejectRequest({ status: 406, slug: "not-acceptable", title: "Not acceptable", detail });
-  }
-  const { context } = request;
-  const known = await findTopicToRead(context.engine, request);
-  const type = negotiate(request.headers.accept, request.query.accept, ValueTypes);
-  if (request.query.follow === true) {
-    rejectBoundedParameters(request.query);
-    const { topic, options } = await resolveRead(context, request, known, "latest");
-    return gate.hold(reply, () =>
-      followValues(context, { request, reply }, topic, options, type === "application/x-ndjson"),
-    );
-  }
-  const { topic, options } = await resolveRead(context, request, known, "earliest");
-  checkQuota(context.engine, reply, "fetch");
-  const result = await boundedRead(context, gate, reply, topic, options);
-  resultHeaders(request, reply, topic, result);
-  const raw = request.query.raw === true || type === "application/octet-stream";
-  if (
-    cacheHeaders(reply, topic, options, result, `values-${raw ? "raw" : type}-${options.format}`) &&
-    isNotModified(request, reply)
-  )
-    return reply.code(304).send();
+function sendValues(reply: FastifyReply, type: string, topic: TopicInfo, result: ReadResult, options: ReadOptions) {
   const all = result.parts.flatMap((part) => part.records);
-  if (raw)
-    return reply.header("content-disposition", "attachment").type("application/octet-stream").send(valuesRaw(all));
   switch (type) {
+    case "raw":
+      return reply.header("content-disposition", "attachment").type("application/octet-stream").send(valuesRaw(all));
     case "application/x-ndjson":
       return sendNdjson(reply, valueNdjson(all, options.format));
     case "application/json": {
       const list = all.map((record) => (record.value === null ? "null" : valueText(record.value, options.format).json));
-      return reply
-        .type("application/json; charset=utf-8")
-        .send(`{"values":[${list.join(",")}],${trailingFields(topic, result)}}\n`);
+      return reply.type(JSON_TYPE).send(`{"values":[${list.join(",")}],${trailingFields(topic, result)}}\n`);
     }
     default:
       return reply.type("text/plain; charset=utf-8").send(valueLines(all));
@@ -290,13 +257,6 @@ async function boundedRead(
     records: [...(await inFormat(context, topic.name, options.format, part.records, options.serdes))],
   });
   return { ...result, parts: await Promise.all(result.parts.map(decode)) };
-}
-
-function readReply(topic: TopicInfo, result: ReadResult, options: ReadOptions): string {
-  const list = result.parts.flatMap((part) =>
-    part.records.map((record) => readRecord(record, part.partition, options.format)),
-  );
-  return `{"records":[${list.join(",")}],${trailingFields(topic, result)}}\n`;
 }
 
 function cursorText(topic: TopicInfo, result: ReadResult): string {
