@@ -33,6 +33,7 @@ const SHAPES: Readonly<Record<string, (stage: Stage) => Promise<readonly BenchRo
   change,
   "data-flow": dataFlow,
   overview,
+  idle,
 };
 
 export const consoleCost: Bench = {
@@ -180,6 +181,18 @@ async function writeManyTopics(cluster: RunningCluster, cleanup: AsyncDisposable
     clearInterval,
   );
   return { topics, groups };
+}
+
+async function idle({ cluster, open }: Stage): Promise<readonly BenchRow[]> {
+  const topics = ["orders", "payments", "shipments"];
+  for (const topic of topics) {
+    await createTopic(cluster, topic, { partitions: 6 });
+    await cluster.json(`/groups/${topic}-reader/offsets`, json("PUT", { [topic]: { 0: 0 } }));
+  }
+  const work = await (await open("")).mainThreadMsPerSecond(WATCHED_SECONDS);
+  return [
+    { shape: `${topics.length} idle topics and groups: Overview`, figures: { "main thread ms/s": rounded(work) } },
+  ];
 }
 
 async function overview({ cluster, page, open }: Stage): Promise<readonly BenchRow[]> {

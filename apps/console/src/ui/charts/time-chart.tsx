@@ -1,23 +1,13 @@
 import { Table2, TrendingUp } from "lucide-react";
 import type { ReactNode } from "react";
-import { memo, useState } from "react";
-import {
-  Area,
-  CartesianGrid,
-  ComposedChart,
-  Line,
-  ReferenceLine,
-  ResponsiveContainer,
-  Tooltip,
-  XAxis,
-  YAxis,
-} from "recharts";
+import { memo, useRef, useState } from "react";
 import { formatTime } from "../../format/time.ts";
 import { usePreference } from "../../prefs/preferences.ts";
 import { Button } from "../button.tsx";
+import { useWidth } from "../use-width.ts";
 import { secondTicks, secondTickText } from "./second-ticks.ts";
 import { summary } from "./series-summary.ts";
-import { TOOLTIP_STYLE } from "./tooltip-style.ts";
+import { seriesPaths, valueTicks } from "./series-paths.ts";
 
 /** The values of all series at one time. Null leaves a gap in the line. */
 export type Sample<Name extends string> = { readonly ts: number } & { readonly [N in Name]: number | null };
@@ -68,23 +58,10 @@ interface TimeChartProps<Name extends string> {
 }
 
 /** A line chart without animation, with a table view and a summary for screen readers. */
-export const TimeChart = memo(function TimeChart<Name extends string>({
-  chart,
-  samples,
-  marks: allMarks = [],
-  onMark,
-  shownMs = null,
-  endMs,
-}: TimeChartProps<Name>) {
+export const TimeChart = memo(function TimeChart<Name extends string>(props: TimeChartProps<Name>) {
+  const { chart, samples, shownMs = null } = props;
   const [asTable, setAsTable] = useState(false);
-  const zone = usePreference("zone");
-  const now = samples.at(-1);
-  const end = endMs ?? now?.ts ?? 0;
-  const current = shownMs === null ? now : samples.findLast(({ ts }) => ts <= shownMs);
-  const spanMs = chart.minutes * 60_000;
-  const marks = allMarks.filter(({ ts }) => ts >= end - spanMs && ts <= end);
-  const labelled = labelledMarks(marks, spanMs);
-  const ticks = valueTicks(chart, maxOf(chart, samples));
+  const current = samples.findLast(({ ts }) => ts <= (shownMs ?? Infinity));
   const description = chart.series
     .map(
       ({ name, label }) =>
@@ -129,116 +106,131 @@ export const TimeChart = memo(function TimeChart<Name extends string>({
       </header>
       <p className="sr-only">{`Last ${spanText(chart.minutes)}: ${description}.`}</p>
       <div className="h-[180px] px-2 pb-2">
-        {asTable ? (
-          <SampleTable chart={chart} samples={samples} />
-        ) : (
-          // Resizing is debounced, so clip the chart to keep it from widening the page.
-          <div aria-hidden className="h-full overflow-x-clip">
-            <ResponsiveContainer width="100%" height="100%" debounce={100}>
-              <ComposedChart
-                data={[...samples]}
-                margin={{
-                  top: allMarks.some(({ label }) => label !== undefined) ? 22 : 8,
-                  right: 22,
-                  bottom: 0,
-                  left: 0,
-                }}
-                accessibilityLayer={false}
-              >
-                <CartesianGrid vertical={false} stroke="var(--line)" />
-                <XAxis
-                  dataKey="ts"
-                  type="number"
-                  scale="time"
-                  domain={[end - spanMs, end]}
-                  allowDataOverflow
-                  ticks={ticksOf(chart.minutes).map((minute) => end - minute * 60_000)}
-                  tickFormatter={(ts: number) => (ts === end ? "now" : `-${spanText(Math.round((end - ts) / 60_000))}`)}
-                  tick={{ fontSize: 11, fill: "var(--ink-3)" }}
-                  stroke="var(--line-strong)"
-                  tickLine={false}
-                />
-                <YAxis
-                  width={62}
-                  allowDecimals={!chart.integer}
-                  domain={[0, ticks?.at(-1) ?? "auto"]}
-                  tickCount={4}
-                  {...(ticks === null ? {} : { ticks })}
-                  tickFormatter={chart.seconds === true ? secondTickText : chart.format}
-                  tick={{ fontSize: 11, fill: "var(--ink-3)" }}
-                  axisLine={false}
-                  tickLine={false}
-                />
-                <Tooltip
-                  isAnimationActive={false}
-                  labelFormatter={(ts) => formatTime(Number(ts), zone)}
-                  formatter={(value, name) => [
-                    chart.format(Number(value)),
-                    chart.series.find((series) => series.name === name)?.label ?? String(name),
-                  ]}
-                  {...TOOLTIP_STYLE}
-                />
-                {marks.map((mark) => (
-                  <ReferenceLine
-                    key={mark.ts}
-                    x={mark.ts}
-                    stroke={mark.isFailure === true ? "var(--g-red)" : "var(--g-muted)"}
-                    strokeDasharray="2 3"
-                    label={({ viewBox }: MarkLabel) => (
-                      <MarkSign mark={mark} hasLabel={labelled.has(mark)} viewBox={viewBox} onMark={onMark} />
-                    )}
-                  />
-                ))}
-                {shownMs !== null && <ReferenceLine x={shownMs} stroke="var(--accent)" strokeWidth={2} />}
-                {chart.series.map((series, at) =>
-                  at === 0 ? (
-                    <Area
-                      key={series.name}
-                      dataKey={series.name}
-                      stroke={series.colour}
-                      fill={series.colour}
-                      fillOpacity={0.1}
-                      strokeWidth={1.75}
-                      dot={false}
-                      activeDot={{ r: 3 }}
-                      isAnimationActive={false}
-                    />
-                  ) : (
-                    <Line
-                      key={series.name}
-                      dataKey={series.name}
-                      stroke={series.colour}
-                      strokeWidth={1.75}
-                      strokeDasharray={series.dash ?? ""}
-                      dot={false}
-                      activeDot={{ r: 3 }}
-                      isAnimationActive={false}
-                    />
-                  ),
-                )}
-              </ComposedChart>
-            </ResponsiveContainer>
-          </div>
-        )}
+        {asTable ? <SampleTable chart={chart} samples={samples} /> : <Plot {...props} />}
       </div>
     </section>
   );
 }) as <Name extends string>(props: TimeChartProps<Name>) => ReactNode;
 
-interface MarkLabel {
-  readonly viewBox?: { readonly x?: number; readonly y?: number } | undefined;
+const PLOT_PX = { left: 62, right: 22, baseline: 146 } as const;
+
+/** Plain SVG, because it is redrawn every second, which takes a chart library several times as long. */
+function Plot<Name extends string>(props: TimeChartProps<Name>) {
+  const { chart, samples, marks: allMarks = [], onMark, shownMs = null, endMs = samples.at(-1)?.ts ?? 0 } = props;
+  const ref = useRef<HTMLDivElement>(null);
+  const [pointerPx, setPointerPx] = useState<number | null>(null);
+  const zone = usePreference("zone");
+  const { left, baseline } = PLOT_PX;
+  const right = useWidth(ref, 480) - PLOT_PX.right;
+  const top = allMarks.some(({ label }) => label !== undefined) ? 22 : 8;
+  const spanMs = chart.minutes * 60_000;
+  const isInRange = ({ ts }: { ts: number }) => ts >= endMs - spanMs && ts <= endMs;
+  const [drawn, marks] = [samples.filter(isInRange), allMarks.filter(isInRange)];
+  const labelled = labelledMarks(marks, spanMs);
+  const ticks = (chart.seconds === true ? secondTicks : valueTicks)(maxOf(chart, drawn));
+  const x = (ts: number) => right - ((endMs - ts) / spanMs) * (right - left);
+  const y = (value: number) => baseline - (value / ticks.at(-1)!) * (baseline - top);
+  const vertical = (ts: number) => `M${x(ts)} ${top}V${baseline}`;
+  const pointed =
+    pointerPx === null
+      ? undefined
+      : drawn.toSorted((a, b) => Math.abs(x(a.ts) - pointerPx) - Math.abs(x(b.ts) - pointerPx))[0];
+  return (
+    <div
+      ref={ref}
+      aria-hidden
+      className="relative h-full"
+      onPointerMove={({ clientX, currentTarget }) => setPointerPx(clientX - currentTarget.getBoundingClientRect().left)}
+      onPointerLeave={() => setPointerPx(null)}
+    >
+      <svg className="absolute size-full" fontSize={11} fill="var(--ink-3)">
+        {ticks.map((tick) => (
+          <g key={tick} transform={`translate(0 ${Math.round(y(tick)) + 0.5})`}>
+            <path d={`M${left} 0H${right}`} stroke={tick === 0 ? "var(--line-strong)" : "var(--line)"} />
+            <text x={left - 8} y={4} textAnchor="end">
+              {chart.seconds === true ? secondTickText(tick) : chart.format(tick)}
+            </text>
+          </g>
+        ))}
+        {ticksOf(chart.minutes).map((minutes) => (
+          <text key={minutes} x={x(endMs - minutes * 60_000)} y={baseline + 18} textAnchor="middle">
+            {minutes === 0 ? "now" : `-${spanText(minutes)}`}
+          </text>
+        ))}
+        {chart.series.map(({ name, colour, dash }, at) => {
+          const { line, area } = seriesPaths(
+            drawn,
+            ({ ts }) => x(ts),
+            (sample) => sample[name],
+            y,
+          );
+          const value = pointed?.[name] ?? null;
+          return (
+            <g key={name} fill={colour} data-series={name}>
+              {at === 0 && <path d={area} fillOpacity={0.1} />}
+              <path
+                d={line}
+                fill="none"
+                stroke={colour}
+                strokeWidth={1.75}
+                strokeDasharray={dash}
+                strokeLinejoin="round"
+              />
+              {pointed && value !== null && <circle cx={x(pointed.ts)} cy={y(value)} r={3} />}
+            </g>
+          );
+        })}
+        {pointed && <path d={vertical(pointed.ts)} stroke="var(--line-strong)" />}
+        {shownMs !== null && isInRange({ ts: shownMs }) && (
+          <path d={vertical(shownMs)} stroke="var(--accent)" strokeWidth={2} />
+        )}
+        {marks.map((mark) => (
+          <g key={mark.ts}>
+            <path
+              d={vertical(mark.ts)}
+              stroke={mark.isFailure === true ? "var(--g-red)" : "var(--g-muted)"}
+              strokeDasharray="2 3"
+            />
+            <MarkSign mark={mark} hasLabel={labelled.has(mark)} x={x(mark.ts)} y={top} onMark={onMark} />
+          </g>
+        ))}
+      </svg>
+      {pointed && (
+        <div
+          data-testid="chart-tooltip"
+          className="pointer-events-none absolute top-6 z-10 rounded-md border border-line-strong bg-surface px-2.5 py-1.5 text-xs shadow-(--shadow) num"
+          style={
+            x(pointed.ts) > right / 2
+              ? { right: right + PLOT_PX.right - x(pointed.ts) + 10 }
+              : { left: x(pointed.ts) + 10 }
+          }
+        >
+          <p className="text-ink-3">{formatTime(pointed.ts, zone)}</p>
+          {chart.series.map(({ name, label, colour }) => (
+            <p key={name} className="flex items-center gap-1.5">
+              <span className="size-2 shrink-0 rounded-full" style={{ background: colour }} />
+              {label} <span className="ml-auto pl-2 font-medium">{valueText(chart, pointed[name])}</span>
+            </p>
+          ))}
+        </div>
+      )}
+    </div>
+  );
+}
+
+interface MarkSignProps {
+  mark: ChartMark;
+  hasLabel: boolean;
+  x: number;
+  y: number;
+  onMark: ((mark: ChartMark) => void) | undefined;
 }
 
 /** A marker's handle, which shows the event and opens the historical view. Screen readers use the Events page. */
-function MarkSign({
-  mark,
-  hasLabel,
-  viewBox,
-  onMark,
-}: MarkLabel & { mark: ChartMark; hasLabel: boolean; onMark: ((mark: ChartMark) => void) | undefined }) {
+function MarkSign({ mark, hasLabel, x, y, onMark }: MarkSignProps) {
   return (
     <g
-      transform={`translate(${viewBox?.x ?? 0} ${viewBox?.y ?? 0})`}
+      transform={`translate(${x} ${y})`}
       onClick={() => onMark?.(mark)}
       className={onMark && "cursor-pointer"}
       data-testid="chart-mark"
@@ -284,12 +276,6 @@ function ticksOf(minutes: number): readonly number[] {
 
 function spanText(minutes: number): string {
   return minutes < 120 ? `${minutes} min` : `${Math.round(minutes / 60)} h`;
-}
-
-/** null leaves them to the chart library, whose steps below 1 are finer than the labels, and would repeat them. */
-function valueTicks<Name extends string>(chart: ChartSpec<Name>, max: number): readonly number[] | null {
-  if (chart.seconds === true) return secondTicks(max);
-  return max > 0 && max < 1 ? [0, 1] : null;
 }
 
 function maxOf<Name extends string>({ series }: ChartSpec<Name>, samples: readonly Sample<Name>[]): number {
