@@ -41,6 +41,6 @@ test("one button generates traffic on an empty cluster, with a fast group and a 
   for (const group of ["demo-slow", "billing"])
     await expect(page.getByTestId(`picture-consumers-group:${group}`)).toContainText("stopped");
   expect((await cluster.fetch("/topics/demo-orders/records", { method: "DELETE" })).ok).toBe(true);
-  for (const group of ["demo-slow", "billing"])
-    await expect(page.getByTestId("problem-title").filter({ hasText: `Group ${group} lost` })).toBeVisible();
+  await expect(page.getByTestId("problem-title").filter({ hasText: "Group billing lost" })).toBeVisible();
+  expect(JSON.stringify(await cluster.json("/cluster/problems"))).not.toContain("demo-slow");
 });

@@ -15,6 +15,7 @@ import { ExpiredMembers } from "./expired-members.ts";
 import { brokerFacts, groupFacts, heldPartitions, rejectedWriters, requestedTopics } from "./live-facts.ts";
 import { Lookups } from "./lookups.ts";
 import { brokerFindings, unreachableCluster } from "./rules/broker-rules.ts";
+import { isDemoLeftover } from "./rules/demo-leftovers.ts";
 import { CLUSTER, everyViewer, type Finding, type LostRecords, NO_QUORUM } from "./rules/finding.ts";
 import { GroupRules } from "./rules/group-rules.ts";
 import { lossFindings } from "./rules/loss-rules.ts";
@@ -144,7 +145,8 @@ export class ProblemMonitor implements ProblemSource {
     const findings = live.errors.run("view", "the problems", () => [...this.#findings(nowMs)]) ?? [
       unknown("error", "The problems cannot be evaluated", "See the server's log, and report the error."),
     ];
-    const announcements = this.#tracker.update(findings, nowMs);
+    const reported = findings.filter((finding) => !isDemoLeftover(finding, live.groups));
+    const announcements = this.#tracker.update(reported, nowMs);
     const alarms = this.#tracker
       .listed()
       .flatMap(({ progress, severity }) =>

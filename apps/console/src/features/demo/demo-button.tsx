@@ -35,8 +35,8 @@ export function DemoButton() {
             <div className={choice}>
               <p>
                 This tab produces to the topic {trafficTopic}, and consumes it with the groups{" "}
-                {trafficGroups.join(" and ")}. One of them falls behind. Stop the traffic before you close or reload the
-                tab, or the groups are reported as stopped.
+                {trafficGroups.join(" and ")}. One of them falls behind. The traffic ends when you close or reload the
+                tab.
               </p>
               <TrafficButton onStart={close} />
             </div>

@@ -90,7 +90,7 @@ function DemoDialog({ names, exists, isRunning }: { names: DemoNames; exists: bo
           The connector writes about {ORDERS_PER_SECOND} orders per second and stops after {formatInteger(ORDERS_MAX)}.{" "}
           {exists && !isRunning && progress === null
             ? "This tab is not running the consumers. Resume starts them, and creates any missing stage."
-            : "The consumers run in this tab, so they fall behind when you close it."}
+            : "The consumers run in this tab, and pause when you close it."}
         </p>
         <h3 className="font-medium">Steps to {shown} it</h3>
         <ol className="flex flex-col gap-1.5" aria-live="polite">
