@@ -13,6 +13,7 @@ import { StripEnds } from "./strip-ends.tsx";
 import { StripGroups } from "./strip-groups.tsx";
 import { type Move, StripItemsList } from "./strip-items-list.tsx";
 import { type Look, lookOf } from "./strip-items.ts";
+import { StripReplicas } from "./strip-replicas.tsx";
 import type { TopicGroups } from "./use-group-positions.ts";
 import { useOnScreen } from "./use-on-screen.ts";
 import { useStrip } from "./use-strip.ts";
@@ -77,9 +78,8 @@ export function PartitionStrip(props: Props) {
     else void start();
     setTracing(!isTracing);
   };
-  // Group labels are level with the heading, or below it on a narrow screen, and need room for their connectors.
-  const hasGroups = props.groups.groups.length > 0;
-  const headingMargin = isNarrow ? hasGroups && "mb-3.5" : hasGroups ? "-mb-2.5" : "-mb-6";
+  // Group labels and their connectors need room between the heading and the records.
+  const headingMargin = props.groups.groups.length > 0 ? "mb-2.5" : "-mb-5";
   const name = `partition ${partition}`;
   return (
     <div
@@ -89,9 +89,12 @@ export function PartitionStrip(props: Props) {
       data-testid={`log-${partition}`}
       className="relative border-b border-line pt-2.5 pb-1 last:border-b-0"
     >
-      <div className={classNames("flex h-6 items-start gap-0.5", headingMargin)}>
-        <h3 className="mr-auto text-xs font-semibold">Partition {partition}</h3>
-        <div className="-mt-1 -mr-2 flex">
+      <div className={classNames("flex min-h-6 items-start", headingMargin)}>
+        <h3 className="shrink-0 pr-3 text-xs font-semibold" style={{ minWidth: endPx }}>
+          Partition {partition}
+        </h3>
+        <StripReplicas topic={topic} partition={partition} />
+        <div className="-mt-1 -mr-2 ml-auto flex">
           {anchor.kind === "latest" ? (
             drawn !== undefined &&
             drawn.layout.from > drawn.logStart && (
