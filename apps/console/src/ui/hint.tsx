@@ -5,7 +5,10 @@ import type { ReactNode } from "react";
 export function Hint({ text, children }: { text: ReactNode; children: ReactNode }) {
   return (
     <Tooltip.Root delayDuration={250}>
-      <Tooltip.Trigger asChild>{children}</Tooltip.Trigger>
+      {/* A dialog also returns the focus after a click, and the tooltip would then stay open. */}
+      <Tooltip.Trigger asChild onFocus={(event) => event.target.matches(":focus-visible") || event.preventDefault()}>
+        {children}
+      </Tooltip.Trigger>
       <Tooltip.Portal>
         <Tooltip.Content
           sideOffset={6}
