@@ -1,5 +1,5 @@
 import { expect, test } from "../../fixtures/browser/browser-cluster.ts";
-import { createTopic, json, produce } from "../../fixtures/cluster/topics.ts";
+import { createTopic, describeTopic, json, produce } from "../../fixtures/cluster/topics.ts";
 
 test("every state of a view is in its URL: a reload and a second tab show the same", async ({ ui }) => {
   const { page, cluster } = ui;
@@ -53,6 +53,9 @@ test("figures on Overview, Topics and Brokers are those of an independent read",
     under_replicated: number;
     controller: number;
   }>("/cluster");
+  const topics = (await cluster.json<{ data: { name: string }[] }>("/topics")).data;
+  const details = await Promise.all(topics.map(({ name }) => describeTopic(cluster, name)));
+  const own = details.flatMap(({ partitions }) => partitions);
   await ui.open("");
   await expect(page.getByTestId("indicator-brokers")).toContainText(
     `${overview.brokers_active} of ${overview.brokers}`,
@@ -61,7 +64,7 @@ test("figures on Overview, Topics and Brokers are those of an independent read",
   await expect(page.getByTestId("indicator-urp")).toHaveCount(Math.sign(overview.under_replicated));
   await expect(page.getByTestId("indicator-controller")).toContainText(String(overview.controller));
   await expect(page.getByTestId("verdict-text")).toContainText(
-    `all ${overview.brokers} brokers are online, ${overview.partitions} partitions are fully replicated`,
+    `all ${overview.brokers} brokers are online, ${own.length} partitions are fully replicated`,
     // "Healthy" precedes it, unless a group of another test lags.
     { ignoreCase: true },
   );
@@ -74,8 +77,12 @@ test("figures on Overview, Topics and Brokers are those of an independent read",
     data: { id: number; epoch: number; leaders: number; replicas: number; process: { pid: number } }[];
   }>("/brokers");
   for (const broker of data) {
-    await expect(page.getByTestId(`broker-${broker.id}-leaders`)).toHaveText(String(broker.leaders));
-    await expect(page.getByTestId(`broker-${broker.id}-replicas`)).toHaveText(String(broker.replicas));
+    await expect(page.getByTestId(`broker-${broker.id}-leaders`)).toHaveText(
+      String(own.filter(({ leader }) => leader === broker.id).length),
+    );
+    await expect(page.getByTestId(`broker-${broker.id}-replicas`)).toHaveText(
+      broker.replicas > own.length ? `${own.length} and ${broker.replicas - own.length} internal` : String(own.length),
+    );
     await expect(page.getByTestId(`broker-${broker.id}-epoch`)).toHaveText(broker.epoch.toLocaleString("en-US"));
     await expect(page.getByTestId(`broker-${broker.id}-pid`)).toHaveText(`pid ${broker.process.pid}`);
   }

@@ -122,6 +122,19 @@ describe("cluster health", () => {
     });
   });
 
+  test.each([
+    [[1, 2, 3], [1, 2, 3], "Healthy: all 3 brokers are online, 1 partition is fully replicated"],
+    [[1, 3], [1, 3], "Writable; 1 partition is under-replicated because broker 2 is catching up"],
+    [[1, 2, 3], [1, 3], "Writable; 2 internal partitions are under-replicated because broker 2 is catching up"],
+  ])("internal partitions count only if no others are affected: ISR %j, internal %j", (isr, internalIsr, text) => {
+    const nodes = [node(1), node(2), node(3)];
+    const rows = [0, 1].map((p) => partition(p, 1, internalIsr));
+    const [health, internal] = [clusterHealth([...rows, partition(0, 1, isr)], nodes), clusterHealth(rows, nodes)];
+    expect(evaluateCluster({ nodes, health, internal, quorum: { has: true, voters: [1] }, nowMs: NOW }).text).toBe(
+      text,
+    );
+  });
+
   test("a broker is down", () => {
     const rows = [0, 1, 2].map((p) => partition(p, 1, [1, 3]));
     const output = evaluate([node(1), node(2, { state: "down" }), node(3)], rows);

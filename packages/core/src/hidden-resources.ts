@@ -2,6 +2,7 @@
  * The topics and groups that lists hide by default, because the cluster or a service manages them. This is only about
  * presentation: `isInternalTopic` is Kafka's narrower definition, which the protocol and the `internal` fields report.
  */
+import { counted } from "./text.ts";
 import { isInternalTopic } from "./topic-name.ts";
 
 /** The default names of the topics of the Schema Registry, Kafka Connect and init files. */
@@ -39,4 +40,9 @@ export function isHiddenTopic(name: string, topics: { has(name: string): boolean
  */
 export function isHiddenGroup(id: string): boolean {
   return id.startsWith(SQL_PREFIX) || id === CONNECT_WORKER_GROUP || id.endsWith(".redrive");
+}
+
+/** Counts the user's own partitions or leaders, or the internal ones if there are only those: "50 internal leaders". */
+export function countedOwn(total: number, internal: number, noun: string): string {
+  return total > 0 && total === internal ? counted(total, `internal ${noun}`) : counted(total - internal, noun);
 }

@@ -1,4 +1,4 @@
-import { counted, upperFirst } from "@vitrine/core";
+import { counted, countedOwn, upperFirst } from "@vitrine/core";
 import type { Row } from "../views/columns.ts";
 import { inMask, isBelowMinIsr, isOffline, isUnderReplicated } from "../views/view-rows.ts";
 import { nodeColumns, type NodeState, partitionColumns } from "../views/views.ts";
@@ -28,6 +28,8 @@ export interface LossSummary {
 export interface HealthInput {
   readonly nodes: Iterable<Row>;
   readonly health: ClusterHealth;
+  /** The part of `health` in hidden topics. Messages count it only where no other partition is affected. */
+  readonly internal?: PartitionCounts;
   readonly quorum: { readonly has: boolean; readonly voters: readonly number[] };
   readonly losses?: readonly LossSummary[];
   /** Wall clock, for "down for 41 s". */
@@ -35,7 +37,7 @@ export interface HealthInput {
 }
 
 /** Counts over all partitions. They depend on leaders, replicas and node states, but not on offsets. */
-export interface ClusterHealth {
+export interface PartitionCounts {
   readonly partitions: number;
   readonly singleReplica: number;
   readonly underReplicated: number;
@@ -44,6 +46,9 @@ export interface ClusterHealth {
   readonly belowMinIsr: number;
   /** For each node, the number of its replicas that are not in the ISR. */
   readonly missing: ReadonlyMap<number, number>;
+}
+
+export interface ClusterHealth extends PartitionCounts {
   /** The topics of the first offline partition and of the first one below min.insync.replicas, for links. */
   readonly firstOffline: string | null;
   readonly firstBelowMinIsr: string | null;
@@ -118,14 +123,15 @@ export function evaluateCluster(input: HealthInput): HealthStatus {
   const unhealthy = nodes.filter((node) => nodeColumns.get(node, "state") !== "online");
   const explanation = explainCauses(input, nodes);
   if (!input.quorum.has) causes.push(noQuorum(input, nodes));
-  if (health.offline > 0) causes.push(offlineCause(health));
-  if (health.belowMinIsr > 0) causes.push(belowMinIsrCause(health));
-  if (health.underReplicated > 0) causes.push(underReplicatedCause(health));
+  if (health.offline > 0) causes.push(offlineCause(input));
+  if (health.belowMinIsr > 0) causes.push(belowMinIsrCause(input));
+  if (health.underReplicated > 0) causes.push(underReplicatedCause(input));
   const loss = lossCause(input.losses ?? []);
   if (loss !== null) causes.push(loss);
   for (const node of unhealthy) causes.push(nodeCause(node, input.nowMs));
   for (const [node, count] of health.missing) {
-    if (!unhealthy.some((row) => nodeColumns.get(row, "id") === node)) causes.push(catchingUp(node, count));
+    if (!unhealthy.some((row) => nodeColumns.get(row, "id") === node))
+      causes.push(catchingUp(node, count, input.internal?.missing.get(node)));
   }
   const level = causes.some((cause) => cause.level === "critical") ? "critical" : causes.length > 0 ? "warning" : "ok";
   const text = statusMessage(input, nodes, unhealthy, explanation);
@@ -138,29 +144,30 @@ function statusMessage(
   unhealthy: readonly Row[],
   explanation: string,
 ): string {
-  const { health } = input;
+  const { health, internal } = input;
   if (!input.quorum.has) return noQuorum(input, nodes).text;
   if (health.offline > 0) {
-    return `${partitionsAre(health.offline, "offline")}${explanation}: reads and writes there fail until a leader is available`;
+    return `${partitionsAre(health.offline, "offline", internal?.offline)}${explanation}: reads and writes there fail until a leader is available`;
   }
   if (health.belowMinIsr > 0) {
     return (
-      `Writes with acks=all are rejected on ${counted(health.belowMinIsr, "partition")}: fewer in-sync replicas than ` +
+      `Writes with acks=all are rejected on ${countedOwn(health.belowMinIsr, internal?.belowMinIsr ?? 0, "partition")}: fewer in-sync replicas than ` +
       `min.insync.replicas${explanation}`
     );
   }
   if (health.underReplicated > 0)
-    return `Writable; ${partitionsAre(health.underReplicated, "under-replicated")}${explanation}`;
+    return `Writable; ${partitionsAre(health.underReplicated, "under-replicated", internal?.underReplicated)}${explanation}`;
   if (unhealthy.length > 0) return `Writable; ${list(unhealthy.map((node) => nodeText(node, input.nowMs)))}`;
   const brokers = nodes.filter((node) => nodeColumns.get(node, "roles").includes("broker")).length;
   if (brokers === 0) return "No brokers are known yet";
   const online = brokers === 1 ? "the broker is online" : `all ${brokers} brokers are online`;
-  if (health.partitions === 0) return `${HEALTHY}${online}, no topics yet`;
-  return `${HEALTHY}${online}, ${replicationText(health)}`;
+  const partitions = health.partitions - (internal?.partitions ?? 0);
+  if (partitions === 0) return `${HEALTHY}${online}, no topics yet`;
+  return `${HEALTHY}${online}, ${replicationText(partitions, health.singleReplica - (internal?.singleReplica ?? 0))}`;
 }
 
 /** A single replica is a valid choice, so it does not lower the level, but it is not a replicated partition. */
-function replicationText({ partitions, singleReplica }: ClusterHealth): string {
+function replicationText(partitions: number, singleReplica: number): string {
   const replicated = partitionsAre(partitions - singleReplica, "fully replicated");
   if (singleReplica === 0) return replicated;
   const single = `${counted(singleReplica, "partition")} ${singleReplica === 1 ? "has" : "have"} a single replica`;
@@ -221,13 +228,13 @@ function noQuorum(input: HealthInput, nodes: readonly Row[]): HealthCause {
   };
 }
 
-function offlineCause(health: ClusterHealth): HealthCause {
-  const text = partitionsAre(health.offline, "offline");
+function offlineCause({ health, internal }: HealthInput): HealthCause {
+  const text = partitionsAre(health.offline, "offline", internal?.offline);
   return { kind: "offline", level: "critical", text, link: topicLink(health.offline, health.firstOffline) };
 }
 
-function belowMinIsrCause(health: ClusterHealth): HealthCause {
-  const text = `${partitionsAre(health.belowMinIsr, "below min.insync.replicas")}: acks=all writes get NOT_ENOUGH_REPLICAS`;
+function belowMinIsrCause({ health, internal }: HealthInput): HealthCause {
+  const text = `${partitionsAre(health.belowMinIsr, "below min.insync.replicas", internal?.belowMinIsr)}: acks=all writes get NOT_ENOUGH_REPLICAS`;
   return {
     kind: "below-min-isr",
     level: "critical",
@@ -236,8 +243,8 @@ function belowMinIsrCause(health: ClusterHealth): HealthCause {
   };
 }
 
-function underReplicatedCause(health: ClusterHealth): HealthCause {
-  const text = partitionsAre(health.underReplicated, "under-replicated");
+function underReplicatedCause({ health, internal }: HealthInput): HealthCause {
+  const text = partitionsAre(health.underReplicated, "under-replicated", internal?.underReplicated);
   return { kind: "under-replicated", level: "warning", text, link: "/topics" };
 }
 
@@ -248,8 +255,8 @@ function nodeCause(node: Row, nowMs: number): HealthCause {
   return { kind: "node", level: "warning", text: upperFirst(nodeText(node, nowMs)), link };
 }
 
-function catchingUp(node: number, count: number): HealthCause {
-  const text = `Broker ${node} is catching up on ${counted(count, "partition")}`;
+function catchingUp(node: number, count: number, internal = 0): HealthCause {
+  const text = `Broker ${node} is catching up on ${countedOwn(count, internal, "partition")}`;
   return { kind: "catching-up", level: "warning", text, link: `/brokers/${node}` };
 }
 
@@ -285,8 +292,9 @@ function topicLink(count: number, first: string | null): string {
   return count === 1 && first !== null ? `/topics/${encodeURIComponent(first)}` : "/topics";
 }
 
-function partitionsAre(count: number, what: string): string {
-  return count === 1 ? `1 partition is ${what}` : `${count} partitions are ${what}`;
+function partitionsAre(count: number, what: string, internal = 0): string {
+  const subject = countedOwn(count, internal, "partition");
+  return `${subject} ${subject.endsWith("s") ? "are" : "is"} ${what}`;
 }
 
 function list(items: readonly string[]): string {

@@ -33,6 +33,25 @@ test("leadership moves to the next in-sync replica, with the next epoch", () => 
   expect(report.verdict).toBe("Killing broker 2 moves 1 leader; all partitions stay writable.");
 });
 
+test("the messages count the user's partitions, and internal ones apart, without hiding harm to those", () => {
+  const offsets = (over = {}) =>
+    topic(
+      [0, 1].map((at) => partition({ partition: at, ...over })),
+      { name: "__consumer_offsets" },
+    );
+  const report = preflight(input({ topics: [offsets(), topic([partition()])] }));
+  expect(report.moves).toHaveLength(3);
+  expect(report.sentences).toEqual([
+    "Killing broker 2 moves 1 leader; all partitions stay writable.",
+    "1 partition gets a new leader: orders-0 to broker 3 at epoch 8.",
+    "In internal topics, 2 partitions would get a new leader.",
+  ]);
+  expect(preflight(input({ topics: [offsets({ isr: [2] }), topic([partition()])] }))).toMatchObject({
+    verdict: "Killing broker 2 leaves 2 internal partitions without a leader.",
+    confirm: true,
+  });
+});
+
 test("restarting a dead process has no adverse effect, even if others are down", () => {
   const report = preflight(input({ verb: "restart", node: 1, nodes: combined([1, 2, 3], [1, 3]), controllerId: -1 }));
   expect(report).toMatchObject({ severity: "none", confirm: false, moves: [], leaderless: [], below_min_isr: [] });

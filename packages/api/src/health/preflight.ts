@@ -2,7 +2,7 @@
  * Predicts the effect of a process action. It is a pure function of the topics, processes and voters, used by
  * `?dry_run=1`, the console's confirmation dialog and the tests.
  */
-import { counted, type NodeId, type PartitionIndex } from "@vitrine/core";
+import { counted, countedOwn, isHiddenTopic, type NodeId, type PartitionIndex } from "@vitrine/core";
 import type { ProcessAction } from "../rest/process-control.ts";
 
 export interface PreflightPartition {
@@ -137,6 +137,7 @@ export function preflight(input: PreflightInput): PreflightReport {
   };
 }
 
+type OfTopic = { readonly topic: string };
 type Quorum = PreflightReport["quorum"];
 type Findings = Pick<PreflightReport, "moves" | "below_min_isr" | "leaderless" | "quorum">;
 
@@ -239,7 +240,11 @@ function messagesOf(input: PreflightInput, found: Findings): string[] {
   const noun = own !== undefined && !own.roles.includes("broker") ? "controller" : "broker";
   const action = `${ACTION_LABELS[input.verb]} ${noun} ${input.node}`;
   const rest: string[] = [];
-  const { quorum, moves, leaderless, below_min_isr: below } = found;
+  const { quorum, moves } = found;
+  const names = new Set(input.topics.map(({ name }) => name));
+  const isOwn = ({ topic }: OfTopic) => !isHiddenTopic(topic, names);
+  const internal = (items: readonly OfTopic[]) => items.filter((item) => !isOwn(item)).length;
+  const [leaderless, below] = [found.leaderless.filter(isOwn), found.below_min_isr.filter(isOwn)];
   if (quorum.lost) {
     rest.push(
       `Only ${quorum.alive_after} of ${quorum.voters.length} controllers would remain and ${quorum.majority} are ` +
@@ -253,7 +258,8 @@ function messagesOf(input: PreflightInput, found: Findings): string[] {
   } else if (quorum.controller_moves) {
     rest.push(`This node is the active controller; one of the ${quorum.alive_after} remaining controllers takes over.`);
   }
-  const moving = moves.filter((move) => move.to !== -1);
+  const elections = moves.filter((move) => move.to !== -1);
+  const moving = elections.filter(isOwn);
   if (moving.length > 0)
     rest.push(
       `${counted(moving.length, "partition")} ${moving.length === 1 ? "gets" : "get"} a new leader: ${listed(moving, (move) => `${move.topic}-${move.partition} to broker ${move.to} at epoch ${move.epoch}`)}.`,
@@ -266,20 +272,30 @@ function messagesOf(input: PreflightInput, found: Findings): string[] {
         ? `Writes with acks=all would time out on ${counted(below.length, "partition")}: ${listed(below, nameOf)}.`
         : `${counted(below.length, "partition")} would reject writes with acks=all: ${listed(below, (loss) => `${nameOf(loss)} (ISR [${loss.isr.join(",")}], min.insync.replicas ${loss.min_insync_replicas})`)}.`,
     );
+  const internalEffects = [
+    { count: internal(elections), effect: "get a new leader" },
+    { count: internal(found.leaderless), effect: "have no leader" },
+    { count: internal(found.below_min_isr), effect: "fail writes with acks=all" },
+  ].flatMap(({ count, effect }) => (count > 0 ? `${counted(count, "partition")} would ${effect}` : []));
+  if (internalEffects.length > 0) rest.push(`In internal topics, ${internalEffects.join(", and ")}.`);
   if ((input.verb === "freeze" || input.verb === "isolate") && moves.length > 0 && !quorum.lost)
     rest.push("The failure is detected only by missed heartbeats, so leaders move after the session timeout.");
-  return [headline(action, restoresNode(input), found), ...rest];
+  return [headline(action, restoresNode(input), found, internal), ...rest];
 }
 
-function headline(action: string, returns: boolean, found: Findings): string {
+function headline(
+  action: string,
+  returns: boolean,
+  found: Findings,
+  internal: (items: readonly OfTopic[]) => number,
+): string {
+  const count = (items: readonly OfTopic[], noun: string) => countedOwn(items.length, internal(items), noun);
   if (returns) return `${action} brings it back: it catches up and rejoins the ISRs.`;
   if (found.quorum.lost) return `${action} loses the controller quorum.`;
-  if (found.leaderless.length > 0)
-    return `${action} leaves ${counted(found.leaderless.length, "partition")} without a leader.`;
+  if (found.leaderless.length > 0) return `${action} leaves ${count(found.leaderless, "partition")} without a leader.`;
   if (found.below_min_isr.length > 0)
-    return `${action} stops writes with acks=all to ${counted(found.below_min_isr.length, "partition")}.`;
-  if (found.moves.length > 0)
-    return `${action} moves ${counted(found.moves.length, "leader")}; all partitions stay writable.`;
+    return `${action} stops writes with acks=all to ${count(found.below_min_isr, "partition")}.`;
+  if (found.moves.length > 0) return `${action} moves ${count(found.moves, "leader")}; all partitions stay writable.`;
   if (found.quorum.controller_moves) return `${action} moves the active controller; all partitions stay writable.`;
   return `${action} moves no leaders; no partitions are affected.`;
 }

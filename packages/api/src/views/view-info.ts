@@ -35,6 +35,8 @@ export interface ClusterInfo {
   readonly health_unknown?: true;
   /** Whether this node offers process control. */
   readonly process_control: boolean;
+  /** The part of each node's counts that is in hidden topics. */
+  readonly internal_load?: readonly Pick<NodeFields, "id" | "leaders" | "replicas" | "urp">[];
 }
 
 /** `info` of `topic:NAME`. */

@@ -65,10 +65,11 @@ export class ClusterSummary {
     }));
     // No view serves it. The status of a restricted viewer is computed from it.
     tables.setInfo("losses", losses);
+    const hidden = this.#parts.sums.internal();
     const status =
       this.#parts.isQuorumUnknown === true
         ? UNKNOWN_PAST
-        : evaluateCluster({ nodes: rows, health, quorum, losses, nowMs });
+        : evaluateCluster({ nodes: rows, health, internal: hidden.counts(deadNodes(rows)), quorum, losses, nowMs });
     const counts = countsOf(rows, health, topics);
     const controller = engine.controllerId();
     const info: ClusterInfo = {
@@ -80,6 +81,7 @@ export class ClusterSummary {
       controller,
       quorum: { leader: quorum.has ? controller : -1, epoch: controllerEpochOf(engine), ...quorum },
       counts,
+      internal_load: Array.from(nodes.ids(), (id) => ({ id, ...hidden.loadOf(id) })),
       ...(this.#parts.isQuorumUnknown === true && { health_unknown: true }),
       process_control: this.#parts.processControl === true,
     };

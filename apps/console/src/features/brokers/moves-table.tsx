@@ -3,7 +3,7 @@ import { ArrowRight } from "lucide-react";
 import { useMemo } from "react";
 import { type Column } from "../../ui/table/data-table.tsx";
 import { MapTable } from "../../ui/table/map-table.tsx";
-import { hiddenLast } from "../topics/hidden-topics.ts";
+import { hiddenLast, isHidden } from "../topics/hidden-topics.ts";
 
 interface Change {
   readonly name: string;
@@ -24,7 +24,9 @@ export function MovesTable({ moves, below }: { moves: readonly LeaderMove[]; bel
       const name = `${loss.topic}-${loss.partition}`;
       byName.set(name, { name, topic: loss.topic, move: byName.get(name)?.move ?? null, loss });
     }
-    return new Map(hiddenLast([...byName], ([, { topic }]) => topic));
+    // An internal partition is worth a row only if its writes would fail.
+    const listed = [...byName].filter(([, { topic, move, loss }]) => !isHidden(topic) || loss || move?.to === -1);
+    return new Map(hiddenLast(listed, ([, { topic }]) => topic));
   }, [moves, below]);
   if (changes.size === 0) return null;
   return (

@@ -7,7 +7,7 @@ import { DESCRIBE_CLUSTER } from "../../access/permission.ts";
 import { useDenial } from "../../access/use-access.ts";
 import { formatByteRate, formatBytes, formatInteger, formatRate, plural, unknown } from "../../format/numbers.ts";
 import { formatAge, formatDuration } from "../../format/time.ts";
-import { useNodeAge, useRow } from "../../live/selectors.ts";
+import { useClusterInfo, useNodeAge, useRow } from "../../live/selectors.ts";
 import { usePointInTime } from "../../live/point-in-time.ts";
 import { serverNow } from "../../live/clock.ts";
 import { NodeStateBadge } from "../../nodes/node-state.tsx";
@@ -193,23 +193,30 @@ function edgeOf(state: NodeFields["state"]): string {
 }
 
 function BrokerStats({ node, name }: { node: NodeFields; name: string }) {
+  const internal = useClusterInfo()?.internal_load?.find(({ id }) => id === node.id);
+  const own = (count: "leaders" | "replicas" | "urp") => Math.max(0, node[count] - (internal?.[count] ?? 0));
   return (
     <>
       <Stat label="Broker epoch" testId={`${name}-epoch`} hint="Metadata log offset of the broker's registration">
         {node.epoch < 0 ? unknown : formatInteger(node.epoch)}
       </Stat>
       <Stat label="Leaders" testId={`${name}-leaders`}>
-        {formatInteger(node.leaders)}
+        {formatInteger(own("leaders"))}
       </Stat>
       <Stat label="Replicas" testId={`${name}-replicas`}>
-        {formatInteger(node.replicas)}
+        {formatInteger(own("replicas"))}
+        {internal !== undefined && internal.replicas > 0 && (
+          <span className="text-xs font-normal text-ink-3"> and {formatInteger(internal.replicas)} internal</span>
+        )}
       </Stat>
       <Stat
         label="Under-replicated"
         testId={`${name}-urp`}
         hint="Under-replicated partitions that have a replica on this broker"
       >
-        <span className={node.urp > 0 ? "text-warn" : ""}>{formatInteger(node.urp)}</span>
+        <span className={node.urp > 0 ? "text-warn" : ""}>
+          {own("urp") === 0 && node.urp > 0 ? `${formatInteger(node.urp)} internal` : formatInteger(own("urp"))}
+        </span>
       </Stat>
       <Stat label="Disk used, free" testId={`${name}-disk`}>
         {node.disk_used === null

@@ -46,9 +46,6 @@ export function ClusterFigures() {
           <Link key={field} to="/c/$id/topics" params={{ id }} search={search} className={link} data-testid={testId}>
             <Status tone={tone}>
               {own > 0 ? `${formatInteger(own)} ${label}` : `${formatInteger(hidden)} internal ${label}`}
-              {own > 0 && hidden > 0 && (
-                <span className="font-normal text-ink-3">, and {formatInteger(hidden)} internal</span>
-              )}
             </Status>
           </Link>
         );

@@ -28,7 +28,7 @@ const row = (topic: string, p: number, { leader, isr, hw }: { leader: number; is
   });
 
 const change = fc.record({
-  topic: fc.constantFrom("a", "b"),
+  topic: fc.constantFrom("a", "_schemas"),
   p: fc.nat(4),
   leader: fc.constantFrom(-1, 1, 2, 3),
   isr: fc.nat(7),
@@ -61,7 +61,7 @@ test("incremental sums equal a full recomputation, whichever nodes are down", ()
       for (const { topic, p, gone, isRead, ...fields } of changes) {
         if (gone) tables.remove("partitions", partitionKey(topic, p));
         else tables.set("partitions", partitionKey(topic, p), row(topic, p, fields));
-        if (isRead) sums.all();
+        if (isRead) sums.internal();
       }
       const rows = tables.snapshot("partitions");
       const expected = clusterHealth(rows, tables.rows("nodes"));
@@ -81,6 +81,8 @@ test("incremental sums equal a full recomputation, whichever nodes are down", ()
       expect(sums.worstLag()).toBe(Math.max(0, ...rows.map(worstLag)));
       const ofA = rows.filter((each) => partitionColumns.get(each, "topic") === "a");
       expect(sums.of("a").records).toBe(ofA.reduce((sum, each) => sum + partitionColumns.get(each, "hw"), 0));
+      const internal = rows.filter((each) => !ofA.includes(each));
+      expect(clusterHealth(internal, [])).toMatchObject(sums.internal().counts(new Set()));
       expect(sums.all().loadOf(1).replicas).toBe(rows.length);
     }),
   );

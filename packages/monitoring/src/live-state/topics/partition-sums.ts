@@ -11,10 +11,11 @@ import {
   isUnderReplicated,
   type LiveTables,
   partitionColumns,
+  type PartitionCounts,
   type Row,
   worstLag,
 } from "@vitrine/api";
-import { type NodeId, partitionKey } from "@vitrine/core";
+import { isHiddenTopic, type NodeId, partitionKey } from "@vitrine/core";
 import type { NodeLoad } from "../nodes/node-tracker.ts";
 
 interface NodeCounts {
@@ -83,8 +84,15 @@ export class PartitionTally {
     return count;
   }
 
-  missing(): ReadonlyMap<NodeId, number> {
-    return new Map([...this.#nodes].flatMap(([id, { missing }]) => (missing > 0 ? [[id, missing] as const] : [])));
+  counts(dead: ReadonlySet<NodeId>): PartitionCounts {
+    return {
+      partitions: this.partitions,
+      singleReplica: this.singleReplica,
+      underReplicated: this.underReplicated,
+      offline: this.offline(dead),
+      belowMinIsr: this.belowMinIsr(dead),
+      missing: new Map([...this.#nodes].flatMap(([id, { missing }]) => (missing > 0 ? [[id, missing] as const] : []))),
+    };
   }
 
   loadOf(id: NodeId): NodeLoad {
@@ -100,12 +108,22 @@ export class PartitionTally {
   }
 }
 
+/** The hidden topics among `topics`, and the sum of their rows. */
+export function internalTally(topics: ReadonlySet<string>, rows: Iterable<Row>) {
+  const hidden = new Set(topics.keys().filter((name) => isHiddenTopic(name, topics)));
+  const tally = new PartitionTally();
+  for (const row of rows) if (hidden.has(partitionColumns.get(row, "topic"))) tally.put(row, 1);
+  return { hidden, tally };
+}
+
 const EMPTY_TALLY = new PartitionTally();
 
 export class PartitionSums {
   readonly #tables: LiveTables;
   #version = 0;
   #all = new PartitionTally();
+  /** Null after a topic was added or removed, which can change whether others are hidden. */
+  #internal: ReturnType<typeof internalTally> | null = null;
   readonly #topics = new Map<string, PartitionTally>();
   /** The rows included in the sums. Rows are immutable, so each can be subtracted exactly. */
   readonly #rows = new Map<string, Row>();
@@ -121,6 +139,11 @@ export class PartitionSums {
     return this.#all;
   }
 
+  internal(): PartitionTally {
+    this.refresh();
+    return (this.#internal ??= internalTally(new Set(this.#topics.keys()), this.#rows.values())).tally;
+  }
+
   of(topic: string): PartitionTally {
     this.refresh();
     return this.#topics.get(topic) ?? EMPTY_TALLY;
@@ -134,21 +157,15 @@ export class PartitionSums {
   }
 
   health(dead: ReadonlySet<NodeId>): ClusterHealth {
-    const all = this.all();
-    const [offline, belowMinIsr] = [all.offline(dead), all.belowMinIsr(dead)];
+    const counts = this.all().counts(dead);
     const first = (is: (tally: PartitionTally) => boolean) => {
       for (const [topic, tally] of this.#topics) if (is(tally)) return topic;
       return null;
     };
     return {
-      partitions: all.partitions,
-      singleReplica: all.singleReplica,
-      underReplicated: all.underReplicated,
-      offline,
-      belowMinIsr,
-      missing: all.missing(),
-      firstOffline: offline > 0 ? first((tally) => tally.offline(dead) > 0) : null,
-      firstBelowMinIsr: belowMinIsr > 0 ? first((tally) => tally.belowMinIsr(dead) > 0) : null,
+      ...counts,
+      firstOffline: counts.offline > 0 ? first((tally) => tally.offline(dead) > 0) : null,
+      firstBelowMinIsr: counts.belowMinIsr > 0 ? first((tally) => tally.belowMinIsr(dead) > 0) : null,
     };
   }
 
@@ -160,6 +177,7 @@ export class PartitionSums {
     this.#version = version;
     if (changes === "lost") this.#reset();
     const { rows, gone } = changes === "lost" ? { rows: this.#tables.snapshot("partitions"), gone: [] } : changes;
+    if (changes === "lost" || gone.length > 0) this.#internal = null;
     for (const key of gone) this.#remove(key);
     for (const row of rows) this.#put(row);
   }
@@ -174,12 +192,14 @@ export class PartitionSums {
   #put(row: Row): void {
     const topic = partitionColumns.get(row, "topic");
     const key = partitionKey(topic, partitionColumns.get(row, "p"));
+    if (!this.#topics.has(topic)) this.#internal = null;
     this.#remove(key);
     this.#rows.set(key, row);
     const tally = this.#topics.get(topic) ?? new PartitionTally();
     this.#topics.set(topic, tally);
     tally.put(row, 1);
     this.#all.put(row, 1);
+    if (this.#internal?.hidden.has(topic)) this.#internal.tally.put(row, 1);
     const lag = worstLag(row);
     if (lag > 0) this.#lags.set(key, lag);
   }
@@ -193,6 +213,7 @@ export class PartitionSums {
     const topic = partitionColumns.get(row, "topic");
     const tally = this.#topics.get(topic);
     tally?.put(row, -1);
+    if (this.#internal?.hidden.has(topic)) this.#internal.tally.put(row, -1);
     if (tally?.partitions === 0) this.#topics.delete(topic);
   }
 }

@@ -4,6 +4,7 @@ import {
   type ClusterHealth,
   clusterHealth,
   type ClusterInfo,
+  deadNodes,
   type LiveTables,
   type LossSummary,
   nodeColumns,
@@ -15,13 +16,14 @@ import {
 import type { Visibility } from "@vitrine/kafka-client/engine";
 import { countsOf } from "../cluster-summary.ts";
 import { NO_REPORT } from "../nodes/node-tracker.ts";
-import { PartitionTally } from "../topics/partition-sums.ts";
+import { internalTally, PartitionTally } from "../topics/partition-sums.ts";
 
 interface Totals {
   readonly tables: LiveTables;
   readonly version: number;
   readonly topics: number;
   readonly tally: PartitionTally;
+  readonly hidden: PartitionTally;
   readonly health: ClusterHealth;
 }
 
@@ -44,14 +46,16 @@ export function visibleClusterRow(visibility: Visibility, tables: LiveTables, ro
 
 export function visibleClusterInfo(visibility: Visibility, tables: LiveTables, info: ClusterInfo): ClusterInfo {
   if (!visibility.seesCluster) {
-    const { health, topics } = totalsOf(visibility, tables);
+    const { health, topics, hidden } = totalsOf(visibility, tables);
     const nodes = tables.snapshot("nodes");
     const recorded = (tables.info("losses").value as LossSummary[] | null) ?? [];
     const losses = recorded.filter(({ topic }) => visibility.canSee("topic", topic));
+    const internal = hidden.counts(deadNodes(nodes));
     const status = info.health_unknown
       ? info.verdict
-      : evaluateCluster({ nodes, health, quorum: info.quorum, losses, nowMs: Date.now() });
-    return { ...info, verdict: status, counts: countsOf(nodes, health, topics) };
+      : evaluateCluster({ nodes, health, internal, quorum: info.quorum, losses, nowMs: Date.now() });
+    const load = (info.internal_load ?? []).map(({ id }) => ({ id, ...hidden.loadOf(id) }));
+    return { ...info, verdict: status, internal_load: load, counts: countsOf(nodes, health, topics) };
   }
   // A cause that affects a single partition links to its topic.
   const causes = info.verdict.causes.map((cause) => {
@@ -75,6 +79,7 @@ function totalsOf(visibility: Visibility, tables: LiveTables): Totals {
     version,
     topics: names.size,
     tally,
+    hidden: internalTally(names, partitions).tally,
     health: clusterHealth(partitions, tables.rows("nodes")),
   };
   latestTotals.set(visibility, totals);
