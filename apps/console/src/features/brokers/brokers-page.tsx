@@ -14,6 +14,7 @@ import { EmptyState } from "../../ui/empty-state.tsx";
 import { HealthPending } from "../../ui/health-frame.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { Panel } from "../../ui/panel.tsx";
+import { ClusterLeaderImbalance } from "../reassign/leader-imbalance.tsx";
 import { NodeCard } from "./node-card.tsx";
 import { ProcessDialog } from "./process-dialog.tsx";
 import type { ProcessRequest } from "./process-dialog.tsx";
@@ -47,6 +48,7 @@ export function BrokersPage() {
           The counts cover only the topics that you can access. Broker metrics require DESCRIBE on the cluster.
         </Notice>
       )}
+      <ClusterLeaderImbalance />
       {!info ? (
         <HealthPending>Waiting for the brokers.</HealthPending>
       ) : keys.length === 0 ? (

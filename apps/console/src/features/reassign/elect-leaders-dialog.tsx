@@ -1,26 +1,43 @@
-import { useQuery } from "@tanstack/react-query";
+import { nodeColumns } from "@vitrine/api";
+import { keepPreviousData, useQuery } from "@tanstack/react-query";
+import { useStore } from "zustand";
 import { ADMINISTRATOR } from "../../access/permission.ts";
 import { useDenial } from "../../access/use-access.ts";
-import { plural } from "../../format/numbers.ts";
+import { useReadOnlyReason } from "../../clusters/read-only.tsx";
+import { usePointInTime } from "../../live/point-in-time.ts";
+import { liveStore } from "../../live/store.ts";
 import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
+import { useBrokerIds } from "../../nodes/broker-ids.ts";
 import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { CancelOrConfirm, Dialog } from "../../ui/dialog.tsx";
+import { countOwn, hiddenLast } from "../topics/hidden-topics.ts";
 import { LeaderChanges } from "./leader-changes.tsx";
 import { electionCommand } from "./goal.ts";
 
 /** The partitions that are not led by their preferred replica, in one topic or in all. */
-export function useElectionPreview(topic?: string) {
-  const enabled = useDenial(ADMINISTRATOR) === null;
+export function useElectionPreview(topic?: string, refetchIntervalMs = 5_000) {
+  const obstacles = [useDenial(ADMINISTRATOR), useReadOnlyReason(), usePointInTime()];
+  const enabled = useBrokerIds().length > 0 && obstacles.every((obstacle) => obstacle === null);
+  // These counts change when a broker rejoins an ISR or a leader moves.
+  const loads = useStore(liveStore, ({ views }) =>
+    Array.from(views.get("cluster")?.rows ?? [], ([id, { row }]) =>
+      [id, nodeColumns.get(row, "leaders"), nodeColumns.get(row, "urp")].join(),
+    )
+      .toSorted()
+      .join(),
+  );
   return useQuery({
     enabled,
-    queryKey: ["leaders-away", topic ?? null],
+    queryKey: ["leaders-away", topic ?? null, loads],
     queryFn: () => http.electPreferredLeaders({ ...(topic === undefined ? {} : { topic }), dryRun: true }),
     staleTime: 0,
-    refetchInterval: 5_000,
+    gcTime: 0,
+    placeholderData: keepPreviousData,
+    refetchInterval: refetchIntervalMs,
   });
 }
 
@@ -33,7 +50,7 @@ export function ElectLeadersDialog({ topic, onClose }: { topic?: string; onClose
   const elect = useDialogMutation({
     refresh: ["leaders-away"],
     request: () => http.electPreferredLeaders({ ...(topic === undefined ? {} : { topic }), dryRun: false }),
-    done: (reply) => `Elected the preferred leader of ${plural(reply.elected.length, "partition")}`,
+    done: (reply) => `Elected the preferred leader of ${countOwn(reply.elected, "partition")}`,
     onDone: onClose,
   });
   const reason = elect.isPending
@@ -59,7 +76,7 @@ export function ElectLeadersDialog({ topic, onClose }: { topic?: string; onClose
           requires={ADMINISTRATOR}
           data-testid="elect-confirm"
         >
-          Elect {elected.length === 0 ? "leaders" : plural(elected.length, "leader")}
+          Elect {elected.length === 0 ? "leaders" : countOwn(elected, "leader")}
         </CancelOrConfirm>
       }
     >
@@ -71,13 +88,13 @@ export function ElectLeadersDialog({ topic, onClose }: { topic?: string; onClose
         )}
         {unavailable.length > 0 && (
           <p className="rounded-md bg-warn-soft px-3 py-2.5 text-sm" data-testid="elect-unavailable">
-            Skips {plural(unavailable.length, "partition")} whose preferred leader is out of sync or offline.
+            Skips {countOwn(unavailable, "partition")} whose preferred leader is out of sync or offline.
           </p>
         )}
         {preview.data !== undefined && elected.length === 0 && unavailable.length === 0 && (
           <p className="text-sm text-ink-2">Every partition is led by its preferred leader.</p>
         )}
-        {elected.length > 0 && <LeaderChanges changes={elected} />}
+        {elected.length > 0 && <LeaderChanges changes={hiddenLast(elected, (change) => change.topic)} />}
         <CommandLine
           command={curl({ method: "POST", path: `/elections${topic === undefined ? "" : `?topic=${topic}`}` })}
           testId="elect-curl"

@@ -1,16 +1,26 @@
-import { isrOf, partitionColumns } from "@vitrine/api";
+import { isrOf, nodeColumns, partitionColumns } from "@vitrine/api";
 import { Crown } from "lucide-react";
 import { useState } from "react";
 import { useStore } from "zustand";
 import { ADMINISTRATOR } from "../../access/permission.ts";
 import { plural } from "../../format/numbers.ts";
+import { usePointInTime } from "../../live/point-in-time.ts";
+import { useRows } from "../../live/selectors.ts";
 import { liveStore } from "../../live/store.ts";
+import { useBrokerConfig } from "../../nodes/broker-config.ts";
 import { Button } from "../../ui/button.tsx";
+import { isHidden } from "../topics/hidden-topics.ts";
 import { ElectLeadersDialog, useElectionPreview } from "./elect-leaders-dialog.tsx";
+import { describeLeaderReturn } from "./leader-return.ts";
+
+/** Only a reassignment changes the preferred leaders unnoticed. */
+const POLL_MS = 30_000;
 
 /** Offers an election if preferred leaders are available but not leading. */
-export function ClusterLeaderImbalance() {
-  return <LeaderImbalance count={useElectionPreview().data?.elected.length ?? 0} />;
+export function ClusterLeaderImbalance({ pollMs = POLL_MS }: { pollMs?: number }) {
+  const elected = useElectionPreview(undefined, pollMs).data?.elected ?? [];
+  if (usePointInTime() !== null) return null;
+  return <LeaderImbalance count={elected.filter(({ topic }) => !isHidden(topic)).length} />;
 }
 
 /** Offers an election for one topic, based on its live view. */
@@ -39,7 +49,7 @@ function LeaderImbalance({ count, topic }: { count: number; topic?: string }) {
         >
           <Crown aria-hidden size={15} className="shrink-0 text-ink-3" />
           <span className="min-w-0 flex-1">
-            {plural(count, "partition")} {count === 1 ? "is" : "are"} not led by the preferred leader.
+            <Explanation count={count} topic={topic} />
           </span>
           <Button
             mutates
@@ -48,11 +58,28 @@ function LeaderImbalance({ count, topic }: { count: number; topic?: string }) {
             requires={ADMINISTRATOR}
             data-testid="elect-leaders"
           >
-            Elect preferred leaders
+            Move leaders now
           </Button>
         </section>
       )}
       {open && <ElectLeadersDialog {...(topic === undefined ? {} : { topic })} onClose={() => setOpen(false)} />}
+    </>
+  );
+}
+
+function Explanation({ count, topic }: { count: number; topic: string | undefined }) {
+  const preview = useElectionPreview(undefined, POLL_MS).data;
+  const config = useBrokerConfig();
+  const changes = preview?.elected.filter((at) => (topic === undefined ? !isHidden(at.topic) : at.topic === topic));
+  const brokers = useRows("cluster")
+    .map((row) => nodeColumns.fields(row))
+    .filter(({ id }) => changes?.some(({ to }) => to === id));
+  return (
+    <>
+      {brokers.length === 1
+        ? `Broker ${brokers[0]!.id} is in sync, but does not lead ${count} of its preferred partitions.`
+        : `${plural(count, "partition")} ${count === 1 ? "is" : "are"} not led by the preferred leader.`}{" "}
+      <span className="text-ink-2">{preview && config && describeLeaderReturn(brokers, preview, config)}</span>
     </>
   );
 }

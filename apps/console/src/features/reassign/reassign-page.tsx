@@ -69,7 +69,7 @@ export function ReassignPage() {
       meta="Clients keep producing and consuming while replicas move. Old replicas are removed once the new ones are in sync."
     >
       <ReassignmentProgress query={reassignments} />
-      <ClusterLeaderImbalance />
+      <ClusterLeaderImbalance pollMs={5_000} />
       {search["elect"] === "1" && <ElectLeadersDialog onClose={() => change({ elect: undefined })} />}
       <Panel title="Plan">
         <div className="flex flex-col gap-5">

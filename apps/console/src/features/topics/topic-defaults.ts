@@ -1,10 +1,5 @@
-import type { ConfigList } from "@vitrine/api";
-import { isUnavailable, nodeColumns } from "@vitrine/api";
-import { useQuery } from "@tanstack/react-query";
-import { onCluster } from "../../access/permission.ts";
-import { useDenial } from "../../access/use-access.ts";
-import { useRows } from "../../live/selectors.ts";
-import { http } from "../../rest/http.ts";
+import { useMemo } from "react";
+import { useBrokerConfig } from "../../nodes/broker-config.ts";
 
 /** Maps broker configs to the topic settings whose defaults they provide. */
 const fromBroker: ReadonlyMap<string, string> = new Map([
@@ -17,27 +12,17 @@ const fromBroker: ReadonlyMap<string, string> = new Map([
   ["num.partitions", "partitions"],
   ["default.replication.factor", "replication"],
 ]);
-const noDefaults: ReadonlyMap<string, string> = new Map();
 
 /** The defaults for a new topic, from the config of an online broker; empty until it is loaded. */
 export function useTopicDefaults(): ReadonlyMap<string, string> {
-  const broker = useRows("cluster")
-    .map((row) => nodeColumns.fields(row))
-    .find(({ roles, state }) => roles.includes("broker") && !isUnavailable(state))?.id;
-  const mayRead = useDenial(onCluster("DESCRIBE_CONFIGS")) === null;
-  const config = useQuery({
-    queryKey: ["topic-defaults", broker],
-    queryFn: () => http.json<ConfigList>("GET", `/brokers/${broker}/config`),
-    enabled: mayRead && broker !== undefined,
-    select: ({ data }) => {
-      const hours = data.find(({ name }) => name === "log.retention.hours")?.value ?? null;
-      const defaults = new Map(hours === null ? [] : [["retention.ms", String(Number(hours) * 3_600_000)]]);
-      for (const { name, value } of data) {
-        const ofTopic = fromBroker.get(name);
-        if (ofTopic !== undefined && value !== null) defaults.set(ofTopic, value);
-      }
-      return defaults;
-    },
-  });
-  return config.data ?? noDefaults;
+  const config = useBrokerConfig();
+  return useMemo(() => {
+    const hours = config?.get("log.retention.hours") ?? null;
+    const defaults = new Map(hours === null ? [] : [["retention.ms", String(Number(hours) * 3_600_000)]]);
+    for (const [name, ofTopic] of fromBroker) {
+      const value = config?.get(name) ?? null;
+      if (value !== null) defaults.set(ofTopic, value);
+    }
+    return defaults;
+  }, [config]);
 }
