@@ -58,20 +58,11 @@ describe("the create topic form", () => {
 
 describe("process control", () => {
   test("a disabled action has a reason", () => {
-    expect(actionDisabledReason("kill", { state: "online", processControl: true, mayControl: true })).toBeNull();
-    expect(actionDisabledReason("kill", { state: "down", processControl: true, mayControl: true })).toContain(
-      "Restart",
-    );
-    expect(actionDisabledReason("restart", { state: "down", processControl: true, mayControl: true })).toBeNull();
-    expect(actionDisabledReason("stop", { state: "frozen", processControl: true, mayControl: true })).toContain(
-      "Unfreeze",
-    );
-    expect(actionDisabledReason("kill", { state: "online", processControl: false, mayControl: false })).toContain(
-      "does not manage",
-    );
-    expect(actionDisabledReason("kill", { state: "online", processControl: true, mayControl: false })).toContain(
-      "Sign in to control brokers",
-    );
+    expect(actionDisabledReason("kill", { state: "online", processControl: true })).toBeNull();
+    expect(actionDisabledReason("kill", { state: "down", processControl: true })).toContain("Restart");
+    expect(actionDisabledReason("restart", { state: "down", processControl: true })).toBeNull();
+    expect(actionDisabledReason("stop", { state: "frozen", processControl: true })).toContain("Unfreeze");
+    expect(actionDisabledReason("kill", { state: "online", processControl: false })).toContain("does not manage");
   });
   test("the buttons toggle between freeze and unfreeze, and between isolate and rejoin", () => {
     expect(actionsShown("online")).toContain("freeze");

@@ -71,7 +71,7 @@ test("first run: forms create a topic and a record, the URL restores the view, a
   expect(again.trim().split("\n").at(-1)).toBe("200");
 });
 
-test("a used ticket cannot sign in again, and process control requires a session", async ({
+test("a used ticket cannot sign in again, and process control requires a sign-in with the token", async ({
   browser,
   cluster,
   session,
@@ -80,18 +80,26 @@ test("a used ticket cannot sign in again, and process control requires a session
   const page = await context.newPage();
   await page.goto(/https?:\/\/\S+\?ticket=[\w-]+/.exec(cluster.output)![0]);
   expect((await context.cookies()).filter((cookie) => cookie.httpOnly)).toEqual([]);
-  await expect(page.getByTestId("ticket-banner")).toContainText("already used or has expired");
-  await expect(page.getByTestId("ticket-banner")).toContainText(`${cluster.url}/v1/tickets`);
+  await expect(page.getByTestId("token-sign-in")).toContainText("already used or has expired");
+  await expect(page.getByTestId("token-sign-in")).toContainText("vitrine open");
   await page.goto(`${cluster.url}${session.root}/brokers`);
   const freeze = page.getByTestId("broker-1-freeze");
-  await expect(freeze).toBeDisabled();
-  await freeze.hover();
-  await expect(page.getByText("Sign in to control brokers").first()).toBeVisible();
+  await freeze.press("Enter");
+  const token = page.getByRole("dialog", { name: "Sign in to freeze broker 1" }).getByLabel("token");
+  await token.fill("mistyped");
+  await token.press("Enter");
+  await expect(token).toHaveAccessibleDescription(/not accepted/);
   const rejected = await page.evaluate<number>(
     "fetch('/v1/brokers/1/freeze', { method: 'POST' }).then((reply) => reply.status)",
   );
   expect(rejected).toBe(401);
   const { data } = await cluster.json<{ data: { id: number; process: { state: string } }[] }>("/brokers");
   expect(data.find((broker) => broker.id === 1)!.process.state).toBe("running");
+  await token.fill(cluster.ready.token!);
+  await token.press("Enter");
+  await expect(page.getByTestId("preflight")).toBeVisible();
+  await expect(page.getByTestId("guest-sign-in")).toBeHidden();
+  await page.getByTestId("process-cancel").press("Enter");
+  await expect(freeze).toBeFocused();
   await context.close();
 });

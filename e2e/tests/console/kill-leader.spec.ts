@@ -21,7 +21,7 @@ test("killing the leader under acks=all load is shown, loses nothing acknowledge
   await ui.open("/brokers");
   const dialog = await ui.openProcessDialog(`broker-${victim}`, "kill");
   const led: string[] = [];
-  const { data } = await cluster.json<{ data: { name: string }[] }>("/topics?limit=1000&internal=1");
+  const { data } = await cluster.json<{ data: { name: string }[] }>("/topics?limit=1000");
   for (const { name } of data)
     for (const partition of (await describeTopic(cluster, name)).partitions)
       if (partition.leader === victim) led.push(`${name}-${partition.partition}`);
@@ -31,7 +31,6 @@ test("killing the leader under acks=all load is shown, loses nothing acknowledge
   const shown = await dialog
     .locator("[data-row]")
     .evaluateAll((rows) => rows.map((row) => row.getAttribute("data-testid")));
-  expect(shown[0], "internal partitions come last").toMatch(/^preflight-[^_]/);
   expect(led.map((partition) => `preflight-${partition}`)).toEqual(expect.arrayContaining(shown));
   await expect(dialog.getByTestId("preflight-leaderless")).toHaveText(/^0/);
   await expect(dialog.getByTestId("preflight-quorum")).toContainText("2 of 3");
@@ -45,6 +44,9 @@ test("killing the leader under acks=all load is shown, loses nothing acknowledge
   await expect(watcher.getByTestId("partition-0-isr")).toHaveText("2 of 3");
   const after = (await describeTopic(cluster, "broken")).partitions[0]!;
   await expect(watcher.getByTestId("partition-0-leader")).toHaveText(String(after.leader));
+  await expect(watcher.getByTestId("log-0").getByTestId("log-replicas")).toHaveText(
+    `Leader ${after.leader} ISR ${after.isr.toSorted((a, b) => a - b).join(", ")} Broker ${victim} is offline`,
+  );
   await waitFor(() => load.acknowledgedSince(killedAtMs, 0) > 20, { what: "writes of partition 0 to resume" });
   await page.getByTestId("nav-overview").click();
   await expect(page.getByTestId("verdict-text")).toContainText(`because broker ${victim} has been down`);

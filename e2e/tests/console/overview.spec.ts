@@ -61,20 +61,21 @@ test("a broker that is killed from Overview goes dark, its leaders move, and its
 
   const victim = (await describeTopic(cluster, "orders")).partitions[0]!.leader;
   await page.getByTestId(`broker-${victim}-kill`).press("Enter");
-  await expect(page.getByTestId("preflight")).toBeVisible();
+  await expect(page.getByTestId("preflight-verdict")).toContainText("moves 3 leaders");
   await page.getByTestId("process-confirm").press("Enter");
   const card = page.getByTestId(`picture-broker-${victim}`);
   await expect(card).toHaveAttribute("data-state", "down");
   await expect(page.getByTestId("process-dialog")).toBeHidden();
-  await expect(
-    page.getByTestId(`broker-${victim}-kill`).or(page.getByRole("main")).and(page.locator(":focus")),
-  ).toBeVisible();
+  await expect(page.getByTestId(`broker-${victim}-kill`)).toBeFocused();
+  await page.keyboard.press("Tab");
+  await expect(page.getByTestId(`broker-${victim}-restart`)).toBeFocused();
   await untilIsr(cluster, "orders", 2);
   for (const topic of ["orders", "demo-orders"]) await expectDrawingEqualsApi(ui, topic, victim);
   await expect(page.getByTestId("picture-topic-orders").getByTestId("picture-isr")).toHaveText("ISR 2/3");
   // It led one partition of orders and two of demo-orders. Those of __consumer_offsets are not counted.
   await expect(page.getByTestId("picture-outage")).toContainText(`Broker ${victim} went down: 3 leaders moved`);
-  await expect(page.getByTestId("indicator-urp")).toHaveText("9 under-replicated, and 50 internal");
+  await expect(page.getByTestId("indicator-urp")).toHaveText("9 under-replicated");
+  await expect(page.getByTestId("verdict-text")).toContainText("; 9 partitions are under-replicated");
   await expect(page.getByTestId("chart-consumer-lag").locator(`[data-label="Broker ${victim} down"]`)).toBeAttached();
   await expect(page.getByTestId("chart-trouble")).toBeVisible();
   for (const colorScheme of ["light", "dark"] as const) {
@@ -93,6 +94,15 @@ test("a broker that is killed from Overview goes dark, its leaders move, and its
   await untilIsr(cluster, "orders", 3);
   await expectDrawingEqualsApi(ui, "orders");
   await expect(page.getByTestId("picture-outage")).toBeHidden();
+  await expect(page.getByTestId("leaders-away")).toContainText(
+    `Broker ${victim} is in sync, but does not lead 3 of its preferred partitions. Leadership returns automatically within 5 min.`,
+  );
+  await page.getByTestId("elect-leaders").click();
+  await page.getByRole("button", { name: "Elect 3 leaders" }).click();
+  await expect(card.locator("[data-set=leader] [data-partition]")).toHaveCount(3);
+  await expect(page.getByTestId("leaders-away")).toBeHidden();
+  await page.getByTestId("chart-records").hover();
+  await expect(page.getByTestId("chart-tooltip")).toContainText(/in \d.*out \d/);
   await page.getByTestId("traffic-stop").click();
 });
 

@@ -165,6 +165,7 @@ test("HA9: a ticket opens one session, which does not outlast the one that reque
   const endMs = Date.now() + SESSION_MS;
   vi.advanceTimersByTime(30_000);
   const next = await ticket(session);
+  vi.advanceTimersByTime(4 * 60_000);
   expect(await userOf(cookieOf(await redeem(next)))).toMatchObject({ principal: "User:bob", expires_ms: endMs });
   vi.advanceTimersByTime(10 * 60_000);
   for (const used of [late, next, "printed"]) expect((await redeem(used)).headers.location).toBe("/#link-rejected");

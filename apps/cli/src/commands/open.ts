@@ -1,6 +1,6 @@
 /** `vitrine open`: prints a new console sign-in link, and opens it when run in a terminal. */
 import { spawn } from "node:child_process";
-import type { SessionReply } from "@vitrine/api";
+import { durationText, type SessionReply } from "@vitrine/api";
 import { consoleUrl } from "@vitrine/app-server/summary";
 import type { ClusterApi } from "@vitrine/app-server/cluster-api";
 import { type CommonOptions, print, warn } from "./run-command.ts";
@@ -21,7 +21,7 @@ export async function openConsole(api: ClusterApi, options: CommonOptions & { br
     warn(`This link does not sign you in, because ${reason}. Only starting and stopping brokers needs a sign-in.`);
   }
   if (!process.stdout.isTTY) return;
-  if (issued !== null) warn(`The link works once, within ${issued.expires_ms / 1000} seconds.`);
+  if (issued !== null) warn(`The link works once, within ${durationText(issued.expires_ms)}.`);
   if (options.browser) launchBrowser(link);
 }
 

@@ -25,8 +25,9 @@ const REFRESH_MIN_MS = 3_000;
 const REFRESH_MAX_MS = 30_000;
 /** A user with thousands of ACLs is polled less often. */
 const REFRESH_CHARACTERS_PER_MS = 50;
+const TIMEOUT_MS = 10_000;
 
-const client = new HttpClient({ baseUrl: root, timeoutMs: 10_000 });
+const client = new HttpClient({ baseUrl: root, timeoutMs: TIMEOUT_MS });
 
 export const sessionStore = createStore<SessionState>(() => ({ control: true, security: null, allows: () => true }));
 
@@ -118,6 +119,17 @@ export async function changeSession(request: () => Promise<unknown>): Promise<vo
 export async function signIn(credentials: SignInBody): Promise<void> {
   await client.text("POST", "/session", { json: credentials });
   reloadPage();
+}
+
+/** Exchanges the start-up token for a session cookie, so that the page need not store the token. */
+export async function signInWithToken(token: string): Promise<void> {
+  const headers = { authorization: `Bearer ${token}` };
+  const signal = AbortSignal.timeout(TIMEOUT_MS);
+  const issued = await fetch(`${root}/v1/tickets`, { method: "POST", headers, signal });
+  if (!issued.ok) throw new Error(`The token was not accepted (${issued.status}). Use the one from the latest start.`);
+  const { ticket } = (await issued.json()) as { ticket: string };
+  await fetch(`${root}/?ticket=${ticket}`, { redirect: "manual", signal });
+  await readSession();
 }
 
 /** Leaves for the start page, because the URL can hold the user's topic names and search terms. */

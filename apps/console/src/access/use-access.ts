@@ -34,6 +34,11 @@ export function useMayControl(): boolean {
   return useStore(sessionStore, ({ control }) => control);
 }
 
+/** Whether this browser has not signed in to a cluster without security. */
+export function useIsGuest(): boolean {
+  return useStore(sessionStore, ({ control, security }) => !control && security === null);
+}
+
 /**
  * What creating a topic requires; `topic` is null until it has a name. An attached cluster reports permissions only
  * for topics that exist, so there the request itself is the check.

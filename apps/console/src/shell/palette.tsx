@@ -7,7 +7,7 @@ import type { KeyboardEvent } from "react";
 import { useDeferredValue, useEffect, useMemo, useRef, useState } from "react";
 import { toast } from "sonner";
 import { ADMINISTRATOR, denialReason, onTopic } from "../access/permission.ts";
-import { useAllows, useCreateTopicRequirement, useMayControl, useUser } from "../access/use-access.ts";
+import { useAllows, useCreateTopicRequirement } from "../access/use-access.ts";
 import { useReadOnlyReason } from "../clusters/read-only.tsx";
 import { isCurrentCluster, sameSectionUrl, useClusters } from "../clusters/use-clusters.ts";
 import { ProcessDialog, type ProcessRequest } from "../features/brokers/process-dialog.tsx";
@@ -148,9 +148,6 @@ function PaletteBody({ onClose, onAction }: { onClose: () => void; onAction: (re
 function useProcessCommands(onAction: (request: ProcessRequest) => void): Command[] {
   const nodes = useRowKeys("cluster");
   const processControl = useClusterInfo()?.process_control ?? false;
-  // On a secured cluster the commands stay listed, with the permission that they require.
-  const isSecured = useUser() !== null;
-  const mayControl = useMayControl() || isSecured;
   return useMemo(() => {
     const rows = liveStore.getState().views.get("cluster")?.rows;
     return nodes.flatMap((key) => {
@@ -158,7 +155,7 @@ function useProcessCommands(onAction: (request: ProcessRequest) => void): Comman
       if (row === undefined) return [];
       const node = nodeColumns.fields(row);
       return actionsShown(node.state)
-        .filter((action) => actionDisabledReason(action, { state: node.state, processControl, mayControl }) === null)
+        .filter((action) => actionDisabledReason(action, { state: node.state, processControl }) === null)
         .map((action) => ({
           id: `${action}-${key}`,
           label: `${actionButtons[action].label} ${processKind(node)} ${node.id}`,
@@ -167,7 +164,7 @@ function useProcessCommands(onAction: (request: ProcessRequest) => void): Comman
           run: () => onAction({ node, action }),
         }));
     });
-  }, [nodes, processControl, mayControl, onAction]);
+  }, [nodes, processControl, onAction]);
 }
 
 function useNavigationCommands(): Command[] {

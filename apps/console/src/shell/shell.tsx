@@ -18,7 +18,6 @@ import { Page } from "./page.tsx";
 import { Palette } from "./palette.tsx";
 import { useUrlPointInTime } from "./use-url-point-in-time.ts";
 import { useShortcuts } from "./shortcuts.ts";
-import { TicketBanner } from "./ticket-banner.tsx";
 import { TopBar } from "./top-bar.tsx";
 
 const HistoryBanner = lazy(() => import("../features/history/history-banner.tsx"));
@@ -77,7 +76,6 @@ export function Shell() {
         </aside>
         <main id="main" ref={mainRef} tabIndex={-1} className="min-w-0 flex-1 outline-none">
           <ConnectionBanner />
-          <TicketBanner />
           {isHistorical && (
             <Suspense fallback={null}>
               <HistoryBanner />

@@ -3,6 +3,7 @@ import { lazy, Suspense, useEffect, useState } from "react";
 import { useUser } from "../access/use-access.ts";
 import { ClusterSwitch } from "../clusters/cluster-switch.tsx";
 import { ReadOnlyBadge } from "../clusters/read-only.tsx";
+import { GuestSignIn } from "../features/account/token-sign-in.tsx";
 import { DemoChip } from "../features/demo/demo-chip.tsx";
 import { FaultChip } from "../features/faults/fault-chip.tsx";
 import { ProblemStatus } from "../features/problems/problem-badges.tsx";
@@ -57,6 +58,7 @@ export function TopBar({ onMenu, onPalette }: { onMenu: () => void; onPalette: (
         </button>
         <ZoneSwitch />
         <ThemeSwitch />
+        <GuestSignIn />
         <Suspense fallback={null}>{user && <UserMenu user={user} />}</Suspense>
       </div>
     </header>

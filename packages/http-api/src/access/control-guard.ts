@@ -62,7 +62,7 @@ export function createControlGuard(options: GuardOptions, pathPrefix = ""): Cont
         detail:
           "process control requires the token printed at start-up: -H 'Authorization: Bearer TOKEN'; a browser " +
           "exchanges a ticket for a session, which lasts until the gateway process exits",
-        hint: "for a new ticket: curl -X POST -H 'Authorization: Bearer TOKEN' .../v1/tickets, then open /?ticket=TICKET within 30 s",
+        hint: "to sign in a browser, run vitrine open, or POST /v1/tickets with the token and open /?ticket=TICKET",
       });
     },
     issueTicket(ttlMs) {

@@ -24,9 +24,9 @@ import { affectsScope } from "../security/token-scope.ts";
 import { addRoute } from "./add-route.ts";
 import { bodies, replies } from "./schemas.ts";
 
-const TICKET_MS = 30_000;
+const TICKET_MS = 5 * 60_000;
 const TicketReply = Type.Object({
-  ticket: Type.String({ description: "single-use; open /?ticket=... within 30 s" }),
+  ticket: Type.String({ description: "single-use; open /?ticket=... within 5 minutes" }),
   expires_ms: Type.Integer(),
 });
 /** Anonymous callers can send these bodies, so the limits are tight. */

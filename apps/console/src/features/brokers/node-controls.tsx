@@ -1,7 +1,6 @@
 import { nodeColumns, type NodeFields, type ProcessAction } from "@vitrine/api";
 import { lazy, Suspense, useState } from "react";
 import { ADMINISTRATOR } from "../../access/permission.ts";
-import { useMayControl } from "../../access/use-access.ts";
 import { useClusterInfo, useRow } from "../../live/selectors.ts";
 import { processKind } from "../../rest/processes.ts";
 import { Button } from "../../ui/button.tsx";
@@ -36,15 +35,15 @@ export function NodeControls({
   actions?: readonly ProcessAction[];
 }) {
   const processControl = useClusterInfo()?.process_control ?? false;
-  const mayControl = useMayControl();
   const noun = processKind(node);
   return (
     <div className={classNames("flex flex-wrap", isCompact ? "gap-1" : "gap-1.5", className)}>
-      {actions.map((action) => {
+      {actions.map((action, position) => {
         const { label, icon: Icon } = actionButtons[action];
         return (
           <Button
-            key={action}
+            // Freeze keeps the focus when it becomes Unfreeze.
+            key={position}
             size="small"
             mutates
             requires={ADMINISTRATOR}
@@ -52,7 +51,7 @@ export function NodeControls({
             aria-label={`${label} ${noun} ${node.id}`}
             title={isCompact ? label : undefined}
             icon={<Icon aria-hidden size={13} className={action === "kill" ? "text-bad" : ""} />}
-            disabledReason={actionDisabledReason(action, { state: node.state, processControl, mayControl })}
+            disabledReason={actionDisabledReason(action, { state: node.state, processControl })}
             onClick={() => onAction({ node, action })}
           >
             {isCompact ? undefined : label}

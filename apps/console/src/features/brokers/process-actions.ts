@@ -91,11 +91,9 @@ export function recoveryAction(state: NodeState): ProcessAction | null {
 /** Why the action is disabled; null if it is available. */
 export function actionDisabledReason(
   action: ProcessAction,
-  { state, processControl, mayControl }: { state: NodeState; processControl: boolean; mayControl: boolean },
+  { state, processControl }: { state: NodeState; processControl: boolean },
 ): string | null {
   if (!processControl) return "Process control is unavailable: this gateway does not manage the cluster's processes.";
-  if (!mayControl)
-    return "Sign in to control brokers. The link printed at startup works once; POST /v1/tickets issues another.";
   const gone = state === "down" || state === "stopped";
   if (gone) return action === "restart" ? null : "The process is not running. Use Restart to start it.";
   if (state === "stopping" && action !== "kill") return "The process is shutting down. Wait, or kill it.";

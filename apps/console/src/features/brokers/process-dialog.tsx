@@ -3,7 +3,7 @@ import { useMutation, useQuery } from "@tanstack/react-query";
 import { LoaderCircle } from "lucide-react";
 import { useState } from "react";
 import { toast } from "sonner";
-import { plural } from "../../format/numbers.ts";
+import { useIsGuest } from "../../access/use-access.ts";
 import { curl } from "../../rest/curl.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { http } from "../../rest/http.ts";
@@ -14,7 +14,8 @@ import { Dialog } from "../../ui/dialog.tsx";
 import { Field } from "../../ui/field.tsx";
 import { Status, toneIcons, toneText } from "../../ui/status.tsx";
 import type { Tone } from "../../ui/status.tsx";
-import { isHidden } from "../topics/hidden-topics.ts";
+import { TokenDialog } from "../account/token-sign-in.tsx";
+import { countOwn } from "../topics/hidden-topics.ts";
 import { MovesTable } from "./moves-table.tsx";
 import { actionButtons } from "./process-actions.ts";
 
@@ -28,12 +29,13 @@ export function ProcessDialog({ request, onClose }: { request: ProcessRequest; o
   const { node, action } = request;
   const { label, description, done, danger } = actionButtons[action];
   const noun = processKind(node);
+  const isGuest = useIsGuest();
   const [typed, setTyped] = useState("");
   // Starting a stopped process cannot reduce availability, so it needs no preflight check.
   const isStart = action === "restart" && (node.state === "down" || node.state === "stopped");
   const report = useQuery({
     queryKey: ["preflight", node.id, action],
-    enabled: !isStart,
+    enabled: !isStart && !isGuest,
     queryFn: () => http.preflight(noun, node.id, action),
     staleTime: 0,
     gcTime: 0,
@@ -58,6 +60,7 @@ export function ProcessDialog({ request, onClose }: { request: ProcessRequest; o
         ? "The request is in progress."
         : null;
 
+  if (isGuest) return <TokenDialog title={`Sign in to ${action} ${noun} ${node.id}`} onClose={onClose} />;
   return (
     <Dialog
       onClose={onClose}
@@ -115,7 +118,8 @@ export function ProcessDialog({ request, onClose }: { request: ProcessRequest; o
         {report.data && <Preflight report={report.data} />}
         {isStart && (
           <p className="rounded-md bg-good-soft px-3 py-2.5 text-sm" data-testid="preflight-returns">
-            The node starts, registers, catches up with the leaders and rejoins the ISRs. No partitions move.
+            The node starts, registers, catches up with the leaders and rejoins the ISRs. It leads partitions again
+            after the next preferred leader election.
           </p>
         )}
         <CommandLine
@@ -143,9 +147,6 @@ const severityBackground: Record<PreflightSeverity, string> = {
 function Preflight({ report }: { report: PreflightReport }) {
   const Icon = toneIcons[severityTone[report.severity]];
   const { quorum } = report;
-  // Some messages list the first partitions, which are often internal. The counts and the table have the same facts.
-  const internal = [...new Set([...report.moves, ...report.below_min_isr].map(({ topic }) => topic))].filter(isHidden);
-  const messages = report.sentences.slice(1).filter((text) => !internal.some((topic) => text.includes(` ${topic}-`)));
   return (
     <div className="flex flex-col gap-4" data-testid="preflight" data-severity={report.severity}>
       <div className={`flex items-start gap-2.5 rounded-md px-3 py-2.5 ${severityBackground[report.severity]}`}>
@@ -154,7 +155,7 @@ function Preflight({ report }: { report: PreflightReport }) {
           <p className="font-semibold" data-testid="preflight-verdict">
             {report.verdict}
           </p>
-          {messages.map((text) => (
+          {report.sentences.slice(1).map((text) => (
             <p key={text} className="mt-1 text-ink-2">
               {text}
             </p>
@@ -162,16 +163,12 @@ function Preflight({ report }: { report: PreflightReport }) {
         </div>
       </div>
       <dl className="grid grid-cols-2 gap-3 sm:grid-cols-4">
-        <Count
-          label="Leader changes"
-          testId="preflight-moves"
-          value={report.moves.filter((move) => move.to >= 0).length}
-        />
-        <Count label="Left without a leader" testId="preflight-leaderless" value={report.leaderless.length} bad />
+        <Count label="Leader changes" testId="preflight-moves" of={report.moves.filter((move) => move.to >= 0)} />
+        <Count label="Left without a leader" testId="preflight-leaderless" of={report.leaderless} bad />
         <Count
           label={quorum.lost ? "Writes that would time out" : "Would reject acks=all"}
           testId="preflight-below-min-isr"
-          value={report.below_min_isr.length}
+          of={report.below_min_isr}
           bad
         />
         <div>
@@ -197,15 +194,17 @@ function Preflight({ report }: { report: PreflightReport }) {
   );
 }
 
-function Count({ label, value, bad = false, testId }: { label: string; value: number; bad?: boolean; testId: string }) {
+type CountProps = { label: string; of: readonly { topic: string }[]; bad?: boolean; testId: string };
+
+function Count({ label, of, bad = false, testId }: CountProps) {
   return (
     <div>
       <dt className="text-xs text-ink-3">{label}</dt>
       <dd
         data-testid={testId}
-        className={`mt-0.5 text-sm font-semibold num ${bad && value > 0 ? "text-bad" : "text-ink"}`}
+        className={`mt-0.5 text-sm font-semibold num ${bad && of.length > 0 ? "text-bad" : "text-ink"}`}
       >
-        {plural(value, "partition")}
+        {countOwn(of, "partition")}
       </dd>
     </div>
   );

@@ -14,7 +14,7 @@ import { useFaultRuleCount } from "./fault-chip.tsx";
 
 export const FAULTS_KEY = ["faults"] as const;
 const POLL_MS = 1_000;
-const GUEST = "Sign in to change fault rules. The link printed at startup works once; POST /v1/tickets issues another.";
+const GUEST = "Sign in to change fault rules: run npx vitrine open.";
 
 export interface Faults {
   /** This gateway's rules, oldest first. */

@@ -10,8 +10,7 @@ export function runDisabledReason({
   hindrance: string | null;
   needsConsent: boolean;
 }): string | null {
-  if (!mayControl)
-    return "Sign in to run scenarios. The link printed at startup works once; POST /v1/tickets issues another.";
+  if (!mayControl) return "Sign in to run scenarios: run npx vitrine open.";
   if (error !== null) return error;
   if (hindrance !== null) return `${hindrance.charAt(0).toUpperCase()}${hindrance.slice(1).replace(/\.$/, "")}.`;
   return needsConsent ? "Other topics have active producers. Select Run anyway to accept the disruption." : null;
