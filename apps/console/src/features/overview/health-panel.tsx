@@ -1,4 +1,5 @@
 import { Link } from "@tanstack/react-router";
+import { lazy, Suspense } from "react";
 import { useDataState } from "../../live/data-state.ts";
 import { usePointInTime } from "../../live/point-in-time.ts";
 import { useClusterInfo, useProblemList } from "../../live/selectors.ts";
@@ -6,6 +7,10 @@ import { useClusterId } from "../../shell/cluster-id.ts";
 import { HealthFrame, HealthPending } from "../../ui/health-frame.tsx";
 import { summarizeHealth } from "../problems/health-summary.ts";
 import { ProblemItems } from "../problems/problem-items.tsx";
+
+const LeaderImbalance = lazy(async () => ({
+  default: (await import("../reassign/leader-imbalance.tsx")).ClusterLeaderImbalance,
+}));
 
 /** The cluster's health status and the server's problem list. */
 export function HealthPanel() {
@@ -18,23 +23,32 @@ export function HealthPanel() {
   const { level, text } = summarizeHealth(info.verdict, list, state);
   const note = "mt-1 text-sm text-ink-2";
   return (
-    <HealthFrame label="Health" level={level} text={text} testId="verdict">
-      {isHistorical ? (
-        <p className={note} data-testid="problems-not-kept">
-          The history covers only brokers and replicas. Recent problems are listed under{" "}
-          <Link to="/c/$id/events" params={{ id }} search={{ type: "problem" }} className="link underline">
-            Events
-          </Link>
-          .
-        </p>
-      ) : list === null ? (
-        <p className={note}>Waiting for the problem list.</p>
-      ) : (
-        <>
-          {state === "stale" && list.problems.length > 0 && <p className={note}>These are the last known problems.</p>}
-          <ProblemItems problems={list.problems} omitted={list.omitted} isCollapsed />
-        </>
+    <>
+      <HealthFrame label="Health" level={level} text={text} testId="verdict">
+        {isHistorical ? (
+          <p className={note} data-testid="problems-not-kept">
+            The history covers only brokers and replicas. Recent problems are listed under{" "}
+            <Link to="/c/$id/events" params={{ id }} search={{ type: "problem" }} className="link underline">
+              Events
+            </Link>
+            .
+          </p>
+        ) : list === null ? (
+          <p className={note}>Waiting for the problem list.</p>
+        ) : (
+          <>
+            {state === "stale" && list.problems.length > 0 && (
+              <p className={note}>These are the last known problems.</p>
+            )}
+            <ProblemItems problems={list.problems} omitted={list.omitted} isCollapsed />
+          </>
+        )}
+      </HealthFrame>
+      {info.counts.brokers > 1 && (
+        <Suspense>
+          <LeaderImbalance />
+        </Suspense>
       )}
-    </HealthFrame>
+    </>
   );
 }
