@@ -36,7 +36,7 @@ export interface ClusterInfo {
   /** Whether this node offers process control. */
   readonly process_control: boolean;
   /** The part of each node's counts that is in hidden topics. */
-  readonly internal_load?: readonly Pick<NodeFields, "id" | "leaders" | "replicas" | "urp">[];
+  readonly internal_load?: readonly Readonly<Record<"id" | "leaders" | "replicas" | "urp", number>>[];
 }
 
 /** `info` of `topic:NAME`. */
