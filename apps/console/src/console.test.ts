@@ -1,7 +1,6 @@
 import type { LiveEvent, ViewEvent } from "@vitrine/api";
 import { describe, expect, test } from "vitest";
 import { actionsShown, actionDisabledReason } from "./features/brokers/process-actions.ts";
-import { mergeMarkers } from "./features/events/timeline-markers.ts";
 import { matchesFilter } from "./features/events/event-attributes.ts";
 import { collapseEvents } from "./features/events/collapsed-events.ts";
 import { blankTopic, checkNewTopic, newTopicBody } from "./features/topics/new-topic.ts";
@@ -234,42 +233,5 @@ describe("collapsed events", () => {
 
   test("a row counts a partition once, even if a filter hides the broker's events", () => {
     expect(rowsOf([...burst(100), ...burst(901)])).toEqual([...burstRows, ...burstRows]);
-  });
-});
-
-describe("the timeline chart", () => {
-  const isr = (ts: number, node: number): ViewEvent => ({
-    seq: ts,
-    ts,
-    next: `e:${ts}@1`,
-    e: {
-      type: "isr",
-      topic: "t",
-      p: 0,
-      leader: 1,
-      epoch: 1,
-      partition_epoch: 1,
-      isr: [1],
-      replicas: [1, 2],
-      added: [],
-      removed: [node],
-    },
-  });
-  test("merges overlapping markers and shows the most severe event", () => {
-    const down: ViewEvent = {
-      seq: 9,
-      ts: 11,
-      next: "e:9@1",
-      e: { type: "process", node: 2, state: "down", since: 1, from: "online", pid: 7, reason: "signal SIGKILL" },
-    };
-    const marks = mergeMarkers([isr(10, 2), down, isr(12, 2), isr(12, 3), isr(90, 2)], {
-      x: (ts) => ts,
-      clusterPx: 20,
-    });
-    expect(marks.map(({ row, count, event }) => [row, count, event.e.type])).toEqual([
-      ["2", 3, "process"],
-      ["3", 1, "isr"],
-      ["2", 1, "isr"],
-    ]);
   });
 });

@@ -4,7 +4,7 @@ import type { LiveEvent, LiveEventType } from "@vitrine/api";
 import type { Tone } from "../../ui/status.tsx";
 import { isHidden } from "../topics/hidden-topics.ts";
 
-/** The nodes that an event concerns, for the timeline's rows and the node filter. */
+/** The nodes that an event concerns, for the node filter. */
 export function nodesOf(e: LiveEvent): readonly number[] {
   switch (e.type) {
     case "leader":
@@ -29,7 +29,7 @@ export function nodesOf(e: LiveEvent): readonly number[] {
   }
 }
 
-/** An event's severity, which colours its icon and marker. */
+/** An event's severity, which colours its icon. */
 export function toneOf(e: LiveEvent): Tone {
   switch (e.type) {
     case "leader":

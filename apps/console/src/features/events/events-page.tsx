@@ -20,7 +20,6 @@ import { parseInteger } from "../../url/search.ts";
 import { useViewState } from "../../url/use-search.ts";
 import { EventDrawer } from "./event-drawer.tsx";
 import { isInternal, nodesOf, matchesFilter, subjectOf, typeLabels } from "./event-attributes.ts";
-import { EventTimeline } from "./event-timeline.tsx";
 import { EventIcon } from "./event-line.tsx";
 import { collapseEvents, type CollapsedEvents } from "./collapsed-events.ts";
 
@@ -113,11 +112,6 @@ export function EventsPage() {
       <Suspense fallback={null}>
         <TimeSlider />
       </Suspense>
-      {found.length > 0 && (
-        <Panel flush>
-          <EventTimeline events={found} selected={selected} onSelect={(event) => change({ event: rowId(event) })} />
-        </Panel>
-      )}
       <Panel flush>
         {keys.length === 0 ? (
           <EmptyState
@@ -149,7 +143,7 @@ export function EventsPage() {
               rowTestId={() => "event-row"}
               selected={selected}
               onActivate={activate}
-              height="calc(100dvh - 26.5rem)"
+              height="calc(100dvh - 19rem)"
             />
           </div>
         )}
