@@ -23,9 +23,11 @@ test("writes continue through a controller failover and a quorum loss, which the
   await expect(page.getByTestId(`quorum-${first}-role`)).toHaveText("leader");
   await expect(page.getByTestId("quorum-voters")).toContainText("3 (majority 2)");
 
-  await expect(page.getByTestId(`quorum-${first}-active`)).toBeVisible();
-  await ui.runProcessAction(`quorum-${first}`, "kill");
-  await expect(page.getByTestId(`quorum-${first}-state`)).toHaveText("down");
+  await page.getByRole("link", { name: `node ${first}` }).click();
+  await expect(page.getByTestId(`controller-${first}-active-controller`)).toBeVisible();
+  await ui.runProcessAction(`controller-${first}`, "kill");
+  await expect(page.getByTestId(`controller-${first}-state`)).toHaveText("down");
+  await navigate(page, "quorum");
   await expect(page.getByTestId("quorum-leader")).not.toHaveText(`node ${first}`);
   await expect(page.getByTestId("quorum-leader")).toHaveText(/node \d+/);
   const next = await cluster.json<{ controller: number; metadata: { epoch: number } }>("/cluster");
@@ -36,10 +38,12 @@ test("writes continue through a controller failover and a quorum loss, which the
     .toBe(next.metadata.epoch);
   await expect(page.getByTestId(`quorum-${next.controller}-role`)).toHaveText("leader");
 
-  const dialog = await ui.openProcessDialog(`quorum-${next.controller}`, "kill");
+  await navigate(page, "brokers");
+  const dialog = await ui.openProcessDialog(`controller-${next.controller}`, "kill");
   await expect(dialog.getByTestId("preflight-verdict")).toContainText("loses the controller quorum");
   await dialog.getByTestId("process-typed").fill(String(next.controller));
   await dialog.getByTestId("process-confirm").click();
+  await navigate(page, "quorum");
   await expect(page.getByTestId("quorum-state")).toHaveText("no quorum");
   await page.getByTestId("nav-overview").click();
   await expect(page.getByTestId("verdict-text")).toContainText(/No controller quorum because .*controller/);

@@ -12,9 +12,9 @@ import { EmptyState } from "../../ui/empty-state.tsx";
 import { Stat, Panel } from "../../ui/panel.tsx";
 import { Status, Tag } from "../../ui/status.tsx";
 import type { Tone } from "../../ui/status.tsx";
+import { ResourceLink } from "../../shell/resource-link.tsx";
 import { memberName } from "./member-name.ts";
 import { QuorumBars } from "./quorum-bars.tsx";
-import { QuorumProcesses } from "./quorum-processes.tsx";
 import { QuorumRing } from "./quorum-ring.tsx";
 
 /** The Quorum page: leader, voters and replication of the metadata log. */
@@ -50,14 +50,11 @@ export function QuorumPage() {
         <>
           <Panel>
             <dl className="grid grid-cols-2 gap-4 sm:grid-cols-3 lg:grid-cols-6">
-              <div className="min-w-0">
-                <dt className="text-xs text-ink-3">Quorum</dt>
-                <dd className="mt-0.5">
-                  <Status tone={has ? "good" : "bad"} testId="quorum-state">
-                    {has ? "available" : "no quorum"}
-                  </Status>
-                </dd>
-              </div>
+              <Stat label="Quorum">
+                <Status tone={has ? "good" : "bad"} testId="quorum-state">
+                  {has ? "available" : "no quorum"}
+                </Status>
+              </Stat>
               <Stat label="Leader" testId="quorum-leader">
                 {has && (info?.quorum.leader ?? -1) >= 0 ? `node ${info?.quorum.leader}` : "none"}
               </Stat>
@@ -82,7 +79,6 @@ export function QuorumPage() {
               </p>
             )}
           </Panel>
-          <QuorumProcesses voters={voters} leader={has ? (info?.quorum.leader ?? -1) : -1} />
           <div className="grid grid-cols-1 items-start gap-4 lg:grid-cols-[18rem_minmax(0,1fr)]">
             <Panel title="Voters">
               <QuorumRing members={members} leader={info?.quorum.leader ?? -1} />
@@ -112,7 +108,13 @@ export function QuorumPage() {
 
 function MemberName({ member }: { member: QuorumFields }) {
   const nodes = useRowKeys("cluster");
-  return <span title={`Node ${member.node}`}>{memberName(member, nodes)}</span>;
+  const [id, name] = [String(member.node), memberName(member, nodes)];
+  if (!nodes.includes(id)) return <span title={`Node ${id}`}>{name}</span>;
+  return (
+    <ResourceLink resource={{ type: "broker", name: id }} className="link font-medium">
+      {name}
+    </ResourceLink>
+  );
 }
 
 const useQuorumRow = fieldsHook("quorum", quorumColumns);
@@ -135,11 +137,7 @@ const columns: readonly Column<QuorumFields>[] = [
     id: "node",
     header: "Node",
     min: 64,
-    cell: (member) => (
-      <span className="font-medium">
-        <MemberName member={member} />
-      </span>
-    ),
+    cell: (member) => <MemberName member={member} />,
   },
   {
     id: "member",
