@@ -275,7 +275,9 @@ test("a consumer-protocol group shows each member's current, target and revoking
   await expect(page.getByTestId("group-state")).toHaveText("Stable");
   let second = await beat({ ...joining, memberId: "second" });
   const member = (id: string) => page.locator(`[data-testid=group-member][data-member-id=${id}]`);
-  await expect(member("first").getByTestId("group-member-assigned")).toContainText("moving 0–3");
+  const partitionsOf = (id: string) => member(id).getByTestId(/^ownership-moving-/);
+  await expect(partitionsOf("first")).toHaveText([/^0/, /^1/, /^2/, /^3/]);
+  await expect(member("second")).toContainText("No partitions");
   // The assignment is computed at most once a second, during a heartbeat.
   await expect(async () => {
     second = await beat({ memberId: "second", memberEpoch: second.memberEpoch });
@@ -292,16 +294,15 @@ test("a consumer-protocol group shows each member's current, target and revoking
     "globalThis.slid = []; const animate = Element.prototype.animate; Element.prototype.animate = function (...how) { if (this.dataset.slides) slid.push(this.dataset.slides); return animate.apply(this, how); }",
   );
   await beat({ memberId: "second", memberEpoch: second.memberEpoch });
-  await expect(member("second").getByTestId("group-member-assigned")).toContainText(/2 partitions: moving \d, \d/);
-  // The partitions move to their new owner's row, in the chart and in the table.
-  const connectionKind = page.locator("[data-testid=ownership-lane][data-member='2']");
-  await expect(connectionKind.locator("[data-testid^=ownership-moving-]")).toHaveCount(2);
+  await expect(partitionsOf("second")).toHaveCount(2);
   const slid = (await page.evaluate("slid")) as string[];
   expect(new Set(slid).size).toBe(2);
   await expect(page.getByTestId("last-rebalance")).toContainText("1 member joined");
-  await page.getByTestId("ownership-as-table").click();
   for (const key of new Set(slid))
-    await expect(page.getByTestId(`hand-over-${key.replace("/", "-")}`)).toHaveText(/1 .*2 /);
+    await expect(page.getByTestId(`ownership-${key.replace("/", "-")}`)).toHaveAttribute(
+      "title",
+      /^Moved from member 1/,
+    );
   await expect(page.getByTestId("group-member-awaited")).toHaveCount(0);
   for (const memberId of ["first", "second"]) await beat({ memberId, memberEpoch: -1 });
 });

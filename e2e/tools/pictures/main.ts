@@ -182,7 +182,7 @@ async function takeForManual(cluster: RunningCluster, scene: Scene, camera: Came
 
   await camera.open("/groups/billing");
   await scene.join({ group: "billing", topic: "payments", clientId: "billing-c" });
-  await page.locator("[data-testid=ownership-lane][data-member='3'] [data-slides]").first().waitFor();
+  await page.locator("[data-slides][data-member='3']").first().waitFor();
   await camera.take(join(IMAGES, "group-light.png"), "light");
 
   await camera.open("/brokers");

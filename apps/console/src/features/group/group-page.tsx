@@ -29,7 +29,7 @@ import { nextOwners } from "./ownership.ts";
 import { RebalanceTimeline } from "./rebalance-timeline.tsx";
 import { ResetOffsetsDialog } from "./reset-offsets-dialog.tsx";
 import { useMemberNumbers } from "./use-member-numbers.ts";
-import { AssignmentPanel } from "./assignment-panel.tsx";
+import { LastRebalance } from "./last-rebalance.tsx";
 
 const LagCharts = lazy(() => import("./lag-charts.tsx"));
 
@@ -119,21 +119,13 @@ export function GroupPage() {
           <FlowLinks kind="group" name={group} />
         </>
       )}
-      <div className="grid grid-cols-1 items-start gap-4 lg:grid-cols-2">
-        <Panel
-          title="Members"
-          aside={<span data-testid="group-member-count">{plural(summary?.members ?? members.length, "member")}</span>}
-          flush
-        >
-          <MembersList
-            members={members}
-            omitted={info?.members_omitted ?? 0}
-            numbers={numbers}
-            type={summary?.type ?? "classic"}
-          />
-        </Panel>
-        <AssignmentPanel group={group} summary={summary} rows={rows} members={members} next={next} numbers={numbers} />
-      </div>
+      <Panel
+        title="Members"
+        aside={<span data-testid="group-member-count">{plural(summary?.members ?? members.length, "member")}</span>}
+      >
+        <LastRebalance group={group} />
+        <MembersList group={group} numbers={numbers} />
+      </Panel>
       <Panel title="Partitions" flush className="animated-bars">
         <GroupPartitions group={group} next={next} numbers={numbers} />
       </Panel>

@@ -9,7 +9,6 @@ import { severityRank } from "../groups/use-group-order.ts";
 import { topicLagOf } from "../topic/topic-lag.ts";
 import { PartitionMoveTracker } from "./partition-moves.ts";
 import { displayedLag, lagShare } from "./lag-share.ts";
-import { memberRowsOf } from "./member-rows.ts";
 import { MemberNumbers, memberColour } from "./member-numbers.ts";
 import { awaitedBy, drawnPartitions, nextOwners, ownershipOf, partitionsText } from "./ownership.ts";
 import { describeRebalance, groupEventsOf, rebalancesOf, stateIntervals } from "./rebalances.ts";
@@ -102,30 +101,6 @@ describe("partition ownership", () => {
       ],
     });
   });
-});
-
-test("every member has a row, including idle members, and unassigned partitions come last", () => {
-  const { topics } = ownershipOf(
-    [
-      partition({ topic: "b", p: 1, member: "m" }),
-      partition({ topic: "b", p: 0 }),
-      partition({ topic: "a", p: 2, member: "m" }),
-    ],
-    new Map(),
-  );
-  const members = ["n", "m"].map((id) => ({ member_id: id, client_id: `client-${id}` }));
-  const { memberRows } = memberRowsOf(topics, members);
-  expect(
-    memberRows.map(({ member, clientId, topics: share }) => [
-      member,
-      clientId,
-      share.map(({ topic, partitions }) => `${topic} ${partitions.map(({ p }) => p).join()}`),
-    ]),
-  ).toEqual([
-    ["n", "client-n", []],
-    ["m", "client-m", ["a 2", "b 1"]],
-    [null, "", ["b 0"]],
-  ]);
 });
 
 describe("partition moves", () => {

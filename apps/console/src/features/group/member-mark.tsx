@@ -1,6 +1,6 @@
 import { memberColour } from "./member-numbers.ts";
 
-/** A member's number and colour, shared by the member list, the chart and the table. */
+/** A member's number and colour, shared by the member list and the table. */
 export function MemberMark({ number }: { number: number }) {
   return (
     <span

@@ -1,52 +1,86 @@
-import type { GroupFields, GroupMemberInfo } from "@vitrine/api";
-import { ArrowLeftFromLine, ArrowRightToLine, Crown, Pin } from "lucide-react";
+import type { GroupMemberInfo } from "@vitrine/api";
+import { Crown, Pin } from "lucide-react";
+import { useMemo, useRef } from "react";
 import { plural } from "../../format/numbers.ts";
 import { formatDuration } from "../../format/time.ts";
+import { useGroupInfo, useRows } from "../../live/selectors.ts";
 import { Tag } from "../../ui/status.tsx";
+import { useSliding } from "../../ui/use-sliding.ts";
 import { MemberMark } from "./member-mark.tsx";
-import { awaitedBy, partitionsText } from "./ownership.ts";
+import { awaitedBy, nextOwners, ownershipOf, partitionsText } from "./ownership.ts";
+import { PartitionChips } from "./partition-chips.tsx";
+import { usePartitionMoves } from "./use-partition-moves.ts";
 
-/** The members with their assigned, pending and revoking partitions. */
-export function MembersList({
-  members,
-  omitted,
-  numbers,
-  type,
-}: {
-  members: readonly GroupMemberInfo[];
-  omitted: number;
-  numbers: ReadonlyMap<string, number>;
-  /** The group's protocol type. */
-  type: GroupFields["type"];
-}) {
-  if (members.length === 0)
-    return (
-      <p className="px-4 py-6 text-sm text-ink-3" data-testid="group-no-members">
-        No active members. The committed offsets are retained for offsets.retention.minutes.
-      </p>
-    );
+const ROW = "grid gap-x-6 gap-y-1 py-2 text-sm @2xl:grid-cols-2";
+
+/** The members, each with its partitions. A reassigned partition slides to its new owner. */
+export function MembersList({ group, numbers }: { group: string; numbers: ReadonlyMap<string, number> }) {
+  const info = useGroupInfo(group);
+  const { members = [], members_omitted: omittedMembers = 0, summary = null } = info ?? {};
+  const rows = useRows(`group:${group}`);
+  const { topics, omitted } = useMemo(() => ownershipOf(rows, nextOwners(info?.members ?? [])), [rows, info]);
+  const moves = usePartitionMoves(group, summary, rows, numbers);
+  const chips = { topics, numbers, movedFrom: new Map(moves.map(({ key, from }) => [key, from])) };
+  const box = useRef<HTMLUListElement>(null);
+  useSliding(box, topics);
   return (
     <>
-      <ul aria-label="Members" className="divide-y divide-line" data-testid="group-member-list">
+      <ul ref={box} aria-label="Members" className="@container relative divide-y divide-line">
         {members.map((member) => (
-          <li key={member.member_id}>
-            <Member member={member} number={numbers.get(member.member_id) ?? 0} isClassic={type === "classic"} />
+          <li key={member.member_id} className={ROW} data-testid="group-member" data-member-id={member.member_id}>
+            <Member
+              member={member}
+              number={numbers.get(member.member_id) ?? 0}
+              isClassic={summary?.type === "classic"}
+            />
+            <div className="min-w-0 wrap-anywhere">
+              {omitted === 0 && <PartitionChips member={member.member_id} {...chips} />}
+              <Assignment member={member} isDrawn={omitted === 0} />
+            </div>
           </li>
         ))}
+        {topics.some(({ partitions }) => partitions.some(({ member }) => member === null)) && (
+          <li className={ROW}>
+            <span className="leading-7 text-ink-2">Unassigned</span>
+            <div>
+              <PartitionChips member={null} {...chips} />
+            </div>
+          </li>
+        )}
       </ul>
-      {omitted > 0 && (
-        <p className="border-t border-line px-4 py-2 text-xs text-ink-3">{`and ${plural(omitted, "more member")}`}</p>
+      <p className="text-xs text-ink-3">
+        {members.length === 0 &&
+          "No active members. The committed offsets are retained for offsets.retention.minutes. "}
+        {members.length > 0 && moves.length > 0 && "Highlighted partitions moved in the last rebalance. "}
+        {omittedMembers > 0 && `${plural(omittedMembers, "more member")} not shown. `}
+        {omitted > 0 && "The group has too many partitions to draw; all are listed under Partitions."}
+      </p>
+    </>
+  );
+}
+
+/** What the chips do not show. */
+function Assignment({ member, isDrawn }: { member: GroupMemberInfo; isDrawn: boolean }) {
+  const [assigned, revoking] = [Object.entries(member.assigned), Object.entries(member.revoking)];
+  const awaited = awaitedBy(member);
+  return (
+    <>
+      {assigned.every(([, partitions]) => partitions.length === 0) ? (
+        <p className="text-ink-3">No partitions</p>
+      ) : (
+        !isDrawn && <p>{partitionsText(assigned)}</p>
       )}
+      <div className="text-xs text-note">
+        {revoking.length > 0 && <p data-testid="group-member-revoking">revoking {partitionsText(revoking)}</p>}
+        {awaited.length > 0 && <p data-testid="group-member-awaited">waiting for {partitionsText(awaited)}</p>}
+      </div>
     </>
   );
 }
 
 function Member({ member, number, isClassic }: { member: GroupMemberInfo; number: number; isClassic: boolean }) {
-  const revoking = Object.entries(member.revoking);
-  const awaited = awaitedBy(member);
-  const count = Object.values(member.assigned).reduce((sum, partitions) => sum + partitions.length, 0);
   return (
-    <div className="flex items-start gap-3 px-4 py-2" data-testid="group-member" data-member-id={member.member_id}>
+    <div className="flex min-w-0 items-start gap-3">
       <MemberMark number={number} />
       <div className="min-w-0 flex-1">
         <p className="flex flex-wrap items-center gap-x-2 gap-y-1 text-sm">
@@ -69,22 +103,6 @@ function Member({ member, number, isClassic }: { member: GroupMemberInfo; number
           )}
           {!isClassic && member.protocols.length > 0 && <Tag>classic protocol</Tag>}
         </p>
-        <p className="mt-0.5 text-sm break-words" data-testid="group-member-assigned">
-          <span className="text-ink-3">{plural(count, "partition")}: </span>
-          {partitionsText(Object.entries(member.assigned))}
-        </p>
-        {revoking.length > 0 && (
-          <p className="mt-0.5 text-sm break-words text-note" data-testid="group-member-revoking">
-            <ArrowRightToLine aria-hidden size={13} className="mr-1 inline" />
-            revoking {partitionsText(revoking)}
-          </p>
-        )}
-        {awaited.length > 0 && (
-          <p className="mt-0.5 text-sm break-words text-note" data-testid="group-member-awaited">
-            <ArrowLeftFromLine aria-hidden size={13} className="mr-1 inline" />
-            waiting for {partitionsText(awaited)}
-          </p>
-        )}
         <p className="mt-0.5 text-xs break-words text-ink-3">
           <span className="mono break-all">{member.member_id}</span>, session timeout{" "}
           {formatDuration(member.session_timeout_ms)}, subscribed to{" "}
