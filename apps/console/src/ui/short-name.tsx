@@ -1,11 +1,11 @@
-import { Fragment } from "react";
+import { Fragment, useMemo } from "react";
+import { shortName } from "../format/short-name.ts";
 
-const NAME_LENGTH_MAX = 32;
+const NAME_LENGTH_MAX = 30;
 
-/** A name that may break after dots and underscores. A long one loses its middle: related names share a prefix. */
-export function ShortName({ name }: { name: string }) {
-  const parts =
-    name.length > NAME_LENGTH_MAX ? [`${name.slice(0, 14)}\u2026`, name.slice(-16)] : name.split(/(?<=[._])/);
+/** A name that may break after dots and underscores. A long one keeps the words that distinguish it `among` others. */
+export function ShortName({ name, among }: { name: string; among: readonly string[] }) {
+  const parts = useMemo(() => shortName(name, among, NAME_LENGTH_MAX).split(/(?<=[._])/), [name, among]);
   return parts.map((part, index) => (
     <Fragment key={index}>
       {part}

@@ -2,6 +2,7 @@ import type { TopicFields } from "@vitrine/api";
 import { Link } from "@tanstack/react-router";
 import { type ReactNode, useRef, useState } from "react";
 import { formatRate, plural } from "../../format/numbers.ts";
+import { useRowKeys } from "../../live/selectors.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { TopicLink } from "../../shell/links.tsx";
 import { classNames } from "../../ui/class-names.ts";
@@ -30,6 +31,7 @@ export function BrokerGrid({ brokers, topics }: { brokers: readonly number[]; to
   const [request, setRequest] = useState<ProcessRequest | null>(null);
   const placements = usePlacements(topics);
   useSliding(ref, placements);
+  const allNames = useRowKeys("topics");
   const { drawn, others } = topics;
   const hasLabels = widthPx >= LABELLED_MIN_PX && drawn.length > 0;
   const isCompact = (widthPx - (hasLabels ? LABEL_PX : 0)) / brokers.length - GAP_PX < CARD_PX.spelledOut;
@@ -74,7 +76,7 @@ export function BrokerGrid({ brokers, topics }: { brokers: readonly number[]; to
             {drawn.map(({ name }, at) => (
               <div key={name} className={cell} data-topic={name}>
                 <span className={hasLabels ? "sr-only" : "text-2xs font-medium wrap-anywhere"}>
-                  {hasLabels ? name : <ShortName name={name} />}
+                  {hasLabels ? name : <ShortName name={name} among={allNames} />}
                 </span>
                 <ReplicaSets topic={name} broker={broker} placement={placements[at] ?? null} isCompact={isCompact} />
               </div>
@@ -120,7 +122,7 @@ function TopicSummary({ topic, placement }: { topic: TopicFields; placement: Pla
         title={topic.name}
         className="block py-[3px] text-xs font-medium wrap-anywhere hover:underline"
       >
-        <ShortName name={topic.name} />
+        <ShortName name={topic.name} among={useRowKeys("topics")} />
       </TopicLink>
       <p className={figures}>
         <span title="Records per second">{formatRate(topic.in_msgs)}/s</span>

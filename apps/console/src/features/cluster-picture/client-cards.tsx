@@ -82,7 +82,7 @@ function ClientCard({ side, client, highestLag }: { side: Side; client: Client; 
   const group = groupRow === undefined ? null : groupColumns.fields(groupRow);
   const name = (
     <span className="block wrap-anywhere">
-      <ShortName name={nameOf(node)} />
+      <ShortName name={nameOf(node)} among={client.peers} />
     </span>
   );
   return (

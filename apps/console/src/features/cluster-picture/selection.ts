@@ -47,6 +47,8 @@ export function chooseTopics(
 /** Something that writes to topics or reads them. */
 export interface Client {
   readonly node: FlowNode;
+  /** The names of all clients on its side. */
+  readonly peers: readonly string[];
   /** Records per second by row: a drawn topic or `OTHER_TOPICS`. Null if not measured. */
   readonly rates: ReadonlyMap<string, number | null>;
   readonly rate: number | null;
@@ -77,12 +79,13 @@ export function chooseClients(
     const topic = (isReader ? from : to).slice("topic:".length);
     return topics.includes(topic) ? topic : OTHER_TOPICS;
   };
+  const peers = nodes.filter(({ id }) => edgesByClient.has(id)).map(({ name }) => name);
   const all = nodes.flatMap((node): Client[] => {
     // A group that has neither offsets nor an assignment has no edges, but it may have a problem.
     const own = edgesByClient.get(node.id) ?? (isReader && node.kind === "group" ? [] : null);
     if (own === null) return [];
     const rates = new Map([...Map.groupBy(own, rowOf)].map(([row, ofRow]) => [row, sumOf(ofRow, "rate")]));
-    return [{ node, rates, rate: sumOf(own, "rate"), lag: sumOf(own, "lag") }];
+    return [{ node, peers, rates, rate: sumOf(own, "rate"), lag: sumOf(own, "lag") }];
   });
   const candidates = all.map(({ node, rate, lag }) => ({
     id: node.id,

@@ -26,6 +26,7 @@ export function FlowCanvas({ flow, marked, onSelect }: FlowCanvasProps) {
   const shape = useMemo(() => JSON.stringify(shapeOf(flow)), [flow]);
   const layout = useMemo(() => layOutFlow(JSON.parse(shape) as FlowShape), [shape]);
   const ids = useMemo(() => [...layout.nodes.keys()], [layout]);
+  const names = useMemo(() => ids.map((id) => id.slice(id.indexOf(":") + 1)), [ids]);
   // A search or a focus takes precedence over the problems.
   const problems = marked.size > 0 ? [] : [...flow.nodes.values()].filter(({ status }) => status !== "ok");
   const { scale, openingScale, drawn, zoom, resetZoom, scroller } = useViewport(
@@ -91,6 +92,7 @@ export function FlowCanvas({ flow, marked, onSelect }: FlowCanvasProps) {
                 <NodeCard
                   key={id}
                   node={flow.nodes.get(id)!}
+                  names={names}
                   centre={layout.nodes.get(id)!}
                   isMarked={marked.has(flow.nodes.get(id)!)}
                   isTabStop={id === tabStop}

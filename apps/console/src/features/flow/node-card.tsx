@@ -16,6 +16,7 @@ const FRAMES = {
 
 interface NodeCardProps {
   node: FlowNode;
+  names: readonly string[];
   centre: Point;
   /** It is the focused resource, or matches the search. */
   isMarked: boolean;
@@ -27,6 +28,7 @@ interface NodeCardProps {
 /** A node of the graph. Its problem hangs below it, so that its size never changes. */
 export const NodeCard = memo(function NodeCard({
   node,
+  names,
   centre,
   isMarked,
   isTabStop,
@@ -69,8 +71,8 @@ export const NodeCard = memo(function NodeCard({
             <span className="live-value ml-auto font-normal text-ink-2">{formatRate(node.rate)}/s</span>
           )}
         </span>
-        <span className="line-clamp-2 leading-4 font-semibold wrap-anywhere">
-          <ShortName name={nameOf(node)} />
+        <span className="text-xs leading-3.5 font-semibold wrap-anywhere">
+          <ShortName name={nameOf(node)} among={names} />
         </span>
         {node.detail !== null && <span className="truncate text-2xs text-ink-2">{node.detail}</span>}
         {problem !== null && (
