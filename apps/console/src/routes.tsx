@@ -1,4 +1,11 @@
-import { createRootRoute, createRoute, createRouter, Outlet, type RouteComponent } from "@tanstack/react-router";
+import {
+  createRootRoute,
+  createRoute,
+  createRouter,
+  Outlet,
+  redirect,
+  type RouteComponent,
+} from "@tanstack/react-router";
 import { BrokersPage } from "./features/brokers/brokers-page.tsx";
 import { GroupsPage } from "./features/groups/groups-page.tsx";
 import { OverviewPage } from "./features/overview/overview-page.tsx";
@@ -12,7 +19,6 @@ import { root as basepath } from "./url/root.ts";
 import { parseSearch, stringifySearch, nonEmptyStrings } from "./url/search.ts";
 import type { Search } from "./url/search.ts";
 
-const LiveMapPage = lazyPage(() => import("./features/live-map/live-map-page.tsx"), "LiveMapPage");
 const FlowPage = lazyPage(() => import("./features/flow/flow-page.tsx"), "FlowPage");
 const TopicPage = lazyPage(() => import("./features/topic/topic-page.tsx"), "TopicPage");
 const PartitionPage = lazyPage(() => import("./features/partition/partition-page.tsx"), "PartitionPage");
@@ -50,15 +56,34 @@ function page<Path extends string>(path: Path, component: RouteComponent) {
   return createRoute({ getParentRoute: () => cluster, path, component });
 }
 
+/** The Live map had a page, and a tab on each topic. Their addresses keep working. */
+function redirectToMap(id: string, search: Search): void {
+  redirect({ to: "/c/$id", params: { id }, search: { ...search, view: "map" }, replace: true, throw: true });
+}
+
+const formerLiveMap = createRoute({
+  getParentRoute: () => cluster,
+  path: "/live",
+  beforeLoad: ({ params, search }) => redirectToMap(params.id, search),
+});
+const topic = createRoute({
+  getParentRoute: () => cluster,
+  path: "/topics/$topic",
+  component: TopicPage,
+  beforeLoad: ({ params, search: { tab, ...search } }) => {
+    if (tab === "map") redirectToMap(params.id, { ...search, q: params.topic });
+  },
+});
+
 export const router = createRouter({
   routeTree: root.addChildren([
     start,
     cluster.addChildren([
       page("/", OverviewPage),
-      page("/live", LiveMapPage),
+      formerLiveMap,
       page("/flow", FlowPage),
       page("/topics", TopicsPage),
-      page("/topics/$topic", TopicPage),
+      topic,
       page("/topics/$topic/p/$partition", PartitionPage),
       page("/groups", GroupsPage),
       page("/groups/$group", GroupPage),

@@ -6,7 +6,7 @@ import { createTopic, describeTopic, json, produce } from "../../fixtures/cluste
 
 const PAGES = [
   "",
-  "/live",
+  "?view=map",
   "/flow",
   "/flow?as=table",
   "/topics",

@@ -16,7 +16,7 @@ test("200 partitions with 2,000 records a second cost the page less than one DOM
   try {
     const written = async () => (await describeTopic(ui.cluster, "wide")).partitions[0]!.high_watermark;
     await expect.poll(written).toBeGreaterThan(0);
-    for (const path of ["/topics/wide", "/live?q=wide"]) {
+    for (const path of ["/topics/wide", "?view=map&q=wide"]) {
       await ui.open(path);
       const cost = await PageCost.of(ui.page);
       const work = await cost.workPerSecond(4);

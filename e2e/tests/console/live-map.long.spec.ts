@@ -1,5 +1,5 @@
 import { expect, test, untilIsr } from "../../fixtures/browser/browser-cluster.ts";
-import { createTopic, describeTopic, produce } from "../../fixtures/cluster/topics.ts";
+import { createTopic, describeTopic, json, produce } from "../../fixtures/cluster/topics.ts";
 
 test("the live map shows leader changes after a kill, with their count, duration and high watermark check", async ({
   ui,
@@ -12,7 +12,7 @@ test("the live map shows leader changes after a kill, with their count, duration
   const leaders = async () => (await describeTopic(cluster, "mapped")).partitions.map(({ leader }) => leader);
   const ledBy = (all: readonly number[], broker: number) => String(all.filter((leader) => leader === broker).length);
 
-  await ui.open("/live?q=mapped");
+  await ui.open("?view=map&q=mapped");
   const before = await leaders();
   const victim = before[0]!;
   for (const broker of [1, 2, 3])
@@ -40,12 +40,35 @@ test("the live map shows leader changes after a kill, with their count, duration
   await untilIsr(cluster, "mapped", 3);
 });
 
+test("the map's former addresses keep their parameters, and a filtered map shows its topics' groups", async ({
+  ui,
+}) => {
+  const { page, cluster } = ui;
+  for (const topic of ["invoices", "parcels"]) {
+    await createTopic(cluster, topic, { partitions: 1 });
+    await cluster.json(`/groups/${topic}-reader/offsets`, json("PUT", { [topic]: { 0: 0 } }));
+  }
+  for (const [path, q] of [
+    ["/live?q=invoices&as=table", "invoices"],
+    ["/topics/parcels?tab=map&as=table", "parcels"],
+  ]) {
+    await ui.open(path);
+    await expect(page.getByTestId(`lane-${q}/0`)).toBeVisible();
+    await expect(page.getByTestId("live-map").getByRole("link", { name: /-reader$/ })).toHaveText([`${q}-reader`]);
+    const { pathname, searchParams } = new URL(page.url());
+    expect([pathname, Object.fromEntries(searchParams)]).toEqual([ui.root, { view: "map", as: "table", q }]);
+  }
+  await ui.open("/live?at=-1s");
+  await expect(page.getByTestId("live-map")).toBeVisible();
+  await expect(page.getByTestId("past-band")).toBeVisible();
+});
+
 test("without a quorum the map says so and counts no dead leaders, and each kill links to the state after it", async ({
   ui,
 }) => {
   const { page, cluster } = ui;
   await createTopic(cluster, "stranded", { assignments: { 0: [2, 3, 1] } });
-  await ui.open("/live?q=stranded");
+  await ui.open("?view=map&q=stranded");
   await cluster.control("/brokers/2/kill");
   await expect(page.getByTestId("map-broker-3-leads")).toHaveText("1");
   await cluster.control("/brokers/3/kill");

@@ -5,7 +5,7 @@ import type { Job, QueueDetail, ReceiveReply } from "@vitrine/api";
 import { ApiKey, newShareGroupHeartbeatRequest } from "@vitrine/protocol";
 import { sendRequest, coordinatorOf } from "../../references/clients/kafka-requests.ts";
 import { axeViolations } from "../../fixtures/browser/axe.ts";
-import { expect, test } from "../../fixtures/browser/browser-cluster.ts";
+import { expect, navigate, test } from "../../fixtures/browser/browser-cluster.ts";
 import { type RunningCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
 import { writeNumbered } from "../../fixtures/http/json-call.ts";
 import { scrapeQueue } from "../../fixtures/http/queue-metrics.ts";
@@ -67,7 +67,7 @@ test("the empty state's commands complete a job, and other pages link to the que
   await page.getByTestId("tab-groups").click();
   await expect(page.getByTestId("queue-row-emails")).toBeVisible();
   for (const name of ["groups", "live-map"]) {
-    await page.getByTestId(`nav-${name}`).click();
+    await navigate(page, name);
     await page.getByTestId("queue-links").getByRole("link", { name: "emails" }).click();
     await expect(page.getByTestId("queue-name")).toHaveText("emails");
   }

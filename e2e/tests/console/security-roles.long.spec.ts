@@ -5,7 +5,7 @@ import { createTopic, json, produce } from "../../fixtures/cluster/topics.ts";
 
 const ADMINISTRATOR = "Requires an administrator (ALTER on the cluster).";
 const PAGES = [
-  ["live-map", "Live map"],
+  ["live-map", "Overview"],
   ["events", "Events"],
   ["topics", "Topics"],
   ["groups", "Consumer groups"],

@@ -20,12 +20,11 @@ const WIDTHS = [1440, 900, 390, 320] as const;
 const THEMES = ["light", "dark"] as const;
 const PAGES: readonly (readonly [name: string, path: string])[] = [
   ["overview", ""],
-  ["live-map", "/live"],
+  ["live-map", "?view=map"],
   ["flow", "/flow"],
   ["flow-table", "/flow?as=table"],
   ["topics", "/topics"],
   ["topic", "/topics/orders"],
-  ["topic-map", "/topics/orders?tab=map"],
   ["messages", "/topics/orders?tab=messages"],
   ["columns", "/topics/orders?tab=messages&cols=value.item,value.amount,value.city"],
   ["import", "/topics/orders?import=1"],
@@ -191,7 +190,7 @@ async function takeForManual(cluster: RunningCluster, scene: Scene, camera: Came
   await camera.take(join(IMAGES, "preflight-light.png"), "light");
 
   // The map measures lost records only if it is open during the kill.
-  await camera.open("/live");
+  await camera.open("?view=map");
   await killBroker(cluster);
   await page.locator("[data-testid=live-map-departure] [data-lost='0']").waitFor();
   await page.waitForTimeout(FALL_BEHIND_MS);

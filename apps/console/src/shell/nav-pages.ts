@@ -5,7 +5,6 @@ import {
   Cable,
   FlaskConical,
   Gauge,
-  Map as MapIcon,
   ListTodo,
   Plug,
   Server,
@@ -75,14 +74,6 @@ export const navSections: readonly { readonly group: string; readonly items: rea
         keywords: "pipeline, graph, lineage, upstream, downstream",
         icon: Waypoints,
         chord: "f",
-      },
-      {
-        to: "/c/$id/live",
-        name: "live-map",
-        label: "Live map",
-        keywords: "replicas, replication, isr, leaders, high watermark, partitions, replica lag",
-        icon: MapIcon,
-        chord: "m",
       },
       {
         to: "/c/$id/events",
@@ -235,8 +226,14 @@ export function pagesOf(item: NavItem): readonly NavPage[] {
   return [item, ...(item.tabs ?? [])];
 }
 
-/** Every page, for the command palette and the shortcuts. */
-export const navPages: readonly NavPage[] = navItems.flatMap(pagesOf);
+/** Every page, and the map view of Overview, for the command palette and the shortcuts. */
+export const navPages: readonly NavPage[] = navItems.flatMap(pagesOf).concat({
+  to: "/c/$id/live",
+  name: "live-map",
+  label: "Live map",
+  keywords: "replicas, replication, isr, leaders, high watermark, partitions, replica lag",
+  chord: "m",
+});
 
 /** Pages the gateway serves beside the console. */
 export const manuals: readonly (Pick<NavPage, "label" | "keywords"> & { readonly href: string })[] = [

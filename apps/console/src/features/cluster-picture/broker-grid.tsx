@@ -167,7 +167,7 @@ function OtherTopics({ topics }: { topics: readonly TopicFields[] }) {
   const id = useClusterId();
   return (
     <>
-      <Link to="/c/$id/live" params={{ id }} className="link block py-0.5">
+      <Link to="/c/$id" params={{ id }} search={{ view: "map" }} className="link block py-0.5">
         {plural(topics.length, "more topic")}
       </Link>
       <p className={figures}>{formatRate(topics.reduce((sum, topic) => sum + topic.in_msgs, 0))}/s</p>

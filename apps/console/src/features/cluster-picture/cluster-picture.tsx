@@ -107,7 +107,7 @@ function WithClients({ brokers, topics }: { brokers: readonly number[]; topics: 
             ? "Producers and consumers are out of date"
             : highestRate > 0 && `1 dot is ${plural(perDot, "record")}`}
         </span>
-        <Link to="/c/$id/live" params={{ id }} className="link py-1">
+        <Link to="/c/$id" params={{ id }} search={{ view: "map" }} className="link py-1">
           All partitions
         </Link>
       </div>

@@ -1,6 +1,6 @@
 import type { FlowGraph, FlowNode } from "@vitrine/api";
 import { Link } from "@tanstack/react-router";
-import { Table2, Waypoints, X } from "lucide-react";
+import { Waypoints, X } from "lucide-react";
 import { useCallback, useDeferredValue, useMemo } from "react";
 import { useIsRestricted } from "../../access/use-access.ts";
 import { formatInteger, plural, shownOf } from "../../format/numbers.ts";
@@ -13,6 +13,7 @@ import { Notice } from "../../ui/notice.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { PolledContent } from "../../ui/polled-content.tsx";
 import { useViewState } from "../../url/use-search.ts";
+import { TableSwitch } from "../../ui/table-switch.tsx";
 import { FlowCanvas } from "./flow-canvas.tsx";
 import { around, indexFlow } from "./flow-index.ts";
 import { nameOf } from "./flow-labels.tsx";
@@ -56,17 +57,7 @@ export function FlowPage() {
           {broken > 0 && <span className="font-medium text-bad">, {formatInteger(broken)} with problems</span>}
         </span>
       }
-      actions={
-        <Button
-          icon={<Table2 aria-hidden size={14} />}
-          aria-pressed={asTable}
-          onClick={() => change({ as: asTable ? undefined : "table" })}
-          className="aria-pressed:bg-selected"
-          data-testid="flow-as-table"
-        >
-          Table view
-        </Button>
-      }
+      actions={<TableSwitch testId="flow-as-table" />}
     >
       <FilterBar onClear={isFiltered ? () => change(noFilters) : null}>
         <FilterSearch label="Name contains" value={q} onChange={(next) => change({ q: next })} testId="flow-search" />

@@ -78,7 +78,7 @@ export function GroupsPage() {
           />
         )}
       </Panel>
-      <QueueLinks topic={null} />
+      <QueueLinks />
     </Page>
   );
 }

@@ -13,7 +13,6 @@ export interface GroupMark {
 
 /** A partition row, ready to draw. Labels are formatted when they change, not in every frame. */
 export interface DrawnRow {
-  /** Empty if the map shows a single topic. */
   readonly topic: string;
   readonly partition: string;
   readonly positions: RowPositions;
@@ -41,6 +40,7 @@ const padPx = 6;
 const markPx = 16; // the replica state icon
 const endPx = 62; // the log end offset
 const partitionPx = 32; // the partition number
+const characterPx = 5.8; // on average; a wider name is condensed
 const numbersFromPx = 150; // narrower columns show only bars
 
 /** Draws the visible partition rows. The table view has the same data as text. */
@@ -67,21 +67,19 @@ export function drawRows(context: CanvasRenderingContext2D, map: DrawnMap): void
   });
 }
 
-/** Draws topic names, clipped if necessary, and partition numbers. */
+const nameRoomPx = ({ name }: MapColumns) => name.width - 2 * padPx - partitionPx;
+export const nameLengthMax = (columns: MapColumns) => Math.floor(nameRoomPx(columns) / characterPx);
+
+/** Draws topic names and partition numbers. */
 function drawNames(context: CanvasRenderingContext2D, { columns, rowHeight, top, rows, colours }: DrawnMap): void {
   const { x, width } = columns.name;
   const middleOf = (at: number) => top + (at + 0.5) * rowHeight;
   context.fillStyle = colours.ink;
   context.textAlign = "right";
   rows.forEach(({ partition }, at) => context.fillText(partition, x + width - padPx, middleOf(at)));
-  context.save();
-  context.beginPath();
-  context.rect(x, 0, width - padPx - partitionPx, top + rows.length * rowHeight);
-  context.clip();
   context.fillStyle = colours.quiet;
   context.textAlign = "left";
-  rows.forEach(({ topic }, at) => context.fillText(topic, x + padPx + 4, middleOf(at)));
-  context.restore();
+  rows.forEach(({ topic }, at) => context.fillText(topic, x + padPx + 4, middleOf(at), nameRoomPx(columns)));
 }
 
 interface Cell {

@@ -62,7 +62,7 @@ describe("the layout", () => {
   test("columns fill any width, and group columns appear if they fit", () => {
     for (const width of [320, 390, 600, 1050, 1500]) {
       for (const brokers of [1, 3, 5]) {
-        const columns = mapColumns({ width, brokers, groups: 9, hasTopics: true });
+        const columns = mapColumns({ width, brokers, groups: 9 });
         const spans = [columns.name, columns.producers, ...columns.brokers, ...columns.groups].filter(
           (span) => span !== null,
         );
@@ -71,11 +71,11 @@ describe("the layout", () => {
         spans.reduce((x, span) => (expect(span.x).toBe(x), x + span.width), 0);
       }
     }
-    expect(mapColumns({ width: 390, brokers: 3, groups: 2, hasTopics: true })).toMatchObject({
+    expect(mapColumns({ width: 390, brokers: 3, groups: 2 })).toMatchObject({
       producers: null,
       groups: [],
     });
-    expect(mapColumns({ width: 1050, brokers: 3, groups: 2, hasTopics: false }).groups).toHaveLength(2);
+    expect(mapColumns({ width: 1050, brokers: 3, groups: 2 }).groups).toHaveLength(2);
   });
 
   test("rows shrink to fit, down to a minimum height", () => {

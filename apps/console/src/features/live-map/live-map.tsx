@@ -3,10 +3,14 @@ import { useMemo, useRef, useState } from "react";
 import { plural } from "../../format/numbers.ts";
 import { usePointInTime } from "../../live/point-in-time.ts";
 import { useLiveView, useRow } from "../../live/selectors.ts";
+import { useBrokerIds } from "../../nodes/broker-ids.ts";
 import { useOfflineNodes } from "../../nodes/offline-nodes.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { DataTable, type Column } from "../../ui/table/data-table.tsx";
+import { FilterBar, FilterSearch, FilterSwitch } from "../../ui/filter-bar.tsx";
 import { Panel } from "../../ui/panel.tsx";
+import { TableSwitch } from "../../ui/table-switch.tsx";
+import { useViewState } from "../../url/use-search.ts";
 import { ProcessDialog } from "../brokers/process-dialog.tsx";
 import type { ProcessRequest } from "../brokers/process-dialog.tsx";
 import { QueueLinks } from "../queues/queue-links.tsx";
@@ -19,84 +23,73 @@ import { rowHeight, mapColumns } from "./map-columns.ts";
 import { BrokerHeader, GroupHeader } from "./map-headers.tsx";
 import {
   topicOfKey,
-  useBrokerIds,
+  MAP_VIEW,
   usePartitionKeys,
   useLeads,
   useHighWatermarks,
   useReadingGroups,
   useAvailableSize,
 } from "./use-map.ts";
-import type { MapFilter } from "./use-map.ts";
 
-const everything: MapFilter = { text: "", internal: true };
-
-/** Brokers as columns and partitions as rows, updated live. `topic` limits it to one topic. */
-export function LiveMap({
-  topic,
-  filter = everything,
-  asTable,
-}: {
-  topic: string | null;
-  filter?: MapFilter;
-  /** Shows a table instead of the canvas, for keyboards and screen readers. */
-  asTable: boolean;
-}) {
-  const view = topic === null ? "topic:*" : `topic:${topic}`;
-  const ready = useLiveView(view);
-  const keys = usePartitionKeys(view, topic, filter);
+/** Overview's Live map: brokers as columns and partitions as rows. */
+export default function LiveMap() {
+  const [search, change] = useViewState();
+  const [text, internal] = [search["q"] ?? "", search["internal"] === "1"];
+  const ready = useLiveView(MAP_VIEW);
+  const { keys, topics } = usePartitionKeys(text, internal);
   const id = useClusterId();
   const navigate = useNavigate();
   const isHistorical = usePointInTime() !== null;
   const boxRef = useRef<HTMLDivElement>(null);
   const size = useAvailableSize(boxRef);
-  const brokers = useBrokerIds();
+  const brokerIds = useBrokerIds();
+  const brokers = useMemo(() => brokerIds.map(Number), [brokerIds]);
   const offline = useOfflineNodes();
-  const leads = useLeads(view, keys, brokers);
-  const readable = useHighWatermarks(view);
-  const reading = useReadingGroups(topic, filter);
+  const leads = useLeads(keys, brokers);
+  const readable = useHighWatermarks();
+  const reading = useReadingGroups(topics, internal);
   const columns = useMemo(
-    () =>
-      mapColumns({
-        width: size.width,
-        brokers: brokers.length,
-        groups: reading.length,
-        hasTopics: topic === null,
-      }),
-    [size.width, brokers.length, reading.length, topic],
+    () => mapColumns({ width: size.width, brokers: brokers.length, groups: reading.length }),
+    [size.width, brokers.length, reading.length],
   );
   const groups = useMemo(() => reading.slice(0, columns.groups.length), [reading, columns.groups.length]);
   const [request, setRequest] = useState<ProcessRequest | null>(null);
   const scene = useMemo(
     (): MapScene => ({
-      view,
       keys,
-      topic,
+      topics,
       brokers,
       groups,
       offline,
       columns,
       rowHeight: rowHeight(keys.length, size.height),
     }),
-    [view, keys, topic, brokers, groups, offline, columns, size.height],
+    [keys, topics, brokers, groups, offline, columns, size.height],
   );
   const open = (key: string) =>
     void navigate({
       to: "/c/$id/topics/$topic/p/$partition",
-      params: { id, topic: topic ?? topicOfKey(key), partition: key.slice(key.lastIndexOf("/") + 1) },
+      params: { id, topic: topicOfKey(key), partition: key.slice(key.lastIndexOf("/") + 1) },
     });
-  const usePartitionRow = useMemo(() => rowHook(view), [view]);
   const template = [columns.name, columns.producers, ...columns.brokers, ...columns.groups]
     .flatMap((span) => (span === null ? [] : `${span.width}px`))
     .join(" ");
   return (
     <>
+      <FilterBar>
+        <FilterSearch label="Topic contains" value={text} onChange={(q) => change({ q })} testId="live-map-search" />
+        <FilterSwitch
+          label="Show internal topics and groups"
+          value={internal}
+          onChange={(shown) => change({ internal: shown ? "1" : undefined })}
+          testId="live-map-internal"
+        />
+        <TableSwitch testId="live-map-as-table" />
+      </FilterBar>
       <QuorumNotice />
       <OutageSummary
-        topic={topic}
-        showsInternal={filter.internal}
-        highWatermarkBefore={(move) =>
-          readable.before(topic === null ? `${move.topic}/${move.p}` : String(move.p), move.epoch)
-        }
+        showsInternal={internal}
+        highWatermarkBefore={(move) => readable.before(`${move.topic}/${move.p}`, move.epoch)}
       />
       <Panel flush testId="live-map">
         <div ref={boxRef} className="overflow-x-auto">
@@ -120,7 +113,7 @@ export function LiveMap({
               <GroupHeader key={group} group={group} />
             ))}
           </div>
-          {asTable ? (
+          {search["as"] === "table" ? (
             <DataTable
               label="Partitions of the live map"
               testId="live-map-table"
@@ -146,17 +139,15 @@ export function LiveMap({
         </div>
         <Legend more={reading.length - groups.length} />
       </Panel>
-      {!isHistorical && <QueueLinks topic={topic} />}
+      {!isHistorical && <QueueLinks topics={topics} />}
       {request !== null && <ProcessDialog request={request} onClose={() => setRequest(null)} />}
     </>
   );
 }
 
-function rowHook(view: string) {
-  return function usePartitionRow(key: string): PartitionRow | undefined {
-    const row = useRow(view, key);
-    return row === undefined ? undefined : { row, p: key.replace("/", "-") };
-  };
+function usePartitionRow(key: string): PartitionRow | undefined {
+  const row = useRow(MAP_VIEW, key);
+  return row === undefined ? undefined : { row, p: key.replace("/", "-") };
 }
 
 const tableColumns: readonly Column<PartitionRow>[] = [

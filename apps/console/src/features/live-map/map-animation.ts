@@ -1,9 +1,10 @@
 import { partitionColumns } from "@vitrine/api";
 import type { Row } from "@vitrine/api";
 import { formatInteger, formatRate } from "../../format/numbers.ts";
+import { shortName } from "../../format/short-name.ts";
 import type { OffsetWindow } from "../../replicas/offset-window.ts";
 import { liveStore } from "../../live/store.ts";
-import { drawRows } from "./draw-rows.ts";
+import { drawRows, nameLengthMax } from "./draw-rows.ts";
 import type { DrawnRow } from "./draw-rows.ts";
 import { groupMark } from "./group-marks.ts";
 import { RowTween } from "./row-tween.ts";
@@ -13,15 +14,12 @@ import { readMapColours } from "./map-colours.ts";
 import { visibleRows } from "./map-columns.ts";
 import type { MapColumns } from "./map-columns.ts";
 import { emptyWindow, topicWindows } from "./topic-windows.ts";
-import { topicOfKey } from "./use-map.ts";
+import { MAP_VIEW, topicOfKey } from "./use-map.ts";
 
 /** The input of the drawing. React replaces it when any field changes. */
 export interface MapScene {
-  /** The view whose rows are the partitions. */
-  readonly view: string;
   readonly keys: readonly string[];
-  /** Null if the keys include the topic name. */
-  readonly topic: string | null;
+  readonly topics: readonly string[];
   readonly brokers: readonly number[];
   readonly groups: readonly string[];
   readonly offline: ReadonlySet<number>;
@@ -80,8 +78,13 @@ export class MapAnimation {
   }
 
   show(scene: MapScene): void {
-    // The columns may now belong to other brokers.
-    if (this.#scene?.brokers !== scene.brokers || this.#scene.view !== scene.view) this.#rows.clear();
+    // The columns may now belong to other brokers, and the names may be shortened differently.
+    if (
+      this.#scene?.brokers !== scene.brokers ||
+      this.#scene.topics !== scene.topics ||
+      this.#scene.columns !== scene.columns
+    )
+      this.#rows.clear();
     this.#scene = scene;
     this.#windowsVersion = -1;
     this.#schedule();
@@ -130,17 +133,16 @@ export class MapAnimation {
     keys: readonly string[],
     { nowMs, isStill }: { readonly nowMs: number; readonly isStill: boolean },
   ): CachedRow[] {
-    const view = liveStore.getState().views.get(scene.view);
-    const topicOf = (key: string) => scene.topic ?? topicOfKey(key);
+    const view = liveStore.getState().views.get(MAP_VIEW);
     if (view !== undefined && view.version !== this.#windowsVersion) {
-      this.#windows = topicWindows(view.rows, topicOf);
+      this.#windows = topicWindows(view.rows, topicOfKey);
       this.#windowsVersion = view.version;
     }
     const cached = new Map<string, CachedRow>();
     for (const key of keys) {
       const row = view?.rows.get(key)?.row;
       if (row === undefined) continue;
-      const window = this.#windows.get(topicOf(key)) ?? emptyWindow;
+      const window = this.#windows.get(topicOfKey(key)) ?? emptyWindow;
       const before = this.#rows.get(key);
       const { from, to } = before?.mapRow.positions ?? window;
       const isSame =
@@ -169,7 +171,7 @@ export class MapAnimation {
 }
 
 function nextRow(
-  { brokers, offline, topic }: MapScene,
+  { brokers, offline, topics, columns }: MapScene,
   {
     key,
     row,
@@ -193,11 +195,11 @@ function nextRow(
   const rate = partitionColumns.get(row, "in_msgs");
   const slash = key.lastIndexOf("/");
   const texts = {
-    topic: topic === null ? key.slice(0, slash) : "",
+    topic: before?.texts.topic ?? shortName(topicOfKey(key), topics, nameLengthMax(columns)),
     partition: key.slice(slash + 1),
     endTexts: mapRow.positions.ends.map((end) => formatInteger(end < 0 ? null : end)),
     rateText: formatRate(rate),
     isWritten: rate > 0,
   };
-  return { row, mapRow, tween, texts, groupKey: topic === null ? key : `${topic}/${key}`, offline };
+  return { row, mapRow, tween, texts, groupKey: key, offline };
 }

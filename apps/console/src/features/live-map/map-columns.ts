@@ -23,24 +23,13 @@ const fullBrokerPx = 160; // has room for offsets
 const maxNamePx = 300;
 
 /** Lays out names and producers on the left and groups on the right. The brokers share the remaining width. */
-export function mapColumns({
-  width,
-  brokers,
-  groups,
-  hasTopics,
-}: {
-  readonly width: number;
-  readonly brokers: number;
-  readonly groups: number;
-  /** Rows show their topic name. */
-  readonly hasTopics: boolean;
-}): MapColumns {
+export function mapColumns({ width, brokers, groups }: { width: number; brokers: number; groups: number }): MapColumns {
   const isNarrow = width < narrowPx;
   const narrowNamePx = Math.min(102, Math.max(84, width - brokers * 60));
   const shownGroups = isNarrow ? 0 : Math.min(groups, Math.floor((width * groupsShare) / groupPx));
   const sparePx = width - producersPx - shownGroups * groupPx - brokers * fullBrokerPx;
   const wideNamePx = Math.min(maxNamePx, Math.max(sparePx, Math.round(width * 0.16)));
-  const namePx = !hasTopics ? 84 : isNarrow ? narrowNamePx : wideNamePx;
+  const namePx = isNarrow ? narrowNamePx : wideNamePx;
   const sidesPx = namePx + (isNarrow ? 0 : producersPx) + shownGroups * groupPx;
   const brokerPx = brokers === 0 ? 0 : Math.max(minBrokerPx, Math.floor((width - sidesPx) / brokers));
   let x = 0;

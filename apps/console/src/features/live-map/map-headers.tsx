@@ -1,9 +1,10 @@
 import { groupColumns, nodeColumns } from "@vitrine/api";
 import { Crown } from "lucide-react";
 import { formatCompact, formatInteger } from "../../format/numbers.ts";
-import { useLiveView, useRow } from "../../live/selectors.ts";
+import { useLiveView, useRow, useRowKeys } from "../../live/selectors.ts";
 import { NodeStateBadge } from "../../nodes/node-state.tsx";
 import { GroupLink } from "../../shell/links.tsx";
+import { ShortName } from "../../ui/short-name.tsx";
 import { NodeControls } from "../brokers/node-controls.tsx";
 import type { ProcessRequest } from "../brokers/process-dialog.tsx";
 
@@ -52,7 +53,9 @@ export function GroupHeader({ group }: { group: string }) {
   const lag = row === undefined ? null : groupColumns.get(row, "lag");
   return (
     <div className="flex min-w-0 flex-col gap-1 px-1.5 py-2 text-xs">
-      <GroupLink group={group} className="link line-clamp-2 font-medium leading-5 wrap-anywhere" title={group} />
+      <GroupLink group={group} className="link min-h-6 font-medium wrap-anywhere" title={group}>
+        <ShortName name={group} among={useRowKeys("groups")} />
+      </GroupLink>
       <p className="truncate text-ink-3">{lag === null ? "lag unknown" : `lag ${formatCompact(lag)}`}</p>
     </div>
   );

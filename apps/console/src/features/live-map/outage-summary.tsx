@@ -19,26 +19,20 @@ const retryDelayMs = 500;
 
 /** Summarizes the leader changes and lost records after the latest broker failure or shutdown. */
 export function OutageSummary({
-  topic,
   showsInternal,
   highWatermarkBefore,
 }: {
-  /** Null for all topics. */
-  topic: string | null;
   showsInternal: boolean;
   highWatermarkBefore: (move: LeaderEvent) => number | null;
 }) {
   const events = useEvents();
   const zone = usePreference("zone");
-  const outage = useMemo(
-    () => lastOutage(events, (name) => (topic === null ? showsInternal || !isHidden(name) : name === topic)),
-    [events, topic, showsInternal],
-  );
+  const outage = useMemo(() => lastOutage(events, (name) => showsInternal || !isHidden(name)), [events, showsInternal]);
   const moves = outage?.moves ?? [];
   const topics = [...new Set(moves.map((move) => move.topic))];
   const isAdministrator = useDenial(ADMINISTRATOR) === null;
   const lost = useQuery({
-    queryKey: ["lost-records", outage?.node, outage?.sinceMs, topic, moves.length],
+    queryKey: ["lost-records", outage?.node, outage?.sinceMs, moves.length],
     enabled:
       moves.length > 0 && topics.length <= topicsMax && moves.every((move) => highWatermarkBefore(move) !== null),
     queryFn: async () => {

@@ -1,85 +1,57 @@
 import { isHiddenGroup } from "@vitrine/core";
-import { groupColumns, nodeColumns, partitionColumns } from "@vitrine/api";
+import { groupColumns, partitionColumns } from "@vitrine/api";
 import { useEffect, useLayoutEffect, useMemo, useState } from "react";
 import { useStore } from "zustand";
 import { useShallow } from "zustand/react/shallow";
-import { useRowKeys } from "../../live/selectors.ts";
+import { useRowKeys, useRows } from "../../live/selectors.ts";
 import { liveStore } from "../../live/store.ts";
+import { severityRank } from "../groups/use-group-order.ts";
 import { isHidden } from "../topics/hidden-topics.ts";
 import { HighWatermarkTracker } from "./high-watermark-tracker.ts";
 
-/** Which partitions the map shows. */
-export interface MapFilter {
-  /** A substring of the topic name. */
-  readonly text: string;
-  readonly internal: boolean;
-}
+export const MAP_VIEW = "topic:*";
 
-/** Partition keys, sorted by topic and number. If `topic` is set, the keys are partition numbers. */
-export function usePartitionKeys(view: string, topic: string | null, { text, internal }: MapFilter): readonly string[] {
-  const keys = useRowKeys(view);
-  const topics = useRowKeys("topics");
+/** The topics whose name contains `text`, and their sorted partition keys. A full name also finds an internal topic. */
+export function usePartitionKeys(text: string, internal: boolean) {
+  const all = useRowKeys(MAP_VIEW);
+  const names = useRowKeys("topics");
   return useMemo(() => {
-    if (topic !== null) return keys.toSorted((a, b) => Number(a) - Number(b));
-    const hidden = new Set(internal ? [] : topics.filter(isHidden));
     const wanted = text.trim().toLowerCase();
-    return keys
-      .map((key) => ({ key, topic: topicOfKey(key), partition: Number(key.slice(key.lastIndexOf("/") + 1)) }))
-      .filter((mapRow) => !hidden.has(mapRow.topic) && mapRow.topic.toLowerCase().includes(wanted))
-      .toSorted((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1))
-      .map(({ key }) => key);
-  }, [keys, topics, topic, text, internal]);
+    const topics = names
+      .filter((name) => name.toLowerCase().includes(wanted) && (internal || name === text || !isHidden(name)))
+      .toSorted();
+    const byTopic = Map.groupBy(all, topicOfKey);
+    const numberOf = (key: string) => Number(key.slice(key.lastIndexOf("/") + 1));
+    const keys = topics.flatMap((topic) => byTopic.get(topic)?.toSorted((a, b) => numberOf(a) - numberOf(b)) ?? []);
+    return { topics, keys };
+  }, [all, names, text, internal]);
 }
 
 export function topicOfKey(key: string): string {
   return key.slice(0, key.lastIndexOf("/"));
 }
 
-/** The ids of all brokers, including offline ones. */
-export function useBrokerIds(): readonly number[] {
-  return useStore(
-    liveStore,
-    useShallow(({ views }) =>
-      [...(views.get("cluster")?.rows.values() ?? [])]
-        .filter(({ row }) => nodeColumns.get(row, "roles").includes("broker"))
-        .map(({ row }) => nodeColumns.get(row, "id"))
-        .toSorted((a, b) => a - b),
-    ),
+/** The groups that consume the topics, least healthy first. They are sorted only when the set changes, to stay put. */
+export function useReadingGroups(topics: readonly string[], internal: boolean): readonly string[] {
+  const shown = useMemo(() => new Set(topics), [topics]);
+  const groups = useRows("groups")
+    .map((row) => groupColumns.fields(row))
+    .filter(({ id }) => internal || !isHiddenGroup(id));
+  const readers = groups.filter((group) => group.topics.some((topic) => shown.has(topic)));
+  // A group's row names only its first topics, so it may read one that sorts after them.
+  const possible = groups.filter(
+    (group) => group.topics_count > group.topics.length && (group.topics.at(-1) ?? "") < (topics.at(-1) ?? ""),
   );
-}
-
-/**
- * The groups that consume `topic` (null: any topic), highest lag first. They are sorted only when the set changes, so
- * that columns do not jump.
- */
-export function useReadingGroups(topic: string | null, { internal }: MapFilter): readonly string[] {
-  const groups = () =>
-    [...(liveStore.getState().views.get("groups")?.rows.values() ?? [])].filter(({ row }) => {
-      const topics = groupColumns.get(row, "topics");
-      return topic === null
-        ? topics.length > 0 && (internal || !isHiddenGroup(groupColumns.get(row, "id")))
-        : topics.includes(topic);
-    });
-  const ids = useStore(
-    liveStore,
-    useShallow(() =>
-      groups()
-        .map(({ row }) => groupColumns.get(row, "id"))
-        .toSorted(),
-    ),
-  );
-  return useMemo(() => {
-    const lags = new Map(groups().map(({ row }) => [groupColumns.get(row, "id"), groupColumns.get(row, "lag") ?? 0]));
-    return ids.toSorted((a, b) => (lags.get(b) ?? 0) - (lags.get(a) ?? 0));
-  }, [ids]);
+  const ids = [...readers.toSorted((a, b) => severityRank(b) - severityRank(a)), ...possible].map(({ id }) => id);
+  return useMemo(() => [...new Set(ids)], [JSON.stringify(ids.toSorted())]);
 }
 
 /** How many of the partitions each broker leads. */
-export function useLeads(view: string, keys: readonly string[], brokers: readonly number[]): readonly number[] {
+export function useLeads(keys: readonly string[], brokers: readonly number[]): readonly number[] {
   return useStore(
     liveStore,
     useShallow(({ views }) => {
-      const rows = views.get(view)?.rows;
+      const rows = views.get(MAP_VIEW)?.rows;
       const byBroker = new Map(brokers.map((id) => [id, 0]));
       for (const key of keys) {
         const row = rows?.get(key)?.row;
@@ -93,20 +65,20 @@ export function useLeads(view: string, keys: readonly string[], brokers: readonl
 }
 
 /** Tracks high watermarks while the map is mounted. */
-export function useHighWatermarks(view: string): HighWatermarkTracker {
-  const ends = useMemo(() => new HighWatermarkTracker(), [view]);
+export function useHighWatermarks(): HighWatermarkTracker {
+  const ends = useMemo(() => new HighWatermarkTracker(), []);
   useEffect(() => {
     const update = () => {
-      const state = liveStore.getState().views.get(view);
+      const state = liveStore.getState().views.get(MAP_VIEW);
       if (state !== undefined) ends.update(state);
     };
     update();
     return liveStore.subscribe(update);
-  }, [view, ends]);
+  }, [ends]);
   return ends;
 }
 
-const aroundPx = 330; // page content above and below the rows
+const aroundPx = 370; // page content above and below the rows
 const minPx = 240;
 
 /** The element's width, and the window height available for rows. */

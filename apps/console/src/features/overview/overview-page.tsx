@@ -9,8 +9,10 @@ import { useClusterInfo, useEvents, useLiveView, useRows } from "../../live/sele
 import { usePointInTime } from "../../live/point-in-time.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { Page } from "../../shell/page.tsx";
+import { Choice } from "../../ui/choice.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { Panel } from "../../ui/panel.tsx";
+import { useViewState } from "../../url/use-search.ts";
 import { DemoButton } from "../demo/demo-button.tsx";
 import { isInternal } from "../events/event-attributes.ts";
 import { EventLine } from "../events/event-line.tsx";
@@ -21,20 +23,36 @@ import { HealthPanel } from "./health-panel.tsx";
 
 const ClusterPicture = lazy(() => import("../cluster-picture/cluster-picture.tsx"));
 const Charts = lazy(() => import("./charts.tsx"));
+const LiveMap = lazy(() => import("../live-map/live-map.tsx"));
 
-/** The Overview page: health, a picture of the cluster, charts and recent events. */
+const VIEWS = [
+  ["", "Summary"],
+  ["map", "Live map"],
+] as const;
+
+/** The Overview page: a summary of the cluster, or the map of all its partitions. */
 export function OverviewPage() {
-  const seesCluster = useDenial(DESCRIBE_CLUSTER) === null;
-  useLiveView(seesCluster ? "metrics" : null);
-  const id = useClusterId();
+  const [search, change] = useViewState();
+  const view = search["view"] === "map" ? "map" : "";
   const info = useClusterInfo();
   const isHistorical = usePointInTime() !== null;
   const hasTopicList = useLiveView("topics");
-  const isEmpty = useUserTopics().length === 0 && hasTopicList && !isHistorical;
   return (
     <Page
       title="Overview"
-      actions={isHistorical ? undefined : <BootstrapAddress />}
+      actions={
+        <>
+          {!isHistorical && <BootstrapAddress />}
+          <Choice
+            look="segments"
+            label="View"
+            name="view"
+            value={view}
+            options={VIEWS}
+            onChange={(next) => change({ view: next }, { push: true })}
+          />
+        </>
+      }
       meta={
         info &&
         hasTopicList && (
@@ -44,6 +62,20 @@ export function OverviewPage() {
         )
       }
     >
+      <Suspense>{view === "map" ? <LiveMap /> : <Summary />}</Suspense>
+    </Page>
+  );
+}
+
+function Summary() {
+  const seesCluster = useDenial(DESCRIBE_CLUSTER) === null;
+  useLiveView(seesCluster ? "metrics" : null);
+  const id = useClusterId();
+  const isHistorical = usePointInTime() !== null;
+  const hasTopicList = useLiveView("topics");
+  const isEmpty = useUserTopics().length === 0 && hasTopicList && !isHistorical;
+  return (
+    <>
       {!seesCluster && (
         <Notice tone="quiet" testId="partial-view">
           The health status and the counts cover only the topics and groups that you can access.
@@ -78,7 +110,7 @@ export function OverviewPage() {
       >
         <LastEvents />
       </Panel>
-    </Page>
+    </>
   );
 }
 

@@ -17,10 +17,10 @@ function QueueLink({ queue }: { queue: string }) {
   );
 }
 
-/** The queues of a topic, or all queues if `topic` is null. Renders nothing if there are none. */
-export function QueueLinks({ topic }: { topic: string | null }) {
+/** The queues of these topics, or all queues. Renders nothing if there are none. */
+export function QueueLinks({ topics }: { topics?: readonly string[] }) {
   const all = useQueueNames() ?? [];
-  const queues = all.filter(({ topics }) => topic === null || topics.includes(topic));
+  const queues = all.filter((queue) => topics === undefined || queue.topics.some((topic) => topics.includes(topic)));
   if (queues.length === 0) return null;
   return (
     <p className="text-xs wrap-anywhere text-ink-3" data-testid="queue-links">

@@ -39,13 +39,11 @@ import { MessagesTab } from "./messages/messages-tab.tsx";
 import { PartitionsTab } from "./partitions/partitions-tab.tsx";
 import { ProduceTab } from "./produce/produce-tab.tsx";
 
-const TopicMap = lazy(async () => ({ default: (await import("../live-map/live-map-page.tsx")).TopicMap }));
 const ImportDialog = lazy(() => import("../import/import-dialog.tsx"));
 const TopicCharts = lazy(() => import("../charts/topic-charts.tsx"));
 
 const tabs = [
   { id: "partitions", label: "Partitions" },
-  { id: "map", label: "Live map" },
   { id: "messages", label: "Messages" },
   { id: "produce", label: "Produce" },
   { id: "groups", label: "Consumers" },
@@ -76,7 +74,7 @@ export function TopicPage() {
   const info = useClusterInfo();
   const [search, change] = useViewState();
   const [dialog, setDialog] = useState<DialogName | null>(null);
-  const tab = oneOf(search["tab"], ["partitions", "map", "messages", "produce", "groups", "traffic", "config"]);
+  const tab = oneOf(search["tab"], ["partitions", "messages", "produce", "groups", "traffic", "config"]);
   const isHistorical = usePointInTime() !== null;
   const fields = row === undefined ? null : topicColumns.fields(row);
   const noQuorum =
@@ -215,8 +213,7 @@ export function TopicPage() {
         <CompactionStats topic={topic} />
         {!isHistorical && <FlowLinks kind="topic" name={topic} className="mt-2 -mb-2 border-t border-line pt-1" />}
       </section>
-      {/* The live map has its own notice. */}
-      {tab !== "map" && <QuorumNotice />}
+      <QuorumNotice />
       <DamagedReplicas topic={topic} />
       <div>
         <TabBar
@@ -242,11 +239,6 @@ export function TopicPage() {
               )}
               <PartitionsTab topic={topic} />
             </div>
-          )}
-          {tab === "map" && (
-            <Suspense fallback={null}>
-              <TopicMap topic={topic} />
-            </Suspense>
           )}
           {!isHistorical && tab === "messages" && (
             <Permitted requires={onTopic("READ", topic)} what="the records of this topic">
