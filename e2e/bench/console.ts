@@ -225,7 +225,7 @@ async function overview({ cluster, page, open }: Stage): Promise<readonly BenchR
 async function dataFlow({ cluster, page, open }: Stage): Promise<readonly BenchRow[]> {
   await using cleanup = new AsyncDisposableStack();
   const { topics, groups } = await writeManyTopics(cluster, cleanup);
-  const cost = await open("/flow");
+  const cost = await open("/flow?problems=0");
   const untilCountMs = (text: string) =>
     page.evaluate<number>(`new Promise((done, fail) => {
       const count = () => document.querySelector("[data-testid=flow-count]")?.textContent;

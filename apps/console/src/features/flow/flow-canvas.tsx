@@ -5,7 +5,6 @@ import { flushSync } from "react-dom";
 import { Button } from "../../ui/button.tsx";
 import { EdgeLegend, FlowEdges } from "./flow-edges.tsx";
 import { type FlowIndex, neighbours } from "./flow-index.ts";
-import { worstFirst } from "./flow-labels.tsx";
 import { type FlowShape, layOutFlow, shapeOf } from "./flow-layout.ts";
 import { NodeCard } from "./node-card.tsx";
 import { contains, useViewport } from "./use-viewport.ts";
@@ -27,12 +26,7 @@ export function FlowCanvas({ flow, marked, onSelect }: FlowCanvasProps) {
   const layout = useMemo(() => layOutFlow(JSON.parse(shape) as FlowShape), [shape]);
   const ids = useMemo(() => [...layout.nodes.keys()], [layout]);
   const names = useMemo(() => ids.map((id) => id.slice(id.indexOf(":") + 1)), [ids]);
-  // A search or a focus takes precedence over the problems.
-  const problems = marked.size > 0 ? [] : [...flow.nodes.values()].filter(({ status }) => status !== "ok");
-  const { scale, openingScale, drawn, zoom, resetZoom, scroller } = useViewport(
-    layout,
-    problems.toSorted(worstFirst).map(({ id }) => layout.nodes.get(id)!),
-  );
+  const { scale, openingScale, drawn, zoom, resetZoom, scroller } = useViewport(layout);
   const [visited, setVisited] = useState<string | null>(null);
   const [traced, setTraced] = useState<string | null>(null);
   const firstMarked = ids.find((id) => marked.has(flow.nodes.get(id)!));

@@ -7,7 +7,7 @@ const DAGRE_PIPELINE_EDGES_MAX = 80;
 const DAGRE_TOTAL_EDGES_MAX = 300;
 const MARGIN_PX = 24;
 /** Small pipelines share a row of this width. */
-const ROW_WIDTH_PX = 5 * (NODE_WIDTH_PX + COLUMN_GAP_PX);
+const ROW_WIDTH_PX = 6 * (NODE_WIDTH_PX + COLUMN_GAP_PX);
 
 export interface FlowShape {
   readonly ids: readonly string[];

@@ -1,7 +1,7 @@
 import type { FlowGraph, FlowNode } from "@vitrine/api";
 import { Link } from "@tanstack/react-router";
 import { Waypoints, X } from "lucide-react";
-import { useCallback, useDeferredValue, useMemo } from "react";
+import { useCallback, useDeferredValue, useLayoutEffect, useMemo } from "react";
 import { useIsRestricted } from "../../access/use-access.ts";
 import { formatInteger, plural, shownOf } from "../../format/numbers.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
@@ -20,6 +20,10 @@ import { nameOf } from "./flow-labels.tsx";
 import { FlowTable } from "./flow-table.tsx";
 import { NodeDrawer } from "./node-drawer.tsx";
 import { useFlow } from "./use-flow.ts";
+import { openingSearch } from "./use-viewport.ts";
+
+/** The part of the window that the sidebar, the header and the legend take from the graph. */
+const FRAME_PX = { width: 260, height: 236 } as const;
 
 const hasProblem = ({ status }: FlowNode) => status !== "ok";
 
@@ -43,6 +47,16 @@ export function FlowPage() {
     );
     return { shown: around(all, matches), marked: matches };
   }, [graph, all, isFiltered, text, onlyProblems]);
+  const isLoaded = graph !== undefined;
+  // It runs only when the graph arrives, so that a later problem does not change what the user is reading.
+  useLayoutEffect(() => {
+    if (!isLoaded || Object.keys(search).length > 0) return;
+    const opening = openingSearch(all, {
+      widthPx: innerWidth - FRAME_PX.width,
+      heightPx: innerHeight - FRAME_PX.height,
+    });
+    if ("problems" in opening) change(opening);
+  }, [isLoaded]);
   const select = useCallback((node: string) => change({ node }, { push: true }), [change]);
   const selected = all.nodes.get(search["node"] ?? "");
   const broken = graph?.nodes.filter(hasProblem).length ?? 0;

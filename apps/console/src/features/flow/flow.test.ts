@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { around, type FlowIndex, indexFlow } from "./flow-index.ts";
 import { layOutFlow, pathWithin, shapeOf } from "./flow-layout.ts";
 import { NODE_HEIGHT_PX, NODE_WIDTH_PX } from "./pipeline-layout.ts";
-import { openingView } from "./use-viewport.ts";
+import { openingSearch } from "./use-viewport.ts";
 
 /** Each path is a list of ids, separated by spaces. */
 function flowOf(paths: readonly string[], rate = 0, status: FlowNode["status"] = "ok"): FlowIndex {
@@ -77,15 +77,18 @@ test("GV5: a filter keeps what is upstream and downstream, also through a cycle"
   expect(shown.edges).toHaveLength(6);
 });
 
-test("GV6: a graph opens whole, fitted to its problems, or on the worst of them", () => {
-  const viewport = { widthPx: 1_201, heightPx: 601 };
-  expect(openingView({ widthPx: 800, heightPx: 1_000 }, viewport, [])).toEqual({ scale: 0.6, centre: null });
-  const tall = { widthPx: 1_000, heightPx: 9_000 };
-  expect(openingView(tall, viewport, [])).toEqual({ scale: 1, centre: null });
-  const worst = { x: 100, y: 5_000 };
-  expect(openingView(tall, viewport, [worst, { x: 500, y: 5_860 }])).toEqual({
-    scale: 0.6,
-    centre: { x: 300, y: 5_430 },
-  });
-  expect(openingView(tall, viewport, [worst, { x: 500, y: 100 }])).toEqual({ scale: 1, centre: worst });
+test.each([
+  [3, 1, {}],
+  [100, 0, {}],
+  [100, 8, { problems: "1" }],
+  [100, 40, { problems: "1", as: "table" }],
+])("GV6: %i pipelines with %i problems open with %j", (pipelines, problems, search) => {
+  const all = flowOf(times(pipelines, (n) => `p${n} t${n} g${n}`));
+  const broken = flowOf(
+    times(problems, (n) => `g${n}`),
+    0,
+    "warning",
+  );
+  const flow = indexFlow({ nodes: [...all.nodes.values(), ...broken.nodes.values()], edges: [...all.edges] });
+  expect(openingSearch(flow, { widthPx: 1_200, heightPx: 600 })).toEqual(search);
 });
