@@ -1,7 +1,7 @@
 import { type FlowEdge, type FlowNode, maskOf, partitionColumns } from "@vitrine/api";
 import { describe, expect, test } from "vitest";
 import { placementOf } from "./placement.ts";
-import { chooseClients, chooseTopics, OTHER_TOPICS, recordsPerDot } from "./selection.ts";
+import { chooseClients, chooseTopics, clientSeverities, OTHER_TOPICS, recordsPerDot } from "./selection.ts";
 
 function partition(p: number, leader: number, isr: number[], leo = [100, 100, 100]) {
   const replicas = [1, 2, 3];
@@ -54,7 +54,7 @@ describe("the drawn topics", () => {
   test("are the offline ones, then the busiest, by name", () => {
     expect(chooseTopics(topics([0, 1, 2, 30, 40, 50, 60, 70], 0), [])).toEqual(["t0", "t3", "t4", "t5", "t6", "t7"]);
     expect(chooseTopics(topics([0, 0, 0, 0, 0, 0, 0]), [])).toHaveLength(7);
-    expect(chooseTopics(topics([9, 9, 9, 9, 9, 9, 9, 0]), [], (topic) => topic === "t7")).toContain("t7");
+    expect(chooseTopics(topics([9, 9, 9, 9, 9, 9, 9, 0]), [], (topic) => Number(topic === "t7"))).toContain("t7");
   });
 
   test("stay until another topic is twice as busy", () => {
@@ -91,6 +91,24 @@ describe("the drawn clients", () => {
     expect(clients.map(({ node }) => node.name).join("")).toBe("adefgh");
     expect(omitted).toBe(2);
     expect(chooseClients(graph, "producers", ["orders"], []).clients).toEqual([]);
+  });
+
+  test("whole paths are drawn: a stalled group brings its topic, and each topic brings a group", () => {
+    const topics = Array.from({ length: 29 }, (_, n) => ({ name: `t${n}`, in_msgs: n, offline: 0, below_min_isr: 0 }));
+    const crowd = Array.from("abcdef");
+    const edges = [
+      ...topics.map(({ name }, n) => read(name, `g${n}`, 100 - n)),
+      ...topics.map(({ name }) => read(name, "stalled", name === "t3" ? 900 : 5)),
+      ...crowd.map((name) => read("t28", name, 1_000)),
+    ];
+    const healthy = [...crowd, ...topics.map((_, n) => `g${n}`)].map((name) => group(name));
+    const severities = clientSeverities({ nodes: [...healthy, group("stalled", "critical")], edges }, []);
+    const drawn = chooseTopics(topics, [], (topic) => severities.get(topic) ?? 0);
+    expect(drawn).toEqual(["t24", "t25", "t26", "t27", "t28", "t3"]);
+    const namesBeside = (rows: readonly string[]) =>
+      chooseClients({ nodes: healthy, edges }, "consumers", rows, []).clients.map(({ node }) => node.name);
+    expect(namesBeside(drawn)).toEqual(["g24", "g25", "g26", "g27", ...crowd, "g3"]);
+    expect(namesBeside(["t3"])).toEqual(["g3"]);
   });
 
   test("topics that are not drawn share a line, and a partly unknown lag is unknown", () => {

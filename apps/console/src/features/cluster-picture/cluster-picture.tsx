@@ -18,7 +18,7 @@ import { BrokerGrid, topicPort } from "./broker-grid.tsx";
 import { ClientCards, clientPort } from "./client-cards.tsx";
 import { ClusterFigures } from "./cluster-figures.tsx";
 import { type ClientColumn, recordsPerDot } from "./selection.ts";
-import { type DrawnTopics, useClients, useDrawnTopics } from "./use-picture.ts";
+import { useClients, useDrawnTopics } from "./use-picture.ts";
 import { type Wire, Wires } from "./wires.tsx";
 
 const BROKERS_DRAWN = 9;
@@ -29,7 +29,6 @@ const BESIDE_PX = { clients: 478, broker: 164 } as const;
 export default function ClusterPicture({ actions }: { actions: ReactNode }) {
   const id = useClusterId();
   const hasTopics = useLiveView("topics");
-  const topics = useDrawnTopics();
   const all = useBrokerIds();
   const offline = useOfflineNodes();
   const isHistorical = usePointInTime() !== null;
@@ -53,9 +52,9 @@ export default function ClusterPicture({ actions }: { actions: ReactNode }) {
         {!hasTopics || brokers.length === 0 ? (
           <p className="grid h-48 place-items-center text-ink-3">Loading the cluster.</p>
         ) : isHistorical ? (
-          <BrokerGrid brokers={brokers} topics={topics} />
+          <WithoutClients brokers={brokers} />
         ) : (
-          <WithClients brokers={brokers} topics={topics} />
+          <WithClients brokers={brokers} />
         )}
         {all.length > brokers.length && (
           <Link to="/c/$id/brokers" params={{ id }} className="link inline-block py-1 text-xs">
@@ -67,11 +66,16 @@ export default function ClusterPicture({ actions }: { actions: ReactNode }) {
   );
 }
 
-function WithClients({ brokers, topics }: { brokers: readonly number[]; topics: DrawnTopics }) {
+function WithoutClients({ brokers }: { brokers: readonly number[] }) {
+  return <BrokerGrid brokers={brokers} topics={useDrawnTopics()} />;
+}
+
+function WithClients({ brokers }: { brokers: readonly number[] }) {
   const id = useClusterId();
   const ref = useRef<HTMLDivElement>(null);
   const isBeside = useWidth(ref, 1_100) >= BESIDE_PX.clients + Math.max(3, brokers.length) * BESIDE_PX.broker;
   const flow = useFlow({});
+  const topics = useDrawnTopics(flow.last?.data);
   const isLive = useDataState() === "live";
   const producers = useClients(flow.last?.data, "producers", topics.names);
   const consumers = useClients(flow.last?.data, "consumers", topics.names);

@@ -29,15 +29,41 @@ function choose(candidates: readonly Candidate[], previous: readonly string[], c
     .toSorted(compareText);
 }
 
-/** The topics that reject writes or have a problem, then the busiest, sorted by name. */
+export const SEVERITIES: Record<FlowNode["status"], number> = { ok: 0, unknown: 0, warning: 1, critical: 2 };
+
+const topicOf = ({ kind, from, to }: FlowEdge) => (kind === "read" ? from : to).slice("topic:".length);
+
+/** The severity of each topic's clients. A client counts only where it lags most, so that it cannot take every row. */
+export function clientSeverities(
+  { nodes, edges }: Pick<FlowGraph, "nodes" | "edges">,
+  previous: readonly string[],
+): ReadonlyMap<string, number> {
+  const severities = new Map<string, number>();
+  const edgesByClient = Map.groupBy(
+    edges.filter(({ kind }) => kind !== "dead_letter"),
+    ({ kind, from, to }) => (kind === "read" ? to : from),
+  );
+  for (const { id, status } of nodes.filter((node) => node.status !== "ok")) {
+    const own = (edgesByClient.get(id) ?? []).map((edge) => ({
+      id: topicOf(edge),
+      severity: 0,
+      activity: edge.lag ?? 0,
+    }));
+    for (const topic of choose(own, previous, 1))
+      severities.set(topic, Math.max(SEVERITIES[status], severities.get(topic) ?? 0));
+  }
+  return severities;
+}
+
+/** The topics that reject writes, those with a problem on their path, then the busiest, sorted by name. */
 export function chooseTopics(
   topics: readonly Pick<TopicFields, "name" | "in_msgs" | "offline" | "below_min_isr">[],
   previous: readonly string[],
-  hasProblem: (topic: string) => boolean = () => false,
+  severityOf: (topic: string) => number = () => 0,
 ): readonly string[] {
   const candidates = topics.map(({ name, in_msgs: rate, offline, below_min_isr: belowMinIsr }) => ({
     id: name,
-    severity: offline > 0 ? 2 : belowMinIsr > 0 || hasProblem(name) ? 1 : 0,
+    severity: offline > 0 ? 4 : belowMinIsr > 0 ? 3 : severityOf(name),
     activity: rate,
   }));
   // A row for one other topic would take as much room as the topic.
@@ -60,9 +86,10 @@ export interface ClientColumn {
   readonly omitted: number;
 }
 
-const SEVERITIES: Record<FlowNode["status"], number> = { ok: 0, unknown: 0, warning: 1, critical: 2 };
-
-/** The clients with problems, then the most active, in the order of their topics, so that few lines cross. */
+/**
+ * The clients of the drawn topics: those with problems, then the most active, and at least one for each topic. They are
+ * in the order of their topics, so that few lines cross.
+ */
 export function chooseClients(
   { nodes, edges }: Pick<FlowGraph, "nodes" | "edges">,
   side: "producers" | "consumers",
@@ -75,10 +102,7 @@ export function chooseClients(
     edges.filter(({ kind }) => kind === (isReader ? "read" : "write")),
     ({ from, to }) => (isReader ? to : from),
   );
-  const rowOf = ({ from, to }: FlowEdge) => {
-    const topic = (isReader ? from : to).slice("topic:".length);
-    return topics.includes(topic) ? topic : OTHER_TOPICS;
-  };
+  const rowOf = (edge: FlowEdge) => (topics.includes(topicOf(edge)) ? topicOf(edge) : OTHER_TOPICS);
   const peers = nodes.filter(({ id }) => edgesByClient.has(id)).map(({ name }) => name);
   const all = nodes.flatMap((node): Client[] => {
     // A group that has neither offsets nor an assignment has no edges, but it may have a problem.
@@ -87,13 +111,19 @@ export function chooseClients(
     const rates = new Map([...Map.groupBy(own, rowOf)].map(([row, ofRow]) => [row, sumOf(ofRow, "rate")]));
     return [{ node, peers, rates, rate: sumOf(own, "rate"), lag: sumOf(own, "lag") }];
   });
-  const candidates = all.map(({ node, rate, lag }) => ({
+  const candidates = all.map(({ node, rates, rate, lag }) => ({
+    rates,
     id: node.id,
     severity: SEVERITIES[node.status],
     // A minute of traffic counts as much as the same lag, so a busy client outranks one that is left over.
     activity: (rate ?? 0) * 60 + (lag ?? 0),
   }));
-  const chosen = new Set(choose(candidates, previous, CLIENTS_DRAWN));
+  const onPaths = candidates.filter(({ rates }) => rates.size === 0 || topics.some((topic) => rates.has(topic)));
+  const ofTopic = (topic: string) => onPaths.filter(({ rates }) => rates.has(topic));
+  const chosen = new Set([
+    ...choose(onPaths, previous, CLIENTS_DRAWN),
+    ...topics.flatMap((topic) => choose(ofTopic(topic), previous, 1)),
+  ]);
   const meanRow = ({ rates }: Client) =>
     [...rates.keys()].reduce((sum, row) => sum + (row === OTHER_TOPICS ? topics.length : topics.indexOf(row)), 0) /
     Math.max(1, rates.size);

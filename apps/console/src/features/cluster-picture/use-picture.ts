@@ -8,7 +8,14 @@ import { liveStore } from "../../live/store.ts";
 import { useOfflineNodes } from "../../nodes/offline-nodes.ts";
 import { isHidden } from "../topics/hidden-topics.ts";
 import { type Placement, placementOf } from "./placement.ts";
-import { chooseClients, chooseTopics, type ClientColumn, PARTITIONS_DRAWN } from "./selection.ts";
+import {
+  chooseClients,
+  chooseTopics,
+  type ClientColumn,
+  clientSeverities,
+  PARTITIONS_DRAWN,
+  SEVERITIES,
+} from "./selection.ts";
 
 /** Keeps a value's identity until its JSON changes. */
 function useSameJson<Value>(value: Value): Value {
@@ -23,23 +30,26 @@ export interface DrawnTopics {
   readonly isGrouped: boolean;
 }
 
-export function useDrawnTopics(): DrawnTopics {
+export function useDrawnTopics(graph?: FlowGraph): DrawnTopics {
   const rows = useRows("topics");
   const [previous, setPrevious] = useState<readonly string[]>([]);
   const all = useMemo(() => rows.map((row) => topicColumns.fields(row)).filter(({ name }) => !isHidden(name)), [rows]);
   const problems = useProblemList()?.problems;
   const chosen = useMemo(() => {
     // Symptoms do not count, or a dead broker would replace the drawn topics.
-    const causes = new Set(problems?.flatMap(({ resource }) => (resource.type === "topic" ? resource.name : [])));
-    return chooseTopics(all, previous, (topic) => causes.has(topic));
-  }, [all, previous, problems]);
+    const causes = (problems ?? []).filter(({ resource }) => resource.type === "topic");
+    const severities = new Map(graph && clientSeverities(graph, previous));
+    for (const { resource, severity } of causes)
+      severities.set(resource.name, Math.max(SEVERITIES[severity], severities.get(resource.name) ?? 0));
+    return chooseTopics(all, previous, (topic) => severities.get(topic) ?? 0);
+  }, [all, previous, problems, graph]);
   const names = useSameJson(chosen);
   useEffect(() => setPrevious(names), [names]);
   return useMemo(() => {
     const drawn = names.flatMap((name) => all.find((topic) => topic.name === name) ?? []);
     const partitions = drawn.reduce((sum, topic) => sum + topic.partitions, 0);
     const others = all.filter(({ name }) => !names.includes(name));
-    return { names, drawn, others, isGrouped: partitions > PARTITIONS_DRAWN };
+    return { names, drawn, others, isGrouped: partitions > clientSeverities, PARTITIONS_DRAWN, SEVERITIES };
   }, [all, names]);
 }
 
