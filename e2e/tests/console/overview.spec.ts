@@ -77,6 +77,7 @@ test("a broker that is killed from Overview goes dark, its leaders move, and its
   await expect(page.getByTestId("indicator-urp")).toHaveText("9 under-replicated");
   await expect(page.getByTestId("verdict-text")).toContainText("; 9 partitions are under-replicated");
   await expect(page.getByTestId("chart-consumer-lag").locator(`[data-label="Broker ${victim} down"]`)).toBeAttached();
+  await expect(page.getByTestId("chart-consumer-lag").getByRole("listitem")).toContainText([/^demo-slow\d/]);
   await expect(page.getByTestId("chart-trouble")).toBeVisible();
   for (const colorScheme of ["light", "dark"] as const) {
     await page.emulateMedia({ colorScheme });

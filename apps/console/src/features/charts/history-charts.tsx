@@ -54,7 +54,7 @@ export function HistoryCharts<Name extends string>({
         <TimeChart
           key={chart.testId}
           chart={{ ...chart, minutes }}
-          samples={samples}
+          samples={chart.samples ?? samples}
           marks={marks}
           shownMs={pointInTime?.ts ?? null}
           endMs={nowMs}

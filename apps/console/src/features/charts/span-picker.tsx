@@ -5,7 +5,7 @@ import { oneOf } from "../../url/search.ts";
 import { useViewState } from "../../url/use-search.ts";
 
 /** The time range of charts: the last few minutes, live, or the gateway's stored history. */
-type Span = "minutes" | "1h" | "24h";
+export type Span = "minutes" | "1h" | "24h";
 
 export const spanMinutes = { "1h": 60, "24h": 1_440 } as const;
 

@@ -11,6 +11,7 @@ import { Choice } from "../../ui/choice.tsx";
 import { SpanPicker, useSpan } from "../charts/span-picker.tsx";
 import { isInternal } from "../events/event-attributes.ts";
 import { eventMarks } from "./event-marks.ts";
+import { useGroupLag } from "./use-group-lag.ts";
 
 const minutes = 5;
 
@@ -75,13 +76,16 @@ const replication: readonly Chart[] = [
   },
 ];
 
-const CHARTS = { records: [consumerLag, records, ...replication], bytes: [consumerLag, bytes, ...replication] };
-
 /** Consumer lag and throughput over five minutes, an hour or a day, and replication if it had trouble. */
 export default function Charts() {
   const span = useSpan();
   const [search, change] = useViewState();
   const unit = search["unit"] === "bytes" ? "bytes" : "records";
+  const byGroup = useGroupLag(span);
+  const charts = useMemo(
+    () => [{ ...consumerLag, ...byGroup }, { records, bytes }[unit], ...replication],
+    [byGroup, unit],
+  );
   return (
     <div className="flex flex-col gap-3">
       <div className="flex flex-wrap justify-between gap-2">
@@ -99,19 +103,22 @@ export default function Charts() {
         />
       </div>
       {span === "minutes" ? (
-        <LiveCharts charts={CHARTS[unit]} />
+        <LiveCharts charts={charts} />
       ) : (
-        <HistoryCharts path="/cluster/metrics" span={span} charts={CHARTS[unit]} />
+        <HistoryCharts path="/cluster/metrics" span={span} charts={charts} />
       )}
     </div>
   );
 }
 
 /** Updates once a second, with the metrics view. */
-function LiveCharts({ charts }: { charts: readonly Chart[] }) {
+function LiveCharts({ charts }: { charts: readonly ChartSpec<string>[] }) {
   const rows = useRows("metrics");
   // After a reconnect, the samples may have arrived out of order.
-  const samples = useMemo(() => rows.map((row) => metricsColumns.fields(row)).toSorted((a, b) => a.ts - b.ts), [rows]);
+  const samples = useMemo(
+    () => rows.map((row) => ({ ...metricsColumns.fields(row) })).toSorted((a, b) => a.ts - b.ts),
+    [rows],
+  );
   const events = useEvents();
   const brokers = useBrokerIds();
   const marks = useMemo(
@@ -125,7 +132,7 @@ function LiveCharts({ charts }: { charts: readonly Chart[] }) {
   return (
     <div className="grid gap-3 md:grid-cols-2 md:[&>:last-child:nth-child(odd)]:col-span-2">
       {chartsWithData(charts, samples).map((chart) => (
-        <TimeChart key={chart.testId} chart={chart} samples={samples} marks={marks} />
+        <TimeChart key={chart.testId} chart={chart} samples={chart.samples ?? samples} marks={marks} />
       ))}
     </div>
   );

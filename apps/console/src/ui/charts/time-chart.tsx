@@ -28,6 +28,10 @@ export interface ChartSpec<Name extends string> {
   readonly integer?: boolean;
   /** The values are seconds. */
   readonly seconds?: boolean;
+  /** For series of very different sizes, so that the largest does not flatten the others. */
+  readonly isLogarithmic?: boolean;
+  /** Its own samples, if it does not share those of the charts beside it. */
+  readonly samples?: readonly Sample<Name>[];
   /** Minutes from the left edge to now. */
   readonly minutes: number;
   /** The chart is shown only if a value reaches this. */
@@ -72,7 +76,7 @@ export const TimeChart = memo(function TimeChart<Name extends string>(props: Tim
     )
     .join("; ");
   return (
-    <section className="panel relative min-w-0" data-testid={chart.testId} aria-label={chart.title}>
+    <section className="panel relative flex min-w-0 flex-col justify-between" data-testid={chart.testId} aria-label={chart.title}>
       <header className="flex min-h-10 flex-wrap items-center gap-x-3 gap-y-1 pt-2 pr-10 pl-4">
         <h2 className="panel-title">{chart.title}</h2>
         <ul className="flex flex-wrap gap-x-3">
@@ -127,9 +131,11 @@ function Plot<Name extends string>(props: TimeChartProps<Name>) {
   const isInRange = ({ ts }: { ts: number }) => ts >= endMs - spanMs && ts <= endMs;
   const [drawn, marks] = [samples.filter(isInRange), allMarks.filter(isInRange)];
   const labelled = labelledMarks(marks, spanMs);
-  const ticks = (chart.seconds === true ? secondTicks : valueTicks)(maxOf(chart, drawn));
+  const { isLogarithmic = false } = chart;
+  const scaled = (value: number) => (isLogarithmic ? Math.log1p(value) : value);
+  const ticks = (isLogarithmic ? powerTicks : chart.seconds === true ? secondTicks : valueTicks)(maxOf(chart, drawn));
   const x = (ts: number) => right - ((endMs - ts) / spanMs) * (right - left);
-  const y = (value: number) => baseline - (value / ticks.at(-1)!) * (baseline - top);
+  const y = (value: number) => baseline - (scaled(value) / scaled(ticks.at(-1)!)) * (baseline - top);
   const vertical = (ts: number) => `M${x(ts)} ${top}V${baseline}`;
   const pointed =
     pointerPx === null
@@ -161,13 +167,13 @@ function Plot<Name extends string>(props: TimeChartProps<Name>) {
           const { line, area } = seriesPaths(
             drawn,
             ({ ts }) => x(ts),
-            (sample) => sample[name],
+            (sample) => sample[name] ?? null,
             y,
           );
           const value = pointed?.[name] ?? null;
           return (
             <g key={name} fill={colour} data-series={name}>
-              {at === 0 && <path d={area} fillOpacity={0.1} />}
+              {at === 0 && !isLogarithmic && <path d={area} fillOpacity={0.1} />}
               <path
                 d={line}
                 fill="none"
@@ -272,6 +278,10 @@ function labelledMarks(marks: readonly ChartMark[], spanMs: number): ReadonlySet
 function ticksOf(minutes: number): readonly number[] {
   const step = minutes <= 5 ? 1 : minutes < 60 ? Math.ceil(minutes / 5) : minutes / 4;
   return [4, 3, 2, 1, 0].map((at) => at * step);
+}
+
+function powerTicks(max: number): readonly number[] {
+  return [0, ...Array.from({ length: Math.ceil(Math.log10(Math.max(10, max))) }, (_, power) => 10 ** (power + 1))];
 }
 
 function spanText(minutes: number): string {
