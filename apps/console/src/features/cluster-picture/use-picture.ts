@@ -49,7 +49,7 @@ export function useDrawnTopics(graph?: FlowGraph): DrawnTopics {
     const drawn = names.flatMap((name) => all.find((topic) => topic.name === name) ?? []);
     const partitions = drawn.reduce((sum, topic) => sum + topic.partitions, 0);
     const others = all.filter(({ name }) => !names.includes(name));
-    return { names, drawn, others, isGrouped: partitions > clientSeverities, PARTITIONS_DRAWN, SEVERITIES };
+    return { names, drawn, others, isGrouped: partitions > PARTITIONS_DRAWN };
   }, [all, names]);
 }
 

@@ -8,7 +8,7 @@ import { TimeChart, type ChartSpec } from "../../ui/charts/time-chart.tsx";
 
 const minutes = 15;
 
-const charts: readonly ChartSpec<"lag" | "seconds">[] = [
+const charts: readonly ChartSpec<"lag" | "lag_s">[] = [
   {
     title: "Consumer lag",
     testId: "chart-group-lag",
@@ -23,15 +23,9 @@ const charts: readonly ChartSpec<"lag" | "seconds">[] = [
     minutes,
     format: formatLagSeconds,
     seconds: true,
-    series: [{ name: "seconds", label: "oldest uncommitted record", colour: "var(--g-orange)" }],
+    series: [{ name: "lag_s", label: "oldest uncommitted record", colour: "var(--g-orange)" }],
   },
 ];
-
-/** The same charts, with the series names of the stored metrics. */
-const historyCharts: readonly ChartSpec<"lag" | "lag_s">[] = charts.map(({ series, ...chart }) => ({
-  ...chart,
-  series: series.map(({ name, ...style }) => ({ ...style, name: name === "seconds" ? ("lag_s" as const) : name })),
-}));
 
 /** Charts of a group's lag, as sampled by the gateway. */
 export default function LagCharts({ group }: { group: string }) {
@@ -42,7 +36,7 @@ export default function LagCharts({ group }: { group: string }) {
       {span === "minutes" ? (
         <RecentLag group={group} />
       ) : (
-        <HistoryCharts path={`/groups/${encodeURIComponent(group)}/metrics`} span={span} charts={historyCharts} />
+        <HistoryCharts path={`/groups/${encodeURIComponent(group)}/metrics`} span={span} charts={charts} />
       )}
     </div>
   );
@@ -50,7 +44,7 @@ export default function LagCharts({ group }: { group: string }) {
 
 function RecentLag({ group }: { group: string }) {
   const history = useGroupInfo(group)?.history;
-  const samples = useMemo(() => (history ?? []).map(([ts, lag, seconds]) => ({ ts, lag, seconds })), [history]);
+  const samples = useMemo(() => (history ?? []).map(([ts, lag, seconds]) => ({ ts, lag, lag_s: seconds })), [history]);
   return (
     <div className="grid gap-3 md:grid-cols-2">
       {charts.map((chart) => (
