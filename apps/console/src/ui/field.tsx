@@ -58,3 +58,27 @@ export function SelectField({ label, help, error, ...select }: FieldText & Compo
     </Field>
   );
 }
+
+interface CheckboxProps {
+  label: ReactNode;
+  value: boolean;
+  onChange: (value: boolean) => void;
+  disabled?: boolean;
+  testId?: string;
+}
+
+export function Checkbox({ label, value, onChange, disabled, testId }: CheckboxProps) {
+  return (
+    <label className="flex min-h-6 items-center gap-2 text-sm text-ink-2">
+      <input
+        type="checkbox"
+        className="size-4 shrink-0 accent-(--accent)"
+        checked={value}
+        disabled={disabled}
+        onChange={(event) => onChange(event.target.checked)}
+        data-testid={testId}
+      />
+      {label}
+    </label>
+  );
+}

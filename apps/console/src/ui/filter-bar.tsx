@@ -1,15 +1,18 @@
 import { Search } from "lucide-react";
 import type { ReactNode } from "react";
+import { useViewState } from "../url/use-search.ts";
 import { Button } from "./button.tsx";
+import { Checkbox } from "./field.tsx";
 import { Options } from "./options.tsx";
 
-/** The filters of a list. Pass `onClear` while a filter is active. */
-export function FilterBar({ children, onClear }: { children: ReactNode; onClear?: (() => void) | null }) {
+/** The filters of a list. It offers to remove the query parameters in `clears` while one of them is set. */
+export function FilterBar({ children, clears = [] }: { children: ReactNode; clears?: readonly string[] }) {
+  const [search, change] = useViewState();
   return (
     <div className="flex flex-wrap items-center gap-3" role="search">
       {children}
-      {onClear && (
-        <Button tone="ghost" onClick={onClear}>
+      {clears.some((param) => param in search) && (
+        <Button tone="ghost" onClick={() => change(Object.fromEntries(clears.map((param) => [param, undefined])))}>
           Clear
         </Button>
       )}
@@ -17,21 +20,16 @@ export function FilterBar({ children, onClear }: { children: ReactNode; onClear?
   );
 }
 
-interface FilterProps<Value> {
+interface FilterProps {
   label: string;
-  value: Value;
-  onChange: (value: Value) => void;
+  /** The query parameter that holds its value. */
+  param: string;
   testId: string;
 }
 
 /** The page's search field, which the `/` shortcut focuses. */
-export function FilterSearch({
-  label,
-  placeholder = label,
-  value,
-  onChange,
-  testId,
-}: FilterProps<string> & { placeholder?: string }) {
+export function FilterSearch({ label, placeholder = label, param, testId }: FilterProps & { placeholder?: string }) {
+  const [search, change] = useViewState();
   return (
     <div className="relative min-w-40 flex-1 sm:max-w-72">
       <Search aria-hidden size={14} className="absolute top-2.5 left-2.5 text-ink-3" />
@@ -40,8 +38,8 @@ export function FilterSearch({
         type="search"
         aria-label={label}
         placeholder={placeholder}
-        value={value}
-        onChange={(event) => onChange(event.target.value)}
+        value={search[param] ?? ""}
+        onChange={(event) => change({ [param]: event.target.value })}
         className="field w-full pl-8"
         data-testid={testId}
       />
@@ -54,15 +52,15 @@ export function FilterSelect({
   label,
   all,
   options,
-  value,
-  onChange,
+  param,
   testId,
-}: FilterProps<string> & { all: string; options: readonly (readonly [value: string, text: string])[] }) {
+}: FilterProps & { all: string; options: readonly (readonly [value: string, text: string])[] }) {
+  const [search, change] = useViewState();
   return (
     <select
       aria-label={label}
-      value={value}
-      onChange={(event) => onChange(event.target.value)}
+      value={search[param] ?? ""}
+      onChange={(event) => change({ [param]: event.target.value })}
       className="field"
       data-testid={testId}
     >
@@ -72,17 +70,7 @@ export function FilterSelect({
   );
 }
 
-export function FilterSwitch({ label, value, onChange, testId }: FilterProps<boolean>) {
-  return (
-    <label className="flex min-h-6 items-center gap-2 text-sm text-ink-2">
-      <input
-        type="checkbox"
-        className="size-4 accent-(--accent)"
-        checked={value}
-        onChange={(event) => onChange(event.target.checked)}
-        data-testid={testId}
-      />
-      {label}
-    </label>
-  );
+export function FilterSwitch({ param, ...checkbox }: FilterProps) {
+  const [search, change] = useViewState();
+  return <Checkbox {...checkbox} value={search[param] === "1"} onChange={(on) => change({ [param]: on ? "1" : "" })} />;
 }

@@ -49,26 +49,13 @@ export function ActionsPage() {
         </span>
       }
     >
-      <FilterBar
-        onClear={
-          type !== "" || by !== "" || name !== ""
-            ? () => change({ action: undefined, by: undefined, name: undefined })
-            : null
-        }
-      >
-        <FilterSearch
-          label="Resource"
-          placeholder="Topic, group, broker"
-          value={search["name"] ?? ""}
-          onChange={(text) => change({ name: text })}
-          testId="action-filter-name"
-        />
+      <FilterBar clears={["action", "by", "name"]}>
+        <FilterSearch label="Resource" placeholder="Topic, group, broker" param="name" testId="action-filter-name" />
         <FilterSelect
           label="Action"
           all="All actions"
           options={[...actionLabels]}
-          value={type}
-          onChange={(next) => change({ action: next })}
+          param="action"
           testId="action-filter-type"
         />
         <input

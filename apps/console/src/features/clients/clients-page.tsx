@@ -59,34 +59,21 @@ export function ClientsPage() {
     >
       {faults && <FaultRulesPanel faults={faults} />}
       <Rejections />
-      <FilterBar
-        onClear={
-          text !== "" || broker !== null || rejectedOnly
-            ? () => change({ q: undefined, broker: undefined, refused: undefined })
-            : null
-        }
-      >
+      <FilterBar clears={["q", "broker", "refused"]}>
         <FilterSearch
           label="Client, software or address contains"
           placeholder="Client, software or address"
-          value={text}
-          onChange={(q) => change({ q })}
+          param="q"
           testId="client-search"
         />
         <FilterSelect
           label="Broker"
           all="All brokers"
           options={nodes.toSorted((a, b) => Number(a) - Number(b)).map((node) => [node, `Broker ${node}`])}
-          value={broker === null ? "" : String(broker)}
-          onChange={(node) => change({ broker: node })}
+          param="broker"
           testId="client-filter-broker"
         />
-        <FilterSwitch
-          label="Rejected only"
-          value={rejectedOnly}
-          onChange={(only) => change({ refused: only ? "1" : undefined })}
-          testId="client-filter-refused"
-        />
+        <FilterSwitch label="Rejected only" param="refused" testId="client-filter-refused" />
       </FilterBar>
       <Panel flush>
         {ids.length === 0 ? (

@@ -72,42 +72,23 @@ export function EventsPage() {
         </span>
       }
     >
-      <FilterBar
-        onClear={
-          type !== null || node !== null || topic !== ""
-            ? () => change({ type: undefined, node: undefined, topic: undefined })
-            : null
-        }
-      >
-        <FilterSearch
-          label="Resource contains"
-          placeholder="Resource"
-          value={search["topic"] ?? ""}
-          onChange={(text) => change({ topic: text })}
-          testId="event-filter-topic"
-        />
+      <FilterBar clears={["type", "node", "topic"]}>
+        <FilterSearch label="Resource contains" placeholder="Resource" param="topic" testId="event-filter-topic" />
         <FilterSelect
           label="Type"
           all="All types"
           options={LIVE_EVENT_TYPES.map((known) => [known, typeLabels[known]])}
-          value={type ?? ""}
-          onChange={(known) => change({ type: known })}
+          param="type"
           testId="event-filter-type"
         />
         <FilterSelect
           label="Node"
           all="All nodes"
           options={brokers.map((broker) => [broker, `Node ${broker}`])}
-          value={node === null ? "" : String(node)}
-          onChange={(broker) => change({ node: broker })}
+          param="node"
           testId="event-filter-node"
         />
-        <FilterSwitch
-          label="Show internal topics and groups"
-          value={internal}
-          onChange={(shown) => change({ internal: shown ? "1" : undefined })}
-          testId="event-internal"
-        />
+        <FilterSwitch label="Show internal topics and groups" param="internal" testId="event-internal" />
       </FilterBar>
       <Suspense fallback={null}>
         <TimeSlider />

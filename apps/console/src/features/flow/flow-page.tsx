@@ -60,7 +60,6 @@ export function FlowPage() {
   const select = useCallback((node: string) => change({ node }, { push: true }), [change]);
   const selected = all.nodes.get(search["node"] ?? "");
   const broken = graph?.nodes.filter(hasProblem).length ?? 0;
-  const noFilters = { q: undefined, problems: undefined };
 
   return (
     <Page
@@ -73,20 +72,10 @@ export function FlowPage() {
       }
       actions={<TableSwitch testId="flow-as-table" />}
     >
-      <FilterBar onClear={isFiltered ? () => change(noFilters) : null}>
-        <FilterSearch label="Name contains" value={q} onChange={(next) => change({ q: next })} testId="flow-search" />
-        <FilterSwitch
-          label="Only problems"
-          value={onlyProblems}
-          onChange={(on) => change({ problems: on ? "1" : undefined })}
-          testId="flow-problems"
-        />
-        <FilterSwitch
-          label="Show internal topics"
-          value={internal}
-          onChange={(on) => change({ internal: on ? "1" : undefined })}
-          testId="flow-internal"
-        />
+      <FilterBar clears={["q", "problems"]}>
+        <FilterSearch label="Name contains" param="q" testId="flow-search" />
+        <FilterSwitch label="Only problems" param="problems" testId="flow-problems" />
+        <FilterSwitch label="Show internal topics" param="internal" testId="flow-internal" />
         {focus !== undefined && (
           <Button
             className="max-w-full"
@@ -118,7 +107,7 @@ export function FlowPage() {
         <NodeDrawer
           flow={all}
           node={selected}
-          onFocus={() => change({ ...noFilters, focus: selected.id, node: undefined })}
+          onFocus={() => change({ q: undefined, problems: undefined, focus: selected.id, node: undefined })}
           onClose={() => change({ node: undefined })}
         />
       )}

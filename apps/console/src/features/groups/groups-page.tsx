@@ -21,7 +21,7 @@ export function GroupsPage() {
   const ready = useLiveView("groups");
   const id = useClusterId();
   const navigate = useNavigate();
-  const [search, change] = useViewState();
+  const [search] = useViewState();
   const isRestricted = useIsRestricted();
   const text = search["q"] ?? "";
   const state = GROUP_STATES.find((known) => known === search["state"]) ?? null;
@@ -32,25 +32,18 @@ export function GroupsPage() {
       title="Consumer groups"
       meta={<span data-testid="group-count">{shownOf(ids.length, ready ? total : null, "group")}</span>}
     >
-      <FilterBar onClear={text !== "" || state !== null ? () => change({ q: undefined, state: undefined }) : null}>
-        <FilterSearch
-          label="Group or topic contains"
-          value={text}
-          onChange={(q) => change({ q })}
-          testId="group-search"
-        />
+      <FilterBar clears={["q", "state"]}>
+        <FilterSearch label="Group or topic contains" param="q" testId="group-search" />
         <FilterSelect
           label="State"
           all="All states"
           options={GROUP_STATES.map((known) => [known, stateStyles[known].label])}
-          value={state ?? ""}
-          onChange={(wanted) => change({ state: wanted })}
+          param="state"
           testId="group-filter-state"
         />
         <FilterSwitch
           label={`Show internal groups${hidden > 0 ? ` (${hidden})` : ""}`}
-          value={internal}
-          onChange={(shown) => change({ internal: shown ? "1" : undefined })}
+          param="internal"
           testId="group-internal"
         />
       </FilterBar>

@@ -1,7 +1,6 @@
 import { explain } from "../../rest/problem-error.ts";
 import type { SchemaVersion } from "../../rest/schemas.ts";
-import { InputField, SelectField } from "../../ui/field.tsx";
-import { FilterSwitch } from "../../ui/filter-bar.tsx";
+import { Checkbox, InputField, SelectField } from "../../ui/field.tsx";
 import { Options } from "../../ui/options.tsx";
 import { oneOf } from "../../url/search.ts";
 import { typeLabels } from "../schemas/schema-labels.ts";
@@ -89,7 +88,7 @@ export function ImportFields({ form }: { form: ImportForm }) {
       </div>
       <div className="flex flex-col gap-1 empty:hidden [&_input]:shrink-0">
         {(format === "json" || format === "ndjson") && (
-          <FilterSwitch
+          <Checkbox
             label="Each item is an envelope with a key, headers and a value, as in the NDJSON download"
             value={hasEnvelopes}
             onChange={(value) => choose({ hasEnvelopes: value })}
@@ -97,7 +96,7 @@ export function ImportFields({ form }: { form: ImportForm }) {
           />
         )}
         {hasEnvelopes && (
-          <FilterSwitch
+          <Checkbox
             label="Keep the timestamps (records older than the topic's retention time will be deleted)"
             value={choices.keepsTimestamps}
             onChange={(keepsTimestamps) => choose({ keepsTimestamps })}
@@ -105,7 +104,7 @@ export function ImportFields({ form }: { form: ImportForm }) {
           />
         )}
         {format === "csv" && (
-          <FilterSwitch
+          <Checkbox
             label="Convert numbers and booleans to JSON types (007 and 1.50 remain strings)"
             value={choices.infersTypes}
             onChange={(infersTypes) => choose({ infersTypes })}
@@ -113,7 +112,7 @@ export function ImportFields({ form }: { form: ImportForm }) {
           />
         )}
         {valueSchema !== undefined && (
-          <FilterSwitch
+          <Checkbox
             label={`Encode values with ${schemaName(valueSchema)}`}
             value={"schema" in query}
             onChange={(usesValueSchema) => choose({ usesValueSchema })}
@@ -121,7 +120,7 @@ export function ImportFields({ form }: { form: ImportForm }) {
           />
         )}
         {keySchema !== undefined && (
-          <FilterSwitch
+          <Checkbox
             label={`Encode keys with ${schemaName(keySchema)}`}
             value={"key_schema" in query}
             onChange={(usesKeySchema) => choose({ usesKeySchema })}

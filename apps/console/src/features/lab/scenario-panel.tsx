@@ -9,6 +9,7 @@ import { useDenial, useMayControl } from "../../access/use-access.ts";
 import { formatInteger, plural } from "../../format/numbers.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { http } from "../../rest/http.ts";
+import { Checkbox } from "../../ui/field.tsx";
 import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { Panel } from "../../ui/panel.tsx";
@@ -70,15 +71,7 @@ export function ScenarioPanel({ scenario }: { scenario: LabScenario }) {
                 .join(", ")}
               {underLoad.length > 4 && ` and ${plural(underLoad.length - 4, "more topic")}`}.
             </p>
-            <label className="mt-1.5 flex items-center gap-2">
-              <input
-                type="checkbox"
-                checked={disturb}
-                onChange={(event) => setDisturb(event.target.checked)}
-                data-testid="lab-disturb"
-              />
-              Run anyway
-            </label>
+            <Checkbox label="Run anyway" value={disturb} onChange={setDisturb} testId="lab-disturb" />
           </div>
         )}
         <div className="flex flex-wrap items-center gap-3">

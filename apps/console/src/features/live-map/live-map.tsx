@@ -33,7 +33,7 @@ import {
 
 /** Overview's Live map: brokers as columns and partitions as rows. */
 export default function LiveMap() {
-  const [search, change] = useViewState();
+  const [search] = useViewState();
   const [text, internal] = [search["q"] ?? "", search["internal"] === "1"];
   const ready = useLiveView(MAP_VIEW);
   const { keys, topics } = usePartitionKeys(text, internal);
@@ -77,13 +77,8 @@ export default function LiveMap() {
   return (
     <>
       <FilterBar>
-        <FilterSearch label="Topic contains" value={text} onChange={(q) => change({ q })} testId="live-map-search" />
-        <FilterSwitch
-          label="Show internal topics and groups"
-          value={internal}
-          onChange={(shown) => change({ internal: shown ? "1" : undefined })}
-          testId="live-map-internal"
-        />
+        <FilterSearch label="Topic contains" param="q" testId="live-map-search" />
+        <FilterSwitch label="Show internal topics and groups" param="internal" testId="live-map-internal" />
         <TableSwitch testId="live-map-as-table" />
       </FilterBar>
       <QuorumNotice />

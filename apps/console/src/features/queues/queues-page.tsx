@@ -46,13 +46,8 @@ export function QueuesPage() {
         </Button>
       }
     >
-      <FilterBar onClear={text === "" ? null : () => change({ q: undefined })}>
-        <FilterSearch
-          label="Queue or topic contains"
-          value={text}
-          onChange={(q) => change({ q })}
-          testId="queue-search"
-        />
+      <FilterBar clears={["q"]}>
+        <FilterSearch label="Queue or topic contains" param="q" testId="queue-search" />
       </FilterBar>
       <PolledContent polled={polled} testId="queues-error">
         {({ data, next, isPartial }) => (

@@ -4,7 +4,7 @@ import { curl } from "../../rest/curl.ts";
 import { deletionRequests, sendInOrder } from "../../rest/subject-admin.ts";
 import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
-import { SelectField } from "../../ui/field.tsx";
+import { Checkbox, SelectField } from "../../ui/field.tsx";
 import { Options } from "../../ui/options.tsx";
 import { TypedConfirmDialog } from "../../ui/typed-confirm-dialog.tsx";
 
@@ -59,15 +59,12 @@ export function DeleteSchemaDialog({ subject, versions, onClose }: DeleteSchemaD
         <option value={allVersions}>All versions</option>
         <Options of={versions.map((one) => [one, `Version ${one}`])} />
       </SelectField>
-      <label className="flex min-h-6 items-center gap-2 text-sm">
-        <input
-          type="checkbox"
-          checked={isPermanent}
-          onChange={(event) => setPermanent(event.target.checked)}
-          data-testid="schema-delete-permanent"
-        />
-        Delete permanently
-      </label>
+      <Checkbox
+        label="Delete permanently"
+        value={isPermanent}
+        onChange={setPermanent}
+        testId="schema-delete-permanent"
+      />
     </TypedConfirmDialog>
   );
 }

@@ -27,7 +27,7 @@ const refetchMs = 5_000;
 export function SchemasPage() {
   const id = useClusterId();
   const navigate = useNavigate();
-  const [search, change] = useViewState();
+  const [search] = useViewState();
   const read = useQuery({
     queryKey: ["schemas"],
     queryFn: ({ signal }) => readSubjects(signal),
@@ -72,13 +72,8 @@ export function SchemasPage() {
     >
       {dialog === "create" && <CreateSchemaDialog subjects={all} onClose={closeDialog} />}
       {dialog === "compatibility" && <CompatibilityDialog subject={null} onClose={closeDialog} />}
-      <FilterBar onClear={wanted === "" ? null : () => change({ q: undefined })}>
-        <FilterSearch
-          label="Subject"
-          value={search["q"] ?? ""}
-          onChange={(text) => change({ q: text })}
-          testId="schema-search"
-        />
+      <FilterBar clears={["q"]}>
+        <FilterSearch label="Subject" param="q" testId="schema-search" />
       </FilterBar>
       <Panel flush>
         {rows.size === 0 ? (

@@ -49,7 +49,7 @@ function AllAcls() {
 
 /** `acls` is null while they load. */
 function AclTable({ acls }: { acls: readonly AclRow[] | null }) {
-  const [search, change] = useViewState();
+  const [search] = useViewState();
   const { q = "", user = "", type = "", permission = "" } = search;
   const text = useDeferredValue(q);
   const [dialog, setDialog] = useState<"add" | AclRow | null>(null);
@@ -62,24 +62,17 @@ function AclTable({ acls }: { acls: readonly AclRow[] | null }) {
     [acls, user],
   );
   const columns = useMemo(() => aclColumns(setDialog), []);
-  const clear = () => change({ q: undefined, user: undefined, type: undefined, permission: undefined });
   const close = () => setDialog(null);
   return (
     <>
-      <FilterBar onClear={q || user || type || permission ? clear : null}>
-        <FilterSearch
-          label="User, resource or operation"
-          value={q}
-          onChange={(next) => change({ q: next })}
-          testId="acl-search"
-        />
+      <FilterBar clears={["q", "user", "type", "permission"]}>
+        <FilterSearch label="User, resource or operation" param="q" testId="acl-search" />
         <span className="grid max-w-44 grid-cols-1">
           <FilterSelect
             label="User"
             all="All users"
             options={users.map((name) => [name, name])}
-            value={user}
-            onChange={(next) => change({ user: next })}
+            param="user"
             testId="acl-filter-user"
           />
         </span>
@@ -87,16 +80,14 @@ function AclTable({ acls }: { acls: readonly AclRow[] | null }) {
           label="Resource type"
           all="All resource types"
           options={resourceTypeOptions}
-          value={type}
-          onChange={(next) => change({ type: next })}
+          param="type"
           testId="acl-filter-type"
         />
         <FilterSelect
           label="Permission"
           all="ALLOW and DENY"
           options={["ALLOW", "DENY"].map((one) => [one, one])}
-          value={permission}
-          onChange={(next) => change({ permission: next })}
+          param="permission"
           testId="acl-filter-permission"
         />
       </FilterBar>

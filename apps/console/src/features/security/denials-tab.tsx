@@ -26,7 +26,7 @@ const SHOWN_MAX = 100;
 export function DenialsTab() {
   const list = useList<DenialRow, Pick<DenialList, "missing_brokers">>("/denials", 3_000);
   const acls = useList<AclRow>("/acls", 30_000).data?.data;
-  const [search, change] = useViewState();
+  const [search] = useViewState();
   const [proposed, setProposed] = useState<AclRow | null>(null);
   const existing = useMemo(() => new Set(acls?.map(aclRowKey)), [acls]);
   if (list.isError && list.data === undefined) return <RequestFailure what="recent denials" error={list.error} />;
@@ -39,12 +39,7 @@ export function DenialsTab() {
   return (
     <>
       <FilterBar>
-        <FilterSearch
-          label="User, resource or operation"
-          value={text}
-          onChange={(q) => change({ q })}
-          testId="denial-search"
-        />
+        <FilterSearch label="User, resource or operation" param="q" testId="denial-search" />
       </FilterBar>
       {list.isError && <Notice tone="warn">The list cannot be refreshed and may be out of date.</Notice>}
       {missing.length > 0 && (

@@ -1,6 +1,6 @@
 import type { AclOperation, AclResourceType } from "@vitrine/core";
 import { resourceNoun } from "../../access/permission.ts";
-import { InputField, SelectField } from "../../ui/field.tsx";
+import { Checkbox, InputField, SelectField } from "../../ui/field.tsx";
 import { Options } from "../../ui/options.tsx";
 import { oneOf } from "../../url/search.ts";
 import { Choice } from "../../ui/choice.tsx";
@@ -96,17 +96,12 @@ function Operations({
       <legend className="mb-1 text-xs font-medium text-ink-2">Operations</legend>
       <div className="flex flex-wrap gap-x-4 gap-y-1">
         {operationsFor(type).map((operation) => (
-          <label key={operation} className="flex min-h-6 items-center gap-2 text-sm">
-            <input
-              type="checkbox"
-              className="size-4 accent-(--accent)"
-              checked={selected.includes(operation)}
-              onChange={({ target }) =>
-                onChange(target.checked ? [...selected, operation] : selected.filter((one) => one !== operation))
-              }
-            />
-            {operation}
-          </label>
+          <Checkbox
+            key={operation}
+            label={operation}
+            value={selected.includes(operation)}
+            onChange={(on) => onChange(on ? [...selected, operation] : selected.filter((one) => one !== operation))}
+          />
         ))}
       </div>
     </fieldset>

@@ -40,7 +40,7 @@ interface UserAction {
 export function UsersTab() {
   const list = useUsers();
   const hasSso = useHasSso();
-  const [search, change] = useViewState();
+  const [search] = useViewState();
   const [open, setOpen] = useState<"create" | "disable-unlisted" | UserAction | null>(null);
   const users = list.data?.data;
   const text = search["q"] ?? "";
@@ -55,7 +55,7 @@ export function UsersTab() {
   return (
     <>
       <FilterBar>
-        <FilterSearch label="Name contains" value={text} onChange={(q) => change({ q })} testId="user-search" />
+        <FilterSearch label="Name contains" param="q" testId="user-search" />
         {/* An SSO user whose role comes from a group has no row. */}
         {typedName !== "" && users?.every(({ name }) => name !== typedName) && (
           <Button

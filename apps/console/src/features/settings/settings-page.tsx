@@ -7,7 +7,7 @@ import type { Density, Theme } from "../../prefs/preferences.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { Page } from "../../shell/page.tsx";
 import { shortcutList } from "../../shell/shortcuts.ts";
-import { InputField } from "../../ui/field.tsx";
+import { Checkbox, InputField } from "../../ui/field.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { root } from "../../url/root.ts";
 import { Choice } from "../../ui/choice.tsx";
@@ -70,16 +70,12 @@ export function SettingsPage() {
           <ZoneField />
         </Panel>
         <Panel title="Keyboard">
-          <label className="flex min-h-6 items-center gap-2 text-sm">
-            <input
-              type="checkbox"
-              className="size-4 accent-(--accent)"
-              checked={shortcuts}
-              onChange={(event) => setPreferences({ shortcuts: event.target.checked })}
-              data-testid="setting-shortcuts"
-            />
-            Enable single-key shortcuts
-          </label>
+          <Checkbox
+            label="Enable single-key shortcuts"
+            value={shortcuts}
+            onChange={(on) => setPreferences({ shortcuts: on })}
+            testId="setting-shortcuts"
+          />
           <table className="mt-3 w-full text-sm">
             <caption className="sr-only">Shortcuts</caption>
             <tbody>

@@ -71,11 +71,10 @@ export function TopicsPage() {
       actions={create}
     >
       <FilterBar>
-        <FilterSearch label="Name contains" value={text} onChange={(q) => change({ q })} testId="topic-search" />
+        <FilterSearch label="Name contains" param="q" testId="topic-search" />
         <FilterSwitch
           label={`Show internal topics${hidden > 0 ? ` (${hidden})` : ""}`}
-          value={internal}
-          onChange={(shown) => change({ internal: shown ? "1" : undefined })}
+          param="internal"
           testId="topic-internal"
         />
       </FilterBar>

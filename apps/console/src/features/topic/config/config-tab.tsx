@@ -81,16 +81,10 @@ export function ConfigTab({ topic }: { topic: string }) {
         <FilterSearch
           label="Config name or description contains"
           placeholder="Name or description"
-          value={search["setting"] ?? ""}
-          onChange={(setting) => change({ setting })}
+          param="setting"
           testId="config-search"
         />
-        <FilterSwitch
-          label="Topic overrides only"
-          value={own}
-          onChange={(only) => change({ own: only ? "1" : undefined })}
-          testId="config-own"
-        />
+        <FilterSwitch label="Topic overrides only" param="own" testId="config-own" />
         <span className="text-xs text-ink-3">{plural(byName.size, "setting")}</span>
         <Link to="/c/$id/actions" params={{ id }} search={{ name: topic }} className="link ml-auto text-sm">
           Change history

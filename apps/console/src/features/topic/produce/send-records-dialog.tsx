@@ -11,7 +11,7 @@ import { type Sent, sendEnvelopes } from "../../../rest/send-envelopes.ts";
 import { Button } from "../../../ui/button.tsx";
 import { CommandLine } from "../../../ui/command-line.tsx";
 import { Dialog } from "../../../ui/dialog.tsx";
-import { Field } from "../../../ui/field.tsx";
+import { Checkbox, Field } from "../../../ui/field.tsx";
 import { readEnvelopes } from "./edited-envelopes.ts";
 import { decodeEnvelopes, encodeEnvelopes } from "./schema-envelopes.ts";
 import { rangeText } from "../messages/start-choice.ts";
@@ -162,18 +162,17 @@ export function SendRecordsDialog({
         )}
       </div>
       {text === null && (
-        <label className="flex items-center gap-2 text-sm">
-          <input
-            type="checkbox"
-            checked={keepsPartition}
-            disabled={isSending || hasFewer}
-            onChange={(event) => setChoseToKeep(event.target.checked)}
-            data-testid="send-records-keep"
-          />
-          {hasFewer
-            ? `${target} has fewer partitions, so records are partitioned by key`
-            : "Keep each record's partition"}
-        </label>
+        <Checkbox
+          label={
+            hasFewer
+              ? `${target} has fewer partitions, so records are partitioned by key`
+              : "Keep each record's partition"
+          }
+          value={keepsPartition}
+          disabled={isSending || hasFewer}
+          onChange={setChoseToKeep}
+          testId="send-records-keep"
+        />
       )}
       {text !== null && (
         <Field

@@ -1,7 +1,6 @@
 import type { TopicFields } from "@vitrine/api";
 import { commonSettings, settingError, settingValue } from "../../../format/setting-labels.ts";
-import { Field, InputField } from "../../../ui/field.tsx";
-import { FilterSwitch } from "../../../ui/filter-bar.tsx";
+import { Checkbox, Field, InputField } from "../../../ui/field.tsx";
 import { Options } from "../../../ui/options.tsx";
 import { SettingInput } from "../../../ui/setting-input.tsx";
 import { parseInteger } from "../../../url/search.ts";
@@ -92,7 +91,7 @@ export function ActionForm({ draft, onChange }: { draft: ActionDraft; onChange: 
             testId="many-topics-value"
           />
         )}
-        <FilterSwitch
+        <Checkbox
           label="Reset to the cluster default"
           value={draft.isReset}
           onChange={(isReset) => onChange({ ...draft, isReset })}
