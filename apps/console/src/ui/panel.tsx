@@ -49,7 +49,7 @@ export function Stat({
   label: string;
   children: ReactNode;
   testId?: string;
-  hint?: string;
+  hint?: string | undefined;
   /** Hidden on narrow screens. */
   isWide?: boolean;
 }) {
@@ -60,5 +60,19 @@ export function Stat({
         {children}
       </dd>
     </div>
+  );
+}
+
+/** Labels with their values beside them, for a drawer. */
+export function DetailList({ details }: { details: readonly (readonly [label: string, value: ReactNode])[] }) {
+  return (
+    <dl className="grid grid-cols-[auto_minmax(0,1fr)] gap-x-6 gap-y-1.5 text-sm">
+      {details.map(([label, value]) => (
+        <div key={label} className="contents">
+          <dt className="text-ink-3">{label}</dt>
+          <dd className="whitespace-pre-wrap wrap-anywhere num">{value}</dd>
+        </div>
+      ))}
+    </dl>
   );
 }

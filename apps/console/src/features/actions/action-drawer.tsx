@@ -6,6 +6,7 @@ import { usePreference } from "../../prefs/preferences.ts";
 import { curl } from "../../rest/curl.ts";
 import { kafkaCreateTopic } from "../../rest/kafka-tools.ts";
 import { TopicLink } from "../../shell/links.tsx";
+import { DetailList } from "../../ui/panel.tsx";
 import { Drawer } from "../../ui/dialog.tsx";
 import { ShellCommands } from "../../ui/shell-commands.tsx";
 import { actionTitle, recreateTopicBody, canRevert } from "./action-labels.ts";
@@ -23,14 +24,7 @@ export function ActionDrawer({ action, onClose }: { action: ActionRow; onClose: 
   ] as const;
   return (
     <Drawer onClose={onClose} title={actionTitle(action)} testId="action-drawer">
-      <dl className="grid grid-cols-[6rem_1fr] gap-x-3 gap-y-1.5 text-sm">
-        {details.map(([label, text]) => (
-          <div key={label} className="contents">
-            <dt className="text-ink-3">{label}</dt>
-            <dd className="break-words">{text}</dd>
-          </div>
-        ))}
-      </dl>
+      <DetailList details={details} />
       <ul className="mt-5 flex flex-col divide-y divide-line border-y border-line" data-testid="action-changes">
         {action.changes.map((change, index) => (
           <li key={index} className="flex items-start gap-3 py-2 text-sm">

@@ -9,6 +9,7 @@ import { serverNow } from "../../live/clock.ts";
 import { useRow } from "../../live/selectors.ts";
 import { usePreference } from "../../prefs/preferences.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
+import { DetailList } from "../../ui/panel.tsx";
 import { Drawer } from "../../ui/dialog.tsx";
 import { FlowLinks } from "../flow/flow-links.tsx";
 import { softwareText } from "./client-columns.tsx";
@@ -80,14 +81,7 @@ function ClientDetails({ client, actions }: { client: ClientFields; actions: Rea
           {client.refusal}
         </p>
       )}
-      <dl className="grid grid-cols-[7rem_1fr] gap-x-3 gap-y-1.5 text-sm">
-        {details.map(([label, value]) => (
-          <div key={label} className="contents">
-            <dt className="text-ink-3">{label}</dt>
-            <dd className="min-w-0 break-words num whitespace-normal">{value}</dd>
-          </div>
-        ))}
-      </dl>
+      <DetailList details={details} />
       {actions && <div className="mt-4">{actions}</div>}
       <FlowLinks kind="producer" name={producerName(client)} className="panel mt-4 px-4 py-1.5" />
       <ClientMetrics client={client} />

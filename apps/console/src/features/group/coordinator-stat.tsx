@@ -7,6 +7,7 @@ import { formatAge } from "../../format/time.ts";
 import { serverNow } from "../../live/clock.ts";
 import { useEvents, useRow } from "../../live/selectors.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
+import { Stat } from "../../ui/panel.tsx";
 import { Status } from "../../ui/status.tsx";
 import { groupEventsOf } from "./rebalances.ts";
 
@@ -19,39 +20,31 @@ export function CoordinatorStat({ summary, partition }: { summary: GroupFields; 
   const row = useRow("cluster", String(coordinator));
   const gone = row !== undefined && isUnavailable(nodeColumns.get(row, "state"));
   return (
-    <div className="min-w-0">
-      <dt
-        className="truncate text-xs text-ink-3"
-        title={partition === null ? undefined : `The leader of __consumer_offsets-${partition}`}
-      >
-        Coordinator
-      </dt>
-      <dd className="mt-0.5 text-sm font-medium">
-        {coordinator < 0 ? (
-          <Status tone="warn" testId="group-coordinator">
-            none
-          </Status>
-        ) : (
-          <Link
-            // A new key remounts the element, which replays the highlight.
-            key={coordinator}
-            to="/c/$id/brokers/$broker"
-            params={{ id, broker: String(coordinator) }}
-            className="link flash rounded"
-            data-testid="group-coordinator"
-          >
-            broker {coordinator}
-          </Link>
-        )}
-        {gone && <span className="ml-1.5 text-xs font-normal text-bad">offline</span>}
-        <Moved group={summary.id} />
-        {partition !== null && (
-          <span className="block truncate text-2xs font-normal text-ink-3">
-            __consumer_offsets-{formatInteger(partition)}
-          </span>
-        )}
-      </dd>
-    </div>
+    <Stat label="Coordinator" hint={partition === null ? undefined : `The leader of __consumer_offsets-${partition}`}>
+      {coordinator < 0 ? (
+        <Status tone="warn" testId="group-coordinator">
+          none
+        </Status>
+      ) : (
+        <Link
+          // A new key remounts the element, which replays the highlight.
+          key={coordinator}
+          to="/c/$id/brokers/$broker"
+          params={{ id, broker: String(coordinator) }}
+          className="link flash rounded"
+          data-testid="group-coordinator"
+        >
+          broker {coordinator}
+        </Link>
+      )}
+      {gone && <span className="ml-1.5 text-xs font-normal text-bad">offline</span>}
+      <Moved group={summary.id} />
+      {partition !== null && (
+        <span className="block truncate text-2xs font-normal text-ink-3">
+          __consumer_offsets-{formatInteger(partition)}
+        </span>
+      )}
+    </Stat>
   );
 }
 

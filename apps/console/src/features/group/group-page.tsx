@@ -155,17 +155,16 @@ function GroupStats({ summary, coordinatorPartition }: { summary: GroupFields; c
   return (
     <section aria-label="Summary" className="panel px-4 py-3">
       <dl className="grid grid-cols-2 gap-x-4 gap-y-3 sm:grid-cols-4 xl:grid-cols-[minmax(9rem,1.2fr)_minmax(9.5rem,1.2fr)_minmax(0,0.8fr)_minmax(9rem,1.2fr)_minmax(0,0.7fr)_repeat(3,minmax(0,1fr))]">
-        <div className="min-w-0">
-          <dt className="text-xs text-ink-3">State</dt>
-          <dd className="mt-0.5 text-sm">
-            <span role="status">
-              <GroupStateBadge state={summary.state} testId="group-state" />
+        <Stat label="State">
+          <span role="status">
+            <GroupStateBadge state={summary.state} testId="group-state" />
+          </span>
+          {summary.state_since !== null && (
+            <span className="block text-2xs font-normal text-ink-3">
+              for {formatDuration(now - summary.state_since)}
             </span>
-            {summary.state_since !== null && (
-              <span className="block text-2xs text-ink-3">for {formatDuration(now - summary.state_since)}</span>
-            )}
-          </dd>
-        </div>
+          )}
+        </Stat>
         <CoordinatorStat summary={summary} partition={coordinatorPartition} />
         <Stat
           label={isClassic ? "Generation" : "Group epoch"}
@@ -178,24 +177,21 @@ function GroupStats({ summary, coordinatorPartition }: { summary: GroupFields; c
         >
           {formatInteger(summary.generation)}
         </Stat>
-        <div
-          className="min-w-0"
-          title={
+        <Stat
+          label="Assignor"
+          hint={
             isClassic
               ? "Classic protocol: all members rejoin for a rebalance, and the group leader assigns the partitions"
               : "Consumer protocol (KIP-848): the coordinator assigns the partitions, and members rebalance incrementally"
           }
         >
-          <dt className="truncate text-xs text-ink-3">Assignor</dt>
-          <dd className="mt-0.5 text-sm font-medium">
-            <span className="block truncate" data-testid="group-protocol">
-              {summary.protocol ?? unknown}
-            </span>
-            <span className="block truncate text-2xs font-normal text-ink-3" data-testid="group-type">
-              type {summary.type}
-            </span>
-          </dd>
-        </div>
+          <span className="block truncate" data-testid="group-protocol">
+            {summary.protocol ?? unknown}
+          </span>
+          <span className="block truncate text-2xs font-normal text-ink-3" data-testid="group-type">
+            type {summary.type}
+          </span>
+        </Stat>
         <Stat label="Lag" testId="group-lag" hint="Consumer lag in records, summed over all partitions">
           {formatInteger(summary.lag)}
         </Stat>

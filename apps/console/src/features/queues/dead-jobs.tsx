@@ -15,7 +15,7 @@ import { CopyButton } from "../../ui/command-line.tsx";
 import { Drawer } from "../../ui/dialog.tsx";
 import { JsonView } from "../../ui/json-view.tsx";
 import { Notice } from "../../ui/notice.tsx";
-import { Panel } from "../../ui/panel.tsx";
+import { DetailList, Panel } from "../../ui/panel.tsx";
 import { Tag } from "../../ui/status.tsx";
 import type { Column } from "../../ui/table/data-table.tsx";
 import { MapTable } from "../../ui/table/map-table.tsx";
@@ -163,14 +163,7 @@ function DeadJobDrawer({ detail, job, topic, onClose }: DrawerProps) {
   return (
     <Drawer title={`Dead job ${recordLabel(job.source)}`} testId="dead-drawer" onClose={onClose}>
       <DeadJobActions detail={detail} job={job} onDone={onClose} />
-      <dl className="grid grid-cols-[6.5rem_1fr] gap-x-3 gap-y-2 text-sm">
-        {details.map(([label, content]) => (
-          <div key={label} className="contents">
-            <dt className="text-ink-3">{label}</dt>
-            <dd className="whitespace-pre-wrap wrap-anywhere">{content}</dd>
-          </div>
-        ))}
-      </dl>
+      <DetailList details={details} />
       <div className="mt-4 mb-1 flex items-center gap-2">
         <h3 className="text-xs font-medium text-ink-3">Value</h3>
         <Tag>{value === null ? "no value" : encoding}</Tag>

@@ -12,6 +12,7 @@ import { useLiveView, usePartitionInfo, useRow } from "../../../live/selectors.t
 import { useBootstrapServers } from "../../../nodes/bootstrap-servers.ts";
 import { connectionOptions } from "../../../rest/kafka-tools.ts";
 import { useClusterId } from "../../../shell/cluster-id.ts";
+import { DetailList } from "../../../ui/panel.tsx";
 import { CommandLine } from "../../../ui/command-line.tsx";
 import { type Column } from "../../../ui/table/data-table.tsx";
 import { Drawer } from "../../../ui/dialog.tsx";
@@ -101,14 +102,9 @@ export function PartitionDetails({ fields }: { fields: PartitionFields }) {
     ["Records / s", formatRate(fields.in_msgs)],
   ];
   return (
-    <dl className="grid grid-cols-[9rem_1fr] gap-x-3 gap-y-1.5 text-sm">
-      {details.map(([label, value]) => (
-        <div key={label} className="contents">
-          <dt className="text-ink-3">{label}</dt>
-          <dd className="live-value num">{value}</dd>
-        </div>
-      ))}
-    </dl>
+    <div className="live-value">
+      <DetailList details={details} />
+    </div>
   );
 }
 
