@@ -28,7 +28,7 @@ const TRAILS: Record<(typeof PIPELINE_FAULTS)[number]["kind"], Trail> = {
   "service-down": { clicks: [], target: "problem-title", text: /SQL.* is not responding/ },
   "node-unavailable": { clicks: ["problem-link"], target: "broker-2-state", text: "down" },
 };
-/** A slow machine lengthens a group's commit intervals, and with them the time until it counts as stalled. */
+/** A consumer that hangs is only busy for its first minute. */
 const DETECTION = { timeout: 130_000 };
 
 let pipeline: OrderPipeline;

@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import type { ClusterProblem, ProblemList, TopicDetail } from "@vitrine/api";
+import { Kafka, logLevel } from "kafkajs";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { type RunningCluster, startCluster } from "../../fixtures/cluster/cluster.ts";
 import { produce } from "../../fixtures/cluster/topics.ts";
@@ -78,6 +79,21 @@ test("records that a group lost are in its lag report, and stay listed after a r
   expect([await send("DELETE", path), await send("DELETE", path)]).toEqual([204, 404]);
   expect(await problemsOf("billing")).toEqual([]);
   await expect.poll(() => text("/actions"), POLL).toContain("/cluster/problems/");
+});
+
+test("PB42: a new consumer that waits at the end has no lag, although it has not committed", async () => {
+  await send("PUT", "/topics/history", { partitions: 1 });
+  await produce(cluster, "history", "1");
+  const kafka = new Kafka({ brokers: [cluster.ready.brokers[0]!.kafka], logLevel: logLevel.NOTHING });
+  const consumer = kafka.consumer({ groupId: "newcomer", maxWaitTimeInMs: 100 });
+  onTestFinished(() => consumer.disconnect());
+  await consumer.subscribe({ topic: "history" });
+  await consumer.run({ autoCommit: false, eachMessage: async () => {} });
+  await expect
+    .poll(() => cluster.json("/groups/newcomer/lag"), POLL)
+    .toMatchObject({ partitions: [{ committed: null, end: 1, lag: 0 }] });
+  await expect.poll(() => text("/v1/live?view=group:newcomer"), POLL).toContain("Caught up: no lag");
+  await expect.poll(() => text("/metrics"), POLL).toMatch(/^vitrine_consumer_lag_records\{group="newcomer".* 0$/m);
 });
 
 test("PB31: a loss, a dismissal and a topic's last write survive a restart", async () => {

@@ -16,12 +16,12 @@ import { SCENARIOS } from "./scenarios.ts";
 type Faulty = readonly [name: string, kind: ProblemKind, by: number, says: RegExp];
 
 const FAULTY: readonly Faulty[] = [
-  ["librdkafka-hangs", "group-stalled", 60, /stays at offset/],
-  ["java-hangs", "group-stalled", 60, /stays at offset/],
-  ["java-one-member-hangs", "group-stalled", 90, /hangs-0 stays at offset/],
+  ["librdkafka-hangs", "group-stalled", 115, /stays at offset/],
+  ["java-hangs", "group-stalled", 115, /stays at offset/],
+  ["java-one-member-hangs", "group-stalled", 145, /hangs-0 stays at offset/],
   ["librdkafka-stops", "group-stopped", 60, /has no members/],
   ["java-is-killed", "group-stopped", 120, /has no members/],
-  ["librdkafka-crash-loop", "group-stalled", 60, /started \d+ times without passing/],
+  ["librdkafka-crash-loop", "group-stalled", 115, /started \d+ times without passing/],
   ["java-crash-loop", "group-stalled", 80, /started \d+ times without passing/],
   ["java-crash-loop-in-one-partition", "group-stalled", 90, /started \d+ times without passing/],
   ["librdkafka-crash-loop-at-start", "group-stalled", 150, /keeps restarting before its first commit/],
@@ -176,6 +176,14 @@ test.each([
   while (await replay.step()) shares.push(rowOf(replay)!.drain_s! / (rowOf(replay)!.lag! / recordsPerSecond));
   expect(Math.min(...shares)).toBeGreaterThan(0.5);
   expect(Math.max(...shares)).toBeLessThan(2);
+});
+
+test.each(["librdkafka-hangs", "java-hangs"])("PB12: %s is busy at first, and then only a warning", async (name) => {
+  using replay = new Replay(name);
+  expect(new Set(await play(replay, 70))).toEqual(new Set([""]));
+  expect(rowOf(replay)).toMatchObject({ level: "ok", verdict_text: expect.stringMatching(/^Busy for [23]\d s/) });
+  await play(replay, 130);
+  expect(listOf(replay).status).toBe("warning");
 });
 
 test("PB16: a consumer that stops committing raises no alarm if it is a paused connector's", async () => {

@@ -35,6 +35,20 @@ export interface ProducerReport {
   readonly lastTimestampMs: number;
 }
 
+/** One connection's fetches of a topic. */
+export interface FetcherReport {
+  readonly id: string;
+  readonly topicId: string;
+  readonly clientId: string;
+  /** As in the description of a group member. */
+  readonly host: string;
+  /** The wall-clock time of the first fetch. */
+  readonly sinceMs: number;
+  /** The lowest fetch offset, by partition. */
+  readonly starts: ReadonlyMap<number, number>;
+  readonly isFetching: boolean;
+}
+
 /** A topic that does not exist, and the last client that requested it. */
 export interface MissingTopicReport {
   readonly topic: string;

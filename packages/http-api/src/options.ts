@@ -7,7 +7,7 @@ import type { RecordLimit } from "@vitrine/http-server";
 import type { PipelineSource } from "@vitrine/monitoring";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { OpenMetricsContentType, Registry } from "prom-client";
-import type { FaultRules, Lab, ProcessControl } from "@vitrine/operations";
+import type { FaultRules, Lab, ProcessControl, StartOffsetOf } from "@vitrine/operations";
 import type { BrokerReading } from "./metrics/broker-metrics.ts";
 import type { SharedLimit } from "./access/shared-limit.ts";
 import type { ServedClusters } from "./clusters/dispatch.ts";
@@ -81,6 +81,7 @@ export interface HttpContext {
   readonly compactionOf: (topic: string) => Compaction | null;
   readonly damageOf: (topic: string) => ReplicaDamage[];
   readonly lastWriteOf: (topic: string) => number | null;
+  readonly startOffsetOf?: StartOffsetOf | undefined;
   readonly registry: Registry<OpenMetricsContentType>;
   readonly version: string;
   /** A reverse proxy's path prefix, such as `/kafka`, or "". */
@@ -156,6 +157,8 @@ export interface HttpApiOptions {
   readonly compactionOf?: (topic: string) => Compaction | null;
   readonly damageOf?: (topic: string) => ReplicaDamage[];
   readonly lastWriteOf?: (topic: string) => number | null;
+  /** Without it, the lag of a partition without a commit counts from the log start. */
+  readonly startOffsetOf?: StartOffsetOf;
   /** The console's built files. Without them, `/` always serves the JSON index. */
   readonly consoleDir?: string;
   /** The built client for pages, served at /client.js. The file queues.js beside it is served too. */

@@ -69,6 +69,7 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
         : null,
     closing: closing.signal,
     damageOf: options.damageOf ?? (() => []),
+    startOffsetOf: options.startOffsetOf,
     lastWriteOf: options.lastWriteOf ?? (() => null),
     compactionOf: options.compactionOf ?? (() => null),
     registry: options.metrics ?? openMetrics(),

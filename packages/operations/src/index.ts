@@ -6,7 +6,7 @@ export { resetCluster } from "./cluster/reset-cluster.ts";
 export { FaultRules } from "./faults/fault-rules.ts";
 export { CommittedTimes, type TimeQuery } from "./groups/committed-times.ts";
 export { asOffsets, groupDetail, groupSummaries, revokingOf } from "./groups/group-details.ts";
-export { endsOf, groupLag, secondsSince } from "./groups/group-lag.ts";
+export { endsOf, groupLag, secondsSince, type StartOffsetOf } from "./groups/group-lag.ts";
 export { surveyGroups, type SurveyOptions } from "./groups/group-survey.ts";
 export { LAG_SURVEY_LIMITS, surveyLag } from "./groups/lag-survey.ts";
 export {

@@ -169,6 +169,7 @@ export async function openGateway({
     }),
     schemas: schemaValuesOnDemand(() => engine),
     compactionOf: (topic) => live.compactionOf(topic),
+    startOffsetOf: (group, at) => live.fetches.of(group, at)?.start ?? null,
     lastWriteOf: (topic) => live.lastWriteOf(topic),
     damageOf: (topic) => live.damageOf(topic),
     errors: broker.errors,

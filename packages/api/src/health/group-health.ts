@@ -15,10 +15,21 @@ export interface GroupHealth {
 
 /** A listed problem of a group in a topic, or the pause that explains why none is listed. */
 export interface GroupAlarm {
-  readonly status: "stalled" | "restarting" | "stopped" | "growing" | "lost" | "expiring" | "missing-topic" | "paused";
+  readonly status:
+    | "stalled"
+    | "restarting"
+    | "stopped"
+    | "growing"
+    | "lost"
+    | "expiring"
+    | "missing-topic"
+    | "paused"
+    | "busy";
   readonly level: HealthLevel;
   readonly topic: string;
   readonly partitions: readonly number[];
+  /** Since when a busy consumer has made no progress. */
+  readonly sinceMs?: number;
 }
 
 export interface GroupHealthInput {
@@ -64,6 +75,7 @@ const ALARMS = new Map<GroupAlarm["status"], { readonly verdict?: GroupStatus; r
   ["expiring", { text: "About to lose records: unread records are close to a retention limit" }],
   ["missing-topic", { text: "Waiting for a topic: its members subscribe to one that does not exist" }],
   ["paused", { text: "Paused: its connector or query consumes nothing until it is resumed" }],
+  ["busy", { verdict: "behind" }],
 ]);
 
 /** These need no alarm, so a broker may state them. */
@@ -78,12 +90,14 @@ export function withAlarms<At extends { topic: string; partition: number; health
   const statuses = new Map<string, GroupStatus>();
   for (const { status, topic, partitions: affected } of alarms)
     for (const partition of affected)
-      if (status !== "growing" || !statuses.has(partitionKey(topic, partition)))
+      if ((status !== "growing" && status !== "busy") || !statuses.has(partitionKey(topic, partition)))
         statuses.set(partitionKey(topic, partition), ALARMS.get(status)?.verdict ?? "unknown");
   // A member that works through one partition leaves its others waiting.
-  const isDraining = partitions.some(
-    ({ health: { verdict, lagRate } }) => verdict === "draining" || (verdict === "caught_up" && lagRate < 0),
-  );
+  const isDraining =
+    partitions.reduce((sum, { health }) => sum + health.lagRate, 0) < 0 &&
+    partitions.some(
+      ({ health: { verdict, lagRate } }) => verdict === "draining" || (verdict === "caught_up" && lagRate < 0),
+    );
   return partitions.map((at) => {
     const alarm = statuses.size > 0 ? statuses.get(partitionKey(at.topic, at.partition)) : undefined;
     const verdict = alarm ?? withoutAlarm(at.health, isDraining);
@@ -194,6 +208,7 @@ function statusMessage(kind: GroupStatus, group: GroupHealthInput, drainS: numbe
   const waiting = `lag of ${records(count)} on ${where}`;
   switch (kind) {
     case "stopped": {
+      if (affected.length === 0) return "Stopped: its consumer ended before its first commit";
       const last = group.commitMs === null ? "" : `; last commit ${durationText(group.nowMs - group.commitMs)} ago`;
       const unread = affected.length === 1 ? "no member is assigned to it" : "no member is assigned to them";
       return `Stopped: ${waiting}, and ${group.members === 0 ? "the group has no members" : unread}${last}`;
@@ -204,8 +219,10 @@ function statusMessage(kind: GroupStatus, group: GroupHealthInput, drainS: numbe
       return `Rewound: the committed offset of ${where} moved backwards; ${waiting}`;
     case "growing":
       return `Falling behind: records arrive faster than they are committed; ${waiting}`;
-    case "behind":
-      return `Behind: ${waiting}`;
+    case "behind": {
+      const sinceMs = Math.min(...(group.alarms ?? []).map((alarm) => alarm.sinceMs ?? Infinity));
+      return `${sinceMs < Infinity ? `Busy for ${durationText(group.nowMs - sinceMs)}` : "Behind"}: ${waiting}`;
+    }
     case "draining":
       return `Draining: ${waiting}${drainS === null ? "" : `, about ${durationText(drainS * 1_000)} remaining`}`;
     case "caught_up":

@@ -13,6 +13,7 @@ export type TableName =
   | "clients"
   | "producers"
   | "writers"
+  | "fetchers"
   | "last_writes"
   | "missing_topics"
   | "transactions"

@@ -119,3 +119,32 @@ export interface MissingTopicFields {
 }
 
 export const missingTopicColumns = columns<MissingTopicFields>()(["id", "topic", "client_id"]);
+
+/** One connection's fetches of a topic from one broker. Brokers of release 0.3.0 report none. */
+export interface FetcherFields {
+  /** `broker/connection/topic id`. */
+  readonly id: string;
+  readonly broker: number;
+  readonly topic_id: string;
+  readonly client_id: string;
+  readonly host: string;
+  /** The time of the first fetch. */
+  readonly since: number;
+  readonly partitions: readonly number[];
+  /** The lowest fetch offset in each of `partitions`. */
+  readonly starts: readonly number[];
+  /** Whether the connection has fetched in the last seconds. */
+  readonly fetching: boolean;
+}
+
+export const fetcherColumns = columns<FetcherFields>()([
+  "id",
+  "broker",
+  "topic_id",
+  "client_id",
+  "host",
+  "since",
+  "partitions",
+  "starts",
+  "fetching",
+]);

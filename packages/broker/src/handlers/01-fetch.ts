@@ -47,7 +47,15 @@ import type { BrokerParts, Handler } from "../requests/request.ts";
 import type { Reader } from "../write-stages/record-traces.ts";
 import { ACLS_KEY, authorizeSlot, rejectFollowerFetch } from "./fetch-access.ts";
 import { partitionDataOf, type ResponseFormat } from "./fetch-partition-data.ts";
-import { type Found, NONE_ABORTED, readerOf, type Slot, recordFollowerProgress, recordFetched } from "./fetch-slot.ts";
+import {
+  type Found,
+  NONE_ABORTED,
+  readerOf,
+  type Slot,
+  recordFollowerProgress,
+  recordFetched,
+  recordFetcher,
+} from "./fetch-slot.ts";
 import { nodeEndpointsOf } from "./leader-hint.ts";
 
 const READ_COMMITTED = 1;
@@ -73,7 +81,10 @@ export const fetch: Handler = (parts, request, from, reply) => {
     return;
   }
   const quotaClient = parts.quotas.isActive && isMetered(request, from) ? quotaClientOf(request, from) : null;
-  new FetchInProgress(parts, { request, from, context: begun.context, replicaId, quotaClient, access }, reply).start();
+  const options = { request, from, context: begun.context, replicaId, quotaClient, access };
+  const inProgress = new FetchInProgress(parts, options, reply);
+  inProgress.start();
+  recordFetcher(parts, request, from, inProgress.slots);
 };
 
 /**
@@ -149,6 +160,10 @@ class FetchInProgress {
     const quotaBytes = this.#quotaClient === null ? Infinity : parts.quotas.maxFetchBytes(this.#quotaClient);
     this.#maxBytes = Math.min(this.#request.maxBytes, parts.runtime.settings.fetchMaxBytes, quotaBytes);
     this.#addChangedPartitions(true);
+  }
+
+  get slots(): Iterable<Slot> {
+    return this.#slots.values();
   }
 
   start(): void {

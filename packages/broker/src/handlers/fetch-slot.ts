@@ -1,4 +1,4 @@
-import { type ErrorName, LAG_PROBE_RACK_ID, type NodeId, Offset, type Uuid } from "@vitrine/core";
+import { type ErrorName, HTTP_CLIENT_ID, LAG_PROBE_RACK_ID, type NodeId, Offset, type Uuid } from "@vitrine/core";
 import type { AbortedTransaction, Batch, LogKey } from "@vitrine/storage/log";
 import type { FetchRequest } from "@vitrine/protocol/types";
 import type { DivergingEpoch, FetchSpec, Partition } from "@vitrine/replication";
@@ -6,6 +6,7 @@ import type { ApiRequest, RequestContext } from "../ports.ts";
 import { isFromHttp } from "../requests/forwarding.ts";
 import type { BrokerParts } from "../requests/request.ts";
 import type { Reader } from "../write-stages/record-traces.ts";
+import { groupClient } from "./group-client.ts";
 
 /** The state of one partition in a fetch request. */
 export interface Slot {
@@ -105,4 +106,23 @@ export function recordFetched(
   traffic.fetched(key, count, bytes);
   const belowOffset = (batches.at(-1)?.meta.lastOffset ?? -1) + 1;
   if (partition) traces.delivered(partition, { fromOffset: spec.fetchOffset, belowOffset }, reader);
+}
+
+/** Records a Kafka consumer's fetch on its arrival. HTTP readers share their connections, so they are left out. */
+export function recordFetcher(
+  { traffic: { fetchers }, runtime }: BrokerParts,
+  request: ApiRequest,
+  from: RequestContext,
+  slots: Iterable<Slot>,
+): void {
+  const { connectionId: id, isClosed } = from;
+  if (from.listener !== "client" || isClosed === undefined || request.clientId === HTTP_CLIENT_ID) return;
+  const dueMs = runtime.nowMs + (request.body as FetchRequest).maxWaitMs;
+  fetchers.addFetch(id, dueMs, () => {
+    const { clientId, clientHost: host } = groupClient(request, from);
+    return { clientId, host, isClosed };
+  });
+  const wallMs = runtime.clock.wallMs();
+  for (const { error, topicId, spec } of slots)
+    if (error === "NONE") fetchers.addPartition(id, topicId, spec.partitionIndex, spec.fetchOffset, wallMs);
 }

@@ -8,6 +8,7 @@ import type {
   PartitionPositions,
   ProducerReport,
   QuorumReport,
+  FetcherReport,
   MissingTopicReport,
   WriterReport,
 } from "@vitrine/core";
@@ -107,6 +108,11 @@ export class Observer {
 
   writers(): readonly WriterReport[] {
     return this.#parts.traffic.writers.report(this.#now());
+  }
+
+  fetchers(): readonly FetcherReport[] {
+    const topics: ReadonlyMap<string, unknown> = this.#parts.image().topicsById;
+    return this.#parts.traffic.fetchers.report(this.#now(), (id) => topics.has(id));
   }
 
   missingTopics(): readonly MissingTopicReport[] {

@@ -1,6 +1,7 @@
 /** Monotonic counters of incoming and outgoing traffic, for the console's rates and for the metrics. */
 import type { LogKey } from "@vitrine/storage/log";
 import { MissingTopics } from "./missing-topics.ts";
+import { TopicFetchers } from "./topic-fetchers.ts";
 import { TopicWriters } from "./topic-writers.ts";
 
 export interface Counters {
@@ -21,6 +22,7 @@ export class Traffic {
   decodedRecords = 0;
   readonly byApi = new Map<number, number>();
   readonly writers = new TopicWriters();
+  readonly fetchers = new TopicFetchers();
   readonly missingTopics = new MissingTopics();
   readonly #byPartition = new Map<LogKey, Counters>();
 

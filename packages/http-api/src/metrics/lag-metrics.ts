@@ -6,7 +6,9 @@ import { surveyMetrics } from "./survey-metrics.ts";
 
 export function lagGauges(context: HttpContext, engine: Engine): void {
   const times = new CommittedTimes(engine);
-  const { gauge } = surveyMetrics(context, engine, "consumer lag", (options) => surveyLag(engine, times, options));
+  const { gauge } = surveyMetrics(context, engine, "consumer lag", (options) =>
+    surveyLag(engine, times, options, context.startOffsetOf),
+  );
   const perPartition = (name: string, help: string, field: "lag" | "lag_seconds") =>
     gauge(name, help, ["group", "topic", "partition"], (series, lag) => {
       for (const { group, topic, partition, [field]: value } of lag?.partitions ?? [])

@@ -103,7 +103,7 @@ export function groupRoutes(app: FastifyInstance, context: HttpContext): void {
       const { admin } = request;
       const group = await describeAnyGroup(admin, request.params.group);
       if (group.type === "share") return shareGroupDetail(admin, group);
-      const { lag } = await groupLag(admin, group, request.services.times, Date.now);
+      const { lag } = await groupLag(admin, group, request.services.times, Date.now, context.startOffsetOf);
       return { ...groupDetail(group), lag };
     },
   });
@@ -116,7 +116,7 @@ export function groupRoutes(app: FastifyInstance, context: HttpContext): void {
     params: GroupParams,
     response: replies({ 200: GroupLagReply }, [404, 409, 422, 503]),
     handler: async ({ admin, params, services }) =>
-      groupLag(admin, await admin.describeGroup(params.group), services.times, Date.now),
+      groupLag(admin, await admin.describeGroup(params.group), services.times, Date.now, context.startOffsetOf),
   });
 
   addRoute(app, "GET", "/groups/:group/offsets", {

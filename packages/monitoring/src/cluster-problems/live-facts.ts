@@ -20,6 +20,7 @@ import { isHiddenTopic, partitionKey } from "@vitrine/core";
 import type { LiveCluster, TrackedGroup } from "@vitrine/monitoring/live-state";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import type { BrokerFacts } from "./rules/broker-rules.ts";
+import { clientOf } from "./rules/client-advice.ts";
 import { BRIEF_MS } from "./rules/finding.ts";
 import type { GroupFacts, Position, Readers, TopicRetention } from "./rules/group-facts.ts";
 
@@ -85,39 +86,49 @@ export function* groupFacts(
   live: LiveCluster,
   groups: Iterable<TrackedGroup>,
   defaults: ReadonlyMap<string, string>,
-  hasExpired: GroupFacts["hasExpired"],
+  expiryOf: GroupFacts["expiryOf"],
   nowMs: number,
 ): Generator<GroupFacts> {
   const { engine, tables } = live;
   const retentions = new Map<string, TopicRetention>();
   for (const { id, fields, members, commits, polledMs } of groups) {
-    const owners = new Map<string, string>();
+    const owners = new Map<string, Map<number, string | null>>();
+    for (const [name, ofTopic] of commits) owners.set(name, new Map(ofTopic.keys().map((at) => [at, null])));
     for (const { member_id: member, assigned } of members)
-      for (const [topic, partitions] of Object.entries(assigned))
-        for (const partition of partitions) owners.set(partitionKey(topic, partition), member);
+      for (const [name, partitions] of Object.entries(assigned))
+        for (const at of partitions) owners.set(name, (owners.get(name) ?? new Map<number, string>()).set(at, member));
+    // An HTTP member commits its start offset, unless that is the log start.
+    const isHttp = members.every((member) => clientOf(member) === "http");
     const positions: Position[] = [];
     let isIncomplete = false;
-    for (const [name, ofTopic] of commits) {
+    for (const [name, ofTopic] of owners) {
       const info = engine.topic(name);
       if (info === undefined) continue;
       const topic = retentions.get(name) ?? retentionOf(info, defaults);
       retentions.set(name, topic);
-      for (const [partition, { offset: committed, commitMs }] of ofTopic) {
-        const key = partitionKey(name, partition);
-        const row = tables.get("partitions", key);
+      for (const [partition, member] of ofTopic) {
+        const row = tables.get("partitions", partitionKey(name, partition));
         const isReported = row !== undefined && partitionColumns.get(row, "positions_epoch") >= 0;
         isIncomplete ||= !isReported && partition < info.partitions.length;
-        if (!isReported || committed < 0) continue;
+        if (!isReported) continue;
+        const [commit, end] = [commits.get(name)?.get(partition), partitionColumns.get(row, "hw")];
+        const fetch = member && commit?.offset !== end ? live.fetches.of(id, { topic: name, partition, member }) : null;
+        const logStart = partitionColumns.get(row, "log_start");
+        const committed = commit?.offset ?? fetch?.start ?? (isHttp ? logStart : -1);
+        // Services divide their work by the partitions of an internal topic, and commit nothing there.
+        if (committed < 0 || (!commit && isHiddenTopic(name, new Set()))) continue;
         positions.push({
-          topic,
+          // Without a commit, it is unknown which of the deleted records it has processed.
+          topic: commit ? topic : { ...topic, canLoseRecords: false },
           partition,
           committed,
-          commitMs,
-          logStart: partitionColumns.get(row, "log_start"),
+          commitMs: commit?.commitMs ?? null,
+          logStart,
           lastStable: partitionColumns.get(row, "lso"),
-          end: partitionColumns.get(row, "hw"),
+          end,
           sizeBytes: partitionColumns.get(row, "size"),
-          member: owners.get(key) ?? null,
+          member,
+          isFetching: fetch?.isFetching,
         });
       }
     }
@@ -132,6 +143,7 @@ export function* groupFacts(
         topics: members.length > 0 ? subscribed : (fields.last_topics ?? []),
         members: members.map((member) => ({
           id: member.member_id,
+          client: clientOf(member),
           isAssigned: Object.values(member.assigned).some((partitions) => partitions.length > 0),
           sessionTimeoutMs: member.session_timeout_ms,
           rebalanceTimeoutMs: member.rebalance_timeout_ms,
@@ -139,7 +151,7 @@ export function* groupFacts(
       },
       unstarted: (topic) => (commits.has(topic) ? [] : partitionsWithRecords(live, topic)),
       readers: new Map(commits.keys().map((name) => [name, readersOf(members, name)])),
-      hasExpired,
+      expiryOf,
       positions,
       isIncomplete,
       atMs: polledMs ?? nowMs,

@@ -153,7 +153,10 @@ export class ProblemMonitor implements ProblemSource {
         progress && severity !== "unknown" ? { ...progress, level: severity } : [],
       );
     const pauses = this.#pausedGroups.map((group) => ({ group, ...PAUSED }));
-    this.#setGroupAlarms(Map.groupBy([...alarms, ...pauses], ({ group }) => group));
+    const busy = findings.flatMap(({ progress, busySinceMs: sinceMs }) =>
+      progress && sinceMs !== undefined ? ({ ...progress, status: "busy", level: "ok", sinceMs } as const) : [],
+    );
+    this.#setGroupAlarms(Map.groupBy([...alarms, ...pauses, ...busy], ({ group }) => group));
     const published: PublishedProblems = { round: ++this.#round, shownTo: (viewer) => this.#shownTo(viewer) };
     live.tables.setInfo("problems", published);
     for (const { event, audience } of announcements) live.publish([event], audience);
@@ -221,7 +224,7 @@ export class ProblemMonitor implements ProblemSource {
     // The findings of an owner's group also depend on the pipeline.
     for (const id of owners.keys()) this.#activate(id);
     const visited = [...schedule.active(), ...schedule.due(nowMs)];
-    const groups = groupFacts(live, visited, lookups.topicDefaults, this.#expired.has, nowMs);
+    const groups = groupFacts(live, visited, lookups.topicDefaults, this.#expired.of, nowMs);
     yield* this.#groups.findings(groups, owners, nowMs, this.#transactions, schedule.allowsDormant);
     const unchecked = this.#groups.unchecked(() => live.engine.topics(), nowMs);
     if (unchecked.length > 0)

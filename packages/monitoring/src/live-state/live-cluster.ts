@@ -21,6 +21,7 @@ import { GroupEnds } from "./groups/group-ends.ts";
 import type { GroupRead } from "./groups/group-reads.ts";
 import { GroupRows } from "./groups/group-rows.ts";
 import { GroupSchedule } from "./groups/group-schedule.ts";
+import { MemberFetches } from "./groups/member-fetches.ts";
 import { MetadataRows } from "./metadata-rows.ts";
 import { type KnownNode, NodeTracker } from "./nodes/node-tracker.ts";
 import { PartitionTracker } from "./topics/partition-tracker.ts";
@@ -105,6 +106,7 @@ export class LiveCluster implements LiveSource {
   readonly nodes: NodeTracker;
   readonly quorum = new QuorumTracker(this.tables);
   readonly groups = new GroupTracker();
+  readonly fetches: MemberFetches = new MemberFetches(this);
   readonly errors: ContainedErrors;
   readonly selfId: NodeId | null;
   readonly minutes: MetricHistory | null;
@@ -159,6 +161,7 @@ export class LiveCluster implements LiveSource {
       alarmsOf: (group) => (options.isLazy ? [] : this.problems?.groupAlarms(group)),
       isBehindGateway: options.isLazy === true,
       tracker: this.groups,
+      fetches: this.fetches,
       schedule: new GroupSchedule(this),
       errors: this.errors,
       ends: new GroupEnds(engine, tables),

@@ -13,6 +13,7 @@ import type {
   ViewSpec,
 } from "@vitrine/api";
 import type {
+  FetcherReport,
   NodeId,
   PartitionPositions,
   ProducerReport,
@@ -205,6 +206,7 @@ export interface NodePositions {
   /** The clients that have recently written to this node. */
   writers?(): readonly WriterReport[];
   missingTopics?(): readonly MissingTopicReport[];
+  fetchers?(): readonly FetcherReport[];
   /** Compacted topics with a partition that this node leads. */
   compactions?(): readonly CompactionReport[];
   /** A partition's most recent producers, newest first. Null if this node is not its leader. */

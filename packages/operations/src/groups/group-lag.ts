@@ -30,12 +30,19 @@ export function secondsSince(timeMs: number, nowMs: number): number {
   return Math.max(0, nowMs - timeMs) / 1_000;
 }
 
+/** The offset at which a member began to fetch a partition, or null if that is unknown. */
+export type StartOffsetOf = (
+  group: string,
+  at: { readonly topic: string; readonly partition: number; readonly member: string },
+) => number | null;
+
 /** The lag of a group, in its committed and its assigned partitions. */
 export async function groupLag(
   admin: Admin,
   group: GroupDescription,
   times: CommittedTimes,
   nowMs: () => number,
+  startOffsetOf?: StartOffsetOf,
 ): Promise<GroupLagReply> {
   const committed = await admin.fetchOffsets(group.group);
   const rows = new Map<string, { topic: string; partition: number; committed: number | null; metadata: string }>();
@@ -56,15 +63,19 @@ export async function groupLag(
   const ends = await endsOf(admin, wanted);
   const bounds = (row: { topic: string; partition: number }) =>
     ends.get(row.topic)?.get(row.partition) ?? { logStart: null, end: null };
+  const position = (row: { topic: string; partition: number; committed: number | null }) => {
+    const member = owners.get(`${row.topic}/${row.partition}`)?.memberId ?? "";
+    return row.committed ?? startOffsetOf?.(group.group, { ...row, member }) ?? null;
+  };
   const waiting = [...rows.values()].flatMap((row) => {
-    const offset = nextUnreadOffset(row.committed, bounds(row));
-    return (times.lagOf(row, row.committed, bounds(row)) ?? 0) > 0 && offset !== null ? [{ ...row, offset }] : [];
+    const offset = nextUnreadOffset(position(row), bounds(row));
+    return (times.lagOf(row, position(row), bounds(row)) ?? 0) > 0 && offset !== null ? [{ ...row, offset }] : [];
   });
   await times.read(waiting);
   const now = nowMs();
   const partitions = [...rows.entries()].map(([key, row]): PartitionLag => {
-    const lag = times.lagOf(row, row.committed, bounds(row));
-    const offset = nextUnreadOffset(row.committed, bounds(row));
+    const lag = times.lagOf(row, position(row), bounds(row));
+    const offset = nextUnreadOffset(position(row), bounds(row));
     const time = lag === null || lag === 0 || offset === null ? undefined : times.known({ ...row, offset });
     return {
       topic: row.topic,

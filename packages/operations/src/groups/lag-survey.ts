@@ -3,7 +3,7 @@ import type { PartitionLag } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin, KafkaError } from "@vitrine/kafka-client";
 import type { CommittedTimes } from "./committed-times.ts";
-import { groupLag } from "./group-lag.ts";
+import { groupLag, type StartOffsetOf } from "./group-lag.ts";
 import { type Survey, surveyGroups, type SurveyOptions } from "./group-survey.ts";
 
 /** `withinMs` is half of Prometheus's default scrape timeout. */
@@ -16,11 +16,16 @@ export interface LagSurvey extends Survey {
   readonly partitions: readonly (PartitionLag & { readonly group: string })[];
 }
 
-export async function surveyLag(engine: Engine, times: CommittedTimes, options: SurveyOptions): Promise<LagSurvey> {
+export async function surveyLag(
+  engine: Engine,
+  times: CommittedTimes,
+  options: SurveyOptions,
+  startOffsetOf?: StartOffsetOf,
+): Promise<LagSurvey> {
   const admin = new Admin(engine);
   const { groups, ...survey } = await surveyGroups<{ readonly partitions: readonly PartitionLag[] }>(admin, options, {
     includes: ({ protocolType }) => CONSUMER_PROTOCOLS.has(protocolType),
-    read: (group) => lagOfGroup(admin, times, group),
+    read: (group) => lagOfGroup(admin, times, group, startOffsetOf),
     hasUnknownValues: ({ partitions }) =>
       partitions.some(({ lag, topic }) => lag === null && engine.topic(topic) !== undefined),
   });
@@ -30,10 +35,10 @@ export async function surveyLag(engine: Engine, times: CommittedTimes, options: 
   return { partitions, ...survey };
 }
 
-async function lagOfGroup(admin: Admin, times: CommittedTimes, id: string) {
+async function lagOfGroup(admin: Admin, times: CommittedTimes, id: string, startOffsetOf?: StartOffsetOf) {
   try {
     const group = await admin.findGroup(id);
-    return group === null ? null : await groupLag(admin, group, times, Date.now);
+    return group === null ? null : await groupLag(admin, group, times, Date.now, startOffsetOf);
   } catch (error) {
     if (error instanceof KafkaError) return "error";
     throw error;

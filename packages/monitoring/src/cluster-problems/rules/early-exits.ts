@@ -1,22 +1,32 @@
 /** Counts the members of one group that ended without getting far, as in a crash loop or a rebalance storm (PB32). */
 import { SmallMap } from "@vitrine/core";
+import type { ClientKind } from "./client-advice.ts";
+
+export interface Member {
+  readonly id: string;
+  readonly client?: ClientKind;
+  readonly isAssigned: boolean;
+  /** 0 if unknown. */
+  readonly sessionTimeoutMs: number;
+  readonly rebalanceTimeoutMs: number;
+}
 
 export interface Membership {
   /** Always 0 on an attached cluster. */
   readonly generation: number;
-  readonly members: readonly {
-    readonly id: string;
-    readonly isAssigned: boolean;
-    /** 0 if unknown. */
-    readonly sessionTimeoutMs: number;
-    readonly rebalanceTimeoutMs: number;
-  }[];
+  readonly members: readonly Member[];
   /** The topics of its members, or of the last one that joined. Empty if unknown. */
   readonly topics: readonly string[];
 }
 
+interface Departures {
+  /** A member has left records of a topic in which the group has never committed. */
+  readonly hasLeftRecords: boolean;
+  readonly expiryOf: (member: string) => string | undefined;
+}
+
 interface Tenure {
-  readonly member: Membership["members"][number];
+  readonly member: Member;
   /** When it first had an assignment. -Infinity if that was before the first update. */
   readonly assignedMs: number | null;
 }
@@ -41,10 +51,11 @@ export class EarlyExits {
     null;
   /** The last known subscription. */
   topics = NO_TOPICS;
+  client: ClientKind = "kafka";
   generation: number | null = null;
   #tenures = new SmallMap<string, Tenure>();
 
-  update({ generation, members, topics }: Membership, hasAdvanced: boolean, nowMs: number): void {
+  update({ generation, members, topics }: Membership, hasAdvanced: boolean, nowMs: number, known?: Departures): void {
     const before = this.#tenures;
     // A group that is first seen in its first generation has usually just been created.
     const startMs = this.generation === null && generation !== 1 ? -Infinity : nowMs;
@@ -55,7 +66,10 @@ export class EarlyExits {
       }),
     );
     if (topics.length > 0) this.topics = topics;
-    const exited = before.values().find((one) => !this.#tenures.has(one.member.id) && isEarly(one, nowMs));
+    this.client = members[0]?.client ?? this.client;
+    const exited = before
+      .values()
+      .find((one) => !this.#tenures.has(one.member.id) && (known?.hasLeftRecords || isEarly(one, nowMs)));
     // A member that comes and goes between two updates leaves only two generations behind.
     const isEmpty = before.size === 0 && members.length === 0;
     const unseen = isEmpty ? Math.max(0, Math.floor((generation - (this.generation ?? generation)) / 2)) : 0;
@@ -69,7 +83,9 @@ export class EarlyExits {
     series.count += this.added;
     series.lastMs = nowMs;
     series.longestMs = Math.max(series.longestMs, heldMs);
-    series.isTimeout ||= exited !== undefined && follows(heldMs, rebalanceTimeoutOf(exited));
+    // KafkaJS also leaves by itself after about as long, when a handler keeps throwing.
+    if (exited && (this.client !== "kafkajs" || known?.expiryOf(exited.member.id)))
+      series.isTimeout ||= follows(heldMs, processingTimeoutOf(exited.member));
   }
 
   /** Whether the member has had its assignment for too long to be part of the exits. */
@@ -88,9 +104,15 @@ export class EarlyExits {
 /** A process that dies stays a member until its session expires, and one that is stuck until max.poll.interval.ms. */
 function isEarly(tenure: Tenure, nowMs: number): boolean {
   const heldMs = nowMs - (tenure.assignedMs ?? nowMs);
-  const delaysMs = [0, tenure.member.sessionTimeoutMs || DEFAULT_SESSION_TIMEOUT_MS, rebalanceTimeoutOf(tenure)];
+  const delaysMs = [
+    0,
+    tenure.member.sessionTimeoutMs || DEFAULT_SESSION_TIMEOUT_MS,
+    processingTimeoutOf(tenure.member),
+  ];
   return delaysMs.some((delayMs) => follows(heldMs, delayMs));
 }
 
-const rebalanceTimeoutOf = ({ member }: Tenure) => member.rebalanceTimeoutMs || DEFAULT_REBALANCE_TIMEOUT_MS;
+/** KafkaJS sends heartbeats only between two records, so its session timeout limits the work on one. */
+export const processingTimeoutOf = ({ client, sessionTimeoutMs, rebalanceTimeoutMs }: Member) =>
+  (client === "kafkajs" ? sessionTimeoutMs : rebalanceTimeoutMs) || DEFAULT_REBALANCE_TIMEOUT_MS;
 const follows = (heldMs: number, delayMs: number) => heldMs >= delayMs - NOTICE_MS && heldMs <= delayMs + EARLY_MS;

@@ -29,6 +29,8 @@ export interface Finding {
   readonly losses?: readonly DataLoss[];
   /** Determines the status in the rows of the group and of these partitions. */
   readonly progress?: Omit<GroupAlarm, "level"> & { readonly group: string };
+  /** While the finding is not listed, the row of its group reads as busy since then. */
+  readonly busySinceMs?: number | undefined;
   /** The records that a group has missed, for the metrics. */
   readonly lost?: LostRecords;
   readonly sinceMs?: number | null;

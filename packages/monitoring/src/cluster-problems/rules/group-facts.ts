@@ -11,21 +11,27 @@ export interface TopicRetention {
   readonly retentionBytes: number;
 }
 
-/** A partition in which the group has committed an offset. */
+/** A partition in which the group has committed an offset, or that a member is known to fetch. */
 export interface Position {
   readonly topic: TopicRetention;
   readonly partition: number;
+  /** Before the first commit, the offset at which the member began. */
   readonly committed: number;
-  readonly commitMs: number;
+  /** Null before the first commit. */
+  readonly commitMs: number | null;
   readonly logStart: number;
   readonly lastStable: number;
   readonly end: number;
   readonly sizeBytes: number;
   readonly member: string | null;
+  /** Whether the member still sends fetches. Undefined if that is unknown, or if there is no lag. */
+  readonly isFetching?: boolean | undefined;
 }
 
 /** The members that subscribe to a topic or are assigned to it. Their ids are listed if others do not. */
 export type Readers = "all" | "none" | "unknown" | readonly string[];
+
+export type Expiry = "session-timeout" | "processing-timeout";
 
 export interface GroupFacts {
   readonly id: string;
@@ -40,8 +46,8 @@ export interface GroupFacts {
   readonly isIncomplete?: boolean;
   /** For each topic with committed offsets. */
   readonly readers: ReadonlyMap<string, Readers>;
-  /** Whether a former member is known to have left because of a timeout. */
-  readonly hasExpired: (member: string) => boolean;
+  /** The timeout because of which a former member is known to have left. */
+  readonly expiryOf: (member: string) => Expiry | undefined;
   /** The topics to which members subscribe and that do not exist. */
   readonly missingTopics: readonly string[];
   /** A topic's partitions that hold records, if the group has no committed offset in it. */

@@ -1,7 +1,7 @@
-/** Follows one group's commits, to distinguish a stuck consumer from one that commits rarely (PB11 to PB15). */
+/** Follows one group's commits, fetches and members, to distinguish a stuck consumer from a busy one (PB11 to PB15). */
 import { SmallMap } from "@vitrine/core";
-import { CRASH_LOOP_STARTS, EarlyExits, RESTART_DELAY_MAX_MS } from "./early-exits.ts";
-import { BRIEF_MS, LOSS_RETAINED_MS, PROLONGED_MS, SUSTAINED_MS } from "./finding.ts";
+import { CRASH_LOOP_STARTS, EarlyExits, processingTimeoutOf, RESTART_DELAY_MAX_MS } from "./early-exits.ts";
+import { BRIEF_MS, LOSS_RETAINED_MS, SUSTAINED_MS } from "./finding.ts";
 import type { GroupFacts, Position } from "./group-facts.ts";
 import type { SavedGroup, SavedWait } from "./saved-state.ts";
 import { TopicReaders } from "./topic-readers.ts";
@@ -11,6 +11,7 @@ import {
   isNearRetention,
   lagAt,
   newWait,
+  pausedSinceMs,
   savedWait,
   type Wait,
   waitKey,
@@ -29,7 +30,6 @@ export interface PackedProgress {
   readonly waits: readonly Wait[];
   readonly createdMs: number;
   readonly updatedMs: number;
-  readonly rebalanceSeenMs: number;
   readonly commitMs: number | undefined;
   readonly offsetsSum: number;
   readonly generation: number | null;
@@ -40,10 +40,12 @@ export interface PackedProgress {
 const ESTABLISHED_MS = 5_000;
 /** A consumer with a backlog has not read this many times its last commit's records since then. */
 const OVERRUN_STEPS = 4;
-/** The Java consumer commits only between two polls, and by default takes this many records with each. */
-const FLOOD_RECORDS_MIN = 500;
-const FLOOD_FACTOR = 3;
-const COMMIT_GAPS_RETAINED = 5;
+/** Over a minute, so that a consumer that commits once per minute stays below it. */
+const STALLED_MS = 65_000;
+/** A pause may be this many times as long as an earlier one, and still be like it. */
+const PAUSE_FACTOR = 1.5;
+const LONG_PAUSES_RETAINED = 5;
+const PAUSES_RETAINED_MS = 86_400_000;
 /** A loss that continues is saved with this precision, and not every second. */
 const SEEN_PRECISION_MS = 600_000;
 
@@ -59,18 +61,11 @@ export class GroupProgress {
   #last: { readonly members: number; readonly isRebalancing: boolean; readonly isReported: boolean } | null = null;
   #active: { readonly firstMs: number; lastMs: number } | null = null;
   #memberSeenMs = -Infinity;
-  #rebalanceSeenMs = -Infinity;
-  /** The latest commit of each member. Members commit independently, so the gaps are measured per member. */
-  #commitsMs = new SmallMap<string | null, number>();
-  #commitGapsMs: number[] = [];
-  #commitIntervalMs = Infinity;
-  #longestNormalWaitMs = 0;
-  /** The highest rate at which it has committed in one partition. */
-  #peakPerMs = 0;
-  /** When each member last advanced an offset. */
-  readonly #advancedMs = new SmallMap<string | null, number>();
-  /** When each member last advanced an offset and still left older records unread. */
-  readonly #catchingUpMs = new SmallMap<string | null, number>();
+  #commitMs: number | undefined;
+  /** The latest pause that a commit ended, and the latest ones that came close to a stall. */
+  #lastPauseMs = 0;
+  #longPauses: readonly { readonly endMs: number; readonly ms: number }[] = [];
+  #allowedMs = STALLED_MS;
   #hasAdvanced = false;
   /** Its stop was dismissed, so it is expected to run only at times. */
   #isBatchJob = false;
@@ -94,9 +89,8 @@ export class GroupProgress {
   static unpack(packed: PackedProgress, saved: SavedGroup | undefined): GroupProgress {
     const progress = new GroupProgress({ ...saved, waits: [] }, packed.createdMs);
     for (const wait of packed.waits) progress.#addWait(wait);
-    if (packed.commitMs !== undefined) progress.#commitsMs.set(null, packed.commitMs);
+    progress.#commitMs = packed.commitMs;
     progress.#last = { members: 0, isRebalancing: false, isReported: true };
-    progress.#rebalanceSeenMs = packed.rebalanceSeenMs;
     progress.#offsetsSum = packed.offsetsSum;
     progress.readers.updatedMs = packed.updatedMs;
     progress.exits.generation = packed.generation;
@@ -112,8 +106,7 @@ export class GroupProgress {
       waits: this.waits().toArray().slice(),
       createdMs: this.#createdMs,
       updatedMs: this.readers.updatedMs,
-      rebalanceSeenMs: this.#rebalanceSeenMs,
-      commitMs: this.#commitsMs.get(null),
+      commitMs: this.#commitMs,
       offsetsSum: this.#offsetsSum,
       generation: this.exits.generation,
       topics: this.exits.topics,
@@ -134,19 +127,41 @@ export class GroupProgress {
     };
   }
 
+  /** When it was first and last seen with members or new commits. */
+  get active(): { readonly firstMs: number; readonly lastMs: number } | null {
+    return this.#active;
+  }
+
   *waits(): Generator<Wait> {
     for (const ofTopic of this.#waits.values()) yield* ofTopic.values();
   }
 
   update({ positions, ...group }: GroupFacts): void {
     const { atMs } = group;
-    this.#hasAdvanced = false;
     this.#noteReaders(group, positions);
-    const before = this.#waits;
+    const members = new Map(group.membership.members.map((member) => [member.id, member]));
+    const committedTopics = new Set(positions.flatMap((at) => (at.commitMs === null ? [] : at.topic.name)));
+    const left = this.waits()
+      .filter(({ owner }) => owner !== undefined && !members.has(owner.id))
+      .toArray();
+    for (const wait of left) noteDeparture(wait, group);
+    const hasLeftRecords = left.some(({ at }) => !committedTopics.has(at.topic.name));
+    const [before, orphans] = [this.#waits, this.#orphans(group, positions)];
+    const ended: Wait[] = [];
+    /** For each member that has advanced, since when those records had waited. -Infinity in a lasting backlog. */
+    const servedMs = new Map<string | null, number>();
     this.#waits = new SmallMap();
-    for (const at of positions) {
+    this.#hasAdvanced = false;
+    for (const at of [...positions, ...orphans]) {
       if (this.readers.isDropped(at.topic.name)) continue;
-      const wait = this.#follow(before.get(at.topic.topicId)?.get(at.partition), at, atMs);
+      const last = before.get(at.topic.topicId)?.get(at.partition);
+      const wait = this.#follow(last, at, atMs);
+      if (last && last.at.committed !== at.committed) {
+        const sinceMs = wait && atMs - wait.backlogSinceMs >= SUSTAINED_MS ? -Infinity : last.backlogSinceMs;
+        servedMs.set(at.member, Math.min(sinceMs, servedMs.get(at.member) ?? Infinity));
+        this.#hasAdvanced = true;
+        if (last.departure === undefined) ended.push(last);
+      }
       if (this.#restored.size > 0) this.#restore(wait, at, group.members);
       if (wait) this.#addWait(wait);
     }
@@ -158,22 +173,28 @@ export class GroupProgress {
       );
       if (ofTopic.length === 0 || (hasMovedPast && atMs - seenMs > LOSS_RETAINED_MS)) this.losses.delete(topicId);
     }
-    for (const [member, ms] of this.#advancedMs) if (atMs - ms > this.#allowedMs()) this.#advancedMs.delete(member);
-    for (const [member, ms] of this.#catchingUpMs)
-      if (atMs - ms > Math.max(this.#allowedMs(), PROLONGED_MS)) this.#catchingUpMs.delete(member);
-    const offsetsSum = positions.reduce((sum, { committed }) => sum + committed, 0);
-    this.exits.update(group.membership, offsetsSum !== this.#offsetsSum, atMs);
+    if (ended.length > 0 && this.#mayBeReading()) this.#learn(ended, atMs);
+    const offsetsSum = positions.reduce((sum, at) => sum + (at.commitMs === null ? 0 : at.committed), 0);
+    this.exits.update(group.membership, offsetsSum !== this.#offsetsSum, atMs, {
+      hasLeftRecords,
+      expiryOf: group.expiryOf,
+    });
     this.#offsetsSum = offsetsSum;
-    this.#noteActivity(group, this.#noteCommits(positions));
-    const allowedMs = this.#allowedMs();
-    const floodRecords = Math.max(FLOOD_RECORDS_MIN, FLOOD_FACTOR * this.#peakPerMs * allowedMs);
+    const commitMs = positions.reduce((latest, at) => Math.max(latest, at.commitMs ?? 0), 0);
+    this.#noteActivity(group, commitMs > (this.#commitMs ?? commitMs));
+    this.#commitMs = positions.length === 0 || group.isIncomplete ? undefined : commitMs;
     for (const wait of this.waits()) {
-      const { member, topic } = wait.at;
+      const { member, topic, isFetching } = wait.at;
+      if (member !== null) wait.owner = members.get(member);
+      // Clients work through what they have fetched of one partition before they turn to the next.
+      if ((servedMs.get(member) ?? Infinity) <= wait.sinceMs) wait.excusedMs = atMs;
+      // A consumer that fetches and has never committed may store its offsets elsewhere.
+      if (isFetching && !committedTopics.has(topic.name)) [wait.excusedMs, wait.hasStopped] = [atMs, false];
       if (this.exits.added > 0 && !this.exits.isSettled(member, atMs)) wait.exits += this.exits.added;
       const { topics } = this.exits;
       const isSubscribed = member !== null || topics.length === 0 || topics.includes(topic.name);
-      if (!isSubscribed || this.#catchingUpMs.get(member) === atMs) wait.starts = wait.exits = 0;
-      if (atMs - wait.sinceMs <= allowedMs) wait.isFlooded ||= lagAt(wait.at) >= floodRecords;
+      if (!isSubscribed || wait.at.commitMs === null || servedMs.get(member) === -Infinity)
+        wait.starts = wait.exits = 0;
       if (this.isStalled(wait, atMs)) wait.stalledMs = atMs;
       const isAbandoned = this.readers.abandonment(topic.name) !== undefined;
       wait.wasAbandoned ||= isAbandoned;
@@ -195,7 +216,7 @@ export class GroupProgress {
   isSettled(nowMs: number): boolean {
     const last = this.#last;
     if (last?.members !== 0 || last.isRebalancing || !last.isReported || this.exits.series !== null) return false;
-    const quietMs = this.#memberSeenMs === -Infinity ? this.#allowedMs() : SUSTAINED_MS;
+    const quietMs = this.#memberSeenMs === -Infinity ? this.#allowedMs : SUSTAINED_MS;
     if (this.#active !== null && nowMs - this.#active.lastMs < quietMs) return false;
     const mayStop = this.#isEstablished() && !this.#isBatchJob;
     const isPending = (wait: Wait) =>
@@ -216,18 +237,20 @@ export class GroupProgress {
     return !this.#isBatchJob && (this.exits.series?.count ?? 0) >= CRASH_LOOP_STARTS;
   }
 
-  /** Whether the partition's member has failed to commit for longer than this group normally takes. */
-  isStalled({ at, sinceMs, stalledMs = -Infinity, isFlooded }: Wait, nowMs: number): boolean {
-    if (at.member === null && this.#last?.isRebalancing !== true) return false;
-    if (this.readers.abandonment(at.topic.name)) return false;
-    // Clients work through what they have fetched of one partition before they turn to the next.
-    const startMs = Math.max(sinceMs, this.#catchingUpMs.get(at.member) ?? sinceMs);
-    // The rebalance that replaces a stalled consumer is no progress.
-    if (stalledMs > startMs) return true;
-    if (isFlooded && nowMs - sinceMs < PROLONGED_MS) return false;
-    const allowedMs = this.#allowedMs();
-    const isBusy = this.#advancedMs.has(at.member) || nowMs - this.#rebalanceSeenMs < allowedMs;
-    return nowMs - startMs >= (isBusy ? Math.max(allowedMs, PROLONGED_MS) : allowedMs);
+  /** Whether the partition's member takes clearly longer than it did for its last commit. */
+  isBusy(wait: Wait, nowMs: number): boolean {
+    return wait.at.member !== null && nowMs - pausedSinceMs(wait) >= this.#expectedMs();
+  }
+
+  /** Whether the partition's member has made no progress for over a minute, and for longer than is usual. */
+  isStalled(wait: Wait, nowMs: number): boolean {
+    if (wait.at.member === null && this.#last?.isRebalancing !== true) return false;
+    return !this.readers.abandonment(wait.at.topic.name) && nowMs - pausedSinceMs(wait) >= this.#allowedMs;
+  }
+
+  /** Whether a member has left at this offset because it exceeded its own timeout. */
+  hasTimedOut({ at, departure }: Wait): boolean {
+    return departure === "processing-timeout" && at.commitMs !== null && !(this.#isBatchJob && at.member === null);
   }
 
   /** Whether the consumers of an established group have gone, or those of this topic. */
@@ -240,12 +263,12 @@ export class GroupProgress {
     if (hasStopped || this.#last?.members !== 0) return hasStopped === true;
     if (this.#active === null || !this.#isEstablished()) return false;
     if (stalledMs > sinceMs) return true;
-    const allowedMs = this.#isStandalone() ? this.#allowedMs() : SUSTAINED_MS;
+    const allowedMs = this.#isStandalone() ? this.#allowedMs : SUSTAINED_MS;
     return nowMs - Math.max(sinceMs, this.#active.lastMs) >= allowedMs;
   }
 
   isAtRisk({ risk }: Wait, nowMs: number): boolean {
-    return risk !== null && nowMs - risk.sinceMs >= (this.#mayBeReading() ? this.#allowedMs() : BRIEF_MS);
+    return risk !== null && nowMs - risk.sinceMs >= (this.#mayBeReading() ? this.#expectedMs() : BRIEF_MS);
   }
 
   /** Retention keeps overtaking an abandoned group, so this holds until the group has members or commits. */
@@ -292,9 +315,21 @@ export class GroupProgress {
     wait.sinceMs = saved.stoppedSinceMs;
   }
 
-  #allowedMs(): number {
-    const byInterval = Math.min(2 * this.#commitIntervalMs, PROLONGED_MS);
-    return Math.max(SUSTAINED_MS, byInterval, 1.5 * this.#longestNormalWaitMs);
+  /** The partitions whose member timed out before the group's first commit. They are no longer reported. */
+  #orphans(group: Omit<GroupFacts, "positions">, positions: readonly Position[]): Position[] {
+    const orphaned = this.waits().filter(
+      ({ at, departure }) => at.commitMs === null && (departure ?? "exit") !== "exit",
+    );
+    return [...Map.groupBy(orphaned, ({ at }) => at.topic.name)].flatMap(([name, waits]) => {
+      if (positions.some(({ topic }) => topic.name === name) || !this.exits.topics.includes(name)) return [];
+      const logs = new Map(group.unstarted(name).map((log) => [log.partition, { ...log, lastStable: log.end }]));
+      const remaining = waits.filter(({ at }) => logs.has(at.partition));
+      return remaining.map(({ at }) => ({ ...at, ...logs.get(at.partition), member: null, isFetching: false }));
+    });
+  }
+
+  #expectedMs(): number {
+    return Math.max(SUSTAINED_MS, Math.min(PAUSE_FACTOR * this.#lastPauseMs, this.#allowedMs));
   }
 
   /** It commits without joining the group. */
@@ -306,25 +341,6 @@ export class GroupProgress {
     return (this.#last?.members ?? 0) > 0 || this.#isStandalone();
   }
 
-  /** Returns whether there was a new commit. */
-  #noteCommits(positions: readonly Position[]): boolean {
-    const latest = new SmallMap<string | null, number>();
-    for (const { member, commitMs } of positions) latest.set(member, Math.max(commitMs, latest.get(member) ?? 0));
-    const gapsMs = Array.from(latest, ([member, ms]) => ms - (this.#commitsMs.get(member) ?? ms)).filter(
-      (ms) => ms > 0,
-    );
-    this.#commitsMs = latest;
-    if (gapsMs.length === 0) return false;
-    this.#commitGapsMs = [...this.#commitGapsMs, ...gapsMs].slice(-COMMIT_GAPS_RETAINED);
-    // A single short gap may be the extra commit of a start or a rebalance.
-    const intervalMs = this.#commitGapsMs.toSorted((a, b) => a - b)[1] ?? Infinity;
-    // Long waits only looked normal while the group seemed to commit rarely.
-    if (this.#commitIntervalMs > Math.max(SUSTAINED_MS, 2 * intervalMs))
-      this.#longestNormalWaitMs = Math.min(this.#longestNormalWaitMs, intervalMs);
-    this.#commitIntervalMs = intervalMs;
-    return true;
-  }
-
   #noteActivity(group: Omit<GroupFacts, "positions">, hasCommitted: boolean): void {
     const { atMs, members } = group;
     const last = this.#last ?? group;
@@ -334,7 +350,6 @@ export class GroupProgress {
     if (hasReturned) for (const wait of this.waits()) wait.starts++;
     // A consumer in a crash loop returns sooner, and gets no fresh start.
     if (hasReturned && atMs - this.#memberSeenMs >= SUSTAINED_MS) for (const wait of this.waits()) wait.sinceMs = atMs;
-    if (group.isRebalancing || members !== last.members || !group.hasCoordinator) this.#rebalanceSeenMs = atMs;
     if (members > 0 || this.exits.added > 0) this.#memberSeenMs = atMs;
     this.#last = {
       members,
@@ -347,11 +362,8 @@ export class GroupProgress {
     // Checked first, because the consumer may already have reset its offset past the deleted records.
     if (before) this.#countLoss(before, at, nowMs);
     const hasMoved = before?.at.committed !== at.committed;
-    if (before && hasMoved) this.#learn(before, at, nowMs);
-    this.#hasAdvanced ||= before !== undefined && hasMoved;
     if (at.committed >= at.end) return null;
     const wait = before && !hasMoved ? before : newWait(before, at, nowMs);
-    if (hasMoved && wait.backlogStep < Infinity) this.#catchingUpMs.set(at.member, nowMs);
     // While only markers follow the committed offset, no record is waiting.
     if (wait.next && wait.next.offset >= wait.at.end) wait.sinceMs = nowMs;
     // The consumer needs time to commit what the end of a transaction has released.
@@ -367,15 +379,16 @@ export class GroupProgress {
     return wait;
   }
 
-  #learn({ at, sinceMs, next, isFlooded }: Wait, { committed }: Position, nowMs: number): void {
-    this.#advancedMs.set(at.member, nowMs);
-    const waitedMs = nowMs - sinceMs;
-    this.#peakPerMs = Math.max(this.#peakPerMs, (committed - at.committed) / Math.max(1_000, waitedMs));
-    if (next?.timestampMs === undefined || !this.#mayBeReading() || sinceMs <= this.#rebalanceSeenMs) return;
-    // A stall must not delay the detection of the next one, unless the group has never committed more often.
-    const allowedMs = isFlooded ? Math.max(this.#allowedMs(), PROLONGED_MS) : this.#allowedMs();
-    if (waitedMs < allowedMs || waitedMs <= 1.5 * this.#commitIntervalMs)
-      this.#longestNormalWaitMs = Math.max(this.#longestNormalWaitMs, waitedMs);
+  #learn(ended: readonly Wait[], nowMs: number): void {
+    const ms = ended.reduce((longest, wait) => Math.max(longest, nowMs - pausedSinceMs(wait)), 0);
+    this.#lastPauseMs = ms;
+    const recent = this.#longPauses.filter(({ endMs }) => nowMs - endMs < PAUSES_RETAINED_MS);
+    // Pauses that overlap are one incident, and only a length that has occurred twice is usual.
+    if (PAUSE_FACTOR * ms > STALLED_MS && recent.every(({ endMs }) => endMs <= nowMs - ms))
+      recent.push({ endMs: nowMs, ms });
+    this.#longPauses = recent.slice(-LONG_PAUSES_RETAINED);
+    const usualMs = this.#longPauses.map((pause) => pause.ms).toSorted((a, b) => b - a)[1] ?? 0;
+    this.#allowedMs = Math.max(STALLED_MS, PAUSE_FACTOR * usualMs);
   }
 
   #countLoss(wait: Wait, { topic, logStart, committed }: Position, nowMs: number): void {
@@ -386,8 +399,9 @@ export class GroupProgress {
     const hasRecord = wait.next?.timestampMs !== undefined;
     // A single offset that was never read may have been a transaction marker.
     if (count <= (hasRecord ? 0 : 1)) return;
+    const isUnread = wait.at.isFetching === false || this.readers.abandonment(topic.name) !== undefined;
     const isIdle = this.#mayBeReading()
-      ? nowMs - wait.sinceMs >= this.#allowedMs()
+      ? nowMs - wait.sinceMs >= (isUnread ? SUSTAINED_MS : this.#allowedMs)
       : nowMs - wait.sinceMs >= BRIEF_MS || committed === wait.at.committed;
     if (!isIdle && count <= OVERRUN_STEPS * wait.backlogStep) return;
     wait.lostUntil = logStart;
@@ -395,4 +409,18 @@ export class GroupProgress {
     if (known) known.count += count;
     else this.losses.set(topic.topicId, { topic: topic.name, count, sinceMs: nowMs, seenMs: nowMs });
   }
+}
+
+/** librdkafka gives no reason when it leaves, so the length of the pause shows that it was its timeout (PB43). */
+function noteDeparture(wait: Wait, { atMs, expiryOf }: Omit<GroupFacts, "positions">): void {
+  const owner = wait.owner!;
+  const [timeoutMs, expiry] = [processingTimeoutOf(owner), expiryOf(owner.id)];
+  const excessMs = atMs - (wait.at.commitMs === null ? wait.sinceMs : pausedSinceMs(wait)) - timeoutMs;
+  // The pause is measured from a commit, which may be seconds before or after the last poll.
+  const isDue =
+    excessMs >= -Math.min(SUSTAINED_MS, timeoutMs / 2) && (expiry !== undefined || excessMs <= SUSTAINED_MS);
+  wait.owner = undefined;
+  // A KafkaJS consumer that is stuck looks the same as one that was killed.
+  if (isDue && owner.client !== "kafkajs") wait.departure = "processing-timeout";
+  else if (wait.departure !== "processing-timeout") wait.departure = expiry ?? "exit";
 }

@@ -88,7 +88,7 @@ class Scene {
       positions,
       missingTopics: this.missingTopics,
       readers: new Map(this.leftOverTopics.map((name) => [name, "none"] as const)),
-      hasExpired: () => false,
+      expiryOf: () => undefined,
       membership: { generation: this.generation, members: [], topics: this.topics },
       unstarted: () => [],
     };
@@ -123,16 +123,16 @@ test.each([1, 5, 30, 60])("PB11: a consumer that commits every %d s raises nothi
   }
 });
 
-test("PB11: a commit interval above two minutes is learned from its first occurrence", () => {
+test("PB11: a commit interval above a minute is usual once it has occurred twice", () => {
   const scene = new Scene();
   scene.run(3_000, { commitEveryS: 300 });
-  expect(scene.raised).toEqual(["group-stalled"]);
+  expect(scene.raised).toEqual(["group-stalled", "group-stalled"]);
 });
 
-test("PB12: each stall is raised after 10 s with its record, and clears at the next commit", () => {
+test("PB12: each stall is raised after a minute with its record, and clears at the next commit", () => {
   const scene = caughtUp();
-  for (let round = 0; round < 3; round++) {
-    expect(scene.run(11)).toEqual(["group-stalled"]);
+  for (let round = 0; round < 2; round++) {
+    expect([scene.run(60), scene.run(6)]).toEqual([[], ["group-stalled"]]);
     expect(scene.problems[0]!.record).toEqual({ topic: "orders", partition: 0, offset: scene.committed });
     scene.run(100);
     expect(scene.run(1, { commitEveryS: 1 })).toEqual([]);
@@ -178,7 +178,7 @@ test("PB12: a partition that waits while its member catches up on another is sta
   scene.other = { committed: 0, end: 2_000 };
   scene.run(500, { produce: 0, commitEveryS: 5, step: 25 });
   expect(scene.raised).toEqual([]);
-  scene.run(130, { produce: 0, commitEveryS: 5, step: 25 });
+  scene.run(170, { produce: 0, commitEveryS: 5, step: 25 });
   expect(scene.problems).toMatchObject([{ kind: "group-stalled", evidence: [expect.stringContaining("orders-1")] }]);
 });
 
@@ -343,7 +343,7 @@ test("PB17: regular long transactions are learned", () => {
 
 test("PB4: a problem does not clear while the cluster is unreachable", () => {
   const scene = caughtUp();
-  scene.run(11);
+  scene.run(66);
   const outage = [unreachableCluster({ sinceMs: 0, reason: "refused" })];
   expect(scene.tracker.update(outage, scene.nowMs)).toMatchObject([{ event: { change: "raised" } }]);
   expect([scene.tracker.update(outage, scene.nowMs), scene.tracker.list(undefined).status]).toEqual([[], "unknown"]);

@@ -1,5 +1,6 @@
 /** Consumer groups that are stuck, fall behind, or lose records to retention (PB11 to PB16, PB27, PB28, PB32). */
 import { isHiddenGroup, SmallMap } from "@vitrine/core";
+import { TIMEOUTS } from "./client-advice.ts";
 import {
   amount,
   type Audience,
@@ -18,8 +19,9 @@ import { GroupProgress, type PackedProgress } from "./group-progress.ts";
 import { type Growth, LagGrowth } from "./lag-growth.ts";
 import { expiring, losses } from "./retention-findings.ts";
 import { type SavedGroup, type SavedState, Unclaimed } from "./saved-state.ts";
+import { Successors } from "./successors.ts";
 import { blockedBy, type TransactionRules } from "./transaction-rules.ts";
-import { attemptsAt, hasUncountedLoss, lagAt, unreadShare, type Wait } from "./wait.ts";
+import { attemptsAt, hasUncountedLoss, lagAt, pausedSinceMs, unreadShare, type Wait } from "./wait.ts";
 
 /** Kafka's command-line tools generate these ids, and never use them again. */
 const TOOL_GROUP = /^(?:console|perf)-consumer-\d+$/;
@@ -48,6 +50,7 @@ export class GroupRules {
   #unclaimed = new Unclaimed<SavedGroup>([]);
   /** The ids of the topics with stored findings, by group. */
   readonly #unchecked = new Map<string, ReadonlySet<string>>();
+  readonly #successors = new Successors();
   #dormantReadsLeft = DORMANT_READS.burst;
   #restoredMs: number | undefined;
 
@@ -136,6 +139,7 @@ export class GroupRules {
       const growths = new SmallMap<string, LagGrowth>();
       const growthOf = (topicId: string) =>
         growths.set(topicId, before?.growths.get(topicId) ?? new LagGrowth()).get(topicId)!;
+      for (const topic of this.#successors.update(group, progress.active)) progress.readers.drop(topic);
       progress.update(group);
       const findings = [...findingsOf({ group, progress, subject, owner, transactions }, growthOf)];
       this.#groups.set(group.id, { progress, growths, seenMs: nowMs, findings });
@@ -179,7 +183,7 @@ function* findingsOf(context: Context, growthOf: (topicId: string) => LagGrowth)
   let positions: Map<string, Position[]> | undefined;
   for (const [topic, waits] of Map.groupBy(progress.waits(), ({ at }) => at.topic.name)) {
     positions ??= Map.groupBy(group.positions, (at) => at.topic.name);
-    const growth = growthOf(waits[0]!.at.topic.topicId).update(positions.get(topic)!, group.atMs);
+    const growth = growthOf(waits[0]!.at.topic.topicId).update(positions.get(topic) ?? [], group.atMs);
     if (growth && owner?.progress !== "paused") yield fallingBehind(context, topic, waits, growth);
     if (owner?.progress !== "paused") yield* stuck(context, topic, waits);
     yield* expiring(context, topic, waits);
@@ -224,12 +228,17 @@ function missingTopic({ group, subject }: Context, topic: string): Finding {
 
 function* stuck(context: Context, topic: string, all: readonly Wait[]): Generator<Finding> {
   const { group, progress, subject, owner, transactions } = context;
-  const unread = all.filter((wait) => lagAt(wait.at) > 0);
-  const looping = unread.filter((wait) => progress.isCrashLoop(wait, group.atMs));
-  const stalled =
-    looping.length > 0 ? looping : unread.filter((wait) => group.members > 0 && progress.isStalled(wait, group.atMs));
-  const isStopped = stalled.length === 0;
-  const overdue = isStopped ? unread.filter((wait) => progress.isStopped(wait, group.atMs)) : stalled;
+  const nowMs = group.atMs;
+  const unread = all.filter(({ at }) => lagAt(at) > 0 && (at.commitMs !== null || !progress.isFailingToStart()));
+  const states = [
+    ["looping", unread.filter((wait) => progress.isCrashLoop(wait, nowMs))],
+    ["timed-out", unread.filter((wait) => progress.hasTimedOut(wait))],
+    ["stalled", unread.filter((wait) => group.members > 0 && progress.isStalled(wait, nowMs))],
+    ["stopped", unread.filter((wait) => progress.isStopped(wait, nowMs))],
+    ["busy", unread.filter((wait) => progress.isBusy(wait, nowMs))],
+  ] as const;
+  const [state, overdue = []] = states.find(([, some]) => some.length > 0) ?? [];
+  const isStopped = state === "stopped";
   if (overdue.length === 0) return;
   const readable = overdue.filter(({ next }) => next?.timestampMs !== undefined);
   const waits = readable.length > 0 ? readable : overdue;
@@ -240,13 +249,17 @@ function* stuck(context: Context, topic: string, all: readonly Wait[]): Generato
   const holds =
     isStopped || readable.length > 0 ? [] : waits.flatMap(({ at }) => transactions?.holdOf(topic, at.partition) ?? []);
   const blocked = holds.length > 0 ? blockedBy(holds) : null;
+  const hasFailed = state === "looping" || state === "timed-out";
+  const timeout = TIMEOUTS[progress.exits.client];
   yield {
     ...onTopic(subject, topic),
     sinceMs: first.sinceMs,
+    busySinceMs: isStopped || isOnlySymptom || group.isRebalancing ? undefined : pausedSinceMs(first),
     progress: progressOf(group, isStopped ? "stopped" : "stalled", topic, waits),
     evidence: [
       ...(blocked?.evidence ?? []),
       ...abandonmentEvidence(context, topic),
+      ...(blocked || state === "looping" ? [] : memberEvidence(context, first)),
       ...waits.map(
         ({ at }) =>
           `${topic}-${at.partition} stays at offset ${at.committed}, with a lag of ${amount(lagAt(at), "record")}`,
@@ -254,7 +267,7 @@ function* stuck(context: Context, topic: string, all: readonly Wait[]): Generato
       ...(isUnconfirmed ? ["These offsets could not be read to confirm that they hold records"] : []),
     ],
     record: readable.length > 0 ? nextRecord(first) : null,
-    pendingMs: isOnlySymptom ? Infinity : isUnconfirmed || (owner && !isStopped) ? PROLONGED_MS : 0,
+    pendingMs: isOnlySymptom || state === "busy" ? Infinity : isUnconfirmed || (owner && !isStopped) ? PROLONGED_MS : 0,
     causes: [
       ...(owner?.failures ?? []),
       ...unreadable.map((kind) => findingKey(kind, { type: "topic", name: topic })),
@@ -271,16 +284,33 @@ function* stuck(context: Context, topic: string, all: readonly Wait[]): Generato
         }
       : {
           kind: "group-stalled",
-          severity: "critical",
+          severity: hasFailed || waits.some((wait) => progress.isAtRisk(wait, nowMs)) ? "critical" : "warning",
           title: `${subject.label} is stalled on ${topic}`,
-          nextStep: looping[0]
-            ? loopAdvice(progress, `have started ${attemptsAt(looping[0])} times without passing this offset`)
-            : group.isRebalancing
-              ? "The group is still rebalancing. Look for members that restart or exceed max.poll.interval.ms."
-              : (blocked?.nextStep ??
-                "Check the consumer's log and the next record. To skip the record, reset the group's offset."),
+          ...(state === "timed-out" && group.members === 0 && { dismiss: () => progress.markFinished() }),
+          nextStep:
+            state === "looping"
+              ? loopAdvice(progress, `have started ${attemptsAt(first)} times without passing this offset`)
+              : state === "timed-out"
+                ? `Restart the consumer if it hangs. Otherwise its work exceeds ${timeout.name}. ${timeout.fix}`
+                : group.isRebalancing
+                  ? `The group is still rebalancing. Look for members that restart or exceed ${timeout.name}.`
+                  : (blocked?.nextStep ??
+                    "Check in the consumer's log whether it hangs, retries, or has paused the partition."),
         }),
   };
+}
+
+/** What the heartbeats and fetches of the partition's member show. */
+function memberEvidence({ group, progress }: Context, { at, departure }: Wait): string[] {
+  const { client } = progress.exits;
+  if (departure === "processing-timeout") return [`Its member exceeded ${TIMEOUTS[client].name}, and left the group`];
+  if (at.member === null && departure === "session-timeout") {
+    const cause =
+      client === "kafkajs" ? "a handler ran past sessionTimeout without heartbeat()" : "lost its connection";
+    return [`Its member stopped sending heartbeats: it died, or ${cause}`];
+  }
+  if (at.member === null || at.isFetching === undefined || group.isRebalancing) return [];
+  return [`Its member is still in the group, ${at.isFetching ? "and its client fetches" : "but has stopped fetching"}`];
 }
 
 function abandonmentEvidence({ group, progress }: Context, topic: string): string[] {
@@ -333,9 +363,9 @@ function* failingToStart({ group, progress, subject, owner }: Context): Generato
 }
 
 function loopAdvice({ exits }: GroupProgress, what: string): string {
+  const { name, fix } = TIMEOUTS[exits.client];
   return exits.series?.isTimeout
-    ? `Its consumers ${what}, because they exceed max.poll.interval.ms and the group rebalances. Raise that ` +
-        "setting, or process fewer records between two polls."
+    ? `Its consumers ${what}, because they exceed ${name} and the group rebalances. ${fix}`
     : `Its consumers ${what}. Check their log and the next record. To skip the record, stop them and reset the ` +
         "group's offset.";
 }

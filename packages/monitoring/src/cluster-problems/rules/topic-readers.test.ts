@@ -72,7 +72,7 @@ class Scene {
       hasCoordinator: true,
       positions,
       readers: new Map(BOTH.map((topic) => [topic, readersOf(topic)])),
-      hasExpired: (id) => this.expired.has(id),
+      expiryOf: (id) => (this.expired.has(id) ? "session-timeout" : undefined),
       missingTopics: [],
       unstarted: () => [],
     };
@@ -122,6 +122,13 @@ test.each<[string, Phase[]]>([
 
 test.each<[string, Phase[]]>([
   ["was there all along", [[60, MIXED]]],
+  [
+    "has just joined, with no topic in common",
+    [
+      [900, { b: REFUNDS }],
+      [15, MIXED],
+    ],
+  ],
   [
     "started shortly after it",
     [

@@ -94,7 +94,7 @@ export class TopicReaders {
       else if (state.kind === "dropped" && state.sinceMs > -Infinity) this.#topics.delete(topic);
     // A consumer that commits without joining may take a topic up again.
     for (const { topic, commitMs } of positions)
-      if (commitMs > this.updatedMs && (this.isDropped(topic.name) || this.abandonment(topic.name)))
+      if ((commitMs ?? 0) > this.updatedMs && (this.isDropped(topic.name) || this.abandonment(topic.name)))
         this.#topics.delete(topic.name);
   }
 }
@@ -105,7 +105,8 @@ function next(state: TopicState | undefined, readers: Readers, group: Group): To
   if (readers === "none") return withoutReaders(state, group);
   if (readers === "all") return readByAll(state, group);
   if (state?.kind === "partly-read") return { ...state, readers, unanimousMs: null };
-  if (state?.kind !== "read") return { ...LASTING, readers };
+  // Members without a topic in common are different applications, and not two versions of one.
+  if (state?.kind !== "read" || !group.readers.values().some((some) => some === "all")) return { ...LASTING, readers };
   // Members that start one after the other are unanimous only briefly.
   return { ...LASTING, readers, rolloutUntilMs: atMs + Math.min(atMs - state.sinceMs, ROLLOUT_MAX_MS) };
 }
@@ -120,7 +121,7 @@ function readByAll(state: TopicState | undefined, { atMs, membership }: Group): 
   return { ...partly, readers: membership.members.map(({ id }) => id), unanimousMs };
 }
 
-function withoutReaders(state: TopicState | undefined, { atMs, membership, hasExpired }: Group): TopicState {
+function withoutReaders(state: TopicState | undefined, { atMs, membership, expiryOf }: Group): TopicState {
   const dropped = { kind: "dropped", sinceMs: atMs } as const;
   if (state === undefined) return dropped;
   switch (state.kind) {
@@ -134,7 +135,7 @@ function withoutReaders(state: TopicState | undefined, { atMs, membership, hasEx
       const { readers, rolloutUntilMs } = state;
       const members = new Set(membership.members.map(({ id }) => id));
       const hasUnsubscribed = readers.length > 0 && readers.every((id) => members.has(id));
-      const isDead = readers.some(hasExpired);
+      const isDead = readers.some(expiryOf);
       const isDeliberate = hasUnsubscribed || (atMs <= rolloutUntilMs && !isDead);
       return isDeliberate ? dropped : { kind: "abandoned", sinceMs: atMs, hasExpired: isDead };
     }

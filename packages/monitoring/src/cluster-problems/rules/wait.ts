@@ -1,5 +1,6 @@
 /** A partition whose committed offset is below its end offset. */
-import type { Position } from "./group-facts.ts";
+import type { Member } from "./early-exits.ts";
+import type { Expiry, Position } from "./group-facts.ts";
 import type { SavedWait } from "./saved-state.ts";
 
 /** What a read from the committed offset found. */
@@ -14,6 +15,14 @@ export interface NextRecord {
 export interface Wait {
   at: Position;
   sinceMs: number;
+  /** When its member last made progress that explains the wait (PB11). */
+  excusedMs: number;
+  /** Since when every commit has left older records unread. */
+  readonly backlogSinceMs: number;
+  /** Its last member, until that leaves the group. */
+  owner?: Member | undefined;
+  /** Why a member has left during this wait. */
+  departure?: "exit" | Expiry;
   readonly initialEnd: number;
   /** How far the last commit advanced, if it left older records unread. Otherwise Infinity. */
   readonly backlogStep: number;
@@ -34,8 +43,6 @@ export interface Wait {
   wasAbandoned?: boolean;
   /** When it was last found stalled. */
   stalledMs?: number;
-  /** Far more records arrived within the allowance than the group has ever committed in such a time. */
-  isFlooded?: boolean;
   risk: { readonly sinceMs: number; readonly lag: number } | null;
 }
 
@@ -44,6 +51,7 @@ const RISK_SHARE = 0.8;
 
 export const lagAt = ({ committed, logStart, end }: Position) => end - Math.max(committed, logStart);
 export const unreadShare = (at: Position) => lagAt(at) / Math.max(1, at.end - at.logStart);
+export const pausedSinceMs = ({ sinceMs, excusedMs }: Wait) => Math.max(sinceMs, excusedMs);
 export const attemptsAt = ({ starts, exits }: Wait) => Math.max(starts, exits);
 export const oldestUnreadMs = (wait: Wait) => wait.next?.timestampMs ?? wait.earlierTimestampMs ?? null;
 export const hasUncountedLoss = ({ at, lostUntil, next }: Wait) =>
@@ -54,7 +62,7 @@ export const waitKey = (topicId: string, partition: number) => `${topicId}/${par
 /** An ordinary wait is not saved, because it changes with every commit. */
 export function savedWait({ at, lostUntil, isLossDismissed = false, hasStopped, sinceMs }: Wait): SavedWait[] {
   const { topic, partition, committed } = at;
-  if (lostUntil <= committed && !isLossDismissed && !hasStopped) return [];
+  if (at.commitMs === null || (lostUntil <= committed && !isLossDismissed && !hasStopped)) return [];
   const stop = hasStopped ? { stoppedSinceMs: sinceMs } : {};
   return [{ topicId: topic.topicId, partition, committed, lostUntil, isLossDismissed, ...stop }];
 }
@@ -65,6 +73,8 @@ export function newWait(before: Wait | undefined, at: Position, nowMs: number): 
   return {
     at,
     sinceMs: nowMs,
+    excusedMs: nowMs,
+    backlogSinceMs: hasBacklog ? before.backlogSinceMs : nowMs,
     initialEnd: at.end,
     starts: 0,
     exits: 0,

@@ -1,4 +1,4 @@
-import { missingTopicColumns } from "@vitrine/api";
+import { fetcherColumns, missingTopicColumns, type Row, type TableName } from "@vitrine/api";
 import { partitionKey, type PartitionPositions } from "@vitrine/core";
 import type { LiveCluster, PositionFeed } from "../live-cluster.ts";
 import { ClientMetricRows } from "../nodes/client-metric-rows.ts";
@@ -113,7 +113,7 @@ export class BrokerPositionFeed implements PositionFeed {
     this.#writers.second(nowMs, this.#node.writers?.() ?? []);
     this.#damage?.second();
     this.#lastWrites.sweep();
-    this.#showMissingTopics();
+    this.#showRequests();
     this.#last = { atMs: nowMs, metrics };
   }
 
@@ -180,16 +180,23 @@ export class BrokerPositionFeed implements PositionFeed {
     this.#cluster.partitions.setPositions(topic, partition, { ...shown, inMsgs, inBytes });
   }
 
-  #showMissingTopics(): void {
+  #showRequests(): void {
+    const broker = this.#selfId;
+    this.#replace("missing_topics", this.#node.missingTopics?.(), ({ topic, clientId }) =>
+      missingTopicColumns.row({ id: `${broker}/${topic}`, topic, client_id: clientId }),
+    );
+    this.#replace("fetchers", this.#node.fetchers?.(), ({ id, topicId, starts, ...of }) => {
+      const client = { client_id: of.clientId, host: of.host, since: of.sinceMs, fetching: of.isFetching };
+      const offsets = { partitions: [...starts.keys()], starts: [...starts.values()] };
+      return fetcherColumns.row({ id: `${broker}/${id}`, broker, topic_id: topicId, ...client, ...offsets });
+    });
+  }
+
+  #replace<Report>(table: TableName, reports: readonly Report[] | undefined, rowOf: (report: Report) => Row): void {
     const { tables } = this.#cluster;
-    const ids = new Set<string>();
-    for (const { topic, clientId } of this.#node.missingTopics?.() ?? []) {
-      const id = `${this.#selfId}/${topic}`;
-      ids.add(id);
-      tables.set("missing_topics", id, missingTopicColumns.row({ id, topic, client_id: clientId }));
-    }
-    for (const [id] of tables.snapshot("missing_topics"))
-      if (!ids.has(String(id))) tables.remove("missing_topics", String(id));
+    const rows = new Map(reports?.map(rowOf).map((row) => [String(row[0]), row]));
+    for (const [id, row] of rows) tables.set(table, id, row);
+    for (const [id] of tables.snapshot(table, (_, key) => !rows.has(key))) tables.remove(table, String(id));
   }
 
   #ownEnd(positions: PartitionPositions): number {

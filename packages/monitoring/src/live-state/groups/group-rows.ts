@@ -41,6 +41,7 @@ import {
 } from "./group-reads.ts";
 import type { GroupSchedule } from "./group-schedule.ts";
 import { LagSamples } from "./lag-samples.ts";
+import type { MemberFetches } from "./member-fetches.ts";
 import { type RowQuery, WaitingTimes } from "./waiting-times.ts";
 
 /** A group's current progress in one partition. */
@@ -63,6 +64,7 @@ export interface GroupRowsParts {
   readonly tracker: GroupTracker;
   readonly schedule: GroupSchedule;
   readonly ends: GroupEnds;
+  readonly fetches: MemberFetches;
   readonly errors: ContainedErrors;
   readonly alarmsOf: (group: string) => readonly GroupAlarm[] | undefined;
   readonly isBehindGateway?: boolean;
@@ -300,8 +302,10 @@ export class GroupRows {
       ? { commit: at.commit, bounds: ends }
       : this.#consistentOffsets.take(key, at.commit, ends, nowMs);
     const committed = commit?.offset ?? null;
-    const lag = this.#parts.ends.lagOf(at, committed, bounds);
-    const waitingFrom = nextUnreadOffset(committed, bounds);
+    const member = owner?.member_id ?? "";
+    const position = committed ?? this.#parts.fetches.of(group.id, { topic, partition, member })?.start ?? null;
+    const lag = this.#parts.ends.lagOf(at, position, bounds);
+    const waitingFrom = nextUnreadOffset(position, bounds);
     const sample = { atMs: nowMs, committed: committed ?? -1, lag: lag ?? 0 };
     if (group.members.length === 0) {
       const before = this.#reads

@@ -52,6 +52,7 @@ export class GroupTracker {
   readonly #coordinators = new Map<number, Coordinator>();
   readonly #changed = new Set<string>();
   readonly #listeners: ((group: TrackedGroup) => void)[] = [];
+  readonly #assignedMs = new WeakMap<GroupMemberInfo, number | null>();
   #isPaused = false;
 
   get size(): number {
@@ -69,6 +70,11 @@ export class GroupTracker {
 
   get(id: string): TrackedGroup | undefined {
     return this.#groups.get(id);
+  }
+
+  /** When a member was first part of a stable group, according to its coordinator. */
+  assignedMs(member: GroupMemberInfo): number | null {
+    return this.#assignedMs.get(member) ?? null;
   }
 
   /** Ids of the groups added, changed or removed since the last call. */
@@ -149,6 +155,11 @@ export class GroupTracker {
     if (known !== undefined && known.fields.coordinator_epoch > fields.coordinator_epoch) return;
     if (fields.last_topics?.length === 0) fields.last_topics = NONE;
     const members = fields.members === "[]" ? NONE : (JSON.parse(fields.members) as ReportedMember[]).map(withDefaults);
+    const before = new Map(known?.members.map((member) => [member.member_id, this.assignedMs(member)]));
+    for (const member of members) {
+      const sinceMs = fields.state === "Stable" ? fields.state_since : null;
+      this.#assignedMs.set(member, before.get(member.member_id) ?? sinceMs);
+    }
     if (known === undefined) {
       if (this.#groups.size >= GROUPS_MAX) return;
       this.#groups.set(fields.group, { id: fields.group, fields, members, node, commits: new SmallMap() });

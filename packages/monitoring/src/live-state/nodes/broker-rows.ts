@@ -8,6 +8,7 @@ const TABLES = [
   "compactions",
   "damage",
   "writers",
+  "fetchers",
   "last_writes",
   "missing_topics",
 ] as const satisfies readonly TableName[];
@@ -76,20 +77,8 @@ export class BrokerRows {
   #of(node: NodeId): Entry {
     let entry = this.#byNode.get(node);
     if (entry === undefined) {
-      const rows = () => new Map<string, Row>();
-      entry = {
-        rows: {
-          clients: rows(),
-          client_metrics: rows(),
-          compactions: rows(),
-          damage: rows(),
-          writers: rows(),
-          last_writes: rows(),
-          missing_topics: rows(),
-        },
-        omitted: 0,
-        isSilent: false,
-      };
+      const rows = Object.fromEntries(TABLES.map((table) => [table, new Map<string, Row>()])) as Entry["rows"];
+      entry = { rows, omitted: 0, isSilent: false };
       this.#byNode.set(node, entry);
     }
     return entry;

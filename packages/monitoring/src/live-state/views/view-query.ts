@@ -287,6 +287,7 @@ const OWN_TABLES: readonly TableName[] = [
   "damage",
   "repair_events",
   "writers",
+  "fetchers",
   "last_writes",
   "missing_topics",
   "producers",

@@ -53,6 +53,7 @@ export function isKeyVisible(visibility: Visibility, table: TableName, key: stri
     case "coordinated":
     case "commits":
     case "writers":
+    case "fetchers":
     case "last_writes":
     case "missing_topics":
       return false;

@@ -1,0 +1,25 @@
+import { expect, test } from "vitest";
+import { FETCHED_PARTITIONS_MAX, TopicFetchers } from "./topic-fetchers.ts";
+
+test("PB42: a connection's lowest offsets are reported until a minute after it closes", () => {
+  const fetchers = new TopicFetchers();
+  let isClosed = false;
+  fetchers.addFetch("c", 500, () => ({ clientId: "app", host: "/h", isClosed: () => isClosed }));
+  for (const offset of [7, 5, 9]) fetchers.addPartition("c", "t", 0, offset, 0);
+  const at = (nowMs: number) => fetchers.report(nowMs, () => true).map((one) => [one.starts.get(0), one.isFetching]);
+  expect([at(10_000), at(11_000)]).toEqual([[[5, true]], [[5, false]]]);
+  isClosed = true;
+  expect([at(100_000), at(160_000)]).toEqual([[[5, false]], []]);
+});
+
+test("PB42: the partitions are limited, and a deleted topic frees its share", () => {
+  const fetchers = new TopicFetchers();
+  fetchers.addFetch("c", 0, () => ({ clientId: "app", host: "/h", isClosed: () => false }));
+  for (let partition = 0; partition < FETCHED_PARTITIONS_MAX; partition++)
+    fetchers.addPartition("c", "old", partition, 0, 0);
+  const counts = [1, 2].map(() => {
+    fetchers.addPartition("c", "new", 0, 0, 0);
+    return fetchers.report(0, (id) => id === "new").length;
+  });
+  expect(counts).toEqual([0, 1]);
+});

@@ -1,0 +1,187 @@
+import { commitColumns, coordinatedColumns, fetcherColumns, groupColumns, type GroupEvent } from "@vitrine/api";
+import { LiveCluster } from "@vitrine/monitoring/live-state";
+import { afterEach, expect, test, vi } from "vitest";
+import { ViewEngine } from "../../test/view-engine.ts";
+import { EMPTY_PIPELINE } from "../pipeline/pipeline-source.ts";
+import { Lookups } from "./lookups.ts";
+import { ProblemMonitor } from "./problem-monitor.ts";
+
+afterEach(() => {
+  vi.useRealTimers();
+  vi.restoreAllMocks();
+});
+
+const KAFKAJS = { protocols: ["RoundRobinAssigner"], session_timeout_ms: 30_000, rebalance_timeout_ms: 60_000 };
+
+/** Two partitions of 1,000 records, which each receive one more per second. */
+function cluster() {
+  vi.useFakeTimers({ now: 1e12, toFake: ["Date", "performance"] });
+  vi.spyOn(Lookups.prototype, "nextRecords").mockImplementation((waits) => {
+    for (const wait of waits) wait.next = { offset: wait.at.committed, timestampMs: wait.sinceMs };
+  });
+  const engine = new ViewEngine();
+  engine.create("orders", 2);
+  const live = new LiveCluster({ engine, version: "t", run: "r" });
+  const options = { readPipeline: async () => EMPTY_PIPELINE, pipelineIntervalMs: 0, isAlwaysOn: true };
+  const monitor = (live.problems = new ProblemMonitor(live, options));
+  live.watch({ kind: "groups" });
+  live.groups.take(1, "coordinators", [0, 0]);
+  let end = 1_000;
+  const problems = () => monitor.list(undefined).problems.filter(({ resource }) => resource.type === "group");
+  const pass = (seconds: number, each?: (end: number) => void) => {
+    for (let second = 0; second < seconds; second++) {
+      vi.advanceTimersByTime(1_000);
+      each?.(end);
+      const log = { logStart: 0, highWatermark: ++end, lastStableOffset: end };
+      const rest = { leaderEpoch: 0, replicas: [], sizeBytes: 0, inMsgs: 0, inBytes: 0 };
+      for (const partition of [0, 1]) live.partitions.setPositions("orders", partition, { ...log, ...rest });
+      live.second();
+    }
+    return problems().map(({ severity, kind }) => `${severity} ${kind}`);
+  };
+  const join = (group: string, overrides: object = {}) => {
+    const [of, client, since] = [{ group, coordinator_epoch: 0 }, { client_id: "app", host: "/h" }, Date.now()];
+    const setMembers = (...members: object[]) => {
+      const kind = { type: "classic", protocol_type: "consumer", protocol: null, last_topics: ["orders"] };
+      const state = { state: members.length > 0 ? "Stable" : "Empty", state_since: Date.now(), generation: 1 } as const;
+      const fields = { ...of, ...kind, ...state, coordinator_partition: 0, members: JSON.stringify(members) };
+      live.groups.take(1, "coordinated", coordinatedColumns.row(fields));
+    };
+    const member = `${group}-${since}`;
+    setMembers({ member_id: member, ...client, topics: ["orders"], assigned: { orders: [0, 1] }, ...overrides });
+    return {
+      row: () => groupColumns.fields(live.tables.get("groups", group)!),
+      fetch(start: number, fetching: boolean) {
+        const at = { topic_id: engine.topic("orders")!.topicId, partitions: [0, 1], starts: [start, start] };
+        const row = fetcherColumns.row({ id: member, broker: 1, ...client, ...at, since, fetching });
+        live.tables.set("fetchers", member, row);
+      },
+      commit(...offsets: number[]) {
+        const at = { partitions: [0, 1], offsets, commit_ts: [Date.now(), Date.now()], metadata: ["", ""] };
+        live.groups.take(1, "commits", commitColumns.row({ ...of, topic: "orders", ...at }));
+      },
+      leave(reason = "left") {
+        live.publish([{ type: "group", group, change: "member-left", member, reason } as GroupEvent]);
+        setMembers();
+      },
+    };
+  };
+  return { engine, pass, join, problems };
+}
+
+test("PB42: groups with the same client id each count their lag from their own first fetch", () => {
+  const { pass, join } = cluster();
+  const replay = join("replay");
+  replay.fetch(0, true);
+  pass(5);
+  const tail = join("tail");
+  tail.fetch(1_005, true);
+  pass(1);
+  expect([replay.row().lag, tail.row().lag]).toEqual([2_012, 2]);
+  expect(pass(100)).toEqual([]);
+});
+
+test("PB42: a consumer that stops fetching before its first commit is stalled", () => {
+  const { pass, join, problems } = cluster();
+  join("billing").fetch(1_000, false);
+  expect([pass(60), pass(10)]).toEqual([[], ["warning group-stalled"]]);
+  expect(problems()[0]!.record).toMatchObject({ offset: 1_000 });
+});
+
+test.each([
+  [45, "no heartbeat within its session timeout", ["warning group-stopped"]],
+  [300, "left", ["warning group-stopped"]],
+  [45, "left", []],
+])("PB42: a consumer that ends after %d s without a commit, because of %j, raises %j", (seconds, reason, expected) => {
+  const { pass, join } = cluster();
+  const consumer = join("billing");
+  consumer.fetch(0, true);
+  pass(seconds);
+  consumer.leave(reason);
+  expect(pass(15)).toEqual(expected);
+  expect(consumer.row().verdict_text.startsWith("Stopped")).toBe(expected.length > 0);
+  join("billing").commit(1_000, 1_000);
+  expect(pass(1)).toEqual([]);
+});
+
+test.each([
+  [295, {}, "critical group-stalled"],
+  [100, {}, "warning group-stopped"],
+  [400, {}, "warning group-stopped"],
+  [67, KAFKAJS, "warning group-stopped"],
+])("PB43: a stall is a warning until the member leaves after %d s (%j): %s", (seconds, client, expected) => {
+  const { pass, join } = cluster();
+  const consumer = join("billing", client);
+  consumer.commit(1_000, 1_000);
+  expect(pass(seconds)).toEqual(["warning group-stalled"]);
+  consumer.leave();
+  expect([pass(1), pass(30)]).toEqual([[expected], [expected]]);
+});
+
+test("PB12: a stall is critical once its records are about to expire", () => {
+  const { engine, pass, join } = cluster();
+  engine.setConfig("orders", "retention.ms", "100000");
+  join("billing").commit(1_000, 1_000);
+  expect([pass(70), pass(25)]).toEqual([["warning group-stalled"], ["critical group-stalled"]]);
+});
+
+test("PB11: commits in another partition neither hide a stuck one nor make the group draining", () => {
+  const { pass, join } = cluster();
+  const consumer = join("billing");
+  const texts = new Set<string>();
+  const listed = pass(80, (end) => {
+    if (end % 5 === 0) consumer.commit(end, 1_000);
+    if (end > 1_020) texts.add(consumer.row().verdict_text.split(" ")[0]!);
+  });
+  expect([listed, [...texts]]).toEqual([["warning group-stalled"], ["Busy", "Stalled:"]]);
+});
+
+test("PB42, PB44: an HTTP member that stops polling is reported without fetches, and in its own terms", () => {
+  const { pass, join, problems } = cluster();
+  const consumer = join("billing", { client_id: "vitrine-http", protocols: ["range", "RoundRobinAssigner"] });
+  expect(pass(70)).toEqual(["warning group-stalled"]);
+  consumer.commit(5, 5);
+  pass(10);
+  consumer.leave("left; client reason: the client did not poll for 10 s (max_poll_interval_ms)");
+  expect(pass(1)).toEqual(["critical group-stalled"]);
+  expect(problems()[0]!.next_step).toContain("max_poll_interval_ms");
+});
+
+test("PB32: a KafkaJS consumer that keeps giving up on its first record is reported, and not as a timeout", () => {
+  const { pass, join, problems } = cluster();
+  for (const seconds of [22, 35, 48]) {
+    const consumer = join("billing", KAFKAJS);
+    consumer.fetch(1_000, true);
+    pass(seconds);
+    consumer.leave();
+    pass(5);
+  }
+  expect(problems()).toMatchObject([{ title: expect.stringContaining("keeps restarting before its first commit") }]);
+});
+
+test("PB44: the advice for KafkaJS names its own timeout", () => {
+  const { pass, join, problems } = cluster();
+  for (let start = 0; start < 4; start++) {
+    const consumer = join("billing", KAFKAJS);
+    consumer.commit(1_000, 1_000);
+    pass(31);
+    consumer.leave("no heartbeat within its session timeout");
+    pass(9);
+  }
+  expect(problems()[0]!.next_step).toMatch(/exceed sessionTimeout.*heartbeat\(\)/);
+});
+
+test.each([
+  [["ui-1798779000123", "ui-1798779031456", "ui-1798779062789"], 1],
+  [["6f1c2a9e-abcd-4e11-9c3a-0b1d2e3f4a5b", "0a7e55d1-17f2-4b6c-beef-93c4d5e6f708"], 1],
+  [["billing-1", "billing-2", "mailer"], 3],
+])("PB45: the groups %j, one after the other, leave %d stops", (ids, count) => {
+  const { pass, join } = cluster();
+  for (const id of ids) {
+    const consumer = join(id);
+    pass(10, (end) => consumer.commit(end, end));
+    consumer.leave();
+    pass(15);
+  }
+  expect(pass(1)).toHaveLength(count);
+});
