@@ -19,7 +19,7 @@ export function ModalContent(props: ComponentProps<typeof Radix.Content>) {
   // Read before a field in the content takes the focus.
   const [opener] = useState(() => document.activeElement);
   useEffect(() => {
-    if (!opener?.closest("[role=dialog]")) pageOpener = opener;
+    if (opener !== document.body && !opener?.closest("[role=dialog]")) pageOpener = opener;
   }, [opener]);
   return (
     <Radix.Content
@@ -29,6 +29,7 @@ export function ModalContent(props: ComponentProps<typeof Radix.Content>) {
         // Another page or dialog has already taken the focus.
         if (document.activeElement !== document.body) return;
         const target = currentElement(opener) ?? currentElement(pageOpener) ?? document.getElementById("main");
+        pageOpener = null;
         target?.focus({ preventScroll: true });
       }}
     />
