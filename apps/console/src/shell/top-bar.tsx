@@ -100,23 +100,17 @@ function ClusterTag() {
   );
 }
 
-/** Shows "live 0.2 s", "paused" or "stale 12 s", based on the arrival time of the last frame. */
+/** Shows "live", "paused" or "stale 12 s". A ticking age would repaint a page that is live and idle. */
 function DataAge() {
   const state = useDataState();
   const [, setTick] = useState(0);
   useEffect(() => {
+    if (state !== "stale") return undefined;
     const timer = setInterval(() => setTick((tick) => tick + 1), 500);
     return () => clearInterval(timer);
-  }, []);
+  }, [state]);
   const age = connection.ageMs();
-  const text =
-    state === "connecting"
-      ? "connecting"
-      : state === "paused" || state === "past"
-        ? state
-        : age === null
-          ? "no data"
-          : `${state} ${formatAge(age)}`;
+  const text = state !== "stale" ? state : age === null ? "no data" : `stale ${formatAge(age)}`;
   const dot = {
     live: "bg-g-green",
     paused: "bg-g-purple rounded-none",
@@ -128,7 +122,7 @@ function DataAge() {
     <Hint
       text={
         state === "live"
-          ? "Time since the last update from the cluster."
+          ? "Updates arrive from the cluster at least once a second."
           : state === "past"
             ? "The pages show the cluster at an earlier time."
             : state === "paused"
@@ -146,7 +140,7 @@ function DataAge() {
         )}
       >
         <span aria-hidden className={classNames("size-2 rounded-full", dot)} />
-        <span className={classNames("inline-block sm:min-w-14", state === "live" && "max-sm:sr-only")}>{text}</span>
+        <span className={classNames(state === "live" && "max-sm:sr-only")}>{text}</span>
       </span>
     </Hint>
   );

@@ -1,4 +1,5 @@
 import { useEffect, useLayoutEffect, useRef, useState } from "react";
+import { useOnScreen } from "../log/use-on-screen.ts";
 
 /** A line between two elements that have a `data-port`. */
 export interface Wire {
@@ -17,8 +18,8 @@ interface WiresProps {
 }
 
 const DOT_SPACING_PX = 14;
-/** Thirty frames a second look smooth at these speeds, for half the work. */
-const FRAME_MS = 30;
+/** Twenty frames a second suffice at these speeds. Animation frames would wake the page three times as often. */
+const FRAME_MS = 50;
 
 /** Draws the wires over its parent. Dots pass along each one in proportion to its rate. */
 export function Wires({ wires, direction, recordsPerDot, isMoving }: WiresProps) {
@@ -35,8 +36,8 @@ export function Wires({ wires, direction, recordsPerDot, isMoving }: WiresProps)
     for (const element of [box, ...box.querySelectorAll("[data-port]")]) observer.observe(element);
     return () => observer.disconnect();
   });
-  const hasTraffic = wires.some(({ rate }) => (rate ?? 0) > 0);
-  useEffect(() => (isMoving && hasTraffic ? moveDots(ref.current!) : undefined), [isMoving, hasTraffic]);
+  const movesDots = useOnScreen(ref) && isMoving && wires.some(({ rate }) => (rate ?? 0) > 0);
+  useEffect(() => (movesDots ? moveDots(ref.current!) : undefined), [movesDots]);
   const highestRate = Math.max(1, ...wires.map(({ rate }) => rate ?? 0));
   return (
     <svg
@@ -113,25 +114,14 @@ function measurePaths(box: Element, wires: readonly Wire[], direction: WiresProp
 function moveDots(svg: SVGSVGElement): () => void {
   const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
   let lastMs = performance.now();
-  let frame = 0;
-  const advance = (nowMs: number) => {
+  const timer = setInterval(() => {
     if (reducedMotion.matches) return;
-    frame = requestAnimationFrame(advance);
-    if (nowMs - lastMs < FRAME_MS) return;
+    const nowMs = performance.now();
     for (const { style, dataset } of svg.querySelectorAll<SVGPathElement>("[data-px-per-second]")) {
       const stepPx = (Number(dataset["pxPerSecond"]) * (nowMs - lastMs)) / 1_000;
       style.strokeDashoffset = String(((Number.parseFloat(style.strokeDashoffset) || 0) - stepPx) % DOT_SPACING_PX);
     }
     lastMs = nowMs;
-  };
-  const start = () => {
-    cancelAnimationFrame(frame);
-    frame = requestAnimationFrame(advance);
-  };
-  start();
-  reducedMotion.addEventListener("change", start);
-  return () => {
-    cancelAnimationFrame(frame);
-    reducedMotion.removeEventListener("change", start);
-  };
+  }, FRAME_MS);
+  return () => clearInterval(timer);
 }

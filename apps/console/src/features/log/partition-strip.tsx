@@ -79,7 +79,8 @@ export function PartitionStrip(props: Props) {
     setTracing(!isTracing);
   };
   // Group labels and their connectors need room between the heading and the records.
-  const headingMargin = props.groups.groups.length > 0 ? "mb-2.5" : "-mb-5";
+  const hasGroups = props.groups.groups.length > 0;
+  const headingMargin = isNarrow ? hasGroups && "mb-3.5" : hasGroups ? "mb-2.5" : "-mb-5";
   const name = `partition ${partition}`;
   return (
     <div

@@ -1,7 +1,7 @@
 import { type RefObject, useEffect, useState } from "react";
 
 /** Whether an element is in or near the viewport of a visible tab. */
-export function useOnScreen(ref: RefObject<HTMLElement | null>): boolean {
+export function useOnScreen(ref: RefObject<Element | null>): boolean {
   const [intersects, setIntersects] = useState(false);
   const [isHidden, setHidden] = useState(document.hidden);
   useEffect(() => {

@@ -76,7 +76,11 @@ export const TimeChart = memo(function TimeChart<Name extends string>(props: Tim
     )
     .join("; ");
   return (
-    <section className="panel relative flex min-w-0 flex-col justify-between" data-testid={chart.testId} aria-label={chart.title}>
+    <section
+      className="panel relative flex min-w-0 flex-col justify-between"
+      data-testid={chart.testId}
+      aria-label={chart.title}
+    >
       <header className="flex min-h-10 flex-wrap items-center gap-x-3 gap-y-1 pt-2 pr-10 pl-4">
         <h2 className="panel-title">{chart.title}</h2>
         <ul className="flex flex-wrap gap-x-3">
@@ -154,7 +158,7 @@ function Plot<Name extends string>(props: TimeChartProps<Name>) {
           <g key={tick} transform={`translate(0 ${Math.round(y(tick)) + 0.5})`}>
             <path d={`M${left} 0H${right}`} stroke={tick === 0 ? "var(--line-strong)" : "var(--line)"} />
             <text x={left - 8} y={4} textAnchor="end">
-              {chart.seconds === true ? secondTickText(tick) : chart.format(tick)}
+              {chart.seconds === true ? secondTickText(tick) : chart.format(tick).replace(".0", "")}
             </text>
           </g>
         ))}
