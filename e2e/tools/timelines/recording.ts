@@ -1,14 +1,13 @@
 /** Selects one scenario's rows from a broker's `node` view, without the columns that no rule reads. */
 import {
+  clientErrorColumns,
   commitColumns,
   coordinatedColumns,
   type DeltaFrame,
   type GroupMemberInfo,
-  missingTopicColumns,
   partitionColumns,
   type Row,
   type SnapFrame,
-  writerColumns,
 } from "@vitrine/api";
 import { ownValue } from "@vitrine/core";
 import type { TimelineChange, TimelineHeader, TimelineMember } from "./timeline.ts";
@@ -42,16 +41,11 @@ export class Recording {
     const ms = frame.ts - this.#startMs;
     if (frame.t === "delta" && frame.gone?.includes(`coordinated/${this.#group}`))
       this.#add("group", [ms, "deleted", this.#group]);
-    const missing = this.#missingTopic;
-    if (frame.t === "delta" && missing !== undefined && frame.gone?.includes(`missing_topics/1/${missing}`))
-      this.#add("requested", [ms, "requested", missing, false]);
     for (const [table, ...row] of frame.rows) {
       if (table === "coordinated") this.#takeGroup(ms, row);
       else if (table === "commits") this.#takeCommits(ms, row);
       else if (table === "partitions") this.#takePartition(ms, row);
-      else if (table === "writers") this.#takeWriter(ms, row);
-      else if (table === "missing_topics" && missingTopicColumns.get(row, "topic") === missing)
-        this.#add("requested", [ms, "requested", missing, true]);
+      else if (table === "client_errors") this.#takeError(ms, row);
     }
   }
 
@@ -93,9 +87,12 @@ export class Recording {
     if (topic === this.#scenario.name) this.#add(`log/${p}`, [ms, "log", p, logStart, hw, lso]);
   }
 
-  #takeWriter(ms: number, row: Row): void {
-    const { topic, rejected, rejection } = writerColumns.fields(row);
-    if (topic === this.#scenario.name && rejected > 0) this.#add("rejected", [ms, "rejected", rejected, rejection]);
+  #takeError(ms: number, row: Row): void {
+    const { resource, request, error, count, repeats } = clientErrorColumns.fields(row);
+    if (request === "Produce" && resource === this.#scenario.name)
+      this.#add("rejected", [ms, "rejected", count, error]);
+    if (request === "Metadata" && resource === this.#missingTopic)
+      this.#add("requested", [ms, "requested", resource, repeats > 0]);
   }
 
   #add(key: string, change: TimelineChange): void {

@@ -2,17 +2,12 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
-import {
-  commitColumns,
-  coordinatedColumns,
-  type GroupMemberInfo,
-  missingTopicColumns,
-  writerColumns,
-} from "@vitrine/api";
+import { commitColumns, coordinatedColumns, type GroupMemberInfo } from "@vitrine/api";
 import type { CallResult } from "@vitrine/kafka-client/engine";
 import { buildBatch } from "@vitrine/protocol";
 import { type FetchRequest, newFetchResponse, newFetchResponsePartitionData } from "@vitrine/protocol/types";
 import { vi } from "vitest";
+import { errorCategory, ErrorCounts, type ErrorName } from "@vitrine/core";
 import { ProblemMonitor } from "../../../packages/monitoring/src/index.ts";
 import { LiveCluster } from "../../../packages/monitoring/src/live-state/index.ts";
 import { EMPTY_PIPELINE } from "../../../packages/monitoring/src/pipeline/pipeline-source.ts";
@@ -72,6 +67,10 @@ export class Replay implements Disposable {
   readonly #engine = new ReplayEngine();
   readonly #changes: readonly TimelineChange[];
   readonly #statePath: string | undefined;
+  readonly #errorCounts = new ErrorCounts();
+  #rejected = 0;
+  /** The missing topic whose metadata the client keeps requesting. */
+  #requested: string | null = null;
   #applied = 0;
 
   constructor(name: string, statePath?: string) {
@@ -95,6 +94,7 @@ export class Replay implements Disposable {
     vi.advanceTimersByTime(1_000);
     while ((this.#changes[this.#applied]?.[0] ?? Infinity) <= this.second * 1_000)
       this.#apply(this.#changes[this.#applied++]!);
+    if (this.#requested !== null) this.#countError("Metadata", "UNKNOWN_TOPIC_OR_PARTITION", this.#requested);
     this.live.second();
     await setImmediate();
     return true;
@@ -124,13 +124,14 @@ export class Replay implements Disposable {
       stateFile: this.#statePath === undefined ? undefined : { path: this.#statePath, onError },
     });
     live.problems = monitor;
+    live.clientErrors.sources.set("kafka", () => this.#errorCounts.report(Date.now()));
     live.watch({ kind: "groups" });
     live.groups.take(1, "coordinators", [0, 0]);
     return [live, monitor];
   }
 
   #apply(change: TimelineChange): void {
-    const { groups, partitions, tables } = this.live;
+    const { groups, partitions } = this.live;
     const { name: topic } = this.header;
     switch (change[1]) {
       case "group":
@@ -157,19 +158,17 @@ export class Replay implements Disposable {
         const rest = { leaderEpoch: 0, replicas: [], sizeBytes: 0, inMsgs: 0, inBytes: 0 };
         return partitions.setPositions(topic, partition, { logStart, highWatermark: end, lastStableOffset, ...rest });
       }
-      case "rejected": {
-        const writer = { id: "1/0", topic, client_id: "", user: "", rate: 0 };
-        return void tables.set(
-          "writers",
-          "1/0",
-          writerColumns.row({ ...writer, rejected: change[2], rejection: change[3] }),
-        );
-      }
-      case "requested": {
-        const row = missingTopicColumns.row({ id: "1/0", topic: change[2], client_id: "" });
-        return void (change[3] ? tables.set("missing_topics", "1/0", row) : tables.remove("missing_topics", "1/0"));
-      }
+      case "rejected":
+        for (; this.#rejected < change[2]; this.#rejected++) this.#countError("Produce", change[3] as ErrorName, topic);
+        return;
+      case "requested":
+        this.#requested = change[3] ? change[2] : null;
     }
+  }
+
+  #countError(request: string, error: ErrorName, resource: string): void {
+    const rest = { client_id: "", principal: "", host: "", message: "", category: errorCategory(error, false) };
+    this.#errorCounts.add({ ...rest, request, error, resource_type: "topic", resource }, Date.now());
   }
 }
 

@@ -2,6 +2,7 @@
  * What the server knows about services, connectors, SQL queries, Streams applications and queues. These types are
  * internal: no route returns them. Counters restart with their process, so they can decrease.
  */
+import type { ErrorCount } from "@vitrine/core";
 import type { QueueDetail } from "./rest/queues.ts";
 import type { StreamsSummary } from "./rest/streams.ts";
 
@@ -120,6 +121,8 @@ export interface ObservedQueue extends Observed {
 
 /** What a running service reports about its work. */
 export interface ServiceWork {
+  /** What its HTTP server has returned to clients. */
+  readonly errors?: readonly ErrorCount[];
   readonly connectors?: readonly ObservedConnector[];
   /** Absent until the catalog has loaded. */
   readonly sql?: {

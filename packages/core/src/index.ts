@@ -11,6 +11,8 @@ export * from "./contained-errors.ts";
 export { CSV_HEADER_LINE_MAX, CSV_SEPARATORS, csvTextCell } from "./csv.ts";
 export * from "./deadline-heap.ts";
 export { closest, editDistance } from "./did-you-mean.ts";
+export * from "./error-category.ts";
+export * from "./error-counts.ts";
 export * from "./error-message.ts";
 export * from "./errors.ts";
 export * from "./fault-rule.ts";

@@ -49,12 +49,6 @@ export interface FetcherReport {
   readonly isFetching: boolean;
 }
 
-/** A topic that does not exist, and the last client that requested it. */
-export interface MissingTopicReport {
-  readonly topic: string;
-  readonly clientId: string;
-}
-
 /** What one client has appended to the partitions of a topic that this node leads. */
 export interface WriterReport {
   /** Unique until the process restarts. */
@@ -65,9 +59,6 @@ export interface WriterReport {
   /** Empty for the cluster's own processes. */
   readonly user: string;
   readonly records: number;
-  /** The batches that were rejected as invalid or too large, and the last one's Kafka error. */
-  readonly rejected: number;
-  readonly rejection: string | null;
 }
 
 /** The active controller's view of another voter or observer. */

@@ -6,3 +6,8 @@ export function upperFirst(text: string): string {
 export function counted(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }
+
+/** A slice retains the whole string that it was cut from, and a client id may have 32 kB. */
+export function detachedPrefix(text: string, charsMax: number): string {
+  return text.slice(0, charsMax).split("").join("");
+}

@@ -8,15 +8,24 @@ const HEADER = "vitrine-actor";
 const SOFTWARE_CHARACTERS_MAX = 200;
 
 export function actorOf(request: FastifyRequest): Actor {
-  const { principal, headers, socket } = request;
+  const { principal, headers } = request;
   const forwarded = forwardedActor(request);
   if (forwarded !== null) return isNode(principal) ? forwarded : { ...forwarded, principal: principalText(principal) };
   return {
     principal: principalText(principal),
     via: isFromOwnPage(headers) ? "console" : "http",
-    address: socket.remoteAddress?.replace(/^::ffff:(?=\d+\.)/, "") ?? null,
+    address: addressOf(request),
     software: headers["user-agent"]?.slice(0, SOFTWARE_CHARACTERS_MAX) ?? null,
   };
+}
+
+export function addressOf({ socket }: FastifyRequest): string | null {
+  return socket?.remoteAddress?.replace(/^::ffff:(?=\d+\.)/, "") ?? null;
+}
+
+/** False for a request that has not been authenticated. */
+export function isForwarded(request: FastifyRequest): boolean {
+  return Boolean(request.identity) && forwardedActor(request) !== null;
 }
 
 /** For a request to another process on behalf of the actor. */

@@ -5,6 +5,7 @@ import { createSecureContext, type SecureContext, type TlsOptions } from "node:t
 import type { TlsSource } from "@vitrine/security/certificates";
 import { INTERNAL_SERVER_NAME } from "@vitrine/core";
 import Fastify, { type FastifyContextConfig, type FastifyHttpOptions, type FastifyInstance } from "fastify";
+import { countErrorResponses } from "./count-errors.ts";
 import { hideUrlToken } from "./credentials.ts";
 import type { HttpSecurity } from "./security.ts";
 import { guardTlsPort, HANDSHAKE_MS } from "./tls-port.ts";
@@ -78,6 +79,7 @@ export function createServer({
   });
   app.server.maxConnections = CONNECTIONS_MAX;
   app.removeAllContentTypeParsers();
+  countErrorResponses(app);
   const routes: RegisteredRoute[] = [];
   app.decorate("routes", routes);
   app.addHook("onRoute", (route) => {

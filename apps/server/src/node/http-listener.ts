@@ -87,12 +87,12 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
     clientMetrics: () => broker.clientMetrics(),
     writers: () => broker.observer.writers(),
     fetchers: () => broker.observer.fetchers(),
-    missingTopics: () => broker.observer.missingTopics(),
     compactions: () => broker.compactions(),
     producers: (topic, partition, limit) => broker.observer.producers(topic, partition, limit),
     ...(config.roles.broker ? { groups: broker.groups, repairs: broker.repairs } : {}),
   };
   live.setFeed(new BrokerPositionFeed(live, config.nodeId, positions));
+  live.clientErrors.sources.set("kafka", () => broker.traffic.errors.report(Date.now()));
   broker.observer.onDirty = () => live.markChanged();
   live.start();
   const auth = { user: `node-${config.nodeId}`, secret: parts.secret };

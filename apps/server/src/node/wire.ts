@@ -269,6 +269,7 @@ async function openListeners(
           listener: "client",
           handler: hold ? new HeldRequests(broker, hold, saslListeners) : broker,
           admission: broker.connections,
+          errorCounts: broker.traffic.errors,
         })
       : null;
     if (client) opened.push(client);

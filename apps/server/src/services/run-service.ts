@@ -57,7 +57,7 @@ export function runService(
   };
   const sendReport = () => {
     try {
-      send({ type: "report", work: report() });
+      send({ type: "report", work: { ...report(), errors: app?.errorCounts.report(Date.now()) ?? [] } });
     } catch (error) {
       // Monitoring must not stop the work.
       process.stderr.write(`cannot report the service's state: ${String(error)}\n`);

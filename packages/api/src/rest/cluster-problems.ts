@@ -25,6 +25,7 @@ const ProblemKind = Type.Enum([
   "group-falling-behind",
   "topic-missing",
   "records-rejected",
+  "requests-rejected",
   "producers-forgotten",
   "records-lost",
   "records-expiring",

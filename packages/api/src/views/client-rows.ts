@@ -1,4 +1,5 @@
 /** Rows of the view `clients`, and the producers in the `info` of `partition:NAME/N`. */
+import type { ErrorCount } from "@vitrine/core";
 import { columns } from "./columns.ts";
 
 /** A row of `clients`: one connection to the client listener of a broker. */
@@ -45,6 +46,40 @@ export const clientColumns = columns<ClientFields>()([
   "principal",
   "refusal",
 ]);
+
+/** A row of `client-errors`: how often one server has returned one error to a client, for one request and resource. */
+export interface ClientErrorFields extends Omit<ErrorCount, "serial"> {
+  /** `broker/via/serial/resource_type/resource`. */
+  readonly id: string;
+  /** Null for a gateway and its services. */
+  readonly broker: number | null;
+  readonly via: "kafka" | "http" | "schema_registry" | "connect" | "ksql";
+}
+
+export const clientErrorColumns = columns<ClientErrorFields>()([
+  "id",
+  "broker",
+  "via",
+  "client_id",
+  "principal",
+  "host",
+  "request",
+  "error",
+  "category",
+  "resource_type",
+  "resource",
+  "message",
+  "count",
+  "last_ts",
+  "series_ts",
+  "repeats",
+]);
+
+/** The resource in the key of a `client-errors` row, as ACLs name it. Null for the cluster. */
+export function resourceOfError(id: string): readonly ["topic" | "group" | "transaction" | "subject", string] | null {
+  const [type, ...name] = id.split("/").slice(3) as [ErrorCount["resource_type"], ...string[]];
+  return type === "cluster" ? null : [type === "queue" ? "group" : type, name.join("/")];
+}
 
 /** A row of `client-metrics:ID`: a metric that a client with this id pushed to a broker (KIP-714). */
 export interface ClientMetricFields {

@@ -262,6 +262,7 @@ export function eventConcerns(view: ViewSpec, e: LiveEvent): boolean {
     case "clusters":
     case "metrics":
     case "clients":
+    case "client-errors":
     case "transactions":
     case "client-metrics":
       return false;

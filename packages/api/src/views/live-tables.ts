@@ -15,7 +15,7 @@ export type TableName =
   | "writers"
   | "fetchers"
   | "last_writes"
-  | "missing_topics"
+  | "client_errors"
   | "transactions"
   | "client_metrics"
   | "compactions"

@@ -84,20 +84,9 @@ export interface WriterFields {
   readonly user: string;
   /** Records per second. */
   readonly rate: number | null;
-  /** The batches that the leader rejected as invalid or too large, and the last one's Kafka error. */
-  readonly rejected: number;
-  readonly rejection: string | null;
 }
 
-export const writerColumns = columns<WriterFields>()([
-  "id",
-  "topic",
-  "client_id",
-  "user",
-  "rate",
-  "rejected",
-  "rejection",
-]);
+export const writerColumns = columns<WriterFields>()(["id", "topic", "client_id", "user", "rate"]);
 
 /** When a leader last appended to a topic. */
 export interface LastWriteFields {
@@ -109,16 +98,6 @@ export interface LastWriteFields {
 }
 
 export const lastWriteColumns = columns<LastWriteFields>()(["id", "topic", "topic_id", "ts"]);
-
-/** A topic that does not exist, and that a client has requested from one broker in the last seconds. */
-export interface MissingTopicFields {
-  /** `broker/topic`. */
-  readonly id: string;
-  readonly topic: string;
-  readonly client_id: string;
-}
-
-export const missingTopicColumns = columns<MissingTopicFields>()(["id", "topic", "client_id"]);
 
 /** One connection's fetches of a topic from one broker. Brokers of release 0.3.0 report none. */
 export interface FetcherFields {

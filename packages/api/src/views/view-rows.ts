@@ -1,5 +1,5 @@
 import { columns, type Row } from "./columns.ts";
-import { clientColumns, clientMetricColumns, producerColumns } from "./client-rows.ts";
+import { clientColumns, clientErrorColumns, clientMetricColumns, producerColumns } from "./client-rows.ts";
 import { groupColumns, groupPartitionColumns } from "./group-rows.ts";
 import { commitColumns, commitKey } from "./node-rows.ts";
 import { transactionColumns } from "./transaction-rows.ts";
@@ -143,6 +143,8 @@ export function viewCols(view: ViewSpec): readonly string[] {
       return groupColumns.cols;
     case "group":
       return groupPartitionColumns.cols;
+    case "client-errors":
+      return clientErrorColumns.cols;
     case "clients":
       return clientColumns.cols;
     case "transactions":

@@ -17,6 +17,7 @@ export type ViewSpec =
   | { readonly kind: "groups" }
   | { readonly kind: "group"; readonly group: string }
   | { readonly kind: "clients" }
+  | { readonly kind: "client-errors" }
   | { readonly kind: "transactions" }
   /** No rows: `info` is a ProblemList. */
   | { readonly kind: "problems" }
@@ -38,6 +39,7 @@ export function parseView(name: string): ViewSpec | null {
     case "quorum":
     case "groups":
     case "clients":
+    case "client-errors":
     case "transactions":
     case "problems":
     case "node":

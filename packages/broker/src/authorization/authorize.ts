@@ -1,8 +1,9 @@
 /** Applies a request's rule around the code that serves it. */
-import { apiName } from "@vitrine/protocol/types";
+import { ApiKey, apiName, newProduceResponse } from "@vitrine/protocol/types";
 import type { Runtime } from "../runtime/runtime.ts";
 import type { RuleContext } from "./rule.ts";
 import { RULES } from "./rules.ts";
+import { noteUnsentResponse } from "../observability/response-errors.ts";
 
 type Respond = (body: object | null | "close") => void;
 
@@ -30,6 +31,8 @@ export function serveAuthorized(
   if (ruling === "close") return respond(ruling);
   if ("rejection" in ruling) return respond(ruling.rejection);
   serve(ruling.permitted ?? body, (response) => {
+    if (apiKey === ApiKey.Produce && response === null)
+      contained(() => noteUnsentResponse(body as object, ruling.amend(newProduceResponse())));
     // A producer with acks=0 can learn of a denial only by losing its connection.
     if (response === null) respond(context.listener === "client" ? "close" : null);
     else respond(response === "close" ? response : contained(() => ruling.amend(response)));

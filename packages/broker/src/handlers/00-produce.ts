@@ -48,6 +48,7 @@ import { writeErrorOf } from "../transactions/write-errors.ts";
 import type { SampledWrite } from "../write-stages/write-stages.ts";
 import { nodeEndpointsOf } from "./leader-hint.ts";
 import { versionOf } from "./request-version.ts";
+import { noteUnsentResponse } from "../observability/response-errors.ts";
 
 interface PartitionResult {
   readonly topic: string;
@@ -136,7 +137,6 @@ export const produce: Handler = (parts, request, from, reply) => {
               const isOversized = error === "MESSAGE_TOO_LARGE" || error === "RECORD_LIST_TOO_LARGE";
               const batch = isOversized ? "an oversized batch" : "an invalid batch";
               from.recordRejection?.(`sent ${batch} to ${partition.label}: ${message}`);
-              parts.traffic.writers.addRejection(partition.topicName, clientId, user, error, parts.runtime.nowMs);
             }
             reject(appended);
             return;
@@ -189,6 +189,7 @@ function respondWhenDurable(
   if (acks === 0) {
     // acks=0 has no response. As in Kafka, a failure closes the connection, so that the client refreshes its metadata.
     const failed = results.some(({ data }) => data.errorCode !== 0);
+    if (failed) noteUnsentResponse(request.body as object, buildResponse(parts, results, from.listenerName));
     reply(failed && from.listener === "client" ? "close" : null);
     return;
   }

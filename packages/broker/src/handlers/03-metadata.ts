@@ -74,8 +74,6 @@ export const metadata: Handler = (parts, request, from, reply) => {
   };
   const mayCreate = body.allowAutoTopicCreation && parts.runtime.settings.autoCreateTopics;
   const creatable = missing.filter((name) => !isInternalTopic(name));
-  if (!mayCreate && from.listener === "client")
-    for (const name of creatable) parts.traffic.missingTopics.add(name, request.clientId ?? "", parts.runtime.nowMs);
   if (!mayCreate || creatable.length === 0) respond();
   else createThen(parts, creatable, errors, { principal: from.principal, actor: actorOf(request, from) }, respond);
 };

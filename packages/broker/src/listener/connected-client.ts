@@ -2,7 +2,14 @@
  * Connected clients, for the console and metrics. Filled from request headers and ApiVersions; every field is bounded.
  */
 import type { Socket } from "node:net";
-import { ANONYMOUS, principalText, type ConnectedClient } from "@vitrine/core";
+import {
+  ANONYMOUS,
+  CONNECTION_CLOSED,
+  NO_RESOURCE,
+  principalText,
+  type ConnectedClient,
+  type ReturnedError,
+} from "@vitrine/core";
 
 const TEXT_MAX = 256;
 /** Maximum number of rejected clients that stay listed after they disconnect. The oldest is evicted. */
@@ -51,6 +58,20 @@ export function rejectedConnection(connectionId: string, remote: string, reason:
     refusal: reason,
     refusals: 1,
     closedMs: nowMs,
+  };
+}
+
+export function closingError({ clientId, principal, remote, lastApi, refusal }: ConnectedClient): ReturnedError {
+  return {
+    ...NO_RESOURCE,
+    client_id: clientId ?? "",
+    principal,
+    host: hostOf(remote),
+    // An oversized or malformed frame is not decoded, so the last API may be that of an earlier request.
+    request: lastApi !== null && refusal?.includes(lastApi) ? lastApi : "a connection",
+    error: refusal?.startsWith("failed to authenticate") ? "SASL_AUTHENTICATION_FAILED" : CONNECTION_CLOSED,
+    category: "failure",
+    message: `The client ${refusal}`,
   };
 }
 

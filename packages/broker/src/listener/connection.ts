@@ -24,6 +24,8 @@ export interface ConnectionSettings extends DispatchSettings {
   readonly shouldPauseProduce: () => boolean;
   /** Schedules another run of a connection that is blocked by shouldPauseProduce. */
   readonly retryLater: (connection: Connection) => void;
+  /** The connection is about to be closed, for the reason in `refusal`. */
+  readonly onRejected: (client: ConnectedClient) => void;
   readonly onClosed: (connection: Connection) => void;
 }
 
@@ -270,6 +272,7 @@ export class Connection implements Receiver {
   /** Closes the connection and records the reason for the console. */
   #reject(reason: string, level: "info" | "warn" = "warn"): void {
     this.#client.recordRejection(reason);
+    if (!this.#ending) this.#settings.onRejected(this.describe());
     this.#end(reason, level);
   }
 
@@ -279,6 +282,7 @@ export class Connection implements Receiver {
     if (delayMs === 0 && respond === undefined) return this.#reject(reason);
     this.#ending = true;
     this.#client.recordRejection(reason);
+    this.#settings.onRejected(this.describe());
     this.#logger("warn", `was disconnected: it ${reason}`);
     setTimeout(() => {
       respond?.();

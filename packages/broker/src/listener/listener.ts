@@ -1,10 +1,10 @@
-import { canonicalAddress, type ConnectedClient, type Logger } from "@vitrine/core";
+import { canonicalAddress, type ConnectedClient, type ErrorCounts, type Logger } from "@vitrine/core";
 import { once } from "node:events";
 import { createServer, type AddressInfo, type Socket } from "node:net";
 import type { FrameMemory } from "@vitrine/kafka-connections";
 import { ApiKey, CLIENT_ADVERTISED, PEER_ADVERTISED, type Advertised } from "@vitrine/protocol/types";
 import { AcceptQueue } from "./accept-queue.ts";
-import { hostOf, RejectedClients, rejectedConnection, remoteOf } from "./connected-client.ts";
+import { closingError, hostOf, RejectedClients, rejectedConnection, remoteOf } from "./connected-client.ts";
 import { Connection, type ConnectionSettings } from "./connection.ts";
 import { SharedReadBuffer } from "./shared-read-buffer.ts";
 import { IncomingRequests } from "./incoming-requests.ts";
@@ -34,6 +34,8 @@ export interface ListenerOptions extends ListenerAddress {
   /** The cluster secret, required for a peer listener without `security`. */
   readonly secret?: string;
   readonly logger?: Logger;
+  /** Counts the connections that are rejected. The handler counts the errors in its responses. */
+  readonly errorCounts?: ErrorCounts;
   readonly limits?: Partial<ListenerLimits>;
   /** Allocates the log's memory. Produce requests are read into it, which saves a copy of their batches. */
   readonly allocate?: (sizeBytes: number) => Uint8Array;
@@ -129,6 +131,7 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
       isOutputHigh = outputBytes() > limits.outputTotalBytesMax;
       return isOutputHigh;
     },
+    onRejected: (client) => options.errorCounts?.add(closingError(client), Date.now()),
     onClosed: (connection) => {
       connections.delete(connection);
       waiting.delete(connection);
@@ -138,7 +141,9 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
   };
   const nextId = () => `${listener}-${(lastId += 1)}`;
   const recordRejected = (remote: string, reason: string) => {
-    rejected.add(rejectedConnection(nextId(), remote, reason));
+    const client = rejectedConnection(nextId(), remote, reason);
+    rejected.add(client);
+    settings.onRejected(client);
     logger("info", `the ${listener} at ${remote} was disconnected: it ${reason}`);
   };
   const accept = (transport: Socket) => {

@@ -9,7 +9,6 @@ import type {
   ProducerReport,
   QuorumReport,
   FetcherReport,
-  MissingTopicReport,
   WriterReport,
 } from "@vitrine/core";
 import type { LogKey } from "@vitrine/storage/log";
@@ -113,10 +112,6 @@ export class Observer {
   fetchers(): readonly FetcherReport[] {
     const topics: ReadonlyMap<string, unknown> = this.#parts.image().topicsById;
     return this.#parts.traffic.fetchers.report(this.#now(), (id) => topics.has(id));
-  }
-
-  missingTopics(): readonly MissingTopicReport[] {
-    return this.#parts.traffic.missingTopics.report(this.#now());
   }
 
   quorum(): QuorumReport {

@@ -1,5 +1,5 @@
 /** Counts the records that each client appends to each topic, for the data-flow graph (FW1 to FW3 in monitoring). */
-import type { WriterReport } from "@vitrine/core";
+import { detachedPrefix, type WriterReport } from "@vitrine/core";
 
 export const WRITERS_MAX = 5_000;
 /** Keeps the short-lived clients of one topic from using all entries. */
@@ -11,8 +11,6 @@ const CROWDED_IDLE_MS = 10_000;
 
 interface Writer extends WriterReport {
   records: number;
-  rejected: number;
-  rejection: string | null;
   lastWriteMs: number;
 }
 
@@ -33,13 +31,6 @@ export class TopicWriters {
   add(topic: string, clientId: string, user: string, records: number, nowMs: number): void {
     const writer = this.#writerOf(topic, clientId.slice(0, NAME_CHARS_MAX), user.slice(0, NAME_CHARS_MAX));
     writer.records += records;
-    writer.lastWriteMs = nowMs;
-  }
-
-  addRejection(topic: string, clientId: string, user: string, error: string, nowMs: number): void {
-    const writer = this.#writerOf(topic, clientId.slice(0, NAME_CHARS_MAX), user.slice(0, NAME_CHARS_MAX));
-    writer.rejected++;
-    writer.rejection = error;
     writer.lastWriteMs = nowMs;
   }
 
@@ -80,8 +71,8 @@ export class TopicWriters {
     const isFull = this.#count >= WRITERS_MAX;
     this.#wasFull ||= isFull;
     if (isFull || entry.count >= WRITERS_PER_TOPIC_MAX) return (entry.overflow ??= this.#create(topic, null, ""));
-    const storedId = copyOf(clientId);
-    const writer = this.#create(topic, storedId, copyOf(user));
+    const storedId = detachedPrefix(clientId, NAME_CHARS_MAX);
+    const writer = this.#create(topic, storedId, detachedPrefix(user, NAME_CHARS_MAX));
     entry.byClientId.set(storedId, writers?.concat(writer) ?? [writer]);
     entry.count++;
     this.#count++;
@@ -89,11 +80,6 @@ export class TopicWriters {
   }
 
   #create(topic: string, clientId: string | null, user: string): Writer {
-    return { id: this.#nextId++, topic, clientId, user, records: 0, rejected: 0, rejection: null, lastWriteMs: 0 };
+    return { id: this.#nextId++, topic, clientId, user, records: 0, lastWriteMs: 0 };
   }
-}
-
-/** A slice retains the whole string that it was cut from, and a client id may have 32 kB. */
-function copyOf(text: string): string {
-  return text.split("").join("");
 }

@@ -1,6 +1,6 @@
 /** Monotonic counters of incoming and outgoing traffic, for the console's rates and for the metrics. */
+import { ErrorCounts } from "@vitrine/core";
 import type { LogKey } from "@vitrine/storage/log";
-import { MissingTopics } from "./missing-topics.ts";
 import { TopicFetchers } from "./topic-fetchers.ts";
 import { TopicWriters } from "./topic-writers.ts";
 
@@ -23,7 +23,7 @@ export class Traffic {
   readonly byApi = new Map<number, number>();
   readonly writers = new TopicWriters();
   readonly fetchers = new TopicFetchers();
-  readonly missingTopics = new MissingTopics();
+  readonly errors = new ErrorCounts();
   readonly #byPartition = new Map<LogKey, Counters>();
 
   request(apiKey: number): void {

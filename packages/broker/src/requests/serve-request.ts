@@ -9,15 +9,16 @@ import { unwrapForwarded } from "./forwarding.ts";
 import type { ApiRequest, Reply, RequestContext } from "../ports.ts";
 import { isMetered, metered } from "../quotas/request-meter.ts";
 import type { BrokerParts, Handler } from "./request.ts";
+import { countErrors } from "./count-errors.ts";
 
 /** Counts a request, dispatches it to its handler, and charges its quotas. Runs within a turn. */
 export function serveRequest(parts: BrokerParts, sent: ApiRequest, via: RequestContext, given: Reply): void {
   // A peer names the principals of its requests, so it must itself be a node (BA11).
   if (parts.access.isEnabled && via.listener === "peer" && !isNode(via.principal) && sent.apiKey !== ApiKey.ApiVersions)
-    return containedReply(parts, sent, given)("close");
+    return containedReply(parts, sent, via, given)("close");
   const [request, from] = unwrapForwarded(sent, via);
   parts.traffic.request(request.apiKey);
-  const reply = containedReply(parts, request, given);
+  const reply = containedReply(parts, request, from, given);
   const handler = HANDLERS.get(request.apiKey);
   if (!handler) {
     reply("close");
@@ -33,12 +34,14 @@ export function serveRequest(parts: BrokerParts, sent: ApiRequest, via: RequestC
 }
 
 /** Wraps a reply, so that an error while writing the response closes the connection but does not end the turn (B55). */
-function containedReply({ runtime }: BrokerParts, { apiKey }: ApiRequest, given: Reply): Reply {
+function containedReply(parts: BrokerParts, request: ApiRequest, from: RequestContext, given: Reply): Reply {
+  const { runtime } = parts;
   return (body, muteMs) => {
     try {
       given(body, muteMs);
+      if (body !== null) countErrors(parts, request, from, body);
     } catch (error) {
-      const what = `the ${apiName(apiKey)} response`;
+      const what = `the ${apiName(request.apiKey)} response`;
       runtime.errors.take("answer", what, error);
       runtime.errors.run("answer", what, () => given("close"));
     }

@@ -21,6 +21,7 @@ const PROCESS_VIEWS: ReadonlySet<ViewSpec["kind"]> = new Set([
   "problems",
   "quorum",
   "clients",
+  "client-errors",
   "client-metrics",
   "node",
 ]);

@@ -4,6 +4,7 @@
  */
 import type { ServedCluster } from "@vitrine/api";
 import type { FastifyInstance, FastifyRequest } from "fastify";
+import { markCounted } from "@vitrine/http-server";
 import { readClusterPath } from "./cluster-path.ts";
 
 /** The clusters that share one server. */
@@ -33,6 +34,7 @@ export function dispatchToClusters(app: FastifyInstance, clusters: ServedCluster
       return;
     }
     dispatched.add(request);
+    markCounted(request);
     reply.hijack();
     request.raw.url = path.rest;
     instance.routing(request.raw, reply.raw);

@@ -7,6 +7,7 @@ import type { Problem } from "@vitrine/api";
 import { closest, type ContainedErrors } from "@vitrine/core";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { expectedProblem, ProblemError } from "@vitrine/operations";
+import { countRejection } from "@vitrine/http-server";
 import { revocationProblem } from "../access/revocation.ts";
 import { pathHint } from "./path-hint.ts";
 import { toProblem } from "./to-problem.ts";
@@ -22,6 +23,7 @@ export function sendProblem(
   problem: Problem,
   headers: Readonly<Record<string, string>> = {},
 ): FastifyReply {
+  countRejection(reply.request, problem);
   if (isTransient(problem) && isEventSource(reply.request)) return sendErrorEvent(reply, problem);
   if (RETRY_AFTER.has(problem.status) && !reply.hasHeader("retry-after")) reply.header("retry-after", "1");
   if (problem.status === 401 && !reply.hasHeader("www-authenticate"))

@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { FaultRequestName } from "@vitrine/api";
 import type { FaultPoint, FaultSubject, InjectedFault } from "@vitrine/core";
-import { routeName } from "@vitrine/http-server";
+import { countRejection, routeName } from "@vitrine/http-server";
 import { throwProblem } from "@vitrine/operations";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { problemText } from "../errors/error-reply.ts";
@@ -137,6 +137,7 @@ function interceptResponse(reply: FastifyReply, fault: InjectedFault): void {
     const problem = injectedProblem(rule);
     for (const name of raw.getHeaderNames()) raw.removeHeader(name);
     raw.writeHead(problem.status, { ...headers, "content-type": "application/problem+json" });
+    countRejection(reply.request, problem);
     raw.end(problemText(problem, reply.request.id));
   };
   let hasEnded = false;

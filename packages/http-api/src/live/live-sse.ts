@@ -46,7 +46,7 @@ const LiveQuery = Type.Object({
     Type.Array(Type.String(), {
       description:
         "clusters, cluster, metrics, events, topics, topic:NAME, topic:*, partition:NAME/N, quorum, groups, " +
-        "group:ID, clients, client-metrics:ID, transactions, problems; may be repeated",
+        "group:ID, clients, client-errors, client-metrics:ID, transactions, problems; may be repeated",
     }),
   ),
   hz: Type.Optional(Type.Number({ description: "requested frames per second" })),

@@ -8,6 +8,7 @@ import { everySecond } from "@vitrine/monitoring/live-state";
 // Imported for the `hide` field that it adds to a route's schema.
 import type {} from "@fastify/swagger";
 import type { FastifyInstance, FastifyRequest } from "fastify";
+import { errorCounterOf } from "@vitrine/http-server";
 import { actorOf } from "../access/caller.ts";
 import { SharedLimit } from "../access/shared-limit.ts";
 import { sendProblem } from "../errors/error-reply.ts";
@@ -103,6 +104,7 @@ export function serveSessions(
       subscriptions,
       timing,
       faults: isExempt(request) ? null : context.faults,
+      countError: errorCounterOf(request),
       gate,
       closed,
       engine,

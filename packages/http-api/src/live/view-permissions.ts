@@ -22,6 +22,7 @@ function aclDenial(identity: Identity, view: ViewSpec): Problem | null {
     case "metrics":
     case "quorum":
     case "clients":
+    case "client-errors":
     case "client-metrics":
     case "node":
       return denialOf(identity, "DESCRIBE", "CLUSTER", CLUSTER_RESOURCE);

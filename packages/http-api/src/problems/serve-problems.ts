@@ -37,6 +37,12 @@ export function serveProblems(
   const ofRequest = (request: FastifyRequest) => monitorOf(sourceOf(request), request);
   // Only regular polls can tell one slow read from a component that is unreachable (PL2).
   if (monitorOf(shared)) context.pipeline.startPolling();
+  if (shared instanceof LiveCluster) {
+    const { sources } = shared.clientErrors;
+    sources.set("http", () => app.errorCounts.report(Date.now()));
+    for (const name of ["schema_registry", "connect", "ksql"] as const)
+      sources.set(name, () => context.pipeline.errorsOf(name));
+  }
   problemRoutes(app, ofRequest);
   if (context.role === "gateway")
     context.callerMetrics.push(async (request) => {

@@ -10,6 +10,7 @@ import type { Envelope } from "../body/envelope.ts";
 import { type CallerIdentity, recordCheck } from "@vitrine/kafka-client";
 import type { Acks, Failure, NewRecord, ProduceOutcome, Producer } from "@vitrine/kafka-client";
 import { ProblemError, problemOf } from "@vitrine/operations";
+import { countError } from "@vitrine/http-server";
 import { rejectParameter } from "../http/query.ts";
 import type { TombstonePlan } from "../tombstones/tombstone-plan.ts";
 import { partitionFor, withDelay } from "./write-options.ts";
@@ -73,6 +74,7 @@ export async function produceBatches(
   if (isRepeat) reply.header("idempotent-replayed", "true");
   if (offsets.length > 1) offsets.sort((a, b) => a.partition - b.partition);
   if (failures.length > 0) {
+    for (const failure of failures) countError(reply.request, failure);
     reply.code(207);
     return { topic: topic.name, offsets, errors: failures, warning };
   }

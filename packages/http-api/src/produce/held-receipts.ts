@@ -1,6 +1,7 @@
 /** Passes receipts on, and starts the response or stops the upload if its status is due before the body ends. */
-import type { IncomingMessage } from "node:http";
 import type { Problem } from "@vitrine/api";
+import type { FastifyRequest } from "fastify";
+import { countError } from "@vitrine/http-server";
 import { rejectBody } from "../body/read-body.ts";
 import { ReceiptSummary } from "./receipt-summary.ts";
 import type { RecordMetadata } from "./receipts.ts";
@@ -18,11 +19,11 @@ export class HeldReceipts implements StreamReceipts {
   /** The receipts for an error response. */
   readonly summary = new ReceiptSummary();
   state: "held" | "live" | "stopped" = "held";
-  readonly #body: IncomingMessage;
+  readonly #request: FastifyRequest;
   readonly #output: Output;
 
-  constructor(body: IncomingMessage, output: Output) {
-    this.#body = body;
+  constructor(request: FastifyRequest, output: Output) {
+    this.#request = request;
     this.#output = output;
   }
 
@@ -34,6 +35,7 @@ export class HeldReceipts implements StreamReceipts {
 
   rejected(n: number, problem: Problem): void {
     this.status.rejected(problem);
+    countError(this.#request, problem);
     if (this.state !== "live") this.summary.rejected(n, problem);
     this.#output.rejected(n, problem);
   }
@@ -54,6 +56,6 @@ export class HeldReceipts implements StreamReceipts {
     const problem = this.status.problem(null);
     this.state = problem === null ? "live" : "stopped";
     if (problem === null) this.#output.start?.();
-    else rejectBody(this.#body, problem);
+    else rejectBody(this.#request.raw, problem);
   }
 }

@@ -6,7 +6,7 @@
  * rules for the status.
  */
 import type { IncomingMessage } from "node:http";
-import { discardRest } from "@vitrine/http-server";
+import { countRejection, discardRest } from "@vitrine/http-server";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Problem } from "@vitrine/api";
 import type { RequestContext } from "../options.ts";
@@ -29,7 +29,7 @@ export async function produceStream<Piece>(
   const { prefer } = request.headers;
   const isMinimal = prefer !== undefined && /(?:^|[,;\s])return=minimal/.test(String(prefer));
   const output = isMinimal ? new Totals() : new ReceiptLines(() => startReply(reply), context.limits.streamUnreadBytes);
-  const held = new HeldReceipts(request.raw, output);
+  const held = new HeldReceipts(request, output);
   const run = new StreamRun(context, producer, write, held);
   const hasLength = request.headers["content-length"] !== undefined;
   const timer = setInterval(() => {
@@ -42,6 +42,7 @@ export async function produceStream<Piece>(
   const { taken } = held.status;
   const hint = write.source.splitter.warning ?? undefined;
   const problem = held.status.problem(streamError);
+  if (problem !== null) countRejection(request, problem);
   if (output instanceof Totals) return sendTotals(reply, { topic: write.topic.name, hint, problem }, run, output);
   if (problem !== null && held.state !== "live") {
     // `lingerBeforeClose` discards the body of a connection that closes.

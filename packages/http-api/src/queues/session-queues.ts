@@ -56,7 +56,7 @@ export class SessionQueues {
     const ended = new AbortController();
     this.#receives.set(frame.id, { frame, ended });
     void this.#receive(frame, ended.signal)
-      .catch((error: unknown) => this.#connection.error(frame.id, toProblem(error)))
+      .catch((error: unknown) => this.#connection.error(frame.id, toProblem(error), frame))
       .finally(() => {
         this.#receives.delete(frame.id);
         release();
@@ -68,7 +68,8 @@ export class SessionQueues {
     this.#receives.get(id)?.ended.abort();
   }
 
-  acknowledge({ id, queue, acknowledgements }: AcknowledgeFrame): void {
+  acknowledge(frame: AcknowledgeFrame): void {
+    const { id, queue, acknowledgements } = frame;
     const { engine } = this.#host;
     if (engine.isReadOnly === true) throwProblem(readOnlyProblem("acknowledging jobs"));
     const misplaced = misplacedOption(acknowledgements);
@@ -81,7 +82,7 @@ export class SessionQueues {
     void requireCaughtUp(engine)
       .then(() => this.#host.services().queues.acknowledge(queue, acknowledgements))
       .then((results) => this.#connection.sendJson({ t: "acknowledged", id, results }))
-      .catch((error: unknown) => this.#connection.error(id, toProblem(error)))
+      .catch((error: unknown) => this.#connection.error(id, toProblem(error), frame))
       .finally(() => {
         this.#acknowledgeIds.delete(id);
         this.#acknowledgements -= acknowledgements.length;

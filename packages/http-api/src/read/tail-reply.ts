@@ -21,6 +21,7 @@ import { encodeCompactCursor } from "./compact-cursor.ts";
 import { type ReadOptions, type ReadQuery, TOO_LONG_ID } from "./read-options.ts";
 import type { LogRecord, TailEvent } from "@vitrine/kafka-client";
 import { problemOf } from "@vitrine/operations";
+import { countError } from "@vitrine/http-server";
 import { errorLine, StreamReply } from "../http/stream-reply.ts";
 
 interface TailRequest {
@@ -63,7 +64,11 @@ export async function followTail(context: RequestContext, reply: FastifyReply, r
   const out = new StreamReply(read.request, reply, isSse ? read.type : linesType);
   const encoding = isSse ? startSse(out, read, tail) : (isBare ? startValues : startNdjson)(out, read);
   const decoder = format === "schema" ? new RecordDecoder(context, topic, { serdes }) : null;
-  return new StreamPump(tail, out, { decoder, ...encoding }).run();
+  const encode: Encoding["encode"] = (event) => {
+    if (event.type === "error") countError(read.request, problemOf(event.failure));
+    return encoding.encode(event);
+  };
+  return new StreamPump(tail, out, { decoder, ...encoding, encode }).run();
 }
 
 /** Server-sent events: `records` or unnamed ones, with the whole cursor as id, `gap`, `caught_up`, `error`. */

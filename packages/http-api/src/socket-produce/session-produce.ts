@@ -78,10 +78,11 @@ export class SessionProduce {
     try {
       const { topic, results, sends } = await this.#inOrder(name, () => this.#start(pending));
       await Promise.all(sends);
+      for (const { problem } of results) if (problem) this.#connection.countError(problem, pending.frame);
       const layout = { partitions: topic.partitions.length, keyless_partition: randomPartition(topic) };
       this.#connection.sendJson({ t: "produced", id, results, ...layout });
     } catch (error) {
-      this.#connection.error(id, toProblem(error));
+      this.#connection.error(id, toProblem(error), pending.frame);
     } finally {
       this.#ids.delete(id);
       pendingBytes -= bytes;

@@ -3,6 +3,7 @@
  * ends only that subscription.
  */
 import {
+  type ClientFrame,
   type AckFrame,
   CLOSE,
   type CreditFrame,
@@ -56,7 +57,10 @@ export interface SessionConnection {
   /** Sends two messages with one write. */
   sendBoth(first: string, second: string): void;
   sendJson(frame: unknown): void;
-  error(id: SubId | undefined, problem: Problem): void;
+  /** `frame` is the request that failed, for the error counts. */
+  error(id: SubId | undefined, problem: Problem, frame?: ClientFrame): void;
+  /** For an error that is part of another frame. */
+  countError(problem: Problem, frame: ClientFrame): void;
   close(code: number, reason: string): void;
 }
 
@@ -183,8 +187,9 @@ export class SessionSubscriptions {
   }
 
   #ended(id: SubId, problem: Problem): void {
+    const frame = this.#subs.get(id)?.frame;
     this.#subs.delete(id);
-    this.#connection.error(id, problem);
+    this.#connection.error(id, problem, frame);
   }
 
   /** Without an id, this applies to all views. */

@@ -5,8 +5,8 @@
  */
 import { randomUUID } from "node:crypto";
 import { type ClientFrame, CLOSE, type Problem, type SubId, WS_LIMITS } from "@vitrine/api";
-import { type FaultPoint, type FaultRule, unreachable } from "@vitrine/core";
-import type { Identity } from "@vitrine/http-server";
+import { CONNECTION_CLOSED, type FaultPoint, type FaultRule, unreachable } from "@vitrine/core";
+import type { ErrorCounter, Identity } from "@vitrine/http-server";
 import { throwProblem } from "@vitrine/operations";
 import { toProblem } from "../errors/to-problem.ts";
 import { FrameFaults } from "../faults/frame-faults.ts";
@@ -28,6 +28,7 @@ export interface SessionHost extends SubscriptionHost, AccessHost, QueueHost, Pr
   readonly timing: SessionTiming;
   /** null if fault rules do not apply to this connection. */
   readonly faults: FaultPoint | null;
+  readonly countError: ErrorCounter;
   closed(session: Session): void;
 }
 
@@ -53,6 +54,12 @@ const UNCOUNTED_FRAMES: ReadonlySet<unknown> = new Set([
   "receive",
   "cancel",
   "acknowledge",
+]);
+
+const VIOLATIONS = new Map<number, string>([
+  [CLOSE.malformed, "The client sent a malformed message"],
+  [CLOSE.duplicateId, "The client reused an id"],
+  [CLOSE.tooMany, "The client sent too many messages, or did not read the responses"],
 ]);
 
 const FEATURES = "views records credits seek sample filter preview groups queues produce heartbeat".split(" ");
@@ -124,6 +131,8 @@ export class Session implements SessionConnection {
 
   close(code: number, reason: string): void {
     if (this.#ended) return;
+    if (VIOLATIONS.has(code))
+      this.#host.countError("a frame", {}, { status: 400, type: CONNECTION_CLOSED, title: VIOLATIONS.get(code)! });
     this.#writer.close(code, reason);
     this.end();
   }
@@ -206,7 +215,7 @@ export class Session implements SessionConnection {
       if (denial !== null) throwProblem(denial);
       this.#dispatch(frame);
     } catch (error) {
-      this.error("id" in frame ? frame.id : undefined, toProblem(error));
+      this.error("id" in frame ? frame.id : undefined, toProblem(error), frame);
     }
   }
 
@@ -302,7 +311,13 @@ export class Session implements SessionConnection {
     if (this.bufferedAmount === 0) this.send(HEARTBEAT);
   }
 
-  error(id: SubId | undefined, problem: Problem): void {
+  countError(problem: Problem, frame?: ClientFrame): void {
+    const topic = frame && "topics" in frame && frame.topics.length === 1 ? frame.topics[0] : problem["topic"];
+    this.#host.countError(`${frame?.t ?? "a"} frame`, { topic, ...frame }, problem);
+  }
+
+  error(id: SubId | undefined, problem: Problem, frame?: ClientFrame): void {
+    this.countError(problem, frame);
     this.sendJson(id === undefined ? { t: "error", problem } : { t: "error", id, problem });
   }
 

@@ -15,7 +15,7 @@ export function unknownView(name: string): Problem {
     slug: "unknown-view",
     title: "Unknown view",
     detail: `unknown view ${JSON.stringify(name.slice(0, 100))}`,
-    hint: "views are clusters, cluster, metrics, events, topics, topic:NAME, topic:*, partition:NAME/N, quorum, groups, group:ID, clients, client-metrics:ID, transactions",
+    hint: "views are clusters, cluster, metrics, events, topics, topic:NAME, topic:*, partition:NAME/N, quorum, groups, group:ID, clients, client-errors, client-metrics:ID, transactions",
   });
 }
 

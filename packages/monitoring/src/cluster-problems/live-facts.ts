@@ -1,5 +1,7 @@
 /** Reads the rules' input from the live state, without any request. */
 import {
+  clientErrorColumns,
+  type ClientErrorFields,
   type ClusterInfo,
   compactionColumns,
   type HeldPartition,
@@ -7,14 +9,10 @@ import {
   type GroupMemberInfo,
   isRebalancing,
   groupColumns,
-  missingTopicColumns,
-  type MissingTopicFields,
   nodeColumns,
   partitionColumns,
   topicColumns,
   topicOfCompaction,
-  writerColumns,
-  type WriterFields,
 } from "@vitrine/api";
 import { isHiddenTopic, partitionKey } from "@vitrine/core";
 import type { LiveCluster, TrackedGroup } from "@vitrine/monitoring/live-state";
@@ -23,6 +21,7 @@ import type { BrokerFacts } from "./rules/broker-rules.ts";
 import { clientOf } from "./rules/client-advice.ts";
 import { BRIEF_MS } from "./rules/finding.ts";
 import type { GroupFacts, Position, Readers, TopicRetention } from "./rules/group-facts.ts";
+import { isMissingTopic } from "./rules/error-rules.ts";
 
 export function brokerFacts(live: LiveCluster): Omit<BrokerFacts, "adding" | "gatewayCertificateExpiryMs"> {
   const { engine, tables } = live;
@@ -65,20 +64,15 @@ export function heldPartitions({ tables }: LiveCluster): HeldPartition[] {
     .filter(({ epoch, positions_epoch: reported }) => reported >= Math.max(0, epoch));
 }
 
-export function rejectedWriters({ tables }: LiveCluster): WriterFields[] {
-  return tables
-    .snapshot("writers", (row) => writerColumns.get(row, "rejected") > 0)
-    .map((row) => writerColumns.fields(row));
-}
-
-/** Omits the topics that a group waits for, because the group's problem says more. */
-export function requestedTopics({ engine, groups, tables }: LiveCluster): MissingTopicFields[] {
-  const requests = tables.snapshot("missing_topics").map((row) => missingTopicColumns.fields(row));
-  if (requests.length === 0) return [];
+/** Omits topics that have been created since, and those that a group waits for, because its problem says more. */
+export function currentErrors({ engine, groups, tables }: LiveCluster): ClientErrorFields[] {
+  const errors = tables
+    .snapshot("client_errors", (row) => clientErrorColumns.get(row, "repeats") > 0)
+    .map((row) => clientErrorColumns.fields(row));
+  if (!errors.some(isMissingTopic)) return errors;
   const subscribed = new Set([...groups.groups()].flatMap(({ members }) => members.flatMap(({ topics }) => topics)));
-  return requests.filter(
-    ({ topic }) => engine.topic(topic) === undefined && !subscribed.has(topic) && !isHiddenTopic(topic, new Set()),
-  );
+  const isOmitted = (topic: string) => engine.topic(topic) || subscribed.has(topic) || isHiddenTopic(topic, new Set());
+  return errors.filter((error) => !isMissingTopic(error) || !isOmitted(error.resource));
 }
 
 /** `defaults` has the brokers' values of the topic configs. */

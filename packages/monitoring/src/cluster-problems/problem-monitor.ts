@@ -12,7 +12,7 @@ import type { Visibility } from "@vitrine/kafka-client/engine";
 import { waitAtMost } from "@vitrine/operations";
 import { EMPTY_PIPELINE } from "../pipeline/pipeline-source.ts";
 import { ExpiredMembers } from "./expired-members.ts";
-import { brokerFacts, groupFacts, heldPartitions, rejectedWriters, requestedTopics } from "./live-facts.ts";
+import { brokerFacts, groupFacts, heldPartitions, currentErrors } from "./live-facts.ts";
 import { Lookups } from "./lookups.ts";
 import { brokerFindings, unreachableCluster } from "./rules/broker-rules.ts";
 import { isDemoLeftover } from "./rules/demo-leftovers.ts";
@@ -21,7 +21,7 @@ import { GroupRules } from "./rules/group-rules.ts";
 import { lossFindings } from "./rules/loss-rules.ts";
 import { PipelineRules } from "./rules/pipeline-rules.ts";
 import { ProblemTracker } from "./rules/problem-tracker.ts";
-import { ProducerRules, requestedTopicFindings } from "./rules/producer-rules.ts";
+import { ErrorRules } from "./rules/error-rules.ts";
 import { TransactionRules } from "./rules/transaction-rules.ts";
 import { StateFile, type StateFileOptions } from "./state-file.ts";
 
@@ -54,7 +54,7 @@ export class ProblemMonitor implements ProblemSource {
   readonly #groups = new GroupRules();
   readonly #schedule: GroupSchedule;
   readonly #expired = new ExpiredMembers();
-  readonly #producers = new ProducerRules();
+  readonly #errors = new ErrorRules();
   readonly #transactions = new TransactionRules();
   readonly #pipelineRules = new PipelineRules();
   /** By viewer, or by this monitor for those who see everything. */
@@ -216,8 +216,7 @@ export class ProblemMonitor implements ProblemSource {
     const { findings, owners } = this.#pipelineRules.evaluate(this.#pipeline, cleanupPolicyOf, nowMs);
     this.#pausedGroups = [...owners].flatMap(([group, { progress }]) => (progress === "paused" ? group : []));
     yield* findings;
-    yield* this.#producers.findings(rejectedWriters(live), nowMs);
-    yield* requestedTopicFindings(requestedTopics(live));
+    yield* this.#errors.findings(currentErrors(live), brokers, nowMs);
     yield* this.#transactions.findings(heldPartitions(live), nowMs);
     this.#expired.update(live);
     const schedule = this.#schedule;

@@ -33,6 +33,7 @@ import type { LiveSource, ProblemSource } from "./source.ts";
 import { TopicRows } from "./topics/topic-rows.ts";
 import { TransactionRows } from "./producers/transaction-rows.ts";
 import { everySecond } from "./every-second.ts";
+import { ClientErrorRows } from "./nodes/client-error-rows.ts";
 
 export interface LiveClusterOptions {
   readonly engine: Engine;
@@ -107,6 +108,7 @@ export class LiveCluster implements LiveSource {
   readonly quorum = new QuorumTracker(this.tables);
   readonly groups = new GroupTracker();
   readonly fetches: MemberFetches = new MemberFetches(this);
+  readonly clientErrors = new ClientErrorRows();
   readonly errors: ContainedErrors;
   readonly selfId: NodeId | null;
   readonly minutes: MetricHistory | null;
@@ -362,6 +364,7 @@ export class LiveCluster implements LiveSource {
     if (!this.#isResting) this.#part("topics", () => this.#topicRows.refresh(this.#metadata.topics));
     if (!this.#isResting) this.#part("groups", () => this.#updateTopics(this.#groupRows.second(nowMs)));
     this.#transactionRows.second();
+    this.#part("client errors", () => this.clientErrors.second(this.tables, this.selfId));
     if (++this.#seconds % TOMBSTONE_SECONDS === 0) this.tables.expireTombstones();
     if (!this.#isResting) {
       this.#part("the summary", () => {

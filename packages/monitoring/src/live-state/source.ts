@@ -21,7 +21,6 @@ import type {
   CompactionReport,
   ConnectedClient,
   PushingClient,
-  MissingTopicReport,
   WriterReport,
 } from "@vitrine/core";
 import type { PastCluster, Visibility } from "@vitrine/kafka-client/engine";
@@ -205,7 +204,6 @@ export interface NodePositions {
   clientMetrics?(): readonly PushingClient[];
   /** The clients that have recently written to this node. */
   writers?(): readonly WriterReport[];
-  missingTopics?(): readonly MissingTopicReport[];
   fetchers?(): readonly FetcherReport[];
   /** Compacted topics with a partition that this node leads. */
   compactions?(): readonly CompactionReport[];

@@ -1,5 +1,5 @@
 /** Decides when the pipeline is polled (PL1). */
-import type { PipelineSnapshot } from "@vitrine/api";
+import type { PipelineSnapshot, ServiceReport } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { waitAtMost } from "@vitrine/operations";
 import { PipelineReader, type ReaderOptions } from "./pipeline-reader.ts";
@@ -39,6 +39,10 @@ export class PipelineMonitor implements PipelineSource {
     const isPolled = this.#timer !== undefined && this.#snapshot.atMs > 0;
     if (!isPolled && performance.now() - this.#polledMs >= POLL_INTERVAL_MS) await this.#poll(this.#reader);
     return visiblePipeline(engine.visibility, this.#snapshot);
+  }
+
+  errorsOf(service: ServiceReport["name"]): NonNullable<ServiceReport["errors"]> {
+    return this.#reader?.runningServices().find(({ name }) => name === service)?.errors ?? [];
   }
 
   async #readOnce(engine: Engine): Promise<PipelineSnapshot> {

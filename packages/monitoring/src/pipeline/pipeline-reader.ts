@@ -76,6 +76,11 @@ export class PipelineReader {
     ]);
   }
 
+  runningServices(): ServiceReport[] {
+    const { items } = this.#services.at(performance.now());
+    return items.flatMap(({ value, isStale }) => value.filter(({ state }) => !isStale && state === "running"));
+  }
+
   /** `nowMs` is as in `PolledItems.at`. */
   snapshot(nowMs: number): PipelineSnapshot {
     const parts = {

@@ -27,6 +27,7 @@ export interface NodeFacts extends Pick<
   | "stray_logs"
   | "forgotten_producers"
 > {
+  readonly fault_rules?: number | null;
   readonly diskFault: DiskFault | undefined;
   /** Its reports do not reach the gateway. */
   readonly isSilent: boolean;

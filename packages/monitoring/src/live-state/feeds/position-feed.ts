@@ -1,4 +1,4 @@
-import { fetcherColumns, missingTopicColumns, type Row, type TableName } from "@vitrine/api";
+import { fetcherColumns, type Row, type TableName } from "@vitrine/api";
 import { partitionKey, type PartitionPositions } from "@vitrine/core";
 import type { LiveCluster, PositionFeed } from "../live-cluster.ts";
 import { ClientMetricRows } from "../nodes/client-metric-rows.ts";
@@ -182,9 +182,6 @@ export class BrokerPositionFeed implements PositionFeed {
 
   #showRequests(): void {
     const broker = this.#selfId;
-    this.#replace("missing_topics", this.#node.missingTopics?.(), ({ topic, clientId }) =>
-      missingTopicColumns.row({ id: `${broker}/${topic}`, topic, client_id: clientId }),
-    );
     this.#replace("fetchers", this.#node.fetchers?.(), ({ id, topicId, starts, ...of }) => {
       const client = { client_id: of.clientId, host: of.host, since: of.sinceMs, fetching: of.isFetching };
       const offsets = { partitions: [...starts.keys()], starts: [...starts.values()] };

@@ -10,7 +10,7 @@ const TABLES = [
   "writers",
   "fetchers",
   "last_writes",
-  "missing_topics",
+  "client_errors",
 ] as const satisfies readonly TableName[];
 export type BrokerTable = (typeof TABLES)[number];
 

@@ -9,7 +9,6 @@ interface Shown {
   readonly key: string;
   readonly meter: RecentRate;
   rate?: number | null;
-  rejected?: number;
   round: number;
 }
 
@@ -29,7 +28,7 @@ export class WriterRows {
   second(nowMs: number, writers: readonly WriterReport[]): void {
     const round = ++this.#round;
     const period = Math.ceil(writers.length / UPDATES_PER_ROUND);
-    for (const { id, topic, clientId, user, records, rejected, rejection } of writers) {
+    for (const { id, topic, clientId, user, records } of writers) {
       let shown = this.#shown.get(id);
       if (shown === undefined) {
         shown = { key: `${this.#selfId}/${id}`, meter: new RecentRate(this.#roundMs ?? -Infinity), round };
@@ -38,10 +37,9 @@ export class WriterRows {
       shown.round = round;
       if (shown.rate !== undefined && (id + round) % period !== 0) continue;
       const rate = shown.meter.sample(records, nowMs);
-      if (rate === shown.rate && rejected === shown.rejected) continue;
+      if (rate === shown.rate) continue;
       shown.rate = rate;
-      shown.rejected = rejected;
-      const row = writerColumns.row({ id: shown.key, topic, client_id: clientId, user, rate, rejected, rejection });
+      const row = writerColumns.row({ id: shown.key, topic, client_id: clientId, user, rate });
       this.#tables.set("writers", shown.key, row);
     }
     for (const [id, shown] of this.#shown) {

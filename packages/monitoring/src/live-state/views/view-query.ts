@@ -209,6 +209,8 @@ function sourcesOf(view: ViewSpec, selfId: NodeId | null): readonly Source[] {
       return [groupSource(view.group)];
     case "clients":
       return [{ table: "clients" }];
+    case "client-errors":
+      return [{ table: "client_errors" }];
     case "transactions":
       return [{ table: "transactions" }];
     case "client-metrics":
@@ -289,7 +291,7 @@ const OWN_TABLES: readonly TableName[] = [
   "writers",
   "fetchers",
   "last_writes",
-  "missing_topics",
+  "client_errors",
   "producers",
 ];
 

@@ -8,6 +8,7 @@ import {
   type GroupViewInfo,
   type LiveEvent,
   type LiveTables,
+  resourceOfError,
   type Row,
   type TableName,
   topicColumns,
@@ -31,6 +32,10 @@ export function isKeyVisible(visibility: Visibility, table: TableName, key: stri
     case "quorum":
     case "clients":
       return visibility.seesCluster;
+    case "client_errors": {
+      const resource = resourceOfError(key);
+      return visibility.seesCluster && (resource === null || visibility.canSee(...resource));
+    }
     case "client_metrics":
       return visibility.seesCluster && areAttributesVisible(visibility, key);
     case "topics":
@@ -55,7 +60,6 @@ export function isKeyVisible(visibility: Visibility, table: TableName, key: stri
     case "writers":
     case "fetchers":
     case "last_writes":
-    case "missing_topics":
       return false;
     default:
       return unreachable(table);

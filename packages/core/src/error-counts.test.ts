@@ -1,0 +1,36 @@
+import { expect, test } from "vitest";
+import { ERROR_COUNTS_MAX, ErrorCounts, OTHER_ERRORS, type ReturnedError } from "./error-counts.ts";
+
+const ERROR: ReturnedError = {
+  client_id: "till",
+  principal: "",
+  host: "10.0.0.1",
+  request: "Produce",
+  error: "INVALID_RECORD",
+  category: "failure",
+  resource_type: "topic",
+  resource: "orders",
+  message: "",
+};
+
+test("PB60: a series counts seconds and ends after a minute, and the total stays for 15 minutes", () => {
+  const counts = new ErrorCounts();
+  for (const ms of [0, 1, 2, 5_000]) counts.add(ERROR, ms);
+  expect(counts.report(6_000)).toMatchObject([{ count: 4, repeats: 2, series_ts: 0, last_ts: 5_000 }]);
+  expect(counts.report(65_000)).toMatchObject([{ count: 4, repeats: 0 }]);
+  counts.add(ERROR, 70_000);
+  expect(counts.report(70_000)).toMatchObject([{ count: 5, repeats: 1, series_ts: 70_000 }]);
+  expect(counts.report(970_000)).toEqual([]);
+});
+
+test("PB60: errors beyond the limit are summed, and displace only ended series of their category", () => {
+  const counts = new ErrorCounts();
+  for (let n = 0; n < ERROR_COUNTS_MAX + 50; n++) counts.add({ ...ERROR, category: "normal", resource: `t${n}` }, 0);
+  counts.add(ERROR, 0);
+  counts.add({ ...ERROR, category: "normal", resource: "x".repeat(9_000) }, 60_000);
+  expect(counts.report(60_000).slice(ERROR_COUNTS_MAX - 1)).toMatchObject([
+    { error: OTHER_ERRORS, count: 50 },
+    { resource: "x".repeat(256) },
+    ERROR,
+  ]);
+});

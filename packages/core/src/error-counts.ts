@@ -1,0 +1,105 @@
+/** Counts the errors that one server returns to its clients, in bounded memory (PB60 in monitoring). */
+import type { ErrorCategory } from "./error-category.ts";
+import { detachedPrefix } from "./text.ts";
+
+/** The fields are columns of the view `client-errors`. */
+export interface ReturnedError {
+  /** `client.id`, or the User-Agent of an HTTP client. */
+  readonly client_id: string;
+  /** Empty if the client has not authenticated. */
+  readonly principal: string;
+  /** The address of the last client that received the error. */
+  readonly host: string;
+  /** A Kafka API, a route pattern such as `POST /topics/:topic/values`, or a frame type. */
+  readonly request: string;
+  /** A Kafka error, a problem type, `HTTP 409` or `CONNECTION_CLOSED`. */
+  readonly error: string;
+  readonly category: ErrorCategory;
+  readonly resource_type: "cluster" | "topic" | "group" | "queue" | "transaction" | "subject";
+  readonly resource: string;
+  /** Describes the last error. Other users see it, so it never quotes a record, a URL or a credential. */
+  readonly message: string;
+}
+
+export type ErrorResource = Pick<ReturnedError, "resource_type" | "resource">;
+
+export interface ErrorCount extends ReturnedError {
+  /** Unique until the process restarts. */
+  readonly serial: number;
+  readonly count: number;
+  readonly last_ts: number;
+  /** The start of the latest series, in which errors are less than a minute apart. */
+  readonly series_ts: number;
+  /** The number of seconds with an error in that series, or 0 once it has ended. */
+  readonly repeats: number;
+}
+
+export const NO_RESOURCE: ErrorResource = { resource_type: "cluster", resource: "" };
+export const CONNECTION_CLOSED = "CONNECTION_CLOSED";
+export const OTHER_ERRORS = "OTHER_ERRORS";
+/** Per category, so that the errors of an election or of key lookups cannot displace a client's failure. */
+export const ERROR_COUNTS_MAX = 300;
+const TEXT_CHARS_MAX = 256;
+const SERIES_GAP_MS = 60_000;
+const RETAINED_MS = 15 * 60_000;
+
+const OVERFLOW = {
+  ...NO_RESOURCE,
+  client_id: "",
+  principal: "",
+  host: "",
+  request: "various requests",
+  error: OTHER_ERRORS,
+  message: `The sum of the errors beyond the ${ERROR_COUNTS_MAX} that a server counts separately`,
+};
+
+type Entry = { -readonly [Field in keyof ErrorCount]: ErrorCount[Field] };
+
+const short = (text: string) => detachedPrefix(text, TEXT_CHARS_MAX);
+
+export class ErrorCounts {
+  /** Least recently returned first. */
+  readonly #entries: Record<ErrorCategory, Map<string, Entry>> = {
+    normal: new Map(),
+    transient: new Map(),
+    failure: new Map(),
+  };
+  #serial = 0;
+
+  add(returned: ReturnedError, wallMs: number): void {
+    const { client_id, principal, request, error, resource_type, resource, category } = returned;
+    const entries = this.#entries[category];
+    const names = [client_id, principal, request, error, resource_type, resource];
+    const key = JSON.stringify(names.map((name) => name.slice(0, TEXT_CHARS_MAX)));
+    if (!entries.has(key) && entries.size >= ERROR_COUNTS_MAX && error !== OTHER_ERRORS) {
+      const [oldestKey, oldest] = entries.entries().next().value!;
+      if (wallMs - oldest.last_ts < SERIES_GAP_MS) return this.add({ ...OVERFLOW, category }, wallMs);
+      entries.delete(oldestKey);
+    }
+    const entry = entries.get(key) ?? this.#create(returned);
+    entry.count++;
+    if (Math.floor(wallMs / 1_000) === Math.floor(entry.last_ts / 1_000)) return;
+    if (wallMs - entry.last_ts >= SERIES_GAP_MS) Object.assign(entry, { series_ts: wallMs, repeats: 0 });
+    entry.repeats++;
+    Object.assign(entry, { last_ts: wallMs, host: returned.host, message: short(returned.message) });
+    entries.delete(key);
+    entries.set(key, entry);
+  }
+
+  /** Removes old counts and returns the others, which continue to change. */
+  report(wallMs: number): readonly ErrorCount[] {
+    return Object.values(this.#entries).flatMap((entries) => {
+      for (const [key, entry] of entries) {
+        if (wallMs - entry.last_ts >= SERIES_GAP_MS) entry.repeats = 0;
+        if (wallMs - entry.last_ts >= RETAINED_MS) entries.delete(key);
+      }
+      return [...entries.values()];
+    });
+  }
+
+  #create(returned: ReturnedError): Entry {
+    const { client_id, principal, resource } = returned;
+    const names = { client_id: short(client_id), principal: short(principal), resource: short(resource) };
+    return { ...returned, ...names, serial: this.#serial++, count: 0, last_ts: -Infinity, series_ts: 0, repeats: 0 };
+  }
+}
