@@ -6,13 +6,13 @@ import { ClientConnection } from "@vitrine/kafka-connections";
 import { ApiKey, newFindCoordinatorRequest, newHeartbeatRequest, newJoinGroupRequest } from "@vitrine/protocol/types";
 import { Kafka, logLevel } from "kafkajs";
 import { expect, onTestFinished, test } from "vitest";
-import { startCluster } from "../../fixtures/cluster/cluster.ts";
+import { type Served, startCluster } from "../../fixtures/cluster/cluster.ts";
 import { createTopic } from "../../fixtures/cluster/topics.ts";
 import { callJson } from "../../fixtures/http/json-call.ts";
 
 const LARGE = "x".repeat(5_000);
 
-test("each repeated failure is one problem that names its client and its fix", { timeout: 120_000 }, async () => {
+test("each repeated failure is one problem that names its client and its fix", async () => {
   await using cluster = await startCluster({ args: ["--brokers", "1"] });
   for (const topic of ["photos", "clicks", "batches", "frames", "injected"])
     await createTopic(cluster, topic, { partitions: 2, config: { "max.message.bytes": "2000" } });
@@ -47,7 +47,7 @@ test("each repeated failure is one problem that names its client and its fix", {
   // This creates the offsets topic.
   await member.request(ApiKey.FindCoordinator, 1, newFindCoordinatorRequest({ key: "mixed" }));
   for (const group of ["mixed", "twins"])
-    await expect.poll(() => join(group, "range", "a"), { timeout: 20_000 }).toMatchObject({ errorCode: 0 });
+    await expect.poll(() => join(group, "range", "a")).toMatchObject({ errorCode: 0 });
   const replaced = await join("twins", "range", "a");
   await join("twins", "range", "a");
   const socket = new WebSocket(`${cluster.url.replace("http", "ws")}/v1/ws`, WS_SUBPROTOCOL);
@@ -82,6 +82,8 @@ test("each repeated failure is one problem that names its client and its fix", {
         writes: [{ body: JSON.stringify({ value: LARGE }) }],
       }),
     );
+    for (const path of ["/topics/absent", "/topics/photos/partitions/0/records/7"])
+      expect((await cluster.fetch(path)).ok).toBe(false);
     await join("mixed", "cooperative-sticky", "b");
     await member.request(
       ApiKey.Heartbeat,
@@ -106,7 +108,7 @@ test("each repeated failure is one problem that names its client and its fix", {
       .toSorted();
   };
   await expect
-    .poll(round, { interval: 1_000, timeout: 45_000 })
+    .poll(round, { interval: 1_000, timeout: 60_000 })
     .toEqual(
       [
         /^cluster .*HTTP request to a Kafka port/,
@@ -133,4 +135,33 @@ test("each repeated failure is one problem that names its client and its fix", {
     )
     .toMatchObject([{ via: "http", client_id: "uploader", count: rounds }]);
   expect(JSON.stringify(await counts())).not.toContain("secret-key");
+});
+
+test("a viewer gets only the counts of its own topics, and the console's reads are not records out", async () => {
+  await using cluster = await startCluster({ args: ["--brokers", "1"], secure: true });
+  for (const topic of ["hidden", "shown"]) {
+    await createTopic(cluster, topic, { config: { "max.message.bytes": "2000" } });
+    for (const body of [LARGE, "small"]) await cluster.fetch(`/topics/${topic}/values`, { method: "POST", body });
+  }
+  const viewer = await cluster.createUser("vera", {
+    acls: [
+      { resource_type: "CLUSTER", resource_name: "kafka-cluster", operation: "DESCRIBE" },
+      { resource_type: "TOPIC", resource_name: "shown", operation: "DESCRIBE" },
+    ],
+  });
+  const sasl = { mechanism: "scram-sha-512", username: "vera", password: "not-her-password" } as const;
+  const options = { brokers: [cluster.bootstrapServers], ssl: true, retry: { retries: 0 }, logLevel: logLevel.NOTHING };
+  await expect(new Kafka({ ...options, sasl }).admin().connect()).rejects.toThrow();
+  const countsOf = async (user: Served) => JSON.stringify(await user.json("/v1/live?view=client-errors"));
+  for (const text of ["shown", "SASL_AUTHENTICATION_FAILED"]) await expect.poll(() => countsOf(viewer)).toContain(text);
+  expect(await countsOf(viewer)).not.toMatch(/hidden|not-her-password/);
+  expect(await countsOf(cluster)).toContain("hidden");
+
+  const path = "/topics/shown/records?offset=earliest";
+  const browsed = await cluster.fetch(`${path}&faults=off`, { headers: { origin: cluster.url } });
+  for (const response of [browsed, await cluster.fetch(path)]) expect(await response.text()).toContain("small");
+  const metrics = await fetch(`${cluster.ready.brokers[0]!.http}/metrics`, {
+    headers: { authorization: viewer.authorization },
+  });
+  expect(await metrics.text()).toMatch(/^vitrine_topic_records_out_total\{.*"shown".*\} 1$/m);
 });

@@ -4,3 +4,6 @@
  * quotas and the client list are keyed by it, and these fetches share their connections with other HTTP reads.
  */
 export const LAG_PROBE_RACK_ID = "vitrine-lag-probe";
+
+/** Likewise for a Fetch that shows records in the console. Unlike a lag probe, it appears in a record's trace. */
+export const CONSOLE_RACK_ID = "vitrine-console";

@@ -7,7 +7,7 @@ export { countError, countRejection, type ErrorCounter, errorCounterOf, markCoun
 export { challengeFor, cookieValue, type Credentials, credentialsIn, urlTokenOf } from "./credentials.ts";
 export { guardRequests, SIGNED_OUT } from "./guard.ts";
 export * from "./security.ts";
-export { type AccessOptions, isSameOriginOrNoPage } from "./host-and-origin.ts";
+export { type AccessOptions, isFromOwnPage, isSameOriginOrNoPage } from "./host-and-origin.ts";
 export { discardRest, lingerBeforeClose } from "./linger.ts";
 export { acceptedType } from "./negotiation.ts";
 export { PAGE_TOKEN_ROUTES, pageTokenHeaders, pageTokenLiveDenial, URL_TOKEN_ROUTES } from "./page-tokens.ts";

@@ -425,7 +425,8 @@ class FetchInProgress {
       if (slot.replica) {
         traffic.replicationBytesOut += bytes;
         if (slot.partition) this.#recordReplicaFetch(slot.partition, slot.batches, bytes);
-      } else if (bytes > 0 && this.#reader !== null) recordFetched(this.#parts, slot, bytes, this.#reader);
+      } else if (bytes > 0 && this.#reader !== null)
+        recordFetched(this.#parts, slot, bytes, this.#reader, this.#request.rackId);
     }
     const nodeEndpoints =
       leaders && this.#includesEndpoints ? nodeEndpointsOf(this.#parts.image(), leaders, this.#listenerName) : [];

@@ -1,4 +1,12 @@
-import { type ErrorName, HTTP_CLIENT_ID, LAG_PROBE_RACK_ID, type NodeId, Offset, type Uuid } from "@vitrine/core";
+import {
+  CONSOLE_RACK_ID,
+  HTTP_CLIENT_ID,
+  type ErrorName,
+  LAG_PROBE_RACK_ID,
+  type NodeId,
+  Offset,
+  type Uuid,
+} from "@vitrine/core";
 import type { AbortedTransaction, Batch, LogKey } from "@vitrine/storage/log";
 import type { FetchRequest } from "@vitrine/protocol/types";
 import type { DivergingEpoch, FetchSpec, Partition } from "@vitrine/replication";
@@ -100,10 +108,11 @@ export function recordFetched(
   { key, partition, spec, batches }: Slot,
   bytes: number,
   reader: Reader,
+  rackId: string,
 ): void {
   let count = 0;
   for (const { meta } of batches) if (!meta.isControl) count += meta.recordCount;
-  traffic.fetched(key, count, bytes);
+  if (rackId !== CONSOLE_RACK_ID || reader.clientId !== HTTP_CLIENT_ID) traffic.fetched(key, count, bytes);
   const belowOffset = (batches.at(-1)?.meta.lastOffset ?? -1) + 1;
   if (partition) traces.delivered(partition, { fromOffset: spec.fetchOffset, belowOffset }, reader);
 }

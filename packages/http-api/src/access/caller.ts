@@ -1,7 +1,7 @@
 /** Gives each request the handles that are bound to its principal. Routes reach the cluster only through these. */
 import { NODE_PRINCIPAL, principalText } from "@vitrine/core";
 import type { Caller, Cluster, Engine } from "@vitrine/kafka-client/engine";
-import { actorOf, type Identity } from "@vitrine/http-server";
+import { actorOf, type Identity, isFromOwnPage } from "@vitrine/http-server";
 import { Admin } from "@vitrine/kafka-client";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { HttpContext, RequestContext } from "../options.ts";
@@ -11,6 +11,7 @@ import type { SharedTails } from "../shared-tail/shared-tails.ts";
 import type { CallerTails } from "../shared-tail/tail-member.ts";
 import { aclVisibility, type VisibilityCache } from "./acl-visibility.ts";
 import type { PrincipalServices, Services } from "./principal-services.ts";
+import { isExempt } from "../faults/injected-fault.ts";
 
 declare module "fastify" {
   interface FastifyRequest {
@@ -34,6 +35,11 @@ declare module "fastify" {
 }
 
 export { actorOf };
+
+/** An application's page may share the server's origin through a proxy, but does not opt out of fault rules. */
+function isFromConsole(request: FastifyRequest): boolean {
+  return isExempt(request) && isFromOwnPage(request.headers);
+}
 
 export function bindCallers(
   app: FastifyInstance,
@@ -60,15 +66,19 @@ export function bindCallers(
       ? { principal: NODE_PRINCIPAL }
       : { principal: request.principal, visibility: aclVisibility(request.identity, cache) };
   // TL12: only a process that has the cluster's ACLs can authorize one user's read of what another's request fetched.
-  const tailsOf = (identity: Identity): CallerTails => ({
-    all: tails,
-    identity,
-    scope: hasAcls ? "" : (identity.principal.loginId ?? principalText(identity.principal)),
-    engine: hasAcls ? cluster.internal : cluster.engineFor({ principal: identity.principal }),
-  });
+  const tailsOf = (identity: Identity, isConsole: boolean): CallerTails => {
+    const { principal } = identity;
+    const scope = hasAcls ? "" : (principal.loginId ?? principalText(principal));
+    const engine =
+      hasAcls && !isConsole
+        ? cluster.internal
+        : cluster.engineFor({ principal: hasAcls ? NODE_PRINCIPAL : principal, isConsole });
+    // Consoles share a feed of their own, because only the applications' feed counts as outgoing traffic.
+    return { all: tails, identity, scope: isConsole ? `console/${scope}` : scope, engine };
+  };
   lazy("engine", (request) => {
     const { principal, visibility } = callerOf(request);
-    return cluster.engineFor({ principal, visibility, actor: actorOf(request) });
+    return cluster.engineFor({ principal, visibility, actor: actorOf(request), isConsole: isFromConsole(request) });
   });
   lazy("admin", ({ engine }) => new Admin(engine));
   lazy("services", (request) => services.of(callerOf(request)));
@@ -87,7 +97,7 @@ export function bindCallers(
     return {
       ...template,
       engine,
-      tails: tailsOf(identity),
+      tails: tailsOf(identity, isFromConsole(request)),
       schemas: schemas ? async () => authorizedSchemas(await schemas(principal), identity) : null,
       // A topic's readers need no access to the command topic. An attached cluster may accept only their credentials.
       declaredSerdes: (topic) => catalogs.serdesOf(engine.isAttached ? engine : cluster.internal, topic),

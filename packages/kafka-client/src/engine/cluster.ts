@@ -4,12 +4,14 @@ import {
   type ActionChange,
   type ActionType,
   type Actor,
+  CONSOLE_RACK_ID,
   type NodeId,
   type Principal,
   NODE_PRINCIPAL,
   principalText,
   type Uuid,
 } from "@vitrine/core";
+import { ApiKey, type FetchRequest } from "@vitrine/protocol/types";
 import type { CallOptions, CallResult, ClusterHistory, Engine, PastCluster } from "./engine.ts";
 import type { RecordedLosses } from "./losses.ts";
 import type { TopicInfo } from "./metadata.ts";
@@ -19,6 +21,8 @@ export interface Caller {
   readonly principal: Principal;
   /** Recorded in the audit log. Without an actor, the caller's changes are not recorded. */
   readonly actor?: Actor;
+  /** Its fetches do not count as outgoing traffic. */
+  readonly isConsole?: boolean;
   /** Filters cached state. Without it, the caller sees everything. */
   readonly visibility?: VisibilitySource | undefined;
 }
@@ -70,7 +74,9 @@ class BoundEngine implements Required<Omit<Engine, "isAttached" | "controllerEpo
   }
 
   call<Body>(apiKey: number, body: unknown, options: CallOptions): Promise<CallResult<Body>> {
-    return this.#shared.call(apiKey, body, options, this.#caller);
+    const isBrowsing = this.#caller.isConsole === true && apiKey === ApiKey.Fetch && !(body as FetchRequest).rackId;
+    const sent = isBrowsing ? { ...(body as FetchRequest), rackId: CONSOLE_RACK_ID } : body;
+    return this.#shared.call(apiKey, sent, options, this.#caller);
   }
 
   noteAction(action: ActionType, changes: readonly ActionChange[]): void {
