@@ -93,6 +93,12 @@ test("clients are shown with their software name and version, or a note that the
   expect((await cluster.fetch("/groups")).status).toBe(200);
   await page.getByTestId("client-search").fill("vitrine-http");
   await expect(rows.first()).toContainText(/vitrine-http \d+\.\d+\.\d+/);
+  await ui.open("/clients");
+  await expect(page.getByTestId("client-teller")).toBeVisible();
+  await expect(page.getByTestId("client-vitrine-http")).toBeHidden();
+  await page.getByTestId("client-filter-internal").click();
+  await page.getByTestId("client-vitrine-http").click();
+  await expect(page.getByTestId("client-count")).toHaveText(/connections? of vitrine-http/);
   await identified.close();
   await silent.disconnect();
 });
@@ -108,8 +114,8 @@ test("a request with an unsupported version is shown as rejected, with the clien
   // A Metadata version that does not exist yet.
   socket.write(request({ apiKey: 3, version: 99, clientId: "time-traveller" }));
   await ui.open("/clients?refused=1");
-  await expect(page.getByTestId("client-refusals")).toContainText("time-traveller");
-  await expect(page.getByTestId("client-refusals")).toContainText(/version 99/);
+  await expect(page.getByTestId("client-errors")).toContainText("time-traveller");
+  await expect(page.getByTestId("client-errors")).toContainText(/version 99/);
   socket.destroy();
 });
 
@@ -121,7 +127,9 @@ test("an oversized batch is shown with its client, and does not count as a write
   const send = (bytes: number) => producer.send({ topic: "narrow", messages: [{ value: "x".repeat(bytes) }] });
   await expect(send(2_000)).rejects.toThrow();
   await ui.open("/clients?refused=1");
-  await expect(page.getByTestId("client-refusals")).toContainText(/uploader.*sent an oversized batch to narrow-0/);
+  await expect(page.getByTestId("client-errors")).toContainText(
+    /1 time.*uploader: MESSAGE_TOO_LARGE for Produce, topic narrow/,
+  );
   await ui.open("/topics");
   await expect(page.getByTestId("topic-narrow-last-written")).toHaveText("\u2013");
   await send(10);

@@ -5,6 +5,7 @@ import { formatAge, formatDuration } from "../../format/time.ts";
 import { serverNow } from "../../live/clock.ts";
 import type { Column } from "../../ui/table/data-table.tsx";
 import { Status } from "../../ui/status.tsx";
+import type { ClientRow } from "./applications.ts";
 
 /** `1/17` as a part of a test id. */
 export const clientTestId = (id: string): string => `client-${id.replace("/", "-")}`;
@@ -14,8 +15,7 @@ export function softwareText({ software, software_version: version }: ClientFiel
   return software === null ? "not reported" : version === null ? software : `${software} ${version}`;
 }
 
-/** Shown only on a secured cluster; elsewhere every client is ANONYMOUS. */
-export const principalColumn: Column<ClientFields> = {
+const principalColumn: Column<ClientFields> = {
   id: "principal",
   header: "Principal",
   min: 84,
@@ -29,7 +29,7 @@ export const principalColumn: Column<ClientFields> = {
 };
 
 /** The narrowest table shows only the client ID and the rejection. */
-export const clientTableColumns: readonly Column<ClientFields>[] = [
+export const clientTableColumns: readonly Column<ClientRow>[] = [
   {
     id: "client",
     header: "Client ID",
@@ -41,6 +41,7 @@ export const clientTableColumns: readonly Column<ClientFields>[] = [
       </span>
     ),
   },
+  principalColumn,
   {
     id: "software",
     header: "Software",
@@ -74,6 +75,7 @@ export const clientTableColumns: readonly Column<ClientFields>[] = [
     priority: 2,
     cell: (client) => client.broker,
   },
+  { id: "connections", header: "Connections", min: 84, align: "end", priority: 2, cell: (row) => row.connections },
   {
     id: "since",
     header: "Connected for",

@@ -1,9 +1,8 @@
-import { clientColumns } from "@vitrine/api";
 import { Cable, Zap } from "lucide-react";
 import { useDeferredValue, useMemo } from "react";
 import { useUser } from "../../access/use-access.ts";
-import { formatInteger, plural, shownOf } from "../../format/numbers.ts";
-import { fieldsHook, useClientsInfo, useLiveView, useRowKeys, useRows } from "../../live/selectors.ts";
+import { formatInteger, plural } from "../../format/numbers.ts";
+import { useClientsInfo, useLiveView, useRowKeys } from "../../live/selectors.ts";
 import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
 import { connectionOptions } from "../../rest/kafka-tools.ts";
 import { Page } from "../../shell/page.tsx";
@@ -18,10 +17,11 @@ import { FaultRulesPanel } from "../faults/fault-rules-panel.tsx";
 import { InjectDialog } from "../faults/inject-dialog.tsx";
 import { useFaults } from "../faults/use-faults.ts";
 import { ClientDrawer } from "./client-drawer.tsx";
-import { clientTableColumns, clientTestId, principalColumn, softwareText } from "./client-columns.tsx";
+import { clientTableColumns, clientTestId } from "./client-columns.tsx";
+import { ClientErrors } from "./client-errors.tsx";
 import { useClientOrder } from "./use-client-order.ts";
 
-/** The Clients page: every Kafka connection with its software, rates and last rejection, and the fault rules. */
+/** The Clients page: the errors that clients received, Kafka connections by application, and the fault rules. */
 export function ClientsPage() {
   const ready = useLiveView("clients");
   const isSecured = useUser() !== null;
@@ -32,7 +32,14 @@ export function ClientsPage() {
   const text = search["q"] ?? "";
   const broker = parseInteger(search["broker"], { min: 0, max: 2_147_483_647 });
   const rejectedOnly = search["refused"] === "1";
-  const { keys: ids, sort, total } = useClientOrder({ text: useDeferredValue(text), broker, rejectedOnly });
+  const [application, showsOwn] = [search["app"], search["internal"] === "1"];
+  const filter = { text: useDeferredValue(text), broker, rejectedOnly, application, showsOwn };
+  const { isGrouped, ...table } = useClientOrder(filter);
+  const columns = useMemo(() => {
+    // Without security, every client is ANONYMOUS.
+    const hidden = new Set([isGrouped ? "broker" : "connections", !isSecured && "principal"]);
+    return clientTableColumns.filter(({ id }) => !hidden.has(id));
+  }, [isGrouped, isSecured]);
   const selected = search["client"] ?? null;
   const faults = useFaults();
   const injectButton = (label: string, testId: string, clientId?: string) =>
@@ -51,15 +58,15 @@ export function ClientsPage() {
       title="Clients"
       meta={
         <span data-testid="client-count">
-          {shownOf(ids.length, ready ? total : null, "connection")}
-          {omitted > 0 && `, and ${formatInteger(omitted)} more that are not shown`}
+          {ready && plural(table.keys.length, isGrouped ? "application" : "connection")}
+          {application !== undefined && ` of ${application}`}
+          {omitted > 0 && `, and ${formatInteger(omitted)} more connections that are not shown`}
         </span>
       }
       actions={injectButton("Inject a fault", "fault-inject")}
     >
       {faults && <FaultRulesPanel faults={faults} />}
-      <Rejections />
-      <FilterBar clears={["q", "broker", "refused"]}>
+      <FilterBar clears={["q", "broker", "refused", "app"]}>
         <FilterSearch
           label="Client, software or address contains"
           placeholder="Client, software or address"
@@ -74,29 +81,29 @@ export function ClientsPage() {
           testId="client-filter-broker"
         />
         <FilterSwitch label="Rejected only" param="refused" testId="client-filter-refused" />
+        <FilterSwitch label="Internal clients and normal errors" param="internal" testId="client-filter-internal" />
       </FilterBar>
+      <ClientErrors text={text || (application ?? "")} showsNormal={showsOwn} />
       <Panel flush>
-        {ids.length === 0 ? (
+        {table.keys.length === 0 ? (
           <EmptyState
             icon={Cable}
-            title={!ready ? "Loading clients" : total === 0 ? "No clients connected" : "No clients match this filter"}
+            title={!ready ? "Loading clients" : isGrouped ? "No clients connected" : "No clients match this filter"}
             command={`kafka-topics.sh ${connectionOptions(servers)} --list`}
           >
-            {ready && total === 0
-              ? "Kafka clients appear here as soon as they connect. HTTP requests are not listed."
+            {ready && isGrouped
+              ? "Kafka clients appear here as soon as they connect. HTTP clients appear only with their errors."
               : undefined}
           </EmptyState>
         ) : (
           <DataTable
             label="Clients"
             testId="client-table"
-            columns={isSecured ? securedColumns : clientTableColumns}
-            keys={ids}
-            useRow={useClientRow}
+            columns={columns}
+            {...table}
             rowTestId={clientTestId}
-            sort={sort}
             selected={selected}
-            onActivate={(client) => change({ client }, { push: true })}
+            onActivate={(key) => change(isGrouped ? { app: key } : { client: key }, { push: true })}
           />
         )}
       </Panel>
@@ -113,38 +120,5 @@ export function ClientsPage() {
         />
       )}
     </Page>
-  );
-}
-
-const securedColumns = clientTableColumns.toSpliced(1, 0, principalColumn);
-
-const useClientRow = fieldsHook("clients", clientColumns);
-
-const rejectionsShown = 5;
-
-/** Lists the latest rejections above the table, where a user who is debugging a client sees them first. */
-function Rejections() {
-  const rows = useRows("clients");
-  const rejected = useMemo(
-    () =>
-      rows
-        .map((row) => clientColumns.fields(row))
-        .filter((client) => client.refusal !== null)
-        .toSorted((a, b) => (b.last_request ?? b.since) - (a.last_request ?? a.since)),
-    [rows],
-  );
-  if (rejected.length === 0) return null;
-  return (
-    <Panel title="Rejected" aside={plural(rejected.length, "connection")} testId="client-refusals" flush>
-      <ul className="divide-y divide-line">
-        {rejected.slice(0, rejectionsShown).map((client) => (
-          <li key={client.id} className="px-4 py-2 text-sm">
-            <span className="font-medium">{client.client_id === "" ? "(no client ID)" : client.client_id}</span>
-            <span className="text-ink-2">{` (${softwareText(client)}) from ${client.remote} at broker ${client.broker}: `}</span>
-            <span className="break-words">{client.refusal}</span>
-          </li>
-        ))}
-      </ul>
-    </Panel>
   );
 }

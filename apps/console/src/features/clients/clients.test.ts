@@ -2,6 +2,7 @@ import type { ClientMetricFields } from "@vitrine/api";
 import { expect, test } from "vitest";
 import { attributeLabel, metricLabel } from "./metric-labels.ts";
 import { ownReport } from "./own-report.ts";
+import { applicationOf } from "./applications.ts";
 
 const metric = (change: Partial<ClientMetricFields>): ClientMetricFields => ({
   id: "",
@@ -45,4 +46,13 @@ test("standard metrics have display names, and other metrics keep their own", ()
     "broker 2",
     "topic=orders",
   ]);
+});
+
+test.each([
+  ["consumer-billing-12", "consumer-billing"],
+  ["counts-0b7e4f0a-1c2d-4e5f-8a9b-0c1d2e3f4a5b-StreamThread-1-producer", "counts"],
+  ["s3", "s3"],
+  ["", "(none)"],
+])("the client ID %j belongs to the application %s", (id, name) => {
+  expect(applicationOf({ client_id: id })).toBe(name);
 });
