@@ -92,13 +92,13 @@ test("each repeated failure is one problem that names its client and its fix", a
     );
     await once(connect(Number(port), host).end("GET / HTTP/1.1\r\n\r\n").resume(), "close");
     await using tracker = await producerOf("tracker");
-    await expect(tracker.send({ topic: "injected", messages: [{ value: "a" }] })).rejects.toThrow();
+    await expect(tracker.send({ topic: "injected", messages: [{ value: "a" }] })).rejects.toThrow(/valid/);
     await tracker.send({ topic: "clicks", acks: 0, messages: [{ value: LARGE }] });
     await using older = await producerOf("payer", "payments");
     await using newer = await producerOf("payer", "payments");
     const fenced = await older.transaction();
     await newer.transaction();
-    await expect(fenced.send({ topic: "photos", messages: [{ value: "a" }] })).rejects.toThrow();
+    await expect(fenced.send({ topic: "photos", messages: [{ value: "a" }] })).rejects.toThrow(/epoch/);
     const { problems } = await cluster.json<ProblemList>("/cluster/problems");
     return problems
       .map(
@@ -151,7 +151,7 @@ test("a viewer gets only the counts of its own topics, and the console's reads a
   });
   const sasl = { mechanism: "scram-sha-512", username: "vera", password: "not-her-password" } as const;
   const options = { brokers: [cluster.bootstrapServers], ssl: true, retry: { retries: 0 }, logLevel: logLevel.NOTHING };
-  await expect(new Kafka({ ...options, sasl }).admin().connect()).rejects.toThrow();
+  await expect(new Kafka({ ...options, sasl }).admin().connect()).rejects.toThrow(/authentication failed/);
   const countsOf = async (user: Served) => JSON.stringify(await user.json("/v1/live?view=client-errors"));
   for (const text of ["shown", "SASL_AUTHENTICATION_FAILED"]) await expect.poll(() => countsOf(viewer)).toContain(text);
   expect(await countsOf(viewer)).not.toMatch(/hidden|not-her-password/);
