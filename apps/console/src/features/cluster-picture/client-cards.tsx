@@ -129,7 +129,7 @@ function ClientCard({ side, client, highestLag }: { side: Side; client: Client; 
           </span>
         )}
         {group !== null ? (
-          <span>{healthLabels[group.verdict]}</span>
+          <span>{group.verdict_text.startsWith("Busy") ? "busy" : healthLabels[group.verdict]}</span>
         ) : (
           lag !== null && rate !== null && <span>{formatRate(rate)}/s</span>
         )}

@@ -81,7 +81,7 @@ export const healthTones: Record<GroupStatus, Tone> = {
   growing: "note",
   rebalancing: "note",
   rewound: "note",
-  stalled: "bad",
+  stalled: "warn",
   stopped: "note",
   unknown: "quiet",
 };
