@@ -23,6 +23,11 @@ test("names that differ in several common words stay distinct", () => {
   expect(short.filter(({ length }) => length > 24)).toEqual([]);
 });
 
+test("the text around the differing word stays in one piece", () => {
+  const names = ["billing", "returns"].map((part) => `com.acme.prod.eu.${part}.order-created.events.v1`);
+  expect(shortName(names[0]!, names, 28)).toBe("\u2026billing.order-created\u2026");
+});
+
 test("a short name stays whole, and a single long word loses its middle", () => {
   expect(shortName("a.orders", ["a.orders", "a.payments"], 9)).toBe("a.orders");
   expect(shortName("abcdefghijklmnop", [], 9)).toBe("abcd\u2026mnop");

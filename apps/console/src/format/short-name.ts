@@ -7,7 +7,7 @@ const wordSets = new WeakMap<readonly string[], ReadonlySet<string>[]>();
 /** Group and client ids can be kilobytes long, and the work grows faster than the number of words. */
 const WORDS_MAX = 40;
 
-/** Omits the words that are most common `among` the names, except those that tell this name from another one. */
+/** Keeps the words that tell this name from the others `among` the names, and as many around them as fit. */
 export function shortName(name: string, among: readonly string[], lengthMax: number): string {
   if (name.length <= lengthMax) return name;
   const words = wordsOf(name);
@@ -20,15 +20,20 @@ export function shortName(name: string, among: readonly string[], lengthMax: num
   const textOf = (parts: readonly string[]) => parts.join("").replaceAll(/[-._:/ ]?\u2026+/g, ELLIPSIS);
   let kept = words;
   for (const index of commonFirst) {
-    if (textOf(kept).length <= lengthMax) break;
     const rest = kept.filter((word, at) => at !== index && word !== ELLIPSIS);
     if (rest.length > 0 && !others.some((other) => rest.every((word) => other.has(word))))
       kept = kept.with(index, ELLIPSIS);
   }
-  // Omitting a long word can make room for a short one again.
-  for (const index of commonFirst.toReversed())
-    if (textOf(kept.with(index, words[index]!)).length <= lengthMax) kept = kept.with(index, words[index]!);
-  return withoutMiddle(textOf(kept), lengthMax);
+  // The remaining room goes to their neighbours, so that the text stays in few pieces: the rarest, then the following.
+  const isKept = (index: number) => (kept[index] ?? ELLIPSIS) !== ELLIPSIS;
+  for (;;) {
+    const [next] = [...words.keys()]
+      .filter((index) => kept[index] !== words[index] && (isKept(index - 1) || isKept(index + 1)))
+      .toSorted((a, b) => uses[a]! - uses[b]! || Number(isKept(b - 1)) - Number(isKept(a - 1)));
+    if (next === undefined || textOf(kept.with(next, words[next]!)).length > lengthMax)
+      return withoutMiddle(textOf(kept), lengthMax);
+    kept = kept.with(next, words[next]!);
+  }
 }
 
 function withoutMiddle(text: string, lengthMax: number): string {

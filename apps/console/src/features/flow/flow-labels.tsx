@@ -46,6 +46,12 @@ export function problemOf({ status, problems }: FlowNode): string | null {
   return problems[0]?.title ?? (status === "ok" ? null : "Its state cannot be read");
 }
 
+/** "Group has stopped", for use beside the node's name, which could otherwise take all the room. */
+export function briefProblemOf(node: FlowNode): string | undefined {
+  const words = problemOf(node)?.split(" ");
+  return words?.filter((word, index) => index !== 1 || word !== node.name).join(" ");
+}
+
 /** "12.0 records/s, lag 40", without what was not measured. */
 export function edgeText({ kind, rate, lag }: FlowEdge): string {
   return [

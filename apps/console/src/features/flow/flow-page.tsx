@@ -45,7 +45,7 @@ export function FlowPage() {
     const matches = new Set(
       nodes.filter((node) => nameOf(node).toLowerCase().includes(text) && (!onlyProblems || hasProblem(node))),
     );
-    return { shown: around(all, matches), marked: matches };
+    return { shown: around(all, matches), marked: text === "" ? new Set<FlowNode>() : matches };
   }, [graph, all, isFiltered, text, onlyProblems]);
   const isLoaded = graph !== undefined;
   // It runs only when the graph arrives, so that a later problem does not change what the user is reading.

@@ -6,7 +6,7 @@ import type { Column } from "../../ui/table/data-table.tsx";
 import { MapTable } from "../../ui/table/map-table.tsx";
 import { type SortableColumn, useSortedRows } from "../../ui/table/use-sorted-rows.ts";
 import type { FlowIndex } from "./flow-index.ts";
-import { nameOf, NodeName, problemOf, STATUSES, worstFirst } from "./flow-labels.tsx";
+import { briefProblemOf, nameOf, NodeName, STATUSES, worstFirst } from "./flow-labels.tsx";
 
 /** An edge, or a node without edges. */
 interface Row {
@@ -47,7 +47,7 @@ const columns: readonly Column<Row>[] = [
     grow: 1.5,
     priority: 3,
     cell: ({ subject }) =>
-      subject.status !== "ok" && <Status tone={STATUSES[subject.status].tone}>{problemOf(subject)}</Status>,
+      subject.status !== "ok" && <Status tone={STATUSES[subject.status].tone}>{briefProblemOf(subject)}</Status>,
   },
 ];
 

@@ -5,7 +5,7 @@ import { ResourceLink } from "../../shell/resource-link.tsx";
 import { classNames } from "../../ui/class-names.ts";
 import { ShortName } from "../../ui/short-name.tsx";
 import { Status, toneText } from "../../ui/status.tsx";
-import { KINDS, nameOf, problemOf, STATUSES } from "./flow-labels.tsx";
+import { briefProblemOf, KINDS, nameOf, problemOf, STATUSES } from "./flow-labels.tsx";
 import { NODE_HEIGHT_PX, NODE_WIDTH_PX, type Point } from "./pipeline-layout.ts";
 
 const FRAMES = {
@@ -56,7 +56,7 @@ export const NodeCard = memo(function NodeCard({
         onClick={() => onSelect(node.id)}
         style={{ height: NODE_HEIGHT_PX }}
         className={classNames(
-          "flex w-full scroll-m-14 flex-col justify-evenly border px-2.5 py-1 text-left shadow-[var(--shadow)] hover:border-accent",
+          "flex w-full scroll-m-14 flex-col justify-evenly border px-2.5 text-left shadow-[var(--shadow)] hover:border-accent",
           isTopic ? "rounded-2xl" : "rounded-md",
           node.status === "ok" ? healthyFrame : FRAMES[node.status],
           isMarked && "not-focus-visible:outline-5 not-focus-visible:outline-g-sky/45",
@@ -91,7 +91,7 @@ export const NodeCard = memo(function NodeCard({
             toneText[status.tone],
           )}
         >
-          {problem}
+          {briefProblemOf(node)}
         </ResourceLink>
       )}
     </li>

@@ -2,6 +2,8 @@ import type { LinkOptions } from "@tanstack/react-router";
 import type { ProblemSymptom } from "@vitrine/api";
 import { resourceLink } from "../../shell/resource-link.tsx";
 
+const NAME_LENGTH_MAX = 20;
+
 /** The page that shows a problem's error, and a label that completes "Open". */
 export function problemLink(
   { kind, resource }: Pick<ProblemSymptom, "kind" | "resource">,
@@ -20,5 +22,7 @@ export function problemLink(
   const route = resourceLink(id, resource);
   if (type === "cluster") return { label: "the brokers", route };
   if (type === "service") return { label: "the service's page", route };
-  return { label: `${type === "streams" ? "application" : type} ${name}`, route };
+  // The title has the name too, and needs the room.
+  const noun = type === "streams" ? "application" : type;
+  return { label: name.length > NAME_LENGTH_MAX ? noun : `${noun} ${name}`, route };
 }
