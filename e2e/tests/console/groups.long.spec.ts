@@ -297,7 +297,7 @@ test("a consumer-protocol group shows each member's current, target and revoking
   await expect(partitionsOf("second")).toHaveCount(2);
   const slid = (await page.evaluate("slid")) as string[];
   expect(new Set(slid).size).toBe(2);
-  await expect(page.getByTestId("last-rebalance")).toContainText("1 member joined");
+  await expect(page.getByTestId("rebalance-row").first()).toContainText("1 member joined");
   for (const key of new Set(slid))
     await expect(page.getByTestId(`ownership-${key.replace("/", "-")}`)).toHaveAttribute(
       "title",

@@ -29,7 +29,6 @@ import { nextOwners } from "./ownership.ts";
 import { RebalanceTimeline } from "./rebalance-timeline.tsx";
 import { ResetOffsetsDialog } from "./reset-offsets-dialog.tsx";
 import { useMemberNumbers } from "./use-member-numbers.ts";
-import { LastRebalance } from "./last-rebalance.tsx";
 
 const LagCharts = lazy(() => import("./lag-charts.tsx"));
 
@@ -123,7 +122,6 @@ export function GroupPage() {
         title="Members"
         aside={<span data-testid="group-member-count">{plural(summary?.members ?? members.length, "member")}</span>}
       >
-        <LastRebalance group={group} />
         <MembersList group={group} numbers={numbers} />
       </Panel>
       <Panel title="Partitions" flush className="animated-bars">

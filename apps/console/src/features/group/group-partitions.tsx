@@ -126,7 +126,7 @@ function PresentOwner({ partition }: { partition: PartitionCell }) {
       unassigned
     </span>
   ) : (
-    <span className="inline-flex min-w-0 items-center gap-1.5 align-middle" title={member ?? undefined}>
+    <span className="inline-flex max-w-full min-w-0 items-center gap-1.5 align-middle" title={member ?? undefined}>
       <MemberMark number={owner} />
       <span className="truncate" data-testid={`${idOf(partition)}-owner`} data-member-id={member ?? ""}>
         {client === null || client === "" ? member : client}

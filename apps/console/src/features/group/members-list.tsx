@@ -11,7 +11,7 @@ import { awaitedBy, nextOwners, ownershipOf, partitionsText } from "./ownership.
 import { PartitionChips } from "./partition-chips.tsx";
 import { usePartitionMoves } from "./use-partition-moves.ts";
 
-const ROW = "grid gap-x-6 gap-y-1 py-2 text-sm @2xl:grid-cols-2";
+const ROW = "grid gap-x-6 gap-y-1 py-1.5 text-sm first:pt-0 last:pb-0 @2xl:grid-cols-2";
 
 /** The members, each with its partitions. A reassigned partition slides to its new owner. */
 export function MembersList({ group, numbers }: { group: string; numbers: ReadonlyMap<string, number> }) {
@@ -48,7 +48,7 @@ export function MembersList({ group, numbers }: { group: string; numbers: Readon
           </li>
         )}
       </ul>
-      <p className="text-xs text-ink-3">
+      <p className="mt-2 text-xs text-ink-3 empty:hidden">
         {members.length === 0 &&
           "No active members. The committed offsets are retained for offsets.retention.minutes. "}
         {members.length > 0 && moves.length > 0 && "Highlighted partitions moved in the last rebalance. "}
@@ -80,10 +80,10 @@ function Assignment({ member, isDrawn }: { member: GroupMemberInfo; isDrawn: boo
 
 function Member({ member, number, isClassic }: { member: GroupMemberInfo; number: number; isClassic: boolean }) {
   return (
-    <div className="flex min-w-0 items-start gap-3">
+    <div className="flex min-w-0 items-start gap-3 pt-1">
       <MemberMark number={number} />
-      <div className="min-w-0 flex-1">
-        <p className="flex flex-wrap items-center gap-x-2 gap-y-1 text-sm">
+      <details className="min-w-0 flex-1">
+        <summary className="min-h-6 cursor-pointer marker:text-ink-3 *:mr-2">
           <span className="font-medium break-all" data-testid="group-member-client">
             {member.client_id === "" ? "(no client ID)" : member.client_id}
           </span>
@@ -102,14 +102,14 @@ function Member({ member, number, isClassic }: { member: GroupMemberInfo; number
             </Tag>
           )}
           {!isClassic && member.protocols.length > 0 && <Tag>classic protocol</Tag>}
-        </p>
+        </summary>
         <p className="mt-0.5 text-xs break-words text-ink-3">
           <span className="mono break-all">{member.member_id}</span>, session timeout{" "}
           {formatDuration(member.session_timeout_ms)}, subscribed to{" "}
           {member.topics.length === 0 ? "no topics" : member.topics.join(", ")}
           {isClassic && `, assignors: ${member.protocols.length === 0 ? "none" : member.protocols.join(", ")}`}
         </p>
-      </div>
+      </details>
     </div>
   );
 }
