@@ -43,7 +43,7 @@ export function ClientCards({ side, column, isBeside }: ClientCardsProps) {
         ))}
         {omitted > 0 && (
           <li>
-            <Link to="/c/$id/flow" params={{ id }} className="link block py-1 text-xs">
+            <Link to="/c/$id/flow" params={{ id }} search={{ problems: "0" }} className="link block py-1 text-xs">
               {formatInteger(omitted)} more in Data flow
             </Link>
           </li>

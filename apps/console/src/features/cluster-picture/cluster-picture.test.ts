@@ -104,10 +104,10 @@ describe("the drawn clients", () => {
     const healthy = [...crowd, ...topics.map((_, n) => `g${n}`)].map((name) => group(name));
     const severities = clientSeverities({ nodes: [...healthy, group("stalled", "critical")], edges }, []);
     const drawn = chooseTopics(topics, [], (topic) => severities.get(topic) ?? 0);
-    expect(drawn).toEqual(["t24", "t25", "t26", "t27", "t28", "t3"]);
+    expect(drawn).toEqual(["t3", "t24", "t25", "t26", "t27", "t28"]);
     const namesBeside = (rows: readonly string[]) =>
       chooseClients({ nodes: healthy, edges }, "consumers", rows, []).clients.map(({ node }) => node.name);
-    expect(namesBeside(drawn)).toEqual(["g24", "g25", "g26", "g27", ...crowd, "g3"]);
+    expect(namesBeside(drawn)).toEqual(["g3", "g24", "g25", "g26", "g27", ...crowd]);
     expect(namesBeside(["t3"])).toEqual(["g3"]);
   });
 

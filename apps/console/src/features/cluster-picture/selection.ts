@@ -55,7 +55,7 @@ export function clientSeverities(
   return severities;
 }
 
-/** The topics that reject writes, those with a problem on their path, then the busiest, sorted by name. */
+/** The topics that reject writes, those with a problem on their path, then the busiest. Problems are on top. */
 export function chooseTopics(
   topics: readonly Pick<TopicFields, "name" | "in_msgs" | "offline" | "below_min_isr">[],
   previous: readonly string[],
@@ -67,7 +67,8 @@ export function chooseTopics(
     activity: rate,
   }));
   // A row for one other topic would take as much room as the topic.
-  return choose(candidates, previous, topics.length === TOPICS_DRAWN + 1 ? topics.length : TOPICS_DRAWN);
+  const count = topics.length === TOPICS_DRAWN + 1 ? topics.length : TOPICS_DRAWN;
+  return choose(candidates, previous, count).toSorted((a, b) => severityOf(b) - severityOf(a));
 }
 
 /** Something that writes to topics or reads them. */

@@ -23,6 +23,7 @@ import { rowHeight, mapColumns } from "./map-columns.ts";
 import { BrokerHeader, GroupHeader } from "./map-headers.tsx";
 import {
   topicOfKey,
+  consumedFirst,
   MAP_VIEW,
   usePartitionKeys,
   useLeads,
@@ -56,7 +57,7 @@ export default function LiveMap() {
   const [request, setRequest] = useState<ProcessRequest | null>(null);
   const scene = useMemo(
     (): MapScene => ({
-      keys,
+      keys: consumedFirst(keys, groups),
       topics,
       brokers,
       groups,

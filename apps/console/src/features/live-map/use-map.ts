@@ -46,6 +46,13 @@ export function useReadingGroups(topics: readonly string[], internal: boolean): 
   return useMemo(() => [...new Set(ids)], [JSON.stringify(ids.toSorted())]);
 }
 
+/** Puts the partitions that these groups consume first, so that a long map does not open on empty group columns. */
+export function consumedFirst(keys: readonly string[], groups: readonly string[]): readonly string[] {
+  const rows = groups.flatMap((group) => liveStore.getState().views.get("groups")?.rows.get(group) ?? []);
+  const topics = new Set(rows.flatMap(({ row }) => groupColumns.get(row, "topics")));
+  return keys.toSorted((a, b) => Number(topics.has(topicOfKey(b))) - Number(topics.has(topicOfKey(a))));
+}
+
 /** How many of the partitions each broker leads. */
 export function useLeads(keys: readonly string[], brokers: readonly number[]): readonly number[] {
   return useStore(
@@ -78,7 +85,7 @@ export function useHighWatermarks(): HighWatermarkTracker {
   return ends;
 }
 
-const aroundPx = 370; // page content above and below the rows
+const aroundPx = 384; // page content above and below the rows
 const minPx = 240;
 
 /** The element's width, and the window height available for rows. */
