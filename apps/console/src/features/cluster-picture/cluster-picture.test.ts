@@ -1,7 +1,7 @@
 import { type FlowEdge, type FlowNode, maskOf, partitionColumns } from "@vitrine/api";
 import { describe, expect, test } from "vitest";
 import { placementOf } from "./placement.ts";
-import { chooseClients, chooseTopics, clientSeverities, OTHER_TOPICS, recordsPerDot } from "./selection.ts";
+import { chooseClients, chooseTopics, clientSeverities, recordsPerDot } from "./selection.ts";
 
 function partition(p: number, leader: number, isr: number[], leo = [100, 100, 100]) {
   const replicas = [1, 2, 3];
@@ -111,16 +111,13 @@ describe("the drawn clients", () => {
     expect(namesBeside(["t3"])).toEqual(["g3"]);
   });
 
-  test("topics that are not drawn share a line, and a partly unknown lag is unknown", () => {
+  test("topics that are not drawn count but have no line, and a partly unknown lag is unknown", () => {
     const graph = { nodes: [group("a")], edges: [read("orders", "a", 5), read("x", "a", null), read("y", "a", 1)] };
     const [client] = chooseClients(graph, "consumers", ["orders"], []).clients;
     expect(client).toMatchObject({
       rate: 3,
       lag: null,
-      rates: new Map([
-        ["orders", 1],
-        [OTHER_TOPICS, 2],
-      ]),
+      rates: new Map([["orders", 1]]),
     });
   });
 });

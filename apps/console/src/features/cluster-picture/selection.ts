@@ -76,7 +76,7 @@ export interface Client {
   readonly node: FlowNode;
   /** The names of all clients on its side. */
   readonly peers: readonly string[];
-  /** Records per second by row: a drawn topic or `OTHER_TOPICS`. Null if not measured. */
+  /** Records per second by drawn topic. Null if not measured. */
   readonly rates: ReadonlyMap<string, number | null>;
   readonly rate: number | null;
   readonly lag: number | null;
@@ -103,13 +103,14 @@ export function chooseClients(
     edges.filter(({ kind }) => kind === (isReader ? "read" : "write")),
     ({ from, to }) => (isReader ? to : from),
   );
-  const rowOf = (edge: FlowEdge) => (topics.includes(topicOf(edge)) ? topicOf(edge) : OTHER_TOPICS);
   const peers = nodes.filter(({ id }) => edgesByClient.has(id)).map(({ name }) => name);
   const all = nodes.flatMap((node): Client[] => {
     // A group that has neither offsets nor an assignment has no edges, but it may have a problem.
     const own = edgesByClient.get(node.id) ?? (isReader && node.kind === "group" ? [] : null);
     if (own === null) return [];
-    const rates = new Map([...Map.groupBy(own, rowOf)].map(([row, ofRow]) => [row, sumOf(ofRow, "rate")]));
+    const rates = new Map(
+      own.filter((edge) => topics.includes(topicOf(edge))).map((edge) => [topicOf(edge), edge.rate]),
+    );
     return [{ node, peers, rates, rate: sumOf(own, "rate"), lag: sumOf(own, "lag") }];
   });
   const candidates = all.map(({ node, rates, rate, lag }) => ({
@@ -119,15 +120,14 @@ export function chooseClients(
     // A minute of traffic counts as much as the same lag, so a busy client outranks one that is left over.
     activity: (rate ?? 0) * 60 + (lag ?? 0),
   }));
-  const onPaths = candidates.filter(({ rates }) => rates.size === 0 || topics.some((topic) => rates.has(topic)));
+  const onPaths = candidates.filter(({ id, rates }) => rates.size > 0 || !edgesByClient.has(id));
   const ofTopic = (topic: string) => onPaths.filter(({ rates }) => rates.has(topic));
   const chosen = new Set([
     ...choose(onPaths, previous, CLIENTS_DRAWN),
     ...topics.flatMap((topic) => choose(ofTopic(topic), previous, 1)),
   ]);
   const meanRow = ({ rates }: Client) =>
-    [...rates.keys()].reduce((sum, row) => sum + (row === OTHER_TOPICS ? topics.length : topics.indexOf(row)), 0) /
-    Math.max(1, rates.size);
+    [...rates.keys()].reduce((sum, row) => sum + topics.indexOf(row), 0) / Math.max(1, rates.size);
   const clients = all.filter(({ node }) => chosen.has(node.id)).toSorted((a, b) => meanRow(a) - meanRow(b));
   return { clients, omitted: all.length - clients.length };
 }
