@@ -30,7 +30,7 @@ interface Strip {
   readonly isFollowing: boolean;
 }
 
-const NAME_CHARACTERS_MAX = 22;
+export const NAME_CHARACTERS_MAX = 22;
 const PADDING_PX = 14;
 const ICON_PX = 14;
 const SPACE_PX = 4;

@@ -1,14 +1,16 @@
 import { partitionColumns } from "@vitrine/api";
 import { ChevronLeft, ChevronRight } from "lucide-react";
 import { Link } from "@tanstack/react-router";
+import { useMemo } from "react";
 import { formatInteger } from "../../format/numbers.ts";
-import { useRow } from "../../live/selectors.ts";
+import { shortName } from "../../format/short-name.ts";
+import { useRow, useRowKeys } from "../../live/selectors.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { classNames } from "../../ui/class-names.ts";
 import { type Tone, toneIcons, toneSoft, toneText } from "../../ui/status.tsx";
 import { levelTones } from "../problems/health-summary.ts";
 import { rankOf } from "./group-choice.ts";
-import { connectorStart, type Flag, placeFlags } from "./group-flags.ts";
+import { connectorStart, type Flag, NAME_CHARACTERS_MAX, placeFlags } from "./group-flags.ts";
 import { type TopicGroups, useGroupPositions } from "./use-group-positions.ts";
 import { usePastEnd } from "./use-past-end.ts";
 import type { Drawn } from "./use-strip.ts";
@@ -102,6 +104,8 @@ function Line({ flag }: { flag: Flag }) {
 
 function Label({ flag }: { flag: Flag }) {
   const { group, side, note, problem } = flag;
+  const groups = useRowKeys("groups");
+  const name = useMemo(() => shortName(group, groups, NAME_CHARACTERS_MAX), [group, groups]);
   const tone = toneOf(flag);
   const Icon = toneIcons[tone];
   return (
@@ -114,7 +118,7 @@ function Label({ flag }: { flag: Flag }) {
     >
       {side === "earlier" && <ChevronLeft aria-hidden size={11} />}
       {tone !== "accent" && <Icon aria-hidden size={11} />}
-      <span className="truncate font-semibold">{group}</span>
+      <span className="truncate font-semibold">{name}</span>
       {note !== "" && <span className="num">{note}</span>}
       {problem !== undefined && <span className="sr-only">{problem.title}</span>}
       {side === "later" && <ChevronRight aria-hidden size={11} />}
