@@ -1,6 +1,6 @@
 import type { TopicFields } from "@vitrine/api";
 import { Link } from "@tanstack/react-router";
-import { type ReactNode, useRef, useState } from "react";
+import { memo, type ReactNode, useRef, useState } from "react";
 import { formatRate, plural } from "../../format/numbers.ts";
 import { useRowKeys } from "../../live/selectors.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
@@ -25,7 +25,13 @@ const CARD_PX = { min: 84, spelledOut: 156 } as const;
 export const topicPort = (topic: string) => `topic:${topic}`;
 
 /** Brokers as columns and topics as rows. */
-export function BrokerGrid({ brokers, topics }: { brokers: readonly number[]; topics: DrawnTopics }) {
+export const BrokerGrid = memo(function BrokerGrid({
+  brokers,
+  topics,
+}: {
+  brokers: readonly number[];
+  topics: DrawnTopics;
+}) {
   const ref = useRef<HTMLDivElement>(null);
   const widthPx = useWidth(ref, 800);
   const [request, setRequest] = useState<ProcessRequest | null>(null);
@@ -93,7 +99,7 @@ export function BrokerGrid({ brokers, topics }: { brokers: readonly number[]; to
       {request !== null && <ProcessDialog request={request} onClose={() => setRequest(null)} />}
     </>
   );
-}
+});
 
 /** A topic's label, and the line that runs from it behind the cards. */
 function TopicRow({ name, row, children }: { name: string; row: number; children: ReactNode }) {

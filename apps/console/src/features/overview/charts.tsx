@@ -1,9 +1,9 @@
-import { metricsColumns, type MetricsFields } from "@vitrine/api";
+import { metricsColumns, type Row, type MetricsFields } from "@vitrine/api";
 import { useMemo } from "react";
 import { formatByteRate, formatCompact, formatInteger, formatRate } from "../../format/numbers.ts";
 import { useEvents, useRows } from "../../live/selectors.ts";
 import { useBrokerIds } from "../../nodes/broker-ids.ts";
-import { type ChartSpec, TimeChart } from "../../ui/charts/time-chart.tsx";
+import { type ChartSpec, type Sample, TimeChart } from "../../ui/charts/time-chart.tsx";
 import { useViewState } from "../../url/use-search.ts";
 import { chartsWithData } from "../charts/history-samples.ts";
 import { HistoryCharts } from "../charts/history-charts.tsx";
@@ -111,14 +111,19 @@ export default function Charts() {
   );
 }
 
+/** Only one of the rows is new each second. */
+const decodedRows = new WeakMap<Row, Sample<string>>();
+
+function sampleOf(row: Row): Sample<string> {
+  if (!decodedRows.has(row)) decodedRows.set(row, { ...metricsColumns.fields(row) });
+  return decodedRows.get(row)!;
+}
+
 /** Updates once a second, with the metrics view. */
 function LiveCharts({ charts }: { charts: readonly ChartSpec<string>[] }) {
   const rows = useRows("metrics");
   // After a reconnect, the samples may have arrived out of order.
-  const samples = useMemo(
-    () => rows.map((row) => ({ ...metricsColumns.fields(row) })).toSorted((a, b) => a.ts - b.ts),
-    [rows],
-  );
+  const samples = useMemo(() => rows.map(sampleOf).toSorted((a, b) => a.ts - b.ts), [rows]);
   const events = useEvents();
   const brokers = useBrokerIds();
   const marks = useMemo(

@@ -70,7 +70,7 @@ export const TimeChart = memo(function TimeChart<Name extends string>(props: Tim
     .map(
       ({ name, label }) =>
         `${label} ${summary(
-          samples.flatMap((sample) => sample[name] ?? []),
+          samples.map((sample): number | null => sample[name] ?? null).filter((value) => value !== null),
           chart.format,
         )}`,
     )
@@ -293,7 +293,7 @@ function spanText(minutes: number): string {
 }
 
 function maxOf<Name extends string>({ series }: ChartSpec<Name>, samples: readonly Sample<Name>[]): number {
-  return samples.reduce((max, sample) => Math.max(max, ...series.map(({ name }) => sample[name] ?? 0)), 0);
+  return Math.max(0, ...series.map(({ name }) => samples.reduce((max, sample) => Math.max(max, sample[name] ?? 0), 0)));
 }
 
 function valueText<Name extends string>(chart: ChartSpec<Name>, value: number | null | undefined): string {
