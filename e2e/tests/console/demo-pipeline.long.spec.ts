@@ -1,4 +1,5 @@
-import type { FaultList, GroupLagReply, QueueDetail } from "@vitrine/api";
+import type { FaultList, GroupLagReply, ProblemList, QueueDetail } from "@vitrine/api";
+import { worker } from "@vitrine/live-client/queues";
 import { type Console, expect, test } from "../../fixtures/browser/browser-cluster.ts";
 import { clearFaults, injectFault } from "../../fixtures/cluster/fault-rules.ts";
 import { createTopic } from "../../fixtures/cluster/topics.ts";
@@ -24,7 +25,7 @@ async function openDemo(ui: Console): Promise<string> {
   return /demo-orders-(\w{6})/.exec(await ui.page.getByTestId("demo-step").first().innerText())![1]!;
 }
 
-test("the demo pipeline runs across a reload, and its removal spares a user's query and leaves nothing", async ({
+test("the demo pipeline outlasts its tab without problems, and its removal spares only a user's query", async ({
   ui,
 }) => {
   const { page, cluster } = ui;
@@ -41,6 +42,18 @@ test("the demo pipeline runs across a reload, and its removal spares a user's qu
   await expect.poll(accepted).toBeGreaterThan((await accepted()) + 10);
   expect((await cluster.json<FaultList>("/faults")).faults.filter(({ selected }) => selected > 0)).toEqual([]);
   await clearFaults(cluster);
+
+  // A user's queue loses its worker after the demo's does, but only the user's is reported.
+  await page.goto("about:blank");
+  const large = `demo-large-${suffix}`;
+  await callJson(cluster, "PUT", "/queues/packing", { topic: large, dead_letter_topic: null });
+  const jobs = worker("packing", () => {}, { url: cluster.url });
+  await expect.poll(async () => (await cluster.json<QueueDetail>("/queues/packing")).accepted ?? 0).toBeGreaterThan(10);
+  await jobs.stop();
+  const problems = async () => (await cluster.json<ProblemList>("/cluster/problems")).problems;
+  await expect.poll(async () => (await problems()).map(({ resource }) => resource.name), SLOW).toEqual(["packing"]);
+  await callJson(cluster, "DELETE", "/queues/packing");
+  await ui.open();
 
   const sql = async (body: string) => expect((await cluster.fetch("/sql", { method: "POST", body })).status).toBe(200);
   await sql(`CREATE STREAM mine AS SELECT * FROM demo_large_${suffix};`);
