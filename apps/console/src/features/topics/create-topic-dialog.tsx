@@ -54,8 +54,11 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
       toast.error(`Topic ${form.name}: ${title}`, { description: text });
     },
   });
-  const set = (name: keyof NewTopic) => (event: { target: { value: string } }) =>
-    setForm({ ...form, [name]: event.target.value });
+  const field = (name: keyof NewTopic) => ({
+    value: form[name],
+    error: shown[name],
+    onChange: (event: { target: { value: string } }) => setForm({ ...form, [name]: event.target.value }),
+  });
   const submit = () => {
     setTouched(true);
     if (Object.keys(errors).length === 0) create.mutate();
@@ -79,50 +82,41 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
     >
       <InputField
         label="Name"
-        error={shown.name}
         autoFocus
         autoComplete="off"
         spellCheck={false}
-        value={form.name}
-        onChange={set("name")}
+        {...field("name")}
         placeholder="orders"
         data-testid="create-topic-name"
       />
       <div className="grid gap-4 sm:grid-cols-2">
         <InputField
           label="Partitions"
-          error={shown.partitions}
           help="Can be increased later, but not reduced."
           inputMode="numeric"
-          value={form.partitions}
-          onChange={set("partitions")}
+          {...field("partitions")}
           placeholder={defaults.get("partitions") ?? "1"}
           data-testid="create-topic-partitions"
         />
         <InputField
           label="Replication factor"
-          error={shown.replication}
           help="Copies of each partition, each on a different broker."
           inputMode="numeric"
-          value={form.replication}
-          onChange={set("replication")}
+          {...field("replication")}
           placeholder={defaults.get("replication") ?? String(Math.min(3, Math.max(1, known.brokers)))}
           data-testid="create-topic-replication"
         />
         <InputField
           label="Retention time"
-          error={shown.retention}
           help={helpText("retention.ms", form.retention)}
-          value={form.retention}
-          onChange={set("retention")}
+          {...field("retention")}
           placeholder="7d, 12 h, forever"
           data-testid="create-topic-retention"
         />
         <SelectField
           label="Cleanup policy"
           help={helpText("cleanup.policy", form.cleanup)}
-          value={form.cleanup}
-          onChange={set("cleanup")}
+          {...field("cleanup")}
           data-testid="create-topic-cleanup"
         >
           <option value="">Cluster default</option>
@@ -132,28 +126,23 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
         </SelectField>
         <InputField
           label="Min in-sync replicas"
-          error={shown.minIsr}
           help={helpText("min.insync.replicas", form.minIsr)}
           inputMode="numeric"
-          value={form.minIsr}
-          onChange={set("minIsr")}
+          {...field("minIsr")}
           placeholder={defaults.get("min.insync.replicas") ?? "min.insync.replicas"}
           data-testid="create-topic-min-isr"
         />
         <InputField
           label="Max message size"
-          error={shown.maxMessage}
           help={helpText("max.message.bytes", form.maxMessage)}
-          value={form.maxMessage}
-          onChange={set("maxMessage")}
+          {...field("maxMessage")}
           placeholder="1MB"
           data-testid="create-topic-max-message"
         />
         <SelectField
           label="Compression"
           help={helpText("compression.type", form.compression)}
-          value={form.compression}
-          onChange={set("compression")}
+          {...field("compression")}
           data-testid="create-topic-compression"
         >
           <option value="">Cluster default</option>
