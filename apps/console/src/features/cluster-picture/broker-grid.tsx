@@ -13,7 +13,6 @@ import { ProcessDialog, type ProcessRequest } from "../brokers/process-dialog.ts
 import { BrokerCard } from "./broker-card.tsx";
 import type { Placement } from "./placement.ts";
 import { ReplicaSets } from "./replica-sets.tsx";
-import { OTHER_TOPICS } from "./selection.ts";
 import { type DrawnTopics, usePlacements } from "./use-picture.ts";
 
 const LABEL_PX = 132;
@@ -67,7 +66,7 @@ export const BrokerGrid = memo(function BrokerGrid({
             </TopicRow>
           ))}
         {hasLabels && others.length > 0 && (
-          <TopicRow name={OTHER_TOPICS} row={rows}>
+          <TopicRow name="" row={rows}>
             <OtherTopics topics={others} />
           </TopicRow>
         )}

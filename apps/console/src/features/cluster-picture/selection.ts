@@ -6,8 +6,6 @@ export const TOPICS_DRAWN = 6;
 export const CLIENTS_DRAWN = 6;
 /** With more partitions in the drawn topics, replicas are counted instead of drawn one by one. */
 export const PARTITIONS_DRAWN = 48;
-/** The row that sums the topics that are not drawn. No topic has an empty name. */
-export const OTHER_TOPICS = "";
 
 interface Candidate {
   readonly id: string;

@@ -124,7 +124,7 @@ export function EventsPage() {
               rowTestId={() => "event-row"}
               selected={selected}
               onActivate={activate}
-              height="calc(100dvh - 19rem)"
+              height="calc(100dvh - 20.5rem)"
             />
           </div>
         )}

@@ -31,9 +31,9 @@ function fit(canvas: Size, viewport: Size): number {
 /** The query parameters with which all problems are on the screen (GV6). */
 export function openingSearch(flow: FlowIndex, viewport: Size): Search {
   const problems = new Set([...flow.nodes.values()].filter(({ status }) => status !== "ok"));
-  const fits = (part: FlowIndex) => fit(layOutFlow(shapeOf(part)), viewport) >= SCALE.legible;
-  if (problems.size === 0 || fits(flow)) return {};
-  return fits(around(flow, problems)) ? { problems: "1" } : { problems: "1", as: "table" };
+  const scaleOf = (part: FlowIndex) => fit(layOutFlow(shapeOf(part)), viewport);
+  if (problems.size === 0 || scaleOf(flow) >= SCALE.readable) return {};
+  return scaleOf(around(flow, problems)) >= SCALE.legible ? { problems: "1" } : { problems: "1", as: "table" };
 }
 
 export function useViewport(canvas: Size) {
