@@ -1,5 +1,5 @@
 /** Finds the error codes in a response of any API, at any depth, and the resource that each is about. */
-import { errorFromCode, type ErrorName, type ErrorResource, NO_RESOURCE, type Uuid } from "@vitrine/core";
+import { errorFromCode, type ErrorName, type ErrorResource, NO_RESOURCE, ownValue, type Uuid } from "@vitrine/core";
 import { ApiKey, type FetchResponse, type ProduceResponse } from "@vitrine/protocol/types";
 
 export interface ResponseError extends ErrorResource {
@@ -67,7 +67,7 @@ export function responseErrors(
   const visit = (struct: Struct) => {
     path.push(struct);
     for (const field in struct) {
-      const value = struct[field];
+      const value = ownValue(struct, field);
       if (Array.isArray(value)) {
         if (typeof value[0] === "object" && !ArrayBuffer.isView(value[0])) for (const item of value) visit(item);
       } else if (typeof value === "number" && value !== 0 && CODE_FIELDS.includes(field)) {
