@@ -158,7 +158,7 @@ function Plot<Name extends string>(props: TimeChartProps<Name>) {
           <g key={tick} transform={`translate(0 ${Math.round(y(tick)) + 0.5})`}>
             <path d={`M${left} 0H${right}`} stroke={tick === 0 ? "var(--line-strong)" : "var(--line)"} />
             <text x={left - 8} y={4} textAnchor="end">
-              {chart.seconds === true ? secondTickText(tick) : chart.format(tick).replace(".0", "")}
+              {chart.seconds === true ? secondTickText(tick) : chart.format(tick).replace(/\.0+(?!\d)/, "")}
             </text>
           </g>
         ))}
