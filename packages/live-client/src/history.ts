@@ -55,7 +55,7 @@ export async function readLatest<Value>(
   options: LatestOptions,
 ): Promise<LatestState<Value>> {
   const query = { ...wireFilter(options), partitions: options.partitions?.join() };
-  for (const name of ["from", "since", "before", "limit"])
+  for (const name of ["from", "since", "before", "limit"] as const)
     if (name in options) reject(`latest() has no option ${name}; use history()`);
   const scope = scopeOf("latest", topic, options);
   for (let requests = 1; ; requests++)

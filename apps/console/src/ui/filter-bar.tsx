@@ -1,5 +1,6 @@
 import { Search } from "lucide-react";
 import type { ReactNode } from "react";
+import { ownValue } from "@vitrine/core";
 import { useViewState } from "../url/use-search.ts";
 import { Button } from "./button.tsx";
 import { Checkbox } from "./field.tsx";
@@ -11,7 +12,7 @@ export function FilterBar({ children, clears = [] }: { children: ReactNode; clea
   return (
     <div className="flex flex-wrap items-center gap-3" role="search">
       {children}
-      {clears.some((param) => param in search) && (
+      {clears.some((param) => Object.hasOwn(search, param)) && (
         <Button tone="ghost" onClick={() => change(Object.fromEntries(clears.map((param) => [param, undefined])))}>
           Clear
         </Button>
@@ -38,7 +39,7 @@ export function FilterSearch({ label, placeholder = label, param, testId }: Filt
         type="search"
         aria-label={label}
         placeholder={placeholder}
-        value={search[param] ?? ""}
+        value={ownValue(search, param) ?? ""}
         onChange={(event) => change({ [param]: event.target.value })}
         className="field w-full pl-8"
         data-testid={testId}
@@ -59,7 +60,7 @@ export function FilterSelect({
   return (
     <select
       aria-label={label}
-      value={search[param] ?? ""}
+      value={ownValue(search, param) ?? ""}
       onChange={(event) => change({ [param]: event.target.value })}
       className="field"
       data-testid={testId}
@@ -72,5 +73,11 @@ export function FilterSelect({
 
 export function FilterSwitch({ param, ...checkbox }: FilterProps) {
   const [search, change] = useViewState();
-  return <Checkbox {...checkbox} value={search[param] === "1"} onChange={(on) => change({ [param]: on ? "1" : "" })} />;
+  return (
+    <Checkbox
+      {...checkbox}
+      value={ownValue(search, param) === "1"}
+      onChange={(on) => change({ [param]: on ? "1" : "" })}
+    />
+  );
 }

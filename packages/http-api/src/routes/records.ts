@@ -132,7 +132,7 @@ function cursorInBody(app: FastifyInstance, context: HttpContext, gate: TailGate
 }
 
 function optionsOf(request: ReadRequest, topic: TopicInfo, fallback: "earliest" | "latest"): ReadOptions {
-  const header = (name: string) => {
+  const header = (name: "prefer" | "last-event-id") => {
     const value = request.headers[name];
     return typeof value === "string" ? value : undefined;
   };
