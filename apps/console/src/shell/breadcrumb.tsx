@@ -1,7 +1,6 @@
 import { Link } from "@tanstack/react-router";
 import { ChevronRight } from "lucide-react";
 import { CopyButton } from "../ui/command-line.tsx";
-import { useClusterId } from "./cluster-id.ts";
 
 interface BreadcrumbProps {
   /** The route and title of the list that the resource belongs to. */
@@ -15,10 +14,9 @@ interface BreadcrumbProps {
 
 /** The title of one resource's page: a link back to its list, and its name. */
 export function Breadcrumb({ to, list, name, copyLabel, testId }: BreadcrumbProps) {
-  const id = useClusterId();
   return (
     <span className="flex min-w-0 items-center gap-1">
-      <Link to={to} params={{ id }} className="link font-medium">
+      <Link from="/c/$id" to={to} className="link font-medium">
         {list}
       </Link>
       <ChevronRight aria-hidden size={16} className="shrink-0 text-ink-3" />

@@ -1,15 +1,13 @@
 import type { RecordLocation } from "@vitrine/api";
 import { Link } from "@tanstack/react-router";
 import type { HTMLAttributes } from "react";
-import { useClusterId } from "./cluster-id.ts";
 
 type LinkProps = HTMLAttributes<HTMLAnchorElement> & { search?: Record<string, string> };
 
 /** A link to a topic's page. Its text defaults to the topic's name. */
 export function TopicLink({ topic, children = topic, ...link }: LinkProps & { topic: string }) {
-  const id = useClusterId();
   return (
-    <Link to="/c/$id/topics/$topic" params={{ id, topic }} {...link}>
+    <Link from="/c/$id" to="/c/$id/topics/$topic" params={{ topic }} {...link}>
       {children}
     </Link>
   );
@@ -17,9 +15,8 @@ export function TopicLink({ topic, children = topic, ...link }: LinkProps & { to
 
 /** A link to a group's page. Its text defaults to the group's id. */
 export function GroupLink({ group, children = group, ...link }: LinkProps & { group: string }) {
-  const id = useClusterId();
   return (
-    <Link to="/c/$id/groups/$group" params={{ id, group }} {...link}>
+    <Link from="/c/$id" to="/c/$id/groups/$group" params={{ group }} {...link}>
       {children}
     </Link>
   );

@@ -2,7 +2,6 @@ import { Link, useMatches } from "@tanstack/react-router";
 import { BookOpen, Settings } from "lucide-react";
 import { ProblemCount } from "../features/problems/problem-badges.tsx";
 import { root } from "../url/root.ts";
-import { useClusterId } from "./cluster-id.ts";
 import { type NavItem, navItems, navSections, pagesOf } from "./nav-pages.ts";
 
 const linkStyle =
@@ -14,7 +13,6 @@ function useRouteId(): string {
 
 /** The left navigation. */
 export function Nav({ onNavigate }: { onNavigate?: () => void }) {
-  const id = useClusterId();
   return (
     <nav aria-label="Console" className="flex h-full flex-col gap-4 overflow-y-auto px-2 py-3">
       {navSections.map((section) => (
@@ -38,8 +36,9 @@ export function Nav({ onNavigate }: { onNavigate?: () => void }) {
         </li>
         <li>
           <Link
+            from="/c/$id"
             to="/c/$id/settings"
-            params={{ id }}
+
             className={linkStyle}
             data-testid="nav-settings"
             onClick={onNavigate}
@@ -54,14 +53,14 @@ export function Nav({ onNavigate }: { onNavigate?: () => void }) {
 }
 
 function NavLink({ item, onNavigate }: { item: NavItem; onNavigate: (() => void) | undefined }) {
-  const id = useClusterId();
   const routeId = useRouteId();
   const { to, name, label, icon: Icon, tabs } = item;
   const pages = pagesOf(item);
   return (
     <Link
+      from="/c/$id"
       to={to}
-      params={{ id }}
+
       activeOptions={{ exact: to === "/c/$id", includeSearch: false }}
       aria-current={tabs?.some((tab) => routeId.startsWith(tab.to)) === true ? "true" : undefined}
       title={tabs && pages.map((page) => page.label).join(", ")}
@@ -78,7 +77,6 @@ function NavLink({ item, onNavigate }: { item: NavItem; onNavigate: (() => void)
 
 /** Links between the pages that share a sidebar entry. The page of a topic or subject has a breadcrumb instead. */
 export function PageTabs() {
-  const id = useClusterId();
   // A broker's URL shows the Brokers page.
   const routeId = useRouteId().replace("/$broker", "");
   const item = navItems.find((one) => pagesOf(one).some(({ to }) => to === routeId));
@@ -88,8 +86,9 @@ export function PageTabs() {
       {pagesOf(item).map(({ to, name, label }) => (
         <Link
           key={to}
+          from="/c/$id"
           to={to}
-          params={{ id }}
+
           activeOptions={{ includeSearch: false }}
           data-testid={`page-tab-${name}`}
           className="-mb-px flex h-9 items-center gap-1.5 border-b-2 border-transparent text-sm text-ink-2 hover:text-ink aria-[current=page]:border-accent aria-[current=page]:font-medium aria-[current=page]:text-accent"

@@ -7,14 +7,12 @@ import { toast } from "sonner";
 import { signOut } from "../../access/session.ts";
 import { userName } from "../../format/principal.ts";
 import { explain } from "../../rest/problem-error.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
 import { ChangePasswordDialog } from "./change-password-dialog.tsx";
 
 const item = "flex h-8 w-full items-center gap-2.5 rounded-md px-2.5 text-sm text-ink hover:bg-hover";
 
 /** The signed-in user in the top bar, with their account actions. */
 export default function UserMenu({ user }: { user: SessionUser }) {
-  const id = useClusterId();
   const [open, setOpen] = useState<"menu" | "password" | null>(null);
   const name = userName(user.principal);
   const leave = () =>
@@ -55,8 +53,9 @@ export default function UserMenu({ user }: { user: SessionUser }) {
             )}
             {(user.has_password || user.api_token_max_days !== undefined) && (
               <Link
+                from="/c/$id"
                 to="/c/$id/security"
-                params={{ id }}
+
                 search={{ tab: "tokens" }}
                 className={item}
                 onClick={() => setOpen(null)}

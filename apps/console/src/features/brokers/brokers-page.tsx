@@ -8,7 +8,6 @@ import { plural } from "../../format/numbers.ts";
 import { useClusterInfo, useRowKeys, useRows } from "../../live/selectors.ts";
 import { useBrokerIds } from "../../nodes/broker-ids.ts";
 import { curl } from "../../rest/curl.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
 import { Page } from "../../shell/page.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { HealthPending } from "../../ui/health-frame.tsx";
@@ -77,7 +76,6 @@ export function BrokersPage() {
 
 /** Links to the cards of nodes that are not online, which may be far down the page. */
 function NotOnline() {
-  const id = useClusterId();
   const nodes = useRows("cluster")
     .map((row) => nodeColumns.fields(row))
     .filter(({ state }) => state !== "online")
@@ -86,8 +84,9 @@ function NotOnline() {
     <span key={node.id} className="whitespace-nowrap">
       {"; "}
       <Link
+        from="/c/$id"
         to="/c/$id/brokers/$broker"
-        params={{ id, broker: String(node.id) }}
+        params={{ broker: String(node.id) }}
         className="link font-medium"
         data-testid="not-online"
       >

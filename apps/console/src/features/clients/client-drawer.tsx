@@ -8,7 +8,6 @@ import { formatAge, formatDateTime, formatDuration } from "../../format/time.ts"
 import { serverNow } from "../../live/clock.ts";
 import { useRow } from "../../live/selectors.ts";
 import { usePreference } from "../../prefs/preferences.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
 import { DetailList } from "../../ui/panel.tsx";
 import { Drawer } from "../../ui/dialog.tsx";
 import { FlowLinks } from "../flow/flow-links.tsx";
@@ -49,7 +48,6 @@ export function ClientDrawer({ wanted, actions, onClose }: ClientDrawerProps) {
 
 function ClientDetails({ client, actions }: { client: ClientFields; actions: ReactNode }) {
   const zone = usePreference("zone");
-  const id = useClusterId();
   const now = serverNow();
   const details: readonly (readonly [label: string, value: ReactNode])[] = [
     ["Client ID", client.client_id === "" ? "none" : client.client_id],
@@ -57,7 +55,13 @@ function ClientDetails({ client, actions }: { client: ClientFields; actions: Rea
     ["Address", client.remote],
     [
       "Broker",
-      <Link key="broker" to="/c/$id/brokers/$broker" params={{ id, broker: String(client.broker) }} className="link">
+      <Link
+        key="broker"
+        from="/c/$id"
+        to="/c/$id/brokers/$broker"
+        params={{ broker: String(client.broker) }}
+        className="link"
+      >
         broker {client.broker}
       </Link>,
     ],

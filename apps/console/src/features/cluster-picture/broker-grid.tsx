@@ -3,7 +3,6 @@ import { Link } from "@tanstack/react-router";
 import { memo, type ReactNode, useRef, useState } from "react";
 import { formatRate, plural } from "../../format/numbers.ts";
 import { useRowKeys } from "../../live/selectors.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
 import { TopicLink } from "../../shell/links.tsx";
 import { classNames } from "../../ui/class-names.ts";
 import { ShortName } from "../../ui/short-name.tsx";
@@ -169,10 +168,9 @@ function Replication({ placement: { worst, leaderless }, minIsr }: { placement: 
 }
 
 function OtherTopics({ topics }: { topics: readonly TopicFields[] }) {
-  const id = useClusterId();
   return (
     <>
-      <Link to="/c/$id" params={{ id }} search={{ view: "map" }} className="link block py-0.5">
+      <Link from="/c/$id" to="/c/$id" search={{ view: "map" }} className="link block py-0.5">
         {plural(topics.length, "more topic")}
       </Link>
       <p className={figures}>{formatRate(topics.reduce((sum, topic) => sum + topic.in_msgs, 0))}/s</p>

@@ -2,7 +2,6 @@ import { groupColumns } from "@vitrine/api";
 import { Link } from "@tanstack/react-router";
 import { formatCompact, formatInteger, formatRate } from "../../format/numbers.ts";
 import { useRow } from "../../live/selectors.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
 import { ResourceLink } from "../../shell/resource-link.tsx";
 import { classNames } from "../../ui/class-names.ts";
 import { ShortName } from "../../ui/short-name.tsx";
@@ -25,7 +24,6 @@ interface ClientCardsProps {
 }
 
 export function ClientCards({ side, column, isBeside }: ClientCardsProps) {
-  const id = useClusterId();
   const { clients, omitted } = typeof column === "string" ? { clients: [], omitted: 0 } : column;
   const highestLag = Math.max(...clients.map(({ lag }) => lag ?? 0));
   const title = side === "producers" ? "Producers" : "Consumers";
@@ -43,7 +41,7 @@ export function ClientCards({ side, column, isBeside }: ClientCardsProps) {
         ))}
         {omitted > 0 && (
           <li>
-            <Link to="/c/$id/flow" params={{ id }} search={{ problems: "0" }} className="link block py-1 text-xs">
+            <Link from="/c/$id" to="/c/$id/flow" search={{ problems: "0" }} className="link block py-1 text-xs">
               {formatInteger(omitted)} more in Data flow
             </Link>
           </li>

@@ -3,7 +3,6 @@ import { Link } from "@tanstack/react-router";
 import { useMemo } from "react";
 import { formatInteger } from "../../format/numbers.ts";
 import { useClusterInfo, useRows } from "../../live/selectors.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
 import { Status } from "../../ui/status.tsx";
 import { isHidden } from "../topics/hidden-topics.ts";
 
@@ -15,7 +14,6 @@ const REPLICATION_FIGURES = [
 
 /** The brokers and the controller, and the replication figures that are not zero. */
 export function ClusterFigures() {
-  const id = useClusterId();
   const info = useClusterInfo();
   const rows = useRows("topics");
   const internal = useMemo(() => rows.filter((row) => isHidden(topicColumns.get(row, "name"))), [rows]);
@@ -24,10 +22,10 @@ export function ClusterFigures() {
   const link = "inline-flex min-h-6 items-center hover:underline";
   return (
     <div className="live-value flex flex-wrap items-center gap-x-4 text-xs text-ink-2 max-sm:order-last max-sm:w-full">
-      <Link to="/c/$id/brokers" params={{ id }} className={link} data-testid="indicator-brokers">
+      <Link from="/c/$id" to="/c/$id/brokers" className={link} data-testid="indicator-brokers">
         {counts.brokers_online} of {counts.brokers} {counts.brokers === 1 ? "broker" : "brokers"} online
       </Link>
-      <Link to="/c/$id/quorum" params={{ id }} className={link} data-testid="indicator-controller">
+      <Link from="/c/$id" to="/c/$id/quorum" className={link} data-testid="indicator-controller">
         {quorum.has && controller >= 0 ? (
           `Active controller: node ${controller}`
         ) : (
@@ -43,7 +41,7 @@ export function ClusterFigures() {
         const own = counts[field] - hidden;
         const search = { sort: "-isr", ...(own === 0 && { internal: "1" }) };
         return (
-          <Link key={field} to="/c/$id/topics" params={{ id }} search={search} className={link} data-testid={testId}>
+          <Link key={field} from="/c/$id" to="/c/$id/topics" search={search} className={link} data-testid={testId}>
             <Status tone={tone}>
               {own > 0 ? `${formatInteger(own)} ${label}` : `${formatInteger(hidden)} internal ${label}`}
             </Status>

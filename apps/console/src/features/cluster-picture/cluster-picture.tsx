@@ -8,7 +8,6 @@ import { useEvents, useLiveView } from "../../live/selectors.ts";
 import { useBrokerIds } from "../../nodes/broker-ids.ts";
 import { useOfflineNodes } from "../../nodes/offline-nodes.ts";
 import type { Polled } from "../../rest/use-polled.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
 import { classNames } from "../../ui/class-names.ts";
 import { useWidth } from "../../ui/use-width.ts";
 import { useFlow } from "../flow/use-flow.ts";
@@ -27,7 +26,6 @@ const BESIDE_PX = { clients: 478, broker: 164 } as const;
 
 /** A live drawing of the cluster: producers, the brokers with their replicas, and consumers. */
 export default function ClusterPicture({ actions }: { actions: ReactNode }) {
-  const id = useClusterId();
   const hasTopics = useLiveView("topics");
   const all = useBrokerIds();
   const offline = useOfflineNodes();
@@ -57,7 +55,7 @@ export default function ClusterPicture({ actions }: { actions: ReactNode }) {
           <WithClients brokers={brokers} />
         )}
         {all.length > brokers.length && (
-          <Link to="/c/$id/brokers" params={{ id }} className="link inline-block py-1 text-xs">
+          <Link from="/c/$id" to="/c/$id/brokers" className="link inline-block py-1 text-xs">
             {plural(all.length - brokers.length, "more broker")}
           </Link>
         )}
@@ -71,7 +69,6 @@ function WithoutClients({ brokers }: { brokers: readonly number[] }) {
 }
 
 function WithClients({ brokers }: { brokers: readonly number[] }) {
-  const id = useClusterId();
   const ref = useRef<HTMLDivElement>(null);
   const isBeside = useWidth(ref, 1_100) >= BESIDE_PX.clients + Math.max(3, brokers.length) * BESIDE_PX.broker;
   const flow = useFlow({});
@@ -111,7 +108,7 @@ function WithClients({ brokers }: { brokers: readonly number[] }) {
             ? "Producers and consumers are out of date"
             : highestRate > 0 && `1 dot is ${plural(perDot, "record")}`}
         </span>
-        <Link to="/c/$id" params={{ id }} search={{ view: "map" }} className="link py-1">
+        <Link from="/c/$id" to="/c/$id" search={{ view: "map" }} className="link py-1">
           All partitions
         </Link>
       </div>

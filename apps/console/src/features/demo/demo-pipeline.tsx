@@ -4,7 +4,6 @@ import { useEffect } from "react";
 import { useStore } from "zustand";
 import { ADMINISTRATOR } from "../../access/permission.ts";
 import { formatInteger } from "../../format/numbers.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
 import { Button } from "../../ui/button.tsx";
 import { Dialog } from "../../ui/dialog.tsx";
 import { Notice } from "../../ui/notice.tsx";
@@ -41,14 +40,13 @@ export default function DemoPipeline({
 const close = () => demoStore.setState({ isOpen: false });
 
 function DemoDialog({ names, exists, isRunning }: { names: DemoNames; exists: boolean; isRunning: boolean }) {
-  const id = useClusterId();
-  const navigate = useNavigate();
+  const navigate = useNavigate({ from: "/c/$id" });
   const { progress, error } = useStore(demoStore);
   const isBusy = progress !== null && error === null;
   const run = async (action: DemoAction) => {
     if (!(await runDemo(action, names)) || !demoStore.getState().isOpen) return;
     close();
-    if (action === "start") await navigate({ to: "/c/$id/flow", params: { id } });
+    if (action === "start") await navigate({ to: "/c/$id/flow" });
   };
   const button = (action: DemoAction) => ({
     mutates: true,

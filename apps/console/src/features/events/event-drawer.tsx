@@ -18,7 +18,6 @@ import { typeLabels } from "./event-attributes.ts";
 /** Details of one event, with its cursor and link. */
 export function EventDrawer({ event, onClose }: { event: ViewEvent | undefined; onClose: () => void }) {
   const zone = usePreference("zone");
-  const id = useClusterId();
   const history = useHistory();
   if (event === undefined)
     return (
@@ -54,7 +53,7 @@ export function EventDrawer({ event, onClose }: { event: ViewEvent | undefined; 
           <>
             <dt className="text-ink-3">Cluster</dt>
             <dd>
-              <Link to="/c/$id" params={{ id }} search={{ at: point.at }} className="link" data-testid="event-moment">
+              <Link from="/c/$id" to="/c/$id" search={{ at: point.at }} className="link" data-testid="event-moment">
                 View the cluster {point.showsEffect ? "just after" : "at the time of"} this event
               </Link>
             </dd>

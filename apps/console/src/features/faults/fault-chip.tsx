@@ -4,7 +4,6 @@ import { Zap } from "lucide-react";
 import { useStore } from "zustand";
 import { plural } from "../../format/numbers.ts";
 import { liveStore } from "../../live/store.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
 
 /** The active rules of all gateways. Every broker reports them, also to users who may not list them. */
 export function useFaultRuleCount(): number {
@@ -18,13 +17,13 @@ export function useFaultRuleCount(): number {
 
 /** Shows on every page that requests may fail on purpose. */
 export function FaultChip() {
-  const id = useClusterId();
   const count = useFaultRuleCount();
   if (count === 0) return null;
   return (
     <Link
+      from="/c/$id"
       to="/c/$id/clients"
-      params={{ id }}
+
       title="Active fault rules fail, delay or disconnect client requests. They do not apply to the console."
       data-testid="fault-status"
       className="inline-flex h-6 min-w-6 shrink-0 items-center justify-center gap-1 rounded-full bg-warn-soft px-1 text-xs font-medium whitespace-nowrap text-warn hover:underline lg:px-2"

@@ -4,7 +4,6 @@ import { Waypoints, X } from "lucide-react";
 import { useCallback, useDeferredValue, useLayoutEffect, useMemo } from "react";
 import { useIsRestricted } from "../../access/use-access.ts";
 import { formatInteger, plural, shownOf } from "../../format/numbers.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
 import { Page } from "../../shell/page.tsx";
 import { Button } from "../../ui/button.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
@@ -134,7 +133,6 @@ function Gaps({ graph: { missing, omitted_nodes: omitted } }: { graph: FlowGraph
 }
 
 function NoResources({ isFiltered, isFocused }: { isFiltered: boolean; isFocused: boolean }) {
-  const id = useClusterId();
   const isRestricted = useIsRestricted();
   if (isFiltered) return <EmptyState icon={Waypoints} title="No resources match this filter" testId="no-flow" />;
   if (isFocused)
@@ -150,7 +148,7 @@ function NoResources({ isFiltered, isFocused }: { isFiltered: boolean; isFocused
       testId="no-flow"
       action={
         !isRestricted && (
-          <Link to="/c/$id" params={{ id }} className="link font-medium">
+          <Link from="/c/$id" to="/c/$id" className="link font-medium">
             Get started on the Overview
           </Link>
         )

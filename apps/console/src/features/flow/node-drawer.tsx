@@ -3,7 +3,6 @@ import type { FlowNode } from "@vitrine/api";
 import { Crosshair } from "lucide-react";
 import { formatInteger } from "../../format/numbers.ts";
 import { useProblemList } from "../../live/selectors.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
 import { ResourceLink } from "../../shell/resource-link.tsx";
 import { Button } from "../../ui/button.tsx";
 import { Drawer } from "../../ui/dialog.tsx";
@@ -24,7 +23,6 @@ interface NodeDrawerProps {
 /** A node's problems under their causes, and its edges with their exact numbers. */
 export function NodeDrawer({ flow, node, onFocus, onClose }: NodeDrawerProps) {
   const { kind, name, detail } = node;
-  const clusterId = useClusterId();
   const problems = (useProblemList()?.problems ?? []).filter((cause) =>
     [cause, ...cause.symptoms].some(({ id }) => node.problems.some((own) => own.id === id)),
   );
@@ -48,8 +46,9 @@ export function NodeDrawer({ flow, node, onFocus, onClose }: NodeDrawerProps) {
           )}
           {node.client_id !== undefined && (
             <Link
+              from="/c/$id"
               to="/c/$id/clients"
-              params={{ id: clusterId }}
+
               search={{ q: node.client_id }}
               className="link font-medium"
             >

@@ -4,12 +4,10 @@ import { Link } from "@tanstack/react-router";
 import { ArrowRight } from "lucide-react";
 import { plural } from "../../format/numbers.ts";
 import { useLiveView, useTransactionsInfo } from "../../live/selectors.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
 import { blockedPartitions } from "./blocked-partitions.ts";
 
 /** Links to the open transaction that is causing a group's lag, if there is one. */
 export function BlockedNote({ rows }: { rows: readonly Row[] }) {
-  const id = useClusterId();
   useLiveView("transactions");
   const info = useTransactionsInfo();
   const held = blockedPartitions(
@@ -24,8 +22,9 @@ export function BlockedNote({ rows }: { rows: readonly Row[] }) {
     <p className="mt-1.5 text-sm break-words" data-testid="group-held-back">
       {`An open transaction blocks ${plural(records, "record")} on ${where} until it commits or aborts. `}
       <Link
+        from="/c/$id"
         to="/c/$id/transactions"
-        params={{ id }}
+
         search={held.length === 1 ? { held: `${first.topic}/${first.p}` } : {}}
         className="link inline-flex items-center gap-1 font-medium"
       >

@@ -6,7 +6,6 @@ import { formatInteger } from "../../format/numbers.ts";
 import { formatAge } from "../../format/time.ts";
 import { serverNow } from "../../live/clock.ts";
 import { useEvents, useRow } from "../../live/selectors.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
 import { Stat } from "../../ui/panel.tsx";
 import { Status } from "../../ui/status.tsx";
 import { groupEventsOf } from "./rebalances.ts";
@@ -15,7 +14,6 @@ const recentMoveMs = 300_000; // how long a coordinator change is shown
 
 /** The group's coordinator, with a note if it is offline or moved recently. */
 export function CoordinatorStat({ summary, partition }: { summary: GroupFields; partition: number | null }) {
-  const id = useClusterId();
   const { coordinator } = summary;
   const row = useRow("cluster", String(coordinator));
   const gone = row !== undefined && isUnavailable(nodeColumns.get(row, "state"));
@@ -29,8 +27,9 @@ export function CoordinatorStat({ summary, partition }: { summary: GroupFields; 
         <Link
           // A new key remounts the element, which replays the highlight.
           key={coordinator}
+          from="/c/$id"
           to="/c/$id/brokers/$broker"
-          params={{ id, broker: String(coordinator) }}
+          params={{ broker: String(coordinator) }}
           className="link flash rounded"
           data-testid="group-coordinator"
         >

@@ -6,7 +6,6 @@ import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
 import { kafkaDeleteGroup } from "../../rest/kafka-tools.ts";
 import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
 import { TypedConfirmDialog } from "../../ui/typed-confirm-dialog.tsx";
 
 /** Deletes a group and its committed offsets. Kafka rejects this while the group has members. */
@@ -19,13 +18,12 @@ export function DeleteGroupDialog({
   summary: GroupFields | null;
   onClose: () => void;
 }) {
-  const id = useClusterId();
-  const navigate = useNavigate();
+  const navigate = useNavigate({ from: "/c/$id" });
   const servers = useBootstrapServers();
   const mutation = useDialogMutation({
     request: () => http.deleteGroup(group),
     done: () => `Group ${group} was deleted`,
-    onDone: () => void navigate({ to: "/c/$id/groups", params: { id } }),
+    onDone: () => void navigate({ to: "/c/$id/groups" }),
   });
   const members = summary?.members ?? 0;
   const notEmptyReason =

@@ -4,7 +4,6 @@ import { useDeferredValue } from "react";
 import { useIsRestricted } from "../../access/use-access.ts";
 import { shownOf } from "../../format/numbers.ts";
 import { fieldsHook, useLiveView } from "../../live/selectors.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
 import { Page } from "../../shell/page.tsx";
 import { DataTable } from "../../ui/table/data-table.tsx";
 import { FilterBar, FilterSearch, FilterSelect, FilterSwitch } from "../../ui/filter-bar.tsx";
@@ -19,8 +18,7 @@ import { useGroupOrder } from "./use-group-order.ts";
 /** The Consumer groups page. The filter and sort order are in the URL. */
 export function GroupsPage() {
   const ready = useLiveView("groups");
-  const id = useClusterId();
-  const navigate = useNavigate();
+  const navigate = useNavigate({ from: "/c/$id" });
   const [search] = useViewState();
   const isRestricted = useIsRestricted();
   const text = search["q"] ?? "";
@@ -67,7 +65,7 @@ export function GroupsPage() {
             useRow={useGroupRow}
             rowTestId={(group) => `group-${group}`}
             sort={sort}
-            onActivate={(group) => void navigate({ to: "/c/$id/groups/$group", params: { id, group } })}
+            onActivate={(group) => void navigate({ to: "/c/$id/groups/$group", params: { group } })}
           />
         )}
       </Panel>

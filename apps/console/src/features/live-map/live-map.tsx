@@ -5,7 +5,6 @@ import { usePointInTime } from "../../live/point-in-time.ts";
 import { useLiveView, useRow } from "../../live/selectors.ts";
 import { useBrokerIds } from "../../nodes/broker-ids.ts";
 import { useOfflineNodes } from "../../nodes/offline-nodes.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
 import { DataTable, type Column } from "../../ui/table/data-table.tsx";
 import { FilterBar, FilterSearch, FilterSwitch } from "../../ui/filter-bar.tsx";
 import { Panel } from "../../ui/panel.tsx";
@@ -38,8 +37,7 @@ export default function LiveMap() {
   const [text, internal] = [search["q"] ?? "", search["internal"] === "1"];
   const ready = useLiveView(MAP_VIEW);
   const { keys, topics } = usePartitionKeys(text, internal);
-  const id = useClusterId();
-  const navigate = useNavigate();
+  const navigate = useNavigate({ from: "/c/$id" });
   const isHistorical = usePointInTime() !== null;
   const boxRef = useRef<HTMLDivElement>(null);
   const size = useAvailableSize(boxRef);
@@ -70,7 +68,7 @@ export default function LiveMap() {
   const open = (key: string) =>
     void navigate({
       to: "/c/$id/topics/$topic/p/$partition",
-      params: { id, topic: topicOfKey(key), partition: key.slice(key.lastIndexOf("/") + 1) },
+      params: { topic: topicOfKey(key), partition: key.slice(key.lastIndexOf("/") + 1) },
     });
   const template = [columns.name, columns.producers, ...columns.brokers, ...columns.groups]
     .flatMap((span) => (span === null ? [] : `${span.width}px`))

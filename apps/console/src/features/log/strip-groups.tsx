@@ -5,7 +5,6 @@ import { useMemo } from "react";
 import { formatInteger } from "../../format/numbers.ts";
 import { shortName } from "../../format/short-name.ts";
 import { useRow, useRowKeys } from "../../live/selectors.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
 import { classNames } from "../../ui/class-names.ts";
 import { type Tone, toneIcons, toneSoft, toneText } from "../../ui/status.tsx";
 import { levelTones } from "../problems/health-summary.ts";
@@ -30,7 +29,6 @@ interface Props {
 
 /** Each group's committed offset, as a label above the strip and a line through it. */
 export function StripGroups({ topic, partition, groups, drawn, widthPx, marginPx, onShow }: Props) {
-  const id = useClusterId();
   const { layout, logStart, anchor } = drawn;
   // The strip's own high watermark stands still while it is off screen or pointed at.
   const row = useRow(`topic:${topic}`, String(partition));
@@ -62,7 +60,7 @@ export function StripGroups({ topic, partition, groups, drawn, widthPx, marginPx
           "data-severity": flag.problem?.severity,
         };
         return flag.side !== "earlier" && flag.side !== "later" ? (
-          <Link key={flag.group} to="/c/$id/groups/$group" params={{ id, group: flag.group }} {...shared}>
+          <Link key={flag.group} from="/c/$id" to="/c/$id/groups/$group" params={{ group: flag.group }} {...shared}>
             <Label flag={flag} />
           </Link>
         ) : (

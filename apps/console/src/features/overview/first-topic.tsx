@@ -1,7 +1,6 @@
 import { useNavigate } from "@tanstack/react-router";
 import { Boxes } from "lucide-react";
 import { useCreateTopicRequirement, useIsRestricted } from "../../access/use-access.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { curl } from "../../rest/curl.ts";
 import { Button } from "../../ui/button.tsx";
@@ -10,8 +9,7 @@ import { PipelineButton, TrafficButton } from "../demo/demo-button.tsx";
 
 /** Empty state of a cluster without topics. */
 export function FirstTopic() {
-  const id = useClusterId();
-  const navigate = useNavigate();
+  const navigate = useNavigate({ from: "/c/$id" });
   const isRestricted = useIsRestricted();
   const createTopic = useCreateTopicRequirement(null);
   return (
@@ -28,7 +26,7 @@ export function FirstTopic() {
             <Button
               mutates
               requires={createTopic}
-              onClick={() => void navigate({ to: "/c/$id/topics", params: { id }, search: { create: "1" } })}
+              onClick={() => void navigate({ to: "/c/$id/topics", search: { create: "1" } })}
             >
               Create topic
             </Button>

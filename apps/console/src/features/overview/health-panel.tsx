@@ -3,7 +3,6 @@ import { lazy, Suspense } from "react";
 import { useDataState } from "../../live/data-state.ts";
 import { usePointInTime } from "../../live/point-in-time.ts";
 import { useClusterInfo, useProblemList } from "../../live/selectors.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
 import { HealthFrame, HealthPending } from "../../ui/health-frame.tsx";
 import { summarizeHealth } from "../problems/health-summary.ts";
 import { ProblemItems } from "../problems/problem-items.tsx";
@@ -14,7 +13,6 @@ const LeaderImbalance = lazy(async () => ({
 
 /** The cluster's health status and the server's problem list. */
 export function HealthPanel() {
-  const id = useClusterId();
   const info = useClusterInfo();
   const list = useProblemList();
   const state = useDataState();
@@ -28,7 +26,7 @@ export function HealthPanel() {
         {isHistorical ? (
           <p className={note} data-testid="problems-not-kept">
             The history covers only brokers and replicas. Recent problems are listed under{" "}
-            <Link to="/c/$id/events" params={{ id }} search={{ type: "problem" }} className="link underline">
+            <Link from="/c/$id" to="/c/$id/events" search={{ type: "problem" }} className="link underline">
               Events
             </Link>
             .

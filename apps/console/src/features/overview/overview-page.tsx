@@ -7,7 +7,6 @@ import { useDenial } from "../../access/use-access.ts";
 import { plural } from "../../format/numbers.ts";
 import { useClusterInfo, useEvents, useLiveView, useRows } from "../../live/selectors.ts";
 import { usePointInTime } from "../../live/point-in-time.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
 import { Page } from "../../shell/page.tsx";
 import { Choice } from "../../ui/choice.tsx";
 import { Notice } from "../../ui/notice.tsx";
@@ -70,7 +69,6 @@ export function OverviewPage() {
 function Summary() {
   const seesCluster = useDenial(DESCRIBE_CLUSTER) === null;
   useLiveView(seesCluster ? "metrics" : null);
-  const id = useClusterId();
   const isHistorical = usePointInTime() !== null;
   const hasTopicList = useLiveView("topics");
   const isEmpty = useUserTopics().length === 0 && hasTopicList && !isHistorical;
@@ -103,7 +101,7 @@ function Summary() {
         title="Recent events"
         flush
         aside={
-          <Link to="/c/$id/events" params={{ id }} className="link text-xs">
+          <Link from="/c/$id" to="/c/$id/events" className="link text-xs">
             All events
           </Link>
         }

@@ -10,7 +10,6 @@ import { problemLink } from "./problem-link.ts";
 
 /** The top bar's link to the problem list. */
 export function ProblemStatus() {
-  const id = useClusterId();
   const info = useClusterInfo();
   const list = useProblemList();
   const state = useDataState();
@@ -20,8 +19,9 @@ export function ProblemStatus() {
   const count = list === null ? 0 : list.problems.length + list.omitted;
   return (
     <Link
+      from="/c/$id"
       to="/c/$id"
-      params={{ id }}
+
       activeOptions={{ exact: true }}
       title={text}
       data-testid="problem-status"

@@ -9,9 +9,8 @@ import { useQueueNames } from "./queue-http.ts";
 const LINKS_MAX = 5;
 
 function QueueLink({ queue }: { queue: string }) {
-  const id = useClusterId();
   return (
-    <Link to="/c/$id/queues/$queue" params={{ id, queue }} className="link underline">
+    <Link from="/c/$id" to="/c/$id/queues/$queue" params={{ queue }} className="link underline">
       {queue}
     </Link>
   );

@@ -1,7 +1,6 @@
 import { useNavigate } from "@tanstack/react-router";
 import type { QueueSummary } from "@vitrine/api";
 import { useMemo } from "react";
-import { useClusterId } from "../../shell/cluster-id.ts";
 import { Tag } from "../../ui/status.tsx";
 import type { Column } from "../../ui/table/data-table.tsx";
 import { MapTable } from "../../ui/table/map-table.tsx";
@@ -47,8 +46,7 @@ const sortable: readonly SortableColumn<QueueSummary>[] = [
 
 /** Queues with their job counts. `queues` must be memoized. */
 export function QueueTable({ queues }: { queues: readonly QueueSummary[] }) {
-  const id = useClusterId();
-  const navigate = useNavigate();
+  const navigate = useNavigate({ from: "/c/$id" });
   const { keys, sort } = useSortedRows(queues, sortable, nameOf, { id: "name", desc: false });
   const rows = useMemo(() => {
     const byName = new Map(queues.map((row) => [row.queue, row]));
@@ -62,7 +60,7 @@ export function QueueTable({ queues }: { queues: readonly QueueSummary[] }) {
       rows={rows}
       sort={sort}
       rowTestId={(queue) => `queue-row-${queue}`}
-      onActivate={(queue) => void navigate({ to: "/c/$id/queues/$queue", params: { id, queue } })}
+      onActivate={(queue) => void navigate({ to: "/c/$id/queues/$queue", params: { queue } })}
       empty="No queues match this filter."
     />
   );

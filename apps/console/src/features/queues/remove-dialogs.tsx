@@ -5,7 +5,6 @@ import { formatInteger, plural } from "../../format/numbers.ts";
 import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
 import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
 import { Notice } from "../../ui/notice.tsx";
 import { TypedConfirmDialog } from "../../ui/typed-confirm-dialog.tsx";
 import { queuePath, QUEUES_KEY } from "./queue-http.ts";
@@ -48,12 +47,11 @@ export function PurgeDialog({ detail, onClose }: RemoveDialogProps) {
 
 export function DeleteDialog({ detail, onClose }: RemoveDialogProps) {
   const { queue, topics } = detail;
-  const id = useClusterId();
-  const navigate = useNavigate();
+  const navigate = useNavigate({ from: "/c/$id" });
   const mutation = useDialogMutation({
     request: () => http.json("DELETE", queuePath(queue)),
     done: () => `Queue ${queue} was deleted`,
-    onDone: () => void navigate({ to: "/c/$id/queues", params: { id } }),
+    onDone: () => void navigate({ to: "/c/$id/queues" }),
   });
   const blocked = useMembersReason(detail);
   return (

@@ -4,7 +4,6 @@ import { useState } from "react";
 import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
 import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { InputField, SelectField } from "../../ui/field.tsx";
@@ -16,8 +15,7 @@ import { NUMBER_SETTINGS, readDraft, type SettingsDraft, settingText } from "./s
 const PLAIN_TEXT = { autoComplete: "off", spellCheck: false } as const;
 
 export function CreateQueueDialog({ existing, onClose }: { existing: readonly QueueSummary[]; onClose: () => void }) {
-  const id = useClusterId();
-  const navigate = useNavigate();
+  const navigate = useNavigate({ from: "/c/$id" });
   const [name, setName] = useState("");
   const [topic, setTopic] = useState("");
   const [from, setFrom] = useState("earliest");
@@ -32,7 +30,7 @@ export function CreateQueueDialog({ existing, onClose }: { existing: readonly Qu
   const mutation = useDialogMutation({
     request: () => http.json("PUT", queuePath(queue), { json }),
     done: () => `Queue ${queue} was created`,
-    onDone: () => void navigate({ to: "/c/$id/queues/$queue", params: { id, queue }, replace: true }),
+    onDone: () => void navigate({ to: "/c/$id/queues/$queue", params: { queue }, replace: true }),
     showsErrorInline: true,
   });
   const isSent = mutation.isPending || mutation.isSuccess;

@@ -11,7 +11,6 @@ import {
   type SchemaVersion,
 } from "../../rest/schemas.ts";
 import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { Field, InputField, SelectField } from "../../ui/field.tsx";
@@ -33,8 +32,7 @@ const formats: Readonly<Record<SchemaType, { readonly example: string; readonly 
 
 /** Registers the first version of a new subject. `subjects` are the existing ones, each with its latest version. */
 export function CreateSchemaDialog({ subjects, onClose }: { subjects: readonly SchemaVersion[]; onClose: () => void }) {
-  const id = useClusterId();
-  const navigate = useNavigate();
+  const navigate = useNavigate({ from: "/c/$id" });
   const [typedSubject, setTypedSubject] = useState("");
   const [schemaType, setSchemaType] = useState<SchemaType>("AVRO");
   // Null until the user edits the text, so that changing the format replaces only an untouched example.
@@ -47,7 +45,7 @@ export function CreateSchemaDialog({ subjects, onClose }: { subjects: readonly S
     refresh: ["schemas"],
     request: () => registerSchema(subject, body),
     done: (registered) => `Registered ${subject} with schema ID ${registered.id}`,
-    onDone: () => void navigate({ to: "/c/$id/schemas/$subject", params: { id, subject } }),
+    onDone: () => void navigate({ to: "/c/$id/schemas/$subject", params: { subject } }),
     showsErrorInline: true,
   });
   const subjectError = subjectProblem(subject, subjects);

@@ -3,7 +3,6 @@ import { useState } from "react";
 import { curl } from "../../rest/curl.ts";
 import { deletionRequests, sendInOrder } from "../../rest/subject-admin.ts";
 import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
 import { Checkbox, SelectField } from "../../ui/field.tsx";
 import { Options } from "../../ui/options.tsx";
 import { TypedConfirmDialog } from "../../ui/typed-confirm-dialog.tsx";
@@ -18,8 +17,7 @@ interface DeleteSchemaDialogProps {
 
 /** Deletes a subject or one of its versions. The default is a soft delete. */
 export function DeleteSchemaDialog({ subject, versions, onClose }: DeleteSchemaDialogProps) {
-  const id = useClusterId();
-  const navigate = useNavigate();
+  const navigate = useNavigate({ from: "/c/$id" });
   const [version, setVersion] = useState<number | null>(null);
   const [isPermanent, setPermanent] = useState(false);
   const requests = deletionRequests(subject, version, isPermanent);
@@ -30,7 +28,7 @@ export function DeleteSchemaDialog({ subject, versions, onClose }: DeleteSchemaD
     done: () => `Deleted ${target}`,
     onDone: () => {
       onClose();
-      if (version === null || versions.length === 1) void navigate({ to: "/c/$id/schemas", params: { id } });
+      if (version === null || versions.length === 1) void navigate({ to: "/c/$id/schemas" });
     },
   });
   return (

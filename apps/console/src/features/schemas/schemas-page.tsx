@@ -8,7 +8,6 @@ import { shownOf } from "../../format/numbers.ts";
 import { curl } from "../../rest/curl.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { readSubjects, registerPath, type SchemaVersion } from "../../rest/schemas.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
 import { Page } from "../../shell/page.tsx";
 import { Button } from "../../ui/button.tsx";
 import { type Column } from "../../ui/table/data-table.tsx";
@@ -25,8 +24,7 @@ const refetchMs = 5_000;
 
 /** The subjects of the Schema Registry, each with its newest version. */
 export function SchemasPage() {
-  const id = useClusterId();
-  const navigate = useNavigate();
+  const navigate = useNavigate({ from: "/c/$id" });
   const [search] = useViewState();
   const read = useQuery({
     queryKey: ["schemas"],
@@ -106,7 +104,7 @@ export function SchemasPage() {
             columns={columns}
             rows={rows}
             rowTestId={(subject) => `schema-${subject}`}
-            onActivate={(subject) => void navigate({ to: "/c/$id/schemas/$subject", params: { id, subject } })}
+            onActivate={(subject) => void navigate({ to: "/c/$id/schemas/$subject", params: { subject } })}
           />
         )}
       </Panel>

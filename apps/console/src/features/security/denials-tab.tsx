@@ -7,7 +7,6 @@ import { plural, shownOf } from "../../format/numbers.ts";
 import { userName } from "../../format/principal.ts";
 import { formatSecond } from "../../format/time.ts";
 import { usePreference } from "../../prefs/preferences.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { FilterBar, FilterSearch } from "../../ui/filter-bar.tsx";
 import { Notice } from "../../ui/notice.tsx";
@@ -79,7 +78,6 @@ function denialKey({ principal, host, operation, resource_type, resource_name, r
 }
 
 function Summary({ denial }: { denial: DenialRow }) {
-  const id = useClusterId();
   const zone = usePreference("zone");
   const { operation, resource_type: type, resource_name: name, host } = denial;
   const user = userName(denial.principal);
@@ -94,8 +92,9 @@ function Summary({ denial }: { denial: DenialRow }) {
         <span className="num">{formatSecond(denial.last_ms, zone)}</span>
       </p>
       <Link
+        from="/c/$id"
         to="/c/$id/security"
-        params={{ id }}
+
         search={{ tab: "check", user, operation, type, name, host: host ?? "" }}
         className="link text-xs leading-6"
         data-testid="denial-check"

@@ -6,7 +6,6 @@ import { ADMINISTRATOR } from "../../access/permission.ts";
 import { useHasSso, useUser } from "../../access/use-access.ts";
 import { formatInteger, plural, shownOf } from "../../format/numbers.ts";
 import { userName } from "../../format/principal.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
 import { Button } from "../../ui/button.tsx";
 import { FilterBar, FilterSearch } from "../../ui/filter-bar.tsx";
 import { Panel } from "../../ui/panel.tsx";
@@ -165,11 +164,11 @@ function userColumns(onOpen: (open: UserAction) => void): readonly Column<UserRo
 }
 
 function AclCount({ user }: { user: UserRow }) {
-  const id = useClusterId();
   return (
     <Link
+      from="/c/$id"
       to="/c/$id/security"
-      params={{ id }}
+
       search={{ tab: "acls", user: user.name }}
       aria-label={`${plural(user.acl_count, "ACL")} of ${user.name}`}
       className="link inline-block min-w-6 leading-6"

@@ -7,7 +7,6 @@ import { useIsRestricted } from "../../access/use-access.ts";
 import { formatInteger } from "../../format/numbers.ts";
 import { curl } from "../../rest/curl.ts";
 import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
 import { GroupLink } from "../../shell/links.tsx";
 import { RecordLink } from "../../shell/record-link.tsx";
 import { Button } from "../../ui/button.tsx";
@@ -114,7 +113,6 @@ export function QueriesTab({ catalog }: { catalog: SqlCatalog }) {
 }
 
 function QueryDetail({ query, sinkTopic }: { query: SqlQuery; sinkTopic: string | null }) {
-  const id = useClusterId();
   const [isTerminating, setIsTerminating] = useState(false);
   const isPaused = query.state === "PAUSED";
   const name = formatName(query.id);
@@ -174,8 +172,9 @@ function QueryDetail({ query, sinkTopic }: { query: SqlQuery; sinkTopic: string 
           </div>
           <div className="flex flex-wrap gap-x-4 gap-y-1 font-medium">
             <Link
+              from="/c/$id"
               to="/c/$id/sql"
-              params={{ id }}
+
               search={{ sql: `SELECT *\nFROM ${formatName(query.sink ?? "")}\nEMIT CHANGES;`, from: "earliest" }}
               className="link"
             >

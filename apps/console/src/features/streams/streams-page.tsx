@@ -7,7 +7,6 @@ import { useIsRestricted } from "../../access/use-access.ts";
 import { formatBytes, formatInteger, formatRate, plural } from "../../format/numbers.ts";
 import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
 import { explain } from "../../rest/problem-error.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
 import { Page } from "../../shell/page.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { Notice } from "../../ui/notice.tsx";
@@ -30,8 +29,7 @@ await new KafkaStreams(builder.build(), {
 
 /** The list of `vitrine/streams` applications. */
 export function StreamsPage() {
-  const id = useClusterId();
-  const navigate = useNavigate();
+  const navigate = useNavigate({ from: "/c/$id" });
   const bootstrapServers = useBootstrapServers();
   const isRestricted = useIsRestricted();
   const { data, error } = useStreams<StreamsList>("/streams");
@@ -74,7 +72,7 @@ export function StreamsPage() {
               rows={rows}
               rowTestId={(application) => `application-${application}`}
               onActivate={(application) =>
-                void navigate({ to: "/c/$id/streams/$application", params: { id, application } })
+                void navigate({ to: "/c/$id/streams/$application", params: { application } })
               }
             />
           )}
@@ -83,7 +81,7 @@ export function StreamsPage() {
       {data !== undefined && data.data.length > rows.size && (
         <p className="text-xs text-ink-3">
           The applications that run SQL queries are shown under{" "}
-          <Link to="/c/$id/sql" params={{ id }} search={{ tab: "queries" }} className="link underline">
+          <Link from="/c/$id" to="/c/$id/sql" search={{ tab: "queries" }} className="link underline">
             SQL
           </Link>
           .

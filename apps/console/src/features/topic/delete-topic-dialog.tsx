@@ -4,20 +4,18 @@ import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
 import { kafkaDeleteTopics } from "../../rest/kafka-tools.ts";
 import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
 import { TypedConfirmDialog } from "../../ui/typed-confirm-dialog.tsx";
 import { TopicUsers } from "./affected-resources.tsx";
 
 /** Confirms the deletion of a topic. `what` describes the data that is deleted with it. */
 export function DeleteTopicDialog({ topic, what, onClose }: { topic: string; what: string; onClose: () => void }) {
-  const id = useClusterId();
-  const navigate = useNavigate();
+  const navigate = useNavigate({ from: "/c/$id" });
   const servers = useBootstrapServers();
   const mutation = useDialogMutation({
     refresh: ["topic", topic],
     request: () => http.deleteTopic(topic),
     done: () => `Topic ${topic} was deleted`,
-    onDone: () => void navigate({ to: "/c/$id/topics", params: { id } }),
+    onDone: () => void navigate({ to: "/c/$id/topics" }),
   });
   return (
     <TypedConfirmDialog

@@ -6,7 +6,6 @@ import { useIsRestricted } from "../../access/use-access.ts";
 import { formatInteger, plural } from "../../format/numbers.ts";
 import { formatLagSeconds } from "../../format/time.ts";
 import { useLiveView, useRow, useRows } from "../../live/selectors.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
 import { DataTable, type Column } from "../../ui/table/data-table.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { HealthCell, NameCell } from "../groups/group-columns.tsx";
@@ -52,8 +51,7 @@ export function GroupsTab({ topic }: { topic: string }) {
 /** The topic's consumer groups and their lag on it. */
 function ConsumerGroups({ topic, hasQueues }: { topic: string; hasQueues: boolean }) {
   const ready = useLiveView("groups");
-  const id = useClusterId();
-  const navigate = useNavigate();
+  const navigate = useNavigate({ from: "/c/$id" });
   const rows = useRows("groups");
   const topicRow = useRow("topics", topic);
   const reading = useMemo(
@@ -91,13 +89,13 @@ function ConsumerGroups({ topic, hasQueues }: { topic: string; hasQueues: boolea
           keys={shown}
           useRow={useGroup}
           rowTestId={(group) => `topic-group-${group}`}
-          onActivate={(group) => void navigate({ to: "/c/$id/groups/$group", params: { id, group } })}
+          onActivate={(group) => void navigate({ to: "/c/$id/groups/$group", params: { group } })}
         />
       )}
       {shown.length > 0 && more > 0 && (
         <p className="border-t border-line px-4 py-2 text-xs text-ink-3">
           {`and ${plural(more, "more group")}: `}
-          <Link to="/c/$id/groups" params={{ id }} search={{ q: topic, internal: "1" }} className="link">
+          <Link from="/c/$id" to="/c/$id/groups" search={{ q: topic, internal: "1" }} className="link">
             show all groups of this topic
           </Link>
         </p>

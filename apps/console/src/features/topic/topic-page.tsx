@@ -10,7 +10,6 @@ import { formatByteRate, formatBytes, formatInteger, formatRate, plural } from "
 import { useClusterInfo, useLiveView, useRow } from "../../live/selectors.ts";
 import { usePointInTime } from "../../live/point-in-time.ts";
 import { curl } from "../../rest/curl.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
 import { Page } from "../../shell/page.tsx";
 import { Button } from "../../ui/button.tsx";
 import { classNames } from "../../ui/class-names.ts";
@@ -66,8 +65,7 @@ type DialogName = "add-partitions" | "delete-records" | "delete-topic";
 /** A topic's page, with its summary, actions and tabs. */
 export function TopicPage() {
   const { topic } = useParams({ from: "/c/$id/topics/$topic" });
-  const id = useClusterId();
-  const navigate = useNavigate();
+  const navigate = useNavigate({ from: "/c/$id" });
   const ready = useLiveView("topics");
   useLiveView(`topic:${topic}`);
   const row = useRow("topics", topic);
@@ -90,7 +88,7 @@ export function TopicPage() {
           testId="no-topic"
           command={curl({ method: "PUT", path: `/topics/${topic}` })}
           action={
-            <Link to="/c/$id/topics" params={{ id }} className="link text-sm font-medium">
+            <Link from="/c/$id" to="/c/$id/topics" className="link text-sm font-medium">
               All topics
             </Link>
           }
@@ -110,7 +108,7 @@ export function TopicPage() {
           <Button
             size="small"
             icon={<SquareTerminal aria-hidden size={13} />}
-            onClick={() => void navigate({ to: "/c/$id/sql", params: { id }, search: topicQuerySearch(topic) })}
+            onClick={() => void navigate({ to: "/c/$id/sql", search: topicQuerySearch(topic) })}
             requires={onTopic("READ", topic)}
             data-testid="query-with-sql"
           >
@@ -141,7 +139,7 @@ export function TopicPage() {
           <Button
             size="small"
             icon={<Shuffle aria-hidden size={13} />}
-            onClick={() => void navigate({ to: "/c/$id/reassignments", params: { id }, search: { topic } })}
+            onClick={() => void navigate({ to: "/c/$id/reassignments", search: { topic } })}
             requires={ADMINISTRATOR}
             data-testid="reassign-topic-link"
           >

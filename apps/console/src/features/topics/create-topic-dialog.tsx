@@ -11,7 +11,6 @@ import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
 import { kafkaCreateTopic } from "../../rest/kafka-tools.ts";
 import { explain } from "../../rest/problem-error.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { InputField, SelectField } from "../../ui/field.tsx";
 import { Options } from "../../ui/options.tsx";
@@ -22,8 +21,7 @@ import { useTopicDefaults } from "./topic-defaults.ts";
 
 /** The form that creates a topic, with the equivalent commands. Empty fields use the cluster defaults. */
 export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
-  const id = useClusterId();
-  const navigate = useNavigate();
+  const navigate = useNavigate({ from: "/c/$id" });
   const names = useRowKeys("topics");
   const defaults = useTopicDefaults();
   const info = useClusterInfo();
@@ -47,7 +45,7 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
       // An attached cluster reports the user's permissions on a topic only once it exists.
       await refreshSession();
       toast.success(`Topic ${form.name} was created`);
-      void navigate({ to: "/c/$id/topics/$topic", params: { id, topic: form.name } });
+      void navigate({ to: "/c/$id/topics/$topic", params: { topic: form.name } });
     },
     onError: (error) => {
       const { title, text } = explain(error);

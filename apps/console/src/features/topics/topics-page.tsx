@@ -10,7 +10,6 @@ import { formatByteRate, formatBytes, formatInteger, formatRate, shownOf, unknow
 import { formatRetention } from "../../format/time.ts";
 import { fieldsHook, useClusterInfo, useLiveView } from "../../live/selectors.ts";
 import { curl } from "../../rest/curl.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
 import { TopicLink } from "../../shell/links.tsx";
 import { Page } from "../../shell/page.tsx";
 import { Button } from "../../ui/button.tsx";
@@ -34,8 +33,7 @@ const CreateTopicDialog = lazy(async () => {
 /** The Topics page. The filter, sort order and create dialog are in the URL. */
 export function TopicsPage() {
   const ready = useLiveView("topics");
-  const id = useClusterId();
-  const navigate = useNavigate();
+  const navigate = useNavigate({ from: "/c/$id" });
   const [search, change] = useViewState();
   const info = useClusterInfo();
   const text = search["q"] ?? "";
@@ -97,7 +95,7 @@ export function TopicsPage() {
             useRow={useTopicRow}
             rowTestId={(name) => `topic-${name}`}
             sort={sort}
-            onActivate={(topic) => void navigate({ to: "/c/$id/topics/$topic", params: { id, topic } })}
+            onActivate={(topic) => void navigate({ to: "/c/$id/topics/$topic", params: { topic } })}
             picking={{ picked, onPick: setPicked, noun: "topic", canPick }}
           />
         )}

@@ -11,7 +11,6 @@ import { useRow } from "../../../live/selectors.ts";
 import { curl } from "../../../rest/curl.ts";
 import { http } from "../../../rest/http.ts";
 import { explain } from "../../../rest/problem-error.ts";
-import { useClusterId } from "../../../shell/cluster-id.ts";
 import { Button } from "../../../ui/button.tsx";
 import { type Column } from "../../../ui/table/data-table.tsx";
 import { EmptyState } from "../../../ui/empty-state.tsx";
@@ -25,7 +24,6 @@ import { CommonSettings } from "./common-settings.tsx";
 
 /** Every topic setting with its value, source and description. */
 export function ConfigTab({ topic }: { topic: string }) {
-  const id = useClusterId();
   const [search, change] = useViewState();
   const [editing, setEditing] = useState<{ entry: ConfigEntry; reset: boolean } | null>(null);
   const config = useQuery({
@@ -86,7 +84,7 @@ export function ConfigTab({ topic }: { topic: string }) {
         />
         <FilterSwitch label="Topic overrides only" param="own" testId="config-own" />
         <span className="text-xs text-ink-3">{plural(byName.size, "setting")}</span>
-        <Link to="/c/$id/actions" params={{ id }} search={{ name: topic }} className="link ml-auto text-sm">
+        <Link from="/c/$id" to="/c/$id/actions" search={{ name: topic }} className="link ml-auto text-sm">
           Change history
         </Link>
       </FilterBar>

@@ -2,7 +2,6 @@ import { type HeldPartition, transactionColumns } from "@vitrine/api";
 import { Link } from "@tanstack/react-router";
 import { formatInteger, plural } from "../../../format/numbers.ts";
 import { useLiveView, useRows, useTransactionsInfo } from "../../../live/selectors.ts";
-import { useClusterId } from "../../../shell/cluster-id.ts";
 import { useDelayedFlag } from "../../../ui/use-delayed-flag.ts";
 import { blockersOf } from "../../transactions/blockers.ts";
 
@@ -28,7 +27,6 @@ export function BlockingTransactions({ held }: { held: readonly HeldPartition[] 
 }
 
 function Blocked({ held, others }: { held: HeldPartition; others: number }) {
-  const id = useClusterId();
   const [blocker] = blockersOf(
     held,
     useRows("transactions").map((row) => transactionColumns.fields(row)),
@@ -39,8 +37,9 @@ function Blocked({ held, others }: { held: HeldPartition; others: number }) {
     <li>
       Partition {p} cannot be read from offset {formatInteger(lso)} until{" "}
       <Link
+        from="/c/$id"
         to="/c/$id/transactions"
-        params={{ id }}
+
         search={{ held: `${topic}/${p}` }}
         className="link font-medium underline"
       >

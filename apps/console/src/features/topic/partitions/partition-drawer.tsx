@@ -11,7 +11,6 @@ import { serverNow } from "../../../live/clock.ts";
 import { useLiveView, usePartitionInfo, useRow } from "../../../live/selectors.ts";
 import { useBootstrapServers } from "../../../nodes/bootstrap-servers.ts";
 import { connectionOptions } from "../../../rest/kafka-tools.ts";
-import { useClusterId } from "../../../shell/cluster-id.ts";
 import { DetailList } from "../../../ui/panel.tsx";
 import { CommandLine } from "../../../ui/command-line.tsx";
 import { type Column } from "../../../ui/table/data-table.tsx";
@@ -28,7 +27,6 @@ export function PartitionDrawer({
   partition: number;
   onClose: () => void;
 }) {
-  const id = useClusterId();
   const view = `partition:${topic}/${partition}`;
   const ready = useLiveView(view);
   const row = useRow(view, String(partition));
@@ -51,8 +49,9 @@ export function PartitionDrawer({
         <div className="flex flex-col gap-5">
           <PartitionDetails fields={partitionColumns.fields(row)} />
           <Link
+            from="/c/$id"
             to="/c/$id/topics/$topic/p/$partition"
-            params={{ id, topic, partition: String(partition) }}
+            params={{ topic, partition: String(partition) }}
             className="link inline-flex items-center gap-1.5 self-start text-sm font-medium"
             data-testid="partition-microscope"
           >
@@ -60,8 +59,9 @@ export function PartitionDrawer({
           </Link>
           {mayMove && (
             <Link
+              from="/c/$id"
               to="/c/$id/reassignments"
-              params={{ id }}
+
               search={{
                 goal: "move",
                 topic,

@@ -5,7 +5,6 @@ import { onTopic } from "../../../access/permission.ts";
 import { recordKey, type TailRecord } from "../../../live/tail-record.ts";
 import { recordAfter, recordBefore } from "../../../rest/neighbour-record.ts";
 import { explain } from "../../../rest/problem-error.ts";
-import { useClusterId } from "../../../shell/cluster-id.ts";
 import { Button } from "../../../ui/button.tsx";
 import { useViewState } from "../../../url/use-search.ts";
 import { saveProduceState } from "../produce/produce-state.ts";
@@ -18,8 +17,7 @@ import { useIsolation } from "./use-isolation.ts";
 export function RecordActions({ topic, record }: { topic: string; record: TailRecord }) {
   const [, change] = useViewState();
   const isolation = useIsolation();
-  const navigate = useNavigate();
-  const id = useClusterId();
+  const navigate = useNavigate({ from: "/c/$id" });
   const [target, setTarget] = useState(topic);
   const [edge, setEdge] = useState<"first" | "last" | null>(null);
   const { partition, offset } = record;
@@ -39,7 +37,7 @@ export function RecordActions({ topic, record }: { topic: string; record: TailRe
   const send = async () => {
     const draft = await readDraft(topic, partition, offset);
     saveProduceState(target, { draft: keepsPartition ? draft : { ...draft, partition: "" } });
-    await navigate({ to: "/c/$id/topics/$topic", params: { id, topic: target }, search: { tab: "produce" } });
+    await navigate({ to: "/c/$id/topics/$topic", params: { topic: target }, search: { tab: "produce" } });
   };
   return (
     <div className="flex flex-wrap items-center gap-2">

@@ -6,7 +6,6 @@ import { prettyJson } from "../../../format/pretty-json.ts";
 import type { TailRecord } from "../../../live/tail-record.ts";
 import { explain } from "../../../rest/problem-error.ts";
 import { type DecodedPart, readDecoded, type RecordPart, schemaHeaderName } from "../../../rest/schemas.ts";
-import { useClusterId } from "../../../shell/cluster-id.ts";
 import { CopyButton } from "../../../ui/command-line.tsx";
 import { JsonView } from "../../../ui/json-view.tsx";
 import { ValueText } from "./value-text.tsx";
@@ -70,13 +69,13 @@ export function SchemaValue({ topic, record, children }: { topic: string; record
 }
 
 export function SchemaName({ schema }: { schema: NonNullable<DecodedPart["schema"]> }) {
-  const id = useClusterId();
   return (
     <>
       Decoded as{" "}
       <Link
+        from="/c/$id"
         to="/c/$id/schemas/$subject"
-        params={{ id, subject: schema.subject }}
+        params={{ subject: schema.subject }}
         search={{ version: String(schema.version) }}
         className="text-accent hover:underline"
       >
