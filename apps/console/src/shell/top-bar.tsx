@@ -16,6 +16,7 @@ import { setPreferences, usePreference } from "../prefs/preferences.ts";
 import type { Theme } from "../prefs/preferences.ts";
 import { Button } from "../ui/button.tsx";
 import { classNames } from "../ui/class-names.ts";
+import { Select } from "../ui/field.tsx";
 import { Hint } from "../ui/hint.tsx";
 import { Options } from "../ui/options.tsx";
 import { useClusterId } from "./cluster-id.ts";
@@ -170,16 +171,16 @@ function ZoneSwitch() {
   const zone = usePreference("zone");
   const other = zone === "local" || zone === "UTC" ? null : zone;
   return (
-    <select
+    <Select
       aria-label="Time zone"
       data-testid="zone"
       value={zone}
-      onChange={(event) => setPreferences({ zone: event.target.value })}
+      onValue={(value) => setPreferences({ zone: value })}
       className="field hidden h-8 w-auto pr-1 text-xs md:block"
     >
       <Options of={zones.map((value) => [value, value === "local" ? "Local time" : "UTC"])} />
       {other !== null && <option value={other}>{other}</option>}
-    </select>
+    </Select>
   );
 }
 

@@ -1,6 +1,6 @@
 import { X } from "lucide-react";
 import { Dialog as Radix } from "radix-ui";
-import type { FormEvent, ReactNode } from "react";
+import { type FormEvent, type ReactNode, useId } from "react";
 import { useDenial } from "../access/use-access.ts";
 import { InCluster } from "../shell/cluster-name.tsx";
 import { Button, type ButtonProps } from "./button.tsx";
@@ -78,7 +78,6 @@ export function CancelOrConfirm({ onCancel, ...confirm }: ButtonProps & { onCanc
 }
 
 interface FormDialogProps extends Omit<DialogProps, "footer"> {
-  formId: string;
   /** The submit button. While it is disabled, Enter does not submit the form either. */
   submit: ButtonProps;
   onSubmit: () => void;
@@ -86,7 +85,8 @@ interface FormDialogProps extends Omit<DialogProps, "footer"> {
 }
 
 /** A dialog whose content is one form. */
-export function FormDialog({ formId, submit, onSubmit, noValidate, children, ...dialog }: FormDialogProps) {
+export function FormDialog({ submit, onSubmit, noValidate, children, ...dialog }: FormDialogProps) {
+  const formId = useId();
   const denial = useDenial(submit.requires);
   const handleSubmit = (event: FormEvent) => {
     event.preventDefault();

@@ -1,5 +1,6 @@
 import type { ComponentProps, ReactNode } from "react";
 import { useId } from "react";
+import { Options } from "./options.tsx";
 
 interface FieldText {
   label: ReactNode;
@@ -41,20 +42,57 @@ export function Field({
   );
 }
 
-/** A `Field` with an input, which receives the remaining props. */
-export function InputField({ label, help, error, ...input }: FieldText & ComponentProps<"input">) {
+type ControlProps<Tag extends "input" | "textarea" | "select"> = ComponentProps<Tag> & {
+  /** Receives the new value, in place of `onChange`. */
+  onValue?: (value: string) => void;
+};
+
+function controlProps(onValue: ((value: string) => void) | undefined) {
+  return { className: "field", onChange: (event: { target: { value: string } }) => onValue?.(event.target.value) };
+}
+
+/** A `Field` with an input, which receives the remaining props. Names and numbers need no spell check or autofill. */
+export function InputField({ label, help, error, onValue, ...input }: FieldText & ControlProps<"input">) {
   return (
     <Field label={label} help={help} error={error}>
-      {(aria) => <input {...aria} className="field" {...input} />}
+      {(aria) => <input {...aria} {...controlProps(onValue)} autoComplete="off" spellCheck={false} {...input} />}
     </Field>
   );
 }
 
-/** A `Field` with a select, which receives the remaining props and the options. */
-export function SelectField({ label, help, error, ...select }: FieldText & ComponentProps<"select">) {
+/** A `Field` with a text area for code, which receives the remaining props. */
+export function TextareaField({ label, help, error, onValue, ...area }: FieldText & ControlProps<"textarea">) {
   return (
     <Field label={label} help={help} error={error}>
-      {(aria) => <select {...aria} className="field" {...select} />}
+      {(aria) => (
+        <textarea {...aria} {...controlProps(onValue)} className="field mono leading-5" spellCheck={false} {...area} />
+      )}
+    </Field>
+  );
+}
+
+interface SelectProps extends ControlProps<"select"> {
+  /** The label of a first option whose value is the empty string. */
+  emptyLabel?: string;
+  /** Listed after the children. */
+  options?: ComponentProps<typeof Options>["of"];
+}
+
+export function Select({ emptyLabel, options = [], onValue, children, ...select }: SelectProps) {
+  return (
+    <select {...controlProps(onValue)} {...select}>
+      {emptyLabel !== undefined && <option value="">{emptyLabel}</option>}
+      {children}
+      <Options of={options} />
+    </select>
+  );
+}
+
+/** A `Field` with a `Select`, which receives the remaining props. */
+export function SelectField({ label, help, error, ...select }: FieldText & SelectProps) {
+  return (
+    <Field label={label} help={help} error={error}>
+      {(aria) => <Select {...aria} {...select} />}
     </Field>
   );
 }

@@ -3,8 +3,7 @@ import type { ReactNode } from "react";
 import { ownValue } from "@vitrine/core";
 import { useViewState } from "../url/use-search.ts";
 import { Button } from "./button.tsx";
-import { Checkbox } from "./field.tsx";
-import { Options } from "./options.tsx";
+import { Checkbox, Select } from "./field.tsx";
 
 /** The filters of a list. It offers to remove the query parameters in `clears` while one of them is set. */
 export function FilterBar({ children, clears = [] }: { children: ReactNode; clears?: readonly string[] }) {
@@ -58,16 +57,14 @@ export function FilterSelect({
 }: FilterProps & { all: string; options: readonly (readonly [value: string, text: string])[] }) {
   const [search, change] = useViewState();
   return (
-    <select
+    <Select
       aria-label={label}
       value={ownValue(search, param) ?? ""}
-      onChange={(event) => change({ [param]: event.target.value })}
-      className="field"
+      onValue={(value) => change({ [param]: value })}
       data-testid={testId}
-    >
-      <option value="">{all}</option>
-      <Options of={options} />
-    </select>
+      emptyLabel={all}
+      options={options}
+    />
   );
 }
 

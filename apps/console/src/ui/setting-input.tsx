@@ -1,8 +1,7 @@
 import { commonSetting, settingError, settingValue } from "../format/setting-labels.ts";
 import type { TopicContext } from "../format/setting-labels.ts";
 import { readableSetting } from "../format/settings.ts";
-import { Field } from "./field.tsx";
-import { Options } from "./options.tsx";
+import { InputField, SelectField } from "./field.tsx";
 
 /** The input for a setting's value: a select for enumerations, otherwise a text field that accepts units. */
 export function SettingInput({
@@ -28,39 +27,14 @@ export function SettingInput({
   const description =
     common && topic && kafka !== "" && settingError(name, value) === null ? common.describe(kafka, topic) : "";
   const help = description || readableSetting(name, kafka) || (common?.example ?? undefined);
+  const label = common?.label ?? `Value (${type})`;
+  const error = value === "" ? null : settingError(name, value);
+  const field = { label, help, error, value, onValue: onChange, "data-testid": testId };
+  if (!choices) return <InputField {...field} autoFocus className="field mono" placeholder={common?.example} />;
   return (
-    <Field
-      label={common?.label ?? `Value (${type})`}
-      help={help}
-      error={value === "" ? null : settingError(name, value)}
-    >
-      {(aria) =>
-        choices ? (
-          <select
-            {...aria}
-            className="field"
-            value={value}
-            onChange={(event) => onChange(event.target.value)}
-            data-testid={testId}
-          >
-            {!choices.some(([one]) => one === value) && <option value={value}>{value}</option>}
-            <Options of={choices.map(([one, text]) => [one, text === one ? one : `${one}: ${text}`])} />
-          </select>
-        ) : (
-          <input
-            {...aria}
-            autoFocus
-            className="field mono"
-            spellCheck={false}
-            autoComplete="off"
-            value={value}
-            onChange={(event) => onChange(event.target.value)}
-            placeholder={common?.example}
-            data-testid={testId}
-          />
-        )
-      }
-    </Field>
+    <SelectField {...field} options={choices.map(([one, text]) => [one, text === one ? one : `${one}: ${text}`])}>
+      {!choices.some(([one]) => one === value) && <option value={value}>{value}</option>}
+    </SelectField>
   );
 }
 

@@ -1,5 +1,4 @@
 import { InputField, SelectField } from "./field.tsx";
-import { Options } from "./options.tsx";
 
 /** Form fields that select a topic and some of its partitions. */
 export function TopicScopeFields({
@@ -30,22 +29,20 @@ export function TopicScopeFields({
       <SelectField
         label="Topic"
         value={topic}
-        onChange={(event) => onTopic(event.target.value)}
+        onValue={onTopic}
         data-testid={`${testId}-topic`}
-      >
-        <option value="">{all}</option>
-        {/* The URL's topic stays selectable even if it is not loaded yet. */}
-        <Options of={new Set(topic === "" ? topics : [topic, ...topics])} />
-      </SelectField>
+        emptyLabel={all}
+        // The URL's topic stays selectable even if it is not loaded yet.
+        options={new Set(topic === "" ? topics : [topic, ...topics])}
+      />
       {topic !== "" && (
         <InputField
           label="Partitions"
           error={error}
           help={isRequired ? undefined : "Leave empty for all partitions"}
           value={partitions}
-          onChange={(event) => onPartitions(event.target.value)}
+          onValue={onPartitions}
           placeholder="0, 2, 10-19"
-          autoComplete="off"
           data-testid={`${testId}-partitions`}
         />
       )}

@@ -56,7 +56,6 @@ export function TypedConfirmDialog(props: TypedConfirmDialogProps) {
       title={title}
       description={description}
       testId={`${testId}-dialog`}
-      formId={`${testId}-form`}
       submit={{ children: confirm, tone: "danger", disabledReason: reason, "data-testid": `${testId}-confirm` }}
       onSubmit={() => mutation.mutate()}
     >
@@ -64,10 +63,8 @@ export function TypedConfirmDialog(props: TypedConfirmDialogProps) {
       <InputField
         label={`Type ${name} to confirm`}
         autoFocus={props.autoFocus ?? true}
-        autoComplete="off"
-        spellCheck={false}
         value={typed}
-        onChange={(event) => setTyped(event.target.value)}
+        onValue={setTyped}
         data-testid={`${testId}-typed`}
       />
       <ShellCommands curl={command} kafka={props.kafka} />

@@ -39,7 +39,6 @@ export function ChangePasswordDialog({ name, onClose }: { name: string; onClose:
       title="Change password"
       description="Your other sessions end, and Kafka clients that use this account need the new password."
       testId="change-password-dialog"
-      formId="change-password-form"
       submit={{ children: "Change password", disabledReason: reason, "data-testid": "change-password-confirm" }}
       onSubmit={() => change.mutate()}
     >

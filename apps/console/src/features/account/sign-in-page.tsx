@@ -77,7 +77,6 @@ function PasswordForm() {
         name="username"
         autoComplete="username"
         autoCapitalize="none"
-        spellCheck={false}
         autoFocus
         required
         data-testid="sign-in-username"

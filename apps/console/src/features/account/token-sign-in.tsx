@@ -35,7 +35,6 @@ export function TokenDialog({ title, onClose, onDone }: { title: string; onClose
       description="Controlling brokers, injecting faults and running the lab require a sign-in."
       onClose={onClose}
       testId="token-sign-in"
-      formId="token-sign-in"
       submit={{ children: "Sign in" }}
       onSubmit={signIn.mutate}
     >
@@ -44,11 +43,10 @@ export function TokenDialog({ title, onClose, onDone }: { title: string; onClose
         label="Or paste the token that was printed at startup"
         error={signIn.error?.message}
         type="password"
-        autoComplete="off"
         autoFocus
         required
         value={token}
-        onChange={(event) => setToken(event.target.value)}
+        onValue={setToken}
       />
     </FormDialog>
   );

@@ -5,7 +5,7 @@ import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
-import { Field, InputField, SelectField } from "../../ui/field.tsx";
+import { InputField, SelectField } from "../../ui/field.tsx";
 import { Options } from "../../ui/options.tsx";
 import { requestConnect, connectCommand, type ConnectorPlugin, pathOf, type ValidatedSetting } from "./connect-http.ts";
 import { isSecret } from "./connector-row.ts";
@@ -95,7 +95,6 @@ export function ConnectorForm({
       width="wide"
       title={before === null ? "Create connector" : `Edit ${before.name}`}
       testId="connector-form"
-      formId="connector-form"
       submit={{
         children: before === null ? "Create" : "Save",
         disabledReason: reason,
@@ -108,18 +107,16 @@ export function ConnectorForm({
         <InputField
           label="Name"
           autoFocus={before === null}
-          autoComplete="off"
-          spellCheck={false}
           readOnly={before !== null}
           value={name}
-          onChange={(event) => setName(event.target.value)}
+          onValue={setName}
           data-testid="connector-name"
         />
         <SelectField
           label="Connector class"
           error={validation.isError ? explain(validation.error).text : null}
           value={className}
-          onChange={(event) => set("connector.class", event.target.value)}
+          onValue={(value) => set("connector.class", value)}
           data-testid="connector-class"
         >
           <option value="">Select</option>
@@ -199,44 +196,22 @@ function SettingField({
   const error = typed === "" && definition.required ? null : (value.errors[0] ?? null);
   const testId = `connector-setting-${definition.name}`;
   const label = definition.required ? `${definition.display_name} (required)` : definition.display_name;
-  return (
-    <Field label={label} help={definition.documentation} error={error}>
-      {(aria) =>
-        value.recommended_values.length > 0 ? (
-          <select
-            {...aria}
-            className="field"
-            value={typed}
-            onChange={(event) => onChange(event.target.value)}
-            data-testid={testId}
-          >
-            <option value="">{definition.default_value ?? "Select"}</option>
-            {/* A pasted value need not be a recommended one. */}
-            <Options
-              of={
-                new Set([
-                  ...value.recommended_values.filter((word) => word !== definition.default_value),
-                  ...(typed === "" ? [] : [typed]),
-                ])
-              }
-            />
-          </select>
-        ) : (
-          <input
-            {...aria}
-            className="field mono"
-            type={definition.type === "PASSWORD" ? "password" : "text"}
-            autoComplete="off"
-            spellCheck={false}
-            placeholder={definition.default_value ?? ""}
-            value={typed}
-            onChange={(event) => onChange(event.target.value)}
-            data-testid={testId}
-          />
-        )
-      }
-    </Field>
-  );
+  const field = {
+    label,
+    help: definition.documentation,
+    error,
+    value: typed,
+    onValue: onChange,
+    "data-testid": testId,
+  };
+  if (value.recommended_values.length === 0) {
+    const type = definition.type === "PASSWORD" ? "password" : "text";
+    return <InputField {...field} className="field mono" type={type} placeholder={definition.default_value ?? ""} />;
+  }
+  const options = new Set(value.recommended_values.filter((word) => word !== definition.default_value));
+  // A pasted value need not be a recommended one.
+  if (typed !== "") options.add(typed);
+  return <SelectField {...field} emptyLabel={definition.default_value ?? "Select"} options={options} />;
 }
 
 function changed(values: Values, name: string, value: string | null): Values {

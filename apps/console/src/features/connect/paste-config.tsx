@@ -1,6 +1,6 @@
 import { ClipboardPaste } from "lucide-react";
 import { Button } from "../../ui/button.tsx";
-import { Field } from "../../ui/field.tsx";
+import { TextareaField } from "../../ui/field.tsx";
 import { parsePastedConfig } from "./pasted-config.ts";
 
 /** Fills the connector form from JSON. `text` is null while the field is closed. */
@@ -29,21 +29,17 @@ export function PasteConfig({
   const error = "error" in parsed ? parsed.error : null;
   return (
     <div className="flex flex-col gap-2">
-      <Field label="Configuration as JSON" help="Replaces all settings in the form" error={text === "" ? null : error}>
-        {(aria) => (
-          <textarea
-            {...aria}
-            autoFocus
-            rows={8}
-            spellCheck={false}
-            className="field mono h-auto py-2"
-            placeholder='{"name": "…", "config": {"connector.class": "…"}}'
-            value={text}
-            onChange={(event) => onText(event.target.value)}
-            data-testid="connector-json"
-          />
-        )}
-      </Field>
+      <TextareaField
+        label="Configuration as JSON"
+        help="Replaces all settings in the form"
+        error={text === "" ? null : error}
+        autoFocus
+        rows={8}
+        placeholder='{"name": "…", "config": {"connector.class": "…"}}'
+        value={text}
+        onValue={onText}
+        data-testid="connector-json"
+      />
       <div className="flex gap-2">
         <Button
           size="small"

@@ -76,10 +76,8 @@ export function InjectDialog({ clientId, guard, onClose }: InjectDialogProps) {
       placeholder={placeholder}
       value={form[field]}
       error={errors.get(field)}
-      onChange={({ target }) => change({ [field]: target.value })}
+      onValue={(value) => change({ [field]: value })}
       list={field === "topic" || field === "group" ? `${listId}-${field}` : undefined}
-      autoComplete="off"
-      spellCheck={false}
       data-testid={`fault-${field}`}
     />
   );
@@ -87,7 +85,6 @@ export function InjectDialog({ clientId, guard, onClose }: InjectDialogProps) {
   const formReason = errors.size > 0 ? "Correct the marked fields." : hasEffect ? null : "Enter a delay.";
   return (
     <FormDialog
-      formId="inject-fault"
       testId="fault-dialog"
       width="wide"
       title="Inject a fault"
@@ -112,22 +109,18 @@ export function InjectDialog({ clientId, guard, onClose }: InjectDialogProps) {
         <SelectField
           label="Request"
           value={form.request}
-          onChange={({ target }) => change({ request: target.value as FaultRequestName })}
+          onValue={(value) => change({ request: value as FaultRequestName })}
           data-testid="fault-request"
-        >
-          <Options of={Object.keys(REQUEST_TYPES)} />
-        </SelectField>
+          options={Object.keys(REQUEST_TYPES)}
+        />
         {type.transports.length > 1 && (
           <SelectField
             label="Sent over"
             value={form.via}
-            onChange={({ target }) => change({ via: target.value as FaultForm["via"] })}
+            onValue={(value) => change({ via: value as FaultForm["via"] })}
             data-testid="fault-via"
-          >
-            <Options
-              of={[["", "Any protocol"], ...type.transports.map((via) => [via, TRANSPORT_LABELS[via]] as const)]}
-            />
-          </SelectField>
+            options={[["", "Any protocol"], ...type.transports.map((via) => [via, TRANSPORT_LABELS[via]] as const)]}
+          />
         )}
         {selectorsOf(form).map((selector) =>
           selector === "broker" ? (
@@ -135,11 +128,10 @@ export function InjectDialog({ clientId, guard, onClose }: InjectDialogProps) {
               key={selector}
               label={SELECTOR_LABELS[selector]}
               value={form.broker}
-              onChange={({ target }) => change({ broker: target.value })}
+              onValue={(value) => change({ broker: value })}
               data-testid="fault-broker"
-            >
-              <Options of={[["", "Any"], ...brokers]} />
-            </SelectField>
+              options={[["", "Any"], ...brokers]}
+            />
           ) : (
             input(selector, SELECTOR_LABELS[selector], "Any")
           ),
@@ -151,20 +143,18 @@ export function InjectDialog({ clientId, guard, onClose }: InjectDialogProps) {
         <SelectField
           label="Effect"
           value={form.outcome}
-          onChange={({ target }) => change({ outcome: target.value as FaultForm["outcome"] })}
+          onValue={(value) => change({ outcome: value as FaultForm["outcome"] })}
           data-testid="fault-outcome"
-        >
-          <Options of={OUTCOMES} />
-        </SelectField>
+          options={OUTCOMES}
+        />
         {form.outcome === "error" && (
           <SelectField
             label="Error"
             value={form.error}
-            onChange={({ target }) => change({ error: target.value })}
+            onValue={(value) => change({ error: value })}
             data-testid="fault-error"
-          >
-            <Options of={type.errors} />
-          </SelectField>
+            options={type.errors}
+          />
         )}
         {form.outcome === "error" && type.appliedErrors.some((name) => name === form.error) && (
           <label className="flex items-center gap-2 text-sm sm:col-span-2">

@@ -13,7 +13,6 @@ import { explain } from "../../rest/problem-error.ts";
 import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
-import { Options } from "../../ui/options.tsx";
 import { type Column } from "../../ui/table/data-table.tsx";
 import { Dialog } from "../../ui/dialog.tsx";
 import { InputField, SelectField } from "../../ui/field.tsx";
@@ -142,11 +141,10 @@ export function ResetOffsetsDialog({
           <SelectField
             label="Reset to"
             value={form.target}
-            onChange={(event) => set({ target: oneOf(event.target.value, resetTargets), value: "" })}
+            onValue={(next) => set({ target: oneOf(next, resetTargets), value: "" })}
             data-testid="reset-offsets-to"
-          >
-            <Options of={resetTargets.map((target) => [target, targetLabels[target].option])} />
-          </SelectField>
+            options={resetTargets.map((target) => [target, targetLabels[target].option])}
+          />
           {value.label === "" ? (
             <span className="hidden sm:block" />
           ) : (
@@ -155,10 +153,8 @@ export function ResetOffsetsDialog({
               error={form.value === "" ? null : errors.value}
               help={describeResetValue(form) ?? `For example, ${value.example}`}
               value={form.value}
-              onChange={(event) => set({ value: event.target.value, at: { zone, nowMs: Date.now() } })}
+              onValue={(next) => set({ value: next, at: { zone, nowMs: Date.now() } })}
               placeholder={value.example}
-              autoComplete="off"
-              spellCheck={false}
               data-testid="reset-offsets-value"
             />
           )}

@@ -1,7 +1,6 @@
 import { explain } from "../../rest/problem-error.ts";
 import type { SchemaVersion } from "../../rest/schemas.ts";
 import { Checkbox, InputField, SelectField } from "../../ui/field.tsx";
-import { Options } from "../../ui/options.tsx";
 import { oneOf } from "../../url/search.ts";
 import { typeLabels } from "../schemas/schema-labels.ts";
 import { FILE_FORMATS } from "./read-items.ts";
@@ -38,33 +37,33 @@ export function ImportFields({ form }: { form: ImportForm }) {
   return (
     <>
       <div className="grid grid-cols-2 gap-3 sm:grid-cols-3">
-        <Select
+        <SelectField
           label="Format"
           value={format}
           options={formats}
-          onChange={(value) => choose({ format: oneOf(value, FILE_FORMATS) })}
+          onValue={(value) => choose({ format: oneOf(value, FILE_FORMATS) })}
         />
-        <Select
+        <SelectField
           label="Encoding"
           value={choices.encoding}
           options={encodings}
-          onChange={(encoding) => choose({ encoding })}
+          onValue={(encoding) => choose({ encoding })}
         />
         {keyFields.length > 0 && (
-          <Select
+          <SelectField
             label="Key field"
             value={options.keyField}
             options={[["", "No key"], ...keyFields.map((field) => [field, keyLabel(field)] as const)]}
-            onChange={(keyField) => choose({ keyField })}
+            onValue={(keyField) => choose({ keyField })}
           />
         )}
         {format === "csv" && (
           <>
-            <Select
+            <SelectField
               label="Delimiter"
               value={choices.delimiter}
               options={delimiters}
-              onChange={(delimiter) => choose({ delimiter })}
+              onValue={(delimiter) => choose({ delimiter })}
             />
             <InputField
               label="Header line"
@@ -80,9 +79,8 @@ export function ImportFields({ form }: { form: ImportForm }) {
           <InputField
             label="Protobuf message"
             placeholder="first message in the file"
-            spellCheck={false}
             value={choices.message}
-            onChange={(event) => choose({ message: event.target.value.trim() })}
+            onValue={(value) => choose({ message: value.trim() })}
           />
         )}
       </div>
@@ -137,22 +135,4 @@ export function ImportFields({ form }: { form: ImportForm }) {
 
 function schemaName({ subject, version, schemaType = "AVRO" }: SchemaVersion): string {
   return `${subject}, version ${version} (${typeLabels[schemaType]})`;
-}
-
-function Select({
-  label,
-  value,
-  options,
-  onChange,
-}: {
-  label: string;
-  value: string;
-  options: Choices;
-  onChange: (value: string) => void;
-}) {
-  return (
-    <SelectField label={label} value={value} onChange={(event) => onChange(event.target.value)}>
-      <Options of={options} />
-    </SelectField>
-  );
 }

@@ -45,7 +45,6 @@ export function RedriveDialog({ detail, onClose }: { detail: QueueDetail; onClos
           : `Returns them to this queue only, oldest first. Nothing is written to ${topics.join(", ")}.`
       }
       testId="redrive-dialog"
-      formId="redrive-form"
       submit={{
         children: "Redrive",
         requires: mode === "copy" ? requires.copy : requires.redrive,
@@ -62,9 +61,9 @@ export function RedriveDialog({ detail, onClose }: { detail: QueueDetail; onClos
         help={dead === null ? undefined : `The queue has ${plural(dead, "dead job")}.`}
         error={error}
         value={text}
-        onChange={(event) => setText(event.target.value)}
+        onValue={setText}
       />
-      <SelectField label="Method" value={mode} onChange={(event) => setMode(event.target.value)}>
+      <SelectField label="Method" value={mode} onValue={setMode}>
         {!isOnKafka && <option value="in_place">Deliver the original records again</option>}
         <option value="copy">Append copies to the topic</option>
       </SelectField>

@@ -12,8 +12,6 @@ import { useCreateQueueRequirement } from "./queue-access.ts";
 import { queuePath, QUEUES_KEY } from "./queue-http.ts";
 import { NUMBER_SETTINGS, readDraft, type SettingsDraft, settingText } from "./settings-form.ts";
 
-const PLAIN_TEXT = { autoComplete: "off", spellCheck: false } as const;
-
 export function CreateQueueDialog({ existing, onClose }: { existing: readonly QueueSummary[]; onClose: () => void }) {
   const navigate = useNavigate({ from: "/c/$id" });
   const [name, setName] = useState("");
@@ -40,7 +38,6 @@ export function CreateQueueDialog({ existing, onClose }: { existing: readonly Qu
       title="Create queue"
       description="Topics that do not exist are created too."
       testId="create-queue-dialog"
-      formId="create-queue-form"
       submit={{
         children: "Create queue",
         mutates: true,
@@ -51,23 +48,10 @@ export function CreateQueueDialog({ existing, onClose }: { existing: readonly Qu
       onSubmit={() => mutation.mutate()}
       onClose={onClose}
     >
-      <InputField
-        {...PLAIN_TEXT}
-        autoFocus
-        label="Name"
-        error={nameError}
-        value={name}
-        onChange={(event) => setName(event.target.value)}
-      />
+      <InputField autoFocus label="Name" error={nameError} value={name} onValue={setName} />
       <div className="grid gap-3 sm:grid-cols-2">
-        <InputField
-          {...PLAIN_TEXT}
-          label="Topic"
-          placeholder={queue || "The queue's name"}
-          value={topic}
-          onChange={(event) => setTopic(event.target.value)}
-        />
-        <SelectField label="Start from" value={from} onChange={(event) => setFrom(event.target.value)}>
+        <InputField label="Topic" placeholder={queue || "The queue's name"} value={topic} onValue={setTopic} />
+        <SelectField label="Start from" value={from} onValue={setFrom}>
           <option value="earliest">The earliest record</option>
           <option value="latest">New records only</option>
         </SelectField>
@@ -100,7 +84,6 @@ export function SettingsDialog({ detail: { queue, settings }, onClose }: { detai
     <FormDialog
       title={`Settings of ${queue}`}
       testId="queue-settings-dialog"
-      formId="queue-settings-form"
       submit={{
         children: "Save",
         disabledReason: blockedReason(form, mutation.isPending) ?? unchanged,
@@ -137,22 +120,20 @@ function SettingsFields({ form, emptyTopic }: { form: SettingsForm; emptyTopic: 
       {NUMBER_SETTINGS.map(({ name, label, help }) => (
         <InputField
           key={name}
-          {...PLAIN_TEXT}
           label={label}
           help={help}
           error={errors[name]}
           placeholder={current === null ? "Default" : ""}
           value={draft[name] ?? (current === null ? "" : settingText(name, current[name]))}
-          onChange={(event) => setDraft({ ...draft, [name]: event.target.value })}
+          onValue={(value) => setDraft({ ...draft, [name]: value })}
         />
       ))}
       <InputField
-        {...PLAIN_TEXT}
         label="Dead-letter topic"
         help="Stores failed jobs for a redrive."
         placeholder={emptyTopic}
         value={draft.dead_letter_topic ?? current?.dead_letter_topic ?? ""}
-        onChange={(event) => setDraft({ ...draft, dead_letter_topic: event.target.value })}
+        onValue={(value) => setDraft({ ...draft, dead_letter_topic: value })}
       />
     </>
   );

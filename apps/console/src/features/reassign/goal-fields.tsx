@@ -2,7 +2,6 @@ import { useMemo } from "react";
 import { useLiveView, useRowKeys } from "../../live/selectors.ts";
 import { useBrokerIds } from "../../nodes/broker-ids.ts";
 import { InputField, SelectField } from "../../ui/field.tsx";
-import { Options } from "../../ui/options.tsx";
 import { TopicScopeFields } from "../../ui/topic-scope-fields.tsx";
 import { hiddenLast } from "../topics/hidden-topics.ts";
 import { describeThrottle, type Goal, type GoalErrors, type GoalForm, withReplica } from "./goal.ts";
@@ -33,34 +32,31 @@ export function GoalFields({
       <SelectField
         label="Goal"
         value={form.goal}
-        onChange={(event) => onChange({ goal: event.target.value, fewer: undefined })}
+        onValue={(value) => onChange({ goal: value, fewer: undefined })}
         data-testid="reassign-goal"
-      >
-        <Options of={goalLabels} />
-      </SelectField>
+        options={goalLabels}
+      />
       {form.goal === "empty" && (
         <SelectField
           label="Broker"
           error={form.broker === "" ? null : errors.broker}
           value={form.broker}
-          onChange={(event) => onChange({ broker: event.target.value, fewer: undefined })}
+          onValue={(value) => onChange({ broker: value, fewer: undefined })}
           data-testid="reassign-broker"
-        >
-          <option value="">Select</option>
-          <Options of={brokers.map((id) => [id, `Broker ${id}`])} />
-        </SelectField>
+          emptyLabel="Select"
+          options={brokers.map((id) => [id, `Broker ${id}`])}
+        />
       )}
       {form.goal === "replication" && (
         <SelectField
           label="Replication factor"
           error={errors.factor}
           value={form.factor}
-          onChange={(event) => onChange({ factor: event.target.value })}
+          onValue={(value) => onChange({ factor: value })}
           data-testid="reassign-factor"
-        >
-          {/* The URL's value stays selectable even if it exceeds the broker count. */}
-          <Options of={new Set([...brokers.map((_, at) => String(at + 1)), form.factor])} />
-        </SelectField>
+          // The URL's value stays selectable even if it exceeds the broker count.
+          options={new Set([...brokers.map((_, at) => String(at + 1)), form.factor])}
+        />
       )}
       <TopicScopeFields
         topics={topics}
@@ -79,25 +75,21 @@ export function GoalFields({
             key={index}
             label={index === 0 ? "Replica 1 (preferred leader)" : `Replica ${index + 1}`}
             value={form.replicas[index] ?? ""}
-            onChange={({ target: { value } }) =>
+            onValue={(value) =>
               onChange({ replicas: withReplica(form.replicas, index, value === "" ? null : Number(value)).join() })
             }
             data-testid={`reassign-replica-${index}`}
-          >
-            <option value="">None</option>
-            <Options
-              of={Array.from(new Set([...brokers, ...form.replicas.map(String)]), (id) => [id, `Broker ${id}`])}
-            />
-          </SelectField>
+            emptyLabel="None"
+            options={Array.from(new Set([...brokers, ...form.replicas.map(String)]), (id) => [id, `Broker ${id}`])}
+          />
         ))}
       <InputField
         label="Throttle"
         error={errors.throttle}
         help={describeThrottle(form.throttle)}
         value={form.throttle}
-        onChange={(event) => onChange({ throttle: event.target.value })}
+        onValue={(value) => onChange({ throttle: value })}
         placeholder="10 MB"
-        autoComplete="off"
         data-testid="reassign-throttle"
       />
     </div>

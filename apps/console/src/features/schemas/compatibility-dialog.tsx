@@ -77,13 +77,11 @@ export function CompatibilityDialog({ subject, onClose }: { subject: string | nu
             label="Level"
             help={levels.get(level) ?? inheritHelp}
             value={level}
-            onChange={(event) => setPicked(event.target.value)}
+            onValue={setPicked}
             data-testid="compatibility-level"
+            options={[...levels.keys()]}
           >
             {subject !== null && <option value={inherited}>Registry default</option>}
-            {Array.from(levels.keys(), (name) => (
-              <option key={name}>{name}</option>
-            ))}
           </SelectField>
           {level !== current && <CommandLine command={curl(request)} />}
         </>

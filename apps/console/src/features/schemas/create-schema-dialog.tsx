@@ -13,8 +13,7 @@ import {
 import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
-import { Field, InputField, SelectField } from "../../ui/field.tsx";
-import { Options } from "../../ui/options.tsx";
+import { InputField, SelectField, TextareaField } from "../../ui/field.tsx";
 import { ReferenceFields } from "./reference-fields.tsx";
 import { typeLabels } from "./schema-labels.ts";
 
@@ -56,7 +55,6 @@ export function CreateSchemaDialog({ subjects, onClose }: { subjects: readonly S
       title="Create schema"
       width="wide"
       testId="schema-create-dialog"
-      formId="create-schema-form"
       submit={{
         children: "Create",
         requires: subject === "" ? undefined : onSubject("WRITE", subject),
@@ -71,42 +69,34 @@ export function CreateSchemaDialog({ subjects, onClose }: { subjects: readonly S
           help="Serializers look for TOPIC-value and TOPIC-key by default."
           error={subjectError}
           autoFocus
-          autoComplete="off"
-          spellCheck={false}
           placeholder="orders-value"
           value={typedSubject}
-          onChange={(event) => setTypedSubject(event.target.value)}
+          onValue={setTypedSubject}
           data-testid="schema-create-subject"
         />
         <SelectField
           label="Format"
           value={schemaType}
-          onChange={(event) => {
-            setSchemaType(event.target.value as SchemaType);
+          onValue={(value) => {
+            setSchemaType(value as SchemaType);
             setReferences([]);
             create.reset();
           }}
           data-testid="schema-create-type"
-        >
-          <Options of={Object.entries(typeLabels)} />
-        </SelectField>
+          options={Object.entries(typeLabels)}
+        />
       </div>
-      <Field label="Schema" error={create.isError ? explain(create.error).text : null}>
-        {(aria) => (
-          <textarea
-            {...aria}
-            spellCheck={false}
-            rows={12}
-            className="field mono h-auto w-full py-2 text-xs leading-5"
-            value={schema}
-            onChange={(event) => {
-              setDraft(event.target.value);
-              create.reset();
-            }}
-            data-testid="schema-create-text"
-          />
-        )}
-      </Field>
+      <TextareaField
+        label="Schema"
+        error={create.isError ? explain(create.error).text : null}
+        rows={12}
+        value={schema}
+        onValue={(value) => {
+          setDraft(value);
+          create.reset();
+        }}
+        data-testid="schema-create-text"
+      />
       <ReferenceFields
         references={references}
         subjects={subjects.filter((one) => (one.schemaType ?? "AVRO") === schemaType)}

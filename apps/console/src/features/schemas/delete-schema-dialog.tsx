@@ -4,7 +4,6 @@ import { curl } from "../../rest/curl.ts";
 import { deletionRequests, sendInOrder } from "../../rest/subject-admin.ts";
 import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { Checkbox, SelectField } from "../../ui/field.tsx";
-import { Options } from "../../ui/options.tsx";
 import { TypedConfirmDialog } from "../../ui/typed-confirm-dialog.tsx";
 
 const allVersions = "all";
@@ -51,11 +50,11 @@ export function DeleteSchemaDialog({ subject, versions, onClose }: DeleteSchemaD
       <SelectField
         label="Versions"
         value={version ?? allVersions}
-        onChange={({ target: { value } }) => setVersion(value === allVersions ? null : Number(value))}
+        onValue={(value) => setVersion(value === allVersions ? null : Number(value))}
         data-testid="schema-delete-version"
+        options={versions.map((one) => [one, `Version ${one}`])}
       >
         <option value={allVersions}>All versions</option>
-        <Options of={versions.map((one) => [one, `Version ${one}`])} />
       </SelectField>
       <Checkbox
         label="Delete permanently"

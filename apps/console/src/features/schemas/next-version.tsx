@@ -7,7 +7,7 @@ import { checkSchema, registerPath, registerSchema, type SchemaVersion } from ".
 import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
-import { Field } from "../../ui/field.tsx";
+import { TextareaField } from "../../ui/field.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { Status } from "../../ui/status.tsx";
 import { schemaText } from "./schema-labels.ts";
@@ -32,22 +32,17 @@ export function NextVersion({ latest, level }: { latest: SchemaVersion; level: s
   return (
     <Panel title="Next version" aside={level} testId="next-version">
       <div className="flex flex-col gap-3">
-        <Field label="Schema" help="Edit the schema, then check its compatibility with the registered versions.">
-          {(aria) => (
-            <textarea
-              {...aria}
-              spellCheck={false}
-              rows={Math.min(20, Math.max(6, draft.split("\n").length))}
-              className="field mono h-auto w-full py-2 text-xs leading-5"
-              value={draft}
-              onChange={(event) => {
-                setDraft(event.target.value);
-                check.reset();
-              }}
-              data-testid="schema-draft"
-            />
-          )}
-        </Field>
+        <TextareaField
+          label="Schema"
+          help="Edit the schema, then check its compatibility with the registered versions."
+          rows={Math.min(20, Math.max(6, draft.split("\n").length))}
+          value={draft}
+          onValue={(value) => {
+            setDraft(value);
+            check.reset();
+          }}
+          data-testid="schema-draft"
+        />
         <div className="flex flex-wrap items-center gap-2">
           <Button
             disabledReason={unchanged ?? (check.isPending ? "Checking." : null)}

@@ -2,7 +2,6 @@ import { Plus, X } from "lucide-react";
 import type { SchemaReference, SchemaVersion } from "../../rest/schemas.ts";
 import { Button } from "../../ui/button.tsx";
 import { InputField, SelectField } from "../../ui/field.tsx";
-import { Options } from "../../ui/options.tsx";
 
 interface ReferenceFieldsProps {
   references: readonly SchemaReference[];
@@ -25,25 +24,23 @@ export function ReferenceFields({ references, subjects, nameLabel, onChange }: R
         <div key={at} className="grid w-full grid-cols-[1fr_1fr_5rem_auto] items-end gap-2">
           <InputField
             label={nameLabel}
-            spellCheck={false}
             value={name}
-            onChange={(event) => edit(at, { name: event.target.value })}
+            onValue={(value) => edit(at, { name: value })}
             data-testid={`schema-reference-${at}-name`}
           />
           <SelectField
             label="Referenced subject"
             value={subject}
-            onChange={({ target: { value } }) => edit(at, { subject: value, version: latestVersion(value) })}
+            onValue={(value) => edit(at, { subject: value, version: latestVersion(value) })}
             data-testid={`schema-reference-${at}-subject`}
-          >
-            <Options of={subjects.map((one) => one.subject)} />
-          </SelectField>
+            options={subjects.map((one) => one.subject)}
+          />
           <InputField
             label="Version"
             type="number"
             min={1}
             value={version === 0 ? "" : version}
-            onChange={(event) => edit(at, { version: Number(event.target.value) })}
+            onValue={(value) => edit(at, { version: Number(value) })}
           />
           <Button
             tone="ghost"

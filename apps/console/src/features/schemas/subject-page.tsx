@@ -11,6 +11,7 @@ import { Page } from "../../shell/page.tsx";
 import { Button } from "../../ui/button.tsx";
 import { CopyButton } from "../../ui/command-line.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
+import { Select } from "../../ui/field.tsx";
 import { Stat, Panel } from "../../ui/panel.tsx";
 import { useViewState } from "../../url/use-search.ts";
 import { CompatibilityDialog } from "./compatibility-dialog.tsx";
@@ -123,30 +124,25 @@ function Versions({ versions }: { versions: readonly SchemaVersion[] }) {
         <>
           <label className="flex items-center gap-1">
             Version
-            <select
+            <Select
               className="field h-6 w-auto py-0 text-xs"
               value={after.version}
-              onChange={(event) => change({ version: event.target.value })}
+              onValue={(value) => change({ version: value })}
               data-testid="schema-version"
-            >
-              {versions.map(({ version }) => (
-                <option key={version}>{version}</option>
-              ))}
-            </select>
+              options={versions.map(({ version }) => version)}
+            />
           </label>
           <label className="flex items-center gap-1">
             compare with
-            <select
+            <Select
               className="field h-6 w-auto py-0 text-xs"
               value={before?.version ?? "none"}
-              onChange={(event) => change({ with: event.target.value })}
+              onValue={(value) => change({ with: value })}
               data-testid="schema-beside"
+              options={versions.map(({ version }) => version)}
             >
               <option value="none">none</option>
-              {versions.map(({ version }) => (
-                <option key={version}>{version}</option>
-              ))}
-            </select>
+            </Select>
           </label>
           <CopyButton text={text} label="Copy schema" />
         </>

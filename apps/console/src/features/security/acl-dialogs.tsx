@@ -11,7 +11,6 @@ import { FormDialog } from "../../ui/dialog.tsx";
 import { InputField, SelectField } from "../../ui/field.tsx";
 import { FormError } from "../../ui/form-error.tsx";
 import { Notice } from "../../ui/notice.tsx";
-import { Options } from "../../ui/options.tsx";
 import { oneOf } from "../../url/search.ts";
 import { aclRowText } from "./acl-text.ts";
 import { GrantFields } from "./grant-fields.tsx";
@@ -48,21 +47,18 @@ export function AddAclsDialog({ initialUser, onClose }: { initialUser: string; o
         <InputField
           label="Client IP address (optional)"
           help="One address. Host names and ranges never match."
-          autoComplete="off"
-          spellCheck={false}
           value={host}
-          onChange={(event) => setHost(event.target.value)}
+          onValue={setHost}
           data-testid="add-acls-host"
         />
         {isCustom && (
           <SelectField
             label="Permission"
             value={chosenPermission}
-            onChange={(event) => setPermission(oneOf(event.target.value, ["ALLOW", "DENY"]))}
+            onValue={(value) => setPermission(oneOf(value, ["ALLOW", "DENY"]))}
             data-testid="add-acls-permission"
-          >
-            <Options of={["ALLOW", "DENY"]} />
-          </SelectField>
+            options={["ALLOW", "DENY"]}
+          />
         )}
       </div>
     </ConfirmAclsDialog>
@@ -93,7 +89,6 @@ export function ConfirmAclsDialog({ acls, blocked = null, children, onClose }: C
       title="Add ACLs"
       description="ACLs apply to Kafka clients, the HTTP API and the console. A DENY overrides every ALLOW."
       testId="add-acls-dialog"
-      formId="add-acls-form"
       submit={{
         children: acls.length === 0 ? "Add" : `Add ${plural(acls.length, "ACL")}`,
         mutates: true,
@@ -142,7 +137,6 @@ export function DeleteAclDialog({ acl, onClose }: { acl: AclRow; onClose: () => 
           : "Access that it denies becomes possible if another ACL allows it."
       }
       testId="delete-acl-dialog"
-      formId="delete-acl-form"
       submit={{
         children: "Delete ACL",
         tone: "danger",

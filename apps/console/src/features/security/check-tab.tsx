@@ -11,7 +11,6 @@ import { http } from "../../rest/http.ts";
 import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { InputField, SelectField } from "../../ui/field.tsx";
-import { Options } from "../../ui/options.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { Status } from "../../ui/status.tsx";
 import { oneOf, type Search } from "../../url/search.ts";
@@ -86,22 +85,16 @@ function QuestionForm({ submitted, onCheck }: { submitted: AccessQuery; onCheck:
     <Panel>
       <form onSubmit={submit} className="grid items-end gap-4 sm:grid-cols-2 xl:grid-cols-[repeat(5,1fr)_auto]">
         <UserInput required placeholder="billing" {...input("user")} />
-        <SelectField label="Operation" {...input("operation")}>
-          <Options of={OPERATIONS_OF[form.type]} />
-        </SelectField>
-        <SelectField label="Resource type" {...input("type")}>
-          <Options of={resourceTypeOptions} />
-        </SelectField>
+        <SelectField label="Operation" {...input("operation")} options={OPERATIONS_OF[form.type]} />
+        <SelectField label="Resource type" {...input("type")} options={resourceTypeOptions} />
         <InputField
           label={resourceLabel(form.type)}
           required
-          autoComplete="off"
-          spellCheck={false}
           placeholder="orders"
           {...input("name")}
           {...(form.type === "CLUSTER" && { value: CLUSTER_RESOURCE, readOnly: true })}
         />
-        <InputField label="Client IP address (optional)" autoComplete="off" spellCheck={false} {...input("host")} />
+        <InputField label="Client IP address (optional)" {...input("host")} />
         <Button tone="primary" type="submit" data-testid="check-submit">
           Check
         </Button>

@@ -1,7 +1,6 @@
 import type { AclOperation, AclResourceType } from "@vitrine/core";
 import { resourceNoun } from "../../access/permission.ts";
 import { Checkbox, InputField, SelectField } from "../../ui/field.tsx";
-import { Options } from "../../ui/options.tsx";
 import { oneOf } from "../../url/search.ts";
 import { Choice } from "../../ui/choice.tsx";
 import { type GrantForm, operationsFor, RESOURCE_TYPES, resourceTypeOf, wildcardWarning } from "./grant-form.ts";
@@ -38,31 +37,27 @@ export function GrantFields({ form, onChange }: { form: GrantForm; onChange: (fo
         <SelectField
           label="Resource type"
           value={form.type}
-          onChange={(event) => set({ type: oneOf(event.target.value, RESOURCE_TYPES), operations: [] })}
+          onValue={(value) => set({ type: oneOf(value, RESOURCE_TYPES), operations: [] })}
           data-testid="grant-type"
-        >
-          <Options of={resourceTypeOptions} />
-        </SelectField>
+          options={resourceTypeOptions}
+        />
       )}
       {type !== "CLUSTER" && (
         <div className="grid gap-4 sm:grid-cols-[1fr_9rem]">
           <InputField
             label={resourceLabel(type)}
             help={wildcardWarning(form.name, form.pattern) ?? `* means all ${resourceNoun(type)}s.`}
-            autoComplete="off"
-            spellCheck={false}
             value={form.name}
-            onChange={(event) => set({ name: event.target.value })}
+            onValue={(value) => set({ name: value })}
             data-testid="grant-name"
           />
           <SelectField
             label="Match"
             value={form.pattern}
-            onChange={(event) => set({ pattern: oneOf(event.target.value, ["LITERAL", "PREFIXED"]) })}
+            onValue={(value) => set({ pattern: oneOf(value, ["LITERAL", "PREFIXED"]) })}
             data-testid="grant-pattern"
-          >
-            <Options of={patternOptions} />
-          </SelectField>
+            options={patternOptions}
+          />
         </div>
       )}
       {form.kind === "custom" ? (
@@ -71,10 +66,8 @@ export function GrantFields({ form, onChange }: { form: GrantForm; onChange: (fo
         <InputField
           label={form.kind === "consumer" ? "Consumer group (optional)" : "Transactional ID (optional)"}
           help={form.kind === "consumer" ? "Needed to join a group or commit offsets." : "Needed for transactions."}
-          autoComplete="off"
-          spellCheck={false}
           value={form.clientResource}
-          onChange={(event) => set({ clientResource: event.target.value })}
+          onValue={(value) => set({ clientResource: value })}
           data-testid="grant-client-resource"
         />
       )}

@@ -47,7 +47,6 @@ export function CreateTokenDialog({ onClose }: { onClose: () => void }) {
       title="Create API token"
       description="A token authenticates HTTP requests as you. It never has more permissions than you do."
       testId="create-token-dialog"
-      formId="create-token-form"
       submit={{
         children: "Create",
         disabledReason: blocked ?? (create.isPending ? "Saving." : null),
@@ -60,10 +59,9 @@ export function CreateTokenDialog({ onClose }: { onClose: () => void }) {
           label="Name"
           help="A label, such as the program that uses it."
           autoFocus
-          autoComplete="off"
           maxLength={100}
           value={name}
-          onChange={(event) => setName(event.target.value)}
+          onValue={setName}
           data-testid="token-name"
         />
         <InputField
@@ -71,7 +69,7 @@ export function CreateTokenDialog({ onClose }: { onClose: () => void }) {
           error={daysError}
           inputMode="numeric"
           value={daysText}
-          onChange={(event) => setDaysText(event.target.value)}
+          onValue={setDaysText}
           data-testid="token-days"
         />
       </div>
@@ -134,7 +132,6 @@ export function RevokeTokenDialog({ token, onClose }: { token: ApiTokenRow; onCl
       title={`Revoke token ${token.name}`}
       description={`Programs that use this token of ${token.owner} lose access, and their open streams end.`}
       testId="revoke-token-dialog"
-      formId="revoke-token-form"
       submit={{
         children: "Revoke",
         tone: "danger",

@@ -54,11 +54,9 @@ export function CreateUserDialog({ users, onClose }: { users: readonly UserRow[]
         error={nameError}
         help={method === "external" ? "Exactly as in the identity provider's token or the certificate." : undefined}
         autoFocus
-        autoComplete="off"
         autoCapitalize="none"
-        spellCheck={false}
         value={typed}
-        onChange={(event) => setTyped(event.target.value)}
+        onValue={setTyped}
         data-testid="user-name"
       />
       <Choice
@@ -150,7 +148,6 @@ function PutUserDialog({ confirm, done, name, isNew = false, body, blocked, chil
     <FormDialog
       {...dialog}
       testId="user-dialog"
-      formId="user-form"
       submit={{
         children: confirm,
         disabledReason: blocked ?? (save.isPending ? "Saving." : null),

@@ -11,7 +11,7 @@ export function UserInput(input: Partial<ComponentProps<typeof InputField>>) {
   const users = useUsers().data?.data ?? [];
   return (
     <>
-      <InputField label="User" list={listId} autoComplete="off" autoCapitalize="none" spellCheck={false} {...input} />
+      <InputField label="User" list={listId} autoCapitalize="none" {...input} />
       <datalist id={listId}>
         <Options of={users.slice(0, SUGGESTIONS_MAX).map(({ name }) => name)} />
       </datalist>

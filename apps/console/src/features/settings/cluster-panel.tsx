@@ -55,9 +55,8 @@ function LabelForm({ name, colour }: { name: string | null; colour: string | nul
         help="Shown on every page, in the browser tab and in confirmation dialogs."
         className="field max-w-72"
         maxLength={60}
-        autoComplete="off"
         value={text}
-        onChange={(event) => setText(event.target.value)}
+        onValue={setText}
         placeholder="production"
         data-testid="cluster-label-name"
       />

@@ -130,9 +130,9 @@ function ZoneField() {
       list="zones"
       className="field max-w-72"
       value={text}
-      onChange={(event) => {
-        setText(event.target.value);
-        if (isTimeZone(event.target.value)) setPreferences({ zone: event.target.value });
+      onValue={(value) => {
+        setText(value);
+        if (isTimeZone(value)) setPreferences({ zone: value });
       }}
       data-testid="setting-zone"
     />

@@ -5,7 +5,7 @@ import { useStore } from "zustand";
 import { curl } from "../../rest/curl.ts";
 import { Button } from "../../ui/button.tsx";
 import { CopyButton } from "../../ui/command-line.tsx";
-import { Options } from "../../ui/options.tsx";
+import { Select } from "../../ui/field.tsx";
 import { oneOf, stringifySearch } from "../../url/search.ts";
 import { useViewState } from "../../url/use-search.ts";
 import { useUserTopics } from "../topics/hidden-topics.ts";
@@ -107,15 +107,13 @@ export function EditorTab({ catalog }: { catalog: SqlCatalog | undefined }) {
             >
               Stop
             </Button>
-            <select
-              className="field"
+            <Select
               aria-label="Where push queries start"
               value={from}
-              onChange={({ target }) => change({ from: target.value === "latest" ? undefined : target.value })}
+              onValue={(value) => change({ from: value === "latest" ? undefined : value })}
               data-testid="sql-from"
-            >
-              <Options of={START_OFFSETS} />
-            </select>
+              options={START_OFFSETS}
+            />
             <div className="flex flex-wrap items-center gap-2 sm:ml-auto">
               {phase !== undefined && (
                 <Button

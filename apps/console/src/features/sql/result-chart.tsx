@@ -4,7 +4,7 @@ import { Bar, CartesianGrid, ComposedChart, Line, ResponsiveContainer, Tooltip, 
 import { formatDateTime, formatSecond } from "../../format/time.ts";
 import { usePreference } from "../../prefs/preferences.ts";
 import { EmptyState } from "../../ui/empty-state.tsx";
-import { Options } from "../../ui/options.tsx";
+import { Select } from "../../ui/field.tsx";
 import type { SqlColumn } from "./catalog.ts";
 import { isNumeric } from "./cells.ts";
 import { type Axes, type ChartData, chartData, defaultAxes, keyColumns, SERIES_MAX } from "./chart-data.ts";
@@ -103,14 +103,13 @@ function AxisSelect({ label, value, choices, onChange }: AxisSelectProps) {
   return (
     <label className="flex items-center gap-1.5 text-xs font-medium text-ink-2">
       {label}
-      <select
+      <Select
         className="field h-7 max-w-44 text-xs font-normal"
         value={value}
-        onChange={(event) => onChange(event.target.value)}
+        onValue={onChange}
         data-testid={`sql-axis-${label.toLowerCase()}`}
-      >
-        <Options of={choices} />
-      </select>
+        options={choices}
+      />
     </label>
   );
 }

@@ -13,7 +13,6 @@ import { kafkaCreateTopic } from "../../rest/kafka-tools.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { InputField, SelectField } from "../../ui/field.tsx";
-import { Options } from "../../ui/options.tsx";
 import { ShellCommands } from "../../ui/shell-commands.tsx";
 import { blankTopic, checkNewTopic, describeNewSetting, newTopicBody } from "./new-topic.ts";
 import type { NewTopic } from "./new-topic.ts";
@@ -67,7 +66,6 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
       title="Create topic"
       description="Empty fields use the cluster defaults."
       testId="create-topic-dialog"
-      formId="create-topic-form"
       noValidate
       submit={{
         children: create.isPending ? "Creating" : "Create",
@@ -78,15 +76,7 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
       }}
       onSubmit={submit}
     >
-      <InputField
-        label="Name"
-        autoFocus
-        autoComplete="off"
-        spellCheck={false}
-        {...field("name")}
-        placeholder="orders"
-        data-testid="create-topic-name"
-      />
+      <InputField label="Name" autoFocus {...field("name")} placeholder="orders" data-testid="create-topic-name" />
       <div className="grid gap-4 sm:grid-cols-2">
         <InputField
           label="Partitions"
@@ -116,12 +106,9 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
           help={helpText("cleanup.policy", form.cleanup)}
           {...field("cleanup")}
           data-testid="create-topic-cleanup"
-        >
-          <option value="">Cluster default</option>
-          <option value="delete">delete</option>
-          <option value="compact">compact</option>
-          <option value="compact,delete">compact,delete</option>
-        </SelectField>
+          emptyLabel="Cluster default"
+          options={["delete", "compact", "compact,delete"]}
+        />
         <InputField
           label="Min in-sync replicas"
           help={helpText("min.insync.replicas", form.minIsr)}
@@ -142,10 +129,9 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
           help={helpText("compression.type", form.compression)}
           {...field("compression")}
           data-testid="create-topic-compression"
-        >
-          <option value="">Cluster default</option>
-          <Options of={commonSetting("compression.type")?.choices ?? []} />
-        </SelectField>
+          emptyLabel="Cluster default"
+          options={commonSetting("compression.type")?.choices ?? []}
+        />
       </div>
       <ShellCommands
         curl={line}

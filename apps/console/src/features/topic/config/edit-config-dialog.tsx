@@ -61,7 +61,6 @@ export function EditConfigDialog({
       title={<span className="mono">{name}</span>}
       description={entry.doc ?? (reset ? "Resets the setting to its default." : `Type: ${entry.type}`)}
       testId="config-dialog"
-      formId="config-form"
       submit={{
         children: lost > 0 ? `${submitLabel} and delete ${plural(lost, "record")}` : submitLabel,
         requires: onTopic("ALTER_CONFIGS", topic),

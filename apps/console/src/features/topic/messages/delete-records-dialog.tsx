@@ -8,7 +8,6 @@ import { http } from "../../../rest/http.ts";
 import { kafkaDeleteRecords } from "../../../rest/kafka-tools.ts";
 import { useDialogMutation } from "../../../rest/use-dialog-mutation.ts";
 import { InputField, SelectField } from "../../../ui/field.tsx";
-import { Options } from "../../../ui/options.tsx";
 import { TypedConfirmDialog } from "../../../ui/typed-confirm-dialog.tsx";
 import { parseInteger } from "../../../url/search.ts";
 
@@ -87,11 +86,11 @@ export function DeleteRecordsDialog({ topic, onClose }: { topic: string; onClose
                 : undefined
           }
           value={partition}
-          onChange={(event) => setPartition(event.target.value)}
+          onValue={setPartition}
           data-testid="delete-records-partition"
+          options={partitions}
         >
           {partitions.length > 1 && <option value={ALL}>All partitions (empty the topic)</option>}
-          <Options of={partitions} />
         </SelectField>
         {!isAll && (
           <InputField
@@ -99,7 +98,7 @@ export function DeleteRecordsDialog({ topic, onClose }: { topic: string; onClose
             error={error}
             inputMode="numeric"
             value={text}
-            onChange={(event) => setText(event.target.value)}
+            onValue={setText}
             placeholder={end === Number.MAX_SAFE_INTEGER ? "" : String(end)}
             data-testid="delete-records-before"
           />

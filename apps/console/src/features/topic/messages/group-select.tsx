@@ -1,6 +1,6 @@
 import { groupColumns } from "@vitrine/api";
 import { useLiveView, useRows } from "../../../live/selectors.ts";
-import { Options } from "../../../ui/options.tsx";
+import { Select } from "../../../ui/field.tsx";
 
 const offeredMax = 1_000;
 
@@ -21,17 +21,17 @@ export function GroupSelect({
     .toSorted()
     .slice(0, offeredMax);
   return (
-    <select
+    <Select
       aria-label="Consumer group"
       value={value}
-      onChange={(event) => onChange(event.target.value)}
+      onValue={onChange}
       className="field max-w-64"
       data-testid="tail-group"
+      options={new Set(value === "" ? groups : [...groups, value])}
     >
       {value === "" && (
         <option value="">{!isReady ? "Loading groups" : groups.length === 0 ? "No groups" : "Select a group"}</option>
       )}
-      <Options of={new Set(value === "" ? groups : [...groups, value])} />
-    </select>
+    </Select>
   );
 }

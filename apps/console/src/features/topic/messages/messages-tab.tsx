@@ -12,6 +12,7 @@ import { curl } from "../../../rest/curl.ts";
 import { groupCursor, type SearchRange } from "../../../rest/search-records.ts";
 import { Button } from "../../../ui/button.tsx";
 import { EmptyState } from "../../../ui/empty-state.tsx";
+import { Select } from "../../../ui/field.tsx";
 import { Panel } from "../../../ui/panel.tsx";
 import { Status } from "../../../ui/status.tsx";
 import type { Tone } from "../../../ui/status.tsx";
@@ -165,18 +166,15 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
           >
             Latest per key
           </Button>
-          <select
+          <Select
             aria-label="Isolation level"
             value={isolation}
-            onChange={({ target: { value } }) =>
-              change({ isolation: value === "committed" ? undefined : value, record: undefined })
-            }
-            className="field"
+            onValue={(value) => change({ isolation: value === "committed" ? undefined : value, record: undefined })}
             data-testid="tail-isolation"
           >
             <option value="committed">read_committed</option>
             <option value="uncommitted">read_uncommitted</option>
-          </select>
+          </Select>
           {!hasGroupRecords && <SerdePicker topic={topic} serdes={serdes} />}
         </div>
       </div>

@@ -5,7 +5,6 @@ import { chooseSerdes, useChosenSerdes } from "../../../prefs/chosen-serdes.ts";
 import { useClusterId } from "../../../shell/cluster-id.ts";
 import { Button } from "../../../ui/button.tsx";
 import { SelectField } from "../../../ui/field.tsx";
-import { Options } from "../../../ui/options.tsx";
 
 const serdeLabels: readonly (readonly [TopicSerdes["key"], string])[] = [
   ["auto", "Text, JSON or schema"],
@@ -54,11 +53,10 @@ export function SerdePicker({ topic, serdes }: { topic: string; serdes: TopicSer
               key={name}
               label={label}
               value={value}
-              onChange={(event) => chooseSerdes(cluster, topic, { ...serdes, [name]: event.target.value })}
+              onValue={(next) => chooseSerdes(cluster, topic, { ...serdes, [name]: next })}
               data-testid={`serdes-${name}`}
-            >
-              <Options of={options} />
-            </SelectField>
+              options={options}
+            />
           ))}
           <p className="flex items-center justify-between gap-2 text-xs text-ink-3">
             {isDeclared ? "From this topic's SQL stream or table." : "Saved for this topic in this browser."}

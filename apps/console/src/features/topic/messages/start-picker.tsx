@@ -3,7 +3,7 @@ import { TIME_EXAMPLES, describeTime, parseTime, type TimeContext } from "../../
 import { usePreference } from "../../../prefs/preferences.ts";
 import type { SearchRange } from "../../../rest/search-records.ts";
 import { Button } from "../../../ui/button.tsx";
-import { Options } from "../../../ui/options.tsx";
+import { Select } from "../../../ui/field.tsx";
 import { parseInteger } from "../../../url/search.ts";
 import { GroupSelect } from "./group-select.tsx";
 import { isNearEnd, lastCount, startText } from "./start-choice.ts";
@@ -90,15 +90,13 @@ export function StartPicker({
         if (change) onChange(change);
       }}
     >
-      <select
+      <Select
         aria-label="Start position"
         value={kind}
-        onChange={(event) => pick(kinds.find(({ id }) => id === event.target.value)?.id ?? "last")}
-        className="field"
+        onValue={(value) => pick(kinds.find(({ id }) => id === value)?.id ?? "last")}
         data-testid="tail-start"
-      >
-        <Options of={kinds.filter(({ id }) => isLive || !isNearEnd(id)).map(({ id, label }) => [id, label])} />
-      </select>
+        options={kinds.filter(({ id }) => isLive || !isNearEnd(id)).map(({ id, label }) => [id, label])}
+      />
       {kind === "group" && (
         <GroupSelect
           topic={topic}
@@ -140,16 +138,15 @@ export function StartPicker({
           )}
         </>
       )}
-      <select
+      <Select
         aria-label="Partition"
         value={p ?? ""}
-        onChange={(event) => onChange({ p: event.target.value === "" ? undefined : event.target.value })}
-        className="field"
+        onValue={(value) => onChange({ p: value === "" ? undefined : value })}
         data-testid="tail-partition"
+        options={Array.from({ length: Math.min(partitions, 1_000) }, (_, at) => [at, `Partition ${at}`])}
       >
         {start.kind !== "offset" && <option value="">All partitions</option>}
-        <Options of={Array.from({ length: Math.min(partitions, 1_000) }, (_, at) => [at, `Partition ${at}`])} />
-      </select>
+      </Select>
     </form>
   );
 }

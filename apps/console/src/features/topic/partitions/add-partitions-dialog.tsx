@@ -44,7 +44,6 @@ export function AddPartitionsDialog({
       title={`Add partitions to ${topic}`}
       description="New records may go to a different partition than existing records with the same key."
       testId="add-partitions-dialog"
-      formId="add-partitions-form"
       submit={{ children: `Add ${added}`, disabledReason: error, "data-testid": "add-partitions-submit" }}
       onSubmit={() => !mutation.isPending && mutation.mutate()}
     >
@@ -55,7 +54,7 @@ export function AddPartitionsDialog({
         inputMode="numeric"
         className="field w-32"
         value={text}
-        onChange={(event) => setText(event.target.value)}
+        onValue={setText}
         data-testid="add-partitions-count"
       />
       <ShellCommands

@@ -4,8 +4,7 @@ import type { ComponentProps } from "react";
 import { explain } from "../../../rest/problem-error.ts";
 import { readSubjects } from "../../../rest/schemas.ts";
 import { classNames } from "../../../ui/class-names.ts";
-import { InputField, SelectField } from "../../../ui/field.tsx";
-import { Options } from "../../../ui/options.tsx";
+import { InputField, SelectField, Select } from "../../../ui/field.tsx";
 import { type Part, type PartFormat, type SchemaChoice, shownText, withFormat, withTyped } from "./draft-part.ts";
 
 interface PartProps {
@@ -24,15 +23,14 @@ export function FormatSelect({
   formats,
 }: PartProps & { label: string; formats: readonly PartFormat[] }) {
   return (
-    <select
+    <Select
       aria-label={label}
       className="field shrink-0"
       value={part.format}
       onChange={(event) => onChange(withFormat(part, formats[event.target.selectedIndex] ?? part.format))}
       data-testid={testId}
-    >
-      <Options of={formats.map((format) => [format, formatLabels[format]])} />
-    </select>
+      options={formats.map((format) => [format, formatLabels[format]])}
+    />
   );
 }
 
@@ -94,25 +92,24 @@ export function SchemaSelect({
         error={subjects.isError ? explain(subjects.error).text : null}
         help={subjects.data?.length === 0 ? "No schema is registered yet." : undefined}
         value={schema === null ? "" : nameOf(schema)}
-        onChange={(event) => {
-          const chosen = choices.get(event.target.value);
+        onValue={(value) => {
+          const chosen = choices.get(value);
           // Another version of a subject has the same messages.
           const message = chosen?.subject === schema?.subject ? schema?.message : chosen?.message;
           if (chosen) onChange({ ...part, schema: { ...chosen, message: message ?? "" } });
         }}
         data-testid={testId}
+        options={Array.from(choices, ([name, { type, id }]) => [name, `${name} (${type}, ID ${id})`])}
       >
         {schema === null && <option value="">Select a schema</option>}
-        <Options of={Array.from(choices, ([name, { type, id }]) => [name, `${name} (${type}, ID ${id})`])} />
       </SelectField>
       {schema?.type === "PROTOBUF" && (
         <InputField
           label="Message"
           className="field mono"
           placeholder="first message in the file"
-          spellCheck={false}
           value={schema.message}
-          onChange={(event) => onChange({ ...part, schema: { ...schema, message: event.target.value } })}
+          onValue={(value) => onChange({ ...part, schema: { ...schema, message: value } })}
           data-testid={`${testId}-message`}
         />
       )}

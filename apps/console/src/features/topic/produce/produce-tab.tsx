@@ -12,7 +12,6 @@ import { Button } from "../../../ui/button.tsx";
 import { CommandLine } from "../../../ui/command-line.tsx";
 import { Field, SelectField } from "../../../ui/field.tsx";
 import { Notice } from "../../../ui/notice.tsx";
-import { Options } from "../../../ui/options.tsx";
 import { Panel } from "../../../ui/panel.tsx";
 import { isUntouched, newPart, type Part, type PartFormat, withFormat } from "./draft-part.ts";
 import { blankDraft, checkDraft, envelopeText } from "./envelope.ts";
@@ -140,16 +139,15 @@ export function ProduceTab({ topic, partitions }: { topic: string; partitions: n
             <SelectField
               label="Partition"
               value={draft.partition}
-              onChange={(event) => setDraft({ ...draft, partition: event.target.value })}
+              onValue={(value) => setDraft({ ...draft, partition: value })}
               data-testid="produce-partition"
-            >
-              <option value="">By key</option>
-              <Options of={new Set([...offered, draft.partition || "0"])} />
-            </SelectField>
+              emptyLabel="By key"
+              options={new Set([...offered, draft.partition || "0"])}
+            />
             <SelectField
               label="Acks"
               value={acks}
-              onChange={(event) => saveProduceState(topic, { acks: event.target.value })}
+              onValue={(value) => saveProduceState(topic, { acks: value })}
               data-testid="produce-acks"
             >
               <option value="all">acks=all</option>

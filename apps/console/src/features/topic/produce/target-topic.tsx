@@ -1,5 +1,5 @@
 import { classNames } from "../../../ui/class-names.ts";
-import { Options } from "../../../ui/options.tsx";
+import { Select } from "../../../ui/field.tsx";
 import { useUserTopics } from "../../topics/hidden-topics.ts";
 
 const topicsMax = 1_000;
@@ -23,16 +23,16 @@ export function TargetTopic({
 }) {
   const topics = useUserTopics();
   return (
-    <select
+    <Select
       aria-label="Target topic"
       value={value}
       disabled={disabled}
-      onChange={(event) => onChange(event.target.value)}
+      onValue={onChange}
       className={classNames("field", className)}
       data-testid={testId}
+      options={[...new Set([currentTopic, ...topics.slice(0, topicsMax)])].sort()}
     >
       {value === "" && <option value="">Select a topic</option>}
-      <Options of={[...new Set([currentTopic, ...topics.slice(0, topicsMax)])].sort()} />
-    </select>
+    </Select>
   );
 }

@@ -1,6 +1,6 @@
 import { useEffect, useMemo, useState } from "react";
 import { bytesOf, type BytesFormat, type BytesText, detectBytesFormat, readBytes } from "../../../format/read-bytes.ts";
-import { Options } from "../../../ui/options.tsx";
+import { Select } from "../../../ui/field.tsx";
 import { ValueText } from "./value-text.tsx";
 
 const formats: readonly (readonly [BytesFormat, string])[] = [
@@ -29,15 +29,14 @@ export default function BytesView({ base64, isTruncated }: { base64: string; isT
   }, [bytes, format]);
   return (
     <>
-      <select
+      <Select
         aria-label="Display format"
         value={format}
-        onChange={(event) => choose(event.target.value as BytesFormat)}
+        onValue={(value) => choose(value as BytesFormat)}
         className="field mb-2 h-6 w-auto py-0 text-xs"
         data-testid="record-reading"
-      >
-        <Options of={formats} />
-      </select>
+        options={formats}
+      />
       {read !== null && read.text !== "" && <ValueText>{read.text}</ValueText>}
       {read?.error != null && (
         <p className="mt-1 text-xs text-warn" role="status" data-testid="record-reading-fault">

@@ -55,7 +55,7 @@ export function ActionForm({ draft, onChange }: { draft: ActionDraft; onChange: 
         inputMode="numeric"
         className="field w-32"
         value={draft.partitions}
-        onChange={(event) => onChange({ ...draft, partitions: event.target.value })}
+        onValue={(value) => onChange({ ...draft, partitions: value })}
         data-testid="many-topics-partitions"
       />
     );

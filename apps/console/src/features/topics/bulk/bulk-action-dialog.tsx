@@ -141,10 +141,8 @@ export function BulkActionDialog({
           <InputField
             label={`Type ${phrase} to confirm`}
             autoFocus={kind !== "config"}
-            autoComplete="off"
-            spellCheck={false}
             value={typed}
-            onChange={(event) => setTyped(event.target.value)}
+            onValue={setTyped}
             data-testid="many-topics-typed"
           />
         )}
