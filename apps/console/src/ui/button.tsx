@@ -1,3 +1,4 @@
+import { Plus } from "lucide-react";
 import { type ButtonHTMLAttributes, type MouseEvent, type ReactNode, useId, useLayoutEffect } from "react";
 import { type Requirement } from "../access/permission.ts";
 import { useDenial } from "../access/use-access.ts";
@@ -81,4 +82,14 @@ export function Button({
     </button>
   );
   return disabled ? <Hint text={disabledReason}>{button}</Hint> : button;
+}
+
+/** A small button that changes the resource beside it. */
+export function ActionButton(props: ButtonProps) {
+  return <Button mutates size="small" {...props} />;
+}
+
+/** The main button of a list, which adds an item to it. */
+export function CreateButton(props: ButtonProps) {
+  return <Button mutates tone="primary" icon={<Plus aria-hidden size={15} />} {...props} />;
 }

@@ -3,7 +3,7 @@ import { lazy, Suspense, useState } from "react";
 import { ADMINISTRATOR } from "../../access/permission.ts";
 import { useClusterInfo, useRow } from "../../live/selectors.ts";
 import { processKind } from "../../rest/processes.ts";
-import { Button } from "../../ui/button.tsx";
+import { ActionButton } from "../../ui/button.tsx";
 import { classNames } from "../../ui/class-names.ts";
 import type { ProcessRequest } from "./process-dialog.tsx";
 import {
@@ -41,11 +41,9 @@ export function NodeControls({
       {actions.map((action, position) => {
         const { label, icon: Icon } = actionButtons[action];
         return (
-          <Button
+          <ActionButton
             // Freeze keeps the focus when it becomes Unfreeze.
             key={position}
-            size="small"
-            mutates
             requires={ADMINISTRATOR}
             data-testid={`${name}-${action}`}
             aria-label={`${label} ${noun} ${node.id}`}
@@ -55,7 +53,7 @@ export function NodeControls({
             onClick={() => onAction({ node, action })}
           >
             {isCompact ? undefined : label}
-          </Button>
+          </ActionButton>
         );
       })}
     </div>

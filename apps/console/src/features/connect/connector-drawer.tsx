@@ -1,4 +1,5 @@
-import { Pause, Pencil, Play, RotateCw, Square, Trash2 } from "lucide-react";
+import { upperFirst } from "@vitrine/core";
+import { type LucideIcon, Pause, Pencil, Play, RotateCw, Square, Trash2 } from "lucide-react";
 import { useState } from "react";
 import { formatInteger, plural } from "../../format/numbers.ts";
 import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
@@ -32,6 +33,17 @@ export function ConnectorDrawer({
   const connectorState = row.connector.status.connector.state;
   const deadTopic = config["errors.deadletterqueue.topic.name"] ?? "";
   const idle = connectorState === "PAUSED" || connectorState === "STOPPED";
+  const button = (name: ConnectorAction, Icon: LucideIcon, disabledReason?: string | null) => (
+    <Button
+      mutates
+      icon={<Icon aria-hidden size={14} />}
+      onClick={() => setAction(name)}
+      disabledReason={disabledReason}
+      data-testid={`connector-${name}`}
+    >
+      {upperFirst(name)}
+    </Button>
+  );
   return (
     <Drawer
       onClose={onClose}
@@ -43,42 +55,9 @@ export function ConnectorDrawer({
         <div className="flex flex-wrap items-center gap-2">
           <ConnectorState state={row.state} soft testId="connector-state" />
           <span className="grow" />
-          {idle ? (
-            <Button
-              mutates
-              icon={<Play aria-hidden size={14} />}
-              onClick={() => setAction("resume")}
-              data-testid="connector-resume"
-            >
-              Resume
-            </Button>
-          ) : (
-            <Button
-              mutates
-              icon={<Pause aria-hidden size={14} />}
-              onClick={() => setAction("pause")}
-              data-testid="connector-pause"
-            >
-              Pause
-            </Button>
-          )}
-          <Button
-            mutates
-            icon={<RotateCw aria-hidden size={14} />}
-            onClick={() => setAction("restart")}
-            data-testid="connector-restart"
-          >
-            Restart
-          </Button>
-          <Button
-            mutates
-            icon={<Square aria-hidden size={14} />}
-            onClick={() => setAction("stop")}
-            disabledReason={connectorState === "STOPPED" ? "The connector is already stopped." : null}
-            data-testid="connector-stop"
-          >
-            Stop
-          </Button>
+          {idle ? button("resume", Play) : button("pause", Pause)}
+          {button("restart", RotateCw)}
+          {button("stop", Square, connectorState === "STOPPED" ? "The connector is already stopped." : null)}
           <Button mutates icon={<Pencil aria-hidden size={14} />} onClick={onEdit} data-testid="connector-edit">
             Edit
           </Button>

@@ -1,4 +1,4 @@
-import { Plug, Plus } from "lucide-react";
+import { Plug } from "lucide-react";
 import { useState } from "react";
 import { ADMINISTRATOR } from "../../access/permission.ts";
 import { useDenial } from "../../access/use-access.ts";
@@ -6,7 +6,7 @@ import { useReadOnlyReason } from "../../clusters/read-only.tsx";
 import { formatInteger, formatRate, plural, unknown } from "../../format/numbers.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { Page } from "../../shell/page.tsx";
-import { Button } from "../../ui/button.tsx";
+import { CreateButton } from "../../ui/button.tsx";
 import { type Column } from "../../ui/table/data-table.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { Notice } from "../../ui/notice.tsx";
@@ -38,16 +38,13 @@ function ManagedConnectors() {
       title="Connectors"
       meta={<span data-testid="connector-count">{summary(rows)}</span>}
       actions={
-        <Button
-          mutates
-          tone="primary"
-          icon={<Plus aria-hidden size={15} />}
+        <CreateButton
           onClick={() => setEdited("new")}
           disabledReason={rows === undefined ? "Kafka Connect has not responded yet." : null}
           data-testid="create-connector"
         >
           Create connector
-        </Button>
+        </CreateButton>
       }
     >
       {rows === undefined && connectors.errorUpdateCount > 0 && <ObservedConnectors />}

@@ -6,7 +6,7 @@ import { plural } from "../../format/numbers.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { sendEnvelopes, type Sent } from "../../rest/send-envelopes.ts";
 import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
-import { Button } from "../../ui/button.tsx";
+import { ActionButton } from "../../ui/button.tsx";
 import { ValuePreview } from "../topic/record/stored-part-text.tsx";
 import { type DeadLetter, envelopesOf, readDeadLetters } from "./read-dead-letters.ts";
 
@@ -84,16 +84,14 @@ function ResendButton({
   });
   const unknownTopic = letters[0]?.from === null ? "The record has no header that names its original topic." : null;
   return (
-    <Button
-      mutates
-      size="small"
+    <ActionButton
       icon={<Send aria-hidden size={13} />}
       disabledReason={unknownTopic ?? (send.isPending ? "The request is in progress." : null)}
       onClick={() => send.mutate()}
       data-testid={isOne ? "dead-letter-send" : "dead-letters-send"}
     >
       {isOne ? "Resend" : `Resend ${letters.length}`}
-    </Button>
+    </ActionButton>
   );
 }
 

@@ -3,7 +3,7 @@ import { useState } from "react";
 import { useStore } from "zustand";
 import { ADMINISTRATOR } from "../../access/permission.ts";
 import { demoTraffic, trafficGroups, trafficRequirement, trafficStore, trafficTopic } from "../../live/demo-traffic.ts";
-import { Button } from "../../ui/button.tsx";
+import { Button, ActionButton } from "../../ui/button.tsx";
 import { Dialog } from "../../ui/dialog.tsx";
 import { openDemo } from "./demo-store.ts";
 
@@ -14,15 +14,9 @@ export function DemoButton() {
   const choice = "flex flex-col items-start gap-2 rounded-md border border-line p-3";
   return (
     <>
-      <Button
-        mutates
-        size="small"
-        icon={<Play aria-hidden size={12} />}
-        onClick={() => setOpen(true)}
-        data-testid="demo-choose"
-      >
+      <ActionButton icon={<Play aria-hidden size={12} />} onClick={() => setOpen(true)} data-testid="demo-choose">
         Run a demo
-      </Button>
+      </ActionButton>
       {isOpen && (
         <Dialog
           onClose={close}

@@ -9,7 +9,7 @@ import { serverNow } from "../../live/clock.ts";
 import { useGroupInfo, useLiveView, useRows } from "../../live/selectors.ts";
 import { Breadcrumb } from "../../shell/breadcrumb.tsx";
 import { Page } from "../../shell/page.tsx";
-import { Button } from "../../ui/button.tsx";
+import { ActionButton } from "../../ui/button.tsx";
 import { Stat, Panel } from "../../ui/panel.tsx";
 import { useDelayedFlag } from "../../ui/use-delayed-flag.ts";
 import { HealthFrame, HealthPending } from "../../ui/health-frame.tsx";
@@ -71,9 +71,7 @@ export function GroupPage() {
       title={title}
       actions={
         <>
-          <Button
-            mutates
-            size="small"
+          <ActionButton
             icon={<RotateCcw aria-hidden size={13} />}
             onClick={() => setDialog("reset")}
             disabledReason={waiting}
@@ -81,10 +79,8 @@ export function GroupPage() {
             data-testid="reset-offsets"
           >
             Reset offsets
-          </Button>
-          <Button
-            mutates
-            size="small"
+          </ActionButton>
+          <ActionButton
             icon={<Trash2 aria-hidden size={13} className="text-bad" />}
             onClick={() => setDialog("delete")}
             disabledReason={waiting}
@@ -92,7 +88,7 @@ export function GroupPage() {
             data-testid="delete-group"
           >
             Delete group
-          </Button>
+          </ActionButton>
         </>
       }
     >

@@ -11,7 +11,7 @@ import { http } from "../../rest/http.ts";
 import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { recordRoute } from "../../shell/links.tsx";
-import { Button } from "../../ui/button.tsx";
+import { ActionButton } from "../../ui/button.tsx";
 import { toneIcons, toneText } from "../../ui/status.tsx";
 import { RecoverButton } from "../brokers/node-controls.tsx";
 import { levelTones } from "./health-summary.ts";
@@ -211,10 +211,8 @@ function Dismiss({ problem, part }: PartProps) {
     onDone: () => {},
   });
   return (
-    <Button
-      mutates
+    <ActionButton
       requires={isGroup ? { ...onGroup("READ", name), or: ADMINISTRATOR } : ADMINISTRATOR}
-      size="small"
       title={
         problem.kind === "group-stopped"
           ? "For all users: treats the group as a batch job, or the topic as no longer read if only its consumer has gone"
@@ -225,6 +223,6 @@ function Dismiss({ problem, part }: PartProps) {
       data-testid={`${part}-dismiss`}
     >
       Dismiss
-    </Button>
+    </ActionButton>
   );
 }

@@ -5,7 +5,7 @@ import { useState } from "react";
 import { onGroup, onTopic } from "../../access/permission.ts";
 import { http } from "../../rest/http.ts";
 import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
-import { Button } from "../../ui/button.tsx";
+import { ActionButton } from "../../ui/button.tsx";
 import { FormError } from "../../ui/form-error.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { recordLabel } from "./job-record.tsx";
@@ -36,26 +36,22 @@ export function DeadJobActions({ detail, job, onDone }: { detail: QueueDetail; j
   return (
     <div className="mb-4 flex flex-col gap-2">
       <div className="flex flex-wrap gap-2">
-        <Button
-          mutates
-          size="small"
+        <ActionButton
           requires={needsCopy ? requires.copy : requires.redrive}
           disabledReason={disabledReason}
           onClick={() => (needsCopy ? copy : retry).mutate()}
           data-testid="retry-job"
         >
           {needsCopy ? "Retry as a copy" : "Retry"}
-        </Button>
-        <Button
-          mutates
-          size="small"
+        </ActionButton>
+        <ActionButton
           requires={requires.discard}
           disabledReason={disabledReason}
           onClick={() => (isConfirming ? discard.mutate() : setConfirming(true))}
           data-testid="discard-job"
         >
           {isConfirming ? "Confirm discard" : "Discard"}
-        </Button>
+        </ActionButton>
       </div>
       {needsCopy && (
         <Notice tone="warn">
@@ -81,16 +77,14 @@ export function RunNowButton({ queue, job }: { queue: string; job: OpenJob }) {
   return (
     // A click on the row opens the record.
     <span role="presentation" onClick={(event) => event.stopPropagation()}>
-      <Button
-        mutates
-        size="small"
+      <ActionButton
         requires={[onGroup("READ", queue), onTopic("READ", job.topic)]}
         disabledReason={run.isPending ? IN_PROGRESS : null}
         onClick={() => run.mutate()}
         data-testid="run-job"
       >
         Run now
-      </Button>
+      </ActionButton>
     </span>
   );
 }

@@ -3,7 +3,7 @@ import { Eraser, Pause, Play, RotateCcw, Settings2, Trash2 } from "lucide-react"
 import { useState } from "react";
 import { http } from "../../rest/http.ts";
 import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
-import { Button } from "../../ui/button.tsx";
+import { ActionButton } from "../../ui/button.tsx";
 import { useQueueRequirements } from "./queue-access.ts";
 import { queuePath, QUEUES_KEY } from "./queue-http.ts";
 import { RedriveDialog } from "./redrive-dialog.tsx";
@@ -28,9 +28,7 @@ export function QueueActions({ detail }: { detail: QueueDetail }) {
   const missing = settings.dead_letter_topic === null ? "dead-letter topic" : dead === 0 ? "dead jobs" : null;
   return (
     <>
-      <Button
-        mutates
-        size="small"
+      <ActionButton
         icon={<RotateCcw aria-hidden size={13} />}
         requires={requires.redrive}
         disabledReason={missing && `The queue has no ${missing}.`}
@@ -38,47 +36,39 @@ export function QueueActions({ detail }: { detail: QueueDetail }) {
         data-testid="redrive"
       >
         Redrive
-      </Button>
-      <Button
-        mutates
-        size="small"
+      </ActionButton>
+      <ActionButton
         icon={<PauseIcon aria-hidden size={13} />}
         requires={requires.change}
         onClick={() => togglePause.isPending || togglePause.mutate()}
         data-testid="pause-queue"
       >
         {settings.paused ? "Resume delivery" : "Pause delivery"}
-      </Button>
-      <Button
-        mutates
-        size="small"
+      </ActionButton>
+      <ActionButton
         icon={<Settings2 aria-hidden size={13} />}
         requires={requires.change}
         onClick={() => setOpen("settings")}
         data-testid="queue-settings"
       >
         Settings
-      </Button>
-      <Button
-        mutates
-        size="small"
+      </ActionButton>
+      <ActionButton
         icon={<Eraser aria-hidden size={13} />}
         requires={requires.purge}
         onClick={() => setOpen("purge")}
         data-testid="purge-queue"
       >
         Purge
-      </Button>
-      <Button
-        mutates
-        size="small"
+      </ActionButton>
+      <ActionButton
         icon={<Trash2 aria-hidden size={13} className="text-bad" />}
         requires={requires.delete}
         onClick={() => setOpen("delete")}
         data-testid="delete-queue"
       >
         Delete queue
-      </Button>
+      </ActionButton>
       {OpenDialog && <OpenDialog detail={detail} onClose={() => setOpen(null)} />}
     </>
   );

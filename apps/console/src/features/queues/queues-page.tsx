@@ -1,10 +1,10 @@
-import { ListTodo, Plus } from "lucide-react";
+import { ListTodo } from "lucide-react";
 import { useMemo } from "react";
 import { useIsRestricted } from "../../access/use-access.ts";
 import { plural, shownOf } from "../../format/numbers.ts";
 import { curl } from "../../rest/curl.ts";
 import { Page } from "../../shell/page.tsx";
-import { Button } from "../../ui/button.tsx";
+import { CreateButton } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { FilterBar, FilterSearch } from "../../ui/filter-bar.tsx";
@@ -34,16 +34,9 @@ export function QueuesPage() {
       title="Queues"
       meta={all && <span data-testid="queue-count">{shownOf(shown.length, all.length, "queue")}</span>}
       actions={
-        <Button
-          mutates
-          tone="primary"
-          icon={<Plus aria-hidden size={15} />}
-          requires={requires}
-          onClick={() => change({ create: "1" })}
-          data-testid="create-queue"
-        >
+        <CreateButton requires={requires} onClick={() => change({ create: "1" })} data-testid="create-queue">
           Create queue
-        </Button>
+        </CreateButton>
       }
     >
       <FilterBar clears={["q"]}>

@@ -8,7 +8,7 @@ import { usePointInTime } from "../../live/point-in-time.ts";
 import { useRows } from "../../live/selectors.ts";
 import { liveStore } from "../../live/store.ts";
 import { useBrokerConfig } from "../../nodes/broker-config.ts";
-import { Button } from "../../ui/button.tsx";
+import { ActionButton } from "../../ui/button.tsx";
 import { isHidden } from "../topics/hidden-topics.ts";
 import { ElectLeadersDialog, useElectionPreview } from "./elect-leaders-dialog.tsx";
 import { describeLeaderReturn } from "./leader-return.ts";
@@ -51,15 +51,9 @@ function LeaderImbalance({ count, topic }: { count: number; topic?: string }) {
           <span className="min-w-0 flex-1">
             <Explanation count={count} topic={topic} />
           </span>
-          <Button
-            mutates
-            size="small"
-            onClick={() => setOpen(true)}
-            requires={ADMINISTRATOR}
-            data-testid="elect-leaders"
-          >
+          <ActionButton onClick={() => setOpen(true)} requires={ADMINISTRATOR} data-testid="elect-leaders">
             Move leaders now
-          </Button>
+          </ActionButton>
         </section>
       )}
       {open && <ElectLeadersDialog {...(topic === undefined ? {} : { topic })} onClose={() => setOpen(false)} />}

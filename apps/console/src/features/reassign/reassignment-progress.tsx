@@ -7,7 +7,7 @@ import { formatDuration } from "../../format/time.ts";
 import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
 import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
-import { Button } from "../../ui/button.tsx";
+import { ActionButton } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { type Column } from "../../ui/table/data-table.tsx";
 import { Panel } from "../../ui/panel.tsx";
@@ -43,9 +43,7 @@ export function ReassignmentProgress({ query }: { query: UseQueryResult<OngoingR
       title={isMoving ? `Reassigning ${plural(data.partitions, "partition")}` : "The throttle is still set"}
       testId="reassign-under-way"
       aside={
-        <Button
-          mutates
-          size="small"
+        <ActionButton
           icon={<Undo2 aria-hidden size={13} />}
           disabledReason={cancel.isPending ? "The request is in progress." : null}
           onClick={() => cancel.mutate()}
@@ -53,7 +51,7 @@ export function ReassignmentProgress({ query }: { query: UseQueryResult<OngoingR
           data-testid="reassign-cancel"
         >
           {isMoving ? "Cancel all" : "Remove throttle"}
-        </Button>
+        </ActionButton>
       }
     >
       <div className="flex flex-col gap-3">

@@ -1,6 +1,6 @@
 import { useQuery } from "@tanstack/react-query";
 import { useNavigate } from "@tanstack/react-router";
-import { FileCode2, Plus } from "lucide-react";
+import { FileCode2 } from "lucide-react";
 import { useDeferredValue, useMemo, useState } from "react";
 import { ADMINISTRATOR, onSubject, onTopic } from "../../access/permission.ts";
 import { useIsRestricted } from "../../access/use-access.ts";
@@ -9,7 +9,7 @@ import { curl } from "../../rest/curl.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { readSubjects, registerPath, type SchemaVersion } from "../../rest/schemas.ts";
 import { Page } from "../../shell/page.tsx";
-import { Button } from "../../ui/button.tsx";
+import { Button, CreateButton } from "../../ui/button.tsx";
 import { type Column } from "../../ui/table/data-table.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { FilterBar, FilterSearch } from "../../ui/filter-bar.tsx";
@@ -55,16 +55,13 @@ export function SchemasPage() {
           >
             Default compatibility{defaultLevel === undefined ? "" : `: ${defaultLevel}`}
           </Button>
-          <Button
-            mutates
-            tone="primary"
-            icon={<Plus aria-hidden size={16} />}
+          <CreateButton
             onClick={() => setDialog("create")}
             requires={{ ...onSubject("WRITE", null), or: onTopic("WRITE", null) }}
             data-testid="schema-create"
           >
             Create schema
-          </Button>
+          </CreateButton>
         </>
       }
     >

@@ -1,12 +1,12 @@
 import type { AclRow } from "@vitrine/api";
-import { Plus, Trash2 } from "lucide-react";
+import { Trash2 } from "lucide-react";
 import { useDeferredValue, useMemo, useState } from "react";
 import { ADMINISTRATOR, DESCRIBE_CLUSTER } from "../../access/permission.ts";
 import { useDenial, useUser } from "../../access/use-access.ts";
 import { useIsAttached } from "../../clusters/use-clusters.ts";
 import { shownOf } from "../../format/numbers.ts";
 import { userName } from "../../format/principal.ts";
-import { Button } from "../../ui/button.tsx";
+import { ActionButton, CreateButton } from "../../ui/button.tsx";
 import { FilterBar, FilterSearch, FilterSelect } from "../../ui/filter-bar.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { Panel } from "../../ui/panel.tsx";
@@ -95,16 +95,9 @@ function AclTable({ acls }: { acls: readonly AclRow[] | null }) {
         flush
         title={<span data-testid="acl-count">{shownOf(rows.size, acls?.length ?? null, "ACL")}</span>}
         aside={
-          <Button
-            mutates
-            requires={ADMINISTRATOR}
-            tone="primary"
-            icon={<Plus aria-hidden size={15} />}
-            onClick={() => setDialog("add")}
-            data-testid="add-acls"
-          >
+          <CreateButton requires={ADMINISTRATOR} onClick={() => setDialog("add")} data-testid="add-acls">
             Add ACLs
-          </Button>
+          </CreateButton>
         }
       >
         <MapTable
@@ -174,11 +167,9 @@ function aclColumns(onDelete: (acl: AclRow) => void): readonly Column<AclRow>[] 
       min: 28,
       align: "end",
       cell: (acl) => (
-        <Button
-          mutates
+        <ActionButton
           requires={ADMINISTRATOR}
           tone="ghost"
-          size="small"
           aria-label={`Delete ${aclRowText(acl)}`}
           icon={<Trash2 aria-hidden size={13} />}
           onClick={() => onDelete(acl)}

@@ -1,7 +1,7 @@
 import type { AclRow } from "@vitrine/api";
 import { Plus } from "lucide-react";
 import { ADMINISTRATOR } from "../../access/permission.ts";
-import { Button } from "../../ui/button.tsx";
+import { ActionButton } from "../../ui/button.tsx";
 import { aclRowText } from "./acl-text.ts";
 
 /** The ACL that would allow a denied operation, with a button that proposes to add it. */
@@ -14,17 +14,15 @@ export function SuggestedAcl({ acl, onAdd }: { acl: AclRow; onAdd: (acl: AclRow)
           {aclRowText(acl)}
         </code>
       </span>
-      <Button
-        mutates
+      <ActionButton
         requires={ADMINISTRATOR}
-        size="small"
         icon={<Plus aria-hidden size={13} />}
         aria-label={`Add ACL: ${aclRowText(acl)}`}
         onClick={() => onAdd(acl)}
         data-testid="add-suggested-acl"
       >
         Add ACL
-      </Button>
+      </ActionButton>
     </div>
   );
 }

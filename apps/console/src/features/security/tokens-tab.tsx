@@ -1,5 +1,4 @@
 import type { ApiTokenRow } from "@vitrine/api";
-import { Plus } from "lucide-react";
 import { useMemo, useState } from "react";
 import { ADMINISTRATOR } from "../../access/permission.ts";
 import { useDenial, useUser } from "../../access/use-access.ts";
@@ -7,7 +6,7 @@ import { shownOf } from "../../format/numbers.ts";
 import { formatDateTime } from "../../format/time.ts";
 import { serverNow } from "../../live/clock.ts";
 import { usePreference } from "../../prefs/preferences.ts";
-import { Button } from "../../ui/button.tsx";
+import { ActionButton, CreateButton } from "../../ui/button.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { Status } from "../../ui/status.tsx";
 import type { Column } from "../../ui/table/data-table.tsx";
@@ -40,16 +39,13 @@ export function TokensTab() {
         flush
         title={<span data-testid="token-count">{shownOf(rows.size, tokens?.length ?? null, "token")}</span>}
         aside={
-          <Button
-            mutates
-            tone="primary"
-            icon={<Plus aria-hidden size={15} />}
+          <CreateButton
             disabledReason={mayCreate ? null : "Only users with a password on this cluster can create API tokens."}
             onClick={() => setDialog("create")}
             data-testid="create-token"
           >
             Create token
-          </Button>
+          </CreateButton>
         }
       >
         <MapTable
@@ -120,15 +116,13 @@ function tokenColumns(onRevoke: (token: ApiTokenRow) => void): readonly Column<A
       min: 64,
       align: "end",
       cell: (token) => (
-        <Button
-          mutates
-          size="small"
+        <ActionButton
           aria-label={`Revoke token ${token.name} of ${token.owner}`}
           onClick={() => onRevoke(token)}
           data-testid="revoke-token"
         >
           Revoke
-        </Button>
+        </ActionButton>
       ),
     },
   ];

@@ -1,12 +1,12 @@
 import { Link } from "@tanstack/react-router";
 import type { UserRow } from "@vitrine/api";
-import { Ban, Plus, RectangleEllipsis, Trash2, UserRoundCog } from "lucide-react";
+import { Ban, RectangleEllipsis, Trash2, UserRoundCog } from "lucide-react";
 import { useMemo, useState } from "react";
 import { ADMINISTRATOR } from "../../access/permission.ts";
 import { useHasSso, useUser } from "../../access/use-access.ts";
 import { formatInteger, plural, shownOf } from "../../format/numbers.ts";
 import { userName } from "../../format/principal.ts";
-import { Button } from "../../ui/button.tsx";
+import { Button, ActionButton, CreateButton } from "../../ui/button.tsx";
 import { FilterBar, FilterSearch } from "../../ui/filter-bar.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { Tag } from "../../ui/status.tsx";
@@ -77,17 +77,14 @@ export function UsersTab() {
         flush
         title={<span data-testid="user-count">{shownOf(rows.size, users?.length ?? null, "user")}</span>}
         aside={
-          <Button
-            mutates
+          <CreateButton
             requires={ADMINISTRATOR}
-            tone="primary"
-            icon={<Plus aria-hidden size={15} />}
             disabledReason={users === undefined ? "The users are still loading." : null}
             onClick={() => setOpen("create")}
             data-testid="create-user"
           >
             Create user
-          </Button>
+          </CreateButton>
         }
       >
         <MapTable
@@ -168,7 +165,6 @@ function AclCount({ user }: { user: UserRow }) {
     <Link
       from="/c/$id"
       to="/c/$id/security"
-
       search={{ tab: "acls", user: user.name }}
       aria-label={`${plural(user.acl_count, "ACL")} of ${user.name}`}
       className="link inline-block min-w-6 leading-6"
@@ -193,12 +189,10 @@ function UserActions({ user, onOpen }: { user: UserRow; onOpen: (open: UserActio
   return (
     <span className="inline-flex gap-1">
       {actions.map((action) => (
-        <Button
+        <ActionButton
           key={action.kind}
-          mutates
           requires={ADMINISTRATOR}
           tone="ghost"
-          size="small"
           title={action.label}
           aria-label={`${action.label}: ${user.name}`}
           icon={<action.icon aria-hidden size={14} />}

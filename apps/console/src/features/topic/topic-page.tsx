@@ -11,7 +11,7 @@ import { useClusterInfo, useLiveView, useRow } from "../../live/selectors.ts";
 import { usePointInTime } from "../../live/point-in-time.ts";
 import { curl } from "../../rest/curl.ts";
 import { Page } from "../../shell/page.tsx";
-import { Button } from "../../ui/button.tsx";
+import { Button, ActionButton } from "../../ui/button.tsx";
 import { classNames } from "../../ui/class-names.ts";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { Stat, Panel } from "../../ui/panel.tsx";
@@ -114,28 +114,24 @@ export function TopicPage() {
           >
             <span className="max-sm:sr-only">Query with SQL</span>
           </Button>
-          <Button
-            size="small"
+          <ActionButton
             icon={<FileUp aria-hidden size={13} />}
-            mutates
             onClick={() => change({ import: "1" })}
             disabledReason={internal}
             requires={onTopic("WRITE", topic)}
             data-testid="import"
           >
             <span className="max-sm:sr-only">Import file</span>
-          </Button>
-          <Button
-            size="small"
+          </ActionButton>
+          <ActionButton
             icon={<Plus aria-hidden size={13} />}
-            mutates
             onClick={() => setDialog("add-partitions")}
             disabledReason={noQuorum ?? internal}
             requires={onTopic("ALTER", topic)}
             data-testid="add-partitions"
           >
             <span className="max-sm:sr-only">Add partitions</span>
-          </Button>
+          </ActionButton>
           <Button
             size="small"
             icon={<Shuffle aria-hidden size={13} />}
@@ -145,28 +141,24 @@ export function TopicPage() {
           >
             <span className="max-sm:sr-only">Reassign</span>
           </Button>
-          <Button
-            size="small"
+          <ActionButton
             icon={<Eraser aria-hidden size={13} />}
-            mutates
             onClick={() => setDialog("delete-records")}
             disabledReason={internal}
             requires={onTopic("DELETE", topic)}
             data-testid="delete-records"
           >
             <span className="max-sm:sr-only">Delete records</span>
-          </Button>
-          <Button
-            size="small"
+          </ActionButton>
+          <ActionButton
             icon={<Trash2 aria-hidden size={13} className="text-bad" />}
-            mutates
             onClick={() => setDialog("delete-topic")}
             disabledReason={noQuorum ?? internal}
             requires={onTopicOrCluster("DELETE", topic)}
             data-testid="delete-topic"
           >
             <span className="max-sm:sr-only">Delete topic</span>
-          </Button>
+          </ActionButton>
         </>
       }
     >

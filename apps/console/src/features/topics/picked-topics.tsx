@@ -6,7 +6,7 @@ import { lazy, Suspense, useState } from "react";
 import { onTopic, onTopicOrCluster, type Permission } from "../../access/permission.ts";
 import { plural } from "../../format/numbers.ts";
 import { liveStore } from "../../live/store.ts";
-import { Button } from "../../ui/button.tsx";
+import { ActionButton } from "../../ui/button.tsx";
 import { PickedBar } from "../../ui/table/picked-bar.tsx";
 import type { TopicActionKind } from "./bulk/topic-action.ts";
 
@@ -56,10 +56,8 @@ export function PickedTopics({
           testId="picked-topics"
         >
           {actions.map(([kind, label, Icon]) => (
-            <Button
-              mutates
+            <ActionButton
               key={kind}
-              size="small"
               icon={<Icon aria-hidden size={13} className={kind === "delete" ? "text-bad" : ""} />}
               disabledReason={kind === "empty" ? null : noQuorum}
               onClick={() => setOpen({ kind, topics: topicsOf(names) })}
@@ -67,7 +65,7 @@ export function PickedTopics({
               data-testid={`picked-${kind}`}
             >
               {label}
-            </Button>
+            </ActionButton>
           ))}
         </PickedBar>
       )}

@@ -1,7 +1,7 @@
 import { topicColumns } from "@vitrine/api";
 import type { TopicFields } from "@vitrine/api";
 import { useNavigate } from "@tanstack/react-router";
-import { Boxes, Lock, Plus } from "lucide-react";
+import { Boxes, Lock } from "lucide-react";
 import { isInternalTopic } from "@vitrine/core";
 import { lazy, Suspense, useDeferredValue, useMemo, useState } from "react";
 import { DESCRIBE_CLUSTER, onTopic } from "../../access/permission.ts";
@@ -12,7 +12,7 @@ import { fieldsHook, useClusterInfo, useLiveView } from "../../live/selectors.ts
 import { curl } from "../../rest/curl.ts";
 import { TopicLink } from "../../shell/links.tsx";
 import { Page } from "../../shell/page.tsx";
-import { Button } from "../../ui/button.tsx";
+import { CreateButton } from "../../ui/button.tsx";
 import { ChangedMark } from "../../ui/table/changed-mark.tsx";
 import { DataTable, type Column } from "../../ui/table/data-table.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
@@ -50,17 +50,14 @@ export function TopicsPage() {
   const noTopics = useIsRestricted() ? "No topics that you can access" : "No topics yet";
   const seesCluster = useDenial(DESCRIBE_CLUSTER) === null;
   const create = (
-    <Button
-      tone="primary"
-      mutates
-      icon={<Plus aria-hidden size={15} />}
+    <CreateButton
       onClick={() => change({ create: "1" }, { push: true })}
       disabledReason={noQuorum}
       requires={createTopic}
       data-testid="create-topic"
     >
       Create topic
-    </Button>
+    </CreateButton>
   );
   return (
     <Page

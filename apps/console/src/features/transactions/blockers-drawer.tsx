@@ -5,7 +5,7 @@ import { Permitted } from "../../access/permitted.tsx";
 import { formatInteger } from "../../format/numbers.ts";
 import { http } from "../../rest/http.ts";
 import { explain } from "../../rest/problem-error.ts";
-import { Button } from "../../ui/button.tsx";
+import { ActionButton } from "../../ui/button.tsx";
 import { Drawer } from "../../ui/dialog.tsx";
 import { Status } from "../../ui/status.tsx";
 import { parseInteger } from "../../url/search.ts";
@@ -79,9 +79,7 @@ function Blockers({
       {open.map((producer) => (
         <li key={producer.producer_id} className="flex items-start gap-3 px-3 py-2.5">
           <BlockerDetails producer={producer} />
-          <Button
-            mutates
-            size="small"
+          <ActionButton
             aria-label={`Abort the transaction of producer ${producer.producer_id}`}
             disabledReason={
               producer.transactional_id === null && !producer.hanging
@@ -101,7 +99,7 @@ function Blockers({
             data-testid={`holder-${producer.producer_id}-abort`}
           >
             Abort
-          </Button>
+          </ActionButton>
         </li>
       ))}
     </ul>

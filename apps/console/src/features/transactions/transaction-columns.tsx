@@ -4,7 +4,7 @@ import { partitionText } from "@vitrine/core";
 import { onTransactionalId } from "../../access/permission.ts";
 import { formatInteger, unknown } from "../../format/numbers.ts";
 import { formatAge, formatDuration } from "../../format/time.ts";
-import { Button } from "../../ui/button.tsx";
+import { ActionButton } from "../../ui/button.tsx";
 import type { Column } from "../../ui/table/data-table.tsx";
 import { Status } from "../../ui/status.tsx";
 import { AgeBar } from "./age-bar.tsx";
@@ -127,9 +127,7 @@ export function transactionTableColumns(onAbort: (id: string) => void): readonly
       min: 68,
       align: "end",
       cell: ({ id, state }) => (
-        <Button
-          mutates
-          size="small"
+        <ActionButton
           icon={<Ban aria-hidden size={12} className="text-bad" />}
           aria-label={`Abort ${id}`}
           disabledReason={abortDisabledReason(state)}
@@ -138,7 +136,7 @@ export function transactionTableColumns(onAbort: (id: string) => void): readonly
           data-testid={`transaction-${id}-abort`}
         >
           Abort
-        </Button>
+        </ActionButton>
       ),
     },
   ];

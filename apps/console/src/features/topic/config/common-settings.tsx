@@ -2,7 +2,7 @@ import type { ConfigEntry } from "@vitrine/api";
 import { type Requirement } from "../../../access/permission.ts";
 import { commonSettings, type TopicContext } from "../../../format/setting-labels.ts";
 import { readableSetting } from "../../../format/settings.ts";
-import { Button } from "../../../ui/button.tsx";
+import { ActionButton } from "../../../ui/button.tsx";
 import { Panel } from "../../../ui/panel.tsx";
 import { Tag } from "../../../ui/status.tsx";
 
@@ -40,16 +40,14 @@ export function CommonSettings({
                   {describe(entry.value, topic)}
                 </p>
               </div>
-              <Button
-                mutates
-                size="small"
+              <ActionButton
                 aria-label={`Edit ${name}`}
                 onClick={() => onChange(entry)}
                 requires={requires}
                 data-testid={`leading-${name}-edit`}
               >
                 Edit
-              </Button>
+              </ActionButton>
             </li>
           );
         })}

@@ -11,7 +11,7 @@ import { useRow } from "../../../live/selectors.ts";
 import { curl } from "../../../rest/curl.ts";
 import { http } from "../../../rest/http.ts";
 import { explain } from "../../../rest/problem-error.ts";
-import { Button } from "../../../ui/button.tsx";
+import { Button, ActionButton } from "../../../ui/button.tsx";
 import { type Column } from "../../../ui/table/data-table.tsx";
 import { EmptyState } from "../../../ui/empty-state.tsx";
 import { FilterBar, FilterSearch, FilterSwitch } from "../../../ui/filter-bar.tsx";
@@ -192,10 +192,8 @@ function columnsFor(
       align: "end",
       cell: (entry) => (
         <span className="inline-flex gap-1">
-          <Button
+          <ActionButton
             tone="ghost"
-            mutates
-            size="small"
             aria-label={`Edit ${entry.name}`}
             icon={<Pencil aria-hidden size={13} />}
             disabledReason={entry.read_only ? "This setting is read-only." : null}
@@ -204,10 +202,8 @@ function columnsFor(
             data-testid={`config-${entry.name}-edit`}
           />
           {entry.source === "topic" && (
-            <Button
+            <ActionButton
               tone="ghost"
-              mutates
-              size="small"
               aria-label={`Reset ${entry.name} to its default`}
               icon={<RotateCcw aria-hidden size={13} />}
               onClick={() => edit({ entry, reset: true })}

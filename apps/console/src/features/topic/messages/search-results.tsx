@@ -7,7 +7,7 @@ import { recordKey } from "../../../live/tail-record.ts";
 import { usePreference } from "../../../prefs/preferences.ts";
 import { curl } from "../../../rest/curl.ts";
 import { downloadPath, type SearchRange, searchPath } from "../../../rest/search-records.ts";
-import { Button } from "../../../ui/button.tsx";
+import { Button, ActionButton } from "../../../ui/button.tsx";
 import { CommandLine } from "../../../ui/command-line.tsx";
 import { DownloadLink } from "../../../ui/download-link.tsx";
 import { EmptyState } from "../../../ui/empty-state.tsx";
@@ -99,16 +99,14 @@ export function SearchResults({
               <DownloadLink path={downloadPath(matched, "ndjson")} testId="search-ndjson">
                 NDJSON
               </DownloadLink>
-              <Button
-                mutates
-                size="small"
+              <ActionButton
                 icon={<Send aria-hidden size={12} />}
                 onClick={() => setSending(true)}
                 requires={onTopic("WRITE", null)}
                 data-testid="search-send"
               >
                 Send to topic
-              </Button>
+              </ActionButton>
             </>
           )}
           {filter !== "" && (

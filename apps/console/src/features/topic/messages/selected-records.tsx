@@ -7,7 +7,7 @@ import { plural } from "../../../format/numbers.ts";
 import type { TailRecord } from "../../../live/tail-record.ts";
 import { inlineProduceCommand } from "../../../rest/search-envelopes.ts";
 import { urlCharactersMax, downloadPath } from "../../../rest/search-records.ts";
-import { Button } from "../../../ui/button.tsx";
+import { ActionButton } from "../../../ui/button.tsx";
 import { CopyButton } from "../../../ui/command-line.tsx";
 import { DownloadLink } from "../../../ui/download-link.tsx";
 import { PickedBar } from "../../../ui/table/picked-bar.tsx";
@@ -39,16 +39,14 @@ export function SelectedRecords({
           </span>
         ) : (
           <>
-            <Button
-              mutates
-              size="small"
+            <ActionButton
               icon={<Send aria-hidden size={12} />}
               onClick={() => setSending(true)}
               requires={onTopic("WRITE", null)}
               data-testid="picked-send"
             >
               Resend
-            </Button>
+            </ActionButton>
             <DownloadLink path={downloadPath(search, "csv")} testId="picked-csv">
               CSV
             </DownloadLink>

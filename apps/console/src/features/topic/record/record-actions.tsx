@@ -5,7 +5,7 @@ import { onTopic } from "../../../access/permission.ts";
 import { recordKey, type TailRecord } from "../../../live/tail-record.ts";
 import { recordAfter, recordBefore } from "../../../rest/neighbour-record.ts";
 import { explain } from "../../../rest/problem-error.ts";
-import { Button } from "../../../ui/button.tsx";
+import { Button, ActionButton } from "../../../ui/button.tsx";
 import { useViewState } from "../../../url/use-search.ts";
 import { saveProduceState } from "../produce/produce-state.ts";
 import { readDraft } from "../produce/record-draft.ts";
@@ -67,16 +67,14 @@ export function RecordActions({ topic, record }: { topic: string; record: TailRe
           className="h-6 max-w-40 py-0 text-xs"
           testId="record-target"
         />
-        <Button
-          mutates
-          size="small"
+        <ActionButton
           icon={<PencilLine aria-hidden size={13} />}
           onClick={() => runAction(send)}
           requires={onTopic("WRITE", target)}
           data-testid="record-again"
         >
           Edit and resend
-        </Button>
+        </ActionButton>
       </span>
       {error !== null && (
         <p role="alert" className="w-full text-xs text-bad">
