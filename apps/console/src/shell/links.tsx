@@ -23,10 +23,11 @@ export function GroupLink({ group, children = group, ...link }: LinkProps & { gr
 }
 
 /** The route that opens a record on its topic's page. */
-export function recordRoute(id: string, { topic, partition, offset }: RecordLocation) {
+export function recordRoute({ topic, partition, offset }: RecordLocation) {
   return {
+    from: "/c/$id",
     to: "/c/$id/topics/$topic",
-    params: { id, topic },
+    params: { topic },
     search: { tab: "messages", from: String(offset), p: String(partition), record: `${partition}:${offset}` },
   } as const;
 }

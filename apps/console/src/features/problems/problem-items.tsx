@@ -191,7 +191,7 @@ function Details({ problem, part }: PartProps) {
           Since {formatDateTime(problem.since, zone).replace(/\.\d{3}/, "")}
         </span>
         {record !== undefined && (
-          <Link {...recordRoute(id, record)} className={linkStyle} data-testid={`${part}-record`}>
+          <Link {...recordRoute(record)} className={linkStyle} data-testid={`${part}-record`}>
             Open the record at offset {record.offset} of {record.topic}-{record.partition}
             {arrow}
           </Link>

@@ -9,7 +9,6 @@ import { formatDateTime, formatSecond } from "../../format/time.ts";
 import { recordKey } from "../../live/tail-record.ts";
 import { usePreference } from "../../prefs/preferences.ts";
 import { liveHttp } from "../../rest/http.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
 import { TopicLink } from "../../shell/links.tsx";
 import { CopyButton } from "../../ui/command-line.tsx";
 import { Drawer } from "../../ui/dialog.tsx";
@@ -142,13 +141,12 @@ interface DrawerProps {
 }
 
 function DeadJobDrawer({ detail, job, topic, onClose }: DrawerProps) {
-  const id = useClusterId();
   const zone = usePreference("zone");
   const { text, encoding } = useValueText(job.source.topic, job.value ?? "");
   const value = job.value === null ? null : text;
   const isTruncated = value !== null && value.length > DRAWER_CHARACTERS;
   const link = (record: DeadJobRow["source"]) => (
-    <Link {...recordRoute(id, record)} className="link">
+    <Link {...recordRoute(record)} className="link">
       {recordLabel(record)}
     </Link>
   );

@@ -5,7 +5,6 @@ import { unknown } from "../../format/numbers.ts";
 import { formatDuration, formatSecond } from "../../format/time.ts";
 import { usePreference } from "../../prefs/preferences.ts";
 import { liveHttp } from "../../rest/http.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
 import { Panel } from "../../ui/panel.tsx";
 import type { Column } from "../../ui/table/data-table.tsx";
 import { MapTable } from "../../ui/table/map-table.tsx";
@@ -61,7 +60,6 @@ const STATES = {
 /** The jobs in one state. Listing them locks none. */
 export function OpenJobs({ detail, state }: { detail: QueueDetail; state: OpenJob["state"] }) {
   const { queue, members } = detail;
-  const id = useClusterId();
   const navigate = useNavigate();
   const zone = usePreference("zone");
   const polled = usePolled([...QUEUES_KEY, "jobs", queue, state], (signal) =>
@@ -90,7 +88,7 @@ export function OpenJobs({ detail, state }: { detail: QueueDetail; state: OpenJo
             columns={columns}
             rows={rows}
             rowTestId={() => "job-row"}
-            onActivate={(key) => void navigate(recordRoute(id, rows.get(key)!))}
+            onActivate={(key) => void navigate(recordRoute(rows.get(key)!))}
             empty={`No ${noun}${detail[state] === null ? " are known" : ""}.`}
           />
           {detail.lag === null && (

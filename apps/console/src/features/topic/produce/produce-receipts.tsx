@@ -1,9 +1,10 @@
+import { Link } from "@tanstack/react-router";
 import { upperFirst } from "@vitrine/core";
 import { CircleCheck, CircleX, TriangleAlert } from "lucide-react";
 import { formatInteger } from "../../../format/numbers.ts";
 import { formatTime } from "../../../format/time.ts";
 import { usePreference } from "../../../prefs/preferences.ts";
-import { TopicLink } from "../../../shell/links.tsx";
+import { recordRoute } from "../../../shell/links.tsx";
 
 export interface Receipt {
   readonly n: number;
@@ -50,19 +51,13 @@ export function Receipts({ topic, receipts }: { topic: string; receipts: readonl
                 {receipt.outcome.written.map(({ partition, offset }) => (
                   <p key={partition}>
                     Written to partition <strong data-testid="receipt-partition">{partition}</strong> at offset{" "}
-                    <TopicLink
-                      topic={topic}
-                      search={{
-                        tab: "messages",
-                        from: String(offset),
-                        p: String(partition),
-                        record: `${partition}:${offset}`,
-                      }}
+                    <Link
+                      {...recordRoute({ topic, partition, offset })}
                       className="link font-semibold num"
                       data-testid="receipt-offset"
                     >
                       {formatInteger(offset)}
-                    </TopicLink>
+                    </Link>
                   </p>
                 ))}
                 {receipt.outcome.warning !== null && (
