@@ -16,9 +16,7 @@ export interface TaskProgress {
   readonly since?: string;
   readonly read?: number;
   readonly written?: number;
-  readonly filtered?: number;
   readonly skipped?: number;
-  readonly retries?: number;
   readonly lag?: number | null;
   readonly last_error?: string | null;
   readonly last_failed_record?: RecordLocation;

@@ -14,7 +14,6 @@ const charts: readonly ChartSpec<"lag" | "lag_s">[] = [
     testId: "chart-group-lag",
     minutes,
     format: formatInteger,
-    integer: true,
     series: [{ name: "lag", label: "all partitions", colour: "var(--g-purple)" }],
   },
   {

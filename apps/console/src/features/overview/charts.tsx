@@ -25,7 +25,6 @@ const consumerLag: Chart = {
   testId: "chart-consumer-lag",
   minutes,
   format: formatCompact,
-  integer: true,
   series: [{ name: "consumer_lag", label: "records, all groups", colour: "var(--g-purple)" }],
 };
 
@@ -57,7 +56,6 @@ const replication: readonly Chart[] = [
     testId: "chart-trouble",
     minutes,
     format: formatInteger,
-    integer: true,
     hiddenBelow: 1,
     series: [
       { name: "urp", label: "under-replicated", colour: "var(--g-orange)" },
@@ -70,7 +68,6 @@ const replication: readonly Chart[] = [
     testId: "chart-lag",
     minutes,
     format: formatInteger,
-    integer: true,
     hiddenBelow: NOTABLE_REPLICA_LAG,
     series: [{ name: "worst_lag", label: "records", colour: "var(--g-purple)" }],
   },

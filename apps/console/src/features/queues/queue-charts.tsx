@@ -11,7 +11,6 @@ const JOBS: ChartSpec<SeriesName> = {
   testId: "chart-queue-jobs",
   minutes: CHART_MINUTES,
   format: formatInteger,
-  integer: true,
   series: [
     { name: "waiting", label: "waiting", colour: "var(--g-blue)" },
     { name: "in_flight", label: "in flight", colour: "var(--g-green)", dash: "6 3" },

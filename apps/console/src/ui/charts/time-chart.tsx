@@ -25,7 +25,6 @@ export interface ChartSpec<Name extends string> {
   readonly testId: string;
   readonly series: readonly Series<Name>[];
   readonly format: (value: number) => string;
-  readonly integer?: boolean;
   /** The values are seconds. */
   readonly seconds?: boolean;
   /** For series of very different sizes, so that the largest does not flatten the others. */
