@@ -6,6 +6,8 @@ const wordsOf = (name: string) => name.split(/(?<=[-._:/ ])|(?<=[a-z])(?=[A-Z])/
 const wordSets = new WeakMap<readonly string[], ReadonlySet<string>[]>();
 /** Group and client ids can be kilobytes long, and the work grows faster than the number of words. */
 const WORDS_MAX = 40;
+/** Fits on the two lines of a narrow table column. */
+export const CELL_LENGTH_MAX = 22;
 
 /** Keeps the words that tell this name from the others `among` the names, and as many around them as fit. */
 export function shortName(name: string, among: readonly string[], lengthMax: number): string {

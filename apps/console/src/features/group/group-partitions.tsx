@@ -3,13 +3,14 @@ import type { GroupPartitionFields, Row } from "@vitrine/api";
 import { MoveRight } from "lucide-react";
 import { useMemo } from "react";
 import { formatInteger, formatRate, known } from "../../format/numbers.ts";
+import { CELL_LENGTH_MAX, shortName } from "../../format/short-name.ts";
 import { formatAge, formatLagSeconds } from "../../format/time.ts";
 import { serverNow } from "../../live/clock.ts";
 import { useRow, useRows } from "../../live/selectors.ts";
 import { TopicLink } from "../../shell/links.tsx";
 import { DataTable, type Column } from "../../ui/table/data-table.tsx";
 import { Status } from "../../ui/status.tsx";
-import { type SortableColumn, useSortedRows } from "../../ui/table/use-sorted-rows.ts";
+import { type SortableColumn, useSortedRows, useStableList } from "../../ui/table/use-sorted-rows.ts";
 import { healthTones, healthLabels } from "../groups/group-state.tsx";
 import { displayedLag, lagShare } from "./lag-share.ts";
 import { MemberMark } from "./member-mark.tsx";
@@ -22,6 +23,8 @@ interface PartitionCell extends GroupPartitionFields {
   readonly next: number | null;
   /** The group's largest partition lag, which is the full length of the bar. */
   readonly maxLag: number;
+  /** The names of the group's consumers. */
+  readonly consumers: readonly string[];
 }
 
 const get = (name: Exclude<keyof GroupPartitionFields, "metadata">) => (row: Row) =>
@@ -54,8 +57,13 @@ export function GroupPartitions({
   const view = `group:${group}`;
   const rows = useRows(view);
   const { keys, sort } = useSortedRows(rows, sortable, nameOf, { id: "topic", desc: false });
-  const maxLag = rows.reduce((max, row) => Math.max(max, displayedLag(groupPartitionColumns.fields(row))), 0);
-  const usePartition = useMemo(() => rowHook({ view, next, numbers, maxLag }), [view, next, numbers, maxLag]);
+  const partitions = rows.map((row) => groupPartitionColumns.fields(row));
+  const maxLag = partitions.reduce((max, partition) => Math.max(max, displayedLag(partition)), 0);
+  const consumers = useStableList([...new Set(partitions.map(consumerOf))]);
+  const usePartition = useMemo(
+    () => rowHook({ view, next, numbers, maxLag, consumers }),
+    [view, next, numbers, maxLag, consumers],
+  );
   return (
     <DataTable
       label={`Partitions of ${group}`}
@@ -75,21 +83,23 @@ function rowHook({
   view,
   next,
   numbers,
-  maxLag,
-}: {
+  ...shared
+}: Pick<PartitionCell, "maxLag" | "consumers"> & {
   view: string;
   next: ReadonlyMap<string, string>;
   numbers: ReadonlyMap<string, number>;
-  maxLag: number;
 }) {
   const numberOf = (member: string | null) => (member === null ? null : (numbers.get(member) ?? 0));
   return function usePartition(key: string): PartitionCell | undefined {
     const row = useRow(view, key);
     if (row === undefined) return undefined;
     const fields = groupPartitionColumns.fields(row);
-    return { ...fields, owner: numberOf(fields.member), next: numberOf(next.get(key) ?? null), maxLag };
+    return { ...fields, owner: numberOf(fields.member), next: numberOf(next.get(key) ?? null), ...shared };
   };
 }
+
+const consumerOf = ({ client_id: client, member }: GroupPartitionFields) =>
+  (client === "" ? null : client) ?? member ?? "";
 
 const idOf = ({ topic, p }: PartitionCell) => `group-partition-${topic}-${p}`;
 
@@ -120,16 +130,20 @@ function Owner({ partition }: { partition: PartitionCell }) {
 }
 
 function PresentOwner({ partition }: { partition: PartitionCell }) {
-  const { owner, client_id: client, member } = partition;
+  const { owner, member, consumers } = partition;
+  const name = consumerOf(partition);
   return owner === null ? (
     <span className="text-ink-3" data-testid={`${idOf(partition)}-owner`}>
       unassigned
     </span>
   ) : (
-    <span className="inline-flex max-w-full min-w-0 items-center gap-1.5 align-middle" title={member ?? undefined}>
+    <span
+      className="inline-flex max-w-full min-w-0 items-center gap-1.5 align-middle"
+      title={`${name}\nMember ID: ${member}`}
+    >
       <MemberMark number={owner} />
       <span className="truncate" data-testid={`${idOf(partition)}-owner`} data-member-id={member ?? ""}>
-        {client === null || client === "" ? member : client}
+        {shortName(name, consumers, CELL_LENGTH_MAX)}
       </span>
     </span>
   );
@@ -214,6 +228,7 @@ const columns: readonly Column<PartitionCell>[] = [
   {
     id: "owner",
     header: "Consumer",
+    wraps: true,
     min: 110,
     grow: 1,
     priority: 2,

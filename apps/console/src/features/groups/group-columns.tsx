@@ -1,11 +1,15 @@
 import type { GroupFields } from "@vitrine/api";
+import { Fragment } from "react";
 import { useStore } from "zustand";
 import { partitionText } from "@vitrine/core";
 import { formatInteger } from "../../format/numbers.ts";
+import { CELL_LENGTH_MAX } from "../../format/short-name.ts";
 import { formatLagSeconds } from "../../format/time.ts";
 import { groupHistory } from "../../live/history.ts";
+import { useRowKeys } from "../../live/selectors.ts";
 import { liveStore } from "../../live/store.ts";
 import { GroupLink } from "../../shell/links.tsx";
+import { ShortName } from "../../ui/short-name.tsx";
 import type { Column } from "../../ui/table/data-table.tsx";
 import { Sparkline } from "../../ui/charts/sparkline.tsx";
 import { Status } from "../../ui/status.tsx";
@@ -90,11 +94,7 @@ export const groupTableColumns: readonly Column<GroupFields>[] = [
     min: 84,
     grow: 0.3,
     priority: 5,
-    cell: (group) => (
-      <span title={topicsOf(group)} data-testid={`group-${group.id}-topics`}>
-        {topicsOf(group)}
-      </span>
-    ),
+    cell: (group) => <TopicsCell group={group} />,
   },
   {
     id: "coordinator",
@@ -180,7 +180,18 @@ export const groupTableColumns: readonly Column<GroupFields>[] = [
   },
 ];
 
-function topicsOf(group: GroupFields): string {
-  const more = group.topics_count - group.topics.length;
-  return group.topics.join(", ") + (more > 0 ? ` and ${more} more` : "");
+function TopicsCell({ group: { id, topics, topics_count: count } }: { group: GroupFields }) {
+  const all = useRowKeys("topics");
+  const more = count > topics.length ? ` and ${count - topics.length} more` : "";
+  return (
+    <span title={topics.join(", ") + more} data-testid={`group-${id}-topics`}>
+      {topics.map((topic, index) => (
+        <Fragment key={topic}>
+          {index > 0 && ", "}
+          <ShortName name={topic} among={all} lengthMax={CELL_LENGTH_MAX} />
+        </Fragment>
+      ))}
+      {more}
+    </span>
+  );
 }

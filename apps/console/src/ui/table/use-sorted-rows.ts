@@ -72,7 +72,7 @@ export function useSortedRows<T>(
 }
 
 /** Returns the previous array while its items are equal, to avoid re-rendering rows. */
-function useStableList(list: readonly string[]): readonly string[] {
+export function useStableList(list: readonly string[]): readonly string[] {
   const held = useRef(list);
   if (!sameItems(held.current, list)) held.current = list;
   return held.current;
