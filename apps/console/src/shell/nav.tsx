@@ -38,7 +38,6 @@ export function Nav({ onNavigate }: { onNavigate?: () => void }) {
           <Link
             from="/c/$id"
             to="/c/$id/settings"
-
             className={linkStyle}
             data-testid="nav-settings"
             onClick={onNavigate}
@@ -60,7 +59,6 @@ function NavLink({ item, onNavigate }: { item: NavItem; onNavigate: (() => void)
     <Link
       from="/c/$id"
       to={to}
-
       activeOptions={{ exact: to === "/c/$id", includeSearch: false }}
       aria-current={tabs?.some((tab) => routeId.startsWith(tab.to)) === true ? "true" : undefined}
       title={tabs && pages.map((page) => page.label).join(", ")}
@@ -88,7 +86,6 @@ export function PageTabs() {
           key={to}
           from="/c/$id"
           to={to}
-
           activeOptions={{ includeSearch: false }}
           data-testid={`page-tab-${name}`}
           className="-mb-px flex h-9 items-center gap-1.5 border-b-2 border-transparent text-sm text-ink-2 hover:text-ink aria-[current=page]:border-accent aria-[current=page]:font-medium aria-[current=page]:text-accent"

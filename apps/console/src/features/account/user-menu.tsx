@@ -55,7 +55,6 @@ export default function UserMenu({ user }: { user: SessionUser }) {
               <Link
                 from="/c/$id"
                 to="/c/$id/security"
-
                 search={{ tab: "tokens" }}
                 className={item}
                 onClick={() => setOpen(null)}

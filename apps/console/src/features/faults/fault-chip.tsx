@@ -23,7 +23,6 @@ export function FaultChip() {
     <Link
       from="/c/$id"
       to="/c/$id/clients"
-
       title="Active fault rules fail, delay or disconnect client requests. They do not apply to the console."
       data-testid="fault-status"
       className="inline-flex h-6 min-w-6 shrink-0 items-center justify-center gap-1 rounded-full bg-warn-soft px-1 text-xs font-medium whitespace-nowrap text-warn hover:underline lg:px-2"

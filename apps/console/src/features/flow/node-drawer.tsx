@@ -45,13 +45,7 @@ export function NodeDrawer({ flow, node, onFocus, onClose }: NodeDrawerProps) {
             </ResourceLink>
           )}
           {node.client_id !== undefined && (
-            <Link
-              from="/c/$id"
-              to="/c/$id/clients"
-
-              search={{ q: node.client_id }}
-              className="link font-medium"
-            >
+            <Link from="/c/$id" to="/c/$id/clients" search={{ q: node.client_id }} className="link font-medium">
               Connections
             </Link>
           )}

@@ -24,7 +24,6 @@ export function BlockedNote({ rows }: { rows: readonly Row[] }) {
       <Link
         from="/c/$id"
         to="/c/$id/transactions"
-
         search={held.length === 1 ? { held: `${first.topic}/${first.p}` } : {}}
         className="link inline-flex items-center gap-1 font-medium"
       >

@@ -21,7 +21,6 @@ export function ProblemStatus() {
     <Link
       from="/c/$id"
       to="/c/$id"
-
       activeOptions={{ exact: true }}
       title={text}
       data-testid="problem-status"

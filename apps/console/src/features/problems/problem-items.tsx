@@ -172,7 +172,6 @@ function Title({ problem: { severity, title, since }, part }: PartProps) {
 }
 
 function Details({ problem, part }: PartProps) {
-  const id = useClusterId();
   const zone = usePreference("zone");
   const { record } = problem;
   return (

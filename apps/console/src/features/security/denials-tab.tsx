@@ -94,7 +94,6 @@ function Summary({ denial }: { denial: DenialRow }) {
       <Link
         from="/c/$id"
         to="/c/$id/security"
-
         search={{ tab: "check", user, operation, type, name, host: host ?? "" }}
         className="link text-xs leading-6"
         data-testid="denial-check"

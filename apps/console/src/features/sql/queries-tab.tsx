@@ -174,7 +174,6 @@ function QueryDetail({ query, sinkTopic }: { query: SqlQuery; sinkTopic: string 
             <Link
               from="/c/$id"
               to="/c/$id/sql"
-
               search={{ sql: `SELECT *\nFROM ${formatName(query.sink ?? "")}\nEMIT CHANGES;`, from: "earliest" }}
               className="link"
             >

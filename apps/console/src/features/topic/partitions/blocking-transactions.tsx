@@ -39,7 +39,6 @@ function Blocked({ held, others }: { held: HeldPartition; others: number }) {
       <Link
         from="/c/$id"
         to="/c/$id/transactions"
-
         search={{ held: `${topic}/${p}` }}
         className="link font-medium underline"
       >

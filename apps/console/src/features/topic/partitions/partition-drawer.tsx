@@ -61,7 +61,6 @@ export function PartitionDrawer({
             <Link
               from="/c/$id"
               to="/c/$id/reassignments"
-
               search={{
                 goal: "move",
                 topic,
