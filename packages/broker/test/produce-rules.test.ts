@@ -135,8 +135,10 @@ describe("sizes", () => {
     client.createTopic("t", { configs: { "max.message.bytes": "2000" } });
     expect(client.produce("t", batchOf(2_000)).error).toBe("NONE");
     expect(client.produce("t", batchOf(2_001)).error).toBe("MESSAGE_TOO_LARGE");
-    expect(cluster.broker(client.leaderOf("t")).observer.writers()).toMatchObject([
-      { topic: "t", records: 1, rejected: 1, rejection: "MESSAGE_TOO_LARGE" },
+    const { observer, traffic } = cluster.broker(client.leaderOf("t"));
+    expect(observer.writers()).toMatchObject([{ topic: "t", records: 1 }]);
+    expect(traffic.errors.report(0).filter(({ category }) => category === "failure")).toMatchObject([
+      { request: "Produce", resource: "t", count: 1, error: "MESSAGE_TOO_LARGE" },
     ]);
   });
 });
