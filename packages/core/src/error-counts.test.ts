@@ -34,3 +34,20 @@ test("PB60: errors beyond the limit are summed, and displace only ended series o
     ERROR,
   ]);
 });
+
+test.each([
+  [[0, 1, 2], "failure", 3],
+  [[0, 60, 120, 180], "failure", 4],
+  [[0, 2, 9], "failure", 1],
+  [[0, 5, 10], "transient", 1],
+] as const)("PB60: errors in the minutes %j (%s) are a series of %d", (minutes, category, repeats) => {
+  const counts = new ErrorCounts();
+  for (const minute of minutes) {
+    counts.report(minute * 60_000);
+    counts.add({ ...ERROR, category }, minute * 60_000);
+  }
+  const [lastMs, gapMs] = [minutes.at(-1)! * 60_000, minutes[1] * 60_000];
+  expect(counts.report(lastMs)).toMatchObject([{ repeats, series_ts: repeats > 1 ? 0 : lastMs }]);
+  const isRunning = (gaps: number) => counts.report(lastMs + gaps * gapMs).some((one) => one.repeats > 0);
+  expect([isRunning(1.4), isRunning(1.5)]).toEqual([repeats > 1, false]);
+});

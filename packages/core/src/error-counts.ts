@@ -28,7 +28,7 @@ export interface ErrorCount extends ReturnedError {
   readonly serial: number;
   readonly count: number;
   readonly last_ts: number;
-  /** The start of the latest series, in which errors are less than a minute apart. */
+  /** The start of the latest series, in which errors are less than a minute apart or recur on a schedule. */
   readonly series_ts: number;
   /** The number of seconds with an error in that series, or 0 once it has ended. */
   readonly repeats: number;
@@ -42,6 +42,10 @@ export const ERROR_COUNTS_MAX = 300;
 const TEXT_CHARS_MAX = 256;
 const SERIES_GAP_MS = 60_000;
 const RETAINED_MS = 15 * 60_000;
+/** A failure is remembered for this long, to recognize an hourly job. */
+const SCHEDULE_MAX_MS = 65 * 60_000;
+/** Two gaps that differ by at most this share are a schedule. Its series ends after `missed` gaps without an error. */
+const SCHEDULE = { tolerance: 0.2, missed: 1.5 };
 
 const OVERFLOW = {
   ...NO_RESOURCE,
@@ -53,7 +57,12 @@ const OVERFLOW = {
   message: `The sum of the errors beyond the ${ERROR_COUNTS_MAX} that a server counts separately`,
 };
 
-type Entry = { -readonly [Field in keyof ErrorCount]: ErrorCount[Field] };
+type Entry = { -readonly [Field in keyof ErrorCount]: ErrorCount[Field] } & {
+  /** The time without an error that ends the series. */
+  endsAfterMs: number;
+  /** The time without an error before the series. */
+  gapMs: number;
+};
 
 const short = (text: string) => detachedPrefix(text, TEXT_CHARS_MAX);
 
@@ -79,7 +88,7 @@ export class ErrorCounts {
     const entry = entries.get(key) ?? this.#create(returned);
     entry.count++;
     if (Math.floor(wallMs / 1_000) === Math.floor(entry.last_ts / 1_000)) return;
-    if (wallMs - entry.last_ts >= SERIES_GAP_MS) Object.assign(entry, { series_ts: wallMs, repeats: 0 });
+    if (wallMs - entry.last_ts >= entry.endsAfterMs) startSeries(entry, wallMs);
     entry.repeats++;
     Object.assign(entry, { last_ts: wallMs, host: returned.host, message: short(returned.message) });
     entries.delete(key);
@@ -90,16 +99,29 @@ export class ErrorCounts {
   report(wallMs: number): readonly ErrorCount[] {
     return Object.values(this.#entries).flatMap((entries) => {
       for (const [key, entry] of entries) {
-        if (wallMs - entry.last_ts >= SERIES_GAP_MS) entry.repeats = 0;
-        if (wallMs - entry.last_ts >= RETAINED_MS) entries.delete(key);
+        if (wallMs - entry.last_ts < entry.endsAfterMs) continue;
+        entry.repeats = 0;
+        if (wallMs - entry.last_ts >= (entry.category === "failure" ? SCHEDULE_MAX_MS : RETAINED_MS))
+          entries.delete(key);
       }
-      return [...entries.values()];
+      return [...entries.values()].filter((entry) => entry.repeats > 0 || wallMs - entry.last_ts < RETAINED_MS);
     });
   }
 
   #create(returned: ReturnedError): Entry {
     const { client_id, principal, resource } = returned;
     const names = { client_id: short(client_id), principal: short(principal), resource: short(resource) };
-    return { ...returned, ...names, serial: this.#serial++, count: 0, last_ts: -Infinity, series_ts: 0, repeats: 0 };
+    const series = { series_ts: 0, repeats: 0, endsAfterMs: SERIES_GAP_MS, gapMs: Infinity };
+    return { ...returned, ...names, ...series, serial: this.#serial++, count: 0, last_ts: -Infinity };
   }
+}
+
+/** The third run of a job that fails on a schedule continues the two before it, which count as one repeat each. */
+function startSeries(entry: Entry, wallMs: number): void {
+  const gapMs = wallMs - entry.last_ts;
+  const isScheduled = entry.category === "failure" && Math.abs(gapMs / entry.gapMs - 1) <= SCHEDULE.tolerance;
+  entry.series_ts = isScheduled ? entry.series_ts - entry.gapMs : wallMs;
+  entry.repeats = isScheduled ? 2 : 0;
+  entry.endsAfterMs = isScheduled ? SCHEDULE.missed * gapMs : SERIES_GAP_MS;
+  entry.gapMs = gapMs;
 }
