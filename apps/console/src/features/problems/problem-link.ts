@@ -19,6 +19,8 @@ export function problemLink(
   // The graph lists which parts of the pipeline cannot be read.
   if (type === "cluster" && kind === "state-unknown")
     return { label: "the data flow", route: { to: "/c/$id/flow", params: { id } } };
+  if (type === "cluster" && kind === "requests-rejected")
+    return { label: "the clients", route: { to: "/c/$id/clients", params: { id } } };
   const route = resourceLink(id, resource);
   if (type === "cluster") return { label: "the brokers", route };
   if (type === "service") return { label: "the service's page", route };
