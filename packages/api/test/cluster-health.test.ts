@@ -48,6 +48,7 @@ function node(id: number, change: Partial<NodeFields> = {}): Row {
     stray_logs: null,
     fault_rules: null,
     forgotten_producers: null,
+    untracked_fetches: null,
     ...change,
   });
 }

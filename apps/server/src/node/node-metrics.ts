@@ -43,6 +43,7 @@ export function nodeMetricsReader(parts: NodeMetricsParts): () => NodeMetrics {
       diskFree: health.freeBytes,
       strayLogs,
       forgottenProducers: producers.recentlyForgotten,
+      untrackedFetches: broker.traffic.fetchers.untracked,
       faultRules: broker.faults.ruleCount,
       uncommittedBytes: health.uncommittedBytes,
       durability: health.durability,

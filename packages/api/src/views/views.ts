@@ -167,6 +167,8 @@ export interface NodeFields {
   readonly fault_rules: number | null;
   /** Producer ids that it dropped before their expiry. It returns to 0 when all of them would have expired. */
   readonly forgotten_producers: number | null;
+  /** Fetch positions that it dropped at its tracking limits. It returns to 0 once there is room again. */
+  readonly untracked_fetches: number | null;
 }
 
 export const nodeColumns = columns<NodeFields>()([
@@ -203,6 +205,7 @@ export const nodeColumns = columns<NodeFields>()([
   "stray_logs",
   "fault_rules",
   "forgotten_producers",
+  "untracked_fetches",
 ]);
 
 /**

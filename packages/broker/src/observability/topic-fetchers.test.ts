@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { FETCHED_PARTITIONS_MAX, TopicFetchers } from "./topic-fetchers.ts";
+import { CONNECTIONS_MAX, FETCHED_PARTITIONS_MAX, TopicFetchers } from "./topic-fetchers.ts";
 
 test("PB42: a connection's lowest offsets are reported until a minute after it closes", () => {
   const fetchers = new TopicFetchers();
@@ -22,4 +22,16 @@ test("PB42: the partitions are limited, and a deleted topic frees its share", ()
     return fetchers.report(0, (id) => id === "new").length;
   });
   expect(counts).toEqual([0, 1]);
+  expect(fetchers.untracked).toBe(1);
+  fetchers.report(60_000, () => true);
+  expect(fetchers.untracked).toBe(0);
+});
+
+test("PB42: the positions of connections beyond the limit are counted", () => {
+  const fetchers = new TopicFetchers();
+  for (let id = 0; id < CONNECTIONS_MAX + 2; id++) {
+    fetchers.addFetch(`c${id}`, 0, () => ({ clientId: "app", host: "/h", isClosed: () => false }));
+    fetchers.addPartition(`c${id}`, "t", 0, 0, 0);
+  }
+  expect([fetchers.report(90_000, () => true).length, fetchers.untracked]).toEqual([CONNECTIONS_MAX, 2]);
 });

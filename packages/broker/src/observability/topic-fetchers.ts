@@ -17,7 +17,7 @@ interface Connection {
 
 /** Over all connections. In further partitions, a consumer without a commit counts from the log start. */
 export const FETCHED_PARTITIONS_MAX = 50_000;
-const CONNECTIONS_MAX = 5_000;
+export const CONNECTIONS_MAX = 5_000;
 const CLIENT_ID_CHARS_MAX = 256;
 /** A consumer that polls sends its next fetch well within this time. */
 const IDLE_MS = 10_000;
@@ -28,6 +28,13 @@ const closed = () => true;
 export class TopicFetchers {
   readonly #connections = new Map<string, Connection>();
   #partitionCount = 0;
+  #untracked = 0;
+  #untrackedMs = 0;
+
+  /** The fetch positions dropped at a limit. It is 0 again once there is room, and none was dropped for a minute. */
+  get untracked(): number {
+    return this.#untracked;
+  }
 
   /** Call for each fetch, before `addPartition`. An incremental one may name no partition. */
   addFetch(id: string, dueMs: number, describe: () => Pick<Connection, "clientId" | "host" | "isClosed">): void {
@@ -43,7 +50,13 @@ export class TopicFetchers {
   addPartition(id: string, topicId: string, partition: number, offset: number, nowMs: number): void {
     const topics = this.#connections.get(id)?.topics;
     const start = topics?.get(topicId)?.starts.get(partition);
-    if (!topics || (start === undefined ? this.#partitionCount >= FETCHED_PARTITIONS_MAX : start <= offset)) return;
+    const isFull = topics ? this.#partitionCount >= FETCHED_PARTITIONS_MAX : this.#connections.size >= CONNECTIONS_MAX;
+    if (start === undefined && isFull) {
+      this.#untracked++;
+      this.#untrackedMs = nowMs;
+      return;
+    }
+    if (!topics || (start !== undefined && start <= offset)) return;
     if (start === undefined) this.#partitionCount++;
     const topic = topics.get(topicId) ?? { sinceMs: nowMs, starts: new Map<number, number>() };
     topics.set(topicId, topic);
@@ -66,6 +79,8 @@ export class TopicFetchers {
         } else reports.push({ id: `${id}/${topicId}`, topicId, clientId, host, sinceMs, starts, isFetching });
       if (isGone) this.#connections.delete(id);
     }
+    const hasRoom = this.#partitionCount < FETCHED_PARTITIONS_MAX && this.#connections.size < CONNECTIONS_MAX;
+    if (hasRoom && nowMs - this.#untrackedMs >= CLOSED_RETAINED_MS) this.#untracked = 0;
     return reports;
   }
 }

@@ -88,6 +88,7 @@ export interface NodeMetrics {
   readonly strayLogs?: number;
   readonly faultRules?: number;
   readonly forgottenProducers?: number;
+  readonly untrackedFetches?: number;
   /** Bytes appended and not yet committed to disk. */
   readonly uncommittedBytes: number;
   /** The durability mode, such as "fsync". */

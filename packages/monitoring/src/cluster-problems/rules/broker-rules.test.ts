@@ -55,6 +55,7 @@ test.each<[string, Partial<NodeFacts>, string, string]>([
   ["PB9", { certificate_expiry: 15 * 86_400_000 }, "ok", "ok"],
   ["PB9", { certificate_expiry: 5_000 }, "warning", "critical"],
   ["PB25", { stray_logs: 2 }, "warning", "warning"],
+  ["PB42", { untracked_fetches: 1 }, "unknown", "unknown"],
   ["PB41", { forgotten_producers: 1 }, "warning", "warning"],
   ["PB41", { forgotten_producers: null }, "ok", "ok"],
 ])("%s: a broker with %o is %s at first, and %s after 10 s", (_rule, changes, ...expected) => {

@@ -28,6 +28,7 @@ export interface NodeFacts extends Pick<
   | "forgotten_producers"
 > {
   readonly fault_rules?: number | null;
+  readonly untracked_fetches?: number | null;
   readonly diskFault: DiskFault | undefined;
   /** Its reports do not reach the gateway. */
   readonly isSilent: boolean;
@@ -106,6 +107,7 @@ function* nodeFindings(node: NodeFacts, nowMs: number): Generator<Finding> {
   const type = typeOf(node);
   const resource = { type, name: String(node.id) } as const;
   const name = `${type} ${node.id}`;
+  const unknown = { kind: "state-unknown", resource, severity: "unknown" } as const;
   if (node.state !== "online") {
     const [evidence, nextStep] = NODE_STATES[node.state];
     yield {
@@ -122,9 +124,7 @@ function* nodeFindings(node: NodeFacts, nowMs: number): Generator<Finding> {
     };
   } else if (node.isSilent)
     yield {
-      kind: "state-unknown",
-      resource,
-      severity: "unknown",
+      ...unknown,
       title: `The state of ${name} is unknown`,
       evidence: ["The gateway receives no reports from it, so its disk, offsets and groups are not checked"],
       nextStep: "Check that the gateway can reach the broker's HTTP port.",
@@ -136,6 +136,15 @@ function* nodeFindings(node: NodeFacts, nowMs: number): Generator<Finding> {
   yield* diskFindings(node);
   if (node.stray_logs) yield strayLogsFinding(node.id, node.stray_logs);
   if (node.forgotten_producers) yield forgottenProducersFinding(node.id, node.forgotten_producers);
+  if (node.untracked_fetches)
+    yield {
+      ...unknown,
+      part: "fetches",
+      title: `Some consumers of ${name} are not checked before their first commit`,
+      evidence: [`It dropped ${amount(node.untracked_fetches, "fetch position")}, because it tracks too many`],
+      nextStep: "Close unused consumers, or spread the partitions over more brokers.",
+      audience: clusterViewers,
+    };
   yield* certificateFindings(resource, name, node.certificate_expiry, nowMs);
 }
 

@@ -222,6 +222,7 @@ export class BrokerPositionFeed implements PositionFeed {
       stray_logs: metrics.strayLogs ?? null,
       fault_rules: metrics.faultRules ?? null,
       forgotten_producers: metrics.forgottenProducers ?? null,
+      untracked_fetches: metrics.untrackedFetches ?? null,
     };
   }
 }

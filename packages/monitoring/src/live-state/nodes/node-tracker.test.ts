@@ -34,6 +34,7 @@ const report = {
   stray_logs: null,
   fault_rules: null,
   forgotten_producers: null,
+  untracked_fetches: null,
 };
 
 test("a starting process does not show the previous process's uptime or connections", () => {

@@ -57,6 +57,7 @@ export const NO_REPORT = {
   stray_logs: null,
   fault_rules: null,
   forgotten_producers: null,
+  untracked_fetches: null,
 };
 
 /**
