@@ -2,7 +2,7 @@
 import { counted, partitionKey, partitionText, unreachable } from "@vitrine/core";
 import { isRebalancing, type GroupMemberInfo, type GroupState } from "../views/group-rows.ts";
 import type { GroupStatus, HealthLevel } from "./health-status.ts";
-import type { PartitionHealth } from "./partition-health.ts";
+import { COMMITTING_MS, type PartitionHealth } from "./partition-health.ts";
 import { durationText } from "./cluster-health.ts";
 
 export interface GroupHealth {
@@ -18,6 +18,8 @@ export interface GroupAlarm {
   readonly status:
     | "stalled"
     | "restarting"
+    | "past-end"
+    | "rewinding"
     | "stopped"
     | "growing"
     | "lost"
@@ -69,6 +71,8 @@ const WORST_FIRST: readonly GroupStatus[] = [
 const ALARMS = new Map<GroupAlarm["status"], { readonly verdict?: GroupStatus; readonly text?: string }>([
   ["stalled", { verdict: "stalled" }],
   ["restarting", { verdict: "stalled", text: "Stalled: its consumers keep leaving before their first commit" }],
+  ["past-end", { verdict: "stalled", text: "Stalled: it commits no valid offset" }],
+  ["rewinding", { verdict: "rewound", text: "Rewound: it keeps returning to records that it has already committed" }],
   ["lost", { text: "Lost records: they were deleted before the group read them" }],
   ["stopped", { verdict: "stopped" }],
   ["growing", { verdict: "growing" }],
@@ -101,6 +105,8 @@ export function withAlarms<At extends { topic: string; partition: number; health
   return partitions.map((at) => {
     const alarm = statuses.size > 0 ? statuses.get(partitionKey(at.topic, at.partition)) : undefined;
     const verdict = alarm ?? withoutAlarm(at.health, isDraining);
+    if (verdict === "draining" && at.health.verdict !== "draining")
+      return { ...at, health: { ...at.health, verdict: "behind", isWaiting: true } };
     return verdict === at.health.verdict ? at : { ...at, health: { ...at.health, verdict } };
   });
 }
@@ -123,9 +129,13 @@ export function isLeftOver(members: readonly Pick<GroupMemberInfo, "topics" | "a
 
 export function evaluateGroup(group: GroupHealthInput): GroupHealth {
   const { leftOver = [] } = group;
-  const leftOverLag = leftOver.reduce((sum, { lag }) => sum + (lag ?? 0), 0);
-  const subscribed = leftOverLag === 0 ? group : { ...group, lag: (group.lag ?? 0) - leftOverLag };
-  const health = withPastEnd(subscribedHealth(subscribed), group);
+  const leftOverLag = leftOver.reduce((sum, at) => sum + (at.lag ?? 0), 0);
+  const lag = leftOverLag === 0 ? group.lag : (group.lag ?? 0) - leftOverLag;
+  // The time remaining includes the partitions that wait.
+  const partitions = group.partitions.map((at) => (at.isWaiting ? { ...at, verdict: "draining" as const } : at));
+  // An alarm outlasts its member until the next evaluation.
+  const alarms = group.alarms?.filter(({ status }) => status !== "busy" || partitions.length > 0);
+  const health = withPastEnd(subscribedHealth({ ...group, lag, partitions, alarms }), group);
   if (leftOverLag === 0) return health;
   const note = `offsets left over from an earlier subscription add a lag of ${records(leftOverLag)}`;
   return { ...health, text: `${health.text}; ${note}` };
@@ -203,13 +213,16 @@ function of(verdict: GroupStatus, level: HealthLevel, text: string, drainS: numb
 
 function statusMessage(kind: GroupStatus, group: GroupHealthInput, drainS: number | null): string {
   const affected = group.partitions.filter((partition) => partition.verdict === kind);
-  const where = affected.length === 1 ? partitionText(affected[0]!.name) : `${affected.length} partitions`;
+  const where = partitionsText(affected);
   const count = affected.reduce((sum, partition) => sum + (partition.lag ?? 0), 0);
   const waiting = `lag of ${records(count)} on ${where}`;
   switch (kind) {
     case "stopped": {
       if (affected.length === 0) return "Stopped: its consumer ended before its first commit";
       const last = group.commitMs === null ? "" : `; last commit ${durationText(group.nowMs - group.commitMs)} ago`;
+      // A consumer that assigns its own partitions is recognized only at its second commit.
+      const mayBeRead = group.alarms?.length === 0 && group.nowMs - (group.commitMs ?? -Infinity) < COMMITTING_MS;
+      if (mayBeRead && group.members === 0) return `No members: ${waiting}${last}`;
       const unread = affected.length === 1 ? "no member is assigned to it" : "no member is assigned to them";
       return `Stopped: ${waiting}, and ${group.members === 0 ? "the group has no members" : unread}${last}`;
     }
@@ -223,8 +236,11 @@ function statusMessage(kind: GroupStatus, group: GroupHealthInput, drainS: numbe
       const sinceMs = Math.min(...(group.alarms ?? []).map((alarm) => alarm.sinceMs ?? Infinity));
       return `${sinceMs < Infinity ? `Busy for ${durationText(group.nowMs - sinceMs)}` : "Behind"}: ${waiting}`;
     }
-    case "draining":
-      return `Draining: ${waiting}${drainS === null ? "" : `, about ${durationText(drainS * 1_000)} remaining`}`;
+    case "draining": {
+      const still = affected.filter(({ isWaiting }) => isWaiting);
+      const note = still.length === 0 ? "" : ` (no progress on ${partitionsText(still)})`;
+      return `Draining: ${waiting}${note}${drainS === null ? "" : `, about ${durationText(drainS * 1_000)} remaining`}`;
+    }
     case "caught_up":
       return group.lag === 0 ? "Caught up: no lag" : `Keeping up: lag of ${records(group.lag ?? 0)}`;
     case "idle":
@@ -236,6 +252,10 @@ function statusMessage(kind: GroupStatus, group: GroupHealthInput, drainS: numbe
     default:
       return unreachable(kind);
   }
+}
+
+function partitionsText(some: GroupHealthInput["partitions"]): string {
+  return some.length === 1 ? partitionText(some[0]!.name) : `${some.length} partitions`;
 }
 
 function noPartitions(group: GroupHealthInput): string {

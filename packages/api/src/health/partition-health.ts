@@ -19,7 +19,7 @@ const HEALTH_WINDOW_MAX_MS = 150_000;
 /** The minimum span of samples needed to detect a trend. */
 const TREND_SPAN_MS_MIN = 10_000;
 /** A commit this recent indicates an active consumer. It is twice the default auto-commit interval. */
-const COMMITTING_MS = 10_000;
+export const COMMITTING_MS = 10_000;
 /** A consumer at most this far behind the end is caught up. It is three times the default auto-commit interval. */
 const CAUGHT_UP_MS = 15_000;
 /** The default auto-commit interval, plus the delay until a commit is reported. */
@@ -36,6 +36,8 @@ export interface PartitionHealth {
   readonly rate: number;
   /** Change in lag per second, between the averages of the window's two halves. Negative if the lag is shrinking. */
   readonly lagRate: number;
+  /** It makes no progress while the group drains others. It may be waiting for its turn, or be paused. */
+  readonly isWaiting?: boolean;
 }
 
 /** `samples` are ordered oldest first, and the last one is current. */
@@ -100,7 +102,9 @@ function statusOf(
   if (last.lag === 0) return isRead && reader !== "changing" ? "caught_up" : "idle";
   if (reader === "changing") return "rebalancing";
   if (!isRead) return "stopped";
-  const isRecent = behindMs(samples, last) <= Math.max(CAUGHT_UP_MS, 2 * commits.intervalMs);
+  // However rare the commits are, one that leaves over a minute of records unread is not keeping up.
+  const limitMs = Math.min(2 * commits.intervalMs, last.atMs - (commits.lastMs ?? 0) + HEALTH_WINDOW_MS + SAWTOOTH_MS);
+  const isRecent = behindMs(samples, last) <= Math.max(CAUGHT_UP_MS, limitMs);
   if (isRecent && !isLosingGround(samples)) return "caught_up";
   if (spanMs < TREND_SPAN_MS_MIN) return "unknown";
   if (last.atMs - (commits.lastMs ?? first.atMs) >= Math.max(STALLED_MS, 2 * commits.intervalMs)) return "stalled";

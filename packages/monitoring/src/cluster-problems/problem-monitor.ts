@@ -22,6 +22,7 @@ import { lossFindings } from "./rules/loss-rules.ts";
 import { PipelineRules } from "./rules/pipeline-rules.ts";
 import { ProblemTracker } from "./rules/problem-tracker.ts";
 import { ErrorRules } from "./rules/error-rules.ts";
+import { withStallCauses } from "./rules/group-finding.ts";
 import { TransactionRules } from "./rules/transaction-rules.ts";
 import { StateFile, type StateFileOptions } from "./state-file.ts";
 
@@ -145,7 +146,9 @@ export class ProblemMonitor implements ProblemSource {
     const findings = live.errors.run("view", "the problems", () => [...this.#findings(nowMs)]) ?? [
       unknown("error", "The problems cannot be evaluated", "See the server's log, and report the error."),
     ];
-    const reported = findings.filter((finding) => !isDemoLeftover(finding, live.groups));
+    const reported = findings.flatMap((one) =>
+      isDemoLeftover(one, live.groups) ? [] : withStallCauses(one, findings),
+    );
     const announcements = this.#tracker.update(reported, nowMs);
     const alarms = this.#tracker
       .listed()

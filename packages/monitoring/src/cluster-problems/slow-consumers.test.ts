@@ -1,4 +1,11 @@
-import { commitColumns, coordinatedColumns, fetcherColumns, groupColumns, type GroupEvent } from "@vitrine/api";
+import {
+  commitColumns,
+  groupPartitionColumns,
+  coordinatedColumns,
+  fetcherColumns,
+  groupColumns,
+  type GroupEvent,
+} from "@vitrine/api";
 import { LiveCluster } from "@vitrine/monitoring/live-state";
 import { afterEach, expect, test, vi } from "vitest";
 import { ViewEngine } from "../../test/view-engine.ts";
@@ -66,7 +73,7 @@ function cluster() {
       },
     };
   };
-  return { engine, pass, join, problems };
+  return { engine, live, pass, join, problems };
 }
 
 test("PB42: groups with the same client id each count their lag from their own first fetch", () => {
@@ -140,6 +147,7 @@ test("PB42, PB44: an HTTP member that stops polling is reported without fetches,
   const { pass, join, problems } = cluster();
   const consumer = join("billing", { client_id: "vitrine-http", protocols: ["range", "RoundRobinAssigner"] });
   expect(pass(70)).toEqual(["warning group-stalled"]);
+  expect(problems()[0]!.next_step).toContain("commits");
   consumer.commit(5, 5);
   pass(10);
   consumer.leave("left; client reason: the client did not poll for 10 s (max_poll_interval_ms)");
@@ -184,4 +192,96 @@ test.each([
     pass(15);
   }
   expect(pass(1)).toHaveLength(count);
+});
+
+test.each([
+  [100_000, ["warning group-stalled"]],
+  [3, []],
+])("PB46: commits that are %d ahead of the reported end raise %j", (ahead, expected) => {
+  const { pass, join } = cluster();
+  const consumer = join("billing");
+  expect(pass(70, (end) => consumer.commit(end + ahead, end))).toEqual(expected);
+  expect(pass(1, (end) => consumer.commit(end, end))).toEqual([]);
+});
+
+test("PB46: a reset is healthy, and the third return to the same records is not", () => {
+  const { pass, join } = cluster();
+  const consumer = join("billing");
+  const run = (to: (end: number) => number) => pass(40, (end) => consumer.commit(end % 40 === 20 ? to(end) : end, end));
+  expect([1, 2, 3].flatMap(() => run((end) => end - 5))).toEqual([]);
+  const recover = () => pass(360, (end) => consumer.commit(end, end));
+  recover();
+  expect([1, 2, 3].map(() => run(() => 0))).toEqual([[], [], ["warning group-stalled"]]);
+  expect(consumer.row()).toMatchObject({ level: "warning", verdict: "rewound" });
+  expect(recover()).toEqual([]);
+});
+
+test.each([
+  [0, 290],
+  [1_000, 60],
+])("PB47: a KafkaJS batch from offset %d is busy for %d s, and then stalled", (start, seconds) => {
+  const { pass, join } = cluster();
+  const consumer = join("billing", KAFKAJS);
+  consumer.fetch(start, false);
+  expect([pass(seconds), consumer.row().verdict_text.slice(0, 4)]).toEqual([[], "Busy"]);
+  expect(pass(15)).toEqual(["warning group-stalled"]);
+});
+
+test("PB12, PB28: ever longer batches are busy and then falling behind, but not stalled", () => {
+  const { pass, join } = cluster();
+  const consumer = join("billing", KAFKAJS);
+  consumer.fetch(1_000, false);
+  let offset = 1_000;
+  const texts: string[] = [];
+  for (const records of [1, 2, 6, 15, 37]) {
+    expect(pass(Math.ceil(records * 2.5))).not.toContain("warning group-stalled");
+    texts.push(consumer.row().verdict_text.split(" ")[0]!);
+    offset += records;
+    consumer.commit(offset, offset);
+  }
+  expect(texts.slice(2)).toEqual(["Busy", "Busy", "Falling"]);
+  expect(pass(100)).toEqual(["warning group-falling-behind"]);
+});
+
+test("V11: a partition without progress is not draining while its member drains another", () => {
+  const { live, pass, join } = cluster();
+  const consumer = join("billing");
+  live.watch({ kind: "group", group: "billing" });
+  pass(50, (end) => consumer.commit((end - 1_000) * 10, 900));
+  const verdicts = live.tables.snapshot("group_partitions").map((row) => groupPartitionColumns.get(row, "verdict"));
+  expect(verdicts).toEqual(["draining", "behind"]);
+  expect(consumer.row().verdict_text).toContain("no progress on orders-1");
+});
+
+test("V11: a group whose member has timed out before a commit is not busy, and its lag is unknown", () => {
+  const { live, pass, join } = cluster();
+  const consumer = join("billing", KAFKAJS);
+  consumer.fetch(1_000, false);
+  pass(30);
+  consumer.leave("no heartbeat within its session timeout");
+  live.refresh();
+  expect(consumer.row().verdict_text).toBe("No members and no committed offsets");
+  pass(15);
+  expect(consumer.row().lag).toBeNull();
+});
+
+test("V11: a group without members that has just committed is not called stopped", () => {
+  const { pass, join } = cluster();
+  const consumer = join("billing");
+  consumer.leave();
+  consumer.commit(990, 990);
+  pass(2);
+  expect(consumer.row().verdict_text).toMatch(/^No members: lag/);
+});
+
+test("V4: a rare commit that leaves over a minute of records unread is not keeping up", () => {
+  const { pass, join } = cluster();
+  const consumer = join("billing");
+  consumer.commit(1_000, 1_000);
+  pass(30);
+  consumer.commit(1_010, 1_010);
+  pass(90);
+  consumer.commit(1_030, 1_030);
+  pass(2);
+  expect(consumer.row().verdict).toBe("behind");
 });

@@ -1,6 +1,7 @@
 import { errorCategory, ErrorCounts, type ErrorName } from "@vitrine/core";
 import { expect, test } from "vitest";
 import { ErrorRules } from "./error-rules.ts";
+import { withStallCauses } from "./group-finding.ts";
 
 /** Returns the error in each of the first `seconds`, and evaluates the rule for three minutes. */
 function play(
@@ -62,4 +63,13 @@ test("PB3: the problem needs its resource, and the client's name needs the clust
   expect(JSON.stringify(evidence)).toContain("till");
   const shown = evidence.filter((line) => typeof line === "string" || line.audience(viewerOf("orders")));
   expect(JSON.stringify([title, shown])).not.toContain("till");
+});
+
+test("PB29: the errors of a removed member are a symptom of its group's stall", () => {
+  const base = { ...play("POLICY_VIOLATION", 21)!, resource: { type: "group", name: "g" } } as const;
+  const progress = { group: "g", status: "stalled", topic: "orders", partitions: [0] } as const;
+  const stall = { ...base, kind: "group-stalled", part: "orders", progress } as const;
+  const causesOf = (error: string) =>
+    withStallCauses({ ...base, kind: "requests-rejected", part: `transient/${error}/group/g` }, [stall]).causes;
+  expect(["UNKNOWN_MEMBER_ID", "FENCED_INSTANCE_ID"].map(causesOf)).toEqual([["group-stalled/group/orders/g"], []]);
 });

@@ -1,6 +1,6 @@
 /** The parts that all findings about a group share. */
 import type { GroupAlarm, ProblemResource } from "@vitrine/api";
-import type { Audience, Finding } from "./finding.ts";
+import { type Audience, type Finding, findingKey } from "./finding.ts";
 import type { GroupFacts } from "./group-facts.ts";
 import type { GroupProgress } from "./group-progress.ts";
 import type { TransactionRules } from "./transaction-rules.ts";
@@ -43,4 +43,11 @@ export function progressOf({ id }: GroupFacts, status: GroupAlarm["status"], top
 
 export function nextRecord({ at, next }: Wait) {
   return { topic: at.topic.name, partition: at.partition, offset: Math.max(next?.offset ?? at.committed, at.logStart) };
+}
+
+/** A stalled member that was removed from its group gets errors for its old id. */
+export function withStallCauses(one: Finding, all: readonly Finding[]): Finding {
+  if (one.kind !== "requests-rejected" || !/MEMBER_(ID|EPOCH)\/group/.test(one.part ?? "")) return one;
+  const stalls = all.filter(({ kind, progress }) => kind === "group-stalled" && progress?.group === one.resource.name);
+  return { ...one, causes: stalls.map(({ kind, resource, part }) => findingKey(kind, resource, part)) };
 }

@@ -5,6 +5,7 @@ import { BRIEF_MS, LOSS_RETAINED_MS, SUSTAINED_MS } from "./finding.ts";
 import type { GroupFacts, Position } from "./group-facts.ts";
 import type { SavedGroup, SavedWait } from "./saved-state.ts";
 import { TopicReaders } from "./topic-readers.ts";
+import { PAUSE_FACTOR, PLAUSIBLE_MS, STALLED_MS, UsualPauses } from "./usual-pauses.ts";
 import {
   attemptsAt,
   hasUncountedLoss,
@@ -40,12 +41,6 @@ export interface PackedProgress {
 const ESTABLISHED_MS = 5_000;
 /** A consumer with a backlog has not read this many times its last commit's records since then. */
 const OVERRUN_STEPS = 4;
-/** Over a minute, so that a consumer that commits once per minute stays below it. */
-const STALLED_MS = 65_000;
-/** A pause may be this many times as long as an earlier one, and still be like it. */
-const PAUSE_FACTOR = 1.5;
-const LONG_PAUSES_RETAINED = 5;
-const PAUSES_RETAINED_MS = 86_400_000;
 /** A loss that continues is saved with this precision, and not every second. */
 const SEEN_PRECISION_MS = 600_000;
 
@@ -62,9 +57,13 @@ export class GroupProgress {
   #active: { readonly firstMs: number; lastMs: number } | null = null;
   #memberSeenMs = -Infinity;
   #commitMs: number | undefined;
-  /** The latest pause that a commit ended, and the latest ones that came close to a stall. */
-  #lastPauseMs = 0;
-  #longPauses: readonly { readonly endMs: number; readonly ms: number }[] = [];
+  readonly #pauses = new UsualPauses();
+  readonly #absences = new UsualPauses();
+  /** Its latest return. The absence before it is learned once an offset advances. */
+  #run: { readonly startMs: number; absenceMs: number } | undefined;
+  /** The time per record in its last pause, and what its unread records would take at that pace. */
+  #recordMs = 1_000;
+  #batchMs = 0;
   #allowedMs = STALLED_MS;
   #hasAdvanced = false;
   /** Its stop was dismissed, so it is expected to run only at times. */
@@ -148,6 +147,7 @@ export class GroupProgress {
     const hasLeftRecords = left.some(({ at }) => !committedTopics.has(at.topic.name));
     const [before, orphans] = [this.#waits, this.#orphans(group, positions)];
     const ended: Wait[] = [];
+    let records = 0;
     /** For each member that has advanced, since when those records had waited. -Infinity in a lasting backlog. */
     const servedMs = new Map<string | null, number>();
     this.#waits = new SmallMap();
@@ -161,6 +161,7 @@ export class GroupProgress {
         servedMs.set(at.member, Math.min(sinceMs, servedMs.get(at.member) ?? Infinity));
         this.#hasAdvanced = true;
         if (last.departure === undefined) ended.push(last);
+        records += at.committed - last.at.committed;
       }
       if (this.#restored.size > 0) this.#restore(wait, at, group.members);
       if (wait) this.#addWait(wait);
@@ -173,7 +174,9 @@ export class GroupProgress {
       );
       if (ofTopic.length === 0 || (hasMovedPast && atMs - seenMs > LOSS_RETAINED_MS)) this.losses.delete(topicId);
     }
-    if (ended.length > 0 && this.#mayBeReading()) this.#learn(ended, atMs);
+    if (ended.length > 0 && this.#mayBeReading()) this.#learn(ended, records, atMs);
+    const batch = this.waits().reduce((sum, { initialEnd, at }) => sum + initialEnd - at.committed, 0);
+    this.#batchMs = Math.min(PLAUSIBLE_MS, PAUSE_FACTOR * this.#recordMs * batch);
     const offsetsSum = positions.reduce((sum, at) => sum + (at.commitMs === null ? 0 : at.committed), 0);
     this.exits.update(group.membership, offsetsSum !== this.#offsetsSum, atMs, {
       hasLeftRecords,
@@ -237,14 +240,18 @@ export class GroupProgress {
     return !this.#isBatchJob && (this.exits.series?.count ?? 0) >= CRASH_LOOP_STARTS;
   }
 
-  /** Whether the partition's member takes clearly longer than it did for its last commit. */
+  /** Whether the partition's member has stopped fetching, or takes clearly longer than it did for its last commit. */
   isBusy(wait: Wait, nowMs: number): boolean {
-    return wait.at.member !== null && nowMs - pausedSinceMs(wait) >= this.#expectedMs();
+    const expectedMs = wait.at.isFetching === false ? SUSTAINED_MS : this.#expectedMs();
+    return wait.at.member !== null && nowMs - pausedSinceMs(wait) >= expectedMs;
   }
 
   /** Whether the partition's member has made no progress for over a minute, and for longer than is usual. */
   isStalled(wait: Wait, nowMs: number): boolean {
     if (wait.at.member === null && this.#last?.isRebalancing !== true) return false;
+    // KafkaJS commits after a whole batch, and stays a member only while it gets from one record to the next.
+    const isInBatch = wait.owner?.client === "kafkajs" && wait.at.isFetching === false && !wait.departure;
+    if (isInBatch && nowMs - pausedSinceMs(wait) < this.#batchMs) return false;
     return !this.readers.abandonment(wait.at.topic.name) && nowMs - pausedSinceMs(wait) >= this.#allowedMs;
   }
 
@@ -263,6 +270,8 @@ export class GroupProgress {
     if (hasStopped || this.#last?.members !== 0) return hasStopped === true;
     if (this.#active === null || !this.#isEstablished()) return false;
     if (stalledMs > sinceMs) return true;
+    const isPeriodic = this.#run && this.#active.lastMs - this.#run.startMs < this.#absences.usualMs;
+    if (isPeriodic && nowMs - this.#active.lastMs < PAUSE_FACTOR * this.#absences.usualMs) return false;
     const allowedMs = this.#isStandalone() ? this.#allowedMs : SUSTAINED_MS;
     return nowMs - Math.max(sinceMs, this.#active.lastMs) >= allowedMs;
   }
@@ -329,7 +338,7 @@ export class GroupProgress {
   }
 
   #expectedMs(): number {
-    return Math.max(SUSTAINED_MS, Math.min(PAUSE_FACTOR * this.#lastPauseMs, this.#allowedMs));
+    return Math.max(SUSTAINED_MS, Math.min(PAUSE_FACTOR * this.#pauses.lastMs, this.#allowedMs));
   }
 
   /** It commits without joining the group. */
@@ -345,6 +354,10 @@ export class GroupProgress {
     const { atMs, members } = group;
     const last = this.#last ?? group;
     this.#wasInUse ||= hasCommitted || members > 0 || this.#hasAdvanced || this.exits.added > 0;
+    const absenceMs = last.members === 0 ? atMs - (this.#active?.lastMs ?? atMs) : 0;
+    if ((hasCommitted || members > 0) && absenceMs >= SUSTAINED_MS) this.#run = { startMs: atMs, absenceMs };
+    if (this.#hasAdvanced && this.#run?.absenceMs) this.#absences.add(this.#run.absenceMs, this.#run.startMs);
+    if (this.#hasAdvanced && this.#run) this.#run.absenceMs = 0;
     if (hasCommitted || members > 0) (this.#active ??= { firstMs: atMs, lastMs: atMs }).lastMs = atMs;
     const hasReturned = members > 0 && last.members === 0;
     if (hasReturned) for (const wait of this.waits()) wait.starts++;
@@ -379,16 +392,11 @@ export class GroupProgress {
     return wait;
   }
 
-  #learn(ended: readonly Wait[], nowMs: number): void {
+  #learn(ended: readonly Wait[], records: number, nowMs: number): void {
     const ms = ended.reduce((longest, wait) => Math.max(longest, nowMs - pausedSinceMs(wait)), 0);
-    this.#lastPauseMs = ms;
-    const recent = this.#longPauses.filter(({ endMs }) => nowMs - endMs < PAUSES_RETAINED_MS);
-    // Pauses that overlap are one incident, and only a length that has occurred twice is usual.
-    if (PAUSE_FACTOR * ms > STALLED_MS && recent.every(({ endMs }) => endMs <= nowMs - ms))
-      recent.push({ endMs: nowMs, ms });
-    this.#longPauses = recent.slice(-LONG_PAUSES_RETAINED);
-    const usualMs = this.#longPauses.map((pause) => pause.ms).toSorted((a, b) => b - a)[1] ?? 0;
-    this.#allowedMs = Math.max(STALLED_MS, PAUSE_FACTOR * usualMs);
+    this.#pauses.add(ms, nowMs);
+    if (records > 0) this.#recordMs = ms / records;
+    this.#allowedMs = Math.max(STALLED_MS, PAUSE_FACTOR * this.#pauses.usualMs);
   }
 
   #countLoss(wait: Wait, { topic, logStart, committed }: Position, nowMs: number): void {

@@ -424,3 +424,31 @@ test("PB37: a group has the same problems whether or not it is packed between ev
   };
   for (let seed = 1; seed <= 20; seed++) expect(problemsOf(seed, true)).toEqual(problemsOf(seed, false));
 });
+
+test("PB11, PB28: a steady cycle of 80 s, two batches behind, is reported only in its first pause", () => {
+  const scene = new Scene();
+  scene.run(160, { commitEveryS: 80, step: 10 });
+  scene.run(800, { commitEveryS: 80, step: 800 });
+  expect(scene.raised).toEqual(["group-stalled"]);
+});
+
+test("PB13: a periodic job is reported in its first absence, and when it misses a run", () => {
+  const scene = new Scene();
+  for (let run = 0; run < 4; run++) {
+    Object.assign(scene, { members: 1 }).run(8, { commitEveryS: 4 });
+    Object.assign(scene, { members: 0 }).run(90);
+  }
+  expect(scene.raised).toEqual(["group-stopped"]);
+  expect(scene.run(50)).toEqual(["group-stopped"]);
+  expect(scene.problems[0]!.next_step).toContain("crash");
+});
+
+test("PB28: a partition that appears later makes no other one hot, and one partition needs no more consumers", () => {
+  const scene = new Scene();
+  scene.run(180, { commitEveryS: 5, step: 5 });
+  expect(scene.problems[0]!.next_step).toBe("Speed up the processing, or add partitions.");
+  for (let end = 10; end < 100; end += 10)
+    Object.assign(scene, { other: { committed: 0, end } }).run(1, { commitEveryS: 1, step: 1 });
+  expect(scene.problems[0]!.evidence.join()).not.toContain("receives");
+  expect(scene.problems[0]!.next_step).toContain("add consumers");
+});

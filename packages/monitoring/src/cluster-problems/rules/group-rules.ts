@@ -1,6 +1,7 @@
 /** Consumer groups that are stuck, fall behind, or lose records to retention (PB11 to PB16, PB27, PB28, PB32). */
 import { isHiddenGroup, SmallMap } from "@vitrine/core";
 import { TIMEOUTS } from "./client-advice.ts";
+import { type CommitTrail, falseProgress } from "./false-progress.ts";
 import {
   amount,
   type Audience,
@@ -25,7 +26,7 @@ import { attemptsAt, hasUncountedLoss, lagAt, pausedSinceMs, unreadShare, type W
 
 /** Kafka's command-line tools generate these ids, and never use them again. */
 const TOOL_GROUP = /^(?:console|perf)-consumer-\d+$/;
-const OFFSETS_OUTAGES = topicOutages(["__consumer_offsets"]);
+const outagesOf = (...topics: string[]) => [...topicOutages([...topics, "__consumer_offsets"]), NO_QUORUM];
 /** Outlasts the election and loading of the group coordinators. */
 const RECHECK_MS = 30_000;
 /** The next record of a dormant group is in an old file, and thousands of such reads in a row would delay writes. */
@@ -35,6 +36,7 @@ interface GroupState {
   readonly progress: GroupProgress;
   /** By topic id, for the topics with a lag. */
   readonly growths: ReadonlyMap<string, LagGrowth>;
+  readonly trails?: Map<string, CommitTrail> | undefined;
   readonly seenMs: number;
   readonly findings: readonly Finding[];
 }
@@ -141,8 +143,10 @@ export class GroupRules {
         growths.set(topicId, before?.growths.get(topicId) ?? new LagGrowth()).get(topicId)!;
       for (const topic of this.#successors.update(group, progress.active)) progress.readers.drop(topic);
       progress.update(group);
-      const findings = [...findingsOf({ group, progress, subject, owner, transactions }, growthOf)];
-      this.#groups.set(group.id, { progress, growths, seenMs: nowMs, findings });
+      const context = { group, progress, subject, owner, transactions };
+      const trails = progress.isSettled(group.atMs) ? undefined : (before?.trails ?? new Map<string, CommitTrail>());
+      const findings = [...findingsOf(context, growthOf), ...(trails ? falseProgress(context, trails) : [])];
+      this.#groups.set(group.id, { progress, growths, trails, seenMs: nowMs, findings });
       yield* findings;
       // A start reports thousands of groups together, and the heap would grow to hold the full state of all.
       if (allowsDormant && !owner && findings.length === 0 && !progress.waits().some((wait) => needsRead(wait, nowMs)))
@@ -209,7 +213,7 @@ function unknownGroup({ resource, label, audience }: Subject): Finding {
     evidence: ["Its group coordinator is unreachable"],
     nextStep: "Restore the unavailable brokers.",
     pendingMs: SUSTAINED_MS,
-    causes: [...OFFSETS_OUTAGES, NO_QUORUM],
+    causes: outagesOf(),
   };
 }
 
@@ -271,9 +275,7 @@ function* stuck(context: Context, topic: string, all: readonly Wait[]): Generato
     causes: [
       ...(owner?.failures ?? []),
       ...unreadable.map((kind) => findingKey(kind, { type: "topic", name: topic })),
-      ...topicOutages([topic]),
-      ...OFFSETS_OUTAGES,
-      NO_QUORUM,
+      ...outagesOf(topic),
     ],
     ...(isStopped
       ? {
@@ -295,7 +297,7 @@ function* stuck(context: Context, topic: string, all: readonly Wait[]): Generato
                 : group.isRebalancing
                   ? `The group is still rebalancing. Look for members that restart or exceed ${timeout.name}.`
                   : (blocked?.nextStep ??
-                    "Check in the consumer's log whether it hangs, retries, or has paused the partition."),
+                    "Check that the consumer commits, and whether it hangs, retries, or has paused the partition."),
         }),
   };
 }
@@ -329,7 +331,7 @@ function stopRemedy({ group, progress }: Context, topic: string): Pick<Finding, 
   return {
     nextStep:
       group.members === 0
-        ? "The group has no members. Start its consumers, or dismiss this if it runs only at times."
+        ? "The group has no members. Fix any crash in their log and start them, or dismiss this if it runs at times."
         : "Its consumers have returned. This clears when they commit.",
     dismiss: () => progress.markFinished(),
   };
@@ -356,7 +358,7 @@ function* failingToStart({ group, progress, subject, owner }: Context): Generato
       ),
       record: { topic, partition: partitions[0].partition, offset: partitions[0].logStart },
       nextStep: `${advice} Dismiss this if they never commit.`,
-      causes: [...(owner?.failures ?? []), ...topicOutages([topic]), ...OFFSETS_OUTAGES, NO_QUORUM],
+      causes: [...(owner?.failures ?? []), ...outagesOf(topic)],
       dismiss: () => progress.markFinished(),
     };
   }
@@ -373,6 +375,7 @@ function loopAdvice({ exits }: GroupProgress, what: string): string {
 function fallingBehind(context: Context, topic: string, waits: readonly Wait[], growth: Growth): Finding {
   const { group, subject, owner } = context;
   const { hot } = growth;
+  const canSpread = new Set(waits.map(({ at }) => at.member)).size < waits.length;
   const rate = (perSecond: number) => `${Number(perSecond.toFixed(perSecond < 10 ? 1 : 0))}/s`;
   return {
     ...onTopic(subject, topic),
@@ -393,7 +396,7 @@ function fallingBehind(context: Context, topic: string, waits: readonly Wait[], 
     ],
     nextStep: hot
       ? "More consumers cannot share one partition. Spread its keys over more partitions, or speed up the processing."
-      : "Add consumers, up to one per partition, or speed up the processing.",
+      : `Speed up the processing, or add ${canSpread ? "consumers, up to one per partition" : "partitions"}.`,
     causes: [
       ...(["group-stalled", "group-stopped"] as const).map((kind) => findingKey(kind, subject.resource, topic)),
       ...(owner?.failures ?? []),

@@ -33,6 +33,8 @@ const PERIODS = 4;
 const RISE_SHARE_MIN = 0.1;
 /** A hot partition receives this many times the average of the others. */
 const HOT_FACTOR = 3;
+/** A consumer with long batches needs two commits to reach its steady lag. A rise is a share of the new records. */
+const RARE_COMMITS = { rises: 3, riseShare: 0.05 };
 
 export class LagGrowth {
   /** Oldest first. The last one is in progress. */
@@ -40,18 +42,24 @@ export class LagGrowth {
   /** Each partition's end offset when the lag last began to grow. */
   #initialEnds = new Map<number, number>();
   #isGrowing = false;
+  #commit = { atMs: Infinity, committed: -1, end: 0, lag: Infinity, rises: 0, isRare: false };
 
   /** Takes the group's offsets in one topic. */
   update(partitions: readonly Offsets[], nowMs: number): Growth | null {
     const sum = (value: (at: Offsets) => number) => partitions.reduce((total, at) => total + value(at), 0);
     const [committed, end] = [sum((at) => at.committed), sum((at) => at.end)];
     const lag = sum((at) => Math.max(0, at.end - Math.max(at.committed, at.logStart)));
-    const periods = this.#periods;
+    const [periods, last] = [this.#periods, this.#commit];
+    if (committed !== last.committed) {
+      const rises = lag - last.lag > RARE_COMMITS.riseShare * (end - last.end) ? last.rises + 1 : 0;
+      this.#commit = { atMs: nowMs, committed, end, lag, rises, isRare: nowMs - last.atMs > PERIOD_MS };
+    }
     if (lag <= (periods[0]?.lowestLag ?? Infinity) && periods.length !== 1) {
       periods.length = 0;
       this.#isGrowing = false;
     }
-    if (periods.length === 0) this.#initialEnds = new Map(partitions.map((at) => [at.partition, at.end]));
+    if (periods.length === 0 || partitions.length !== this.#initialEnds.size)
+      this.#initialEnds = new Map(partitions.map((at) => [at.partition, at.end]));
     if (nowMs - (periods.at(-1)?.startMs ?? -Infinity) >= PERIOD_MS) {
       periods.push({ startMs: nowMs, committed, end, lowestLag: lag });
       if (periods.length > PERIODS + 1) periods.shift();
@@ -59,7 +67,7 @@ export class LagGrowth {
     }
     const [first, current] = [periods[0]!, periods.at(-1)!];
     current.lowestLag = Math.min(current.lowestLag, lag);
-    if (!this.#isGrowing) return null;
+    if (!this.#isGrowing || (this.#commit.isRare && this.#commit.rises < RARE_COMMITS.rises)) return null;
     const seconds = (nowMs - first.startMs) / 1_000;
     return {
       sinceMs: first.startMs,

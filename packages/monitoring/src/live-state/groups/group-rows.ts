@@ -351,7 +351,8 @@ export class GroupRows {
   ): GroupFields {
     const lags = progress.flatMap((at) => at.lag ?? []);
     const seconds = progress.flatMap((at) => at.lagS ?? []);
-    const lag = progress.length > 0 && lags.length === 0 ? null : lags.reduce((sum, one) => sum + one, 0);
+    const hasPartitions = progress.length > 0 || this.#parts.alarmsOf(id)?.some((one) => one.partitions.length > 0);
+    const lag = hasPartitions && lags.length === 0 ? null : lags.reduce((sum, one) => sum + one, 0);
     const worst = progress.reduce<PartitionProgress | null>(
       (most, at) => ((at.lag ?? 0) > (most?.lag ?? 0) ? at : most),
       null,
