@@ -446,7 +446,7 @@ test("PB13: a periodic job is reported in its first absence, and when it misses 
 test("PB28: a partition that appears later makes no other one hot, and one partition needs no more consumers", () => {
   const scene = new Scene();
   scene.run(180, { commitEveryS: 5, step: 5 });
-  expect(scene.problems[0]!.next_step).toBe("Speed up the processing, or add partitions.");
+  expect(scene.problems[0]!.next_step).toBe("Speed up the processing, or add partitions and consumers.");
   for (let end = 10; end < 100; end += 10)
     Object.assign(scene, { other: { committed: 0, end } }).run(1, { commitEveryS: 1, step: 1 });
   expect(scene.problems[0]!.evidence.join()).not.toContain("receives");

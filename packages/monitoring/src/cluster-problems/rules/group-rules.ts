@@ -396,7 +396,7 @@ function fallingBehind(context: Context, topic: string, waits: readonly Wait[], 
     ],
     nextStep: hot
       ? "More consumers cannot share one partition. Spread its keys over more partitions, or speed up the processing."
-      : `Speed up the processing, or add ${canSpread ? "consumers, up to one per partition" : "partitions"}.`,
+      : `Speed up the processing, or add ${canSpread ? "consumers, up to one per partition" : "partitions and consumers"}.`,
     causes: [
       ...(["group-stalled", "group-stopped"] as const).map((kind) => findingKey(kind, subject.resource, topic)),
       ...(owner?.failures ?? []),
