@@ -23,6 +23,7 @@ test("one button generates traffic on an empty cluster, with a fast group and a 
   await expect(page.getByTestId("traffic")).toBeHidden();
   // The members leave, and their groups are deleted.
   await expect.poll(async () => (await cluster.json<{ data: object[] }>("/groups")).data).toEqual([]);
+  await expect(page.getByTestId("group-demo-slow-verdict")).toBeHidden();
   const { records } = await cluster.json<{ records: object[] }>("/topics/demo-orders/records?limit=100");
   expect(records).toHaveLength(100);
 
