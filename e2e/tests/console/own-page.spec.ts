@@ -8,6 +8,7 @@ import { rolldown } from "rolldown";
 import { type RunningCluster, startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
 import { type FileServer, startFileServer } from "../../fixtures/connect/file-server.ts";
 import { unlessInstalled } from "../../fixtures/manual/installed.ts";
+import { codeBlocks } from "../../fixtures/manual/manual-blocks.ts";
 import { produce } from "../../fixtures/cluster/topics.ts";
 import { ROOT } from "../../tools/run-command.ts";
 
@@ -44,22 +45,29 @@ test("the README's page shows the records of its curl line, also from a topic th
   }
 });
 
-test("an EventSource resumes after its server stops and starts again", async ({ page }) => {
+test("an EventSource resumes after its server stops and starts again", async ({ page, browserName }) => {
+  // Firefox stops reconnecting after a refused connection, so it needs the manual's function.
+  const follow =
+    browserName === "firefox"
+      ? codeBlocks("live.md").find(({ code }) => code.startsWith("function follow"))!.code
+      : 'const follow = (url, show) => new EventSource(url + "?offset=earliest").addEventListener("records", show);';
   const args = ["--brokers", "1", "--allow-origin", `records:http://localhost:${site.port}`];
   await using own = await startCluster({ args });
   await produce(own, "resumed", "before");
   generated.set(
     "resumed.html",
     `<body><script>
-      const source = new EventSource("${own.ready.brokers[0]!.http}/topics/resumed/records?offset=earliest");
-      source.addEventListener("records", ({ data }) => {
+      ${follow}
+      follow("${own.ready.brokers[0]!.http}/topics/resumed/records", ({ data }) => {
         for (const { v } of JSON.parse(data).r) document.body.append(v, " ");
       });
     </script>`,
   );
   await page.goto(`http://localhost:${site.port}/resumed.html`);
   await expect(page.locator("body")).toHaveText("before");
-  for (const action of ["stop", "restart"]) expect((await own.control(`/brokers/1/${action}`)).status).toBe(200);
+  expect((await own.control("/brokers/1/stop")).status).toBe(200);
+  await page.waitForEvent("requestfailed", (request) => /REFUSED/.test(request.failure()!.errorText));
+  expect((await own.control("/brokers/1/restart")).status).toBe(200);
   await produce(own, "resumed", "after");
   await expect(page.locator("body")).toHaveText("before after");
 });
