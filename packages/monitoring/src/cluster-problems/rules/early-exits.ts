@@ -83,7 +83,7 @@ export class EarlyExits {
     series.count += this.added;
     series.lastMs = nowMs;
     series.longestMs = Math.max(series.longestMs, heldMs);
-    // KafkaJS also leaves by itself after about as long, when a handler keeps throwing.
+    // KafkaJS exhausts its retries of a failing handler in about the same time, so only an expired session counts.
     if (exited && (this.client !== "kafkajs" || known?.expiryOf(exited.member.id)))
       series.isTimeout ||= follows(heldMs, processingTimeoutOf(exited.member));
   }

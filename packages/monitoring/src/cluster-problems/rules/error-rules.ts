@@ -110,5 +110,6 @@ function finding(all: readonly ClientErrorFields[]): Finding {
 }
 
 function clientText({ client_id: id, principal, host }: ClientErrorFields): string {
-  return `From ${id ? `client ${id}` : "a client"} at ${host}${/^$|:ANONYMOUS$/.test(principal) ? "" : `, as ${principal}`}`;
+  const user = /^$|:ANONYMOUS$/.test(principal) ? "" : `, as ${principal}`;
+  return `From ${id ? `client ${id}` : "a client"} at ${host}${user}`;
 }
