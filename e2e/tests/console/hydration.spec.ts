@@ -64,6 +64,10 @@ test("CS1 CS9 hooks miss nothing before hydration or while hidden, and restart o
   await expect(page.getByTitle(/page|latest/)).toHaveText(["loading 1 2", "loading a,1 b,2"]);
 
   await write("a");
+  // Strict mode runs each effect twice, which reaches the server only if the socket is already open.
+  await page.evaluate("openSocket()");
+  await expect.poll(() => subscriptions).toBe(1);
+  subscriptions = 0;
   await page.evaluate("hydrate()");
   await expect(page.getByTitle("new")).toHaveText("caught-up");
   await write("b", 3);

@@ -63,11 +63,36 @@ function useStore<Options extends UseLatestOptions<unknown>, Snapshot>(
   });
   const report = (error: Problem) => (handler.current ?? logProblem)(error);
   const { subscribe, getSnapshot } = useMemo(
-    () => create({ ...options, onError: report }),
+    () => withLateUnsubscribe(create({ ...options, onError: report })),
     [cluster, page, keyOf([topics, others]), useStartKey(from)],
   );
   // The store changes only after an effect has subscribed, so hydration sees what the server saw.
   return useSyncExternalStore(options.enabled === false ? subscribeToNothing : subscribe, getSnapshot, getSnapshot);
+}
+
+/** The stores that React has just left, each with the function that unsubscribes from it. */
+const leaving = new Map<object, () => void>();
+
+function unsubscribeLeaving(): void {
+  for (const unsubscribe of leaving.values()) unsubscribe();
+  leaving.clear();
+}
+
+/** Strict mode unsubscribes and subscribes again at once, which would make the server start every read twice. */
+function withLateUnsubscribe<Snapshot>(store: Store<Snapshot>): Store<Snapshot> {
+  return {
+    ...store,
+    subscribe(listener) {
+      // Replaced stores leave first, so that they do not count toward the connection's limit of subscriptions.
+      if (!leaving.has(store)) unsubscribeLeaving();
+      const unsubscribe = store.subscribe(listener);
+      return () => {
+        leaving.get(store)?.();
+        leaving.set(store, unsubscribe);
+        queueMicrotask(unsubscribeLeaving);
+      };
+    },
+  };
 }
 
 /** Arguments are compared by value, because components create new objects on every render. */
