@@ -44,7 +44,7 @@ export function useLatest<Value = unknown>(
   topic: string,
   options: UseLatestOptions<Value> | UseLatestOptions = {},
 ): Latest<Value> {
-  const matching = withMatchingInitial("latest", topic, options);
+  const matching = withMatchingInitial("latest", topic, { ...options, copy: options.copy ?? true });
   return useStore(cluster, topic, matching, (current) => latestStore<Value>(cluster, topic, current));
 }
 

@@ -70,12 +70,12 @@ export class KeyTable<Value> {
     return this.size < size;
   }
 
-  /** The same object until a value changes. */
-  values(): ReadonlyMap<string, Value> {
+  /** The same object until a value changes. `isCopy` makes it a plain Map at any size. */
+  values(isCopy = false): ReadonlyMap<string, Value> {
     if (this.#values) return this.#values;
     this.#writable.clear();
     const slots = { ...this.#slots, chunks: [...this.#slots.chunks] };
-    return (this.#values = slots.size > this.#copiedKeysMax ? viewOf(slots) : copyInto(new Map(), slots));
+    return (this.#values = !isCopy && slots.size > this.#copiedKeysMax ? viewOf(slots) : copyInto(new Map(), slots));
   }
 
   #append(record: ConsumerRecord<Value>): void {

@@ -48,7 +48,7 @@ class LatestStore<Value> extends RecordStore<Value, Pick<Latest<Value>, "values"
   }
 
   view() {
-    return { values: this.#table.values() };
+    return { values: this.#table.values(this.#options.copy) };
   }
 
   clear(): void {

@@ -24,6 +24,11 @@ export interface Initial<Value = unknown> extends Coverage {
 export interface LatestStoreOptions<Value = unknown> extends StoreOptions {
   /** The result of `latest()` for the same topic and filter. It is shown at once, and followed from its cursor. */
   readonly initial?: Initial<Value> | undefined;
+  /**
+   * With false, `values` is a view above 10,000 keys, which saves a copy per update. `structuredClone` and
+   * `postMessage` reject a view. Default true for `useLatest`, and false for `latestStore`.
+   */
+  readonly copy?: boolean;
 }
 
 export interface FeedStoreOptions<Value = unknown> extends StoreOptions {
@@ -53,9 +58,6 @@ export interface Feed<Value> extends SubscriptionState {
 }
 
 export interface Latest<Value> extends SubscriptionState {
-  /**
-   * By key. A tombstone removes its key, and records without a key are ignored. Above 10,000 keys it is a view, which
-   * `structuredClone` and `postMessage` accept only as `new Map(values)`.
-   */
+  /** By key. A tombstone removes its key, and records without a key are ignored. */
   readonly values: ReadonlyMap<string, Value>;
 }
