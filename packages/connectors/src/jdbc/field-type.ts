@@ -119,6 +119,7 @@ const PLAIN = new Map<string, Definition>([
   ["int64", ["integer"]],
   ["float32", ["float", float32]],
   ["float64", ["real", float]],
+  ["number", ["number"]],
   ["boolean", ["boolean"]],
   ["string", ["text"]],
   ["bytes", ["bytes", bytesOf]],

@@ -64,7 +64,10 @@ export function headerText(headers: readonly ConnectHeader[], name: string): str
 
 export function typesFromHeader(headers: readonly ConnectHeader[], part: Part): FieldTypes | null {
   const text = headerText(headers, HEADER_NAMES[part]);
-  if (text === null) return null;
+  return text === null ? null : typesFromList(text);
+}
+
+export function typesFromList(text: string): FieldTypes {
   let types = typesOfHeader.get(text);
   if (types === undefined) {
     if (typesOfHeader.size >= CACHED_HEADERS_MAX) typesOfHeader.clear();

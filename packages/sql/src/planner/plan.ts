@@ -89,6 +89,8 @@ export interface PersistentPlan {
   readonly sink: SourceDefinition;
   /** Gets the rows that a window or a join of streams drops as late (XT20). */
   readonly lateTopic?: string;
+  /** Results name their key columns and window in a header (XT30). */
+  readonly hasWindowHeader?: true;
 }
 
 export interface ResultColumn extends Field {

@@ -105,9 +105,12 @@ export async function prepareCreateAs(
   const prefix = plan.sink.kind === "STREAM" ? "CSAS" : "CTAS";
   const id = replaced?.definition.id ?? unusedId(`${prefix}_${name.toUpperCase().replaceAll(/\W/g, "_")}`, context);
   const advice = adviceFor(statement.query, { catalog, retainsRows: true });
+  const isWindowedTable = plan.sink.kind === "TABLE" && plan.sink.window !== null;
+  const hasWindowHeader = replaced === undefined ? isWindowedTable : replaced.definition.plan.hasWindowHeader;
+  const stored = hasWindowHeader ? { ...plan, hasWindowHeader } : plan;
   return {
     ...draftQuery(
-      { id, plan: await withLateTopic(plan, context, at), createsSink: true, advice },
+      { id, plan: await withLateTopic(stored, context, at), createsSink: true, advice },
       replaced,
       statement.name,
       context,

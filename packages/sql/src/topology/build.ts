@@ -14,6 +14,7 @@ import { notBeyond, type TimestampReader, timestampReader } from "./row-time.ts"
 import { layoutKeySerde, layoutValueSerde } from "./source-rows.ts";
 import { addSteps } from "./steps.ts";
 import { onlyProjectsOrRekeys } from "./tombstones.ts";
+import { withWindowHeader } from "./window-header.ts";
 
 function withTimestamps(changes: Changes, read: TimestampReader, onProblem: OnProblem): Changes {
   return addOperator(
@@ -62,7 +63,7 @@ export function buildPersistent(plan: PersistentPlan, options: BuildOptions): To
   const read = timestampReader(sink);
   const serdes = { key: layoutKeySerde(sink, registry), value: layoutValueSerde(sink, registry) };
   const timed = read === null ? changes : withTimestamps(changes, notBeyond(latestTimeMs, read), onProblem);
-  timed.to(sink.topic, { name: "result", ...serdes });
+  (plan.hasWindowHeader ? withWindowHeader(timed, sink) : timed).to(sink.topic, { name: "result", ...serdes });
   return builder.build();
 }
 

@@ -1,10 +1,17 @@
 /** Converts a record to a row change: a row to write or delete, with its values decoded. */
 import type { ConnectValue, Schema, SchemaAndValue, SinkRecord } from "@vitrine/connect/plugin";
 import { exactDigits, isMembers, jsonOf, parseJson } from "@vitrine/connect/plugin";
-import { ownValue } from "@vitrine/core";
+import { WINDOW_HEADER, ownValue } from "@vitrine/core";
 import { exactValuesOf } from "../exact-values.ts";
 import { type ColumnKind, type FieldType, fieldType, labelOf } from "../field-type.ts";
-import { type FieldTypes, rowSchemaOf, typesFromHeader, typesFromSchema } from "../type-headers.ts";
+import {
+  type FieldTypes,
+  headerText,
+  rowSchemaOf,
+  typesFromHeader,
+  typesFromList,
+  typesFromSchema,
+} from "../type-headers.ts";
 import { RecordError, type SinkOptions } from "./sink-options.ts";
 
 export interface Cell {
@@ -14,6 +21,8 @@ export interface Cell {
   readonly value: ConnectValue;
   /** The original value, if a type header decoded it. */
   readonly encoded?: ConnectValue | undefined;
+  /** A created table gets its column, but an existing table need not have one. */
+  readonly isOptional?: true;
 }
 
 export interface RowChange {
@@ -57,11 +66,17 @@ export function rowChange(record: SinkRecord, options: SinkOptions): RowChange |
   const table = tableOf(record, source, options);
   if (table === null) return null;
   const rowSchema = schema && envelope !== null ? rowSchemaOf(schema) : schema;
-  const types = typesOf(record, "value", rowSchema);
-  const cells =
+  const window = record.headers.length === 0 ? null : windowOf(record);
+  // A type header on a windowed row is that of the query's input.
+  const types = window !== null && !rowSchema ? null : typesOf(record, "value", rowSchema);
+  const own =
     type === "write" ? valueCells(record, envelope === null ? value : (envelope["after"] ?? null), types) : NONE;
+  const cells = window !== null && type === "write" ? withWindow(own, window) : own;
   const origin = envelope === null ? (types === null ? "json" : "typed") : "envelope";
-  const keys = type === "truncate" ? NONE : keysOf(record, cells, origin, options);
+  const keys =
+    type === "truncate"
+      ? NONE
+      : ((window && windowKey(record, window, options)) ?? keysOf(record, cells, origin, options));
   const others: Cell[] = [];
   const unavailable: Cell[] = [];
   for (const cell of cells)
@@ -152,11 +167,47 @@ function cellsOf(row: Members, types: FieldTypes | null): readonly Cell[] {
   return cells;
 }
 
+/** The key of a row of a windowed SQL table, and the types of all its columns (IO145). */
+interface Window {
+  readonly key: readonly Cell[];
+  readonly types: FieldTypes;
+}
+
+function windowOf({ headers, original }: SinkRecord): Window | null {
+  const header = headers.findLast(({ key }) => key === WINDOW_HEADER);
+  if (header === undefined) return null;
+  const { topic, types: list, key = null } = objectIn(headerText(headers, WINDOW_HEADER) ?? header.value) ?? {};
+  if (topic !== original.topic || typeof list !== "string" || !isMembers(key)) return null;
+  const types = typesFromList(list);
+  return { key: cellsOf(key, types), types };
+}
+
+function withWindow(cells: readonly Cell[], { key, types }: Window): readonly Cell[] {
+  const added = key.filter(({ name }) => !cells.some((cell) => cell.name.toUpperCase() === name.toUpperCase()));
+  return [
+    ...added.map((cell): Cell => ({ ...cell, isOptional: true })),
+    ...cells.map((cell) => (cell.type === null ? { ...cell, type: types.get(cell.name) ?? null } : cell)),
+  ];
+}
+
+/** null: the settings or a transform choose another key. */
+function windowKey(record: SinkRecord, { key }: Window, options: SinkOptions): readonly Cell[] | null {
+  const { keyMode, keyFields, names } = options;
+  if (keyMode !== "record_key" || isMembers(record.key.value)) return null;
+  const isBound = (field: string) => field === "WINDOWSTART" || field === "WINDOWEND";
+  if (keyFields.length === 0 || keyFields.some(isBound)) return chosen(key, "key", options);
+  // Any other single name is a column for the key's bytes.
+  if (keyFields.length === 1 && !key.some(({ name }) => name.toUpperCase() === keyFields[0]!.toUpperCase()))
+    return null;
+  const all = key.map(({ name }) => name).join();
+  throw new RecordError(`the record's key has a window; remove ${names.keyFields}, or set it to ${all}`);
+}
+
 function decoded(cell: Cell): Cell {
   const { name, type, value } = cell;
   if (!type?.isEncoded) return cell;
   try {
-    return { name, type, value: type.decode(value), encoded: type.isFromHeader && value };
+    return { ...cell, value: type.decode(value), encoded: type.isFromHeader && value };
   } catch (error) {
     const reason = (error as Error).message;
     throw new RecordError(`${excerpt(value)} in the field ${name} is not a valid ${type.kind} value: ${reason}`);

@@ -137,6 +137,6 @@ function missingIn(table: TargetTable, { keys, others, unavailable }: RowChange)
   for (const cell of keys) if (table.column(cell.name) === undefined) missing.push(cell);
   for (const cell of unavailable) if (table.column(cell.name) === undefined) missing.push(cell);
   for (const cell of others)
-    if (table.column(cell.name) === undefined && kindOf(cell, false) !== null) missing.push(cell);
+    if (table.column(cell.name) === undefined && !cell.isOptional && kindOf(cell, false) !== null) missing.push(cell);
   return missing;
 }
