@@ -23,6 +23,8 @@ export interface Conditions {
   readonly directory: string | null;
   /** Adds watermarks, and lets a task run for up to this many records before another gets a turn. */
   readonly raceRecords?: number;
+  /** A wall clock that stands still, and limits event time (SM19). */
+  readonly wallMs?: number;
 }
 
 /** A task's partition of the state and the inputs, which outlives the task. */
@@ -190,7 +192,7 @@ export class SimulatedRun {
 
   #start(slot: Slot): Task {
     const { subtopology, partition } = slot;
-    const { directory, partitionCount } = this.#conditions;
+    const { directory, partitionCount, wallMs } = this.#conditions;
     const id = `${subtopology.id}_${partition}`;
     const mustRestore = slot.database === null || this.#below(4) === 0;
     if (mustRestore && directory !== null) {
@@ -200,7 +202,7 @@ export class SimulatedRun {
     }
     const task = new Task(id, subtopology, {
       applicationId: "app",
-      config: {},
+      config: wallMs === undefined ? {} : { maxTimestampAheadMs: 0 },
       ...(this.#conditions.raceRecords !== undefined && {
         timing: {
           reader: this.#flows.readerPlan(subtopology, () => partitionCount),
@@ -211,7 +213,7 @@ export class SimulatedRun {
       }),
       storage: slot.database ?? new MemoryStorage(),
       cacheBudget: this.#cacheBudget,
-      nowMs: () => 0,
+      nowMs: () => wallMs ?? 0,
       send: (topic, choice, record) =>
         void slot.uncommitted.push([topic, choice?.(partitionCount)?.[0] ?? this.partitionOf(record.key), record]),
       sendChangelog: (topic, record) => void slot.uncommitted.push([topic, partition, record]),

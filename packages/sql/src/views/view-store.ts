@@ -117,11 +117,12 @@ export class ViewStore {
     const state = { ...this.#state, ...update };
     const tombstonesFrom = [...state.tombstonesFrom];
     let { tombstoneCount, expiredBeforeMs } = state;
+    const nowMs = Date.now();
     this.#state = this.#database.transaction(() => {
       for (const { partition, offset, timestampMs, row, isDeleted } of changes) {
         const windowMs = this.#retentionMs === null ? null : Number(row[this.layout.expiresBy!]);
         if (windowMs !== null && !isDeleted)
-          expiredBeforeMs = Math.max(expiredBeforeMs ?? -Infinity, windowMs - this.#retentionMs! + 1);
+          expiredBeforeMs = Math.max(expiredBeforeMs ?? -Infinity, Math.min(windowMs, nowMs) - this.#retentionMs! + 1);
         const tombstone = isDeleted ? ++tombstoneCount : null;
         put.run(this.#keyOf(row), partition, offset, timestampMs, windowMs, tombstone, this.#serde.toBinaryString(row));
       }

@@ -60,7 +60,7 @@ export interface ProcessingConfig {
   readonly maxTaskIdleMs?: number;
   /** After this long without input, a task's stream time follows the wall clock, so windows close. Default: never. */
   readonly idleTimeoutMs?: number;
-  /** A record further ahead of the wall clock closes no windows. Default: one hour, and no limit in the test driver. */
+  /** How far records can advance event time beyond the wall clock. Default: 0, and no limit in the test driver. */
   readonly maxTimestampAheadMs?: number;
   /**
    * With "records", an operator's time advances only with the records that it accepts, as in Java, and it does not wait

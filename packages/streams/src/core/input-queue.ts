@@ -11,7 +11,7 @@ import type { InputRecord } from "./task-host.ts";
 interface Head {
   readonly source: SourceRecord;
   readonly record: StreamRecord<unknown, unknown>;
-  /** The time to which it advances the task; -1 if its timestamp is too far in the future (SM10). */
+  /** Orders it among the inputs. -1 if it is far ahead of the wall clock, so that it delays no record (SM10, SM19). */
   readonly timeMs: number;
 }
 
@@ -93,9 +93,9 @@ export class InputQueue {
         timestampMs = extract({ key, value, timestampMs, headers, topic, partition, offset }, this.partitionTimeMs);
       if (!Number.isSafeInteger(timestampMs))
         throw new TypeError(`the timestamp extractor must return an integer; got ${timestampMs}`);
-      const isFuture = task.clock.isFuture(timestampMs);
-      if (isFuture) task.host.onFutureRecord?.(source, timestampMs);
-      const timeMs = isFuture ? -1 : timestampMs;
+      const isFarAhead = task.clock.isFarAhead(timestampMs);
+      if (isFarAhead) task.host.onFutureRecord?.(source, timestampMs);
+      const timeMs = isFarAhead ? -1 : timestampMs;
       if (timestampMs >= 0) return { source, record: { key, value, timestampMs, headers }, timeMs };
       if (extract === null) throw new RangeError("the record has no timestamp; set a timestampExtractor");
       task.at(source, 0, headers, () => this.source.drop("invalid_timestamp"));

@@ -33,7 +33,7 @@ export class Operator<K = unknown, V = unknown> implements ProcessorContext<K, V
   /** Limits the time of its windows and buffers. */
   readonly clock: EventClock;
   /** Set if time starts here (SM13). */
-  readonly #origin: TimeOrigin | null;
+  readonly origin: TimeOrigin | null;
   readonly #processor: AnyProcessor;
   readonly #stores: readonly string[];
   readonly #stage: "processing" | "production";
@@ -45,7 +45,7 @@ export class Operator<K = unknown, V = unknown> implements ProcessorContext<K, V
     this.name = name;
     this.task = task;
     this.clock = task.times.of(name).clock;
-    this.#origin = task.times.origins.get(name) ?? null;
+    this.origin = task.times.origins.get(name) ?? null;
     this.#processor = processor;
     this.#stores = stores;
     this.#copiesLateRecords = task.host.config.lateRecordTopic !== undefined;
@@ -88,7 +88,7 @@ export class Operator<K = unknown, V = unknown> implements ProcessorContext<K, V
     cursor.timestampMs = record.timestampMs;
     cursor.headers = record.headers;
     this.forwarded++;
-    this.#origin?.note(record.timestampMs);
+    this.origin?.note(record.timestampMs);
     for (let index = 0; index < children.length; index++) {
       if (deferred.mustDefer(this.isInterruptible)) {
         this.#defer(record, children.slice(index));
@@ -167,9 +167,9 @@ export class Operator<K = unknown, V = unknown> implements ProcessorContext<K, V
     };
     times.of(this.name).listeners.push({ operator: this, follow });
     return (timestampMs) => {
-      if (clock.isFuture(timestampMs)) return -1;
-      if (timestampMs <= clock.watermarkMs) return timestampMs;
-      if (timestampMs > heldMs) hold(timestampMs);
+      const timeMs = clock.timeOf(timestampMs);
+      if (timeMs <= clock.watermarkMs) return timeMs;
+      if (timeMs > heldMs) hold(timeMs);
       return clock.watermarkMs;
     };
   }

@@ -61,6 +61,8 @@ export interface StoreHost {
   readonly cacheBudget: CacheBudget;
   /** Absent for a store that is only read. */
   readonly clock?: EventClock;
+  /** The time of the windowed aggregation that writes the store, if one does (SW1). */
+  readonly operatorTimeMs?: () => number | undefined;
   /** Whether it must retain replaced rows (SM7). */
   readonly keepsHistory?: boolean;
   table(part?: string): ByteTable;

@@ -26,10 +26,7 @@ export class TaskState {
   readonly streamTimePunctuations = new Punctuations();
   readonly wallClockPunctuations = new Punctuations();
   readonly idleListeners: ((streamTimeMs: number) => void)[] = [];
-  readonly clock: EventClock = new EventClock(
-    this,
-    () => this.host.nowMs() + (this.host.config.maxTimestampAheadMs ?? Infinity),
-  );
+  readonly clock: EventClock;
   readonly times: TimeGraph;
   /** Run before each record, parents first (ST11). */
   readonly deadlineChecks: ((streamTimeMs: number) => void)[] = [];
@@ -54,6 +51,7 @@ export class TaskState {
     this.isTimeOrdered = subtopology.sourceTopics.some((topic) => host.timing?.order?.topics.has(topic));
     this.id = id;
     this.host = host;
+    this.clock = new EventClock(this, host);
     this.times = new TimeGraph(subtopology, this.clock, {
       isWholeTopology: host.isInTransit !== undefined,
       passesTime: host.config.timeFollows !== "records",

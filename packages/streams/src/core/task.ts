@@ -43,6 +43,8 @@ export class Task {
   readonly #sinks: Sink[] = [];
   /** Null while the task restores. */
   #advance: WatermarkAdvance | null = null;
+  /** What the stores expire their rows by until `start`. */
+  #committed: TaskProgress | null | undefined;
   /** When the task ran out of input, and its stream time then; null while it has input. */
   #idleSince: { readonly nowMs: number; readonly streamTimeMs: number } | null = null;
 
@@ -85,6 +87,7 @@ export class Task {
   /** Before `start`: lets the stores expire what the task's last commit no longer needs (SM11). */
   limitRestore(committed: TaskProgress | null | undefined): void {
     const { clock } = this.#state;
+    this.#committed = committed;
     this.#state.streamTimeMs = committed?.streamTimeMs ?? -1;
     clock.watermarkMs = Math.min(this.#state.streamTimeMs, committed?.metadata.get(WATERMARK_KEY) ?? Infinity);
     clock.historyFromMs = committed?.metadata.get(HISTORY_KEY) ?? clock.watermarkMs;
@@ -148,7 +151,8 @@ export class Task {
       const queue = this.#nextInput(preferred);
       // Reading another input may have blocked the task, and that record may be the earliest.
       if (queue === null || state.blockedCount > 0) break;
-      const { source, record, timeMs } = queue.peek()!;
+      const { source, record } = queue.peek()!;
+      const timeMs = queue.source.origin!.admit(record.timestampMs);
       if (timeMs > queue.partitionTimeMs) queue.partitionTimeMs = timeMs;
       if (timeMs > state.streamTimeMs && !queue.isReadAhead) state.streamTimeMs = timeMs;
       latestMs = timeMs;
@@ -274,7 +278,10 @@ export class Task {
   #advanceIdleTime(nowMs: number): boolean {
     const state = this.#state;
     const { idleTimeoutMs } = state.host.config;
-    if (idleTimeoutMs === undefined || state.streamTimeMs < 0) return false;
+    if (idleTimeoutMs === undefined) return false;
+    const hasTime = state.streamTimeMs >= 0;
+    const isAhead = ({ source, isReadAhead }: InputQueue) => !isReadAhead && source.origin!.aheadFromMs < Infinity;
+    if (!hasTime && !this.inputs.some(isAhead)) return false;
     const hasInput = this.inputs.some(
       ({ size, topic, partition }) => size > 0 || state.host.lag(topic, partition) !== 0,
     );
@@ -282,7 +289,7 @@ export class Task {
       this.#idleSince = null;
       return false;
     }
-    this.#idleSince ??= { nowMs, streamTimeMs: state.streamTimeMs };
+    this.#idleSince ??= { nowMs, streamTimeMs: hasTime ? state.streamTimeMs : Math.floor(nowMs) };
     // After a pause or a freeze, a lag of zero is old news, and the records of that period have yet to arrive.
     const checkedMs = this.inputs.map(({ topic, partition }) => state.host.lagCheckedMs?.(topic, partition) ?? nowMs);
     const idleMs = Math.floor(Math.min(nowMs, ...checkedMs) - this.#idleSince.nowMs);
@@ -314,12 +321,13 @@ export class Task {
   }
 
   #createStore({ definition, changelogTopic: topic }: StorePlan): TaskStore {
-    const { host, cursor, times } = this.#state;
+    const { host, cursor, times, clock, metadata } = this.#state;
     const isLogged = definition.changelogConfigs !== null;
     return definition.create({
       topic,
       cursor,
       clock: times.clockOfStore(definition.name),
+      operatorTimeMs: () => (clock.isRestoring ? this.#committed?.metadata : metadata)?.get(definition.name),
       keepsHistory: this.watermark?.plan.historyStores.has(definition.name) === true,
       cacheBudget: host.cacheBudget,
       table: (part) => host.storage.table(definition.name, part),

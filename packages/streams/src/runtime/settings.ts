@@ -90,7 +90,7 @@ const DEFAULTS = {
   repartitionPurgeIntervalMs: 30_000,
   statusIntervalMs: 2_000,
   statestoreCacheMaxBytes: 10 << 20,
-  maxTimestampAheadMs: 3_600_000,
+  maxTimestampAheadMs: 0,
 } satisfies Partial<StreamsConfig>;
 
 /** Settings of other Kafka libraries that are named or nested differently here. */

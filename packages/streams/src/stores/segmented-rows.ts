@@ -43,6 +43,7 @@ export class SegmentedRows implements Rows {
   readonly #clock: ByteTable;
   readonly #values: ValueCodec<unknown>;
   readonly #eventClock: StoreHost["clock"];
+  readonly #operatorTimeMs: StoreHost["operatorTimeMs"];
   #mayHaveExpiredRows = true;
 
   constructor(host: StoreHost, values: ValueCodec<unknown>, layout: SegmentLayout) {
@@ -59,6 +60,7 @@ export class SegmentedRows implements Rows {
     // Files from before version 0.2.0 lack the third number.
     this.newestMs = clock === null || clock.length < 24 ? this.observedMs : int64At(clock, 16);
     this.#eventClock = host.clock;
+    this.#operatorTimeMs = host.operatorTimeMs;
     this.segmentMs = clock === null ? segmentMs : int64At(clock, 8);
   }
 
@@ -152,6 +154,8 @@ export class SegmentedRows implements Rows {
   }
 
   #observe(rowTimeMs: number, expiryTimeMs: number): void {
+    // A row that was ahead of the wall clock has closed no windows, so it must not expire them later (SM19).
+    if (expiryTimeMs > this.observedMs) expiryTimeMs = Math.min(expiryTimeMs, this.#operatorTimeMs?.() ?? Infinity);
     if (rowTimeMs <= this.newestMs && expiryTimeMs <= this.observedMs) return;
     const previousLiveMs = this.liveFromMs;
     this.newestMs = Math.max(this.newestMs, rowTimeMs);

@@ -13,6 +13,8 @@ export class TimeOrigin {
   /** The timestamps of its last two records. */
   lastMs = -1;
   previousMs = -1;
+  /** The earliest timestamp since its last record that was not ahead of the wall clock; Infinity if there is none. */
+  aheadFromMs = Infinity;
   readonly node: NodePlan;
   readonly #clock: EventClock;
 
@@ -21,11 +23,26 @@ export class TimeOrigin {
     this.#clock = clock;
   }
 
+  /** The time to which its next record advances it, or -1 for none (SM10, SM19). It can be repeated for a record. */
+  admit(timestampMs: number): number {
+    const clock = this.#clock;
+    if (!clock.isAhead(timestampMs)) {
+      this.aheadFromMs = Infinity;
+      return timestampMs;
+    }
+    if (clock.isFuture(timestampMs)) return -1;
+    this.aheadFromMs = Math.min(this.aheadFromMs, timestampMs);
+    const timeMs = clock.isFarAhead(this.aheadFromMs) ? -1 : Math.min(timestampMs, clock.nowMs());
+    clock.substituteMs = Math.max(timeMs, this.maxMs);
+    return timeMs;
+  }
+
   note(timestampMs: number): void {
-    if (this.#clock.isFuture(timestampMs)) return;
+    const timeMs = this.admit(timestampMs);
+    if (timeMs < 0) return;
     this.previousMs = this.lastMs;
-    this.lastMs = timestampMs;
-    if (timestampMs > this.maxMs) this.maxMs = timestampMs;
+    this.lastMs = timeMs;
+    if (timeMs > this.maxMs) this.maxMs = timeMs;
   }
 }
 
