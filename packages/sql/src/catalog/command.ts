@@ -20,8 +20,10 @@ export interface QueryDefinition {
   readonly createsSink: boolean;
   /** The topics whose earlier records the query has skipped (XC11). */
   readonly latestTopics: readonly string[];
-  /** The session's overrides. */
+  /** The session's overrides, and the defaults that were chosen for this query (XC22). */
   readonly properties: PropertyList;
+  /** The names of those defaults. Earlier releases apply them as overrides. */
+  readonly defaulted?: readonly string[];
   /** The statement's warnings (XP34), if it had any. Earlier releases neither write nor read it. */
   readonly advice?: readonly Notice[];
 }
@@ -90,7 +92,7 @@ const isQuery = shape({
   // It names a directory, and the prefix of the topics that are deleted with the query.
   applicationId: (id) => typeof id === "string" && /^_vitrine-sql-[\w.-]+$/.test(id),
   plan: shape({
-    version: (version) => version === 1 || version === PLAN_VERSION,
+    version: (version) => version === 1 || version === 2 || version === PLAN_VERSION,
     root: shape({ kind: isString }),
     sink: isSource,
   }),
@@ -98,6 +100,7 @@ const isQuery = shape({
   createsSink: isBoolean,
   latestTopics: isStrings,
   properties: listOf(isStrings),
+  defaulted: (names) => names === undefined || isStrings(names),
   advice: (advice) => advice === undefined || listOf(shape({ reason: isString, message: isString }))(advice),
 });
 const isControl = shape({ queries: isStrings, isAll: isBoolean });

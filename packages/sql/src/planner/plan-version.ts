@@ -16,6 +16,17 @@ export function versionOf(root: Step): PersistentPlan["version"] {
   return stepsOf(root).some(needsVersion2) ? 2 : 1;
 }
 
+function isLookupInPlace(step: Step): boolean {
+  if (step.kind !== "join" || step.left.produces === step.right.produces) return false;
+  return !stepsOf(step).some((input) => input.kind === "rekey" && input.partitions !== null);
+}
+
+/** XT21. A plan that replaces another continues with its stores, so it joins as that one did. */
+export function withJoinRule(plan: PersistentPlan, replaced: PersistentPlan | undefined): PersistentPlan {
+  const isNeeded = replaced === undefined ? stepsOf(plan.root).some(isLookupInPlace) : replaced.readsTablesFirst;
+  return isNeeded === true ? { ...plan, version: 3, readsTablesFirst: true } : plan;
+}
+
 /** The plan's steps, as the latest version expresses them. */
 export function currentRootOf({ version, root }: PersistentPlan): Step {
   return version === 1 ? withCollectLimits(root, VERSION_1_LIMITS) : root;

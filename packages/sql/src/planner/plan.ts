@@ -8,7 +8,7 @@ import type { JoinType, JoinWindow, SourceKind, WindowClause } from "../language
 import type { Field, SqlType } from "../language/types.ts";
 
 /** The latest version. */
-export const PLAN_VERSION = 2;
+export const PLAN_VERSION = 3;
 
 export type PseudoColumn = "ROWTIME" | "ROWPARTITION" | "ROWOFFSET" | "WINDOWSTART" | "WINDOWEND";
 
@@ -84,13 +84,15 @@ export type StepOf<Kind extends Step["kind"]> = Extract<Step, { kind: Kind }>;
 
 /** A persistent query. The key of `root` has the sink's key columns, and its row the sink's value columns. */
 export interface PersistentPlan {
-  readonly version: 1 | typeof PLAN_VERSION;
+  readonly version: 1 | 2 | typeof PLAN_VERSION;
   readonly root: Step;
   readonly sink: SourceDefinition;
   /** Gets the rows that a window or a join of streams drops as late (XT20). */
   readonly lateTopic?: string;
   /** Results name their key columns and window in a header (XT30). */
   readonly hasWindowHeader?: true;
+  /** Joins that repartition nothing also match table rows that were written after the stream's records (XT21). */
+  readonly readsTablesFirst?: true;
 }
 
 export interface ResultColumn extends Field {

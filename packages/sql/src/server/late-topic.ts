@@ -1,7 +1,7 @@
 /** Validates the topic for a new query's late rows (XT20). */
 import { checkTopicName } from "@vitrine/core";
 import { type Position, SqlError } from "../language/errors.ts";
-import { type PersistentPlan, PLAN_VERSION } from "../planner/plan.ts";
+import type { PersistentPlan } from "../planner/plan.ts";
 import { topicsOfPlan } from "../planner/sources.ts";
 import { canHaveLateRows } from "../topology/late-rows.ts";
 import { requireAccess } from "./authorization.ts";
@@ -23,5 +23,5 @@ export async function withLateTopic(
   checkWritable(lateTopic, at);
   requireAccess(context.session.caller, [["WRITE", "TOPIC", lateTopic]], at);
   if ((await shapeOfTopic(context, lateTopic)) === null) requireTopicCreation(context, lateTopic, at);
-  return { ...plan, version: PLAN_VERSION, lateTopic };
+  return { ...plan, version: plan.version === 1 ? 2 : plan.version, lateTopic };
 }

@@ -47,7 +47,7 @@ function withoutSchemaIds(changes: Changes): Changes {
 
 /** Run it with the settings of `exceptionHandlers(onProblem)`. `QueryNotices` provides an `onProblem`. */
 export function buildPersistent(plan: PersistentPlan, options: BuildOptions): Topology {
-  const [root, { sink }] = [currentRootOf(plan), plan];
+  const [root, { sink, readsTablesFirst = false }] = [currentRootOf(plan), plan];
   const { registry, onProblem, latestTimeMs, changelogBytesMax = () => RECORD_BYTES_DEFAULT } = options;
   const builder = new StreamsBuilder();
   const names = sink.columns.filter(({ role }) => role === "value").map(({ name }) => name);
@@ -55,7 +55,7 @@ export function buildPersistent(plan: PersistentPlan, options: BuildOptions): To
     sink.timestamp === null || stepsOf(root).some(({ kind }) => kind === "join" || kind === "aggregate");
   const context = { builder, registry, onProblem, isSingleTask: false, ...(writesInputTime && { latestTimeMs }) };
   const results = addSteps(
-    { ...context, changelogBytesMax, forwardsTombstones: onlyProjectsOrRekeys(root) },
+    { ...context, changelogBytesMax, readsTablesFirst, forwardsTombstones: onlyProjectsOrRekeys(root) },
     root,
     names,
   );
@@ -75,7 +75,7 @@ export function buildTransient(
 ): Topology {
   const builder = new StreamsBuilder();
   const names = columns.map(({ name }) => name);
-  const context = { builder, registry, onProblem, isSingleTask: true };
+  const context = { builder, registry, onProblem, isSingleTask: true, readsTablesFirst: true };
   addSteps(context, root, names).foreach(onResult, { name: "result" });
   return builder.build();
 }

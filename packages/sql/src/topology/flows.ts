@@ -25,6 +25,8 @@ export interface BuildContext extends BuildOptions {
   readonly builder: StreamsBuilder;
   /** One task reads all partitions, so nothing is repartitioned (XT12). */
   readonly isSingleTask: boolean;
+  /** XT21. */
+  readonly readsTablesFirst: boolean;
   /** The rows of streams may be null (XT17). */
   readonly forwardsTombstones?: boolean;
 }

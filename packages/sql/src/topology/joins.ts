@@ -1,6 +1,6 @@
 /** The operators of JOIN (XT8, XT9). ROWTIME is left NULL in their rows. */
 import { JoinWindows } from "@vitrine/streams";
-import { addOperator, joinOuter } from "@vitrine/streams/embedding";
+import { addOperator, joinOuter, readingTableFirst } from "@vitrine/streams/embedding";
 import { compileExpression } from "../expressions/compile.ts";
 import type { Step, StepOf } from "../planner/plan.ts";
 import type { Row } from "../values/value.ts";
@@ -60,11 +60,13 @@ export function joinStreams(step: Join, left: RowStream, right: RowStream): RowS
   return joinOuter(type === "FULL" ? "outerJoin" : "leftJoin", first, second, joiner, windows, options, timing);
 }
 
-export function joinStreamWithTable(step: Join, left: RowStream, right: RowTable): RowStream {
+export function joinStreamWithTable(context: BuildContext, step: Join, left: RowStream, right: RowTable): RowStream {
   const options = { name: step.id };
-  return step.type === "INNER"
-    ? left.join(matchableRows(step, right), joinerOf(step), options)
-    : left.leftJoin(matchableRows(step, right), joinerOf(step), options);
+  const joined =
+    step.type === "INNER"
+      ? left.join(matchableRows(step, right), joinerOf(step), options)
+      : left.leftJoin(matchableRows(step, right), joinerOf(step), options);
+  return context.readsTablesFirst ? readingTableFirst(joined) : joined;
 }
 
 export function joinTables(step: Join, left: RowTable, right: RowTable): RowTable {

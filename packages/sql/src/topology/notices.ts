@@ -65,7 +65,7 @@ const DROP_MESSAGES = new Map<DropReason, (count: number, at: string) => string>
     "no_join_match",
     (count, at) =>
       `The join found no matching table row for ${counted(count, "record")}${at}. The row must have the same key ` +
-      "and, to match a stream's record, a timestamp that is not later. Use LEFT JOIN to keep such records.",
+      "and, to match a stream's record, be written before the query reads that. Use LEFT JOIN to keep such records.",
   ],
 ]);
 
@@ -113,7 +113,7 @@ function stepNotice(step: Step, counters: Counters): Notice | null {
   const message =
     `No window has closed after ${counted(count, "record")}. EMIT FINAL emits a window when a record arrives whose ` +
     `timestamp is past the window's end plus the grace period (${windowGraceMs(step.window!, true)} ms). ` +
-    "Use EMIT CHANGES to see open windows.";
+    "A timestamp in the future does not count. Use EMIT CHANGES to see open windows.";
   return { reason: "window_open", message, count };
 }
 

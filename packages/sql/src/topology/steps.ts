@@ -93,7 +93,7 @@ function streamOf(context: BuildContext, step: Step, demand: Demand): RowStream 
     const left = streamOf(context, step.left, onLeft);
     const rows =
       step.right.produces === "TABLE"
-        ? joinStreamWithTable(step, left, tableOf(context, step.right, onRight))
+        ? joinStreamWithTable(context, step, left, tableOf(context, step.right, onRight))
         : joinStreams(step, left, streamOf(context, step.right, onRight));
     const timeSlot = step.rowTypes.length - 1;
     return demand.slots.includes(timeSlot) ? (withRowTime(rows as Changes, step.id, timeSlot) as RowStream) : rows;

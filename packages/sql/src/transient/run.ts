@@ -130,7 +130,7 @@ class TransientQuery {
       statePath: newStatePath(stateDir),
       lag: this.#feed.lag,
       lagCheckedMs: (topic, partition) => reader.input(topic, partition).logCheckedMs ?? 0,
-      upstream: upstream && { ...upstream, engine },
+      upstream: { plans: [], writtenTopics: [], ...upstream, engine },
     });
   }
 

@@ -33,6 +33,8 @@ export interface ProcessorPlan extends NodeBase {
   readonly holdsRecords?: boolean | undefined;
   /** Its result depends on the order of its records (SM17). */
   readonly dependsOnOrder?: boolean | undefined;
+  /** A lookup that follows SM7 even if its task reads no derived topic. */
+  readonly readsTableFirst?: boolean | undefined;
   /** The nodes of one operator that have this name share their time (SM13). */
   readonly timeGroup?: string | undefined;
 }

@@ -29,6 +29,14 @@ export function asTableChanges<K, V>(input: KStream<K, V>): KStream<K, V> {
   return input;
 }
 
+/** Makes the result of a stream-table join independent of whether an input is repartitioned (SM7). */
+export function readingTableFirst<K, V>(joined: KStream<K, V>): KStream<K, V> {
+  const { context, node } = STREAMS.get(joined);
+  const join = context.graph.nodes.get(node)!;
+  if (join.kind === "processor") context.graph.nodes.set(node, { ...join, readsTableFirst: true });
+  return joined;
+}
+
 /** A left or outer join with its own timing for records without a partner (SJ19). */
 export function joinOuter<K, V, VR>(
   method: "leftJoin" | "outerJoin",

@@ -28,8 +28,8 @@ export interface SingleTaskOptions {
   readonly lag: (topic: string, partition: number) => number;
   /** When the request was sent that last confirmed an input's lag, in milliseconds since 1970. */
   readonly lagCheckedMs?: (topic: string, partition: number) => number;
-  /** With it, the task follows the applications that write its inputs. `process` may then have work at any time. */
-  readonly upstream?: (Upstream & { readonly engine: Engine }) | undefined;
+  /** The task follows the applications that write its inputs, so `process` may have work at any time. */
+  readonly upstream: Upstream & { readonly engine: Engine };
 }
 
 interface InternalTopic {
@@ -86,7 +86,7 @@ export class SingleTask {
     for (const queue of this.#internalQueues) queue.hasPriority = true;
     if (reader === null) return;
     const tasks = { running: () => [this.#task], standby: () => [], stopped: this.#closing.signal };
-    void new WatermarkPoller({ ...host, ...tasks, engine: upstream!.engine, flows, warn: () => undefined }).run();
+    void new WatermarkPoller({ ...host, ...tasks, engine: upstream.engine, flows, warn: () => undefined }).run();
   }
 
   /** Whether windows or records wait for upstream applications. */

@@ -151,11 +151,13 @@ export class FlowGraph {
         if (this.isDerived(topic)) derivedInputs.set(topic, { keepsTime, isCircular: this.feeds(reader, [topic]) });
     }
     const replacesTime = reader.nodes.some((node) => setsTimeOf(reader, node, timed));
-    const lookups = isOrdered || derivedInputs.size === 0 ? NO_LOOKUPS : lookupsOf(reader);
+    const readsTablesFirst =
+      derivedInputs.size > 0 || nodes.some((node) => node.kind === "processor" && node.readsTableFirst === true);
+    const lookups = isOrdered || !readsTablesFirst ? NO_LOOKUPS : lookupsOf(reader);
     const hasMarks = derivedInputs.keys().some((topic) => !lookups.lookupTopics.has(topic));
     const isAlone = sourceTopics.every((topic) => partitionCount(topic) === 1);
     const sharedSinks = hasMarks || isAlone ? [] : this.#sharedSinksOf(reader, isShared);
-    if (derivedInputs.size === 0 && sharedSinks.length === 0) return null;
+    if (!readsTablesFirst && sharedSinks.length === 0) return null;
     return { derivedInputs, isOrdered, sharedSinks, replacesTime, ...lookups };
   }
 
