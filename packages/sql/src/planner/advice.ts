@@ -6,6 +6,7 @@ import { formatExpression } from "../language/format.ts";
 import type { Query } from "../language/statement.ts";
 import type { Notice } from "../queries/query-result.ts";
 import { abbreviate } from "../values/invalid-value.ts";
+import { deduplicates, DEDUPLICATION_ADVICE } from "./deduplication.ts";
 import { Scope, WINDOW_BOUNDS } from "./scope.ts";
 import { relationsOf } from "./sources.ts";
 import { differencesFromStandard } from "./standard-differences.ts";
@@ -27,6 +28,7 @@ export function adviceFor(query: Query, streaming: { catalog: Catalog; retainsRo
     ...noticeOf("swapped_arguments", nodes.flatMap(swappedPattern)),
     ...noticeOf("epoch_unit", nodes.flatMap(secondsLiteral)),
     ...noticeOf("never_expires", streaming?.retainsRows ? conditionsOf(query).flatMap(clockCondition) : []),
+    ...noticeOf("repeated_keys", streaming !== null && deduplicates(query) ? [DEDUPLICATION_ADVICE] : []),
     ...noticeOf("nonstandard", differences ?? []),
   ];
 }

@@ -27,6 +27,8 @@ export interface Notice {
     | "swapped_arguments"
     | "epoch_unit"
     | "never_expires"
+    | "repeated_keys"
+    | "at_least_once"
     | "nonstandard"
     | "error";
   /** What happened, an example, and what to do. */

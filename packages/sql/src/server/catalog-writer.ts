@@ -12,6 +12,7 @@ import { auditedChanges } from "./audit.ts";
 import { subjectsOf } from "./authorization.ts";
 import type { Cleanup } from "./cleanup.ts";
 import { type CommandLog, encodeCommand } from "./command-log.ts";
+import { withDefaultGuarantee } from "./default-guarantee.ts";
 import { CATALOG_TIMEOUT_MS, WAITING_CHANGES_MAX } from "./limits.ts";
 import type { ApplicationHost } from "./query-application.ts";
 import type { StatementResult } from "./results.ts";
@@ -72,8 +73,9 @@ export class CatalogWriter {
       this.#checkWritable(current);
       // The catalog may advance while the statement is validated, and the command must name what it has seen.
       const context = { ...current, state: current.state.copy() };
-      const draft = await prepare(context);
-      if ("unchanged" in draft) return { kind: "unchanged", message: draft.unchanged, warnings: [] };
+      const prepared = await prepare(context);
+      if ("unchanged" in prepared) return { kind: "unchanged", message: prepared.unchanged, warnings: [] };
+      const draft = await withDefaultGuarantee(prepared, context);
       const command = { ...commandOf(draft.change, sql, context), ...(draft.creator && { creator: draft.creator }) };
       // The topic is never shortened, and any user may send TERMINATE ALL.
       const isEmpty = "isAll" in draft.change && draft.change.queries.length === 0;

@@ -8,6 +8,7 @@ import type { Name, StatementOf } from "../language/statement.ts";
 import { adviceFor } from "../planner/advice.ts";
 import { alterSource, columnsToInfer, defineSource } from "../planner/define-source.ts";
 import { planCreateAs, planInsertSelect, schemasToCheck } from "../planner/plan-persistent.ts";
+import { withJoinRule } from "../planner/plan-version.ts";
 import type { PersistentPlan } from "../planner/plan.ts";
 import { sourcesOf } from "../planner/sources.ts";
 import { checkReplacement, checkUpgrade } from "../planner/upgrade.ts";
@@ -17,6 +18,7 @@ import { SOURCES_MAX } from "./limits.ts";
 import { planningCatalog } from "./planning-catalog.ts";
 import { planSettingsOf } from "./properties.ts";
 import { createApplication } from "./query-application.ts";
+import { cacheDefaultsFor, timeDefaultsFor, withDefaults } from "./query-defaults.ts";
 import { checkHasRegistry, readSchemas } from "./schemas.ts";
 import { type Draft, findSource, type Prepared, requireSource, type StatementContext } from "./statement-context.ts";
 import { checkWritable, planTopic } from "./topics.ts";
@@ -112,7 +114,7 @@ export async function prepareCreateAs(
     ...draftQuery(
       { id, plan: await withLateTopic(stored, context, at), createsSink: true, advice },
       replaced,
-      statement.name,
+      statement,
       context,
     ),
     newTopic,
@@ -135,7 +137,7 @@ export async function prepareInsertSelect(statement: StatementOf<"insertSelect">
       advice: adviceFor(statement.query, { catalog, retainsRows: true }),
     },
     undefined,
-    name,
+    statement,
     context,
   );
 }
@@ -150,10 +152,11 @@ function unusedId(prefix: string, { state }: StatementContext): string {
 function draftQuery(
   { id, plan, createsSink, advice = [] }: Pick<QueryDefinition, "id" | "plan" | "createsSink" | "advice">,
   replaced: StoredQuery | undefined,
-  { at }: Name,
+  statement: StatementOf<"createAs" | "insertSelect">,
   context: StatementContext,
 ): Draft {
   const { host, state, session, properties } = context;
+  const { at } = statement.name;
   const limit = properties.number("ksql.query.persistent.active.limit")!;
   if (replaced === undefined && state.queries.size >= limit)
     throw new SqlError(
@@ -166,16 +169,18 @@ function draftQuery(
   const streams = sources.filter(({ kind }) => kind === "STREAM");
   // The suffix keeps a reused id from finding the offsets and state of an earlier query.
   const suffix = randomBytes(4).toString("hex");
-  const query: QueryDefinition = {
+  const definition: QueryDefinition = {
     id,
     applicationId: `_vitrine-sql-${host.serviceId}-${id.slice(0, ID_CHARS_IN_TOPICS_MAX)}-${suffix}`,
-    plan,
+    plan: withJoinRule(plan, replaced?.definition.plan),
     sources: sources.map(({ name }) => name),
     createsSink,
     latestTopics: startsAtEnd ? [...new Set(streams.map(({ topic }) => topic))] : [],
     properties: [...session.properties],
     ...(advice.length > 0 && { advice }),
   };
+  const defaults = [...timeDefaultsFor(replaced?.definition), ...cacheDefaultsFor(statement.query)];
+  const query = withDefaults(definition, defaults, properties);
   createApplication(host, query, properties, () => undefined);
   return { change: { kind: "query", query }, warnings: advice.map(({ message }) => message) };
 }

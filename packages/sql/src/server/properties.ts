@@ -1,6 +1,7 @@
 /** The properties of queries and of the server, by ksqlDB's names. */
 import { closest } from "@vitrine/core";
 import type { StreamsConfig } from "@vitrine/streams";
+import type { PropertyList } from "../catalog/command.ts";
 import type { FormatName } from "../catalog/definitions.ts";
 import { type Position, SqlError } from "../language/errors.ts";
 import type { PlanSettings } from "../planner/layout.ts";
@@ -33,7 +34,7 @@ const QUERY_PROPERTIES = {
   "auto.offset.reset": [oneOf("earliest", "latest"), "latest"],
   "statestore.cache.max.bytes": [integer(0, CACHE_BYTES_MAX), "10000000"],
   "commit.interval.ms": [integer(0), ""],
-  "processing.guarantee": [oneOf("at_least_once", "exactly_once_v2", "exactly_once"), "at_least_once"],
+  "processing.guarantee": [oneOf("at_least_once", "exactly_once_v2", "exactly_once"), ""],
   "max.task.idle.ms": [integer(-1), "0"],
   "num.standby.replicas": [integer(0, 100), "0"],
   "replication.factor": [matching(/^(?:-1|[1-9]\d{0,3})$/, "a positive integer, or -1 for the broker's default"), "-1"],
@@ -41,7 +42,7 @@ const QUERY_PROPERTIES = {
   "session.timeout.ms": [integer(100), "15000"],
   "transaction.timeout.ms": [integer(100), "10000"],
   "idle.timeout.ms": [integer(1), ""],
-  "max.timestamp.ahead.ms": [integer(0, Number.MAX_SAFE_INTEGER), "3600000"],
+  "max.timestamp.ahead.ms": [integer(0, Number.MAX_SAFE_INTEGER), "0"],
   "late.record.topic": [matching(/^[\w.-]{0,249}$/, "a topic name"), ""],
   "ksql.persistence.default.format.key": [FORMAT, "KAFKA"],
   "ksql.persistence.default.format.value": [FORMAT, ""],
@@ -136,6 +137,19 @@ export class Properties {
     return new Properties(values);
   }
 
+  /** Replaces the defaults of the properties that are not set. */
+  withDefaults(defaults: PropertyList): Properties {
+    return this.with(
+      "default",
+      defaults.filter(([name]) => !this.isSet(name)),
+    );
+  }
+
+  /** Whether a session, ALTER SYSTEM or the server's file has set it. */
+  isSet(name: string): boolean {
+    return (this.#values.get(name)?.origin ?? "default") !== "default";
+  }
+
   /** Like `checkProperty`, for a session. */
   checkOverride(written: string, value: string | null, at?: Position): string | null {
     const warning = checkProperty(written, value, at);
@@ -176,11 +190,15 @@ export class Properties {
 }
 
 /** Cached results are written at a commit. With this default, those of two chained queries take about a second. */
-const COMMIT_INTERVAL_MS = 500;
+export const COMMIT_INTERVAL_MS = 500;
 const EXACTLY_ONCE_COMMIT_INTERVAL_MS = 100;
 
+export function usesTransactions(properties: Properties): boolean {
+  return properties.text("processing.guarantee").startsWith("exactly_once");
+}
+
 export function streamsSettingsOf(properties: Properties) {
-  const isExactlyOnce = properties.text("processing.guarantee") !== "at_least_once";
+  const isExactlyOnce = usesTransactions(properties);
   const idleTimeoutMs = properties.number("idle.timeout.ms");
   return {
     processingGuarantee: isExactlyOnce ? "exactly_once_v2" : "at_least_once",

@@ -16,6 +16,7 @@ import type { OpenRead, OpenReads, ReadRequest } from "./open-reads.ts";
 import { planSelect } from "./plan-select.ts";
 import { requireQuery } from "./prepare-control.ts";
 import { prepare } from "./prepare.ts";
+import { overridesOf } from "./query-defaults.ts";
 import type { QueryDescription, QuerySummary } from "./results.ts";
 import type { StatementContext } from "./statement-context.ts";
 import type { Supervisor } from "./supervisor.ts";
@@ -110,7 +111,7 @@ export function noticesOfWriters(sources: readonly string[], context: QueryConte
 }
 
 export function describePersistent(query: StoredQuery, context: QueryContext): QueryDescription {
-  const { plan, properties } = query.definition;
+  const { plan } = query.definition;
   const errors = context.supervisor.runnerOf(query)?.errors ?? [];
   const isOpen = maySeeRecords(query, context);
   return {
@@ -119,7 +120,7 @@ export function describePersistent(query: StoredQuery, context: QueryContext): Q
     windowType: plan.sink.window?.type ?? null,
     executionPlan: explainPlan(plan),
     topology: buildPersistent(plan, { registry: context.host.registry, onProblem: () => undefined }).describe(),
-    overriddenProperties: new Map(properties),
+    overriddenProperties: new Map(overridesOf(query.definition)),
     errors: errors.map((error) => (isOpen || error.type === "USER" ? error : { ...error, message: HIDDEN })),
   };
 }

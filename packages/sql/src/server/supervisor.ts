@@ -1,6 +1,7 @@
 /** Makes the queries that run on this server match the catalog (XC12). */
 import type { CatalogState, StoredQuery } from "../catalog/catalog-state.ts";
 import { type Properties, streamsSettingsOf } from "./properties.ts";
+import { propertiesOf } from "./query-defaults.ts";
 import { QueryRunner, type RunnerHost } from "./query-runner.ts";
 import { upstreamQueriesOf } from "./upstream-queries.ts";
 
@@ -41,7 +42,7 @@ export class Supervisor {
     for (const applicationId of this.#running.keys()) if (!wanted.has(applicationId)) this.#stop(applicationId);
     for (const [applicationId, query] of wanted) {
       const { definition } = query;
-      const properties = defaults.with("session", definition.properties);
+      const properties = propertiesOf(definition, defaults);
       const upstream = upstreamQueriesOf(definition.plan.root, state);
       const settings = JSON.stringify([
         upstream.queries.map((other) => other.applicationId),

@@ -18,6 +18,7 @@ import { accessTo } from "./authorization.ts";
 import { normalName } from "./inserts.ts";
 import type { OpenReads } from "./open-reads.ts";
 import { planSelect } from "./plan-select.ts";
+import { cacheDefaultsFor } from "./query-defaults.ts";
 import { noticesOfWriters, type QueryContext } from "./query-descriptions.ts";
 import type { ReadLease, TableSubscription } from "./service.ts";
 import { findSource, unknownName, visibleSources } from "./statement-context.ts";
@@ -73,7 +74,7 @@ export class TransientQueries {
         ...asCaller,
         id,
         from,
-        cacheMaxBytes: properties.number("statestore.cache.max.bytes")!,
+        cacheMaxBytes: properties.withDefaults(cacheDefaultsFor(query)).number("statestore.cache.max.bytes")!,
         idleTimeoutMs: properties.number("idle.timeout.ms"),
         maxTimestampAheadMs: properties.number("max.timestamp.ahead.ms")!,
         upstream: plansOf(upstreamQueriesOf(request.plan.root, state), this.#host.registry),

@@ -21,8 +21,13 @@ const usesEventTime = (step: Step) =>
     : step.kind === "aggregate" && (step.window !== null || dependsOnOrder(step));
 
 export function upstreamQueriesOf(root: Step, state: CatalogState): UpstreamQueries {
+  return queriesBefore(root, state, usesEventTime);
+}
+
+/** The queries that write the sources of `root`, directly or not; none unless one of its steps `needsThem`. */
+export function queriesBefore(root: Step, state: CatalogState, needsThem: (step: Step) => boolean): UpstreamQueries {
   try {
-    if (!stepsOf(root).some(usesEventTime)) return NO_UPSTREAM;
+    if (!stepsOf(root).some(needsThem)) return NO_UPSTREAM;
     const topics = new Set(sourcesOf(root).map(({ topic }) => topic));
     const queries: QueryDefinition[] = [];
     for (const topic of topics)

@@ -1,0 +1,85 @@
+/** Makes a new query with state exactly-once, or explains why its results can be inexact after a crash (XC23). */
+import { KafkaError, Producer } from "@vitrine/kafka-client";
+import type { PropertyList, QueryDefinition } from "../catalog/command.ts";
+import type { Step } from "../planner/plan.ts";
+import { stepsOf } from "../planner/sources.ts";
+import { COMMIT_INTERVAL_MS, Properties, usesTransactions } from "./properties.ts";
+import { propertiesOf, transactionMinMs, withDefaults } from "./query-defaults.ts";
+import type { Draft, StatementContext } from "./statement-context.ts";
+import { queriesBefore } from "./upstream-queries.ts";
+
+const GUARANTEE = "processing.guarantee";
+const EXACTLY_ONCE: PropertyList = [
+  [GUARANTEE, "exactly_once_v2"],
+  ["commit.interval.ms", String(COMMIT_INTERVAL_MS)],
+];
+const SET_EXACTLY_ONCE = `SET '${GUARANTEE}' = 'exactly_once_v2'`;
+const NAMED_QUERIES_MAX = 5;
+
+const keepsState = ({ kind, produces }: Step) =>
+  kind === "aggregate" || kind === "join" || (kind === "filter" && produces === "TABLE");
+
+const ownPropertiesOf = (query: QueryDefinition) => propertiesOf(query, new Properties());
+
+/** It contacts the transaction coordinator, so EXPLAIN and the check of a script do not call it. */
+export async function withDefaultGuarantee(draft: Draft, context: StatementContext): Promise<Draft> {
+  const { change, warnings = [] } = draft;
+  const { properties, state } = context;
+  // A draft with a creator transfers an existing query.
+  if (change.kind !== "query" || draft.creator !== undefined || properties.isSet(GUARANTEE)) return draft;
+  const { query } = change;
+  const replaced = state.queries.get(query.id)?.definition;
+  const revised = (next: QueryDefinition, more: readonly string[]): Draft => ({
+    ...draft,
+    change: { kind: "query", query: next },
+    warnings: [...warnings, ...more],
+  });
+  const exact = withDefaults(query, EXACTLY_ONCE, properties);
+  if (replaced !== undefined && usesTransactions(ownPropertiesOf(replaced))) return revised(exact, []);
+  const isUndecided = replaced === undefined || replaced.advice?.some(({ reason }) => reason === "at_least_once");
+  if (isUndecided !== true || !stepsOf(query.plan.root).some(keepsState)) return draft;
+  const obstacle = await obstacleToTransactions(context);
+  if (obstacle === null) return revised(exact, repeatedInputWarnings(query, context));
+  const message =
+    `The query runs at least once, so it can count or emit records twice after a crash: ${obstacle}. ` +
+    "Then run the statement again with OR REPLACE, or terminate and recreate the query.";
+  const advice = [...(query.advice ?? []), { reason: "at_least_once", message, count: null } as const];
+  return revised({ ...query, advice }, [message]);
+}
+
+/** The cause and its fix; null if transactions work. */
+async function obstacleToTransactions({ host, properties }: StatementContext): Promise<string | null> {
+  const transactionTimeoutMs = properties.number("transaction.timeout.ms")!;
+  const neededMs = transactionMinMs(properties.withDefaults(EXACTLY_ONCE));
+  if (transactionTimeoutMs < neededMs)
+    return `transaction.timeout.ms (${transactionTimeoutMs}) is too short for the commit interval. Set it to ${neededMs}`;
+  const prefix = `_vitrine-sql-${host.serviceId}-`;
+  const producer = new Producer(host.engine, { transactionalId: `${prefix}probe`, transactionTimeoutMs });
+  try {
+    await producer.initTransactions();
+    return null;
+  } catch (error) {
+    if (!(error instanceof KafkaError)) throw error;
+    const fix =
+      error.failure.error === "TRANSACTIONAL_ID_AUTHORIZATION_FAILED"
+        ? `Grant the SQL server WRITE on the transactional ids with the prefix ${prefix}`
+        : "Check that the brokers are running, and their transaction.state.log.* and transaction.max.timeout.ms settings";
+    return `the cluster did not start a transaction (${error.failure.error}). ${fix}`;
+  } finally {
+    producer.cancel();
+  }
+}
+
+/** A repeated update of a table replaces itself, but a repeated record of a stream counts again. */
+function repeatedInputWarnings({ plan }: QueryDefinition, { state }: StatementContext): string[] {
+  const ids = queriesBefore(plan.root, state, ({ kind }) => kind === "aggregate")
+    .queries.filter((query) => query.plan.sink.kind === "STREAM" && ownPropertiesOf(query).text(GUARANTEE) === "")
+    .map(({ id }) => id);
+  return ids
+    .slice(0, NAMED_QUERIES_MAX)
+    .map(
+      (id) =>
+        `Query ${id} writes this query's input at least once, so a crash can repeat records. For exact results, ` +
+        `create or replace that query after ${SET_EXACTLY_ONCE}.`,
+    );
+}

@@ -1,0 +1,118 @@
+/** What new queries compute without any setting, on a real broker. */
+import { readFileSync } from "node:fs";
+import { randomBelow, seededRandom } from "@vitrine/core";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { type OneBroker, startBroker } from "../../connect/test/one-broker.ts";
+import type { Command } from "../src/catalog/command.ts";
+import { Properties, streamsSettingsOf } from "../src/server/properties.ts";
+import { propertiesOf } from "../src/server/query-defaults.ts";
+import { type Client, rowsOf, startService, until } from "./service-harness.ts";
+
+vi.setConfig({ testTimeout: 60_000 });
+
+let cluster: OneBroker;
+
+beforeAll(async () => {
+  cluster = await startBroker({ "offsets.topic.num.partitions": "1", "transaction.state.log.num.partitions": "1" });
+});
+afterAll(() => cluster.stop());
+
+const EARLIEST = "SET 'auto.offset.reset' = 'earliest';";
+const stream = (name: string, partitions = 1) =>
+  `CREATE STREAM ${name} (k STRING KEY, v INT) WITH (KAFKA_TOPIC='${name}', VALUE_FORMAT='JSON', PARTITIONS=${partitions});`;
+const count = (name: string, from: string) =>
+  `CREATE OR REPLACE TABLE ${name} AS SELECT k, COUNT(*) AS n FROM ${from} GROUP BY k;`;
+const insert = (name: string, rows: readonly (readonly [timeMs: number, key: string, value: number])[]) =>
+  `INSERT INTO ${name} (ROWTIME, k, v) VALUES ${rows.map(([timeMs, k, v]) => `(${timeMs}, '${k}', ${v})`).join()};`;
+
+function expectGuarantees(client: Client, ...expected: string[]): Promise<void> {
+  return until(async () => {
+    const queries = (await client.queries()).toSorted((a, b) => a.sink!.name.localeCompare(b.sink!.name));
+    expect(queries.map(({ metrics }) => metrics?.processingGuarantee)).toEqual(expected);
+  });
+}
+
+test("XC22 XC23 a query with state is exactly-once unless that is set, and keeps its guarantee", async () => {
+  const { client } = startService(cluster.engine, "exact");
+  expect((await client.run(stream("e") + count("e1", "e"))).warnings).toEqual([]);
+  const chained = await client.run(`CREATE STREAM e2 AS SELECT * FROM e; ${count("e3", "e2")}`);
+  expect(chained.warnings).toEqual([expect.stringMatching(/^Query CSAS_E2_2 writes .* at least once/)]);
+  await client.run(`DROP TABLE e3; SET 'processing.guarantee' = 'at_least_once'; ${count("e4", "e")}
+    UNSET 'processing.guarantee'; ${count("e4", "e")} ${count("e1", "e")}
+    ALTER SYSTEM 'commit.interval.ms' = '60000';`);
+  await expectGuarantees(client, "exactly_once_v2", "at_least_once", "at_least_once");
+  await client.run("ALTER SYSTEM 'processing.guarantee' = 'at_least_once'");
+  await expectGuarantees(client, "at_least_once", "at_least_once", "at_least_once");
+});
+
+test.each([
+  ["rejected", "transaction.timeout.ms", /did not start a transaction \(INVALID_TRANSACTION_TIMEOUT\)/],
+  ["slow", "commit.interval.ms", /too short for the commit interval/],
+])(
+  "XC23 with %s transactions, a query warns and is at least once until it is replaced",
+  async (name, setting, cause) => {
+    const { client } = startService(cluster.engine, name);
+    const create = count(`${name}_counts`, name);
+    const { warnings } = await client.run(`SET '${setting}' = '9000000'; ${stream(name)} ${create}`);
+    expect(warnings).toEqual([expect.stringMatching(cause)]);
+    expect(await client.queries()).toMatchObject([{ notices: [{ reason: "at_least_once" }] }]);
+    await expectGuarantees(client, "at_least_once");
+    expect((await client.run(`UNSET '${setting}'; ${create}`)).warnings).toEqual([]);
+    await expectGuarantees(client, "exactly_once_v2");
+  },
+);
+
+test("XC22 a query of an earlier release keeps that release's defaults", () => {
+  const lines = readFileSync(new URL("commands-v1.ndjson", import.meta.url), "utf8")
+    .trim()
+    .split("\n");
+  const changes = lines.map((line) => (JSON.parse(line) as Command).change);
+  const { query } = changes.find((change) => change.kind === "query")!;
+  expect(streamsSettingsOf(propertiesOf(query, new Properties()))).toMatchObject({
+    processingGuarantee: "at_least_once",
+    maxTimestampAheadMs: 3_600_000,
+  });
+});
+
+test("XV2 a record from a fast clock neither closes nor expires the windows of the present", async () => {
+  const { client } = startService(cluster.engine, "fast");
+  const nowMs = Date.now();
+  const rows = [nowMs, nowMs + 1_800_000, nowMs].map((timeMs) => [timeMs, "a", 1] as const);
+  await client.run(`${EARLIEST} ${stream("f")} ${insert("f", rows)} CREATE TABLE f1 AS SELECT k, COUNT(*) AS n FROM f
+    WINDOW TUMBLING (SIZE 1 MINUTE, RETENTION 10 MINUTES, GRACE PERIOD 0 SECONDS) GROUP BY k`);
+  await until(async () => expect(await client.rows("SELECT n FROM f1 ORDER BY WINDOWSTART")).toEqual([[2], [1]]));
+});
+
+test.each([
+  [1, 1],
+  [3, 3],
+  [2, 3],
+])("XT21 history joins a newer table alike in every kind of query, with %d and %d partitions", async (left, right) => {
+  const id = `j${left}${right}`;
+  const { client } = startService(cluster.engine, id);
+  const random = seededRandom(left);
+  const startMs = Date.now() - 60_000;
+  const events = Array.from({ length: 60 }, (_, at) => [startMs + at, `k${randomBelow(random, 5)}`, at] as const);
+  const prices = [20, 40].flatMap((at) => [0, 1, 2, 3].map((key) => [startMs + at, `k${key}`, at] as const));
+  const table = stream(`${id}t`, right).replace("STREAM", "TABLE").replace("KEY", "PRIMARY KEY");
+  const select = `SELECT s.k, s.v AS n, t.v AS price FROM ${id}s s JOIN ${id}t t ON s.k = t.k`;
+  await client.run(`${EARLIEST} ${stream(`${id}s`, left)} ${table} ${insert(`${id}s`, events)}
+    ${insert(`${id}t`, prices)} CREATE STREAM ${id} AS ${select}`);
+  const expected = events.filter(([, k]) => k !== "k4").map(([, k, at]) => [k, at, at < 40 ? 20 : 40]);
+  expect(await client.rows(`${select} ORDER BY n`)).toEqual(expected);
+  const pushed = await client.rows(`${select} EMIT CHANGES LIMIT ${expected.length}`);
+  expect(pushed.toSorted((a, b) => Number(a[1]) - Number(b[1]))).toEqual(expected);
+  await until(async () => expect(await client.rows(`SELECT * FROM ${id} ORDER BY n`)).toEqual(expected));
+});
+
+test("XP35 the changes of HAVING COUNT(*) = 1 have each key's first record, and the statement warns", async () => {
+  const { client } = startService(cluster.engine, "firsts");
+  const rows = ["a", "a", "b", "c", "b", "a"].map((key, at) => [Date.now(), key, at] as const);
+  const select = "SELECT k, EARLIEST_BY_OFFSET(v) AS v FROM d GROUP BY k HAVING COUNT(*) = 1 EMIT CHANGES";
+  const { warnings } = await client.run(`${EARLIEST} ${stream("d")} ${insert("d", rows)} ${stream("firsts")}
+    CREATE TABLE seen WITH (KAFKA_TOPIC = 'firsts') AS ${select}`);
+  expect(warnings).toEqual([expect.stringContaining("removes a key from the table when it repeats")]);
+  const pushed = await rowsOf(await client.query(`${select} LIMIT 5`));
+  expect(pushed.map(([, value]) => value)).toEqual([0, null, 2, 3, null]);
+  await until(async () => expect((await client.rows("SELECT v FROM firsts")).flat()).toEqual([0, 2, 3]));
+});
