@@ -187,7 +187,8 @@ export function readResponse(url: string, status: number, text: string): Registr
   const isRejected = [404, 409, 413, 422].includes(status) && code !== 404 && code !== OPERATION_NOT_PERMITTED;
   return {
     outcome: isRejected ? "rejected" : "unavailable",
-    message: `the schema registry at ${url} responded ${status}: ${message.slice(0, SHOWN_MAX)}`,
+    // Callers continue the sentence with their advice.
+    message: `the schema registry at ${url} responded ${status}: ${message.slice(0, SHOWN_MAX).replace(/\.$/, "")}`,
   };
 }
 

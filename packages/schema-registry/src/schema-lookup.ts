@@ -106,9 +106,9 @@ export function chooseVersion(registry: Registry, subject: string, selector: str
   if (selector === "latest") return versionOf(registry, registry.resolveAlias(subject), selector, false);
   if (/^\d{1,10}$/.test(selector)) {
     const [first, second] = candidatesOf(registry, subject, Number(selector));
-    if (first === undefined) return registryErrors.unknownSchema(`with the id ${selector}`);
+    if (first === undefined) return registryErrors.unknownSchema(selector);
     if (second === undefined || contextOf(first.row.subject) === DEFAULT_CONTEXT) return first.row;
-    return registryErrors.invalidSchema(`several contexts have the id ${selector}; specify :.CONTEXT:SUBJECT:VERSION`);
+    return registryErrors.unusableSchema(`several contexts have the id ${selector}; specify :.CONTEXT:SUBJECT:VERSION`);
   }
   const colon = selector.lastIndexOf(":");
   const named = subjectIn(DEFAULT_CONTEXT, selector.slice(0, colon));

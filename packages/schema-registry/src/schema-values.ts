@@ -105,7 +105,7 @@ export class SchemaValues {
     const found = await this.#registry.read((registry) => {
       const row = chooseVersion(registry, subject, selector);
       if (row instanceof RegistryError) return row;
-      if (!mayRead(options.caller, registry, row)) return registryErrors.unknownSchema(`with the id ${selector}`);
+      if (!mayRead(options.caller, registry, row)) return registryErrors.unknownSchema(selector);
       const content = registry.contentOf(row);
       const schema = registry.sourceOf(contextOf(row.subject), content);
       if (typeof schema === "string") return registryErrors.invalidSchema(schema);
@@ -117,7 +117,7 @@ export class SchemaValues {
     const work = { owner: schema.digest, schema };
     const problem = await unusable(schema);
     if (problem !== null)
-      return (problem.unfinished === "busy" ? registryErrors.timedOut : registryErrors.invalidSchema)(problem.message);
+      return (problem.unfinished === "busy" ? registryErrors.timedOut : registryErrors.unusableSchema)(problem.message);
     const message = schema.type === "PROTOBUF" ? (options.message ?? null) : null;
     const frame = (outcomes: readonly Outcome<"encode">[]) => outcomes.map((outcome) => encoded(id, outcome));
     const encodeEdited: ValueWriter["encodeEdited"] = (edited) =>

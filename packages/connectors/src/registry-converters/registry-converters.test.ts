@@ -44,7 +44,7 @@ test.each(converters.map(({ aliases }) => aliases![1]!))(
     const value = { id: 1, note: null };
     const closed = open(name, { "auto.register.schemas": "false" });
     await expect(closed.fromConnect(topic, { schema: ORDER, value })).rejects.toThrow(
-      /subject orders-.* not found; register the schema/,
+      /Subject 'orders-.*' not found; register the schema/,
     );
     const converter = open(name);
     const before = server.calls.length;
@@ -103,7 +103,7 @@ test("IO95 a conversion error has the value's path", async () => {
   await avro.fromConnect("t", { schema: ORDER, value: { id: 1 } });
   expect(() => avro.toConnect("t", Buffer.from("hello"))).toThrow("does not begin with a schema id");
   expect(() => avro.fromConnect("t", { schema: ORDER, value: { id: "x" } })).toThrow("id is a string, not int64");
-  await expect(avro.toConnect("t", Buffer.from([0, 0, 0, 99, 99]))).rejects.toThrow(/id 25443; .*in IMPORT mode/);
+  await expect(avro.toConnect("t", Buffer.from([0, 0, 0, 99, 99]))).rejects.toThrow(/Schema 25443 not found; .*in IMPORT mode/);
   const invalid: Schema = { type: "struct", fields: [{ field: "a-b", schema: { type: "string" } }] };
   for (const converter of [avro, open("Protobuf")]) {
     const written = async () => converter.fromConnect("t", { schema: invalid, value: { "a-b": "" } });

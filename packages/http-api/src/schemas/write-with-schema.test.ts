@@ -13,7 +13,7 @@ const responding = (code: number, message: string) =>
   }) as unknown as RequestContext;
 
 test.each([
-  [40401, "subject orders-value not found", { status: 404, retriable: false, hint: expect.anything() as unknown }],
+  [40401, "Subject 'orders-value' not found.", { status: 404, retriable: false, hint: expect.anything() as unknown }],
   [50001, "the topic _schemas cannot be read: it has no leader", { status: 503, retriable: true }],
 ])("registry error code %d maps to its problem", async (code, message, problem) => {
   await expect(withSchemaOf(responding(code, message), "orders", { schema: "latest" })).rejects.toMatchObject({

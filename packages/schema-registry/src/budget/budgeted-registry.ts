@@ -77,7 +77,7 @@ class RequestWork {
     }
     this.#outcomes.set(key, outcome);
     if (!("unfinished" in outcome)) return outcome;
-    const toError = outcome.unfinished === "busy" ? registryErrors.timedOut : registryErrors.invalidSchema;
+    const toError = outcome.unfinished === "busy" ? registryErrors.timedOut : registryErrors.unusableSchema;
     throw new Interruption(toError(outcome.message), null);
   }
 }

@@ -86,7 +86,7 @@ export function versionOf(
   if (!isLatest(text) && !/^[1-9]\d{0,9}$/.test(text)) return registryErrors.invalidVersion(text);
   if (rows.length === 0) return registryErrors.unknownSubject(subject);
   const row = isLatest(text) ? rows.at(-1) : rows.find(({ version }) => version === Number(text));
-  return row ?? registryErrors.unknownVersion(subject, text);
+  return row ?? registryErrors.unknownVersion(text);
 }
 
 export function isLatest(text: string): boolean {

@@ -69,11 +69,11 @@ type Render = (registry: Registry, context: string, schema: IdentifiedSchema) =>
 
 async function byId(call: Call, render: Render): Promise<unknown> {
   const requested = call.part("id");
-  if (!/^\d{1,10}$/.test(requested)) return registryErrors.unknownSchema(`with the id ${requested}`);
+  if (!/^\d{1,10}$/.test(requested)) return registryErrors.unknownSchema(requested);
   const find = (registry: Registry, isCurrent: boolean) => {
     const context = contextOfId(registry, call);
     const schema = registry.state.schema(context, Number(requested));
-    if (schema === undefined) return registryErrors.unknownSchema(`with the id ${requested}`);
+    if (schema === undefined) return registryErrors.unknownSchema(requested);
     if (call.access.readsAny(registry, schema.versions)) return render(registry, context, schema);
     // The cached state may lack the subject that allows it.
     return isCurrent ? call.access.rejectSchema(schema, `with the id ${requested}`) : null;
@@ -92,7 +92,7 @@ async function byId(call: Call, render: Render): Promise<unknown> {
 function usesOfId(call: Call, render: (rows: readonly SchemaVersion[]) => unknown) {
   return call.registry.read((registry) => {
     const schema = registry.state.schema(contextOfId(registry, call), Number(call.part("id")));
-    if (schema === undefined) return registryErrors.unknownSchema(`with the id ${call.part("id")}`);
+    if (schema === undefined) return registryErrors.unknownSchema(call.part("id"));
     const { access } = call;
     if (!access.readsAny(registry, schema.versions)) return access.rejectSchema(schema, `with the id ${schema.id}`);
     const only = subjectOfId(registry, call);
@@ -107,7 +107,7 @@ function byGuid(call: Call, render: Render) {
   const guid = call.part("guid").toLowerCase();
   return call.registry.read((registry) => {
     const found = registry.withGuid(guid);
-    if (found === null) return registryErrors.unknownSchema(`with the guid ${guid}`);
+    if (found === null) return registryErrors.unknownSchema(guid);
     const isReadable = call.access.readsAny(registry, found.schema.versions);
     const [readable] = isReadable ? [found] : readableCopies(registry, call, found.schema);
     if (readable === undefined) return call.access.rejectSchema(found.schema, `with the guid ${guid}`);

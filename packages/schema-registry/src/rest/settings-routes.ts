@@ -43,7 +43,7 @@ function versionsNamed(
   const version = versionOf(registry, subject, requested, false);
   if (!(version instanceof RegistryError)) return [version];
   if (version.code !== UNKNOWN_SUBJECT) return version;
-  return isLatest(requested) ? [] : registryErrors.unknownVersion(subject, requested);
+  return isLatest(requested) ? [] : registryErrors.unknownVersion(requested);
 }
 
 export const readSettings: Route = (call) =>
@@ -76,7 +76,7 @@ export const writeSettings: Route = async (call) => {
   const level = typeof compatibilityLevel === "string" ? compatibilityLevel.toUpperCase() : compatibilityLevel;
   if (level !== undefined && level !== null && !COMPATIBILITY_LEVELS.some((known) => known === level))
     return registryErrors.invalidLevel(
-      `compatibility must be one of ${COMPATIBILITY_LEVELS.join(", ")}, not ${JSON.stringify(level)}`,
+      `Invalid compatibility level. Valid values are ${COMPATIBILITY_LEVELS.join(", ")}, not ${JSON.stringify(level)}`,
     );
   const settings = parseSettings({ ...others, compatibilityLevel: level });
   for (const [name, values] of VALUES)
@@ -114,7 +114,7 @@ export const writeMode: Route = async (call) => {
   const requested = String(body["mode"]).toUpperCase();
   const mode = MODES.find((known) => known === requested);
   if (mode === undefined)
-    return registryErrors.invalidMode(`mode must be one of ${MODES.join(", ")}, not ${JSON.stringify(body["mode"])}`);
+    return registryErrors.invalidMode(`Valid values are ${MODES.join(", ")}, not ${JSON.stringify(body["mode"])}`);
   // Imported ids are shared by all subjects of a context.
   const denial = mode === "IMPORT" ? call.access.requireAllSubjects("set IMPORT mode") : null;
   if (denial !== null) return denial;

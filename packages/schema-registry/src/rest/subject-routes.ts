@@ -46,7 +46,7 @@ export const findSchema: Route = (call) => {
     if (read instanceof RegistryError) return read;
     const row = findVersion(registry, rows, read, "lookup");
     return row === undefined
-      ? registryErrors.unknownSchema(`that matches this one in subject ${subject}`)
+      ? registryErrors.noMatchingSchema(subject)
       : versionBody(registry, row, bodyOptionsOf(call));
   });
 };
@@ -133,7 +133,7 @@ export const findByMetadata: Route = (call) =>
         return names.every((name, at) => known.get(name) === values[at]);
       });
     return row === undefined
-      ? registryErrors.unknownSchema(`with this metadata in subject ${subject}`)
+      ? registryErrors.noMatchingSchema(subject)
       : versionBody(registry, row, bodyOptionsOf(call));
   });
 

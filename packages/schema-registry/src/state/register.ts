@@ -41,19 +41,17 @@ interface SentSchema {
 export function register(registry: Registry, request: Registration): Decision<Registered> | RegistryError {
   const { subject } = request;
   const wrong = checkSubject(subject);
-  if (wrong !== null) return registryErrors.invalidSubject(wrong);
+  if (wrong !== null) return registryErrors.invalidSubject(subject, wrong);
   const mode = registry.modeFor(subject);
   const isImport = request.id !== null;
   if (isImport && mode !== "IMPORT")
     return registryErrors.notPermitted(
-      `${subject} is in ${mode} mode; a schema with an explicit id requires IMPORT mode`,
+      `Subject ${subject} is not in import mode, but in ${mode}; a schema with an explicit id requires IMPORT mode`,
     );
   if (!isImport && mode !== "READWRITE")
-    return registryErrors.notPermitted(
-      mode === "IMPORT"
-        ? `${subject} is in IMPORT mode, which requires an id with each schema`
-        : `${subject} is in ${mode} mode, which does not allow new schemas`,
-    );
+    return mode === "IMPORT"
+      ? registryErrors.notPermitted(`Subject ${subject} is not in read-write mode; IMPORT mode requires a schema id`)
+      : registryErrors.isReadOnly(subject, mode);
   const read = readSchema(registry, subject, request);
   if (read instanceof RegistryError) return read;
   const { schema, content } = read;
@@ -72,7 +70,7 @@ export function register(registry: Registry, request: Registration): Decision<Re
     .liveVersions(subject)
     .filter((row) => group === undefined || groupOf(registry.contentOf(row), group) === groupOf(content, group));
   const reasons = request.isForced === true ? [] : incompatibilities(registry, schema, comparable, settings);
-  if (reasons.length > 0) return registryErrors.incompatible(reasons);
+  if (reasons.length > 0) return registryErrors.incompatible(subject, reasons);
   const id = registry.state.idOf(context, content) ?? registry.state.idMax(context) + 1;
   return write(registry, { subject, version: nextVersion(registry, subject), id, content });
 }
@@ -145,8 +143,7 @@ function importAs(
   const known = registry.state.schema(context, id)?.content;
   if (known !== undefined && (known.text !== sent.content.text || known.type !== sent.content.type)) {
     const stored = comparableTo(registry, context, known, sent.content);
-    if (stored === null || !hasSameText(stored, sent))
-      return registryErrors.idDiffers(`id ${id} already belongs to another schema`);
+    if (stored === null || !hasSameText(stored, sent)) return registryErrors.idDiffers(id);
   }
   const content = { ...sent.content, text: (known ?? sent.content).text };
   return write(registry, { subject, version: version ?? nextVersion(registry, subject), id, content });

@@ -19,7 +19,7 @@ export function deleteVersion(
   if (closed !== null) return closed;
   const row = registry.state.version(subject, version);
   if (registry.state.versions(subject).length === 0) return registryErrors.unknownSubject(subject);
-  if (row === undefined) return registryErrors.unknownVersion(subject, version);
+  if (row === undefined) return registryErrors.unknownVersion(version);
   if (isPermanent && !row.isDeleted) return registryErrors.versionIsNotDeleted(subject, version);
   if (!isPermanent && row.isDeleted) return registryErrors.versionIsDeleted(subject, version);
   const used = usedBy(registry, [row]);
@@ -68,7 +68,7 @@ export function deleteSubject(
 
 export function deleteContext(registry: Registry, context: string): Decision<null> | RegistryError {
   const isThere = [...registry.state.contexts()].includes(context);
-  if (!isThere) return registryErrors.unknownSubject(`in the context ${context}`);
+  if (!isThere) return registryErrors.unknownSubject(`:${context}:`);
   const [schema] = registry.state.schemas(context);
   if (schema !== undefined || context === DEFAULT_CONTEXT) return registryErrors.contextNotEmpty(context);
   return { records: [{ key: { keytype: "CONTEXT", context }, value: null }], reply: null };
@@ -76,9 +76,7 @@ export function deleteContext(registry: Registry, context: string): Decision<nul
 
 function checkMode(registry: Registry, subject: string): RegistryError | null {
   const mode = registry.modeFor(subject);
-  return mode === "READONLY" || mode === "READONLY_OVERRIDE"
-    ? registryErrors.notPermitted(`${subject} is in ${mode} mode, which does not allow deletion`)
-    : null;
+  return mode === "READONLY" || mode === "READONLY_OVERRIDE" ? registryErrors.isReadOnly(subject, mode) : null;
 }
 
 function usedBy(registry: Registry, rows: readonly SchemaVersion[]): RegistryError | null {

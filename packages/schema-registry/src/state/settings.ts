@@ -34,7 +34,7 @@ export function changeMode(
   const inTheWay = mode === "IMPORT" && !isForced ? firstSubject(registry, of) : undefined;
   if (inTheWay !== undefined)
     return registryErrors.notPermitted(
-      `IMPORT mode requires that no subjects exist, but found ${inTheWay}; delete it, or use force=true`,
+      `Cannot import since found existing subjects, such as ${inTheWay}; delete them, or use force=true`,
     );
   const value = { ...(of === null ? {} : { subject: of }), mode };
   return { records: [{ key: { keytype: "MODE", subject: of }, value }], reply: mode };
