@@ -2,8 +2,10 @@
 import { openKafkaEngine, parseServers } from "@vitrine/kafka-client/network-engine";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { ABORT_RESULTS, playAbortSequences } from "../../fixtures/workloads/abort-sequences.ts";
+import { attachTo } from "../../fixtures/cluster/attached.ts";
 import { startCluster } from "../../fixtures/cluster/cluster.ts";
 import { type FaultyGateway, startFaultyGateway } from "../../fixtures/cluster/faulty-gateway.ts";
+import { json } from "../../fixtures/cluster/topics.ts";
 import { kafkaJars } from "../../fixtures/kafka/kafka-jars.ts";
 import { type RunningKafka, startKafka } from "../../fixtures/kafka/kafka-peer.ts";
 import { describeWith } from "../../fixtures/system/prerequisite.ts";
@@ -28,6 +30,16 @@ describeWith(kafkaJars(), "Apache Kafka", ({ classPath }) => {
     const vitrine = await playAbortSequences(cluster.bootstrapServers);
     expect(vitrine).toEqual(await playAbortSequences(kafka.bootstrapServers));
     expect(vitrine).toEqual(ABORT_RESULTS);
+  });
+
+  test("an attached gateway protects _schemas unless its deletion is forced", async () => {
+    await using attached = await attachTo(kafka.bootstrapServers);
+    await fetch(`${attached.schemaRegistry}/subjects/parcels-value/versions`, json("POST", { schema: '"int"' }));
+    const statusOf = async (path: string, init: RequestInit = { method: "DELETE" }) =>
+      (await attached.fetch(`/topics/_schemas${path}`, init)).status;
+    expect(await statusOf("")).toBe(422);
+    expect(await statusOf("/config", json("PATCH", { "cleanup.policy": null }))).toBe(422);
+    expect(await statusOf("?force=1")).toBe(204);
   });
 
   describe("the attached HTTP API", () => {

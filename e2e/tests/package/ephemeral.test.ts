@@ -68,9 +68,11 @@ test("a reset removes topics, groups, queues and settings, and the cluster conti
       (JSON.parse(await call("POST", "/queues/orders/receive?wait=30s")) as ReceiveReply).jobs;
     const [job] = await receive();
     await call("PATCH", "/queues/orders", '{"paused":true}');
+    await call("PUT", "/topics/_schemas", '{"config":{"cleanup.policy":"compact"}}');
     const id = await idOf();
     await call("POST", "/v1/reset");
     expect([await dataOf("/topics"), await dataOf("/groups")]).toEqual([[], []]);
+    expect((await fetch(`${url}/topics/_schemas`)).status).toBe(404);
     await call("POST", "/topics/orders/values", '"after"');
     expect(await idOf()).not.toBe(id);
     expect(await call("GET", "/topics/orders/values?offset=earliest")).toBe('"after"\n');

@@ -13,6 +13,8 @@ import { Kafka } from "kafkajs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type Attached, attachTo } from "../../fixtures/cluster/attached.ts";
 import { type RunningCluster, startCluster } from "../../fixtures/cluster/cluster.ts";
+import { commandLine } from "../../fixtures/cluster/command-line.ts";
+import { json } from "../../fixtures/cluster/topics.ts";
 
 let cluster: RunningCluster;
 let attached: Attached;
@@ -209,4 +211,33 @@ test("@platformatic/kafka writes and reads with the registry's schemas", async (
     break;
   }
   await consumer.close(true);
+});
+
+test("M158 _schemas is deleted only if it holds no schemas, or by force", async () => {
+  const registry = cluster.ready.schema_registry;
+  const register = () => request(registry, "/subjects/parcels-value/versions", { schema: order("id") });
+  const remove = { method: "DELETE" };
+  await cluster.fetch("/topics/_schemas?force=1", remove);
+  await register();
+  // Records are still decoded with a soft-deleted schema.
+  await request(registry, "/subjects/parcels-value", undefined, "DELETE");
+  for (const { url } of [cluster, attached])
+    for (const [path, init] of [
+      ["", remove],
+      ["/partitions/0/records?before=latest", remove],
+      ["/config", json("PATCH", { "cleanup.policy": "compact,delete" })],
+    ] as const) {
+      const response = await fetch(new URL(`/topics/_schemas${path}`, url), init);
+      expect(await response.json()).toMatchObject({ status: 422, kafka_error: "POLICY_VIOLATION" });
+    }
+  const { run } = await commandLine(() => ({}));
+  const byProtocol = ["--bootstrap-server", cluster.bootstrapServers, "--delete", "--topic", "_schemas"];
+  const { code, stdout, stderr } = await run(["kafka-tool", "kafka-topics", ...byProtocol]);
+  expect([code, stdout + stderr]).toEqual([1, expect.stringContaining("vitrine topics delete _schemas --force")]);
+
+  expect(await run(["topics", "delete", "_schemas", "--force", "--url", attached.url])).toMatchObject({ code: 0 });
+  expect(await register()).toEqual({ id: 1 });
+  for (const query of ["", "?permanent=true"])
+    await request(registry, `/subjects/parcels-value${query}`, undefined, "DELETE");
+  expect((await cluster.fetch("/topics/_schemas", remove)).status).toBe(204);
 });

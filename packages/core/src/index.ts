@@ -33,6 +33,7 @@ export * from "./principal.ts";
 export { parseProperties } from "./properties.ts";
 export * from "./random.ts";
 export * from "./reusable-memory.ts";
+export * from "./schemas-topic.ts";
 export * from "./side-effects.ts";
 export * from "./text.ts";
 export * from "./topic-name.ts";

@@ -87,6 +87,7 @@ describe("record subscriptions", () => {
       Promise.resolve({
         decodeForEdit: () => Promise.resolve([]),
         subjects: () => Promise.resolve([]),
+        holdsSchemas: () => Promise.resolve(false),
         mayDecodeToKey: () => Promise.resolve(false),
         writerFor: () => Promise.reject(new Error("nobody writes")),
         decode: (_topic: string, values: readonly Uint8Array[]) =>

@@ -2,7 +2,7 @@
  * Reads the `_schemas` topic on demand, with one Fetch for any new records. A response therefore reflects everything
  * that any registry committed before the request, and an idle registry costs nothing.
  */
-import type { ErrorName, Position, Uuid } from "@vitrine/core";
+import { type ErrorName, type Position, SCHEMAS_TOPIC, type Uuid } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import {
   Admin,
@@ -19,7 +19,6 @@ import { RegistryError, registryErrors } from "./registry-error.ts";
 import { parseKey } from "./state/record-key.ts";
 import { Registry } from "./state/registry.ts";
 
-export const SCHEMAS_TOPIC = "_schemas";
 /** A header of a context's record, with the highest id ever assigned in the context. */
 export const ID_MAX_HEADER = "vitrine-id-max";
 

@@ -99,6 +99,11 @@ export class SchemaValues {
     );
   }
 
+  /** Soft-deleted versions count, because records are still decoded with them. */
+  holdsSchemas(): Promise<boolean | RegistryError> {
+    return this.#registry.read(({ state }) => [...state.subjects()].some((name) => state.versions(name).length > 0));
+  }
+
   /** `selector`: `latest` of the topic's own subject, an id, or `SUBJECT:VERSION`. */
   async writerFor(topic: string, selector: string, options: WriterOptions = {}): Promise<ValueWriter | RegistryError> {
     const subject = subjectOf(topic, options.part);

@@ -4,7 +4,7 @@
  * until its own records are committed. To avoid fencing each other endlessly, each registry waits until the others have
  * finished their writes.
  */
-import type { ErrorName } from "@vitrine/core";
+import { type ErrorName, SCHEMAS_TOPIC } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import {
   Admin,
@@ -17,7 +17,7 @@ import {
   Producer,
 } from "@vitrine/kafka-client";
 import { type RegistryError, registryErrors } from "./registry-error.ts";
-import { ID_MAX_HEADER, SCHEMAS_TOPIC } from "./schema-log.ts";
+import { ID_MAX_HEADER } from "./schema-log.ts";
 import type { RegistryRecord } from "./state/decision.ts";
 import { formatKey } from "./state/record-key.ts";
 

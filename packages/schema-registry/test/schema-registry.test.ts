@@ -1,6 +1,7 @@
 /**
  * Registries on a real broker, including delayed metadata and a new leader that does not know its high watermark yet.
  */
+import { SCHEMAS_TOPIC } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin, Consumer } from "@vitrine/kafka-client";
 import { ApiKey, type FetchResponse } from "@vitrine/protocol/types";
@@ -9,7 +10,6 @@ import { withNewLeader } from "../../connect/test/new-leader.ts";
 import { type OneBroker, startBroker } from "../../connect/test/one-broker.ts";
 import { RegistryError } from "../src/registry-error.ts";
 import { createRegistryServer } from "../src/rest/server.ts";
-import { SCHEMAS_TOPIC } from "../src/schema-log.ts";
 import { SchemaRegistry } from "../src/schema-registry.ts";
 import { register } from "../src/state/register.ts";
 

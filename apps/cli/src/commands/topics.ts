@@ -109,12 +109,12 @@ export function createTopics(api: ClusterApi, names: readonly string[], options:
 export function deleteTopics(
   api: ClusterApi,
   names: readonly string[],
-  options: CommonOptions & { ifExists?: boolean },
+  options: CommonOptions & { ifExists?: boolean; force?: boolean },
 ): Promise<void> {
   return forEachName(names, options, async (name) => {
     if (options.ifExists && (await api.find(topicPath(name))) === null)
       return { status: "missing", text: `Topic ${name} does not exist.` };
-    await api.text("DELETE", topicPath(name), { query: { missing_ok: options.ifExists } });
+    await api.text("DELETE", topicPath(name), { query: { missing_ok: options.ifExists, force: options.force } });
     return { status: "deleted", text: `Deleted topic ${name}.` };
   });
 }

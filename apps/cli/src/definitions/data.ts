@@ -41,6 +41,7 @@ function defineTopics(topics: Command): void {
     );
   dataCommand(topics, "delete <topics...>", "delete topics and their records")
     .option("--if-exists", "succeed if a topic does not exist")
+    .option("--force", "delete _schemas even though it holds schemas")
     .action((names, options) => run(options, async (api) => (await load()).deleteTopics(api, names, options)));
   dataCommand(topics, "accept-loss <topic>", "permanently give up damaged offsets or files that have no good copy")
     .requiredOption("-p, --partition <n>", "the damaged partition", integer(0))

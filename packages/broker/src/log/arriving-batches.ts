@@ -3,6 +3,7 @@
  * appended while their request is handled. A batch that must be decompressed is validated outside the turn. Later
  * batches for the same partition queue behind it, so that batches are appended in arrival order.
  */
+import { SCHEMAS_TOPIC } from "@vitrine/core";
 import type { LogKey } from "@vitrine/storage/log";
 import type { TopicConfig } from "@vitrine/metadata";
 import {
@@ -179,8 +180,6 @@ function needsSchemaValidation(
   // Validating writes to the registry's own topic would deadlock.
   return (keys || values) && isBatch && topicName !== SCHEMAS_TOPIC;
 }
-
-const SCHEMAS_TOPIC = "_schemas";
 
 /** Whether validation must decompress or compress the records. */
 function isCompressing(records: Uint8Array | null, { compressionType }: TopicConfig): boolean {

@@ -2,7 +2,7 @@
  * Topic configuration: lists all settings with their source, and applies changes immediately (IncrementalAlterConfigs,
  * KIP-339).
  */
-import { compareText } from "@vitrine/core";
+import { compareText, isCompactOnly, SCHEMAS_POLICY_MESSAGE } from "@vitrine/core";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { type ConfigEntry, ConfigList, PatchConfigBody, WouldChangeConfig } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
@@ -17,6 +17,7 @@ import { checkIfMatch, IfMatchHeaders, tagOf } from "../http/if-match.ts";
 import type { HttpContext } from "../options.ts";
 import { AtQuery, contextAt, topicAt } from "../past/cluster-at.ts";
 import { querySchema } from "../http/query.ts";
+import { checkHoldsNoSchemas } from "../schemas/protect-schemas.ts";
 import { addRoute } from "./add-route.ts";
 import { NodeParams } from "./brokers.ts";
 import { ListQuery, page } from "./page.ts";
@@ -89,6 +90,8 @@ export function configRoutes(app: FastifyInstance, context: HttpContext): void {
         rejectRequest({ status: 422, slug: "no-change", title: "No change", detail: "the body contains no settings" });
       const validateOnly = request.query.dry_run === true;
       checkIfMatch(request, configTag(topic), `the settings of topic ${topic.name}`);
+      if (changes.some(([name, value]) => name === "cleanup.policy" && !isCompactOnly(value)))
+        await checkHoldsNoSchemas(request.context, topic.name, SCHEMAS_POLICY_MESSAGE);
       await alterTopicConfig(admin, topic.name, changes, validateOnly);
       if (validateOnly) {
         const loss = await wouldDelete(admin, topic, changes);

@@ -2,7 +2,7 @@
 import type { FastifyInstance } from "fastify";
 import { CreateTopicBody, LeaderEpochsList, PatchTopicBody, TopicDetail, TopicList } from "@vitrine/api";
 import type { PartitionDetail, TopicSummary } from "@vitrine/api";
-import { isInternalTopic } from "@vitrine/core";
+import { isInternalTopic, SCHEMAS_DELETION_MESSAGE } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import Type from "typebox";
 import { Admin, checkName, findTopic, unknownTopic } from "@vitrine/kafka-client";
@@ -13,6 +13,7 @@ import type { HttpContext, RequestContext } from "../options.ts";
 import { AtQuery, contextAt, topicAt } from "../past/cluster-at.ts";
 import { querySchema } from "../http/query.ts";
 import { listedPartitions } from "../read/read-options.ts";
+import { checkHoldsNoSchemas } from "../schemas/protect-schemas.ts";
 import { addRoute } from "./add-route.ts";
 import { ListQuery, page } from "./page.ts";
 import { TopicParams, bodies, replies } from "./schemas.ts";
@@ -23,6 +24,7 @@ const WouldHave = Type.Object({ topic: Type.String(), would_have: Type.Integer({
 const ChangeQuery = querySchema({ dry_run: Type.Boolean({ description: "validate without applying" }) });
 const DeleteQuery = querySchema({
   missing_ok: Type.Boolean({ description: "return 204 even if the topic does not exist" }),
+  force: Type.Boolean({ description: "delete _schemas even though it holds schemas" }),
 });
 const ListTopicsQuery = querySchema({
   ...ListQuery.properties,
@@ -172,7 +174,9 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
       checkName(name);
       if (isInternalTopic(name))
         rejectAs("TOPIC_AUTHORIZATION_FAILED", `${name} is an internal topic and cannot be deleted`, { topic: name });
-      const isDeleted = await request.admin.deleteTopic(name);
+      const force =
+        request.query.force === true || (await checkHoldsNoSchemas(request.context, name, SCHEMAS_DELETION_MESSAGE));
+      const isDeleted = await request.admin.deleteTopic(name, { force });
       if (!isDeleted && request.query.missing_ok !== true) unknownTopic(engine, name);
       // A leader that still has the topic would acknowledge the caller's next write, and then delete it.
       if (isDeleted) await request.admin.awaitPropagation({ name, partitions: 0 });

@@ -75,6 +75,8 @@ export interface SchemaValues {
   decode(topic: string, values: readonly Uint8Array[], options: DecodeOptions): Promise<readonly (ReadValue | null)[]>;
   /** The subjects with a version that is not deleted, or why they cannot be read. */
   subjects(options?: CallerOption): Promise<readonly string[] | { readonly message: string }>;
+  /** Whether any schema is stored, even one that is soft-deleted or hidden from the caller. */
+  holdsSchemas(): Promise<boolean | { readonly message: string }>;
   /** Whether one of the topic's keys may decode to this text. */
   mayDecodeToKey(topic: string, text: string): Promise<boolean>;
 }

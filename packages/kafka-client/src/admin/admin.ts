@@ -116,12 +116,12 @@ export class Admin {
   }
 
   /** False if the topic did not exist, and no attempt can have deleted it. */
-  deleteTopic(name: string) {
-    return topics.deleteTopic(this.engine, name);
+  deleteTopic(name: string, options: topics.DeleteTopicOptions = {}) {
+    return topics.deleteTopic(this.engine, name, options);
   }
 
-  deleteTopicsById(topicIds: readonly Uuid[]) {
-    return topics.deleteTopicsById(this.engine, topicIds);
+  deleteTopicsById(topicIds: readonly Uuid[], options: topics.DeleteTopicOptions = {}) {
+    return topics.deleteTopicsById(this.engine, topicIds, options);
   }
 
   describeConfigs(resource: configs.ConfigResource, options: configs.DescribeConfigsOptions = {}) {

@@ -5,11 +5,14 @@ import { errorFromCode, errorInfo, type ErrorName, type Uuid, ZERO_UUID } from "
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import {
   ApiKey,
+  type DeleteTopicsRequest,
+  FORCE_DELETION_TAG,
   newCreatePartitionsRequest,
   newCreateTopicsRequest,
   newDeleteTopicsRequest,
   newDescribeTopicPartitionsRequest,
   newMetadataRequest,
+  numberTag,
 } from "@vitrine/protocol/types";
 import {
   ADMIN_MS,
@@ -172,9 +175,22 @@ export async function createPartitions(
   if (!validateOnly) await awaitMetadata(engine, () => visibleCount() >= count, [name]);
 }
 
-export async function deleteTopic(engine: Engine, name: string): Promise<boolean> {
+export interface DeleteTopicOptions {
+  /** Vitrine's controller otherwise protects the Schema Registry's topic. Apache Kafka ignores this. */
+  readonly force?: boolean;
+}
+
+function deleteRequest(
+  fields: Partial<DeleteTopicsRequest>,
+  { force = false }: DeleteTopicOptions,
+): DeleteTopicsRequest {
+  const request = newDeleteTopicsRequest({ ...fields, timeoutMs: ADMIN_MS });
+  return force ? { ...request, unknownTags: [numberTag(FORCE_DELETION_TAG, 1)] } : request;
+}
+
+export async function deleteTopic(engine: Engine, name: string, options: DeleteTopicOptions): Promise<boolean> {
   const topics = [{ name, topicId: ZERO_UUID }];
-  const request = newDeleteTopicsRequest({ topics, topicNames: [name], timeoutMs: ADMIN_MS });
+  const request = deleteRequest({ topics, topicNames: [name] }, options);
   await engine.loadTopics?.([name]);
   const known = engine.topic(name);
   const attempts = new Attempts();
@@ -188,10 +204,14 @@ export async function deleteTopic(engine: Engine, name: string): Promise<boolean
   return true;
 }
 
-export async function deleteTopicsById(engine: Engine, topicIds: readonly Uuid[]): Promise<void> {
+export async function deleteTopicsById(
+  engine: Engine,
+  topicIds: readonly Uuid[],
+  options: DeleteTopicOptions,
+): Promise<void> {
   if (topicIds.length === 0) return;
   const topics = topicIds.map((topicId) => ({ name: null, topicId }));
-  const request = newDeleteTopicsRequest({ topics, timeoutMs: ADMIN_MS });
+  const request = deleteRequest({ topics }, options);
   const { responses } = await controllerCall(engine, ApiKey.DeleteTopics, request, (body) => body.responses[0]);
   for (const { name, errorCode, errorMessage } of responses)
     check(errorCode, errorMessage, `topic ${name} cannot be deleted`);

@@ -3,7 +3,14 @@
  * topics. Each resource changes atomically. Lowering min.insync.replicas clears the eligible leader replicas that
  * future commits no longer need (KIP-966).
  */
-import { checkTopicName, type ConfigDef, parseConfigValue, type Rejection } from "@vitrine/core";
+import {
+  checkTopicName,
+  type ConfigDef,
+  isCompactOnly,
+  parseConfigValue,
+  type Rejection,
+  SCHEMAS_POLICY_MESSAGE,
+} from "@vitrine/core";
 import type {
   CreateTopicsRequestCreatableTopic,
   IncrementalAlterConfigsRequestAlterConfigsResource,
@@ -31,6 +38,7 @@ import { repeated } from "../repeated.ts";
 import { TOPIC_CONFIGS, checkTopicConfigs, topicConfigDef } from "../configs/topic-configs.ts";
 import { clusterConfigs, type Control, Draft, errorFields, reject } from "./draft.ts";
 import { electLeaderless } from "./elections.ts";
+import { mayHoldSchemas } from "./schemas-topic.ts";
 
 const MIN_ISR = "min.insync.replicas";
 /** Kafka's maximum length of a value in bytes. A longer one does not fit in a record. */
@@ -107,8 +115,13 @@ function alterResource(
     const rejection = alterOne(control, draft.image, type, resourceName, config, values);
     if (rejection) return rejection;
   }
-  const conflict = type === "topic" ? checkTopicConfigs(withDefaults(draft.image, values, control.settings)) : null;
-  if (conflict) return reject("INVALID_CONFIG", conflict);
+  if (type === "topic") {
+    const effective = withDefaults(draft.image, values, control.settings);
+    const conflict = checkTopicConfigs(effective);
+    if (conflict) return reject("INVALID_CONFIG", conflict);
+    if (mayHoldSchemas(control, draft.image, resourceName) && !isCompactOnly(effective.get("cleanup.policy")))
+      return reject("POLICY_VIOLATION", SCHEMAS_POLICY_MESSAGE);
+  }
   if (type === "group") {
     const rejection = checkShareTimeouts(draft.image, control.settings, old, values);
     if (rejection) return rejection;

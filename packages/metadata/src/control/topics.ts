@@ -1,9 +1,11 @@
 /** DeleteTopics and CreatePartitions. */
-import { type NodeId, type Rejection, ZERO_UUID } from "@vitrine/core";
-import type {
-  CreatePartitionsRequestCreatePartitionsTopic,
-  DeleteTopicsRequestDeleteTopicState,
-  DeleteTopicsResponseDeletableTopicResult,
+import { type NodeId, type Rejection, SCHEMAS_DELETION_MESSAGE, ZERO_UUID } from "@vitrine/core";
+import {
+  type CreatePartitionsRequestCreatePartitionsTopic,
+  type DeleteTopicsRequestDeleteTopicState,
+  type DeleteTopicsResponseDeletableTopicResult,
+  FORCE_DELETION_TAG,
+  tagData,
 } from "@vitrine/protocol/types";
 import type { Command, ReplyOf } from "../controller-types.ts";
 import type { MetadataImage, TopicImage } from "../image/image.ts";
@@ -13,6 +15,7 @@ import { repeated } from "../repeated.ts";
 import { checkAssignment, newPartitionRecord, placementBrokers } from "./assignments.ts";
 import { NEW_PARTITIONS_MAX } from "./create-topics.ts";
 import { type Control, Draft, errorFields, OVER_QUOTA, reject } from "./draft.ts";
+import { emptiesCluster, mayHoldSchemas } from "./schemas-topic.ts";
 
 export function deleteTopics(
   control: Control,
@@ -24,17 +27,23 @@ export function deleteTopics(
   const states = request.topics.length > 0 ? request.topics : named;
   const targets = states.map((state) => findTopic(draft.image, state));
   const duplicates = repeated(targets);
+  const names = new Set(
+    targets.flatMap((target) => ("error" in target || duplicates.has(target) ? [] : [target.name])),
+  );
+  const isForced = tagData(request, FORCE_DELETION_TAG) !== null;
+  const check = (target: TopicImage | Rejection): Rejection | null => {
+    if (!control.settings.deleteTopicEnable)
+      return reject("TOPIC_DELETION_DISABLED", "Topic deletion is disabled by delete.topic.enable.");
+    if ("error" in target) return target;
+    if (duplicates.has(target))
+      return reject("INVALID_REQUEST", `Topic ${target.name} is named more than once in the request.`);
+    if (!isForced && mayHoldSchemas(control, draft.image, target.name) && !emptiesCluster(draft.image, names))
+      return reject("POLICY_VIOLATION", SCHEMAS_DELETION_MESSAGE);
+    return spend?.(target.partitions.size) === false ? OVER_QUOTA : null;
+  };
   const responses = states.map((state, at): DeleteTopicsResponseDeletableTopicResult => {
     const target = targets[at] ?? reject("INVALID_REQUEST", "You may not specify both topic name and topic id.");
-    const rejection = !control.settings.deleteTopicEnable
-      ? reject("TOPIC_DELETION_DISABLED", "Topic deletion is disabled by delete.topic.enable.")
-      : "error" in target
-        ? target
-        : duplicates.has(target)
-          ? reject("INVALID_REQUEST", `Topic ${target.name} is named more than once in the request.`)
-          : spend?.(target.partitions.size) === false
-            ? OVER_QUOTA
-            : null;
+    const rejection = check(target);
     if (!rejection && !("error" in target)) draft.add([removeTopicRecord({ topicId: target.id })]);
     return {
       name: "error" in target ? state.name : target.name,

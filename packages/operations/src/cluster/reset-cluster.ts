@@ -1,4 +1,4 @@
-/** Resets a cluster to its initial state with standard Kafka requests, for use between tests. */
+/** Resets a cluster to its initial state with Kafka requests, for use between tests. */
 import type { Admin, ConfigSource } from "@vitrine/kafka-client";
 
 /** The only dynamic config of a new cluster (KIP-966). */
@@ -14,7 +14,10 @@ export async function resetCluster(admin: Admin, keepsUser: ((name: string) => b
   // Groups are deleted with __consumer_offsets.
   const topics = [...admin.engine.topics()].filter(({ name }) => name !== TRANSACTION_STATE);
   await Promise.all([
-    admin.deleteTopicsById(topics.map(({ topicId }) => topicId)),
+    admin.deleteTopicsById(
+      topics.map(({ topicId }) => topicId),
+      { force: true },
+    ),
     resetConfigs(admin),
     admin.listClientQuotas().then((quotas) => admin.deleteClientQuotas(quotas)),
     deleteCredentials(admin, keepsUser),

@@ -6,6 +6,7 @@ import {
   type AclOperation,
   type AclResourceType,
   CLUSTER_RESOURCE,
+  SCHEMAS_TOPIC,
 } from "@vitrine/core";
 
 export const NAMED_TYPES = ["TOPIC", "GROUP", "TRANSACTIONAL_ID"] as const;
@@ -25,7 +26,6 @@ export const NO_ACCESS: Access = { cluster: HIDDEN, TOPIC: new Map(), GROUP: new
 
 const NEED_DESCRIBE: ReadonlySet<AclOperation> = new Set(["DESCRIBE", "READ", "WRITE", "DELETE", "ALTER"]);
 const OPERATIONS = aclNames(ACL_OPERATION_CODES);
-const SCHEMAS_TOPIC = "_schemas";
 
 export function isNamedType(type: AclResourceType): type is NamedType {
   return NAMED_TYPES.includes(type as NamedType);
