@@ -100,7 +100,9 @@ export class Guide {
   browser(): Promise<Browser> {
     return (this.#browser ??= findChromiumForTests().then(async ({ executablePath, args }) => {
       const env = { ...process.env, ...withSystemFonts(dirname(this.project.dir)) };
-      return this.#stack.use(await chromium.launch({ executablePath, args: [...args], env }));
+      // Stands in for importing the CA. Playwright's own option ends with a page, which a beacon outlives.
+      const trust = this.cluster.ready.security === undefined ? [] : ["--ignore-certificate-errors"];
+      return this.#stack.use(await chromium.launch({ executablePath, args: [...args, ...trust], env }));
     }));
   }
 
