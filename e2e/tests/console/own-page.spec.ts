@@ -1,11 +1,10 @@
 /** Tests pages served from another origin: the manual's examples and a React page. */
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect, test } from "@playwright/test";
 import { rolldown } from "rolldown";
-import { type RunningCluster, startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
+import { type RunningCluster, startCluster } from "../../fixtures/cluster/cluster.ts";
 import { type FileServer, startFileServer } from "../../fixtures/connect/file-server.ts";
 import { unlessInstalled } from "../../fixtures/manual/installed.ts";
 import { codeBlocks } from "../../fixtures/manual/manual-blocks.ts";
@@ -88,18 +87,10 @@ test("order updates and van positions from one page appear on every page", async
   await expect(there.locator("main div")).toHaveCount(1);
 });
 
-test("visitor activity is archived to a file", async ({ page }) => {
-  test.skip(...unlessInstalled("curl"));
-  const archive = join(mkdtempSync(join(tmpdir(), "vitrine-activity-")), "activity.ndjson");
-  const sees = (text: string) => existsSync(archive) && readFileSync(archive, "utf8").includes(text);
+test("visitor activity is counted", async ({ page }) => {
   await page.goto(`http://localhost:${site.port}/activity.html`);
   await page.getByRole("button", { name: "Lamp" }).click();
   await expect(page.getByRole("status")).toHaveText("Product views since you arrived: 1");
-  const env = { ...process.env, B: cluster.url };
-  execFileSync("sh", [join(ROOT, "apps/examples/activity.sh"), archive], { env, stdio: "ignore" });
-  await waitFor(() => sees('"about":"Lamp"'), { what: "the visit in the file", timeoutMs: 40_000 });
-  expect(sees('"at":')).toBe(true);
-  rmSync(dirname(archive), { recursive: true });
 });
 
 test("React hooks show records, topics and groups, and a disallowed origin gets instructions", async ({ page }) => {

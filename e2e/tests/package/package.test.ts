@@ -177,9 +177,9 @@ describe.each([TARBALL, GIT_URL])("installed from %s", (source) => {
     }
     const examples = printedCommands("examples.md", "cp -R");
     expect(examples.startsWith(start!.code)).toBe(true);
-    const publish = `B=${gateway} sh pub-sub.sh publish '{"total":12}'`;
+    const publish = `echo hello | B=${gateway} node answer.mjs`;
     await user().run(examples.slice(start!.code.length) + publish);
-    expect(await (await fetch(`${gateway}/topics/orders/records`)).text()).toContain("total");
+    expect(await (await fetch(`${gateway}/topics/answers/records?offset=earliest`)).text()).toContain("hello");
   });
 
   test("the init file and the vitest example of Kafka in your tests work as printed", async () => {
@@ -272,7 +272,7 @@ describe.each([TARBALL, GIT_URL])("installed from %s", (source) => {
 test("the build has LF line endings although git is set to convert them, and lists the bundled packages", () => {
   const read = (file: string) =>
     readFileSync(join(projects.get(GIT_URL)!.dir, "node_modules/vitrine/dist", file), "utf8");
-  expect(read("examples/pub-sub.sh")).not.toContain("\r");
+  expect(read("examples/metrics.sh")).not.toContain("\r");
   expect(read("THIRD-PARTY-NOTICES.txt")).toMatch(/^fastify \d/m);
 });
 
