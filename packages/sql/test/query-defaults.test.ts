@@ -6,7 +6,7 @@ import { type OneBroker, startBroker } from "../../connect/test/one-broker.ts";
 import type { Command } from "../src/catalog/command.ts";
 import { Properties, streamsSettingsOf } from "../src/server/properties.ts";
 import { propertiesOf } from "../src/server/query-defaults.ts";
-import { type Client, rowsOf, startService, until } from "./service-harness.ts";
+import { type Client, startService, until } from "./service-harness.ts";
 
 vi.setConfig({ testTimeout: 60_000 });
 
@@ -107,12 +107,34 @@ test.each([
 
 test("XP35 the changes of HAVING COUNT(*) = 1 have each key's first record, and the statement warns", async () => {
   const { client } = startService(cluster.engine, "firsts");
-  const rows = ["a", "a", "b", "c", "b", "a"].map((key, at) => [Date.now(), key, at] as const);
+  const nowMs = Date.now();
+  const rows = ["a", "a", "b", "c", "b", "a"].map((key, at) => [nowMs, key, at] as const);
   const select = "SELECT k, EARLIEST_BY_OFFSET(v) AS v FROM d GROUP BY k HAVING COUNT(*) = 1 EMIT CHANGES";
   const { warnings } = await client.run(`${EARLIEST} ${stream("d")} ${insert("d", rows)} ${stream("firsts")}
     CREATE TABLE seen WITH (KAFKA_TOPIC = 'firsts') AS ${select}`);
   expect(warnings).toEqual([expect.stringContaining("removes a key from the table when it repeats")]);
-  const pushed = await rowsOf(await client.query(`${select} LIMIT 5`));
+  const pushed = await client.rows(`${select} LIMIT 5`);
   expect(pushed.map(([, value]) => value)).toEqual([0, null, 2, 3, null]);
   await until(async () => expect((await client.rows("SELECT v FROM firsts")).flat()).toEqual([0, 2, 3]));
+  await client.run(`${stream("daily").replace("k STRING KEY,", "")} CREATE TABLE seen_daily WITH (KAFKA_TOPIC = 'daily')
+    AS ${select.replace("GROUP BY", "WINDOW TUMBLING (SIZE 1 DAY) GROUP BY")}`);
+  await until(async () => expect((await client.rows("SELECT v FROM daily")).flat()).toEqual([0, 2, 3]));
+});
+
+test("XT22 a tombstone that was written today does not close the windows of older events", async () => {
+  const { client } = startService(cluster.engine, "deleted");
+  await cluster.write(
+    "deleted",
+    [{ t: 1 }, null, { t: 2 }, { t: 60_000 }].map((value) => ({ key: "a", value })),
+  );
+  const select = "SELECT k, COUNT(*) AS n FROM deleted WINDOW TUMBLING (SIZE 1 MINUTE) GROUP BY k EMIT FINAL";
+  await client.run(`${EARLIEST} CREATE STREAM deleted (k STRING KEY, t BIGINT)
+    WITH (KAFKA_TOPIC = 'deleted', VALUE_FORMAT = 'JSON', TIMESTAMP = 't'); CREATE TABLE undeleted AS ${select}`);
+  const counts = async () => (await client.rows("SELECT n FROM undeleted ORDER BY WINDOWSTART")).flat();
+  await until(async () => expect(await counts()).toEqual([2]));
+  await cluster.write(
+    "deleted",
+    [{ t: 60_001 }, { t: 120_000 }].map((value) => ({ key: "a", value })),
+  );
+  await until(async () => expect(await counts()).toEqual([2, 2]));
 });

@@ -21,10 +21,18 @@ function isLookupInPlace(step: Step): boolean {
   return !stepsOf(step).some((input) => input.kind === "rekey" && input.partitions !== null);
 }
 
-/** XT21. A plan that replaces another continues with its stores, so it joins as that one did. */
-export function withJoinRule(plan: PersistentPlan, replaced: PersistentPlan | undefined): PersistentPlan {
-  const isNeeded = replaced === undefined ? stepsOf(plan.root).some(isLookupInPlace) : replaced.readsTablesFirst;
-  return isNeeded === true ? { ...plan, version: 3, readsTablesFirst: true } : plan;
+/** XT21 and XT22. A plan that replaces another continues with its state, so it has the rules of that one. */
+export function withTimeRules(plan: PersistentPlan, replaced: PersistentPlan | undefined): PersistentPlan {
+  const steps = stepsOf(plan.root);
+  const { readsTablesFirst, ignoresTombstoneTimes } = replaced ?? {
+    readsTablesFirst: steps.some(isLookupInPlace),
+    ignoresTombstoneTimes: steps.some((step) => step.kind === "source" && step.source.timestamp !== null),
+  };
+  return {
+    ...plan,
+    ...(readsTablesFirst && { version: 3, readsTablesFirst }),
+    ...(ignoresTombstoneTimes && { ignoresTombstoneTimes }),
+  };
 }
 
 /** The plan's steps, as the latest version expresses them. */

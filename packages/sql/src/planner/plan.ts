@@ -93,6 +93,8 @@ export interface PersistentPlan {
   readonly hasWindowHeader?: true;
   /** Joins that repartition nothing also match table rows that were written after the stream's records (XT21). */
   readonly readsTablesFirst?: true;
+  /** XT22. An older server ignores it, and reports the records that become late. */
+  readonly ignoresTombstoneTimes?: true;
 }
 
 export interface ResultColumn extends Field {

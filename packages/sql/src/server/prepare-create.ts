@@ -8,7 +8,7 @@ import type { Name, StatementOf } from "../language/statement.ts";
 import { adviceFor } from "../planner/advice.ts";
 import { alterSource, columnsToInfer, defineSource } from "../planner/define-source.ts";
 import { planCreateAs, planInsertSelect, schemasToCheck } from "../planner/plan-persistent.ts";
-import { withJoinRule } from "../planner/plan-version.ts";
+import { withTimeRules } from "../planner/plan-version.ts";
 import type { PersistentPlan } from "../planner/plan.ts";
 import { sourcesOf } from "../planner/sources.ts";
 import { checkReplacement, checkUpgrade } from "../planner/upgrade.ts";
@@ -172,7 +172,7 @@ function draftQuery(
   const definition: QueryDefinition = {
     id,
     applicationId: `_vitrine-sql-${host.serviceId}-${id.slice(0, ID_CHARS_IN_TOPICS_MAX)}-${suffix}`,
-    plan: withJoinRule(plan, replaced?.definition.plan),
+    plan: withTimeRules(plan, replaced?.definition.plan),
     sources: sources.map(({ name }) => name),
     createsSink,
     latestTopics: startsAtEnd ? [...new Set(streams.map(({ topic }) => topic))] : [],

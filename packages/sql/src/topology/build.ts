@@ -47,7 +47,7 @@ function withoutSchemaIds(changes: Changes): Changes {
 
 /** Run it with the settings of `exceptionHandlers(onProblem)`. `QueryNotices` provides an `onProblem`. */
 export function buildPersistent(plan: PersistentPlan, options: BuildOptions): Topology {
-  const [root, { sink, readsTablesFirst = false }] = [currentRootOf(plan), plan];
+  const [root, { sink, readsTablesFirst = false, ignoresTombstoneTimes = false }] = [currentRootOf(plan), plan];
   const { registry, onProblem, latestTimeMs, changelogBytesMax = () => RECORD_BYTES_DEFAULT } = options;
   const builder = new StreamsBuilder();
   const names = sink.columns.filter(({ role }) => role === "value").map(({ name }) => name);
@@ -55,7 +55,13 @@ export function buildPersistent(plan: PersistentPlan, options: BuildOptions): To
     sink.timestamp === null || stepsOf(root).some(({ kind }) => kind === "join" || kind === "aggregate");
   const context = { builder, registry, onProblem, isSingleTask: false, ...(writesInputTime && { latestTimeMs }) };
   const results = addSteps(
-    { ...context, changelogBytesMax, readsTablesFirst, forwardsTombstones: onlyProjectsOrRekeys(root) },
+    {
+      ...context,
+      changelogBytesMax,
+      readsTablesFirst,
+      ignoresTombstoneTimes,
+      forwardsTombstones: onlyProjectsOrRekeys(root),
+    },
     root,
     names,
   );
@@ -75,7 +81,14 @@ export function buildTransient(
 ): Topology {
   const builder = new StreamsBuilder();
   const names = columns.map(({ name }) => name);
-  const context = { builder, registry, onProblem, isSingleTask: true, readsTablesFirst: true };
+  const context = {
+    builder,
+    registry,
+    onProblem,
+    isSingleTask: true,
+    readsTablesFirst: true,
+    ignoresTombstoneTimes: true,
+  };
   addSteps(context, root, names).foreach(onResult, { name: "result" });
   return builder.build();
 }

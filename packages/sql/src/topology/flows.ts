@@ -27,6 +27,8 @@ export interface BuildContext extends BuildOptions {
   readonly isSingleTask: boolean;
   /** XT21. */
   readonly readsTablesFirst: boolean;
+  /** XT22. */
+  readonly ignoresTombstoneTimes: boolean;
   /** The rows of streams may be null (XT17). */
   readonly forwardsTombstones?: boolean;
 }

@@ -9,8 +9,14 @@ import type { OnProblem } from "./problems.ts";
 import { notBeyond, type TimestampReader } from "./row-time.ts";
 import { type DecodedRecord, sourceRows } from "./source-rows.ts";
 
-function extractorOf(read: TimestampReader, onProblem: OnProblem): TimestampExtractor<RowKey | null, Row> {
-  return ({ key, value, timestampMs, topic, partition, offset }) => {
+function extractorOf(
+  read: TimestampReader,
+  onProblem: OnProblem,
+  skipsTombstones: boolean,
+): TimestampExtractor<RowKey | null, Row> {
+  return ({ key, value, timestampMs, topic, partition, offset }, partitionTimeMs) => {
+    // A tombstone has only the time at which it was written, which would close the windows of older events (XT22).
+    if (value === null && skipsTombstones) return Math.max(0, partitionTimeMs);
     try {
       return read(key, value, timestampMs);
     } catch (error) {
@@ -24,16 +30,17 @@ function extractorOf(read: TimestampReader, onProblem: OnProblem): TimestampExtr
 /** With `readsAll`, the query starts at the topic's first record, whatever `auto.offset.reset` is (XT10). */
 export function readSource(context: BuildContext, step: StepOf<"source">, readsAll: boolean): Changes {
   const { key, value, timestampOf, rowOf } = sourceRows(step.source, step.columns, context.registry);
+  const isTable = step.produces === "TABLE";
+  const skipsTombstones = context.ignoresTombstoneTimes && !isTable && context.forwardsTombstones !== true;
   const records = context.builder.stream<RowKey | null, Row>(step.source.topic, {
     name: step.id,
     key,
     value,
     ...(timestampOf && {
-      timestampExtractor: extractorOf(notBeyond(context.latestTimeMs, timestampOf), context.onProblem),
+      timestampExtractor: extractorOf(notBeyond(context.latestTimeMs, timestampOf), context.onProblem, skipsTombstones),
     }),
     ...(readsAll && { offsetReset: "earliest" as const }),
   });
-  const isTable = step.produces === "TABLE";
   const input = (isTable ? asTableChanges(records) : records) as Changes;
   return addOperator(input, `${step.id}-row`, "read columns", (record, operator) => {
     if (isTable && record.key === null) operator.drop("null_key");
