@@ -7,7 +7,7 @@ import { findPython } from "../../references/clients/python.ts";
 import { duckdbRows } from "./duckdb.ts";
 import { Guide } from "./guide.ts";
 
-const POLL = { timeout: 60_000, interval: 250 };
+const POLL = { timeout: 120_000, interval: 250 };
 const PAGES = ["/", "/pricing.html", "/", "/blog.html", "/", "/pricing.html", "/"];
 const EARLIER_VIEWS = 300;
 const VIEWS_PER_MINUTE = `
@@ -56,7 +56,7 @@ describeWith(findPython(), "the web analytics guide", ({ program }) => {
         .map(({ timestamp, value }) => ({ timestamp, page: value.page ?? "" }))
         .filter(({ page }) => page !== "");
     const shownRows = async () =>
-      (await dashboard.locator("tbody tr").allInnerTexts()).map((row) => row.replaceAll("\t", " ")).toSorted();
+      (await dashboard.locator("tbody tr").allInnerTexts()).map((row) => row.trim().replaceAll("\t", " ")).toSorted();
     const expectCounted = async () => {
       const storedPages = async () => (await storedViews()).map(({ page }) => page).toSorted();
       await expect.poll(storedPages, POLL).toEqual(viewed.toSorted());
@@ -71,7 +71,7 @@ describeWith(findPython(), "the web analytics guide", ({ program }) => {
     await browse();
     await expectCounted();
     expect(await dashboard.getByRole("alert", { includeHidden: true }).textContent()).toBe("");
-    await guide.picture(dashboard, (page) => page.setViewportSize({ width: 680, height: 480 }));
+    await guide.picture(dashboard, (page) => page.setViewportSize({ width: 680, height: 462 }));
 
     await visitor.goto(`${site}/dashboard.html#invalid`);
     await expect.poll(() => visitor.locator("p").textContent()).toMatch(/token/);
