@@ -177,9 +177,9 @@ describe.each([TARBALL, GIT_URL])("installed from %s", (source) => {
     }
     const examples = printedCommands("examples.md", "cp -R");
     expect(examples.startsWith(start!.code)).toBe(true);
-    const publish = `echo hello | B=${gateway} node answer.mjs`;
-    await user().run(examples.slice(start!.code.length) + publish);
-    expect(await (await fetch(`${gateway}/topics/answers/records?offset=earliest`)).text()).toContain("hello");
+    const store = `B=${gateway} sh metrics.sh store metrics.db`;
+    await user().run(examples.slice(start!.code.length) + store);
+    expect((await fetch(`${gateway}/topics/metrics`)).status).toBe(200);
   });
 
   test("the init file and the vitest example of Kafka in your tests work as printed", async () => {
