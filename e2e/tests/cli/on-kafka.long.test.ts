@@ -1,6 +1,6 @@
 /** Suites that need only a plain Apache Kafka broker share this one. Each uses topics and groups of its own. */
 import { openKafkaEngine, parseServers } from "@vitrine/kafka-client/network-engine";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { ABORT_RESULTS, playAbortSequences } from "../../fixtures/workloads/abort-sequences.ts";
 import { attachTo } from "../../fixtures/cluster/attached.ts";
 import { startCluster } from "../../fixtures/cluster/cluster.ts";
@@ -33,7 +33,8 @@ describeWith(kafkaJars(), "Apache Kafka", ({ classPath }) => {
   });
 
   test("an attached gateway protects _schemas unless its deletion is forced", async () => {
-    await using attached = await attachTo(kafka.bootstrapServers);
+    const attached = await attachTo(kafka.bootstrapServers);
+    onTestFinished(() => attached.stop());
     await fetch(`${attached.schemaRegistry}/subjects/parcels-value/versions`, json("POST", { schema: '"int"' }));
     const statusOf = async (path: string, init: RequestInit = { method: "DELETE" }) =>
       (await attached.fetch(`/topics/_schemas${path}`, init)).status;

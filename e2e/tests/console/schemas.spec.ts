@@ -47,4 +47,10 @@ test("schema versions are compared, a new one is checked before registration, an
   await expect(page.getByTestId("record-value")).toContainText('"seven"');
   await ui.open("/topics/shop?tab=messages&record=0:1");
   await expect(page.getByTestId("record-schema-fault")).toContainText("the schema 99");
+
+  await ui.open("/topics/_schemas");
+  await page.getByTestId("delete-topic").click();
+  await page.getByTestId("delete-topic-typed").fill("_schemas");
+  await page.getByTestId("delete-topic-confirm").click();
+  await expect(page.getByText("vitrine topics delete _schemas --force")).toBeVisible();
 });
