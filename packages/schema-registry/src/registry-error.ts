@@ -19,7 +19,7 @@ const notConfigured = (subject: string, setting: string) =>
   `Subject '${subject}' does not have subject-level ${setting} configured; ` +
   "use defaultToGlobal=true to get the effective one";
 
-/** Clients pass messages on and test suites match them, so each begins as Confluent's does. Any advice follows (SR11). */
+/** Clients pass messages on and test suites match them, so each begins as Confluent's does (SR11). */
 export const registryErrors = {
   forbidden: (message: string) => new RegistryError(40301, message),
   unknownSubject: (subject: string) => new RegistryError(UNKNOWN_SUBJECT, `Subject '${subject}' not found.`),

@@ -4,8 +4,8 @@ import type { RequestContext } from "../options.ts";
 import { rejectUnavailable } from "./write-with-schema.ts";
 
 /**
- * Rejects a change with `message` if the topic is the registry's and holds schemas. Returns true if it is the registry's
- * and holds none. Vitrine's controller cannot see that (M158), and Apache Kafka's protects nothing.
+ * Rejects a change with `message` if the topic is the registry's and holds schemas. Returns true if it is the
+ * registry's and holds none. Vitrine's controller cannot see that (M158), and Apache Kafka's protects nothing.
  */
 export async function checkHoldsNoSchemas(
   { schemas }: RequestContext,
