@@ -86,7 +86,7 @@ export interface InitSeedFile {
   readonly key_field?: string;
   /** JSON: whether each item is a value, or has the fields of an `InitRecord`. */
   readonly contains?: "values" | "records";
-  /** CSV: `infer` converts cells to numbers and booleans if that is lossless. */
+  /** CSV: `infer` converts cells to numbers and booleans, and empty cells to null. */
   readonly types?: "text" | "infer";
   readonly separator?: "comma" | "semicolon" | "tab" | "pipe";
   readonly header_line?: number;

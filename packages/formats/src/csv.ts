@@ -1,4 +1,4 @@
-/** Detects the separator of a CSV text from its first rows. It uses no Node API. */
+/** Detects the separator of a CSV text from its first rows, and the types of its cells. It uses no Node API. */
 
 /** The separators that are detected, the likeliest first. */
 export const SEPARATORS: readonly string[] = [",", ";", "\t", "|"];
@@ -189,4 +189,24 @@ export class CsvSampler {
   #isSkipping(): boolean {
     return this.#row.line < this.#options.headerLine;
   }
+}
+
+const NUMBER_CELL = /^([+-]?)(?=\.?\d)(0|[1-9]\d*)?(\.\d+)?([eE][+-]?\d{1,3})?$/;
+
+/**
+ * The JSON of a cell with its type inferred. A number keeps its digits. What is more likely a code than an amount stays
+ * text: 007, the phone number +4930123, the hash 12e345, and an integer beyond 64 bits.
+ */
+export function inferredCellJson(cell: string): string {
+  if (cell === "") return "null";
+  const text = cell.trim();
+  if (/^(?:true|false)$/i.test(text)) return text.toLowerCase();
+  const parts = NUMBER_CELL.exec(text);
+  if (parts === null || !Number.isFinite(Number(text))) return JSON.stringify(cell);
+  const [, sign, whole = "0", fraction = "", exponent = ""] = parts;
+  const json = `${sign === "-" ? "-" : ""}${whole}${fraction}${exponent}`;
+  if (fraction !== "" || /[+-]/.test(exponent)) return json;
+  const isCode =
+    sign === "+" || exponent !== "" || (whole.length > 18 && BigInt.asIntN(64, BigInt(json)) !== BigInt(json));
+  return isCode ? JSON.stringify(cell) : json;
 }

@@ -80,7 +80,7 @@ function defineProduce(program: Command): void {
     .option("--header-line <n>", "line of the column names (default: the first non-empty line)", headerLine)
     .option("--header-absent", "there are no column names: rows become JSON arrays, and --key is a column number")
     .addOption(
-      new Option("--types <types>", "text: strings (default); infer: numbers and booleans, if lossless").choices([
+      new Option("--types <types>", "text: strings (default); infer: also numbers, booleans and null").choices([
         "text",
         "infer",
       ]),

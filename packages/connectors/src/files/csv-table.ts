@@ -1,5 +1,7 @@
 /** Converts CSV rows to objects whose keys are the names in the header row. */
+import { type ConnectValue, parseJson } from "@vitrine/connect/plugin";
 import { objectOf } from "@vitrine/core";
+import { inferredCellJson } from "@vitrine/formats/csv";
 import { type CsvDialect, type IsNull, parseRows } from "./csv-dialect.ts";
 
 export type CsvRow = Readonly<Record<string, string | null>>;
@@ -22,6 +24,12 @@ export function readRows(
     // Spreadsheets write an empty row as separators only.
     return cells.length > 1 && cells.every(isEmpty) ? undefined : named(cells, names);
   });
+}
+
+/** The row passes through JSON text, whose parser retains the digits that a double would round. */
+export function withInferredTypes(row: CsvRow): ConnectValue {
+  const members = Object.entries(row).map(([name, cell]) => `${JSON.stringify(name)}:${inferredCellJson(cell ?? "")}`);
+  return parseJson(`{${members.join(",")}}`);
 }
 
 const isEmpty = (cell: string | null) => cell === "" || cell === null;

@@ -3,7 +3,7 @@ import type { ConnectValue, Schema, SchemaAndValue } from "@vitrine/connect/plug
 import { isMembers, parseJson } from "@vitrine/connect/plugin";
 import { SEPARATORS } from "@vitrine/formats/csv";
 import { type CsvSettings, dialectOf, HEADER_ROWS_MAX, headerIndex, type IsNull } from "./csv-dialect.ts";
-import { readRows } from "./csv-table.ts";
+import { type CsvRow, readRows, withInferredTypes } from "./csv-table.ts";
 import { characterOf, type FileSourceConfig, formatOf } from "./file-source-settings.ts";
 import { type FileText, hasUtf16Mark, textReader, withoutMark } from "./file-text.ts";
 import type { HeaderSearch } from "./followed-file.ts";
@@ -124,7 +124,9 @@ export class FileFormat {
 
   #withSchemas(row: ConnectValue): KeyAndValue {
     const schema = this.#valueSchema ?? this.#generatedSchema(row);
-    const value = schema === null ? { value: row } : typedRow(row, schema);
+    const infersTypes = this.#format === "csv" && this.#config.format === "typed-csv";
+    const value =
+      schema === null ? { value: infersTypes ? withInferredTypes(row as CsvRow) : row } : typedRow(row, schema);
     return this.#keySchema === null ? { value } : { key: typedRow(row, this.#keySchema), value };
   }
 

@@ -83,9 +83,9 @@ export const FILE_SOURCE_SETTINGS = {
   },
   format: {
     type: "string",
-    doc: "lines: each line is a string; ndjson: each line is JSON; csv: each row is an object; bytes: each line unchanged.",
+    doc: "lines: each line is a string; ndjson: each line is JSON; csv: each row is an object of strings; typed-csv: also of numbers, booleans and null; bytes: each line unchanged.",
     default: "lines",
-    oneOf: ["lines", "ndjson", "csv", "bytes"],
+    oneOf: ["lines", "ndjson", "csv", "typed-csv", "bytes"],
     importance: "high",
   },
   "record.start.pattern": {
@@ -256,9 +256,11 @@ export const FILE_SOURCE_SETTINGS = {
 
 export type FileSourceConfig = ConfigOf<typeof FILE_SOURCE_SETTINGS>;
 
-export function formatOf(config: FileSourceConfig): FileSourceConfig["format"] {
+export function formatOf(config: FileSourceConfig): Exclude<FileSourceConfig["format"], "typed-csv"> {
   const [name = ""] = config["spool.dir.class"].values();
-  return SPOOL_DIR_FORMATS.get(name.trim().replace(/^.*\./, "")) ?? config.format;
+  return (
+    SPOOL_DIR_FORMATS.get(name.trim().replace(/^.*\./, "")) ?? (config.format === "typed-csv" ? "csv" : config.format)
+  );
 }
 
 export function cleanupOf(config: FileSourceConfig): "NONE" | "MOVE" | "DELETE" {
@@ -285,6 +287,8 @@ export function validateFileSource(config: FileSourceConfig): SettingFault[] {
       errors.push({ setting, message: `${setting} must differ from input.path` });
   if (separator !== null && characterOf(separator) === characterOf(config["csv.quote.char"]))
     errors.push({ setting: "csv.separator.char", message: "the separator must differ from csv.quote.char" });
+  if (config.format === "typed-csv" && (config["value.schema"] || config["schema.generation.enabled"]))
+    errors.push({ setting: "format", message: "typed-csv infers types, but a value schema sets them; use format=csv" });
   const hasSchema = config["key.schema"] || config["value.schema"] || config["schema.generation.key.fields"].length > 0;
   if (hasSchema && !["csv", "ndjson"].includes(formatOf(config)))
     errors.push({ setting: "format", message: "key fields and schemas require format=csv or format=ndjson" });

@@ -128,3 +128,13 @@ test("IO19b numbers in NDJSON keep all their digits", async () => {
   expect(jsonOf((await source.next(1))[0]!.value.value)).toBe(line);
   await source.stop();
 });
+
+test("format=typed-csv infers the types of cells without rounding", async () => {
+  writeFileSync(path("in/a.csv"), "id,fare,tip,paid,rate\n007,12.50,,True,0.10000000000000000001\n");
+  const source = await start({ "connector.class": "FileStreamSource", format: "typed-csv" });
+  const [record] = await source.next(1);
+  expect(jsonOf(record!.value.value)).toBe(
+    '{"id":"007","fare":12.5,"tip":null,"paid":true,"rate":0.10000000000000000001}',
+  );
+  await source.stop();
+});

@@ -4,6 +4,8 @@
  */
 export type CellKind = "null" | "boolean" | "number" | "string" | "container";
 
+export const ANY_KIND: readonly CellKind[] = ["null", "boolean", "number", "string", "container"];
+
 /** A schema as the columns of a table. */
 export interface Columns {
   /** The names of the top-level fields. */

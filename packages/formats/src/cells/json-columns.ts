@@ -2,9 +2,8 @@ import { ownValue } from "@vitrine/core";
 import { type Documents, isSchema, listOf, type Located } from "../json-schema/documents.ts";
 import { matches } from "../json-schema/pattern.ts";
 import { isObject } from "../json/parse.ts";
-import type { CellKind, Columns } from "./columns.ts";
+import { ANY_KIND, type CellKind, type Columns } from "./columns.ts";
 
-const ANY: readonly CellKind[] = ["null", "boolean", "number", "string", "container"];
 /** References may form a cycle. */
 const DEPTH_MAX = 20;
 
@@ -20,12 +19,12 @@ export function jsonColumns(documents: Documents): Columns {
   return {
     names: isObject(properties) ? Object.keys(properties) : [],
     kindsOf(column) {
-      if (column === null) return kindsAt(root) ?? ANY;
+      if (column === null) return kindsAt(root) ?? ANY_KIND;
       const ofMember: Allowed = (keywords, document) => {
         const member = memberOf(keywords, column);
         return isSchema(member) && member !== false ? kindsAt({ schema: member, document }) : null;
       };
-      return combined(documents, root, ofMember, 0) ?? ANY;
+      return combined(documents, root, ofMember, 0) ?? ANY_KIND;
     },
   };
 }
@@ -52,7 +51,7 @@ function combined(documents: Documents, located: Located, allowed: Allowed, dept
   });
   const target = typeof reference === "string" ? below(documents.follow(reference, document)) : null;
   const limits = [allowed(schema, document), target, ...each(allOf), ...either].filter((kinds) => kinds !== null);
-  return limits.length === 0 ? null : ANY.filter((kind) => limits.every((kinds) => kinds.includes(kind)));
+  return limits.length === 0 ? null : ANY_KIND.filter((kind) => limits.every((kinds) => kinds.includes(kind)));
 }
 
 const KINDS: ReadonlyMap<unknown, CellKind> = new Map([

@@ -1,10 +1,11 @@
 /** CSV cells are text. The schema decides which JSON value each one is (SR29). */
 import { AvroSchema } from "../avro/avro-schema.ts";
+import { inferredCellJson } from "../csv.ts";
 import { JsonSchemaText } from "../json-schema/json-schema.ts";
 import type { ProtobufSchema } from "../protobuf/protobuf-schema.ts";
 import type { ParsedSchema } from "../schema.ts";
 import { avroColumns } from "./avro-columns.ts";
-import type { CellKind, Columns } from "./columns.ts";
+import { ANY_KIND, type CellKind, type Columns } from "./columns.ts";
 import { jsonColumns } from "./json-columns.ts";
 import { protobufColumns } from "./protobuf-columns.ts";
 
@@ -47,6 +48,7 @@ const NUMBER = /^\s*(?:\+|(-))?(?=\.?\d)(\d*)(?:\.(\d*))?([eE][+-]?\d+)?\s*$/;
 
 /** null: the field is absent, and takes its default. */
 function typed(text: string, kinds: readonly CellKind[], infers: boolean): string | null {
+  if (infers && ANY_KIND.every((kind) => kinds.includes(kind))) return inferredCellJson(text);
   if (kinds.includes("string")) {
     const isNumber = kinds.includes("number") && /^-?\d+(?:\.\d+)?$/.test(text) && String(Number(text)) === text;
     const isBoolean = kinds.includes("boolean") && /^(?:true|false|TRUE|FALSE)$/.test(text);

@@ -68,8 +68,8 @@ export const WriteQuery = querySchema({
   types: Type.String({
     enum: ["text", "infer"],
     description:
-      "text/csv: text (default) keeps every value a string; infer converts numbers and booleans to JSON types " +
-      "when that is lossless. With a schema, this applies only to columns that allow both",
+      "text/csv: text (default) keeps every value a string; infer converts numbers and booleans to JSON types, " +
+      "and empty cells to null. With a schema, this applies only to columns that allow both",
   }),
 });
 

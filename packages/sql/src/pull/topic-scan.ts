@@ -9,6 +9,7 @@ import { isSameType } from "../language/types.ts";
 import { nullRow } from "../topology/flows.ts";
 import { sourceRows } from "../topology/source-rows.ts";
 import { type InputPartition, offsetsAtTime, TopicReader } from "../transient/topic-reader.ts";
+import { isNumeric } from "../values/cast.ts";
 import type { Row } from "../values/value.ts";
 import { nullKeyNotice } from "../views/change-reader.ts";
 import { SCAN_STALL_MAX_MS } from "../views/limits.ts";
@@ -17,6 +18,8 @@ import { type Context, type Rows, waitFor } from "./rows.ts";
 
 /** A poll does not return for a transaction marker, which may be all that remains. */
 const POLL_MS = 50;
+const CODE = /"[+0]\d+"/;
+const FIELDS_WITH_CODES = /"([^"]+)": ?"[+0]\d+"/g;
 
 /** One partition's progress. */
 interface Queue {
@@ -36,7 +39,7 @@ export function* scanTopic(scan: TopicScan, context: Context): Rows {
   const all = inputs.map((input): Queue => ({ input, records: [], next: 0, row: null, timeMs: 0 }));
   let queues = all.filter((queue) => !isFetched(queue));
   if (queues.length === 0) return;
-  const decodeNext = watchingUnsampled(decoderOf(scan, context), scan, context);
+  const decodeNext = watchingUnsampled(watchingCodes(decoderOf(scan, context), scan, context), scan, context);
   const reader = TopicReader.forScan(context.engine, inputs, { isBulk: !scan.isOrdered });
   context.readers.add(reader);
   try {
@@ -142,6 +145,24 @@ function watchingUnsampled(decodeNext: (queue: Queue) => Row | null, { source, c
       context.onTypeMismatch(source, "value", Buffer.from(value!, "latin1"), part.column);
     }
     return row;
+  };
+}
+
+/** Reports the first code such as "007" in each field whose sample has only numbers, which would read it as 7 (XQ8). */
+function watchingCodes(decodeNext: (queue: Queue) => Row | null, { source, columns }: TopicScan, context: Context) {
+  const watched = new Map<string, number>();
+  for (const [column, { name, type, role }] of source.columns.entries())
+    if (role === "value" && isNumeric(type) && columns.includes(column)) watched.set(name.toUpperCase(), column);
+  if (watched.size === 0 || !context.inferred.has(source.name) || source.valueFormat.name !== "JSON") return decodeNext;
+  return (queue: Queue) => {
+    const { value } = queue.records[queue.next]!;
+    if (value === null || !CODE.test(value)) return decodeNext(queue);
+    for (const [, written] of Buffer.from(value, "latin1").toString().matchAll(FIELDS_WITH_CODES)) {
+      const name = written!.toUpperCase();
+      const column = watched.get(name);
+      if (watched.delete(name)) context.onTypeMismatch(source, "value", Buffer.from(value, "latin1"), column);
+    }
+    return decodeNext(queue);
   };
 }
 

@@ -103,7 +103,7 @@ export function ImportFields({ form }: { form: ImportForm }) {
         )}
         {format === "csv" && (
           <Checkbox
-            label="Convert numbers and booleans to JSON types (007 and 1.50 remain strings)"
+            label="Detect numbers and booleans, and store empty cells as null (007 remains a string)"
             value={choices.infersTypes}
             onChange={(infersTypes) => choose({ infersTypes })}
             testId="import-infer"

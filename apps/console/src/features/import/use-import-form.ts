@@ -32,7 +32,7 @@ const defaults: Choices = {
   keyField: "",
   hasEnvelopes: null,
   keepsTimestamps: true,
-  infersTypes: false,
+  infersTypes: true,
   usesValueSchema: null,
   usesKeySchema: null,
   message: "",

@@ -111,12 +111,37 @@ test("a key column sets the key, and an empty cell gives a null key", async () =
   ]);
 });
 
-test("types=infer applies only lossless conversions", async () => {
-  const text = ["7", "-1.5", "0", "true", "FALSE"];
-  const stored = ["007", "1e5", "12345678901234567890", "1.50", "+1", "-0", ".5", "1,5", "NaN", "", "yes", " 1"];
-  const row = [...text, ...stored].map((cell) => `"${cell}"`).join(";");
+test("types=infer keeps the digits of numbers, and leaves codes as text", async () => {
+  const exact = [
+    "7",
+    "-1.5",
+    "0",
+    "7.0",
+    "12.50",
+    "-0.00",
+    "1e-05",
+    "1.2E+10",
+    "9223372036854775807",
+    "0.10000000000000000001",
+  ];
+  const respelled = ["True", "FALSE", "", " 1 ", "-.5", "+1.50"];
+  const texts = [
+    "007",
+    "01.5",
+    "1e5",
+    "1.0e999",
+    "9223372036854775808",
+    "+4930123",
+    "1,5",
+    "1.",
+    "-",
+    "NaN",
+    "yes",
+    " ",
+  ];
+  const row = [...exact, ...respelled, ...texts].map((cell) => `"${cell}"`).join(";");
   const [first] = await read([`${row}\n`], { named: false, separator: ";", types: "infer" });
-  expect(first).toBe(`[7,-1.5,0,true,false,${stored.map((cell) => JSON.stringify(cell)).join(",")}]`);
+  expect(first).toBe(`[${exact.join()},true,false,null,1,-0.5,1.50,${JSON.stringify(texts).slice(1)}`);
 });
 
 test("a quote inside an unquoted cell is literal", async () => {

@@ -5,6 +5,7 @@
 import { isUtf8 } from "node:buffer";
 import { httpProblem } from "@vitrine/api";
 import { closest, counted } from "@vitrine/core";
+import { inferredCellJson } from "@vitrine/formats/csv";
 import { throwProblem, rejectRequest } from "@vitrine/operations";
 import { readAsWindows1252, rejectNotUtf8 } from "../not-utf8.ts";
 
@@ -21,7 +22,7 @@ export interface CsvRecord {
   readonly value: Uint8Array;
 }
 
-/** `text`: every value is a string. `infer`: numbers and booleans are converted if that is lossless. */
+/** `text`: every value is a string. `infer`: cells may also be numbers, booleans and null. */
 export type CsvTypes = "text" | "infer";
 
 export class CsvColumns {
@@ -61,7 +62,7 @@ export class CsvColumns {
     for (let i = 0; i < this.count; i++) {
       const text = cellText(cells[i]!, line);
       if (i === this.#key && text !== "") key = Buffer.from(text);
-      json += `${i === 0 ? "" : ","}${this.#members?.[i] ?? ""}${this.#types === "infer" ? inferred(text) : JSON.stringify(text)}`;
+      json += `${i === 0 ? "" : ","}${this.#members?.[i] ?? ""}${this.#types === "infer" ? inferredCellJson(text) : JSON.stringify(text)}`;
     }
     return { key, value: Buffer.from(this.#members === null ? `[${json}]` : `{${json}}`) };
   }
@@ -145,13 +146,4 @@ function cellText(cell: string, line: number): string {
   const bytes = Buffer.from(cell, "latin1");
   if (isUtf8(bytes)) return bytes.toString("utf8");
   return rejectNotUtf8(`line ${line} is not UTF-8; ${readAsWindows1252(bytes, 0)}`, { line });
-}
-
-/**
- * Converts a cell to JSON. Only numbers that round-trip are converted: 007, 1e5, 1.50 and very long numbers stay
- * strings.
- */
-function inferred(text: string): string {
-  if (/^(?:true|false|TRUE|FALSE)$/.test(text)) return text.toLowerCase();
-  return /^-?\d+(?:\.\d+)?$/.test(text) && String(Number(text)) === text ? text : JSON.stringify(text);
 }
