@@ -26,6 +26,7 @@ const RESPONSE_HEADERS = [
   "retry-after",
   "allow",
   "vitrine-incomplete",
+  "vitrine-doubtful",
 ] as const;
 const LF = 0x0a;
 

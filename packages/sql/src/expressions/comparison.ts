@@ -6,6 +6,7 @@ import { BIGINT, BOOLEAN, DOUBLE, formatType, type SqlType, TIMESTAMP } from "..
 import { commonType, isNumeric } from "../values/cast.ts";
 import { comparatorFor, equalityFor, identityFor, isCompound, isPrimitive } from "../values/compare.ts";
 import { fractionDigits, integerDigits } from "../values/decimal.ts";
+import { checkingNumberText } from "../values/number-text.ts";
 import { parseTimestamp } from "../values/time.ts";
 import { checkingTimeOrder, timeTextKey, withLeadingZeros } from "../values/time-text.ts";
 import type { Evaluator, Value } from "../values/value.ts";
@@ -97,6 +98,7 @@ function evaluatorFor(
   const mayBeEpoch = ORDERINGS.has(operator) && ["BIGINT", "DOUBLE", "TIMESTAMP"].includes(type.kind);
   let test = mayBeEpoch ? checkingEpochUnits(plain, "comparison") : plain;
   if (checksTimeOrder) test = checkingTimeOrder(plain, (asText, asTimes) => holds(asText, 0) !== holds(asTimes, 0));
+  if (type.kind === "STRING" && ORDERINGS.has(operator)) test = checkingNumberText(test);
   return (row) => {
     const a = first(row);
     if (a === null) return ifNull;

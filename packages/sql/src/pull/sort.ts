@@ -1,4 +1,6 @@
 /** ORDER BY, and the removal of duplicates (XV7). */
+import { numberTextWatcher } from "../values/number-text.ts";
+import type { DoubtfulValue } from "../values/reporting.ts";
 import { timeTextKey } from "../values/time-text.ts";
 import type { Row } from "../values/value.ts";
 import { orderKeyFor, rowKeyFor } from "../views/sort-key.ts";
@@ -8,10 +10,16 @@ import { KeySet, RowIndex, SORT_BYTES_MAX } from "./scratch.ts";
 
 const TOP_SLACK_ROWS = 200;
 
-export function sortOperator({ by, count, types }: StepOf<"sort">, { scratch }: Context): Operator {
+export function sortOperator({ by, count, types }: StepOf<"sort">, { scratch, onProblem }: Context): Operator {
+  const report = ({ reason, message }: DoubtfulValue) => {
+    onProblem({ reason, message, at: null });
+    return true;
+  };
   const parts = by.map(({ slot, isDescending = false, isNullFirst = false, isTimeText = false }) => ({
     slot,
     isTimeText,
+    // Only ORDER BY has it. The order of the other sorts does not show in the result.
+    watch: isTimeText && types[slot]!.kind === "STRING" ? numberTextWatcher(report) : null,
     encode: orderKeyFor(types[slot]!, isDescending, isNullFirst),
   }));
   return function* (input) {
@@ -23,8 +31,10 @@ export function sortOperator({ by, count, types }: StepOf<"sort">, { scratch }: 
         yield null;
         if (row === null) continue;
         let key = "";
-        for (const { slot, isTimeText, encode } of parts)
+        for (const { slot, isTimeText, watch, encode } of parts) {
+          watch?.(row[slot]!);
           key += encode(isTimeText ? timeTextKey(row[slot]!) : row[slot]!);
+        }
         if (cutoff === null || key < cutoff) index.add(key, row);
         if (index.size < 2 * count + TOP_SLACK_ROWS) continue;
         const first = new RowIndex(scratch, types, SORT_BYTES_MAX);

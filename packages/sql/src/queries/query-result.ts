@@ -30,6 +30,7 @@ export interface Notice {
     | "repeated_keys"
     | "at_least_once"
     | "nonstandard"
+    | "numbers_as_text"
     | "error";
   /** What happened, an example, and what to do. */
   readonly message: string;

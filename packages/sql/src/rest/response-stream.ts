@@ -10,7 +10,6 @@ export interface StreamOptions {
   readonly heartbeat?: string;
 }
 
-const INCOMPLETE_HEADER = "vitrine-incomplete";
 const FLUSH_CHARS = 64 * 1024;
 const HEARTBEAT_MS = 15_000;
 /** How long a client whose session was aborted may take to read the rest. */
@@ -24,6 +23,7 @@ export class ResponseStream {
   /** Collected until the end of the tick, so that a short result is one packet with a Content-Length. */
   #pending = "";
   #flushing: NodeJS.Immediate | null = null;
+  #trailers = {};
   #hasStarted = false;
   #isClosed = false;
   #isFull = false;
@@ -64,9 +64,10 @@ export class ResponseStream {
   }
 
   /** For the encodings that have no place for notices. After the response has begun, the header is a trailer. */
-  markIncomplete(reasons: string): void {
-    if (!this.#hasStarted) this.#reply.header(INCOMPLETE_HEADER, reasons);
-    else if (!this.#isClosed) this.#raw.addTrailers({ [INCOMPLETE_HEADER]: reasons });
+  mark(header: "vitrine-incomplete" | "vitrine-doubtful", reasons: string): void {
+    if (!this.#hasStarted) this.#reply.header(header, reasons);
+    // Each call replaces all earlier trailers.
+    else if (!this.#isClosed) this.#raw.addTrailers((this.#trailers = { ...this.#trailers, [header]: reasons }));
   }
 
   end(last = ""): void {

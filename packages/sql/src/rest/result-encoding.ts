@@ -19,7 +19,7 @@ export interface ResultEncoding {
   error?(error: SqlError): string;
 }
 
-export type ResultSink = Pick<ResponseStream, "send" | "end" | "breakOff" | "markIncomplete">;
+export type ResultSink = Pick<ResponseStream, "send" | "end" | "breakOff" | "mark">;
 
 export function incompleteMessage(losses: readonly Notice[]): string {
   return `Incomplete result: ${losses.map(({ message }) => message).join(" ")}`;
@@ -46,9 +46,10 @@ export async function sendResult(
   let rowCount = 0;
   const losses = new Map<Notice["reason"], Notice>();
   const note = (notice: Notice) => {
+    if (notice.reason === "numbers_as_text") sink.mark("vitrine-doubtful", notice.reason);
     if (!isLoss(notice)) return;
     losses.set(notice.reason, notice);
-    sink.markIncomplete([...losses.keys()].join(", "));
+    sink.mark("vitrine-incomplete", [...losses.keys()].join(", "));
   };
   try {
     for (const notice of result.skipped?.() ?? []) note(notice);

@@ -20,15 +20,15 @@ const SUM_OF_NOTHING =
   "this query; in standard SQL and pull queries it is NULL. Write SUM(COALESCE(x, 0)) for 0, or " +
   "CASE WHEN COUNT(x) > 0 THEN SUM(x) END for NULL.";
 
-const ORDERING_AGGREGATES = new Set(["MIN", "MAX", "TOPK", "TOPKDISTINCT"]);
+const ORDERING_AGGREGATES = new Set(["MIN", "MAX", "MIN_BY", "MAX_BY", "TOPK", "TOPKDISTINCT"]);
 
-/** Lets the accumulator report the strings that it compares (XE34). */
+/** Lets the accumulator report the strings that it compares (XE34, XE35). */
 function reporting(accumulator: Accumulator, onProblem: OnProblem): Accumulator {
   const report = reporterFor(onProblem);
   return {
     ...accumulator,
     add: (state, args, position, followsUpTo) =>
-      typeof args[0] === "string"
+      typeof args[0] === "string" || typeof args[1] === "string"
         ? evaluateReporting((best) => accumulator.add(best, args, position, followsUpTo), state, report)
         : accumulator.add(state, args, position, followsUpTo),
     merge: (first, second) => evaluateReporting((best) => accumulator.merge(best, second), first, report),

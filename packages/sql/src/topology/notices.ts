@@ -3,6 +3,7 @@ import type { DropReason, OperatorMetrics, RecordMetadata } from "@vitrine/strea
 import type { Step, StepOf } from "../planner/plan.ts";
 import { stepsOf } from "../planner/sources.ts";
 import { isLoss, type Notice } from "../queries/query-result.ts";
+import type { DoubtfulValue } from "../values/reporting.ts";
 import { windowGraceMs } from "./grace.ts";
 import type { OnProblem, Problem } from "./problems.ts";
 
@@ -21,7 +22,7 @@ function located(at: RecordMetadata | null): string {
 }
 
 const PROBLEM_MESSAGES: Readonly<
-  Record<Exclude<Problem["reason"], "epoch_unit" | "nonstandard">, (count: number, example: string) => string>
+  Record<Exclude<Problem["reason"], DoubtfulValue["reason"]>, (count: number, example: string) => string>
 > = {
   unreadable: (count, example) =>
     `Skipped ${counted(count, "unreadable record")}. Example${example}. ` +
@@ -37,7 +38,8 @@ function sampleOf(message: string): string {
 }
 
 export function problemNotice({ reason, message, at }: Problem, count: number): Notice {
-  if (reason === "epoch_unit" || reason === "nonstandard") return { reason, message, count: null };
+  if (reason === "epoch_unit" || reason === "nonstandard" || reason === "numbers_as_text")
+    return { reason, message, count: null };
   return { reason, message: PROBLEM_MESSAGES[reason](count, `${located(at)}: ${sampleOf(message)}`), count };
 }
 

@@ -6,7 +6,7 @@ import { DoubtfulValue, evaluateReporting } from "../values/reporting.ts";
 import type { Row } from "../values/value.ts";
 
 export interface Problem {
-  readonly reason: "unreadable" | "invalid_timestamp" | "error" | "epoch_unit" | "nonstandard";
+  readonly reason: "unreadable" | "invalid_timestamp" | "error" | DoubtfulValue["reason"];
   /** It may quote the record. */
   readonly message: string;
   /** The input record, if it is known. */

@@ -2,6 +2,7 @@
 import { type SqlType, STRING } from "../language/types.ts";
 import { comparatorFor } from "./compare.ts";
 import { invalidText } from "./invalid-value.ts";
+import { checkingNumberText } from "./number-text.ts";
 import { DoubtfulValue, reportWithoutFailing } from "./reporting.ts";
 import { formatTimestamp, parseTimestamp, timestampOrNaN } from "./time.ts";
 import type { Value } from "./value.ts";
@@ -62,8 +63,8 @@ export function timeAwareComparatorFor(type: SqlType): (a: Value, b: Value) => n
 export function extremeComparatorFor(type: SqlType, isStandard: boolean): (a: Value, b: Value) => number {
   const [compare, compareTimes] = [comparatorFor(type), timeAwareComparatorFor(type)];
   if (type.kind !== "STRING") return compare;
-  if (isStandard) return (a, b) => compareTimes(a, b) || compare(a, b);
-  return checkingTimeOrder(compare, (textOrder, timeOrder) => textOrder * timeOrder < 0);
+  if (isStandard) return checkingNumberText((a, b) => compareTimes(a, b) || compare(a, b));
+  return checkingTimeOrder(checkingNumberText(compare), (textOrder, timeOrder) => textOrder * timeOrder < 0);
 }
 
 function zoneOf(text: string): string {

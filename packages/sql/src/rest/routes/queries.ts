@@ -93,7 +93,9 @@ function webSocketSink(socket: WebSocket, signal: AbortSignal): ResultSink {
       if (last !== "") socket.send(last);
       socket.close(last === "" ? NORMAL_CLOSURE : INTERNAL_ERROR, closeReason);
     },
-    markIncomplete: (reasons) => void (closeReason = `Incomplete result: ${reasons}`),
+    mark(header, reasons) {
+      if (header === "vitrine-incomplete") closeReason = `Incomplete result: ${reasons}`;
+    },
     breakOff: () => socket.terminate(),
   };
 }

@@ -1,0 +1,78 @@
+/** Numbers that arrive as text, in a database's encoding, or in amounts that overflow their type. */
+import { Admin, Producer } from "@vitrine/kafka-client";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { type OneBroker, startBroker } from "../../connect/test/one-broker.ts";
+import { jsonWriterFor } from "../src/values/json-text.ts";
+import { type Client, startService, until } from "./service-harness.ts";
+
+vi.setConfig({ testTimeout: 60_000 });
+
+let cluster: OneBroker;
+
+beforeAll(async () => void (cluster = await startBroker({ "offsets.topic.num.partitions": "1" })));
+afterAll(() => cluster.stop());
+
+async function clientWith(topic: string, values: readonly (object | string)[], types?: string): Promise<Client> {
+  await new Admin(cluster.engine).ensureTopic({ name: topic, partitions: 1, replicationFactor: 1, configs: {} });
+  const headers = types === undefined ? [] : [{ key: "__vitrine.value.types", value: Buffer.from(types) }];
+  await new Producer(cluster.engine).produceAll(
+    values.map((value) => ({
+      topic,
+      key: "a",
+      headers,
+      value: typeof value === "string" ? value : JSON.stringify(value),
+    })),
+  );
+  const { client } = startService(cluster.engine, topic);
+  await client.run("SET 'auto.offset.reset' = 'earliest'");
+  return client;
+}
+
+/** The rows, and the reasons of the notices. */
+async function select(client: Client, sql: string): Promise<string> {
+  const { columns, events } = await client.query(`SELECT ${sql}`);
+  const texts = (await Array.fromAsync(events)).flatMap((event) =>
+    event.type === "notice"
+      ? event.notice.reason
+      : event.rows.map(({ values }) => values.map((value, at) => jsonWriterFor(columns[at]!.type)(value)).join()),
+  );
+  return texts.join(" ").replaceAll('"', "");
+}
+
+test("XE35 every way of ordering numbers as text gives a notice, and other text gives none", async () => {
+  const doubtful = {
+    fare: ["", "96.5", "150"],
+    comma: ["NA", "9,50", "12,50"],
+    dollars: ["$999.00", "$1,200.00", "$100.00"],
+    negative: ["-1", "-2", "-3"],
+  };
+  const sound = {
+    zip: ["01234", "99999", "10115"],
+    ip: ["9.0.0.1", "10.100.100.100", "192.168.100.200"],
+    born: ["1999-01-01", "2000-10-10", "2001-01-01"],
+  };
+  const columns = Object.entries({ ...doubtful, ...sound });
+  const client = await clientWith(
+    "fares",
+    [0, 1, 2].map((row) => Object.fromEntries(columns.map(([name, cells]) => [name, cells[row]]))),
+  );
+  const calls = ["MAX(#)", "MIN(#)", "MAX_BY(1, #)", "TOPK(#, 1)", "LEAST(#, 'a')", "ARRAY_SORT(COLLECT_LIST(#))"];
+  const queries = [
+    ...calls.map((call) => `${call} FROM fares`),
+    "1 FROM fares ORDER BY #",
+    "1 FROM fares WHERE # < 'a'",
+  ];
+  for (const [name] of columns)
+    for (const sql of queries.map((query) => query.replace("#", name)))
+      expect((await select(client, sql)).includes("numbers_as_text"), sql).toBe(name in doubtful);
+  expect(await select(client, "COUNT(*) FROM fares WHERE fare <> '1' GROUP BY fare")).toBe("1 1 1");
+  await client.run(`CREATE STREAM rides (k STRING KEY, fare STRING) WITH (KAFKA_TOPIC='fares', VALUE_FORMAT='JSON');
+    CREATE STREAM dear AS SELECT * FROM rides WHERE fare > '100'`);
+  await until(async () => expect((await client.queries())[0]!.notices).toMatchObject([{ reason: "numbers_as_text" }]));
+});
+
+test("XQ8 a code with leading zeros outside the sample stays text", async () => {
+  const client = await clientWith("zips", [{ zip: "01234" }, ...Array.from({ length: 200 }, () => ({ zip: 10_115 }))]);
+  expect(await select(client, "DISTINCT zip FROM zips")).toBe("01234 10115");
+  expect(await select(client, "MIN(zip + 1) FROM zips")).toBe("1235");
+});
