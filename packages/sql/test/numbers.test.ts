@@ -76,3 +76,32 @@ test("XQ8 a code with leading zeros outside the sample stays text", async () => 
   expect(await select(client, "DISTINCT zip FROM zips")).toBe("01234 10115");
   expect(await select(client, "MIN(zip + 1) FROM zips")).toBe("1235");
 });
+
+test("XP40 SUM is widened where the stored form allows it, and otherwise reports its overflow", async () => {
+  const client = await clientWith(
+    "sales",
+    Array.from({ length: 300 }, () => ({ price: 49.99, sent: 2e9, one: 1 })),
+  );
+  const sums = "SUM(price) AS revenue, SUM(sent) AS traffic, SUM_LIST(ARRAY[sent]) AS listed";
+  const totals = "14997.00,600000000000,600000000000";
+  await client.run(`CREATE STREAM sales (k STRING KEY, price DECIMAL(6, 2), sent INT, one INT)
+      WITH (KAFKA_TOPIC='sales', VALUE_FORMAT='JSON');
+    CREATE TABLE wide AS SELECT k, ${sums} FROM sales GROUP BY k;
+    CREATE OR REPLACE TABLE wide AS SELECT k, ${sums} FROM sales WHERE one > 0 GROUP BY k`);
+  expect(await select(client, `DISTINCT ${sums} FROM sales GROUP BY k HAVING revenue > 0 ORDER BY revenue`)).toBe(
+    totals,
+  );
+  expect(await select(client, "SUM(DISTINCT price), SUM(sent) FILTER (WHERE one = 1) FROM sales")).toBe(
+    "49.99,600000000000",
+  );
+  expect(await select(client, `${sums} FROM sales HAVING COUNT(*) = 300 EMIT CHANGES LIMIT 1`)).toContain(totals);
+  await until(async () => expect(await select(client, "revenue, traffic, listed FROM wide")).toBe(totals));
+
+  // LPAD takes no BIGINT, so this table has ksqlDB's types, and keeps them when it is replaced.
+  expect(await select(client, "LEN(LPAD('', SUM(one), 'x')) FROM sales")).toBe("300");
+  await client.run(`CREATE TABLE padded AS SELECT k, LEN(LPAD('', SUM(one), 'x')) AS n FROM sales GROUP BY k;
+    CREATE OR REPLACE TABLE padded AS SELECT k, SUM(one) AS n FROM sales GROUP BY k;
+    CREATE TABLE narrow WITH (VALUE_FORMAT='KAFKA') AS SELECT k, SUM(sent) AS traffic FROM sales GROUP BY k`);
+  const failed = () => client.report().sql!.queries.filter((query) => query.failedAggregates !== undefined);
+  await until(() => expect(failed()).toMatchObject([{ sinkTopics: ["NARROW"] }]));
+});

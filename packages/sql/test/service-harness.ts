@@ -78,6 +78,10 @@ export class Client {
     }
   }
 
+  report() {
+    return this.#service.report();
+  }
+
   async queries() {
     return (await this.#service.overview(this.session.caller)).queries;
   }

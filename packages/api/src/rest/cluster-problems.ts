@@ -34,6 +34,7 @@ const ProblemKind = Type.Enum([
   "connector-retrying",
   "connector-needs-action",
   "query-failed",
+  "aggregate-failed",
   "records-skipped",
   "streams-failed",
   "queue-stalled",

@@ -8,6 +8,7 @@ import { BIGINT, type Field, INTEGER, STRING, TIMESTAMP } from "../language/type
 import { casterFor } from "../values/cast.ts";
 import type { PseudoColumn } from "./plan.ts";
 import { listNames, relationsOf, requireSource, suggestion } from "./sources.ts";
+import { withWideSum } from "./wide-sums.ts";
 
 const ROW_COLUMNS: readonly PseudoColumn[] = ["ROWTIME", "ROWPARTITION", "ROWOFFSET"];
 export const WINDOW_BOUNDS = ["WINDOWSTART", "WINDOWEND"] as const;
@@ -46,10 +47,12 @@ export class Scope {
   readonly columns: ScopeColumn[] = [];
   readonly #byName = new Map<string, ScopeColumn[]>();
   readonly #query: Query;
+  readonly #widensSums: boolean;
   readonly syntheticKeys: { readonly name: string; readonly expression: Expression }[] = [];
 
   constructor(query: Query, catalog: Catalog) {
     this.#query = query;
+    this.#widensSums = catalog.widensSums === true;
     for (const named of relationsOf(query)) {
       const relation = { alias: named.alias ?? named.name, source: requireSource(named, catalog) };
       if (this.relations.some(({ alias }) => alias === relation.alias))
@@ -101,7 +104,8 @@ export class Scope {
   /** Replaces each column with a slot whose index refers to `columns`. */
   resolve(expression: Expression): Expression {
     if (expression.kind === "column") return this.#resolveColumn(expression);
-    return this.#withTimeLiterals(mapChildren(expression, (child) => this.resolve(child)));
+    const resolved = this.#withTimeLiterals(mapChildren(expression, (child) => this.resolve(child)));
+    return this.#widensSums ? withWideSum(resolved) : resolved;
   }
 
   /** The inverse of `resolve`, for messages. */

@@ -16,6 +16,7 @@ import { columnsOfCalls, dependsOnOrder, planGroups } from "./plan-groups.ts";
 import { scansOf, type SelectPlan, selectsOf, type Step } from "./plan.ts";
 import { type Environment, QueryScope } from "./query-scope.ts";
 import { StepBuilder } from "./step-builder.ts";
+import { preferringWideSums } from "../planner/wide-sums.ts";
 
 /** Each step adds to the depth of the stack while the query runs. */
 const STEPS_MAX = 1_000;
@@ -30,7 +31,7 @@ export interface PullPlan extends SelectPlan {
 }
 
 export function planPull(query: Query, catalog: Catalog): PullPlan {
-  const { plan } = new Planner(catalog).plan(query, null);
+  const { plan } = preferringWideSums(catalog, (chosen) => new Planner(chosen).plan(query, null));
   const selects = selectsOf(plan);
   const steps = selects.flatMap((select) => select.steps);
   const scans = selects.flatMap(scansOf);

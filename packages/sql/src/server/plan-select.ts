@@ -7,6 +7,7 @@ import { type Position, SqlError } from "../language/errors.ts";
 import type { Query } from "../language/statement.ts";
 import { planTransient } from "../planner/plan-query.ts";
 import { requireSource } from "../planner/sources.ts";
+import { preferringWideSums } from "../planner/wide-sums.ts";
 import { planPull, type PullPlan } from "../pull/plan-pull.ts";
 import { accessTo, requireAccess } from "./authorization.ts";
 import { CATALOG_TIMEOUT_MS, SAMPLE_BYTES_MAX, SAMPLE_RECORDS_MAX } from "./limits.ts";
@@ -44,7 +45,9 @@ export async function planSelect(
     sql,
     sources: sources.map(({ name }) => name),
     access: sources.flatMap((source) => accessTo(source, "READ")),
-    plan: query.emit && explainingBlank(blankTopic, () => planTransient(query, catalog)),
+    plan:
+      query.emit &&
+      explainingBlank(blankTopic, () => preferringWideSums(catalog, (chosen) => planTransient(query, chosen))),
   };
   const pull = query.emit === null ? explainingBlank(blankTopic, () => planPull(query, catalog)) : null;
   return { request, catalog, pull, inferred: new Set(inferred.keys()) };

@@ -2,6 +2,7 @@
 import { randomBytes } from "node:crypto";
 import type { StoredQuery, StoredSource } from "../catalog/catalog-state.ts";
 import type { QueryDefinition } from "../catalog/command.ts";
+import type { Catalog } from "../catalog/definitions.ts";
 import { SqlError } from "../language/errors.ts";
 import { formatName } from "../language/names.ts";
 import type { Name, StatementOf } from "../language/statement.ts";
@@ -12,6 +13,7 @@ import { withTimeRules } from "../planner/plan-version.ts";
 import type { PersistentPlan } from "../planner/plan.ts";
 import { sourcesOf } from "../planner/sources.ts";
 import { checkReplacement, checkUpgrade } from "../planner/upgrade.ts";
+import { hasSameAggregateTypes, preferringWideSums } from "../planner/wide-sums.ts";
 import { accessTo, isCreator, requireAccess, requireOwnership, requireWriter, subjectsOf } from "./authorization.ts";
 import { withLateTopic } from "./late-topic.ts";
 import { SOURCES_MAX } from "./limits.ts";
@@ -94,13 +96,19 @@ export async function prepareCreateAs(
   if (existing !== undefined && "unchanged" in existing) return existing;
   const catalog = await planningCatalog(context, { read: statement.query.sources });
   const settings = planSettingsOf(context.properties);
-  const { plan, topicSettings } = planCreateAs(statement, catalog, {}, settings);
+  const replaced = state.queryThatCreated(name);
+  const planWith = (chosen: Catalog) => planCreateAs(statement, chosen, {}, settings);
+  const { plan, topicSettings } = preferringWideSums(catalog, planWith, ({ plan: wide }) => {
+    // In other formats, the type shows in the schema or the bytes, which readers of ksqlDB's output depend on.
+    if (!["JSON", "DELIMITED"].includes(wide.sink.valueFormat.name)) return false;
+    if (existing === undefined) return true;
+    return replaced !== undefined && !hasSameAggregateTypes(replaced.definition.plan, planWith(catalog).plan);
+  });
   checkWritable(plan.sink.topic, at);
   requireAccess(session.caller, accessTo(plan.sink, "WRITE"), at);
   checkHasRegistry(plan.sink, context);
   const requests = schemasToCheck(plan.sink);
   if (requests.length > 0) planCreateAs(statement, catalog, await readSchemas(requests, context, at), settings);
-  const replaced = state.queryThatCreated(name);
   if (replaced !== undefined) checkUpgrade(replaced.definition.plan, plan, at);
   else if (existing !== undefined) checkReplacement(existing.definition, plan.sink, at);
   const newTopic = await planTopic(context, plan.sink.topic, topicSettings, at);

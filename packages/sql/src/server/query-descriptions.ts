@@ -85,6 +85,7 @@ export function reportQuery(query: StoredQuery, supervisor: Supervisor): QueryRe
     sourceTopics: [...new Set(sourcesOf(plan.root).map(({ topic }) => topic))],
     sinkTopics: [plan.sink.topic].concat(plan.lateTopic ?? []),
     notices: runner?.lastErrors ?? [],
+    ...(runner?.failedAggregates && { failedAggregates: runner.failedAggregates }),
   };
 }
 

@@ -72,6 +72,10 @@ export class QueryRunner {
     return this.#notices?.lastErrors() ?? [];
   }
 
+  get failedAggregates(): QueryNotices["failedAggregates"] {
+    return this.#notices?.failedAggregates;
+  }
+
   get notices(): readonly Notice[] {
     const { operators = [], misplacedKeys = [] } = this.metrics ?? {};
     const notices = this.#notices?.list(operators) ?? [];

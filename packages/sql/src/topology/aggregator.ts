@@ -57,6 +57,7 @@ export class Aggregator {
   readonly #accumulators: readonly Accumulator[];
   readonly #args: readonly ((row: Row) => Row)[];
   readonly #onProblem: OnProblem;
+  readonly #onFailure: OnProblem = (problem) => this.#onProblem({ ...problem, isAggregate: true });
   /** The calls that give 0 without a value, until that has been reported. */
   readonly #unreportedSums: Set<number>;
 
@@ -141,7 +142,7 @@ export class Aggregator {
       try {
         row.push(hasFailed(state, call) ? null : accumulators[call]!.result(state[STATES + call]!));
       } catch (error) {
-        reportError(this.#onProblem, `the result of ${this.#names[call]} was set to NULL`, error);
+        reportError(this.#onFailure, `the result of ${this.#names[call]} was set to NULL`, error);
         row.push(null);
       }
   }
@@ -156,7 +157,7 @@ export class Aggregator {
 
   /** Continuing without the value would give a wrong result that looks right. */
   #fail(state: GroupState, call: number, error: unknown): void {
-    reportError(this.#onProblem, `${this.#names[call]} is NULL for one group from now on`, error);
+    reportError(this.#onFailure, `${this.#names[call]} is NULL for one group from now on`, error);
     this.#markFailed(state, call);
   }
 

@@ -121,6 +121,8 @@ function stepNotice(step: Step, counters: Counters): Notice | null {
 
 /** Retains a count and the latest example for each reason. */
 export class QueryNotices {
+  /** How often an aggregate has been NULL because of an error, and the latest error. */
+  failedAggregates: { readonly count: number; readonly message: string } | undefined;
   readonly #steps: readonly Step[];
   readonly #problems = new Map<Problem["reason"], { count: number; last: Problem }>();
   /** Each is reported only once, so a later one must not replace it. */
@@ -132,6 +134,8 @@ export class QueryNotices {
 
   readonly onProblem: OnProblem = (problem) => {
     const count = (this.#problems.get(problem.reason)?.count ?? 0) + 1;
+    if (problem.isAggregate)
+      this.failedAggregates = { count: (this.failedAggregates?.count ?? 0) + 1, message: sampleOf(problem.message) };
     const isDifference = problem.reason === "nonstandard";
     if (isDifference && this.#differences.size < DIFFERENCES_MAX) this.#differences.add(problem.message);
     const last = isDifference ? { ...problem, message: [...this.#differences].join(" ") } : problem;

@@ -228,3 +228,11 @@ test("PB31: lost jobs and dismissed skips are remembered until their owners are 
   orphaned.restore(before.saved(0));
   expect([orphaned.saved(0).length, orphaned.saved(3_600_001).length]).toEqual([2, 0]);
 });
+
+test("an aggregate that overflows stays listed while other groups are updated", () => {
+  const failedAggregates = { count: 1, message: "out of range" };
+  const later = [10, 20, 30, 40].map((processed) => ({ queries: [{ ...QUERY, processed, failedAggregates }] }));
+  expect(lists([{ queries: [QUERY] }, ...later]).at(-1)!.problems).toMatchObject([
+    { kind: "aggregate-failed", evidence: ["Last error: out of range"] },
+  ]);
+});

@@ -54,7 +54,11 @@ const SKIP_REASONS = new Map([
   ],
   ["late", { isSuspect: true, why: " as late", fix: "fix its timestamp or increase the grace period" }],
 ]);
-const RUNS_ANYWAY: ReadonlySet<Finding["kind"]> = new Set(["records-skipped", "connector-needs-action"]);
+const RUNS_ANYWAY: ReadonlySet<Finding["kind"]> = new Set([
+  "records-skipped",
+  "connector-needs-action",
+  "aggregate-failed",
+]);
 const SUSPECT_RECORDS_MIN = 10;
 const SERVICE_START_MS = 30_000;
 
@@ -296,6 +300,21 @@ function* topologyFindings(
       causes,
       title: `${label} has stopped reporting`,
       evidence: ["Its instances did not shut down cleanly, and send no status"],
+    };
+  const aggregates = "id" in topology ? topology.failedAggregates : undefined;
+  // The updates of other groups do not repair a NULL, so none counts as a success.
+  const nulls = counters.read("aggregates", { failed: aggregates?.count ?? 0, succeeded: 0 }, nowMs);
+  if (nulls !== null)
+    yield {
+      kind: "aggregate-failed",
+      resource,
+      audience,
+      severity: "warning",
+      sinceMs: nulls.sinceMs,
+      title: `${label} has written NULL for an aggregate`,
+      evidence: quoted(aggregates?.message ?? null, sourceTopics, "Last error: "),
+      nextStep: "Fix the cause, as with SUM(CAST(x AS DECIMAL(38, 2))) for an overflow, and create the table again.",
+      dismiss: nulls.dismiss,
     };
   const skipped = topology.skipped.filter(({ reason }) => SKIP_REASONS.has(reason));
   const succeeded = skipped.reduce((rest, { count }) => rest - count, processed);

@@ -85,8 +85,8 @@ export const SUMMING_AGGREGATES: readonly AggregateFunction[] = [
     name: "SUM",
     category: "aggregate",
     description:
-      "Adds the values that are not NULL. The result has their type, and is NULL while it does not fit. Without " +
-      "values, it is NULL in a pull query, and otherwise 0.",
+      "Adds the values that are not NULL. Most queries widen an INT to BIGINT and a DECIMAL by ten digits. The " +
+      "result is NULL while it does not fit. Without values, it is NULL in a pull query, and otherwise 0.",
     example: ["SUM(X)", "5"],
     overloads: NUMERIC_TYPES.map((name) => ({
       parameters: `value ${name}`,
