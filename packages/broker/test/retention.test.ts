@@ -53,6 +53,21 @@ test("B16 exactly the records older than retention.ms are deleted, on every repl
   expect(starts()).toEqual([4, 4, 4]);
 });
 
+test("B113 records with old timestamps are retained from their arrival, also while more arrive", () => {
+  const { cluster, write, starts } = clusterWith({
+    "retention.ms": "20000",
+    "vitrine.retention.arrival.enable": "true",
+  });
+  const startsAfterWrites = Array.from({ length: 5 }, () => {
+    write(1_000);
+    cluster.pass(8_000);
+    return starts().join();
+  });
+  expect(startsAfterWrites).toEqual(["0,0,0", "0,0,0", "1,1,1", "2,2,2", "3,3,3"]);
+  const logs = [...cluster.nodes.values()].flatMap(({ store }) => [...store.logs.values()]);
+  expect(logs.flatMap(({ arrivals }) => arrivals.at(-1)?.[0] ?? [])).toEqual([5, 5, 5]);
+});
+
 test("B24 a topic's retention setting starts a check of that topic only", () => {
   const { cluster, write, starts } = clusterWith({ "retention.ms": "60000" }, 300_000);
   write(BORN_MS - 90_000);

@@ -105,3 +105,19 @@ test("XP40 SUM is widened where the stored form allows it, and otherwise reports
   const failed = () => client.report().sql!.queries.filter((query) => query.failedAggregates !== undefined);
   await until(() => expect(failed()).toMatchObject([{ sinkTopics: ["NARROW"] }]));
 });
+
+test("XC30 results with the times of a column are retained by arrival, or the statement warns", async () => {
+  const client = await clientWith("log", []);
+  const create = async (name: string, rest: string) => {
+    const { warnings } = await client.run(`CREATE STREAM ${name} ${rest}`);
+    return [cluster.engine.topic(name)!.config.get("vitrine.retention.arrival.enable") === "true", ...warnings];
+  };
+  await client.run("CREATE STREAM log (logged BIGINT) WITH (KAFKA_TOPIC='log', VALUE_FORMAT='JSON')");
+  expect(await create("COPIED", "AS SELECT * FROM log")).toEqual([false]);
+  expect(await create("TIMED", "WITH (TIMESTAMP='logged') AS SELECT * FROM log")).toEqual([true]);
+  expect(await create("CHILD", "AS SELECT * FROM timed")).toEqual([true]);
+  expect(await create("GRANDCHILD", "AS SELECT * FROM child")).toEqual([true]);
+  expect((await client.run("INSERT INTO copied SELECT * FROM child")).warnings).toEqual([
+    expect.stringContaining("set vitrine.retention.arrival.enable=true"),
+  ]);
+});

@@ -15,6 +15,7 @@ import {
 import type { Partition } from "@vitrine/replication";
 import type { Runtime } from "../runtime/runtime.ts";
 import type { RetentionHolds } from "../shares/retention-holds.ts";
+import { firstRecentArrival } from "./arrivals.ts";
 
 /** Proposed changes to a topic's configs. A null value removes the override. */
 export type SettingChanges = readonly (readonly [name: string, value: string | null])[];
@@ -63,7 +64,8 @@ export function previewRetention(
   if (config.retentionMs < 0) bySize(logStart);
   else
     runtime.findTimeRetentionOffset(log, runtime.clock.wallMs() - config.retentionMs, (timeOffset) => {
-      const expiredOffset = Math.min(timeOffset ?? logStart, highWatermark);
+      const recentOffset = firstRecentArrival(log, config, runtime.clock.wallMs());
+      const expiredOffset = Math.min(timeOffset ?? logStart, recentOffset, highWatermark);
       if (expiredOffset <= logStart) bySize(logStart);
       else holds.preview(partition, expiredOffset, bySize);
     });

@@ -10,6 +10,7 @@ import { partitionLogKey, type Partitions } from "../replicas/partitions.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import { CLOCK_PAUSE_SETTING } from "../safeguards/clock-guard.ts";
 import type { RetentionHolds } from "../shares/retention-holds.ts";
+import { firstRecentArrival, markArrivals } from "./arrivals.ts";
 
 /** The delay of the first check: Kafka's default `log.initial.task.delay.ms`. */
 const FIRST_CHECK_MS = 30_000;
@@ -86,14 +87,15 @@ export class Retention {
     while (this.#remaining && this.#pendingLookups < LOOKUPS_MAX) {
       const next = this.#remaining.next();
       if (next.done) this.#remaining = null;
-      else if (next.value.isLeader) this.#check(next.value);
+      else this.#check(next.value);
     }
   }
 
   #check(partition: Partition): void {
     const { log } = partition;
     const config = this.#partitions.topicConfig(partition.topicName);
-    if (!config.cleanupPolicy.delete || log.logStartOffset >= log.highWatermark) return;
+    markArrivals(log, config, this.#runtime.clock.wallMs());
+    if (!partition.isLeader || !config.cleanupPolicy.delete || log.logStartOffset >= log.highWatermark) return;
     // The first unexpired batch and all later ones are retained.
     if (config.retentionMs >= 0)
       this.#runtime.findTimeRetentionOffset(
@@ -120,17 +122,22 @@ export class Retention {
     };
   }
 
-  #deleteExpired(partition: Partition, expiredOffset: number): void {
-    if (!partition.isLeader || expiredOffset <= partition.log.logStartOffset) return;
+  #deleteExpired(partition: Partition, timeOffset: number): void {
+    if (!partition.isLeader) return;
+    const before = this.#partitions.topicConfig(partition.topicName);
+    const expiredOffset = Math.min(
+      timeOffset,
+      firstRecentArrival(partition.log, before, this.#runtime.clockGuard.expiryMs()),
+    );
+    if (expiredOffset <= partition.log.logStartOffset) return;
     const { leaderEpoch, topicId, index, topicName } = partition;
-    const { retentionMs } = this.#partitions.topicConfig(topicName);
     this.#pendingLookups += 1;
     this.#holds().limit(partition, expiredOffset, (offset, reason) => {
       // This may run after the turn's tick, so another turn must continue the check.
       this.#runtime.enqueue(() => (this.#pendingLookups -= 1));
       if (this.#partitions.current(topicId, index) !== partition || partition.leaderEpoch !== leaderEpoch) return;
       const config = this.#partitions.topicConfig(topicName);
-      if (config.retentionMs !== retentionMs || !config.cleanupPolicy.delete) return;
+      if (config.retentionMs !== before.retentionMs || !config.cleanupPolicy.delete) return;
       this.#deleteBefore(partition, offset, "retention.ms");
       const retained = `[${partition.log.logStartOffset}, ${expiredOffset})`;
       if (offset < expiredOffset)

@@ -114,8 +114,8 @@ test("M55 the counts of settings by type, and of dynamic settings, match Kafka 4
     long: kafka.long + 3,
   });
   expect(BROKER_CONFIGS.filter((def) => def.dynamic).length).toBe(99 + 3 + 1);
-  // Plus Vitrine's key index setting and two Confluent settings.
-  expect(TOPIC_CONFIGS.length).toBe(33 + 1 + 2);
+  // Plus two of Vitrine's settings and two Confluent settings.
+  expect(TOPIC_CONFIGS.length).toBe(33 + 2 + 2);
   expect(GROUP_CONFIGS.length).toBe(17);
   for (const def of [...BROKER_CONFIGS, ...TOPIC_CONFIGS, ...GROUP_CONFIGS])
     expect(def.doc, def.name).toMatch(/^\S.*\.$/);

@@ -126,6 +126,7 @@ export interface TopicConfig {
   readonly cleanupPolicy: { readonly delete: boolean; readonly compact: boolean };
   /** -1: no limit. */
   readonly retentionMs: number;
+  readonly retainsByArrival: boolean;
   /** -1: no limit. */
   readonly retentionBytes: number;
   readonly segmentMs: number;
@@ -183,6 +184,7 @@ function topicConfigOf(values: ReadonlyMap<string, string>): TopicConfig {
     uncleanLeaderElection: values.get("unclean.leader.election.enable") === "true",
     cleanupPolicy: { delete: policy.includes("delete"), compact: policy.includes("compact") },
     retentionMs: number("retention.ms"),
+    retainsByArrival: values.get("vitrine.retention.arrival.enable") === "true",
     retentionBytes: number("retention.bytes"),
     segmentMs: number("segment.ms"),
     segmentBytes: number("segment.bytes"),

@@ -312,6 +312,14 @@ export const TOPIC_CONFIGS: readonly ConfigDef[] = [
     brokerDefault: "vitrine.key.index.enable",
     doc: "Whether record keys are indexed for fast lookup by key. Apache Kafka has no such setting.",
   },
+  {
+    name: "vitrine.retention.arrival.enable",
+    type: "boolean",
+    default: "false",
+    doc:
+      "Whether records with old timestamps are retained for retention.ms after their arrival. Apache Kafka has no " +
+      "such setting.",
+  },
 ];
 
 const byName = new Map(TOPIC_CONFIGS.map((def) => [def.name, def]));

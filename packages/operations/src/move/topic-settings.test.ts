@@ -44,6 +44,7 @@ test("an override that the source has changed or removed is followed", () => {
 test("settings that Kafka 4.0 has removed, and throttles, are not copied", () => {
   const source = topic({
     "message.format.version": "2.8",
+    "vitrine.retention.arrival.enable": "true",
     "message.timestamp.difference.max.ms": "5",
     "leader.replication.throttled.replicas": "0:1",
     "retention.ms": "5",

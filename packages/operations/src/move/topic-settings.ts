@@ -9,6 +9,8 @@ const BEFORE = "message.timestamp.before.max.ms";
 const AFTER = "message.timestamp.after.max.ms";
 /** Replaced by the two above in Kafka 3.6. */
 const DIFFERENCE = "message.timestamp.difference.max.ms";
+/** Apache Kafka rejects it, so it is set only once the copy shows that its cluster has it. */
+const BY_ARRIVAL = "vitrine.retention.arrival.enable";
 const NO_LIMIT = "9223372036854775807";
 const BATCH_OVERHEAD_BYTES = 128;
 /** Half of the default `max.message.bytes`. */
@@ -25,6 +27,7 @@ const DATA_SETTINGS = [
   "min.compaction.lag.ms",
   "max.compaction.lag.ms",
   TIMESTAMP_TYPE,
+  BY_ARRIVAL,
 ];
 /** Kafka 4.0 rejects a topic that has one of these. */
 const REMOVED: ReadonlySet<string> = new Set(["message.format.version", "message.downconversion.enable", DIFFERENCE]);
@@ -47,6 +50,7 @@ export const sizeLimitBytes = (effective: Settings) =>
 /** Whether this change could make a broker delete records that it keeps now. */
 export function mayDeleteRecords(name: string, value: string, effective: Settings): boolean {
   if (name === "retention.ms" || name === "retention.bytes") return limitOf(value) < limitOf(effective.get(name));
+  if (name === BY_ARRIVAL) return value === "false" && effective.get(name) === "true";
   if (name !== POLICY) return false;
   const changed = new Map([[POLICY, value]]);
   return isCompacted(changed) !== isCompacted(effective) || deletesOldRecords(changed) !== deletesOldRecords(effective);
@@ -54,7 +58,8 @@ export function mayDeleteRecords(name: string, value: string, effective: Setting
 
 /** The source's overrides that apply to another cluster. Throttles name the source's brokers. */
 export function portableOverrides({ overrides }: Pick<Topic, "overrides">): Settings {
-  const isPortable = (name: string) => !REMOVED.has(name) && !name.endsWith(".replication.throttled.replicas");
+  const isPortable = (name: string) =>
+    !REMOVED.has(name) && name !== BY_ARRIVAL && !name.endsWith(".replication.throttled.replicas");
   return new Map([...overrides].filter(([name]) => isPortable(name)));
 }
 

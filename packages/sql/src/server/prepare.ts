@@ -8,6 +8,7 @@ import {
   prepareDropType,
 } from "./prepare-control.ts";
 import { prepareAlter, prepareCreate, prepareCreateAs, prepareInsertSelect } from "./prepare-create.ts";
+import { retainingOldResults } from "./result-retention.ts";
 import type { Prepared, StatementContext } from "./statement-context.ts";
 
 const CHANGE_KINDS = [
@@ -35,9 +36,9 @@ export function prepare(statement: ChangeStatement, context: StatementContext): 
     case "create":
       return prepareCreate(statement, context);
     case "createAs":
-      return prepareCreateAs(statement, context);
+      return prepareCreateAs(statement, context).then((draft) => retainingOldResults(draft, context));
     case "insertSelect":
-      return prepareInsertSelect(statement, context);
+      return prepareInsertSelect(statement, context).then((draft) => retainingOldResults(draft, context));
     case "alter":
       return prepareAlter(statement, context);
     case "drop":

@@ -12,7 +12,7 @@ import type { EpochCache } from "./store/epoch-cache.ts";
 import type { KeyMatches, KeySearch } from "./store/key-search.ts";
 import type { ProducerState } from "./producers/producer-state.ts";
 import type { Survey, SurveySpec } from "./compaction/virtual-segments.ts";
-import type { AbortedTransaction, Batch, OffsetRange } from "./types.ts";
+import type { AbortedTransaction, ArrivalMark, Batch, OffsetRange } from "./types.ts";
 import type { ProducerBudget } from "./producers/producer-budget.ts";
 
 /** The sequence number of a write batch; 0 = none has been submitted yet. */
@@ -112,6 +112,8 @@ export interface PartitionLog {
   readonly cleanedTo: Offset;
   /** Tombstones and transaction markers may be missing below this offset, and none is missing above it (L121). */
   readonly purgedTo: Offset;
+  /** In offset order. They are durable, and a truncation removes those beyond the new end (L136). */
+  readonly arrivals: readonly ArrivalMark[];
   /** The number of compactions that changed this log. After a change, rereading a range may give a different result. */
   readonly cleanings: number;
   /**
@@ -202,6 +204,7 @@ export interface PartitionLog {
   setCleanedTo(offset: Offset, changed: boolean): void;
   /** Raises `purgedTo`, at most to the log end. */
   markPurged(upTo: number): void;
+  setArrivals(marks: readonly ArrivalMark[]): void;
 }
 
 /** Raft's own durable state; saved in the same write batch as the appends of its turn. */

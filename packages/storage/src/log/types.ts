@@ -24,3 +24,6 @@ export interface OffsetRange {
   /** Exclusive. */
   readonly upTo: Offset;
 }
+
+/** Every record below the offset had reached this replica at that wall-clock time (L136). */
+export type ArrivalMark = readonly [offset: number, wallMs: number];

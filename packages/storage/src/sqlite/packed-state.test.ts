@@ -214,6 +214,26 @@ test("L121 the purged offset survives file changes, moves and restarts, and foll
   expect(afterRestart()).toBe(6);
 });
 
+test("L136 arrival marks survive file changes, moves and restarts, and follow a truncation", () => {
+  const afterRestart = () => {
+    commit();
+    changeFile();
+    restart();
+    return node.log.arrivals.join(" ");
+  };
+  append(10);
+  node.log.setArrivals([
+    [4, 1_000],
+    [8, 2_000],
+  ]);
+  expect(afterRestart()).toBe("4,1000 8,2000");
+  node.store.create(descriptor(0, "compact"));
+  expect(afterRestart()).toBe("4,1000 8,2000");
+  node.log.truncateTo(Offset(6), { unclean: true });
+  append(10);
+  expect(afterRestart()).toBe("4,1000");
+});
+
 test("DF23 losing one file costs only its own batches, and its blocks get a second copy again", () => {
   age(14);
   for (const kind of ["segments", "producers", "producers"]) {

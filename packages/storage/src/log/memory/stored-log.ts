@@ -5,7 +5,7 @@ import { abortedAfter } from "../producers/aborted-transactions.ts";
 import type { ProducerEntry } from "../producers/producer-entry.ts";
 import type { EpochEntry } from "../store/epoch-cache.ts";
 import type { LoadedLog, LogOp } from "../store/log-op.ts";
-import type { AbortedTransaction, Batch, OffsetRange } from "../types.ts";
+import type { ArrivalMark, AbortedTransaction, Batch, OffsetRange } from "../types.ts";
 import { replaced } from "./memory-cleaner.ts";
 import { rangesWithin, withoutRange } from "../store/offset-ranges.ts";
 import type { StoredProducerBlock } from "../producers/producer-block.ts";
@@ -17,6 +17,7 @@ export interface StoredLog {
   highWatermark: Offset;
   cleanedTo: Offset;
   purgedTo: Offset;
+  arrivals?: readonly ArrivalMark[];
   cleanings: number;
   batches: Batch[];
   epochs: readonly EpochEntry[];
@@ -62,6 +63,7 @@ export function loadedLog(log: StoredLog): LoadedLog {
     highWatermark,
     cleanedTo,
     purgedTo: Offset(Math.min(log.purgedTo, logEndOffset)),
+    arrivals: log.arrivals,
     cleanings,
     epochs,
     producers,
@@ -105,6 +107,9 @@ export function applyLogOp(log: StoredLog, op: Extract<LogOp, { key: LogKey }>):
       log.cleanedTo = op.offset;
       log.purgedTo = op.purgedTo;
       log.cleanings = op.cleanings;
+      return;
+    case "arrivals":
+      log.arrivals = op.marks;
       return;
     case "log-start":
       log.logStartOffset = op.offset;

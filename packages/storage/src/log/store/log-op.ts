@@ -1,5 +1,5 @@
 import type { Offset } from "@vitrine/core";
-import type { AbortedTransaction, Batch, OffsetRange } from "../types.ts";
+import type { AbortedTransaction, ArrivalMark, Batch, OffsetRange } from "../types.ts";
 import type { EpochEntry } from "./epoch-cache.ts";
 import type { LogDescriptor, LogKey, QuorumStateRecord, SnapshotFile, Ticket } from "../partition-log.ts";
 import type { ProducerEntry } from "../producers/producer-entry.ts";
@@ -35,6 +35,7 @@ export type LogOp =
       readonly cleanings: number;
       readonly purgedTo: Offset;
     }
+  | { readonly type: "arrivals"; readonly key: LogKey; readonly marks: readonly ArrivalMark[] }
   | { readonly type: "high-watermark"; readonly key: LogKey; readonly offset: Offset }
   /** The entire epoch cache, which is small and rarely changes. */
   | { readonly type: "epochs"; readonly key: LogKey; readonly entries: readonly EpochEntry[] }
@@ -87,6 +88,7 @@ export interface LoadedLog {
   readonly cleanedTo: Offset;
   /** Unknown in the data of earlier releases. */
   readonly purgedTo?: Offset | undefined;
+  readonly arrivals?: readonly ArrivalMark[] | undefined;
   readonly cleanings: number;
   readonly epochs: readonly EpochEntry[];
   readonly producers: readonly ProducerEntry[];

@@ -8,7 +8,7 @@
 import { type BatchMetadata, invariant, Offset, releaseMemory } from "@vitrine/core";
 import { abortedAmong, abortedIn, byFirstOffset, RecentAborted } from "../producers/aborted-transactions.ts";
 import type { CleanRequest } from "../compaction/cleaning-run.ts";
-import type { AbortedTransaction, Batch, OffsetRange } from "../types.ts";
+import type { ArrivalMark, AbortedTransaction, Batch, OffsetRange } from "../types.ts";
 import { EpochCache } from "./epoch-cache.ts";
 import type { KeySearch } from "./key-search.ts";
 import type { LoadedLog, LogOp, SizeReport } from "./log-op.ts";
@@ -72,6 +72,7 @@ export class QueuedLog implements PartitionLog {
   #maxTimestampMs: number;
   #cleanedTo: Offset;
   #purgedTo: Offset;
+  #arrivals: readonly ArrivalMark[];
   #cleanings: number;
   #rewrites = 0;
   #contentVersion = ++lastContentVersion;
@@ -89,6 +90,7 @@ export class QueuedLog implements PartitionLog {
     this.#maxTimestampMs = loaded.maxTimestampMs;
     this.#cleanedTo = loaded.cleanedTo;
     this.#purgedTo = loaded.purgedTo ?? loaded.cleanedTo;
+    this.#arrivals = (loaded.arrivals ?? []).filter(([offset]) => offset <= loaded.logEndOffset);
     this.#cleanings = loaded.cleanings;
     this.tail = new RecentBatches(loaded.logEndOffset);
     this.epochs = new EpochCache(loaded.epochs, () => {
@@ -153,6 +155,15 @@ export class QueuedLog implements PartitionLog {
     if (purgedTo <= this.#purgedTo) return;
     this.#purgedTo = purgedTo;
     this.#saveCompactionState();
+  }
+
+  get arrivals(): readonly ArrivalMark[] {
+    return this.#arrivals;
+  }
+
+  setArrivals(marks: readonly ArrivalMark[]): void {
+    this.#arrivals = marks;
+    this.#queue.push(this, { type: "arrivals", key: this.#descriptor.key, marks });
   }
 
   get cleanings(): number {
@@ -263,6 +274,8 @@ export class QueuedLog implements PartitionLog {
     this.#contentVersion = ++lastContentVersion;
     this.#damaged = rangesWithin(this.#damaged, this.#logStart, end);
     if (this.#cleanedTo > end) this.#cleanedTo = end;
+    const arrivals = this.#arrivals.filter(([offset]) => offset <= end);
+    if (arrivals.length < this.#arrivals.length) this.setArrivals(arrivals);
     if (this.#purgedTo <= end) return;
     this.#purgedTo = end;
     this.#saveCompactionState();

@@ -147,6 +147,13 @@ CREATE TABLE purged_offsets (
   checksum INTEGER
 ) STRICT;
 
+-- For topics that are retained by arrival: JSON pairs of an offset, and a time at which the log had reached it.
+CREATE TABLE arrivals (
+  partition_id INTEGER PRIMARY KEY,
+  marks TEXT NOT NULL,
+  checksum INTEGER
+) STRICT;
+
 -- Only metadata.db fills the next two: this node's vote, and the newest snapshot of the cluster's metadata.
 CREATE TABLE quorum_state (
   id INTEGER PRIMARY KEY CHECK (id = 1),

@@ -24,6 +24,11 @@ export function hasFormat4Tables(db: Database.Database): boolean {
   return db.prepare("SELECT 1 FROM sqlite_schema WHERE name IN (?, ?, ?, ?)").get(...FORMAT_4_TABLES) !== undefined;
 }
 
+/** The table is optional in every format (L136). */
+export function hasArrivals(db: Database.Database): boolean {
+  return db.prepare("SELECT 1 FROM sqlite_schema WHERE name = 'arrivals' COLLATE NOCASE").get() !== undefined;
+}
+
 /** Brings any file of format 1 to that format's final tables. Each step can be repeated after a crash. */
 export function completeFormat1(db: Database.Database): void {
   const tables = db.prepare<[], string>("SELECT name FROM sqlite_schema WHERE type = 'table'").pluck().all();
@@ -37,6 +42,7 @@ export function completeFormat1(db: Database.Database): void {
 
 /** For active files only: sealed files are never written, so they keep their format. */
 export function upgradeFormat(db: Database.Database): void {
+  if (!hasArrivals(db)) db.exec(definitionOf("arrivals"));
   if (hasFormat4Tables(db)) return;
   const columns = db.prepare<[], string>("SELECT name FROM pragma_table_info('meta')").pluck().all();
   db.transaction(() => {

@@ -1,5 +1,6 @@
 import type { Database, Statement } from "better-sqlite3";
 import { prepareSave, type RowWriter, type Value } from "../damage/row-checksums.ts";
+import { hasArrivals } from "./schema.ts";
 
 /** In all rows, the optional columns are missing from files of earlier formats. */
 export interface MetaRow {
@@ -86,6 +87,9 @@ export interface Statements extends Format3Statements {
   readonly removePackedState: Statement<[number]>;
   readonly savePurgedOffset: RowWriter;
   readonly removePurgedOffset: Statement<[number]>;
+  /** Absent if the file lacks their table, which every active file gets when it is opened. */
+  readonly saveArrivals?: RowWriter;
+  readonly removeArrivals?: Statement<[number]>;
   readonly savePackedEpochs: RowWriter;
   readonly removePackedEpochs: Statement<[number]>;
 }
@@ -131,6 +135,10 @@ export function prepareStatements(db: Database): Statements {
     removePackedState: db.prepare("DELETE FROM packed_state WHERE partition_id = ?"),
     savePurgedOffset: prepareSave(db, "purged_offsets"),
     removePurgedOffset: db.prepare("DELETE FROM purged_offsets WHERE partition_id = ?"),
+    ...(hasArrivals(db) && {
+      saveArrivals: prepareSave(db, "arrivals"),
+      removeArrivals: db.prepare<[number]>("DELETE FROM arrivals WHERE partition_id = ?"),
+    }),
     savePackedEpochs: prepareSave(db, "packed_epochs"),
     removePackedEpochs: db.prepare("DELETE FROM packed_epochs WHERE partition_id = ?"),
   };

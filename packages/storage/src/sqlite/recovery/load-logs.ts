@@ -3,7 +3,14 @@
  * of the log.
  */
 import { Offset, Uuid } from "@vitrine/core";
-import type { EpochEntry, LogKey, ProducerEntry, QuorumStateRecord, SnapshotFile } from "@vitrine/storage/log";
+import type {
+  ArrivalMark,
+  EpochEntry,
+  LogKey,
+  ProducerEntry,
+  QuorumStateRecord,
+  SnapshotFile,
+} from "@vitrine/storage/log";
 import type { LogState, SideTables } from "../writing/log-state.ts";
 import { producerOf } from "../writing/producer-rows.ts";
 import { locking } from "../disk/foreign-locks.ts";
@@ -12,13 +19,13 @@ import type { Shards } from "../files/shards.ts";
 import type { PackedStateRow, PartitionRow, ProducerRow, SegmentRow } from "../files/statements.ts";
 import type { Database } from "better-sqlite3";
 import { type CheckedTable, verifiedRow } from "../damage/row-checksums.ts";
-import { FORMAT_4_TABLES, hasFormat4Tables } from "../files/schema.ts";
+import { FORMAT_4_TABLES, hasArrivals, hasFormat4Tables } from "../files/schema.ts";
 import { epochsIn } from "../writing/epoch-rows.ts";
 import { type PackedState, packedStateOf } from "../writing/log-blocks.ts";
 import type { Segment } from "../writing/segments.ts";
 import { loadBlocks } from "./load-blocks.ts";
 
-export const SIDE_TABLES = ["leader_epochs", "packed_epochs", "producers", "purged_offsets"] as const;
+export const SIDE_TABLES = ["leader_epochs", "packed_epochs", "producers", "purged_offsets", "arrivals"] as const;
 
 interface StateSource {
   readonly db: Database;
@@ -56,6 +63,7 @@ export function loadStates(shards: Shards): LoadedStates {
 
 /** Files of earlier formats lack some tables. */
 export function hasTable(db: Database, table: CheckedTable): boolean {
+  if (table === "arrivals") return hasArrivals(db);
   return !FORMAT_4_TABLES.includes(table) || hasFormat4Tables(db);
 }
 
@@ -92,7 +100,10 @@ export function packedStatesIn(file: StateSource): Map<number, PackedState> {
 
 /** The side tables by partition id: of every partition in a file, or of one. */
 export function loadSideTables(file: StateSource, only?: number): Map<number, SideTables> {
-  const tables = new Map<number, { epochs: EpochEntry[]; producers: ProducerEntry[]; purgedTo?: Offset }>();
+  const tables = new Map<
+    number,
+    { epochs: EpochEntry[]; producers: ProducerEntry[]; purgedTo?: Offset; arrivals?: ArrivalMark[] }
+  >();
   const of = (id: number) => {
     let table = tables.get(id);
     if (!table) tables.set(id, (table = { epochs: [], producers: [] }));
@@ -106,6 +117,8 @@ export function loadSideTables(file: StateSource, only?: number): Map<number, Si
   for (const row of rowsOf<ProducerRow>(file, "producers", only)) of(row.partition_id).producers.push(producerOf(row));
   for (const row of rowsOf<{ partition_id: number; purged_to: number }>(file, "purged_offsets", only))
     of(row.partition_id).purgedTo = Offset(row.purged_to);
+  for (const row of rowsOf<{ partition_id: number; marks: string }>(file, "arrivals", only))
+    of(row.partition_id).arrivals = JSON.parse(row.marks) as ArrivalMark[];
   return tables;
 }
 

@@ -173,6 +173,7 @@ export function describeDirectory(open: OpenStorage): OpenedDirectory {
       maxTimestampMs: log.maxTimestampMs,
       cleanedTo: Offset(log.cleanedTo),
       purgedTo: tables?.purgedTo,
+      arrivals: tables?.arrivals,
       cleanings: log.cleanings,
       epochs: tables?.epochs ?? [],
       producers: tables?.producers ?? [],

@@ -1,5 +1,5 @@
 import type { Offset } from "@vitrine/core";
-import type { EpochEntry, LogDescriptor, ProducerEntry, StoredProducerBlock } from "@vitrine/storage/log";
+import type { ArrivalMark, EpochEntry, LogDescriptor, ProducerEntry, StoredProducerBlock } from "@vitrine/storage/log";
 import type { LogLayout, Extent } from "../transfer/messages.ts";
 import type { AbortedRow } from "../files/statements.ts";
 import { isIntact } from "../damage/row-checksums.ts";
@@ -42,6 +42,7 @@ export interface SideTables {
   readonly epochs: readonly EpochEntry[];
   readonly producers: readonly ProducerEntry[];
   readonly purgedTo?: Offset;
+  readonly arrivals?: readonly ArrivalMark[];
 }
 
 export const NO_SIDE_TABLES: SideTables = { epochs: [], producers: [] };

@@ -120,6 +120,9 @@ export class OpWriter {
           log.cleanings = op.cleanings;
         });
         return;
+      case "arrivals":
+        this.#with(op.key, (log, { statements }) => statements.saveArrivals?.run(log.id, JSON.stringify(op.marks)));
+        return;
       case "epochs":
         this.#with(op.key, (log, { statements }) => saveEpochs(statements, log.id, op.entries));
         return;
@@ -363,6 +366,7 @@ export function saveWholeLog(file: Pick<ShardFile, "statements">, log: LogState,
   insertSegments(file.statements, log);
   savePackedState(file.statements, log);
   if (side.purgedTo !== undefined) file.statements.savePurgedOffset.run(log.id, side.purgedTo);
+  if (side.arrivals !== undefined) file.statements.saveArrivals?.run(log.id, JSON.stringify(side.arrivals));
   if (side.epochs.length > 0) saveEpochs(file.statements, log.id, side.epochs);
   for (const entry of side.producers) saveProducer(file.statements, log.id, entry);
 }
@@ -375,6 +379,7 @@ export function removeRows({ statements }: Pick<ShardFile, "statements">, id: nu
   statements.removePackedEpochs.run(id);
   statements.removeProducers.run(id);
   statements.removePurgedOffset.run(id);
+  statements.removeArrivals?.run(id);
   statements.removePackedState.run(id);
 }
 

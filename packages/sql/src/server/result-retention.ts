@@ -1,0 +1,42 @@
+/** Keeps retention from deleting fresh results because their events are old (XC30). */
+import { KafkaError } from "@vitrine/kafka-client";
+import { sourcesOf } from "../planner/sources.ts";
+import type { Prepared, StatementContext } from "./statement-context.ts";
+
+const BY_ARRIVAL = "vitrine.retention.arrival.enable";
+
+/** Empty if the topic is only planned, or the service's user may not read its configs. */
+async function configsOf({ admin }: StatementContext, name: string): Promise<ReadonlyMap<string, string | null>> {
+  if (admin.engine.topic(name) === undefined) return new Map();
+  const configs = await admin.describeConfigs({ type: "topic", name }).catch(() => []);
+  return new Map(configs.map((config) => [config.name, config.value]));
+}
+
+export async function retainingOldResults(draft: Prepared, context: StatementContext): Promise<Prepared> {
+  if ("unchanged" in draft) return draft;
+  const { change, newTopic, warnings = [] } = draft;
+  if (change.kind !== "query") return draft;
+  const { root, sink } = change.query.plan;
+  const own = newTopic ? new Map(Object.entries(newTopic.configs)) : await configsOf(context, sink.topic);
+  const expires = own.get("cleanup.policy")?.includes("delete") === true && own.get("retention.ms") !== "-1";
+  if (!expires || own.get(BY_ARRIVAL) === "true") return draft;
+  const sources = sourcesOf(root);
+  if ([sink, ...sources].every(({ timestamp }) => timestamp === null)) {
+    const inputs = await Promise.all(sources.map(({ topic }) => configsOf(context, topic)));
+    if (inputs.every((configs) => configs.get(BY_ARRIVAL) !== "true")) return draft;
+  }
+  if (newTopic !== undefined) {
+    const retained = { ...newTopic, configs: { ...newTopic.configs, [BY_ARRIVAL]: "true" } };
+    // Apache Kafka and earlier releases reject the setting. The creation itself reports any other error.
+    const isSupported = await context.admin.createTopic(retained, { validateOnly: true }).then(
+      () => true,
+      (error: unknown) => !(error instanceof KafkaError && error.failure.error === "INVALID_CONFIG"),
+    );
+    if (isSupported) return { ...draft, newTopic: retained };
+  }
+  const fix = own.has(BY_ARRIVAL) ? `${BY_ARRIVAL}=true` : "retention.ms=-1";
+  const warning =
+    `The results have the times of their events, so retention soon deletes those that are older than retention.ms of ` +
+    `topic ${sink.topic}. To process history, set ${fix} on that topic.`;
+  return { ...draft, warnings: [...warnings, warning] };
+}
