@@ -39,7 +39,7 @@ export * from "./text.ts";
 export * from "./topic-name.ts";
 export { VERSION } from "./version.ts";
 export * from "./write-parts.ts";
-export { SCHEMA_ID_HEADERS, schemaIdHeader } from "./schema-id-header.ts";
+export { SCHEMA_ID_HEADERS, schemaIdHeader, TYPE_HEADERS } from "./schema-id-header.ts";
 export * from "./disk-fault.ts";
 export { describeNoGoodCopy } from "./no-good-copy.ts";
 export * from "./user-state.ts";

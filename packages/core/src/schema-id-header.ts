@@ -2,6 +2,9 @@
 
 export const SCHEMA_ID_HEADERS = { key: "__key_schema_id", value: "__value_schema_id" } as const;
 
+/** Where JSON has no schema, the database sources name the types of its fields in these headers. */
+export const TYPE_HEADERS = { key: "__vitrine.key.types", value: "__vitrine.value.types" } as const;
+
 /** If the header is repeated, the last one wins, as in Confluent's Java deserializers. */
 export function schemaIdHeader(
   headers: readonly { readonly key: string; readonly value: Uint8Array | null }[],

@@ -121,3 +121,36 @@ test("XC30 results with the times of a column are retained by arrival, or the st
     expect.stringContaining("set vitrine.retention.arrival.enable=true"),
   ]);
 });
+
+const TYPES =
+  "total=Decimal:2&rate=VariableScaleDecimal&due=Date&created=MicroTimestamp&opens=MicroTime&parts=Decimal:1[]";
+/** "1234" is base64 too, and the last microsecond of 9999 is beyond 2^53. */
+const CAPTURED = [
+  '{"total":"BOI=","rate":{"scale":3,"value":"BOI="},"due":19797,"created":-1,"opens":3600000999,"parts":["/w==",null]}',
+  '{"total":"1234","rate":null,"due":null,"created":253402300799999999,"opens":null,"parts":null}',
+];
+const DECODED =
+  "12.50,1.250,2024-03-15,1969-12-31T23:59:59.999,01:00:00,[-0.1,null] " +
+  "-26588.24,null,null,9999-12-31T23:59:59.999,null,null";
+
+test("XF20 the rows of a database are read by their type header, declared or not", async () => {
+  const client = await clientWith(
+    "captured",
+    CAPTURED.map((row) => `{"before":null,"after":${row},"op":"c"}`),
+    TYPES,
+  );
+  expect(await select(client, "after->* FROM captured")).toBe(DECODED);
+  expect(await select(client, "after->* FROM captured EMIT CHANGES LIMIT 2")).toBe(DECODED);
+  expect(await select(client, "MAX(after->created / 1000) FROM captured")).toBe("253402300799999");
+  await client.run(`CREATE STREAM orders (after STRUCT<total DECIMAL(9, 2), rate DECIMAL(9, 3), due DATE,
+      \`created\` TIMESTAMP, opens TIME, parts ARRAY<DOUBLE>>) WITH (KAFKA_TOPIC='captured', VALUE_FORMAT='JSON');
+    CREATE STREAM flat WITH (KAFKA_TOPIC='flattened') AS SELECT after->* FROM orders`);
+  await until(async () => expect(await select(client, "* FROM flat")).toBe(DECODED));
+  // The results inherit the header, and must not be converted twice.
+  expect(await select(client, "MAX(created), MAX(opens) FROM flattened")).toBe("9999-12-31T23:59:59.999,3600000");
+});
+
+test("XF20 a decimal outside the sample widens the scale", async () => {
+  const rows = Array.from({ length: 201 }, (_, at) => ({ rate: { scale: at === 0 ? 4 : 0, value: "AQ==" } }));
+  expect(await select(await clientWith("rates", rows, TYPES), "SUM(rate) FROM rates")).toBe("200.0001");
+});

@@ -3,12 +3,12 @@
  * such a record's fields in a header, from which the sink decodes them (IO44). Keys and values stay as they are.
  */
 import type { ConnectHeader, Schema } from "@vitrine/connect/plugin";
+import { TYPE_HEADERS } from "@vitrine/core";
 import { type ColumnKind, type FieldType, fieldType, labelOf } from "./field-type.ts";
 
 export type FieldTypes = ReadonlyMap<string, FieldType>;
 type Part = "key" | "value";
 
-const HEADER_NAMES = { key: "__vitrine.key.types", value: "__vitrine.value.types" } as const;
 const CACHED_HEADERS_MAX = 1_000;
 const JSON_LABEL = /^(?:int32|int64|float64|boolean|string|struct)(?:\[\])*$/;
 
@@ -44,7 +44,7 @@ export function typeHeader(schema: Schema, part: Part): ConnectHeader | null {
   if (part === "value" && schema.type !== "struct") return null;
   let value = headerOfSchema.get(schema);
   if (value === undefined) headerOfSchema.set(schema, (value = typeList(schema)));
-  return value === null ? null : { key: HEADER_NAMES[part], schema: { type: "string" }, value };
+  return value === null ? null : { key: TYPE_HEADERS[part], schema: { type: "string" }, value };
 }
 
 export function typesFromSchema(schema: Schema): FieldTypes {
@@ -63,7 +63,7 @@ export function headerText(headers: readonly ConnectHeader[], name: string): str
 }
 
 export function typesFromHeader(headers: readonly ConnectHeader[], part: Part): FieldTypes | null {
-  const text = headerText(headers, HEADER_NAMES[part]);
+  const text = headerText(headers, TYPE_HEADERS[part]);
   return text === null ? null : typesFromList(text);
 }
 

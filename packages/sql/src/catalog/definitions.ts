@@ -13,6 +13,8 @@ export interface Format {
   /** KEY_SCHEMA_ID or VALUE_SCHEMA_ID: records are written with this schema. */
   readonly schemaId?: number;
   readonly schemaFullName?: string;
+  /** JSON values are read by the type header of a database source (XF20). Definitions up to 0.3.0 lack it. */
+  readonly readsTypeHeader?: true;
   /** How Protobuf represents null. */
   readonly nullableRepresentation?: "OPTIONAL" | "WRAPPER";
 }

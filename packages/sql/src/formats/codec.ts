@@ -9,5 +9,5 @@ export interface RowCodec {
   encode(row: Row): Uint8Array | null;
   /** Optional, for speed: the same conversions with one character per byte, the form in which stores hold data. */
   readonly toBinaryString?: (row: Row) => string | null;
-  readonly fromBinaryString?: (bytes: string) => Row;
+  readonly fromBinaryString?: (bytes: string, headers?: readonly Header[]) => Row;
 }

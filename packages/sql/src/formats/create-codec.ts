@@ -35,7 +35,7 @@ export function createCodec({ format, columns, topic, isKey, registry, wanted }:
   const wrapping = wrappingOf(format, columns, wanted);
   switch (format.name) {
     case "JSON":
-      return jsonCodec(wrapping);
+      return jsonCodec(wrapping, format.readsTypeHeader);
     case "DELIMITED":
       return columns.length === 0 ? EMPTY_VALUE : delimitedCodec(columns, format.delimiter, wanted);
     case "KAFKA":

@@ -9,12 +9,14 @@ import { BIGINT, BYTES, type Field, INTEGER, type SqlType, STRING } from "../lan
 import { checkFormat } from "./check-format.ts";
 import { withoutSystemNames } from "./field-names.ts";
 import { inferJsonType, isJsonObject } from "./infer-json.ts";
+import { withLabelledTypes } from "./infer-labelled.ts";
 import { type RegistryAccess, type RegistryAddress, run } from "./registry/connection.ts";
 import { typeOfSchema } from "./registry/infer-columns.ts";
 import { fetchRecordSchema } from "./registry/record-schema.ts";
 import { subjectOf } from "./registry/schema-format.ts";
 import { parseSchema, schemaFormatOf } from "./registry/schemas.ts";
 import { formatOfPayload, jsonIn, textIn } from "./sniff.ts";
+import { type Label, labelsOf, typeHeaderOf } from "./type-header.ts";
 
 export interface SampleRecord {
   readonly key: Uint8Array | null;
@@ -34,6 +36,7 @@ interface Guess {
 
 /** Limits keys and values separately, because inference runs without yielding. The latest record is always used. */
 const SAMPLE_BYTES_MAX = 2 * 1024 * 1024;
+const TYPE_HEADERS_MAX = 8;
 
 const NO_KEY: Guess = { format: { name: "NONE", isWrapped: false }, columns: [] };
 
@@ -106,12 +109,20 @@ function guessPrimitive(samples: readonly Sample[], isKey: boolean): Guess {
   return single("KAFKA", hasSize(4) ? INTEGER : hasSize(8) ? BIGINT : BYTES, isKey);
 }
 
-function guessValue(samples: readonly Sample[]): Guess {
+export function labelsIn(records: readonly SampleRecord[]): Label[] {
+  const texts = records.map(({ headers = [] }) => Buffer.from(typeHeaderOf(headers) ?? []).toString());
+  return [...new Set(texts.toReversed())].slice(0, TYPE_HEADERS_MAX).flatMap(labelsOf);
+}
+
+function guessValue(samples: readonly Sample[], labels: readonly Label[]): Guess {
   const values = samples.map(({ bytes }) => jsonIn(textIn(bytes)));
   const objects = values.filter(isJsonObject);
   // A few bad records must not hide the columns; the query reports them as unreadable.
   if (objects.length > 0 && objects.length * 2 >= values.length)
-    return valueGuess({ name: "JSON", isWrapped: true }, inferJsonType(objects));
+    return valueGuess(
+      { name: "JSON", isWrapped: true, ...(labels.length > 0 && { readsTypeHeader: true }) },
+      withLabelledTypes(inferJsonType(objects), objects, labels),
+    );
   if (values.length === 0 || values.includes(undefined)) return guessPrimitive(samples, false);
   return single("JSON", inferJsonType(values), false);
 }
@@ -123,9 +134,10 @@ export async function inferLayout(
   topic: string,
   records: readonly SampleRecord[],
   registry: RegistryAccess,
+  labels = labelsIn(records),
 ): Promise<TopicLayout> {
   const [keys, values] = [samplesOf(records, "key"), samplesOf(records, "value")];
-  const value = (registry && (await guessFromRegistry(registry, topic, values, false))) ?? guessValue(values);
+  const value = (registry && (await guessFromRegistry(registry, topic, values, false))) ?? guessValue(values, labels);
   const isKeyless = keys.length === 0 && records.length > 0;
   const key = isKeyless
     ? NO_KEY

@@ -10,6 +10,7 @@ import type { Value } from "../values/value.ts";
 import { inField, matchNames } from "./field-names.ts";
 import { exactDecimal, integerReaderFor, isIntegral, textParserFor } from "./scalars.ts";
 import type { Shape } from "./shape.ts";
+import type { JsonDecoder } from "./type-header.ts";
 
 /** Never called with null. */
 type Reader = (json: unknown) => Value;
@@ -23,23 +24,29 @@ const BYTE_ORDER_MARK = 0xfeff;
 let reparsePattern: RegExp | null = null;
 
 /** `wanted` selects fields of a struct; `shape` is the writer's JSON Schema, if there is one. */
-export function jsonReaderFor(type: SqlType, wanted?: readonly boolean[], shape?: Shape): (text: string) => Value {
+export function jsonReaderFor(
+  type: SqlType,
+  wanted?: readonly boolean[],
+  shape?: Shape,
+): (text: string, decode?: JsonDecoder | null) => Value {
   const read = type.kind === "STRUCT" ? structReader(type, wanted, shape) : readerFor(type, shape);
-  const readExactly = (text: string) => {
+  const readExactly = (text: string, decode: JsonDecoder | null) => {
     const json: unknown = JSON.parse(text);
     if (json === null) return null;
+    if (decode !== null) reparsePattern = MAY_BE_ROUNDED;
     try {
-      const value = read(json);
+      const value = read(decode === null ? json : decode(json));
       if (!needsReparse(text)) return value;
     } catch (error) {
       if (!needsReparse(text)) throw error;
     }
-    return read(parseWithSource(text));
+    const exact = parseWithSource(text);
+    return read(decode === null ? exact : decode(exact));
   };
-  return (text) => {
+  return (text, decode = null) => {
     reparsePattern = null;
     try {
-      return readExactly(text.charCodeAt(0) === BYTE_ORDER_MARK ? text.slice(1) : text);
+      return readExactly(text.charCodeAt(0) === BYTE_ORDER_MARK ? text.slice(1) : text, decode);
     } catch (error) {
       throw error instanceof ValueError ? error : new ValueError(`invalid JSON: ${(error as Error).message}`);
     }

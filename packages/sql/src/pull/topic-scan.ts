@@ -190,7 +190,7 @@ function decoderOf({ source, columns, bounds }: TopicScan, context: Context): (q
   const { timestampOf, rowOf, ...serdes } = sourceRows(source, columns, context.registry);
   const readerOf = <Data>(serde: Serde<Data>, isKey: boolean) =>
     serde.fromBinaryString?.bind(serde) ??
-    ((bytes: string, { headers }: StoredRecord<string>) =>
+    ((bytes: string, headers: StoredRecord<string>["headers"]) =>
       serde.deserialize(Buffer.from(bytes, "latin1"), { topic, isKey, headers }));
   const [readKey, readValue] = [readerOf(serdes.key, true), readerOf(serdes.value, false)];
   const needsKey =
@@ -211,7 +211,7 @@ function decoderOf({ source, columns, bounds }: TopicScan, context: Context): (q
     }
     let part: "key" | "value" | null = "key";
     try {
-      const key = record.key !== null && needsKey ? readKey(record.key, record) : null;
+      const key = record.key !== null && needsKey ? readKey(record.key, headers) : null;
       if (isTable && key === null) {
         context.nullKeys.set(
           topic,
@@ -220,7 +220,7 @@ function decoderOf({ source, columns, bounds }: TopicScan, context: Context): (q
         return null;
       }
       part = "value";
-      const value = record.value === null ? null : readValue(record.value, record);
+      const value = record.value === null ? null : readValue(record.value, headers);
       if (value === null && !isTable) {
         counts.tombstones++;
         return null;

@@ -8,7 +8,7 @@ import type { Query } from "../language/statement.ts";
 import { planTransient } from "../planner/plan-query.ts";
 import { requireSource } from "../planner/sources.ts";
 import { preferringWideSums } from "../planner/wide-sums.ts";
-import { planPull, type PullPlan } from "../pull/plan-pull.ts";
+import { planPull, type PullPlan, withSources } from "../pull/plan-pull.ts";
 import { accessTo, requireAccess } from "./authorization.ts";
 import { CATALOG_TIMEOUT_MS, SAMPLE_BYTES_MAX, SAMPLE_RECORDS_MAX } from "./limits.ts";
 import type { ReadRequest } from "./open-reads.ts";
@@ -17,14 +17,18 @@ import type { StatementContext } from "./statement-context.ts";
 import { lookUpTopic } from "./topics.ts";
 import { rejectMisspelledTopic, topicNamed } from "./undeclared-topics.ts";
 
+interface PlannedSelect {
+  readonly request: ReadRequest;
+  readonly catalog: Catalog;
+  readonly pull: PullPlan | null;
+  readonly inferred: ReadonlySet<string>;
+}
+
 /** A push query has its plan in the request, and a pull query in `pull`. Subqueries are authorized too (XQ9). */
-export async function planSelect(
-  query: Query,
-  sql: string,
-  context: StatementContext,
-): Promise<{ request: ReadRequest; catalog: Catalog; pull: PullPlan | null; inferred: ReadonlySet<string> }> {
+export async function planSelect(query: Query, sql: string, context: StatementContext): Promise<PlannedSelect> {
   const relations = query.sources;
   const inferred = new Map<string, SourceDefinition>();
+  const encoded = new Map<string, SourceDefinition>();
   let blankTopic: string | null = null;
   for (const relation of relations) {
     const { name, at } = relation;
@@ -34,12 +38,31 @@ export async function planSelect(
       await rejectMisspelledTopic(relation, context);
       continue;
     }
-    const { layout, isBlank } = await sampleLayout(topic, context, at);
+    const { layout, plainLayout, isBlank } = await sampleLayout(topic, context, at);
     inferred.set(name, { ...layout, name, kind: "STREAM", isReadOnly: true });
+    if (plainLayout !== null) encoded.set(name, { ...inferred.get(name)!, ...plainLayout });
     if (isBlank) blankTopic = topic;
   }
   const catalog = await planningCatalog(context, { read: relations, inferred });
-  const sources = relations.map((relation) => requireSource(relation, catalog));
+  const planWith = (chosen: Catalog) => ({
+    ...planRead(query, sql, chosen, blankTopic),
+    inferred: new Set(inferred.keys()),
+  });
+  try {
+    return planWith(catalog);
+  } catch (error) {
+    if (encoded.size === 0 || !(error instanceof SqlError)) throw error;
+    // The query may decode the fields itself, as in FROM_UNIXTIME(after->created / 1000).
+    try {
+      return planWith(withSources(catalog, encoded));
+    } catch {
+      throw error;
+    }
+  }
+}
+
+function planRead(query: Query, sql: string, catalog: Catalog, blankTopic: string | null) {
+  const sources = query.sources.map((relation) => requireSource(relation, catalog));
   const request: ReadRequest = {
     kind: query.emit === null ? "pull" : "push",
     sql,
@@ -50,7 +73,7 @@ export async function planSelect(
       explainingBlank(blankTopic, () => preferringWideSums(catalog, (chosen) => planTransient(query, chosen))),
   };
   const pull = query.emit === null ? explainingBlank(blankTopic, () => planPull(query, catalog)) : null;
-  return { request, catalog, pull, inferred: new Set(inferred.keys()) };
+  return { request, catalog, pull };
 }
 
 function explainingBlank<Plan>(blankTopic: string | null, plan: () => Plan): Plan {
@@ -72,14 +95,16 @@ async function sampleLayout(
   topic: string,
   context: StatementContext,
   at?: Position,
-): Promise<{ layout: TopicLayout; isBlank: boolean }> {
+): Promise<{ layout: TopicLayout; plainLayout: TopicLayout | null; isBlank: boolean }> {
   const { caller } = context.session;
   requireAccess(caller, [["READ", "TOPIC", topic]], at);
   if ((await lookUpTopic(context, topic)) === null) throw new SqlError(`topic ${topic} does not exist`, at, "notFound");
   const sample = await sampleOf(topic, context);
-  const layout = await inferLayout(topic, sample, readingForCaller(context.host.registry, caller));
+  const registry = readingForCaller(context.host.registry, caller);
+  const layout = await inferLayout(topic, sample, registry);
+  const plainLayout = layout.valueFormat.readsTypeHeader ? await inferLayout(topic, sample, registry, []) : null;
   requireAccess(caller, accessTo(layout, "READ"), at);
-  return { layout, isBlank: sample.length === 0 && layout.valueFormat.name === "KAFKA" };
+  return { layout, plainLayout, isBlank: sample.length === 0 && layout.valueFormat.name === "KAFKA" };
 }
 
 async function sampleOf(topic: string, { admin: { engine }, session }: StatementContext): Promise<LogRecord[]> {

@@ -73,7 +73,11 @@ export async function prepareCreate(statement: StatementOf<"create">, context: S
   // Reading needs no registered schema, so a caller that may not register one can still declare the source.
   const mayRegister = subjectsOf(source).every((subject) => caller.permissions.allows("WRITE", "SUBJECT", subject));
   const registered = mayRegister && !source.isReadOnly ? source : undefined;
-  return { change: { kind: "create", source }, newTopic, registered };
+  const valueFormat = {
+    ...source.valueFormat,
+    ...(source.valueFormat.name === "JSON" && { readsTypeHeader: true as const }),
+  };
+  return { change: { kind: "create", source: { ...source, valueFormat } }, newTopic, registered };
 }
 
 export async function prepareAlter(statement: StatementOf<"alter">, context: StatementContext): Promise<Draft> {

@@ -1,11 +1,12 @@
 /** Builds the topology of a query. See SPEC.md. */
-import { errorMessageOf, SCHEMA_ID_HEADERS } from "@vitrine/core";
+import { errorMessageOf, SCHEMA_ID_HEADERS, TYPE_HEADERS } from "@vitrine/core";
 import { type Header, StreamsBuilder, type Topology } from "@vitrine/streams";
 import { addOperator } from "@vitrine/streams/embedding";
 import { usesRegistry } from "../formats/check-format.ts";
+import { perTypeHeader, relabelled, typeHeaderOf } from "../formats/type-header.ts";
 import { currentRootOf } from "../planner/plan-version.ts";
 import type { PersistentPlan, TransientPlan } from "../planner/plan.ts";
-import { stepsOf } from "../planner/sources.ts";
+import { sourcesOf, stepsOf } from "../planner/sources.ts";
 import type { Row } from "../values/value.ts";
 import type { BuildOptions, Changes, RowKey } from "./flows.ts";
 import { RECORD_BYTES_DEFAULT } from "./group-serdes.ts";
@@ -45,6 +46,22 @@ function withoutSchemaIds(changes: Changes): Changes {
   });
 }
 
+/** A column may have the name of a label of the input's type header, which must then describe it (XF20). */
+function withResultTypes(changes: Changes, { root, sink }: PersistentPlan): Changes {
+  const mayMatch =
+    sink.valueFormat.name === "JSON" && sourcesOf(root).some(({ valueFormat }) => valueFormat.readsTypeHeader);
+  if (!mayMatch) return changes;
+  const relabel = perTypeHeader((header) => Buffer.from(relabelled(header, sink.columns), "latin1"));
+  const update = ({ key, value }: Header) => ({
+    key,
+    value: key === TYPE_HEADERS.value && value !== null ? relabel(value) : value,
+  });
+  return addOperator(changes, "result-types", "HEADERS", (record, operator) => {
+    const { key, value, timestampMs, headers } = record;
+    operator.emit(typeHeaderOf(headers) === null ? record : { key, value, timestampMs, headers: headers.map(update) });
+  });
+}
+
 /** Run it with the settings of `exceptionHandlers(onProblem)`. `QueryNotices` provides an `onProblem`. */
 export function buildPersistent(plan: PersistentPlan, options: BuildOptions): Topology {
   const [root, { sink, readsTablesFirst = false, ignoresTombstoneTimes = false }] = [currentRootOf(plan), plan];
@@ -69,7 +86,8 @@ export function buildPersistent(plan: PersistentPlan, options: BuildOptions): To
   const read = timestampReader(sink);
   const serdes = { key: layoutKeySerde(sink, registry), value: layoutValueSerde(sink, registry) };
   const timed = read === null ? changes : withTimestamps(changes, notBeyond(latestTimeMs, read), onProblem);
-  (plan.hasWindowHeader ? withWindowHeader(timed, sink) : timed).to(sink.topic, { name: "result", ...serdes });
+  const typed = withResultTypes(timed, plan);
+  (plan.hasWindowHeader ? withWindowHeader(typed, sink) : typed).to(sink.topic, { name: "result", ...serdes });
   return builder.build();
 }
 

@@ -16,7 +16,8 @@ export interface Serde<T> {
   partitionKey?(bytes: Uint8Array): Uint8Array;
   /** Optional, for speed: the same conversions with one character per byte, the form in which stores hold data. */
   toBinaryString?(value: NonNullable<T>): string | null;
-  fromBinaryString?(bytes: string): T;
+  /** Only an input record has `headers`. */
+  fromBinaryString?(bytes: string, headers?: readonly Header[]): T;
 }
 
 /** A serde of a type that includes `T`, such as `string` for `"on" | "off"`. */

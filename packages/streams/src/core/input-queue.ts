@@ -120,7 +120,8 @@ export class InputQueue {
 
   #deserialize(serde: Serde<unknown>, bytes: InputRecord["key"], isKey: boolean, headers: InputRecord["headers"]) {
     if (bytes === null) return null;
-    if (typeof bytes === "string" && serde.fromBinaryString !== undefined) return serde.fromBinaryString(bytes) ?? null;
+    if (typeof bytes === "string" && serde.fromBinaryString !== undefined)
+      return serde.fromBinaryString(bytes, headers) ?? null;
     return (
       syncSerdeResult(serde.deserialize(fromBinaryString(bytes), { topic: this.topic, isKey, headers }), this.topic) ??
       null
