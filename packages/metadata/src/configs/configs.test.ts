@@ -51,6 +51,7 @@ test("M50 the defaults are Kafka's", () => {
   expect(config).toEqual({
     minInsyncReplicas: 1,
     needsSchemas: { keys: false, values: false },
+    retainsByArrival: false,
     uncleanLeaderElection: false,
     cleanupPolicy: { delete: true, compact: false },
     retentionMs: 604_800_000,
