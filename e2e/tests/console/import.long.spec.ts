@@ -142,3 +142,15 @@ test("Stop waits for the batch in flight, so the report matches the topic", asyn
   );
   expect((await describeTopic(cluster, "stopped")).partitions[0]!.high_watermark).toBe(2_000);
 });
+
+test("the numbers of a CSV are inferred by default, and SQL reports those that remain text", async ({ ui }) => {
+  const { page } = ui;
+  await select(ui, "fares", "fares.csv", "cab;fare;tip;toll\n007;96.50;;9,50\n008;150.0;2;12,50\n");
+  await start(ui, "2 of 2 records written to fares.");
+  expect((await read(ui, "fares", "json"))[0]).toMatchObject({ value: { cab: "007", fare: 96.5, tip: null } });
+  await ui.open("/sql");
+  await page.getByRole("textbox", { name: "SQL editor" }).fill("SELECT MAX(fare), MAX(toll) FROM fares");
+  await page.keyboard.press("Control+Enter");
+  await expect(page.getByTestId("sql-notice-numbers_as_text")).toContainText("'12,50'", { timeout: 60_000 });
+  await expect(page.getByTestId("sql-row")).toContainText("150");
+});
