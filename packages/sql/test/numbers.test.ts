@@ -77,7 +77,7 @@ test("XQ8 a code with leading zeros outside the sample stays text", async () => 
   expect(await select(client, "MIN(zip + 1) FROM zips")).toBe("1235");
 });
 
-test("XP40 SUM is widened where the stored form allows it, and otherwise reports its overflow", async () => {
+test("XP36 SUM is widened where the stored form allows it, and otherwise reports its overflow", async () => {
   const client = await clientWith(
     "sales",
     Array.from({ length: 300 }, () => ({ price: 49.99, sent: 2e9, one: 1 })),
@@ -106,7 +106,7 @@ test("XP40 SUM is widened where the stored form allows it, and otherwise reports
   await until(() => expect(failed()).toMatchObject([{ sinkTopics: ["NARROW"] }]));
 });
 
-test("XC30 results with the times of a column are retained by arrival, or the statement warns", async () => {
+test("XC24 results with the times of a column are retained by arrival, or the statement warns", async () => {
   const client = await clientWith("log", []);
   const create = async (name: string, rest: string) => {
     const { warnings } = await client.run(`CREATE STREAM ${name} ${rest}`);
@@ -146,6 +146,8 @@ test("XF20 the rows of a database are read by their type header, declared or not
       \`created\` TIMESTAMP, opens TIME, parts ARRAY<DOUBLE>>) WITH (KAFKA_TOPIC='captured', VALUE_FORMAT='JSON');
     CREATE STREAM flat WITH (KAFKA_TOPIC='flattened') AS SELECT after->* FROM orders`);
   await until(async () => expect(await select(client, "* FROM flat")).toBe(DECODED));
+  const plans = "change->query->plan->version FROM `_vitrine-sql-captured-commands` WHERE change->kind = 'query'";
+  expect(await select(client, plans)).toBe("3");
   // The results inherit the header, and must not be converted twice.
   expect(await select(client, "MAX(created), MAX(opens) FROM flattened")).toBe("9999-12-31T23:59:59.999,3600000");
 });

@@ -61,6 +61,6 @@ export interface Catalog {
   customType(name: string): SqlType | undefined;
   /** The partition count of the topic of a source that the statement names. */
   partitionCount(topic: string): number;
-  /** Whether SUM has a wider type than its argument (XP40). */
+  /** Whether SUM has a wider type than its argument (XP36). */
   readonly widensSums?: true;
 }

@@ -1,4 +1,4 @@
-/** Gives SUM room for its total (XP40). */
+/** Gives SUM room for its total (XP36). */
 import type { Catalog } from "../catalog/definitions.ts";
 import { compileExpression } from "../expressions/compile.ts";
 import { SqlError } from "../language/errors.ts";

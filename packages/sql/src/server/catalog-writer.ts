@@ -12,9 +12,11 @@ import { auditedChanges } from "./audit.ts";
 import { subjectsOf } from "./authorization.ts";
 import type { Cleanup } from "./cleanup.ts";
 import { type CommandLog, encodeCommand } from "./command-log.ts";
+import { withDecodingVersion } from "./decoding-version.ts";
 import { withDefaultGuarantee } from "./default-guarantee.ts";
 import { CATALOG_TIMEOUT_MS, WAITING_CHANGES_MAX } from "./limits.ts";
 import type { ApplicationHost } from "./query-application.ts";
+import { retainingOldResults } from "./result-retention.ts";
 import type { StatementResult } from "./results.ts";
 import type { Draft, Prepared, StatementContext } from "./statement-context.ts";
 import type { Supervisor } from "./supervisor.ts";
@@ -75,7 +77,9 @@ export class CatalogWriter {
       const context = { ...current, state: current.state.copy() };
       const prepared = await prepare(context);
       if ("unchanged" in prepared) return { kind: "unchanged", message: prepared.unchanged, warnings: [] };
-      const draft = await withDefaultGuarantee(prepared, context);
+      let draft: Draft = prepared;
+      for (const revise of [withDefaultGuarantee, retainingOldResults, withDecodingVersion])
+        draft = await revise(draft, context);
       const command = { ...commandOf(draft.change, sql, context), ...(draft.creator && { creator: draft.creator }) };
       // The topic is never shortened, and any user may send TERMINATE ALL.
       const isEmpty = "isAll" in draft.change && draft.change.queries.length === 0;

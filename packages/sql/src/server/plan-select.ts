@@ -107,7 +107,7 @@ async function sampleLayout(
   return { layout, plainLayout, isBlank: sample.length === 0 && layout.valueFormat.name === "KAFKA" };
 }
 
-async function sampleOf(topic: string, { admin: { engine }, session }: StatementContext): Promise<LogRecord[]> {
+export async function sampleOf(topic: string, { admin: { engine }, session }: StatementContext): Promise<LogRecord[]> {
   const { partitions } = await findTopic(engine, topic);
   const start = { from: "last", count: Math.ceil(SAMPLE_RECORDS_MAX / partitions.length) } as const;
   const done = new AbortController();

@@ -8,7 +8,6 @@ import {
   prepareDropType,
 } from "./prepare-control.ts";
 import { prepareAlter, prepareCreate, prepareCreateAs, prepareInsertSelect } from "./prepare-create.ts";
-import { retainingOldResults } from "./result-retention.ts";
 import type { Prepared, StatementContext } from "./statement-context.ts";
 
 const CHANGE_KINDS = [
@@ -36,9 +35,9 @@ export function prepare(statement: ChangeStatement, context: StatementContext): 
     case "create":
       return prepareCreate(statement, context);
     case "createAs":
-      return prepareCreateAs(statement, context).then((draft) => retainingOldResults(draft, context));
+      return prepareCreateAs(statement, context);
     case "insertSelect":
-      return prepareInsertSelect(statement, context).then((draft) => retainingOldResults(draft, context));
+      return prepareInsertSelect(statement, context);
     case "alter":
       return prepareAlter(statement, context);
     case "drop":

@@ -1,7 +1,7 @@
-/** Keeps retention from deleting fresh results because their events are old (XC30). */
+/** Keeps retention from deleting fresh results because their events are old (XC24). */
 import { KafkaError } from "@vitrine/kafka-client";
 import { sourcesOf } from "../planner/sources.ts";
-import type { Prepared, StatementContext } from "./statement-context.ts";
+import type { Draft, StatementContext } from "./statement-context.ts";
 
 const BY_ARRIVAL = "vitrine.retention.arrival.enable";
 
@@ -12,10 +12,9 @@ async function configsOf({ admin }: StatementContext, name: string): Promise<Rea
   return new Map(configs.map((config) => [config.name, config.value]));
 }
 
-export async function retainingOldResults(draft: Prepared, context: StatementContext): Promise<Prepared> {
-  if ("unchanged" in draft) return draft;
+export async function retainingOldResults(draft: Draft, context: StatementContext): Promise<Draft> {
   const { change, newTopic, warnings = [] } = draft;
-  if (change.kind !== "query") return draft;
+  if (change.kind !== "query" || draft.creator !== undefined) return draft;
   const { root, sink } = change.query.plan;
   const own = newTopic ? new Map(Object.entries(newTopic.configs)) : await configsOf(context, sink.topic);
   const expires = own.get("cleanup.policy")?.includes("delete") === true && own.get("retention.ms") !== "-1";
