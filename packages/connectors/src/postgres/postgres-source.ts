@@ -6,6 +6,7 @@ import { snapshotSelects } from "./records/capture-rules.ts";
 import { maskOf } from "./records/column-masks.ts";
 import { listFilter } from "./records/name-lists.ts";
 import { PostgresSourceTask } from "./postgres-task.ts";
+import { replicaErrors, withReplicaSettings } from "./replica-settings.ts";
 import { POSTGRES_SETTINGS, type PostgresSourceConfig, topicPart, topicPrefix } from "./settings.ts";
 
 function validate(config: PostgresSourceConfig): SettingFault[] {
@@ -26,6 +27,7 @@ function validate(config: PostgresSourceConfig): SettingFault[] {
     ...(prefixProblem === null ? [] : [{ setting: "topic.prefix", message: `topic.prefix ${prefixProblem}` }]),
     ...[...config["column.mask.with.N.chars"].keys()].flatMap((setting) => attempt(setting, () => maskOf(setting))),
     ...attempt("snapshot.select.statement.overrides", () => snapshotSelects(config)),
+    ...replicaErrors(config),
     ...(isIncluded ? [] : [{ setting: "database.dbname", message: excluded }]),
   ];
 }
@@ -42,5 +44,5 @@ export const postgresSource = defineSource({
   validate,
   // The log has one order.
   plan: () => [{}],
-  task: (config) => new PostgresSourceTask(config),
+  task: (config) => new PostgresSourceTask(withReplicaSettings(config)),
 });

@@ -4,7 +4,8 @@ import type { SourceContext, SourceOffset, SourceRecord, SourceTask } from "@vit
 import { firstOf } from "../pause.ts";
 import { RetriableError } from "../retriable-error.ts";
 import { type CaptureRules, captureRules } from "./records/capture-rules.ts";
-import { ChangeRecords, type RecordContext } from "./records/change-records.ts";
+import type { RecordContext, TableRecords } from "./records/change-records.ts";
+import { tableRecords } from "./records/replica-records.ts";
 import { Connections, codeOf, isTransient } from "./database/connection.ts";
 import { envelopeFormat } from "./records/envelope.ts";
 import type { Relation } from "./database/pgoutput.ts";
@@ -28,7 +29,7 @@ export class PostgresSourceTask implements SourceTask {
   #config: PostgresSourceConfig;
   readonly #rules: CaptureRules;
   /** PostgreSQL describes a table again whenever it has changed. null: it is not captured. */
-  readonly #tables = new WeakMap<Relation, ChangeRecords | null>();
+  readonly #tables = new WeakMap<Relation, TableRecords | null>();
   #context!: SourceContext;
   #records!: RecordContext;
   #store!: LedgerStore;
@@ -235,17 +236,17 @@ export class PostgresSourceTask implements SourceTask {
       let table = this.#tables.get(relation);
       if (table === undefined) {
         const description = this.#rules.isCaptured(relation) ? await catalog.describeLogged(relation) : null;
-        table = description && new ChangeRecords(tableShape(description, this.#rules, this.#config), this.#records);
+        table = description && tableRecords(tableShape(description, this.#rules, this.#config), this.#records);
         this.#tables.set(relation, table);
         if (table === null) this.#keeper.observeOther(item);
       }
-      if (table !== null) this.#keeper.observe(item, table.shape);
+      const isSent = table !== null && this.#watch.overlap.admits(item, table.shape);
       const isSignal = snapshots?.observe(item);
       // The transaction in which the previous task ended is sent again from its start.
       if (transaction.commitLsn === position.lsn && change <= position.change) continue;
       if (isSignal) await snapshots!.applyRow(item);
       position = { lsn: transaction.commitLsn, change, system, timeline, incremental: snapshots?.stored };
-      if (table !== null) records.push(...table.of(item, offsetOf(position)));
+      if (isSent) records.push(...table!.of(item, offsetOf(position)));
     }
     for (const record of snapshots?.take(position) ?? []) records.push(record);
     if (position.incremental !== snapshots?.stored) position = { ...position, incremental: snapshots?.stored };

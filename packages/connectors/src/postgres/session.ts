@@ -64,6 +64,8 @@ export async function openSession(connections: Connections, plan: SessionPlan): 
     if (resumed === null) {
       const message = `cannot resume from the replication slot ${slot}: ${problem}`;
       needsSnapshot ||= mode === "when_needed" || mode === "always";
+      if (!needsSnapshot && mode === "replica")
+        throw new Error(`${message}; to copy the tables again, stop the connector, reset its offsets and resume it`);
       if (!needsSnapshot)
         throw new Error(
           `${message}; to take a new snapshot, set snapshot.mode=when_needed, or empty the copies and reset ` +
@@ -97,6 +99,7 @@ export async function openSession(connections: Connections, plan: SessionPlan): 
   const publication = config["publication.name"];
   if (needsSnapshot) {
     await beginSnapshot(client, created?.snapshot ?? null);
+    if (created === null) await plan.watch.cutSnapshot(client);
     await unlock();
     await replication.end();
     const readable: CaptureRules = {

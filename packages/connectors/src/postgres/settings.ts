@@ -98,13 +98,14 @@ const SELECTION = {
 
 const REPLICATION = {
   "snapshot.mode": choice(
-    "When existing rows are read: at the first start, at every start, once without streaming, also after the position is lost, or never.",
+    "When existing rows are read: at the first start, at every start, once without streaming, also after the position is lost, or never. replica sends all tables to one topic, for an exact copy by insert.mode=replica.",
     "initial",
     "always",
     "initial_only",
     "when_needed",
     "no_data",
     "never",
+    "replica",
   ),
   "snapshot.include.collection.list": patterns("Regular expressions of the captured tables to snapshot. Empty: all."),
   "snapshot.select.statement.overrides": {
@@ -259,6 +260,8 @@ export const tableLists = (config: PostgresSourceConfig): string[] => [
   config["table.include.list"],
   config["table.exclude.list"],
 ];
+
+export const isReplica = (config: PostgresSourceConfig): boolean => config["snapshot.mode"] === "replica";
 
 export const topicPrefix = (config: PostgresSourceConfig): string =>
   config["topic.prefix"] ?? config["database.server.name"] ?? "";

@@ -3,6 +3,7 @@ import type { SettingFault } from "@vitrine/connect/plugin";
 import { defineSink, unsupportedSetting } from "@vitrine/connect/plugin";
 import { parseConnectionUrl } from "../connection-url.ts";
 import { CONNECTION_PASSWORD, CONNECTION_URL, CONNECTION_USER } from "../open-database.ts";
+import { ReplicaTask, replicaErrors } from "../replica/replica-task.ts";
 import { SHARED_SETTINGS, type SinkOptions, UTC_ONLY, keyModeErrors, tableFormatProblem } from "./sink-options.ts";
 import { JdbcSinkTask, planTasks } from "./sink-task.ts";
 import { placeholderTest } from "./unavailable.ts";
@@ -50,6 +51,11 @@ export const jdbcSink = defineSink({
       importance: "high",
     },
     ...SHARED_SETTINGS,
+    "insert.mode": {
+      ...SHARED_SETTINGS["insert.mode"],
+      doc: `${SHARED_SETTINGS["insert.mode"].doc} replica applies the topic of a CDC source with snapshot.mode=replica.`,
+      oneOf: ["insert", "upsert", "update", "replica"],
+    },
     "fields.whitelist": { type: "list", doc: "The fields to write; by default all.", default: [] },
     "auto.create": { type: "boolean", doc: "Creates missing tables.", default: false },
     "auto.evolve": { type: "boolean", doc: "Adds missing columns.", default: false },
@@ -67,21 +73,27 @@ export const jdbcSink = defineSink({
     "topics.to.tables.mapping": unsupportedSetting("rename topics with the RegexRouter transform"),
   },
   validate(config) {
-    const { "pk.mode": keyMode, "pk.fields": fields } = config;
-    const errors: SettingFault[] = keyModeErrors(config, keyMode, fields, NAMES);
+    const { "pk.mode": keyMode, "pk.fields": fields, "insert.mode": insertMode } = config;
+    if (insertMode === "replica")
+      return replicaErrors(config["connection.url"], {
+        "table.name.format": config["table.name.format"] !== "${topic}",
+        "pk.mode": keyMode !== "none",
+        "fields.whitelist": config["fields.whitelist"].length > 0,
+        "auto.create": config["auto.create"],
+        "auto.evolve": config["auto.evolve"],
+      });
+    const errors: SettingFault[] = keyModeErrors({ ...config, "insert.mode": insertMode }, keyMode, fields, NAMES);
     if (keyMode === "record_value" && fields.length === 0)
       errors.push({ setting: "pk.fields", message: "pk.mode=record_value needs the key's fields in pk.fields" });
     return errors;
   },
   plan: planTasks,
   task(config, own) {
+    const account = { user: config["connection.user"], password: config["connection.password"] };
+    if (config["insert.mode"] === "replica") return new ReplicaTask(config["connection.url"], account);
     const wanted = new Set(config["fields.whitelist"]);
     const options: SinkOptions = {
-      connection: {
-        address: parseConnectionUrl(config["connection.url"]),
-        user: config["connection.user"],
-        password: config["connection.password"],
-      },
+      connection: { address: parseConnectionUrl(config["connection.url"]), ...account },
       tableFormat: config["table.name.format"],
       replacesDotsInTopic: false,
       foldsNames: config["quote.sql.identifiers"] === "never",

@@ -30,7 +30,8 @@ const HOLD_MAX_MS = 30_000;
 const HELD_RECORDS_MAX = 20_000;
 
 const ORDER_HINT =
-  "if the source allowed this change, the records are out of order: route related tables to one topic with one partition";
+  "if the source allowed this change, the records are out of order or repeated: to copy to PostgreSQL, use " +
+  "snapshot.mode=replica in the source and insert.mode=replica in a JdbcSink; otherwise drop the constraint";
 
 export class JdbcSinkTask implements SinkTask {
   readonly #options: SinkOptions;

@@ -304,3 +304,23 @@ test("IO44a a table that an earlier release created without schemas keeps its fo
   expect(sink.reported).toEqual([]);
   expect(rowsOf(path(), "SELECT * FROM orders")).toEqual([{ ...after, id: '{"id":7}', total: "12.50" }]);
 });
+
+test("IO145 a window header gives the key only in its own topic, and a key without the window is rejected", async () => {
+  const windowed = (topic: string): TestRecord => {
+    const value = { topic, types: "K=string&N=int64&WINDOWSTART=Timestamp", key: { K: "a", WINDOWSTART: 60_000 } };
+    return { ...row("a\0", { N: 2 }), headers: [{ key: "__vitrine.window", value }] };
+  };
+  const errorsOf = async (fields: string, topic: string) => {
+    const settings = { "connection.url": `sqlite:${path()}`, "pk.fields": fields };
+    const sink = await startSink(jdbcSink, documented("JdbcSink", settings));
+    await sink.put([windowed(topic)]);
+    await sink.stop();
+    return sink.reported.map(({ error }) => error.message).join();
+  };
+  expect(await errorsOf("k", "orders")).toContain("remove pk.fields, or set it to K,WINDOWSTART");
+  expect(await errorsOf("", "input")).toContain("the record's key is a single value");
+  expect(await errorsOf("", "orders")).toBe("");
+  expect(rowsOf(path(), "SELECT K, unixepoch(WINDOWSTART) AS start, N FROM orders")).toEqual([
+    { K: "a", start: 60, N: 2 },
+  ]);
+});

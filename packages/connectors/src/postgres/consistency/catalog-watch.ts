@@ -13,9 +13,11 @@ import type { RecordContext } from "../records/change-records.ts";
 import { sentTables } from "./description.ts";
 import type { LedgerKeeper } from "./ledger-keeper.ts";
 import { isCurrent, newLedger, withGap, withReads } from "./ledger.ts";
-import { writersOf } from "./log-queries.ts";
+import { currentCut, isPrimary, writersOf } from "./log-queries.ts";
 import { Observer } from "./observer.ts";
 import { readProblem } from "./problems.ts";
+import type { ReadCut } from "./read-cut.ts";
+import { ReadOverlap } from "./read-overlap.ts";
 import { afterUpgrade } from "./stored-ledger.ts";
 
 /** The checks of a large catalog may take a fiftieth of the time, unless that would make them rarer than this. */
@@ -44,11 +46,13 @@ interface Watch extends Publication {
   /** Where the first check applies. A read before it would miss the tables that it finds, or be repeated. */
   firstLsn: bigint | null;
   planned: PlannedRead | null;
+  cut: ReadCut | null;
   rows: AsyncGenerator<SourceRecord[]> | null;
 }
 
 export class CatalogWatch {
   readonly keeper: LedgerKeeper;
+  readonly overlap: ReadOverlap;
   readonly #rules: CaptureRules;
   readonly #context: RecordContext;
   readonly #stored: Position | null;
@@ -57,6 +61,7 @@ export class CatalogWatch {
 
   constructor(rules: CaptureRules, context: RecordContext, stored: Position | null, keeper: LedgerKeeper) {
     this.keeper = keeper;
+    this.overlap = new ReadOverlap(keeper);
     this.#rules = rules;
     this.#context = context;
     this.#stored = stored;
@@ -74,9 +79,13 @@ export class CatalogWatch {
 
   /** Prepares the publication on a new connection. `unreadable`: the tables that a snapshot must leave out. */
   async open(client: Client, opening: Opening): Promise<Publication & { unreadable: ReadonlySet<number> }> {
-    const { keeper } = this;
+    const { keeper, overlap } = this;
     const { plan, takesSnapshot, isNew, gap } = opening;
+    overlap.isPrimary = await isPrimary(client);
+    if (keeper.policy.replacesCopies && !overlap.isPrimary)
+      throw new Error("snapshot.mode=replica cannot read a standby; set database.hostname to the primary");
     const publication = await preparePublication(client, plan);
+    overlap.isFollowed = publication.isFollowed;
     const observer = new Observer(client, plan, this.#rules);
     let unreadable = new Set<number>();
     // Otherwise the first check describes the catalog, so that a lock does not delay streaming.
@@ -94,12 +103,21 @@ export class CatalogWatch {
       const blocked = wanted.filter((table) => readProblem(described.facts, table, this.#rules) !== null);
       unreadable = new Set(blocked.map(({ oid }) => oid));
       keeper.update(withReads(ledger, unreadable, true));
+      const filled = wanted.filter(({ members }) => members.some(({ isEmpty }) => !isEmpty));
+      if (!isNew && gap === null) overlap.reportRepeated(new Set(filled.map(({ oid }) => oid)).difference(unreadable));
       keeper.setFacts(described.facts);
     }
     keeper.pending = null;
-    this.#watch = { ...publication, client, observer, firstLsn: null, planned: null, rows: null };
+    this.#watch = { ...publication, client, observer, firstLsn: null, planned: null, cut: null, rows: null };
     this.#nextCheckMs = 0;
     return { ...publication, unreadable };
+  }
+
+  /** Call it in the transaction of a snapshot that is later than the slot's position. */
+  async cutSnapshot(client: Client): Promise<void> {
+    if (!this.keeper.policy.replacesCopies) return;
+    const cut = await currentCut(client, null);
+    this.keeper.update({ ...this.keeper.ledger!, cuts: [cut] });
   }
 
   /** Checks the catalog, or returns the next rows of a read. */
@@ -118,9 +136,9 @@ export class CatalogWatch {
     });
     if (watch !== this.#watch) return [];
     if (done || value.at(-1)!.sourceOffset["snapshot"] !== true) {
-      this.keeper.update(withReads(this.keeper.ledger!, watch.planned!.oids, false));
+      this.overlap.finishRead(watch.planned!.oids, watch.cut);
       watch.rows = watch.planned = null;
-    }
+    } else this.overlap.continueRead(watch.planned!.oids);
     // A snapshot's own offsets would make the next task read every table.
     const sourceOffset = offsetOf(position);
     return done ? [] : value.map((record) => ({ ...record, sourceOffset }));
@@ -135,6 +153,7 @@ export class CatalogWatch {
     const { keeper } = this;
     const { observer, isFollowed } = watch;
     keeper.reach(position.lsn);
+    this.overlap.forgetBefore(position.lsn);
     const isChecked = await observer.unlessLocked(async () => {
       let described = await observer.describe();
       if (isFollowed && (await observer.publishNew(described.facts))) described = await observer.describe();
@@ -164,6 +183,10 @@ export class CatalogWatch {
     const planned = (watch.planned ??= { oids, writers });
     if (writers.some((id) => planned.writers.includes(id))) return;
     await beginSnapshot(client, null);
+    const exact = this.overlap.exactAmong(planned.oids);
+    watch.cut = exact.length > 0 && this.overlap.isPrimary ? await currentCut(client, exact) : null;
+    if (watch !== this.#watch) return;
+    if (!this.overlap.startRead(planned.oids, watch.cut)) return void (await client.query("ROLLBACK"));
     const rules = { ...this.#rules, isInSnapshot: ({ oid }: TableName) => planned.oids.has(oid) };
     const publication = this.#context.config["publication.name"];
     watch.rows = readSnapshot(client, { rules, context: this.#context, publication, position });

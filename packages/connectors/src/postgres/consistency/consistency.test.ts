@@ -32,6 +32,7 @@ const [INT, BIGINT, TEXT, VARCHAR, MOOD] = [23, 20, 25, 1043, 20_000];
 const { config: CONFIG } = parseSettings(POSTGRES_SETTINGS, new Map([["table.include.list", "public.t"]]));
 const RULES = captureRules({ ...CONFIG, "table.include.list": "" });
 const POLICY: Policy = {
+  replacesCopies: false,
   rereads: false,
   reportsRemovedRows: true,
   sendsTruncates: false,

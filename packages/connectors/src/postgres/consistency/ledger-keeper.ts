@@ -35,6 +35,7 @@ export class LedgerKeeper {
   #ledger: Ledger | null = null;
   #marked: Ledger | null = null;
   #facts: CatalogFacts | null = null;
+  #readable: ReadonlySet<number> = new Set();
   #catalogProblems: readonly string[] = [];
   #serverProblems: readonly string[] = [];
 
@@ -51,6 +52,7 @@ export class LedgerKeeper {
     this.#report = report;
     this.policy = {
       rereads: config["snapshot.on.column.change"] || mode === "always",
+      replacesCopies: mode === "replica",
       reportsRemovedRows: config["removed.rows.report.enabled"] && !skipped.includes("d"),
       sendsTruncates: !skipped.includes("t"),
       wantsRows: (table) => mode !== "no_data" && mode !== "never" && rules.isInSnapshot(table),
@@ -77,8 +79,14 @@ export class LedgerKeeper {
 
   setFacts(facts: CatalogFacts): void {
     this.#facts = facts;
+    const readable = sentTables(facts, this.#rules).filter((table) => readProblem(facts, table, this.#rules) === null);
+    this.#readable = new Set(readable.map(({ oid }) => oid));
     this.#catalogProblems = catalogProblems(facts, this.#rules, this.#config);
     this.#reportAll();
+  }
+
+  isReadable(oid: number): boolean {
+    return this.#readable.has(oid);
   }
 
   setServerProblems(problems: readonly string[]): void {

@@ -3,6 +3,7 @@ import type { CatalogFacts } from "../database/catalog-facts.ts";
 import { qualifiedName } from "../records/capture-rules.ts";
 import type { DescribedTable, Description, SentTable } from "./description.ts";
 import { type Contents, type Difference, differencesOf } from "./differences.ts";
+import type { ReadCut } from "./read-cut.ts";
 import { type Sighting, isSameList } from "./sightings.ts";
 
 /** A read that waits for an operator. */
@@ -32,6 +33,10 @@ export interface Ledger extends Omit<Description, "tables"> {
   /** Of every table. */
   readonly repair: Repair | null;
   readonly lastRepairId: number;
+  /** Of the reads that the stream has not passed yet. */
+  readonly cuts?: readonly ReadCut[];
+  /** Tables without a key of which rows were sent, although a read is still to come. */
+  readonly startedOids?: readonly number[];
 }
 
 export interface Observation {
@@ -45,6 +50,8 @@ export interface Observation {
 export interface Policy {
   /** Outdated tables are read without an operator. */
   readonly rereads: boolean;
+  /** A read empties the copy first, so it repairs every difference. */
+  readonly replacesCopies: boolean;
   readonly reportsRemovedRows: boolean;
   readonly sendsTruncates: boolean;
   /** Whether the settings ask for the table's existing rows. */
@@ -84,6 +91,7 @@ export function withSightings(ledger: Ledger, seen: readonly Sighting[], policy:
 
 /** Changes of any table may have been lost. */
 export function withGap(ledger: Ledger, reason: string, policy: Policy): Ledger {
+  if (policy.replacesCopies) return withReads(ledger, new Set(ledger.entries.map(({ table }) => table.oid)), true);
   const id = lastIdOf(ledger, policy) + 1;
   return { ...ledger, lastRepairId: id, repair: { id, reason, needsEmptyCopy: true } };
 }
@@ -142,7 +150,7 @@ export function afterObservation(ledger: Ledger, observation: Observation, polic
     if (entry === undefined) {
       const { differences, needsRead } = arrivalOf(ledger, observation, { now, own, sightings }, policy);
       found.set(now.name, differences);
-      return { table: now, retiredColumns, needsRead, repair: null };
+      return { table: now, retiredColumns, needsRead: needsRead || policy.replacesCopies, repair: null };
     }
     const before = { before: entry.table, retiredColumns: entry.retiredColumns };
     found.set(now.name, differencesOf({ ...common, ...before, now, facts: own, sightings }));
@@ -151,6 +159,8 @@ export function afterObservation(ledger: Ledger, observation: Observation, polic
   const retired = new Set([...ledger.retiredTables, ...earlier.keys(), ...byName.keys()]).difference(found);
   const retiredTables = [...retired].slice(-RETIRED_TABLES_MAX);
   const next = { ...ledger, ...rest, lsn, horizon: facts.horizon, entries, retiredTables, sightings: [] };
+  const isDue = (oid: number) => entries.some(({ table, needsRead }) => needsRead && table.oid === oid);
+  if (next.startedOids !== undefined) next.startedOids = next.startedOids.filter(isDue);
   const judged = withDifferences(next, found, policy);
   if (ledger.publication === description.publication) return judged;
   return withGap(judged, "the publication was altered or replaced", policy);
@@ -173,6 +183,7 @@ export function withDifferences(
     const removing = differences.find(({ effect }) => effect !== "outdated" || !hasKey);
     const cause = removing ?? differences[0];
     if (cause === undefined) return entry;
+    if (policy.replacesCopies) return { ...entry, needsRead: true };
     const needsRead =
       entry.needsRead || (policy.rereads && hasKey && differences.some(({ effect }) => effect !== "surplus"));
     if (removing === undefined && (needsRead || entry.repair?.needsEmptyCopy)) return { ...entry, needsRead };

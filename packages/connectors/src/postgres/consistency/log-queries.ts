@@ -3,6 +3,7 @@ import type { Client } from "pg";
 import type { MemberFacts } from "../database/catalog-facts.ts";
 import { INSUFFICIENT_PRIVILEGE, codeOf, sqlName } from "../database/connection.ts";
 import type { Contents } from "./differences.ts";
+import { type ReadCut, readCut } from "./read-cut.ts";
 
 const PROBED_ROWS_MAX = 10_000;
 
@@ -15,6 +16,18 @@ export async function writersOf(client: Client, oids: readonly number[]): Promis
     [oids],
   );
   return rows.map(({ id }) => id);
+}
+
+export async function isPrimary(client: Client): Promise<boolean> {
+  return (await client.query("SELECT WHERE pg_is_in_recovery()")).rowCount === 0;
+}
+
+/** Call it in the transaction of a read, on a primary. */
+export async function currentCut(client: Client, oids: ReadCut["oids"]): Promise<ReadCut> {
+  const { rows } = await client.query<{ snapshot: string; lsn: string }>(
+    "SELECT pg_current_snapshot() AS snapshot, pg_current_wal_insert_lsn() AS lsn",
+  );
+  return readCut(rows[0]!.snapshot, rows[0]!.lsn, oids);
 }
 
 /** Only flushed log is streamed. Committing a transaction id makes an idle server flush beyond the result. */

@@ -4,7 +4,7 @@ import { quoted, sqlName } from "../database/connection.ts";
 import { blocksWrites, covers, membersWithoutKey, rejectionOf } from "../database/replica-identity.ts";
 import { type CaptureRules, qualifiedName } from "../records/capture-rules.ts";
 import { unmatchedPatterns } from "../records/name-lists.ts";
-import type { PostgresSourceConfig } from "../settings.ts";
+import { type PostgresSourceConfig, isReplica } from "../settings.ts";
 import { type SentTable, hasAmbiguousKey, keyOf, sentColumns, sentTables } from "./description.ts";
 import type { Ledger, Repair } from "./ledger.ts";
 
@@ -24,7 +24,10 @@ export function repairProblems({ entries, repair }: Ledger): string[] {
     ...groups.map((group) => {
       const { reason, ...own } = group[0]!.repair!;
       const tables = group.map(({ table }) => table.name).join(", ");
-      return repairProblem(tables, { ...own, reason: group.length > 1 ? `in each case ${reason}` : reason });
+      const problem = repairProblem(tables, { ...own, reason: group.length > 1 ? `in each case ${reason}` : reason });
+      // Rows that are streamed into the emptied copy would be read again.
+      const hasKeys = group.every(({ table }) => table.key.length > 0);
+      return hasKeys ? problem : `${problem}, all while this connector is stopped`;
     }),
   ];
 }
@@ -58,10 +61,11 @@ export function catalogProblems(facts: CatalogFacts, rules: CaptureRules, config
   const captured = facts.tables.filter(rules.isCaptured);
   const skipped: readonly string[] = config["skipped.operations"];
   const lacking = [...OPERATIONS].filter(([op]) => !operations.includes(op) && !skipped.includes(op));
+  const needsKeys = !isReplica(config);
   const problems = [
-    ...facts.tables.flatMap((table) => writeProblem(facts, table, rules) ?? []),
+    ...facts.tables.flatMap((table) => writeProblem(facts, table, rules, needsKeys) ?? []),
     ...captured.flatMap((table) => captureProblem(facts, table) ?? []),
-    ...sentTables(facts, rules).flatMap((table) => keyProblem(facts, table, rules) ?? []),
+    ...(needsKeys ? sentTables(facts, rules) : []).flatMap((table) => keyProblem(facts, table, rules) ?? []),
     ...facts.bypassed.map(
       (table) =>
         `the table ${qualifiedName(table)} is not captured, because the publication ${publication} has its ` +
@@ -79,14 +83,14 @@ export function catalogProblems(facts: CatalogFacts, rules: CaptureRules, config
   return [`the publication ${publication} does not publish ${names} for any table; ${fix}`, ...problems];
 }
 
-function writeProblem(facts: CatalogFacts, table: TableFacts, rules: CaptureRules): string | null {
+function writeProblem(facts: CatalogFacts, table: TableFacts, rules: CaptureRules, needsKeys: boolean): string | null {
   const rejected = table.members.filter((member) => rejectionOf(facts, table, member) !== null);
   if (rejected.length === 0 || (table.entry === null && !rules.isCaptured(table))) return null;
   const [name, reason] = [qualifiedName(table), rejectionOf(facts, table, rejected[0]!)!];
   const fix = identityFix(facts, table, rejected, table.key);
   // A full identity lets PostgreSQL publish the table, but gives a sink no key for its rows.
   const hasKey = table.key.length > 0 && !table.isKeyDeferrable;
-  const choices = hasKey || fix === REKEY ? fix : `for a copy, ${REKEY}; otherwise ${fix}`;
+  const choices = hasKey || !needsKeys || fix === REKEY ? fix : `for a copy, ${REKEY}; otherwise ${fix}`;
   return table.entry === null
     ? `the table ${name} is not captured, because PostgreSQL would reject its updates and deletes: ${reason}; ` +
         choices

@@ -4,7 +4,10 @@ import type { Client } from "pg";
 import { RetriableError } from "../../retriable-error.ts";
 import { type CaptureRules, qualifiedName } from "../records/capture-rules.ts";
 import { Catalog, listTables } from "./catalog.ts";
-import { ChangeRecords, type RecordContext } from "../records/change-records.ts";
+import type { RecordContext, TableRecords } from "../records/change-records.ts";
+import { READ_START, tableRecords } from "../records/replica-records.ts";
+import { isReplica } from "../settings.ts";
+import { referencedFirst } from "./table-order.ts";
 import { codeOf, quoted, sqlName, UNDEFINED_TABLE } from "./connection.ts";
 import type { SnapshotMark } from "../records/envelope.ts";
 import type { TableName, Tuple } from "./pgoutput.ts";
@@ -22,7 +25,7 @@ export interface SnapshotPlan {
 }
 
 interface Piece {
-  readonly records: ChangeRecords;
+  readonly records: TableRecords;
   readonly rows: readonly Tuple[];
 }
 
@@ -91,9 +94,10 @@ async function* readPieces(client: Client, plan: SnapshotPlan): AsyncGenerator<P
   const all = await selectTables(client, plan);
   const tables = all.filter((table) => rules.isCaptured(table) && rules.isInSnapshot(table));
   await lockTables(client, tables);
-  for (const table of tables) {
+  for (const table of await referencedFirst(client, tables)) {
     const description = await catalog.describe(table, table.columns);
-    const records = new ChangeRecords(tableShape(description, rules, config), context);
+    const records = tableRecords(tableShape(description, rules, config), context);
+    if (isReplica(config)) yield { records, rows: [READ_START] };
     const { key, value } = records.shape;
     const used = new Set([...key, ...value].map(({ index }) => index));
     const names = description.columns.map(({ name }) => name);

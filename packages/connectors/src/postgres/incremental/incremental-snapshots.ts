@@ -8,7 +8,7 @@ import { isTransient } from "../database/connection.ts";
 import type { Relation, RowChange } from "../database/pgoutput.ts";
 import { type LogPosition, offsetOf } from "../position.ts";
 import { type CaptureRules, qualifiedName } from "../records/capture-rules.ts";
-import { ChangeRecords, type RecordContext } from "../records/change-records.ts";
+import { ChangeRecords, type RecordContext, type TableRecords } from "../records/change-records.ts";
 import { ChunkReader, type ReadChunk } from "./chunk-reader.ts";
 import { ChunkWindow } from "./chunk-window.ts";
 import { afterChunk, afterSignal, type Progress, progressOf, storedProgress, type TableRequest } from "./progress.ts";
@@ -22,7 +22,7 @@ interface Options {
   readonly log: SourceContext["log"];
   readonly keeper: LedgerKeeper;
   /** The format of a table as the stream has described it. */
-  readonly streamed: Pick<WeakMap<Relation, ChangeRecords | null>, "get">;
+  readonly streamed: Pick<WeakMap<Relation, TableRecords | null>, "get">;
 }
 
 const RETRY_MS = 250;

@@ -19,6 +19,8 @@ export interface RecordContext {
   readonly warn: (message: string) => void;
 }
 
+export type TableRecords = Pick<ChangeRecords, "shape" | "read" | "of">;
+
 const NOTHING: SchemaAndValue = { value: null };
 
 export class ChangeRecords {
