@@ -1,4 +1,4 @@
-import { configOf } from "@vitrine/connect/testing";
+import { parseSettings } from "@vitrine/connect";
 import { expect, test } from "vitest";
 import { documented } from "../../../test/documented.ts";
 import { hadEnded, readCut } from "../../postgres/consistency/read-cut.ts";
@@ -35,9 +35,10 @@ test("IO160 settings that hide or route data are rejected", async () => {
   const hiding = { "column.exclude.list": "a.b.c", "column.mask.with.3.chars": "a.b.d", "skipped.operations": "d" };
   const routing = { "table.name.format": "t", "fields.whitelist": "a", "connection.url": "sqlite:/a.db" };
   const source = documented("PostgresConnector", { "snapshot.mode": "replica", ...hiding });
+  const sink = { "insert.mode": "replica", ...routing };
   const errors = [
-    ...(await postgresSource.validate!(configOf(postgresSource.config, source))),
-    ...(await jdbcSink.validate!(configOf(jdbcSink.config, { "insert.mode": "replica", ...routing }))),
+    ...(await postgresSource.validate!(parseSettings(postgresSource.config, new Map(Object.entries(source))).config)),
+    ...(await jdbcSink.validate!(parseSettings(jdbcSink.config, new Map(Object.entries(sink))).config)),
   ];
   expect(errors.map(({ setting }) => setting)).toEqual(Object.keys({ ...hiding, ...routing }));
 });
