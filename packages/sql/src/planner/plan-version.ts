@@ -35,6 +35,13 @@ export function withTimeRules(plan: PersistentPlan, replaced: PersistentPlan | u
   };
 }
 
+/** XT30. A plan that replaces another writes what that one's readers expect. */
+export function withHeaderRule(plan: PersistentPlan, replaced: PersistentPlan | undefined): PersistentPlan {
+  const { kind, window } = plan.sink;
+  const isNeeded = replaced === undefined ? kind === "TABLE" && window !== null : replaced.hasWindowHeader;
+  return isNeeded === true ? { ...plan, version: 3, hasWindowHeader: true } : plan;
+}
+
 /** The plan's steps, as the latest version expresses them. */
 export function currentRootOf({ version, root }: PersistentPlan): Step {
   return version === 1 ? withCollectLimits(root, VERSION_1_LIMITS) : root;

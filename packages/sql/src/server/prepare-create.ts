@@ -9,7 +9,7 @@ import type { Name, StatementOf } from "../language/statement.ts";
 import { adviceFor } from "../planner/advice.ts";
 import { alterSource, columnsToInfer, defineSource } from "../planner/define-source.ts";
 import { planCreateAs, planInsertSelect, schemasToCheck } from "../planner/plan-persistent.ts";
-import { withTimeRules } from "../planner/plan-version.ts";
+import { withHeaderRule, withTimeRules } from "../planner/plan-version.ts";
 import type { PersistentPlan } from "../planner/plan.ts";
 import { sourcesOf } from "../planner/sources.ts";
 import { checkReplacement, checkUpgrade } from "../planner/upgrade.ts";
@@ -119,12 +119,9 @@ export async function prepareCreateAs(
   const prefix = plan.sink.kind === "STREAM" ? "CSAS" : "CTAS";
   const id = replaced?.definition.id ?? unusedId(`${prefix}_${name.toUpperCase().replaceAll(/\W/g, "_")}`, context);
   const advice = adviceFor(statement.query, { catalog, retainsRows: true });
-  const isWindowedTable = plan.sink.kind === "TABLE" && plan.sink.window !== null;
-  const hasWindowHeader = replaced === undefined ? isWindowedTable : replaced.definition.plan.hasWindowHeader;
-  const stored = hasWindowHeader ? { ...plan, hasWindowHeader } : plan;
   return {
     ...draftQuery(
-      { id, plan: await withLateTopic(stored, context, at), createsSink: true, advice },
+      { id, plan: await withLateTopic(plan, context, at), createsSink: true, advice },
       replaced,
       statement,
       context,
@@ -184,7 +181,7 @@ function draftQuery(
   const definition: QueryDefinition = {
     id,
     applicationId: `_vitrine-sql-${host.serviceId}-${id.slice(0, ID_CHARS_IN_TOPICS_MAX)}-${suffix}`,
-    plan: withTimeRules(plan, replaced?.definition.plan),
+    plan: withHeaderRule(withTimeRules(plan, replaced?.definition.plan), replaced?.definition.plan),
     sources: sources.map(({ name }) => name),
     createsSink,
     latestTopics: startsAtEnd ? [...new Set(streams.map(({ topic }) => topic))] : [],

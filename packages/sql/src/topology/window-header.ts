@@ -25,11 +25,11 @@ const LABELS: Readonly<Record<SqlType["kind"], string>> = {
   STRUCT: "struct",
 };
 const BOUNDS = WINDOW_BOUNDS.map((name) => ({ name, type: TIMESTAMP }));
-const END = Buffer.from("}");
+const CLOSING_BRACE = 0x7d;
 
 export function withWindowHeader(changes: Changes, { topic, columns }: TopicLayout): Changes {
   const types = [...columns, ...BOUNDS].map(({ name, type }) => `${encodeURIComponent(name)}=${LABELS[type.kind]}`);
-  const start = Buffer.from(`{"topic":${JSON.stringify(topic)},"types":"${types.join("&")}","key":`);
+  const start = new TextEncoder().encode(`{"topic":${JSON.stringify(topic)},"types":"${types.join("&")}","key":`);
   const codec = createCodec({
     format: { name: "JSON", isWrapped: true },
     columns: [...columns.filter(({ role }) => role === "key"), ...BOUNDS],
@@ -41,8 +41,11 @@ export function withWindowHeader(changes: Changes, { topic, columns }: TopicLayo
     const { key, value, timestampMs } = record;
     if (key === null || !isWindowed(key)) return operator.emit(record);
     const fields = codec.encode([...key.key, key.window.startMs, key.window.endMs])!;
+    const json = new Uint8Array(start.length + fields.length + 1).fill(CLOSING_BRACE, -1);
+    json.set(start);
+    json.set(fields, start.length);
     const headers = record.headers.filter((header) => header.key !== WINDOW_HEADER);
-    headers.push({ key: WINDOW_HEADER, value: Buffer.concat([start, fields, END]) });
+    headers.push({ key: WINDOW_HEADER, value: json });
     operator.emit({ key, value, timestampMs, headers });
   });
 }
