@@ -37,7 +37,8 @@ export class ReadOverlap {
     const entry = isExact ? this.#entryOf(change) : undefined;
     const mayBeRead = isExact && entry?.needsRead !== false;
     const isLeftToRead = mayBeRead && (replacesCopies || this.#willBeRead(change, entry));
-    if (!isLeftToRead || replacesCopies) keeper.observe(change, shape);
+    // A new table has no copy yet, so what the stream shows of it does not matter.
+    if (!isLeftToRead || replacesCopies || entry !== undefined) keeper.observe(change, shape);
     if (isLeftToRead) {
       this.#awaited.add(change.transaction.id);
       if (this.#awaited.size > AWAITED_MAX) this.#awaited.delete(this.#awaited.values().next().value!);
@@ -99,10 +100,10 @@ export class ReadOverlap {
   #willBeRead({ relation }: RowChange, entry: Entry | undefined): boolean {
     const { ledger, pending } = this.#keeper;
     if (!this.isPrimary || !this.#keeper.isReadable(relation.oid)) return false;
-    if (entry !== undefined) return ledger!.startedOids?.includes(relation.oid) !== true;
+    if (entry !== undefined) return entry.table.key.length === 0 && !ledger!.startedOids?.includes(relation.oid);
     if (!this.isFollowed || pending?.description.lists !== ledger!.lists) return false;
     const isNew = !ledger!.entries.some(({ table }) => table.oid === relation.oid);
-    return isNew && pending.description.tables.some(({ oid }) => oid === relation.oid);
+    return isNew && pending.description.tables.some(({ oid, key }) => oid === relation.oid && key.length === 0);
   }
 
   #markStarted(oids: readonly number[]): void {
