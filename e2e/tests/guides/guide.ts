@@ -1,5 +1,5 @@
 /** Follows a guide of the manual as its reader does: in an empty folder, with the page's own code blocks. */
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { type Browser, chromium, type Page } from "@playwright/test";
@@ -56,8 +56,6 @@ export class Guide {
     const dir = mkdtempSync(join(tmpdir(), "vitrine-guide-"));
     stack.defer(() => rmSync(dir, { recursive: true, force: true, maxRetries: 20, retryDelay: 100 }));
     const project = new UserProject(join(dir, "project"), await writeCommands(join(dir, "bin"), options));
-    mkdirSync(join(project.dir, "node_modules/vitrine/dist"), { recursive: true });
-    symlinkSync(join(ROOT, "apps/examples"), join(project.dir, "node_modules/vitrine/dist/examples"));
 
     const printed = replaced(UP_LINE.exec(printedCommands(`${name}.md`, "npx vitrine up"))![1]!, options.replace);
     const args = printed.split(" ").filter((arg) => arg !== "" && arg !== "--detach");

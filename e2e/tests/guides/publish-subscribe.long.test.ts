@@ -30,7 +30,7 @@ function received(...runs: readonly Shell[]): unknown[][] {
     .flatMap((run) => run.stdout().split("\n").slice(0, -1))
     .map((line) => JSON.parse(line) as Order)
     .toSorted((a, b) => a.customer.localeCompare(b.customer, "en"))
-    .map(({ id, customer, item, total }) => [id, customer, item, Number(total)]);
+    .map(({ id, customer, item, total }) => [id, customer, item, total]);
 }
 
 describeWith(findPython(), "the publish and subscribe guide", ({ program }) => {

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import SqliteFile from "better-sqlite3";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
-import { type RunningCluster, startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
+import { type RunningCluster, startCluster } from "../../fixtures/cluster/cluster.ts";
 import { unlessInstalled } from "../../fixtures/manual/installed.ts";
 import { ROOT } from "../../tools/run-command.ts";
 
@@ -45,5 +45,5 @@ test("metrics.sh stores each location's latest reading in a table", async ({ ski
   for (const PLACE of ["here", "there"]) void run("metrics.sh", ["report"], { PLACE });
   const places = () =>
     new SqliteFile(file, { readonly: true }).prepare("SELECT place FROM metrics ORDER BY place").pluck().all();
-  await waitFor(() => places().join() === "here,there", { what: "both places" });
+  await expect.poll(places, { timeout: 40_000 }).toEqual(["here", "there"]);
 });

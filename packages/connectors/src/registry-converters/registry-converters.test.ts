@@ -103,7 +103,9 @@ test("IO95 a conversion error has the value's path", async () => {
   await avro.fromConnect("t", { schema: ORDER, value: { id: 1 } });
   expect(() => avro.toConnect("t", Buffer.from("hello"))).toThrow("does not begin with a schema id");
   expect(() => avro.fromConnect("t", { schema: ORDER, value: { id: "x" } })).toThrow("id is a string, not int64");
-  await expect(avro.toConnect("t", Buffer.from([0, 0, 0, 99, 99]))).rejects.toThrow(/Schema 25443 not found; .*in IMPORT mode/);
+  await expect(avro.toConnect("t", Buffer.from([0, 0, 0, 99, 99]))).rejects.toThrow(
+    /Schema 25443 not found; .*in IMPORT mode/,
+  );
   const invalid: Schema = { type: "struct", fields: [{ field: "a-b", schema: { type: "string" } }] };
   for (const converter of [avro, open("Protobuf")]) {
     const written = async () => converter.fromConnect("t", { schema: invalid, value: { "a-b": "" } });
