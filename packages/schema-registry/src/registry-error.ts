@@ -57,7 +57,7 @@ export const registryErrors = {
     new RegistryError(
       42206,
       `One or more references exist to the schema {magic=1,keytype=SCHEMA,subject=${subject},version=${version}}. ` +
-        `First delete the ${by.length === 1 ? "schema" : "schemas"} with id ${by.join(", ")}`,
+        `It is referenced by the ${by.length === 1 ? "schema" : "schemas"} with id ${by.join(", ")}; delete those first`,
     ),
   idDiffers: (id: number) =>
     new RegistryError(42207, `Overwrite new schema with id ${id} is not permitted. The id belongs to another schema`),
