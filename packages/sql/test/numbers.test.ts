@@ -44,6 +44,7 @@ test("XE35 every way of ordering numbers as text gives a notice, and other text 
     fare: ["", "96.5", "150"],
     comma: ["NA", "9,50", "12,50"],
     dollars: ["$999.00", "$1,200.00", "$100.00"],
+    booked: ["5.00", "(7.00)", "6.00"],
     negative: ["-1", "-2", "-3"],
   };
   const sound = {

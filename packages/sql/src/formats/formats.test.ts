@@ -378,3 +378,16 @@ describe("undeclared topics", () => {
     );
   });
 });
+
+test("XF20 a definition from before type headers were read keeps its results", () => {
+  const headers = [{ key: "__vitrine.value.types", value: Buffer.from("made=MicroTimestamp") }];
+  const read = (more: { readsTypeHeader?: true }) =>
+    createCodec({
+      format: { name: "JSON", isWrapped: true, ...more },
+      columns: [{ name: "MADE", type: { kind: "TIMESTAMP" } }],
+      topic: "t",
+      isKey: false,
+      registry: null,
+    }).decode(Buffer.from('{"made":5000}'), headers);
+  expect([read({}), read({ readsTypeHeader: true })]).toEqual([[5_000], [5]]);
+});

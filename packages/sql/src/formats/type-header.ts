@@ -134,15 +134,16 @@ export function rowDecoder(labels: readonly Label[], type: SqlType, rows = ENVEL
 }
 
 /** The header for a query's results, whose times are in milliseconds and whose decimals are numbers. */
-export function relabelled(header: string, columns: readonly Field[]): string {
+export function relabelled(header: string, columns: readonly Field[]): Uint8Array {
   const rows = columns.flatMap(({ name, type }) =>
     ENVELOPE_ROWS.includes(name) && type.kind === "STRUCT" ? type.fields : [],
   );
   const types = new Map([...columns, ...rows].map(({ name, type }) => [encodeURIComponent(name), type]));
-  return header.replaceAll(/(?<=^|&)([^&=]+)=(\w+(?::-?\d+)?)/g, (entry, field: string) => {
+  const text = header.replaceAll(/(?<=^|&)([^&=]+)=(\w+(?::-?\d+)?)/g, (entry, field: string) => {
     const type = types.get(field);
     return `${field}=${(type && labelOfType(type)) ?? entry.slice(field.length + 1)}`;
   });
+  return Buffer.from(text, "latin1");
 }
 
 function labelOfType(type: SqlType): string | undefined {

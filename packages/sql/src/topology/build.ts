@@ -51,7 +51,7 @@ function withResultTypes(changes: Changes, { root, sink }: PersistentPlan): Chan
   const mayMatch =
     sink.valueFormat.name === "JSON" && sourcesOf(root).some(({ valueFormat }) => valueFormat.readsTypeHeader);
   if (!mayMatch) return changes;
-  const relabel = perTypeHeader((header) => Buffer.from(relabelled(header, sink.columns), "latin1"));
+  const relabel = perTypeHeader((header) => relabelled(header, sink.columns));
   const update = ({ key, value }: Header) => ({
     key,
     value: key === TYPE_HEADERS.value && value !== null ? relabel(value) : value,

@@ -3,15 +3,15 @@ import { DoubtfulValue, reportWithoutFailing } from "./reporting.ts";
 import type { Value } from "./value.ts";
 
 const NUMERAL_CHARS_MAX = 40;
-/** Also as spreadsheets save them: `12,50`, `$1,200.00`, `1.200,50 €` and `7%`. */
+/** Also as spreadsheets save them: `12,50`, `$1,200.00`, `1.200,50 €`, `7%`, and the negative `(7)` and `7-`. */
 const NUMERAL =
-  /^( *[-+]?[$€£]? ?(?=\.?\d)(?:\d{1,3}(?:(?:[,'\s]\d{3})+|(?:\.\d{3})+(?=,))|\d*))(?:[.,]\d+)?(e[-+]\d+)?\s*[$€£%]?$/i;
+  /^( *[-−+(]?[$€£]? ?(?=\.?\d)(?:\d{1,3}(?:(?:[,'\s]\d{3})+|(?:\.\d{3})+(?=,))|\d*))(?:[.,]\d+)?(e[-+]\d+)?\s*[$€£%]?[-)]?$/i;
 
 /** Numerals with the same layout, such as postal codes, have the same order as text. Null if it is not a numeral. */
 function layoutOf(value: Value): string | number | null {
   const parts = typeof value === "string" && value.length <= NUMERAL_CHARS_MAX ? NUMERAL.exec(value) : null;
   if (parts === null) return null;
-  return parts[0].includes("-") || parts[2] !== undefined ? parts[0] : parts[1]!.length;
+  return /[-−(]/.test(parts[0]) || parts[2] !== undefined ? parts[0] : parts[1]!.length;
 }
 
 /** The function takes each value that is put in order. It reports once, at the first numeral with another layout. */
