@@ -22,7 +22,7 @@ test.each(["utf8", "utf16le"] as const)("rows in %s are the same wherever the ch
   for (let cut = 0; cut <= input.length; cut++)
     expect(await read([input.subarray(0, cut), input.subarray(cut)], { key: "id", types: "infer" })).toEqual([
       String.raw`2-3 7 {"id":7,"note":"Zoë\r\n\"x\";"}`,
-      '5-5  {"id":"","note":"007"}',
+      '5-5  {"id":null,"note":"007"}',
     ]);
 });
 
