@@ -19,7 +19,8 @@ afterAll(() => cluster.stop());
 
 const EARLIEST = "SET 'auto.offset.reset' = 'earliest';";
 const stream = (name: string, partitions = 1) =>
-  `CREATE STREAM ${name} (k STRING KEY, v INT) WITH (KAFKA_TOPIC='${name}', VALUE_FORMAT='JSON', PARTITIONS=${partitions});`;
+  `CREATE STREAM ${name} (k STRING KEY, v INT)
+  WITH (KAFKA_TOPIC='${name}', VALUE_FORMAT='JSON', PARTITIONS=${partitions});`;
 const count = (name: string, from: string) =>
   `CREATE OR REPLACE TABLE ${name} AS SELECT k, COUNT(*) AS n FROM ${from} GROUP BY k;`;
 const insert = (name: string, rows: readonly (readonly [timeMs: number, key: string, value: number])[]) =>

@@ -52,7 +52,7 @@ async function obstacleToTransactions({ host, properties }: StatementContext): P
   const transactionTimeoutMs = properties.number("transaction.timeout.ms")!;
   const neededMs = transactionMinMs(properties.withDefaults(EXACTLY_ONCE));
   if (transactionTimeoutMs < neededMs)
-    return `transaction.timeout.ms (${transactionTimeoutMs}) is too short for the commit interval. Set it to ${neededMs}`;
+    return `transaction.timeout.ms (${transactionTimeoutMs}) is too short for the commit interval. Use ${neededMs}`;
   const prefix = `_vitrine-sql-${host.serviceId}-`;
   const producer = new Producer(host.engine, { transactionalId: `${prefix}probe`, transactionTimeoutMs });
   try {
@@ -63,7 +63,7 @@ async function obstacleToTransactions({ host, properties }: StatementContext): P
     const fix =
       error.failure.error === "TRANSACTIONAL_ID_AUTHORIZATION_FAILED"
         ? `Grant the SQL server WRITE on the transactional ids with the prefix ${prefix}`
-        : "Check that the brokers are running, and their transaction.state.log.* and transaction.max.timeout.ms settings";
+        : "Check the brokers, and their transaction.state.log.* and transaction.max.timeout.ms settings";
     return `the cluster did not start a transaction (${error.failure.error}). ${fix}`;
   } finally {
     producer.cancel();

@@ -59,7 +59,7 @@ export class Log {
     this.warnThrottled(
       "future",
       `the timestamp ${timestampMs} (topic ${topic}, partition ${partition}, offset ${offset}) is too far in the ` +
-        "future to close windows; check the producer's clock and that it uses milliseconds, or raise maxTimestampAheadMs",
+        "future to close windows; check the producer's clock and unit (milliseconds), or raise maxTimestampAheadMs",
     );
   }
 
