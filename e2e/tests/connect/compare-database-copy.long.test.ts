@@ -166,8 +166,7 @@ withProgram("postgres", (program) => {
     tables = listed.rows.map(({ name }) => name);
 
     const random = seededRandom(SEED);
-    // A snapshot reads table after table, which no foreign key would accept.
-    await run([...sampleRows(0), ...changes(random, CHANGES_PER_PHASE), "TRUNCATE ordered_parent CASCADE"]);
+    await run([...sampleRows(0), ...changes(random, CHANGES_PER_PHASE)]);
     for (const [format, converters] of CONVERTERS) {
       // The connector does not publish a table without a replica identity. This one only gets inserts.
       await run([`CREATE PUBLICATION ${format} FOR TABLE key_nothing WITH (publish_via_partition_root)`]);
