@@ -1,13 +1,16 @@
 /** Makes a new query with state exactly-once, or explains why its results can be inexact after a crash (XC23). */
 import { KafkaError, Producer } from "@vitrine/kafka-client";
+import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import type { PropertyList, QueryDefinition } from "../catalog/command.ts";
 import type { Step } from "../planner/plan.ts";
 import { stepsOf } from "../planner/sources.ts";
 import { COMMIT_INTERVAL_MS, Properties, usesTransactions } from "./properties.ts";
 import { propertiesOf, transactionMinMs, withDefaults } from "./query-defaults.ts";
 import type { Draft, StatementContext } from "./statement-context.ts";
+import { lookUpTopic } from "./topics.ts";
 import { queriesBefore } from "./upstream-queries.ts";
 
+const TRANSACTIONS_TOPIC = "__transaction_state";
 const GUARANTEE = "processing.guarantee";
 const EXACTLY_ONCE: PropertyList = [
   [GUARANTEE, "exactly_once_v2"],
@@ -48,7 +51,8 @@ export async function withDefaultGuarantee(draft: Draft, context: StatementConte
 }
 
 /** The cause and its fix; null if transactions work. */
-async function obstacleToTransactions({ host, properties }: StatementContext): Promise<string | null> {
+async function obstacleToTransactions(context: StatementContext): Promise<string | null> {
+  const { host, properties } = context;
   const transactionTimeoutMs = properties.number("transaction.timeout.ms")!;
   const neededMs = transactionMinMs(properties.withDefaults(EXACTLY_ONCE));
   if (transactionTimeoutMs < neededMs)
@@ -57,7 +61,7 @@ async function obstacleToTransactions({ host, properties }: StatementContext): P
   const producer = new Producer(host.engine, { transactionalId: `${prefix}probe`, transactionTimeoutMs });
   try {
     await producer.initTransactions();
-    return null;
+    return await lostAvailability(context);
   } catch (error) {
     if (!(error instanceof KafkaError)) throw error;
     const fix =
@@ -68,6 +72,28 @@ async function obstacleToTransactions({ host, properties }: StatementContext): P
   } finally {
     producer.cancel();
   }
+}
+
+/** On two brokers, the transaction log needs both by default, although other topics need only one. */
+async function lostAvailability(context: StatementContext): Promise<string | null> {
+  const [transactions, commands] = await Promise.all(
+    [TRANSACTIONS_TOPIC, `_vitrine-sql-${context.host.serviceId}-commands`].map((name) =>
+      lookUpTopic(context, name).catch((error: unknown) => {
+        // Using transactions needs no permission to describe their topic.
+        if (error instanceof KafkaError) return null;
+        throw error;
+      }),
+    ),
+  );
+  if (!transactions || !commands || hasSpareReplica(transactions) || !hasSpareReplica(commands)) return null;
+  return (
+    `transactions would pause it while a broker is down, because ${TRANSACTIONS_TOPIC} needs all its replicas. ` +
+    `Give that topic more replicas than its min.insync.replicas, or accept the pauses with ${SET_EXACTLY_ONCE}`
+  );
+}
+
+function hasSpareReplica({ partitions, minInsyncReplicas }: TopicInfo): boolean {
+  return partitions.every(({ replicas }) => replicas.length > minInsyncReplicas);
 }
 
 /** A repeated update of a table replaces itself, but a repeated record of a stream counts again. */
