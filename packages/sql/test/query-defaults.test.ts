@@ -104,6 +104,29 @@ test.each([
   const pushed = await client.rows(`${select} EMIT CHANGES LIMIT ${expected.length}`);
   expect(pushed.toSorted((a, b) => Number(a[1]) - Number(b[1]))).toEqual(expected);
   await until(async () => expect(await client.rows(`SELECT * FROM ${id} ORDER BY n`)).toEqual(expected));
+  expect(await client.queries()).toMatchObject([{ notices: [{ reason: "no_join_match" }] }]);
+});
+
+test("SM20 a record that joins a newer row, because the version of its time has expired, is counted", async () => {
+  const { client } = startService(cluster.engine, "expired");
+  const table = stream("xt").replace("STREAM", "TABLE").replace("KEY", "PRIMARY KEY");
+  const startMs = Date.now() - 60_000;
+  const write = (name: string, atMs: number) => insert(name, [[startMs + atMs, "a", atMs]]);
+  await client.run(`${EARLIEST} ${stream("xs")} ${table} ${write("xt", 1)} ${write("xt", 3)} ${write("xs", 4)}
+    CREATE STREAM xj AS SELECT xs.k, xs.v AS n, xt.v AS price FROM xs JOIN xt ON xs.k = xt.k`);
+  // One record at a time, until the old version has expired.
+  let rows: unknown[][] = [];
+  for (let written = 1; rows.at(-1)?.[0] !== 3; written++) {
+    await client.run(write("xs", 2));
+    rows = await until(async () => {
+      const joined = await client.rows("SELECT price FROM xj WHERE n = 2");
+      expect(joined).toHaveLength(written);
+      return joined.map((row) => [...row]);
+    });
+  }
+  await until(async () =>
+    expect(await client.queries()).toMatchObject([{ notices: [{ reason: "newer_row", count: 1 }] }]),
+  );
 });
 
 test("XP35 the changes of HAVING COUNT(*) = 1 have each key's first record, and the statement warns", async () => {

@@ -79,6 +79,15 @@ function dropNotices(drops: OperatorMetrics["dropped"]): Notice[] {
   });
 }
 
+function newerRowNotices(operators: readonly OperatorMetrics[]): Notice[] {
+  const count = operators.reduce((sum, { newerRowJoins = 0 }) => sum + newerRowJoins, 0);
+  const message =
+    `The join used a newer table row for ${counted(count, "out-of-order record")}, because it no longer retained ` +
+    "the versions of that time. If those rows have changed, use a pull query, or recreate the query from the " +
+    "earliest offset.";
+  return count === 0 ? [] : [{ reason: "newer_row", message, count }];
+}
+
 type Counters = ReadonlyMap<string, OperatorMetrics>;
 
 function streamJoinNotice({ id, type, within }: StepOf<"join">, counters: Counters): Notice | null {
@@ -159,7 +168,11 @@ export class QueryNotices {
   list(operators: readonly OperatorMetrics[]): Notice[] {
     const counters = new Map(operators.map((operator) => [operator.name, operator]));
     const stalls = this.#steps.flatMap((step) => stepNotice(step, counters) ?? []);
-    const notices = [...this.skipped(operators.flatMap(({ dropped }) => dropped)), ...stalls];
+    const notices = [
+      ...this.skipped(operators.flatMap(({ dropped }) => dropped)),
+      ...newerRowNotices(operators),
+      ...stalls,
+    ];
     return [...new Map(notices.map((notice) => [notice.reason, notice])).values()];
   }
 }

@@ -28,6 +28,8 @@ export class Operator<K = unknown, V = unknown> implements ProcessorContext<K, V
   readonly dropped: OperatorCounters["dropped"] = new Map();
   processed = 0;
   forwarded = 0;
+  /** SM20. */
+  newerRowJoins = 0;
   /** Whether a burst may be interrupted at its output (SB3). */
   isInterruptible = false;
   /** Limits the time of its windows and buffers. */

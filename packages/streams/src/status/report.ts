@@ -28,6 +28,8 @@ export interface OperatorMetrics {
   /** Records received. */
   readonly processed: number;
   readonly forwarded: number;
+  /** Records that joined a newer table row, whose earlier versions, if any, were not retained. Absent if none did. */
+  readonly newerRowJoins?: number;
   readonly dropped: readonly {
     readonly reason: DropReason;
     readonly count: number;

@@ -28,7 +28,7 @@ export interface InstanceStatus {
   readonly lag: (topic: string, partition: number) => number | null;
 }
 
-type Counters = Pick<Operator, "name" | "processed" | "forwarded" | "dropped">;
+type Counters = Pick<Operator, "name" | "processed" | "forwarded" | "newerRowJoins" | "dropped">;
 type Identity = Pick<StreamsMetrics, "instanceId" | "processingGuarantee" | "statusIntervalMs">;
 
 export class StatusCollector {
@@ -89,10 +89,11 @@ export class StatusCollector {
       const streamTimeMs = task.progress.streamTimeMs < 0 ? null : task.progress.streamTimeMs;
       tasks.push({ id: task.id, subtopology: task.subtopology.id, state, restore, inputs, streamTimeMs, stateBytes });
     }
-    const operators = [...counters.values()].map(({ name, processed, forwarded, dropped }) => ({
+    const operators = [...counters.values()].map(({ name, processed, forwarded, newerRowJoins, dropped }) => ({
       name,
       processed,
       forwarded,
+      ...(newerRowJoins > 0 && { newerRowJoins }),
       dropped: [...dropped].map(([reason, { count }]) => ({
         reason,
         count,
@@ -128,11 +129,18 @@ export class StatusCollector {
 }
 
 function addCounters(totals: Map<string, Counters>, operators: Iterable<Counters>): void {
-  for (const { name, processed, forwarded, dropped } of operators) {
-    const total: Counters = totals.get(name) ?? { name, processed: 0, forwarded: 0, dropped: new Map() };
+  for (const { name, processed, forwarded, newerRowJoins, dropped } of operators) {
+    const total: Counters = totals.get(name) ?? {
+      name,
+      processed: 0,
+      forwarded: 0,
+      newerRowJoins: 0,
+      dropped: new Map(),
+    };
     totals.set(name, total);
     total.processed += processed;
     total.forwarded += forwarded;
+    total.newerRowJoins += newerRowJoins;
     for (const [reason, { count }] of dropped)
       total.dropped.set(reason, { count: count + (total.dropped.get(reason)?.count ?? 0), last: null });
   }

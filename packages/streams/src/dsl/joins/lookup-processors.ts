@@ -34,7 +34,13 @@ export class LookupJoiner implements BuiltInProcessor<unknown, unknown, unknown,
     if (value === null) return operator.drop("null_value");
     const { keySelector, joiner, isLeft } = this.#join;
     const tableKey = keySelector === null ? key : syncResult(keySelector(key, value), operator);
-    const tableValue = tableKey === null ? null : (this.#getter.get(tableKey, timestampMs)?.value ?? null);
+    const row = tableKey === null ? null : this.#getter.get(tableKey, timestampMs);
+    const tableValue = row?.value ?? null;
+    // A global table is not read in time order. A row after the start of the history is known to be its key's first.
+    if (keySelector === null && row !== null && row.timestampMs > timestampMs) {
+      const { clock } = operator.task;
+      if (row.timestampMs <= clock.historyFromMs || clock.isFuture(row.timestampMs)) operator.newerRowJoins++;
+    }
     if (tableValue === null && !isLeft) return operator.drop(tableKey === null ? "null_key" : "no_join_match");
     operator.emit({ key, value: syncResult(joiner(value, tableValue, key), operator), timestampMs, headers });
   }
