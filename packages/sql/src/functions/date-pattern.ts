@@ -95,7 +95,9 @@ class JavaDatePattern implements DatePattern {
       if (!parsed.isSupported(ChronoField.OFFSET_SECONDS)) return checkInstant(instantOf(localMs, this.#zone));
       return checkInstant(localMs - parsed.get(ChronoField.OFFSET_SECONDS) * 1_000);
     } catch {
-      throw new ValueError(`'${abbreviate(text)}' is not a valid date or time in the pattern '${this.#pattern}'`);
+      const isPadded = / {2}\d/.test(text) && !this.#pattern.includes("[ ]");
+      const fix = isPadded ? "; write [ ] for a space that pads a number, as in 'MMM [ ]d'" : "";
+      throw new ValueError(`'${abbreviate(text)}' is not a valid date or time in the pattern '${this.#pattern}'${fix}`);
     }
   }
 

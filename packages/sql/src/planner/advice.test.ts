@@ -21,11 +21,13 @@ test.each([
   ["u, AVG(n), STDDEV_SAMP(n) FROM s GROUP BY u EMIT CHANGES", /COUNT\(N\) > 0 .* STDDEV_SAMPLE\(N\)/],
   ["n FROM s WHERE u > '2026-03-01 07:30:00' EMIT CHANGES", /^nonstandard: .* write TIMESTAMP '2026-03-01 07:30:00'/],
   ["n FROM s WHERE u > '2026-3-1 7:30' EMIT CHANGES", /^nonstandard: .* write TIMESTAMP '2026-03-01 07:30'/],
+  ["PARSE_TIMESTAMP(u, 'MMM ''day'' d HH:mm') FROM s", /^missing_year: .* 1970/],
   ["FROM_UNIXTIME(1767225600)", /^epoch_unit: 1767225600 .* FROM_UNIXTIME/],
 ])("XP34 SELECT %s gets advice", (sql, expected) => expect(advice(sql)).toMatch(expected));
 
 test.each([
   "REGEXP_EXTRACT('a(.)', u), REGEXP_EXTRACT('[0-9]', 'a+1'), REGEXP_EXTRACT(u, u) FROM s",
+  "PARSE_TIMESTAMP(u, 'HH:mm'), PARSE_DATE(u, 'd MMM yy') FROM s",
   "AVG(n) FROM s WHERE n NOT IN (1) AND ROWTIME > NOW() - INTERVAL '1' HOUR",
   "NOW(), CASE WHEN n > 1 THEN 1 END FROM s WHERE n <> 1 OR u IN ('2026-03-01') EMIT CHANGES",
   "n FROM s WHERE n NOT IN (1) AND n IS NOT NULL AND (u IS NULL OR u NOT LIKE 'a') EMIT CHANGES",

@@ -3,6 +3,7 @@ import type { Catalog } from "../catalog/definitions.ts";
 import { epochUnitMessage, isEpochSeconds } from "../expressions/epoch-units.ts";
 import { comparedOperands, type Expression, findNodes, mapChildren } from "../language/expression.ts";
 import { formatExpression } from "../language/format.ts";
+import { formatString } from "../language/names.ts";
 import type { Query } from "../language/statement.ts";
 import type { Notice } from "../queries/query-result.ts";
 import { abbreviate } from "../values/invalid-value.ts";
@@ -14,6 +15,7 @@ import { differencesFromStandard } from "./standard-differences.ts";
 const MESSAGES_PER_REASON_MAX = 4;
 const PATTERN_SYNTAX = /[\\[(*+^$|{]/;
 const CLOCKS = new Set(["NOW", "CURRENT_TIMESTAMP", "CURRENT_DATE", "UNIX_TIMESTAMP", "UNIX_DATE"]);
+const DATE_PARSERS = new Set(["PARSE_TIMESTAMP", "PARSE_DATE", "STRINGTOTIMESTAMP", "STRINGTODATE"]);
 const TIME_COLUMNS = new Set(["ROWTIME", ...WINDOW_BOUNDS]);
 
 /**
@@ -27,6 +29,7 @@ export function adviceFor(query: Query, streaming: { catalog: Catalog; retainsRo
   return [
     ...noticeOf("swapped_arguments", nodes.flatMap(swappedPattern)),
     ...noticeOf("epoch_unit", nodes.flatMap(secondsLiteral)),
+    ...noticeOf("missing_year", nodes.flatMap(yearlessCall)),
     ...noticeOf("never_expires", streaming?.retainsRows ? conditionsOf(query).flatMap(clockCondition) : []),
     ...noticeOf("repeated_keys", streaming !== null && deduplicates(query) ? [DEDUPLICATION_ADVICE] : []),
     ...noticeOf("nonstandard", differences ?? []),
@@ -94,6 +97,21 @@ function secondsLiteral(node: Expression): string[] {
   if (isConversion) return [epochUnitMessage(seconds, `passed to ${node.name}`)];
   const column = operands.find((operand) => operand.kind === "column" && TIME_COLUMNS.has(operand.name));
   return column === undefined ? [] : [epochUnitMessage(seconds, `compared with ${formatExpression(column)}`)];
+}
+
+function yearlessCall(node: Expression): string[] {
+  const pattern = node.kind === "call" && DATE_PARSERS.has(node.name) ? node.args[1] : undefined;
+  return pattern?.kind === "string" ? yearlessPattern(pattern.value) : [];
+}
+
+/** A time of day alone is not meant to have a date. */
+export function yearlessPattern(pattern: string): string[] {
+  const letters = pattern.replaceAll(/'[^']*'/g, "");
+  if (!/[MLdD]/.test(letters) || /[yuY]/.test(letters)) return [];
+  return [
+    `The pattern ${abbreviate(formatString(pattern))} has no year, so its dates are in 1970. Start it with 'yyyy ', ` +
+      "and put the year before the text, as in CONCAT('2026 ', text).",
+  ];
 }
 
 function isClock(node: Expression): boolean {
