@@ -107,6 +107,37 @@ test("XP36 SUM is widened where the stored form allows it, and otherwise reports
   await until(() => expect(failed()).toMatchObject([{ sinkTopics: ["NARROW"] }]));
 });
 
+test("XP37 statements that need a sum's narrow type succeed, and report a total that does not fit", async () => {
+  const client = await clientWith(
+    "parts",
+    [1, 2].map((n) => ({ n, sent: 2e9, price: 1.5 })),
+  );
+  const on = (topic: string) => `WITH (KAFKA_TOPIC='${topic}', VALUE_FORMAT='JSON', PARTITIONS=1)`;
+  const script = `CREATE OR REPLACE STREAM parts (k STRING KEY, n INT, sent INT, price DECIMAL(4, 2)) ${on("parts")};
+    CREATE OR REPLACE TABLE names (id INT PRIMARY KEY, name STRING) ${on("names")};
+    INSERT INTO names VALUES (3, 'three');
+    CREATE OR REPLACE TABLE sums AS SELECT k, SUM(n) total, SUM(sent) traffic, SUM(price) cost FROM parts GROUP BY k;
+    CREATE OR REPLACE TABLE named AS SELECT k, name, traffic FROM sums JOIN names ON total = id;
+    CREATE OR REPLACE STREAM asks (k STRING KEY, x INT) ${on("asks")};
+    CREATE OR REPLACE STREAM told AS SELECT asks.k AS k, total, traffic, cost FROM asks JOIN sums ON asks.k = sums.k;
+    CREATE OR REPLACE STREAM by_total AS SELECT * FROM told PARTITION BY total;
+    CREATE OR REPLACE STREAM matched AS SELECT total, name FROM told JOIN names ON total = id;
+    CREATE OR REPLACE STREAM small (k STRING KEY, total INT, traffic INT, cost DECIMAL(4, 2)) ${on("small")};`;
+  await client.run(`${script} ${script} INSERT INTO small SELECT * FROM told`);
+  const expectRows = (sql: string, rows: string) => until(async () => expect(await select(client, sql)).toBe(rows));
+  await expectRows("* FROM named", "a,three,4000000000");
+  await expectRows("LPAD('', total, 'x'), traffic FROM sums", "xxx,4000000000");
+  await client.run("INSERT INTO asks VALUES ('a', 1)");
+  await expectRows("* FROM matched", "3,three");
+  await expectRows("name, traffic FROM by_total JOIN names ON total = id EMIT CHANGES LIMIT 1", "three,4000000000");
+  await expectRows("* FROM small", "a,3,null,3.00 error");
+
+  const grown = (more: string) => `CREATE OR REPLACE TABLE grown AS SELECT k, SUM(n) t ${more} FROM parts GROUP BY k;`;
+  await client.run(grown("") + grown(", LPAD('', SUM(n), 'x') bar").repeat(2));
+  await client.run("INSERT INTO parts (k, n) VALUES ('a', 1)");
+  await expectRows("* FROM grown", "a,4,xxxx");
+});
+
 test("XC24 results with the times of a column are retained by arrival, or the statement warns", async () => {
   const client = await clientWith("log", []);
   const create = async (name: string, rest: string) => {
@@ -143,6 +174,22 @@ test("XF20 the rows of a database are read by their type header, declared or not
   expect(await select(client, "after->* FROM captured")).toBe(DECODED);
   expect(await select(client, "after->* FROM captured EMIT CHANGES LIMIT 2")).toBe(DECODED);
   expect(await select(client, "MAX(after->created / 1000) FROM captured")).toBe("253402300799999");
+  const last = "253402300799999999";
+  for (const condition of [
+    "# > 1700000000000000",
+    "# BETWEEN 1700000000000000 AND " + last,
+    `# IN (${last})`,
+    "# > ROWTIME * 1000",
+  ]) {
+    const sql = `after->total FROM captured WHERE ${condition.replace("#", "after->created")}`;
+    expect(await select(client, sql), sql).toBe("-26588.24");
+    expect(await select(client, `${sql} EMIT CHANGES LIMIT 1`), sql).toBe("-26588.24");
+  }
+  expect(await select(client, `t FROM (SELECT MAX(after->created) t FROM captured) WHERE t = ${last}`)).toBe(last);
+  expect(await select(client, "after->due FROM captured WHERE after->due = 19797")).toBe("19797");
+  expect(await select(client, "after->due FROM captured WHERE after->due < NOW() AND ROWTIME <= NOW()")).toBe(
+    "2024-03-15",
+  );
   await client.run(`CREATE STREAM orders (after STRUCT<total DECIMAL(9, 2), rate DECIMAL(9, 3), due DATE,
       \`created\` TIMESTAMP, opens TIME, parts ARRAY<DOUBLE>>) WITH (KAFKA_TOPIC='captured', VALUE_FORMAT='JSON');
     CREATE STREAM flat WITH (KAFKA_TOPIC='flattened') AS SELECT after->* FROM orders`);
@@ -156,4 +203,17 @@ test("XF20 the rows of a database are read by their type header, declared or not
 test("XF20 a decimal outside the sample widens the scale", async () => {
   const rows = Array.from({ length: 201 }, (_, at) => ({ rate: { scale: at === 0 ? 4 : 0, value: "AQ==" } }));
   expect(await select(await clientWith("rates", rows, TYPES), "SUM(rate) FROM rates")).toBe("200.0001");
+});
+
+test("XP34 the times of syslog lines parse once the advice about their year and padding is followed", async () => {
+  const client = await clientWith("syslog", [{ t: "Dec  1 06:55:46" }, { t: "Feb 29 06:55:46" }]);
+  const { warnings } = await client.run(`CREATE STREAM yearless (t STRING)
+    WITH (KAFKA_TOPIC='syslog', VALUE_FORMAT='JSON', TIMESTAMP='t', TIMESTAMP_FORMAT='MMM d HH:mm:ss')`);
+  expect(warnings).toEqual([expect.stringContaining("has no year")]);
+  expect(
+    await client.failure("INSERT INTO yearless VALUES (CAST(PARSE_TIMESTAMP('Dec  1', 'MMM d') AS STRING))"),
+  ).toContain("'MMM [ ]d'");
+  expect(await select(client, "PARSE_TIMESTAMP(CONCAT('2024 ', t), 'yyyy MMM [ ]d HH:mm:ss') FROM syslog")).toBe(
+    "2024-12-01T06:55:46.000 2024-02-29T06:55:46.000",
+  );
 });

@@ -23,6 +23,8 @@ export interface Column extends Field {
   /** "headers" has all headers, and "header" the last one with the key `header`. */
   readonly role: "key" | "value" | "headers" | "header";
   readonly header?: string;
+  /** The type that it would have if no SUM were widened, if that differs (XP37). */
+  readonly narrowType?: SqlType;
 }
 
 export interface KeyWindow {
@@ -63,4 +65,8 @@ export interface Catalog {
   partitionCount(topic: string): number;
   /** Whether SUM has a wider type than its argument (XP36). */
   readonly widensSums?: true;
+  /** Whether such a sum is cast back, so that only its state is wide (XP37). */
+  readonly narrowsSums?: true;
+  /** The source columns that are cast to their `narrowType`. */
+  readonly narrowedColumns?: readonly Column[];
 }

@@ -14,6 +14,7 @@ import { cast, coerce, describeOperand, isTimeType, unify } from "./coercion.ts"
 import { attempt, type Compiled, constantOf, derive, deriveUnary } from "./compiled.ts";
 import { checkingEpochUnits } from "./epoch-units.ts";
 import { literalText, numberLiteral } from "./literals.ts";
+import { noteTimeAsNumber } from "./times-as-numbers.ts";
 
 type Test = (a: Value, b: Value) => boolean;
 type Site = Rules & { readonly at?: Position | undefined };
@@ -123,6 +124,7 @@ function adapt(operand: Compiled, other: SqlType, isOrdering: boolean, at: Posit
   }
   // As in `ROWTIME > NOW() - INTERVAL '1' HOUR`. Both are milliseconds since 1970.
   if (other.kind === "BIGINT" && (kind === "TIMESTAMP" || kind === "DATE")) {
+    noteTimeAsNumber(at);
     return derive(BIGINT, [operand], cast(operand, TIMESTAMP, at).evaluate);
   }
   // `amount > 1.5` is exact without a DECIMAL per row.

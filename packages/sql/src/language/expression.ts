@@ -73,8 +73,8 @@ export type Expression = Rules & { readonly at?: Position } & (
         readonly branches: readonly { readonly when: Expression; readonly result: Expression }[];
         readonly otherwise: Expression | null;
       }
-    /** Names from CREATE TYPE are already replaced. */
-    | { readonly kind: "cast"; readonly operand: Expression; readonly type: SqlType }
+    /** Names from CREATE TYPE are already replaced. With `isColumn`, it is named and selected like its operand. */
+    | { readonly kind: "cast"; readonly operand: Expression; readonly type: SqlType; readonly isColumn?: true }
     /** Scalar, aggregate and table functions. `COUNT(*)` has no arguments; `COUNT(DISTINCT x)` is COUNT_DISTINCT. */
     | { readonly kind: "call"; readonly name: string; readonly args: readonly Expression[]; readonly isDistinct?: true }
     /** Only in pull queries, so it is never stored. `operand` is the left side of IN. */
@@ -169,6 +169,11 @@ export function comparedOperands(node: Expression): Expression[] {
   if (node.kind === "between") return [node.operand, node.low, node.high];
   if (node.kind === "in") return [node.operand, ...node.items];
   return node.kind === "binary" && /^(?:[<=>]|IS )/.test(node.operator) ? [node.left, node.right] : [];
+}
+
+/** Removes the cast that the planner has put around a widened column (XP37). */
+export function unnarrowed(node: Expression): Expression {
+  return node.kind === "cast" && node.isColumn === true ? node.operand : node;
 }
 
 export function conjunctsOf(node: Expression): Expression[] {

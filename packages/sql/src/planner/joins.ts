@@ -2,7 +2,7 @@
 import type { Catalog, KeyWindow } from "../catalog/definitions.ts";
 import { usesRegistry } from "../formats/check-format.ts";
 import { SqlError } from "../language/errors.ts";
-import type { Expression } from "../language/expression.ts";
+import { type Expression, unnarrowed } from "../language/expression.ts";
 import { formatExpression } from "../language/format.ts";
 import { formatName } from "../language/names.ts";
 import type { Join, Query } from "../language/statement.ts";
@@ -32,6 +32,8 @@ interface Side {
   readonly isKeyed: boolean;
 }
 
+const isColumn = (node: Expression) => unnarrowed(node).kind === "slot";
+
 export function planFrom(query: Query, scope: Scope, catalog: Catalog): Stage {
   const [first, ...others] = scope.relations.map((relation) => sourceStage(relation, scope, catalog));
   let stage = first!;
@@ -54,8 +56,7 @@ export function planFrom(query: Query, scope: Scope, catalog: Catalog): Stage {
     const rest = equalities.filter((equality) => !keys.includes(equality));
     stage = withOtherEqualities(id, join, joinStage(id, join, left, right, timeId), rest);
   }
-  for (const { selectors } of stage.keyParts)
-    if (selectors[0]!.kind !== "slot") scope.defineSyntheticKey(selectors[0]!);
+  for (const { selectors } of stage.keyParts) if (!isColumn(selectors[0]!)) scope.defineSyntheticKey(selectors[0]!);
   return stage;
 }
 
@@ -187,7 +188,7 @@ function joinedKey({ type }: Join, left: KeyPart, right: KeyPart, leftOn: Expres
     branches: [{ when: { kind: "isNull", operand: leftOn, isNegated: false }, result: rightOn }],
     otherwise: leftOn,
   };
-  const columns = type === "FULL" ? [] : [...left.selectors, ...right.selectors].filter(({ kind }) => kind === "slot");
+  const columns = type === "FULL" ? [] : [...left.selectors, ...right.selectors].filter(isColumn);
   return {
     // The columns of a side that can be missing are NULL in those rows, while the key is not.
     equals: [

@@ -47,12 +47,12 @@ export class Scope {
   readonly columns: ScopeColumn[] = [];
   readonly #byName = new Map<string, ScopeColumn[]>();
   readonly #query: Query;
-  readonly #widensSums: boolean;
+  readonly #catalog: Catalog;
   readonly syntheticKeys: { readonly name: string; readonly expression: Expression }[] = [];
 
   constructor(query: Query, catalog: Catalog) {
     this.#query = query;
-    this.#widensSums = catalog.widensSums === true;
+    this.#catalog = catalog;
     for (const named of relationsOf(query)) {
       const relation = { alias: named.alias ?? named.name, source: requireSource(named, catalog) };
       if (this.relations.some(({ alias }) => alias === relation.alias))
@@ -89,6 +89,14 @@ export class Scope {
     return expression.kind === "slot" ? this.columns[expression.index] : undefined;
   }
 
+  /** The column's slot, or its checked cast (XP37). */
+  expressionOf(column: ScopeColumn, at: Position | undefined): Expression {
+    const operand = slotOf(column, at);
+    const stored = typeof column.origin === "number" ? column.relation?.source.columns[column.origin] : undefined;
+    const type = this.#catalog.narrowedColumns?.find((narrowed) => narrowed === stored)?.narrowType;
+    return type === undefined ? operand : { kind: "cast", operand, type, isColumn: true, ...(at && { at }) };
+  }
+
   relation(name: string, at: Position | undefined): ScopeRelation {
     const aliased = this.relations.find(({ alias }) => alias === name);
     if (aliased !== undefined) return aliased;
@@ -105,7 +113,7 @@ export class Scope {
   resolve(expression: Expression): Expression {
     if (expression.kind === "column") return this.#resolveColumn(expression);
     const resolved = this.#withTimeLiterals(mapChildren(expression, (child) => this.resolve(child)));
-    return this.#widensSums ? withWideSum(resolved) : resolved;
+    return this.#catalog.widensSums ? withWideSum(resolved, this.#catalog) : resolved;
   }
 
   /** The inverse of `resolve`, for messages. */
@@ -143,7 +151,7 @@ export class Scope {
       const where = relation === null ? "" : ` in ${formatName(relation.alias)}`;
       throw new SqlError(`column ${formatName(name)} does not exist${where}; ${this.#fixFor(name, relation)}`, at);
     }
-    if (other === undefined) return slotOf(match, at);
+    if (other === undefined) return this.expressionOf(match, at);
     const choices = matches.map((column) => `${formatName(column.relation!.alias)}.${formatName(name)}`);
     throw new SqlError(`column ${formatName(name)} is ambiguous; write ${choices.join(" or ")}`, at);
   }

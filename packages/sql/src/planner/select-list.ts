@@ -1,12 +1,12 @@
 /** Expands a SELECT list and names its columns (XP5 to XP7). */
 import { type Position, SqlError } from "../language/errors.ts";
-import { type Expression, jsonWithoutPositions } from "../language/expression.ts";
+import { type Expression, jsonWithoutPositions, unnarrowed } from "../language/expression.ts";
 import { COLUMNS_MAX } from "../language/limits.ts";
 import { formatName } from "../language/names.ts";
 import type { Query, SelectItem } from "../language/statement.ts";
 import { type Field, formatType } from "../language/types.ts";
 import { requireKnownType, typeOf } from "./expression-checks.ts";
-import { isWindowBound, type Scope, type ScopeColumn, type ScopeRelation, slotOf } from "./scope.ts";
+import { isWindowBound, type Scope, type ScopeColumn, type ScopeRelation } from "./scope.ts";
 
 export interface SelectedColumn extends Field {
   /** Resolved by the scope. It may contain aggregate and table functions. */
@@ -73,7 +73,7 @@ function unaliased(written: Expression, expression: Expression, scope: Scope): E
 function defaultName(written: Expression, scope: Scope): string | null {
   if (written.kind === "field") return written.name;
   if (written.kind !== "column") return null;
-  const column = scope.columnOf(scope.resolve(written));
+  const column = scope.columnOf(unnarrowed(scope.resolve(written)));
   return column !== undefined && scope.columnsNamed(column.name).length > 1 ? prefixedName(column) : written.name;
 }
 
@@ -88,13 +88,13 @@ function expandStar(item: SelectItem & { kind: "all" }, query: Query, scope: Sco
   const newKey = query.partitionBy.map((written) => ({ written, expression: scope.resolve(written) }));
   if (newKey.length > 0 && !scope.isJoin) {
     // The new key comes first, and the old key moves to the end of the value.
-    const keyColumns = newKey.map(({ expression }) => scope.columnOf(expression));
+    const keyColumns = newKey.map(({ expression }) => scope.columnOf(unnarrowed(expression)));
     const rank = (column: ScopeColumn): number => (keyColumns.includes(column) ? -1 : Number(isKey(column)));
     columns.sort((first, second) => rank(first) - rank(second));
   }
   const expanded = columns.map((column) => ({
     name: scope.isJoin ? prefixedName(column) : column.name,
-    expression: slotOf(column, item.at),
+    expression: scope.expressionOf(column, item.at),
   }));
   if (item.source !== null) return expanded;
 
@@ -102,7 +102,7 @@ function expandStar(item: SelectItem & { kind: "all" }, query: Query, scope: Sco
   const computedKey: Expanded[] = newKey
     .filter(
       ({ expression }) =>
-        expression.kind !== "null" && !columns.some((column) => column === scope.columnOf(expression)),
+        expression.kind !== "null" && !columns.some((column) => column === scope.columnOf(unnarrowed(expression))),
     )
     .map(({ written, expression }) => unaliased(written, expression, scope));
   if (newKey.length === 0) computedKey.push(...scope.syntheticKeys);

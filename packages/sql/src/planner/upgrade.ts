@@ -31,7 +31,8 @@ export function checkReplacement(old: SourceDefinition, next: SourceDefinition, 
       throw rejection(old, `its ${aspect} would change from ${describe(old)} to ${describe(next)}`, at);
   for (const [index, column] of old.columns.entries()) {
     const replacement = next.columns[index];
-    if (replacement !== undefined && describeColumn(replacement) === describeColumn(column)) continue;
+    const accepted = [column, { ...column, type: column.narrowType ?? column.type }].map(describeColumn);
+    if (replacement !== undefined && accepted.includes(describeColumn(replacement))) continue;
     const change = replacement === undefined ? "be removed" : `become ${describeColumn(replacement)}`;
     throw rejection(
       old,

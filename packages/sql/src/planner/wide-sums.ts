@@ -1,15 +1,16 @@
-/** Gives SUM room for its total (XP36). */
+/** Gives SUM room for its total (XP36, XP37). */
 import type { Catalog } from "../catalog/definitions.ts";
 import { compileExpression } from "../expressions/compile.ts";
-import { SqlError } from "../language/errors.ts";
 import type { Expression } from "../language/expression.ts";
 import { DECIMAL_PRECISION_MAX } from "../language/limits.ts";
-import { arrayType, BIGINT, decimalType, formatType, type SqlType } from "../language/types.ts";
-import type { PersistentPlan } from "./plan.ts";
-import { stepsOf } from "./sources.ts";
+import type { Query } from "../language/statement.ts";
+import { arrayType, BIGINT, decimalType, type SqlType } from "../language/types.ts";
+import { validResults } from "./valid-results.ts";
 
 /** Room for ten billion of the largest values. More would only lengthen the quotients of sums (XE9). */
 const EXTRA_DIGITS = 10;
+/** Each costs up to two attempts to plan the statement. */
+const SINGLE_COLUMNS_MAX = 8;
 
 function widerType(type: SqlType): SqlType | null {
   if (type.kind === "INTEGER") return BIGINT;
@@ -18,36 +19,35 @@ function widerType(type: SqlType): SqlType | null {
 }
 
 /** `node` is resolved. The plan gets an ordinary CAST, so servers of every release compute the same. */
-export function withWideSum(node: Expression): Expression {
+export function withWideSum(node: Expression, { narrowsSums }: Catalog): Expression {
   if (node.kind !== "call" || !/^SUM(?:_LIST)?$/i.test(node.name) || node.args.length !== 1) return node;
   const operand = node.args[0]!;
   const { type } = compileExpression(operand);
-  const wider = widerType(type.kind === "ARRAY" ? type.item : type);
+  const narrow = type.kind === "ARRAY" ? type.item : type;
+  const wider = widerType(narrow);
   if (wider === null) return node;
-  return { ...node, args: [{ kind: "cast", operand, type: type.kind === "ARRAY" ? arrayType(wider) : wider }] };
+  const argument: Expression = { kind: "cast", operand, type: type.kind === "ARRAY" ? arrayType(wider) : wider };
+  const sum = { ...node, args: [argument] };
+  return narrowsSums ? { kind: "cast", operand: sum, type: narrow } : sum;
 }
 
-/** Plans with ksqlDB's types if the statement is invalid with wide sums, or if that plan is not accepted. */
-export function preferringWideSums<Plan>(
-  catalog: Catalog,
-  plan: (catalog: Catalog) => Plan,
-  accepts: (wide: Plan) => boolean = () => true,
-): Plan {
-  try {
-    const wide = plan({ ...catalog, widensSums: true });
-    if (accepts(wide)) return wide;
-  } catch (error) {
-    if (!(error instanceof SqlError)) throw error;
-  }
-  return plan(catalog);
+/** The catalog with which a query has ksqlDB's types. */
+export function withNarrowSums(query: Query, catalog: Catalog) {
+  const columns = new Set(query.sources.flatMap(({ name }) => catalog.source(name)?.columns ?? []));
+  return { ...catalog, narrowedColumns: [...columns].filter(({ narrowType }) => narrowType !== undefined) };
 }
 
-const aggregateTypesOf = ({ root }: PersistentPlan) =>
-  stepsOf(root)
-    .flatMap((step) => (step.kind === "aggregate" ? step.rowTypes.map(formatType) : []))
-    .join();
+/** From the widest types to the narrowest. */
+export function sumChoices(query: Query, catalog: Catalog): Catalog[] {
+  const all = withNarrowSums(query, catalog).narrowedColumns;
+  const singles = all.slice(0, SINGLE_COLUMNS_MAX).map((column) => [column]);
+  return [[], ...singles, ...(all.length > 1 ? [all] : [])].flatMap((narrowedColumns): Catalog[] => {
+    const choice = { ...catalog, narrowedColumns };
+    return [{ ...choice, widensSums: true }, choice];
+  });
+}
 
-/** Tells whether a stored plan has wide sums, which its replacement must then have too. */
-export function hasSameAggregateTypes(first: PersistentPlan, second: PersistentPlan): boolean {
-  return aggregateTypesOf(first) === aggregateTypesOf(second);
+/** Plans with the widest types that are valid. */
+export function preferringWideSums<Plan>(query: Query, catalog: Catalog, plan: (catalog: Catalog) => Plan): Plan {
+  return validResults(sumChoices(query, catalog), plan).next().value ?? plan(catalog);
 }

@@ -1,6 +1,6 @@
 /** Resolves and checks the expressions of one SELECT. */
 import { SqlError } from "../language/errors.ts";
-import { type Expression, rewrite } from "../language/expression.ts";
+import { type Expression, rewrite, unnarrowed } from "../language/expression.ts";
 import type { Join, OrderItem, Query } from "../language/statement.ts";
 import { formatType } from "../language/types.ts";
 import { requireCondition, requireScalar, typeOf, callsIn, isCallOf } from "../planner/expression-checks.ts";
@@ -49,7 +49,7 @@ export function resolveClauses(query: Query, scope: QueryScope): Clauses {
     .map((written) => scalar(groupedAs(written, columns, scope), "GROUP BY"))
     .filter((expression) => {
       // WINDOW groups by its bounds anyway.
-      const column = scope.columnOf(expression);
+      const column = scope.columnOf(unnarrowed(expression));
       return column?.relation !== null || !isWindowBound(column);
     });
   const having = query.having === null ? [] : [resolveHaving(query.having, groupBy, columns, scope)];
@@ -72,7 +72,7 @@ function withPlainNames(columns: readonly SelectedColumn[], { items }: Query, sc
   const aliases = new Set(items.map((item) => (item.kind === "expression" ? item.alias : null)));
   const taken = new Set(columns.map(({ name }) => name));
   const names = columns.map(({ name, expression }) =>
-    aliases.has(name) ? name : (scope.columnOf(expression)?.name ?? name),
+    aliases.has(name) ? name : (scope.columnOf(unnarrowed(expression))?.name ?? name),
   );
   const uses = Map.groupBy(names, (name) => name);
   return columns.map((column, at) => {

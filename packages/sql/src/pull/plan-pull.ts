@@ -31,7 +31,7 @@ export interface PullPlan extends SelectPlan {
 }
 
 export function planPull(query: Query, catalog: Catalog): PullPlan {
-  const { plan } = preferringWideSums(catalog, (chosen) => new Planner(chosen).plan(query, null));
+  const { plan } = preferringWideSums(query, catalog, (chosen) => new Planner(chosen).plan(query, null));
   const selects = selectsOf(plan);
   const steps = selects.flatMap((select) => select.steps);
   const scans = selects.flatMap(scansOf);

@@ -1,12 +1,15 @@
 /** Decides how a SELECT runs, and infers the columns of undeclared topics. */
 import { findTopic, KafkaError, type LogRecord, openRecordTail } from "@vitrine/kafka-client";
 import type { Catalog, SourceDefinition, TopicLayout } from "../catalog/definitions.ts";
-import { inferLayout } from "../formats/infer-topic.ts";
+import { findingTimesAsNumbers } from "../expressions/times-as-numbers.ts";
+import { inferLayout, labelsIn } from "../formats/infer-topic.ts";
 import { readingForCaller } from "../formats/registry/record-schema.ts";
+import type { Label } from "../formats/type-header.ts";
 import { type Position, SqlError } from "../language/errors.ts";
 import type { Query } from "../language/statement.ts";
 import { planTransient } from "../planner/plan-query.ts";
 import { requireSource } from "../planner/sources.ts";
+import { validResults } from "../planner/valid-results.ts";
 import { preferringWideSums } from "../planner/wide-sums.ts";
 import { planPull, type PullPlan, withSources } from "../pull/plan-pull.ts";
 import { accessTo, requireAccess } from "./authorization.ts";
@@ -16,6 +19,9 @@ import { planningCatalog } from "./planning-catalog.ts";
 import type { StatementContext } from "./statement-context.ts";
 import { lookUpTopic } from "./topics.ts";
 import { rejectMisspelledTopic, topicNamed } from "./undeclared-topics.ts";
+
+/** The parts of a type header that a query can fall back to: all but the times, and then none. */
+const FEWER_LABELS = [({ name }: Label) => !/Date|Time/.test(name), () => false];
 
 interface PlannedSelect {
   readonly request: ReadRequest;
@@ -28,7 +34,7 @@ interface PlannedSelect {
 export async function planSelect(query: Query, sql: string, context: StatementContext): Promise<PlannedSelect> {
   const relations = query.sources;
   const inferred = new Map<string, SourceDefinition>();
-  const encoded = new Map<string, SourceDefinition>();
+  const encoded = FEWER_LABELS.map(() => new Map<string, SourceDefinition>());
   let blankTopic: string | null = null;
   for (const relation of relations) {
     const { name, at } = relation;
@@ -38,9 +44,10 @@ export async function planSelect(query: Query, sql: string, context: StatementCo
       await rejectMisspelledTopic(relation, context);
       continue;
     }
-    const { layout, plainLayout, isBlank } = await sampleLayout(topic, context, at);
+    const { layout, plainLayouts, isBlank } = await sampleLayout(topic, context, at);
     inferred.set(name, { ...layout, name, kind: "STREAM", isReadOnly: true });
-    if (plainLayout !== null) encoded.set(name, { ...inferred.get(name)!, ...plainLayout });
+    for (const [level, plain] of plainLayouts.entries())
+      encoded[level]!.set(name, { ...inferred.get(name)!, ...plain });
     if (isBlank) blankTopic = topic;
   }
   const catalog = await planningCatalog(context, { read: relations, inferred });
@@ -48,17 +55,11 @@ export async function planSelect(query: Query, sql: string, context: StatementCo
     ...planRead(query, sql, chosen, blankTopic),
     inferred: new Set(inferred.keys()),
   });
-  try {
-    return planWith(catalog);
-  } catch (error) {
-    if (encoded.size === 0 || !(error instanceof SqlError)) throw error;
-    // The query may decode the fields itself, as in FROM_UNIXTIME(after->created / 1000).
-    try {
-      return planWith(withSources(catalog, encoded));
-    } catch {
-      throw error;
-    }
-  }
+  if (encoded[0]!.size === 0) return planWith(catalog);
+  // The query may use the stored numbers, as in FROM_UNIXTIME(created / 1000) or created > 1700000000000000 (XF21).
+  const catalogs = [catalog, ...encoded.map((sources) => withSources(catalog, sources))];
+  const valid = validResults(catalogs, (chosen) => findingTimesAsNumbers(() => planWith(chosen))).toArray();
+  return valid.find(({ offsets }) => offsets.isSubsetOf(valid.at(-1)!.offsets))?.plan ?? planWith(catalog);
 }
 
 function planRead(query: Query, sql: string, catalog: Catalog, blankTopic: string | null) {
@@ -70,7 +71,7 @@ function planRead(query: Query, sql: string, catalog: Catalog, blankTopic: strin
     access: sources.flatMap((source) => accessTo(source, "READ")),
     plan:
       query.emit &&
-      explainingBlank(blankTopic, () => preferringWideSums(catalog, (chosen) => planTransient(query, chosen))),
+      explainingBlank(blankTopic, () => preferringWideSums(query, catalog, (chosen) => planTransient(query, chosen))),
   };
   const pull = query.emit === null ? explainingBlank(blankTopic, () => planPull(query, catalog)) : null;
   return { request, catalog, pull };
@@ -95,16 +96,17 @@ async function sampleLayout(
   topic: string,
   context: StatementContext,
   at?: Position,
-): Promise<{ layout: TopicLayout; plainLayout: TopicLayout | null; isBlank: boolean }> {
+): Promise<{ layout: TopicLayout; plainLayouts: TopicLayout[]; isBlank: boolean }> {
   const { caller } = context.session;
   requireAccess(caller, [["READ", "TOPIC", topic]], at);
   if ((await lookUpTopic(context, topic)) === null) throw new SqlError(`topic ${topic} does not exist`, at, "notFound");
   const sample = await sampleOf(topic, context);
   const registry = readingForCaller(context.host.registry, caller);
   const layout = await inferLayout(topic, sample, registry);
-  const plainLayout = layout.valueFormat.readsTypeHeader ? await inferLayout(topic, sample, registry, []) : null;
+  const subsets = layout.valueFormat.readsTypeHeader ? FEWER_LABELS.map((keeps) => labelsIn(sample).filter(keeps)) : [];
+  const plainLayouts = await Promise.all(subsets.map((labels) => inferLayout(topic, sample, registry, labels)));
   requireAccess(caller, accessTo(layout, "READ"), at);
-  return { layout, plainLayout, isBlank: sample.length === 0 && layout.valueFormat.name === "KAFKA" };
+  return { layout, plainLayouts, isBlank: sample.length === 0 && layout.valueFormat.name === "KAFKA" };
 }
 
 export async function sampleOf(topic: string, { admin: { engine }, session }: StatementContext): Promise<LogRecord[]> {

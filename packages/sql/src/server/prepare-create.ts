@@ -2,18 +2,18 @@
 import { randomBytes } from "node:crypto";
 import type { StoredQuery, StoredSource } from "../catalog/catalog-state.ts";
 import type { QueryDefinition } from "../catalog/command.ts";
-import type { Catalog } from "../catalog/definitions.ts";
 import { SqlError } from "../language/errors.ts";
 import { formatName } from "../language/names.ts";
 import type { Name, StatementOf } from "../language/statement.ts";
-import { adviceFor } from "../planner/advice.ts";
+import { adviceFor, yearlessPattern } from "../planner/advice.ts";
 import { alterSource, columnsToInfer, defineSource } from "../planner/define-source.ts";
 import { planCreateAs, planInsertSelect, schemasToCheck } from "../planner/plan-persistent.ts";
 import { withHeaderRule, withTimeRules } from "../planner/plan-version.ts";
 import type { PersistentPlan } from "../planner/plan.ts";
 import { sourcesOf } from "../planner/sources.ts";
-import { checkReplacement, checkUpgrade } from "../planner/upgrade.ts";
-import { hasSameAggregateTypes, preferringWideSums } from "../planner/wide-sums.ts";
+import { checkReplacement } from "../planner/upgrade.ts";
+import { planWidestSink } from "../planner/wide-sinks.ts";
+import { preferringWideSums } from "../planner/wide-sums.ts";
 import { accessTo, isCreator, requireAccess, requireOwnership, requireWriter, subjectsOf } from "./authorization.ts";
 import { withLateTopic } from "./late-topic.ts";
 import { SOURCES_MAX } from "./limits.ts";
@@ -77,7 +77,8 @@ export async function prepareCreate(statement: StatementOf<"create">, context: S
     ...source.valueFormat,
     ...(source.valueFormat.name === "JSON" && { readsTypeHeader: true as const }),
   };
-  return { change: { kind: "create", source: { ...source, valueFormat } }, newTopic, registered };
+  const warnings = yearlessPattern(source.timestamp?.format ?? "");
+  return { change: { kind: "create", source: { ...source, valueFormat } }, newTopic, registered, warnings };
 }
 
 export async function prepareAlter(statement: StatementOf<"alter">, context: StatementContext): Promise<Draft> {
@@ -98,23 +99,16 @@ export async function prepareCreateAs(
   const { state, session } = context;
   const existing = checkName(statement, context);
   if (existing !== undefined && "unchanged" in existing) return existing;
-  const catalog = await planningCatalog(context, { read: statement.query.sources });
+  const named = await planningCatalog(context, { read: statement.query.sources });
   const settings = planSettingsOf(context.properties);
   const replaced = state.queryThatCreated(name);
-  const planWith = (chosen: Catalog) => planCreateAs(statement, chosen, {}, settings);
-  const { plan, topicSettings } = preferringWideSums(catalog, planWith, ({ plan: wide }) => {
-    // In other formats, the type shows in the schema or the bytes, which readers of ksqlDB's output depend on.
-    if (!["JSON", "DELIMITED"].includes(wide.sink.valueFormat.name)) return false;
-    if (existing === undefined) return true;
-    return replaced !== undefined && !hasSameAggregateTypes(replaced.definition.plan, planWith(catalog).plan);
-  });
+  const old = replaced?.definition.plan ?? existing?.definition;
+  const { plan, topicSettings, catalog } = planWidestSink(statement, named, settings, old);
   checkWritable(plan.sink.topic, at);
   requireAccess(session.caller, accessTo(plan.sink, "WRITE"), at);
   checkHasRegistry(plan.sink, context);
   const requests = schemasToCheck(plan.sink);
   if (requests.length > 0) planCreateAs(statement, catalog, await readSchemas(requests, context, at), settings);
-  if (replaced !== undefined) checkUpgrade(replaced.definition.plan, plan, at);
-  else if (existing !== undefined) checkReplacement(existing.definition, plan.sink, at);
   const newTopic = await planTopic(context, plan.sink.topic, topicSettings, at);
   const prefix = plan.sink.kind === "STREAM" ? "CSAS" : "CTAS";
   const id = replaced?.definition.id ?? unusedId(`${prefix}_${name.toUpperCase().replaceAll(/\W/g, "_")}`, context);
@@ -134,7 +128,9 @@ export async function prepareCreateAs(
 export async function prepareInsertSelect(statement: StatementOf<"insertSelect">, context: StatementContext) {
   const { name } = statement;
   const catalog = await planningCatalog(context, { read: statement.query.sources, written: name });
-  const { plan, queryId } = planInsertSelect(statement, catalog);
+  const { plan, queryId } = preferringWideSums(statement.query, catalog, (chosen) =>
+    planInsertSelect(statement, chosen),
+  );
   checkWritable(plan.sink.topic, name.at);
   if (queryId !== null && context.state.queries.has(queryId))
     throw new SqlError(`query ${queryId} already exists; choose another QUERY_ID`, statement.properties[0]?.at);
