@@ -72,6 +72,23 @@ test("XE35 every way of ordering numbers as text gives a notice, and other text 
   await until(async () => expect((await client.queries())[0]!.notices).toMatchObject([{ reason: "numbers_as_text" }]));
 });
 
+test("XE36 dates whose order as text is not that of time give a notice", async () => {
+  const client = await clientWith("days", [
+    { slash: "2015/01/09", loose: "2015/1/9", us: "12/31/2014", named: "Jan 1 2000", iso: "2015-01-09" },
+    { slash: "2015/07/10", loose: "2015/1/10", us: "01/01/2015", named: "Feb 1 2000", iso: "2015-07-10" },
+  ]);
+  for (const rest of [
+    "WHERE slash >= '2015-06-01'",
+    "WHERE iso < '2015/06/01'",
+    "ORDER BY loose",
+    "ORDER BY us",
+    "ORDER BY named",
+  ])
+    expect(await select(client, `1 FROM days ${rest}`), rest).toBe("1 1 dates_as_text");
+  for (const rest of ["slash >= '2015/06/01'", "iso > '2015-6-1'", "PARSE_DATE(slash, 'yyyy/M/d') >= '2015-06-01'"])
+    expect(await select(client, `1 FROM days WHERE ${rest}`), rest).toBe("1");
+});
+
 test("XQ8 a code with leading zeros outside the sample stays text", async () => {
   const client = await clientWith("zips", [{ zip: "01234" }, ...Array.from({ length: 200 }, () => ({ zip: 10_115 }))]);
   expect(await select(client, "DISTINCT zip FROM zips")).toBe("01234 10115");
@@ -130,7 +147,8 @@ test("XP37 statements that need a sum's narrow type succeed, and report a total 
   await client.run("INSERT INTO asks VALUES ('a', 1)");
   await expectRows("* FROM matched", "3,three");
   await expectRows("name, traffic FROM by_total JOIN names ON total = id EMIT CHANGES LIMIT 1", "three,4000000000");
-  await expectRows("* FROM small", "a,3,null,3.00 error");
+  await expectRows("* FROM small", "a,3,null,3.00");
+  await until(async () => expect(JSON.stringify(await client.queries())).toMatch(/set to NULL: 4000000000/));
 
   const grown = (more: string) => `CREATE OR REPLACE TABLE grown AS SELECT k, SUM(n) t ${more} FROM parts GROUP BY k;`;
   await client.run(grown("") + grown(", LPAD('', SUM(n), 'x') bar").repeat(2));

@@ -4,6 +4,8 @@ import { randomBelow, seededRandom } from "@vitrine/core";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { type OneBroker, startBroker } from "../../connect/test/one-broker.ts";
 import type { Command } from "../src/catalog/command.ts";
+import { sendResult } from "../src/rest/result-encoding.ts";
+import { ndjsonEncoding, sseEncoding } from "../src/rest/sql-encodings.ts";
 import { Properties, streamsSettingsOf } from "../src/server/properties.ts";
 import { propertiesOf } from "../src/server/query-defaults.ts";
 import { type Client, startService, until } from "./service-harness.ts";
@@ -104,7 +106,7 @@ test.each([
   const pushed = await client.rows(`${select} EMIT CHANGES LIMIT ${expected.length}`);
   expect(pushed.toSorted((a, b) => Number(a[1]) - Number(b[1]))).toEqual(expected);
   await until(async () => expect(await client.rows(`SELECT * FROM ${id} ORDER BY n`)).toEqual(expected));
-  expect(await client.queries()).toMatchObject([{ notices: [{ reason: "no_join_match" }] }]);
+  await until(async () => expect(await client.queries()).toMatchObject([{ notices: [{ reason: "no_join_match" }] }]));
 });
 
 test("SM20 a record that joins a newer row, because the version of its time has expired, is counted", async () => {
@@ -161,4 +163,29 @@ test("XT22 a tombstone that was written today does not close the windows of olde
     [{ t: 60_001 }, { t: 120_000 }].map((value) => ({ key: "a", value })),
   );
   await until(async () => expect(await counts()).toEqual([2, 2]));
+});
+
+test("XC25 a SELECT reports what the queries before it have skipped", async () => {
+  const { client } = startService(cluster.engine, "lossy");
+  await client.run(`${EARLIEST} ${stream("l")} INSERT INTO l VALUES (NULL, 1), ('a', 1); ${count("l1", "l")}
+    CREATE TABLE l2 AS SELECT * FROM l1`);
+  const response = async (sql: string, encodingOf: typeof ndjsonEncoding) => {
+    const result = await client.query(sql);
+    let text = "";
+    const add = (more = "") => void (text += more);
+    const sink = {
+      send: (messages: readonly string[]) => Promise.resolve(add(messages.join(""))),
+      mark: (header: string, reasons: string) => add(`${header}: ${reasons}\n`),
+      end: add,
+      breakOff: add,
+    };
+    await sendResult(result, encodingOf(result), sink, { signal: client.session.signal, onError: () => undefined });
+    return text;
+  };
+  await until(async () =>
+    expect(await response("SELECT n FROM l2", ndjsonEncoding)).toBe('vitrine-doubtful: upstream\n{"N":1}\n'),
+  );
+  for (const sql of ["SELECT n FROM l2", "SELECT n FROM l2 WHERE n = 2"])
+    expect((await response(sql, sseEncoding)).match(/CTAS_L1_1: Skipped 1 record with a NULL key/g)).toHaveLength(1);
+  expect(await response("SELECT v FROM l", sseEncoding)).not.toContain("upstream");
 });

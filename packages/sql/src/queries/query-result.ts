@@ -33,6 +33,8 @@ export interface Notice {
     | "at_least_once"
     | "nonstandard"
     | "numbers_as_text"
+    | "dates_as_text"
+    | "upstream"
     | "error";
   /** What happened, an example, and what to do. */
   readonly message: string;
@@ -43,6 +45,11 @@ export interface Notice {
 /** Whether the result lacks records or values that the query asked for (XQ10). */
 export function isLoss({ reason }: Pick<Notice, "reason">): boolean {
   return ["unreadable", "null_key", "invalid_timestamp", "late", "error"].includes(reason);
+}
+
+/** Whether the result has values that its author probably does not expect. */
+export function isDoubt({ reason }: Pick<Notice, "reason">): boolean {
+  return ["numbers_as_text", "dates_as_text", "newer_row", "missing_year", "upstream"].includes(reason);
 }
 
 export type QueryEvent =
@@ -61,6 +68,8 @@ export interface QueryResult {
   readonly events: AsyncIterable<QueryEvent>;
   /** What a pull query has skipped so far. Its notices follow only after the last row. */
   readonly skipped?: (() => readonly Notice[]) | undefined;
+  /** What the persistent queries before it have skipped or doubted (XC25). */
+  readonly upstream?: Notice | undefined;
   /** Releases the query, also while `events` is waiting or if it was never read. It can be called again. */
   close(): void;
 }

@@ -16,7 +16,9 @@ export function sseEvent(name: string, json: string): string {
   return `event: ${name}\ndata: ${json}\n\n`;
 }
 
-export function sseEncoding({ id, kind, columns }: Pick<QueryResult, "id" | "kind" | "columns">): ResultEncoding {
+export function sseEncoding(result: Pick<QueryResult, "id" | "kind" | "columns" | "upstream">): ResultEncoding {
+  const { id, kind, columns, upstream } = result;
+  const pending = upstream === undefined ? [] : [sseEvent("notice", JSON.stringify(upstream))];
   const write = rowWriterFor(columns);
   const rowsJson = (rows: readonly ResultRow[]) => {
     const values = rows.map((row) => `[${write(row.values)}]`).join(",");
@@ -26,9 +28,13 @@ export function sseEncoding({ id, kind, columns }: Pick<QueryResult, "id" | "kin
   };
   return {
     header: sseEvent("columns", JSON.stringify({ query_id: id, kind, columns: columns.map(columnInfo) })),
-    rows: (rows) => [sseEvent("rows", rowsJson(rows))],
-    notice: (notice) => sseEvent("notice", JSON.stringify(notice)),
-    end: (rowCount) => sseEvent("end", `{"rows":${rowCount}}`),
+    rows: (rows) => [sseEvent("rows", rowsJson(rows)), ...pending.splice(0)],
+    notice(notice) {
+      // The notices of the input's writers follow this one.
+      if (notice.reason === "empty_input") pending.length = 0;
+      return sseEvent("notice", JSON.stringify(notice));
+    },
+    end: (rowCount) => pending.join("") + sseEvent("end", `{"rows":${rowCount}}`),
     error: (error) => sseEvent("error", JSON.stringify(problemOf(error))),
   };
 }

@@ -8,7 +8,7 @@ import { includingAdvice } from "../planner/advice.ts";
 import { explainPlan } from "../planner/explain.ts";
 import type { ResultColumn } from "../planner/plan.ts";
 import { sourcesOf } from "../planner/sources.ts";
-import type { Notice } from "../queries/query-result.ts";
+import { isDoubt, isLoss, type Notice } from "../queries/query-result.ts";
 import { buildPersistent } from "../topology/build.ts";
 import { explainPull } from "../pull/explain.ts";
 import { type Access, mayChange, maySeeQuery, missingAccess, shownCreator } from "./authorization.ts";
@@ -29,6 +29,7 @@ export interface QueryContext extends StatementContext {
 const HIDDEN = "the details may quote records, so they need READ on the query's topics";
 
 const REPORTED_ERROR_CHARS_MAX = 1_000;
+const UPSTREAM_MESSAGES_MAX = 5;
 
 /** Errors and notices can quote the query's input. */
 function maySeeRecords({ definition }: StoredQuery, { state, session }: StatementContext): boolean {
@@ -109,6 +110,31 @@ export function noticesOfWriters(sources: readonly string[], context: QueryConte
         all.push({ reason: "error", message: error ?? "It is paused; use RESUME.", count: null });
       return all.map((notice) => ({ ...notice, message: `Query ${id}: ${notice.message}` }));
     });
+}
+
+const affectsResults = (notice: Notice) =>
+  isLoss(notice) || isDoubt(notice) || notice.reason === "nonstandard" || notice.reason === "epoch_unit";
+
+/** What has happened in the queries that write these topics, directly or through others (XC25). */
+export function upstreamNotice(read: readonly string[], context: QueryContext): Notice | undefined {
+  const { state, session, supervisor } = context;
+  const topics = new Set(read);
+  const messages: string[] = [];
+  for (const topic of topics)
+    for (const query of state.queries.values()) {
+      const { id, plan, sources } = query.definition;
+      if (plan.sink.topic !== topic) continue;
+      for (const name of sources) topics.add(state.sources.get(name)?.definition.topic ?? topic);
+      const notices = supervisor.runnerOf(query)?.recentNotices.filter(affectsResults) ?? [];
+      if (notices.length === 0 || !maySeeQuery(session.caller, query)) continue;
+      const isOpen = maySeeRecords(query, context);
+      for (const { reason, message } of notices)
+        messages.push(`Query ${id}: ${isOpen ? message : `${reason}; ${HIDDEN}.`}`);
+    }
+  if (messages.length === 0) return undefined;
+  const omitted = messages.splice(UPSTREAM_MESSAGES_MAX).length;
+  if (omitted > 0) messages.push(`GET /sql/catalog lists ${omitted} more.`);
+  return { reason: "upstream", message: messages.join(" "), count: null };
 }
 
 export function describePersistent(query: StoredQuery, context: QueryContext): QueryDescription {

@@ -17,6 +17,8 @@ import type { QueryError } from "./results.ts";
 import type { SqlServiceOptions } from "./service.ts";
 import type { UpstreamQueries } from "./upstream-queries.ts";
 
+const NOTICES_AGE_MAX_MS = 100;
+
 const RESTART_DELAY_MS = 500;
 const RESTART_DELAY_MAX_MS = 30_000;
 /** A query that ran this long before it failed restarts after the shortest delay. */
@@ -40,6 +42,7 @@ export class QueryRunner {
   readonly #stopped: Promise<void>;
   #streams: KafkaStreams | null = null;
   #notices: QueryNotices | null = null;
+  #recent: { readonly notices: readonly Notice[]; readonly untilMs: number } = { notices: [], untilMs: 0 };
   #isPaused: boolean;
   #error: QueryError | null = null;
 
@@ -81,6 +84,13 @@ export class QueryRunner {
     const notices = this.#notices?.list(operators) ?? [];
     if (misplacedKeys.length === 0) return notices;
     return [...notices, { reason: "misplaced_key", message: misplacedKeys.join(". "), count: misplacedKeys.length }];
+  }
+
+  /** Collecting the metrics would cost more than a lookup by key. */
+  get recentNotices(): readonly Notice[] {
+    const nowMs = performance.now();
+    if (nowMs >= this.#recent.untilMs) this.#recent = { notices: this.notices, untilMs: nowMs + NOTICES_AGE_MAX_MS };
+    return this.#recent.notices;
   }
 
   /** A paused query stays in its group, so that its offsets do not expire. */

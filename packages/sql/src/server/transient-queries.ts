@@ -19,7 +19,7 @@ import { normalName } from "./inserts.ts";
 import type { OpenReads } from "./open-reads.ts";
 import { planSelect } from "./plan-select.ts";
 import { cacheDefaultsFor } from "./query-defaults.ts";
-import { noticesOfWriters, type QueryContext } from "./query-descriptions.ts";
+import { noticesOfWriters, type QueryContext, upstreamNotice } from "./query-descriptions.ts";
 import type { ReadLease, TableSubscription } from "./service.ts";
 import { findSource, unknownName, visibleSources } from "./statement-context.ts";
 import { toSqlError } from "./to-sql-error.ts";
@@ -51,6 +51,10 @@ export class TransientQueries {
     const declared = query.sources.flatMap(({ name }) => state.sources.get(name)?.definition ?? []);
     const { request, catalog, pull: plan, inferred } = await planSelect(query, sql, context);
     const advice = adviceFor(query, request.plan && { catalog, retainsRows: request.plan.root.produces === "TABLE" });
+    const upstream = upstreamNotice(
+      request.sources.flatMap((name) => catalog.source(name)?.topic ?? []),
+      context,
+    );
     // `reconcile` ends only the queries that have a lease.
     for (const source of declared) if (wasDropped(source, state)) throw droppedError(source);
     const lease = this.#reads.open(request, session, properties);
@@ -63,7 +67,8 @@ export class TransientQueries {
     };
     const serve = (result: QueryResult) => {
       const events = quotas.paced(principal, result.events, signal);
-      return leased(result, withAdvice(advice, events), lease, () => noticesOfWriters(request.sources, context));
+      const explainEmpty = () => noticesOfWriters(request.sources, context);
+      return { ...leased(result, withAdvice(advice, events), lease, explainEmpty), upstream };
     };
     try {
       if (request.plan === null)

@@ -38,7 +38,7 @@ function sampleOf(message: string): string {
 }
 
 export function problemNotice({ reason, message, at }: Problem, count: number): Notice {
-  if (reason === "epoch_unit" || reason === "nonstandard" || reason === "numbers_as_text")
+  if (reason === "epoch_unit" || reason === "nonstandard" || reason === "numbers_as_text" || reason === "dates_as_text")
     return { reason, message, count: null };
   return { reason, message: PROBLEM_MESSAGES[reason](count, `${located(at)}: ${sampleOf(message)}`), count };
 }

@@ -1,4 +1,5 @@
-/** Detects numbers in STRING values that are put in order, where '96.5' follows '150' (XE35). */
+/** Detects numbers in STRING values that are put in order, where '96.5' follows '150' (XE35), and dates too. */
+import { dateTextWatcher } from "./date-text.ts";
 import { DoubtfulValue, reportWithoutFailing } from "./reporting.ts";
 import type { Value } from "./value.ts";
 
@@ -20,7 +21,9 @@ export function numberTextWatcher(
 ): (value: Value) => void {
   let first: { readonly text: string; readonly layout: string | number } | null = null;
   let isReported = false;
+  const watchDate = dateTextWatcher(report);
   return (value) => {
+    watchDate(value);
     const layout = isReported || value === first?.text ? null : layoutOf(value);
     if (layout === null) return;
     first ??= { text: value as string, layout };
