@@ -115,6 +115,26 @@ for (const major of POSTGRES_VERSIONS)
       for (const one of [db, copy]) expect(await one.execute("SELECT id FROM t ORDER BY id")).toEqual([1, 2]);
     });
 
+    test("IO164 rows that predate NOT VALID checks are copied, and the checks remain", async () => {
+      const schema = `CREATE DOMAIN "Amount" AS int; CREATE DOMAIN price AS "Amount";
+        CREATE TABLE t (id int PRIMARY KEY, n price, memo text) PARTITION BY RANGE (id);
+        CREATE TABLE "P" PARTITION OF t DEFAULT`;
+      const checks = `ALTER TABLE t ADD CONSTRAINT "A" CHECK (id > 0) NOT VALID; COMMENT ON CONSTRAINT "A" ON t IS 'a';
+        ALTER TABLE "P" ADD CHECK (n > 0) NOT VALID, ADD FOREIGN KEY (n) REFERENCES "P" NOT VALID;
+        ALTER DOMAIN "Amount" ADD CHECK (VALUE > 0) NOT VALID;
+        ${major >= 18 ? "ALTER TABLE t ADD NOT NULL memo NOT VALID" : ""}`;
+      const db = await CdcDatabase.create(server, schema, "INSERT INTO t VALUES (-1, -2)", checks);
+      const copy = await CdcDatabase.create(server, schema, checks, "ALTER TABLE t ADD CONSTRAINT own CHECK (id > 5)");
+      const topic = await (await db.start(REPLICA)).next(2);
+      await expect(apply(urlOf(copy), topic)).rejects.toThrow('violates check constraint "own"');
+      await copy.execute("ALTER TABLE t DROP CONSTRAINT own");
+      await apply(urlOf(copy), topic);
+      expect(await copy.execute("SELECT id FROM t")).toEqual([-1]);
+      const listed = `SELECT concat(conname, pg_get_constraintdef(oid), obj_description(oid, 'pg_constraint'))
+        FROM pg_constraint WHERE NOT convalidated ORDER BY 1`;
+      expect(await copy.execute(listed)).toEqual(await db.execute(listed));
+    });
+
     test("IO50 a snapshot reads referenced tables first", async () => {
       const db = await CdcDatabase.create(
         server,

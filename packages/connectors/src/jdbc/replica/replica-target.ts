@@ -5,6 +5,7 @@ import type { ReplicaEvent } from "../../replica-event.ts";
 import { type Column, qualified } from "../database.ts";
 import { type Progress, progressAfter } from "./progress.ts";
 import { type ReplicaTable, statementsFor } from "./statements.ts";
+import { type UnvalidatedCheck, violatedCheck } from "./unvalidated-checks.ts";
 
 export interface Delivery {
   readonly event: ReplicaEvent;
@@ -59,14 +60,31 @@ export async function prepareTarget(client: Client, slot: string): Promise<void>
 
 /** Returns a table's name for each change that found no row. Close the connection after an error. */
 export async function applyAll(client: Client, deliveries: readonly Delivery[]): Promise<string[]> {
+  const suspended: UnvalidatedCheck[] = [];
+  for (;;) {
+    try {
+      return await applyWithout(client, deliveries, suspended);
+    } catch (error) {
+      suspended.push(await violatedCheck(client, error, suspended));
+    }
+  }
+}
+
+async function applyWithout(
+  client: Client,
+  deliveries: readonly Delivery[],
+  checks: readonly UnvalidatedCheck[],
+): Promise<string[]> {
   const nameOf = ({ event: { source } }: Delivery) => qualified([source.schema, source.table]);
   const missed: string[] = [];
   await client.query(`BEGIN ISOLATION LEVEL READ COMMITTED; ${LOCK}`);
+  for (const { drop } of checks) await client.query(drop);
   // Without triggers and foreign keys, only the order within a table matters.
   for (const own of Map.groupBy(deliveries, (one) => `${one.original.topic} ${nameOf(one)}`).values()) {
     const sqlName = nameOf(own[0]!);
     for (let count = await applyTo(client, sqlName, own); count > 0; count--) missed.push(sqlName);
   }
+  for (const { restore } of checks) await client.query(restore);
   await client.query("COMMIT");
   return missed;
 }
