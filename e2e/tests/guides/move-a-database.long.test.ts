@@ -40,10 +40,19 @@ withProgram("postgres", (program) => {
 
     await guide.project.run(`pgbench -i --foreign-keys ${old.url}`);
     await old.client.query(`${ORDINARY_SCHEMA}; CREATE TABLE files AS
-      SELECT string_agg(md5(g::text), '')::bytea AS content FROM generate_series(1, 100000) g`);
+      SELECT string_agg(md5(g::text), '')::bytea AS content FROM generate_series(1, 100000) g;
+      CREATE TABLE legacy AS SELECT 'old'::varchar AS state;
+      ALTER TABLE legacy ADD CHECK (state IN ('open', 'paid')) NOT VALID`);
     await write();
     const load = guide.project.start(`exec pgbench -n -c 2 -R 50 -T 600 ${old.url}`);
-    await run("--schema-only");
+    await target.client.query("CREATE DATABASE latin TEMPLATE template0 ENCODING LATIN1 LOCALE 'C'");
+    const toLatin = [guide.block("sql()"), 'NEW="$NEW?dbname=latin"', guide.block("echo Copied")].join("\n");
+    expect((await guide.project.run(toLatin, 1)).stdout).toContain("> locale|LATIN1 c c");
+    const setZone = "ALTER DATABASE postgres SET timezone = 'Asia/Tokyo'";
+    await old.client.query(setZone);
+    expect((await run("echo Copied", 1)).stdout).toContain("< -|TimeZone=Asia/Tokyo");
+    await target.client.query(setZone);
+    await run("echo Copied");
     const [{ stdout: created }] = await Promise.all([run("PostgresConnector"), write()]);
     expect(created).not.toMatch(/warnings|error/);
     await expect.poll(() => count(target, "pgbench_accounts"), POLL).toBeGreaterThan(0);
@@ -65,6 +74,15 @@ withProgram("postgres", (program) => {
     await target.client.query("UPDATE pgbench_accounts SET abalance = abalance + 1 WHERE aid = 7");
     expect((await run("check.sql", 1)).stdout).toContain("> public.pgbench_accounts|100000|");
     await target.client.query("UPDATE pgbench_accounts SET abalance = abalance - 1 WHERE aid = 7");
+    for (const [{ client }, change, undo, shown] of [
+      [old, "ALTER ROLE vitrine SET app.tenant = 7", "ALTER ROLE vitrine RESET ALL", "< vitrine|app.tenant=7"],
+      [old, "ALTER TABLE notes ALTER n SET DEFAULT 7", "ALTER TABLE notes ALTER n DROP DEFAULT", "DEFAULT 7"],
+      [target, "ALTER TABLE staff DISABLE TRIGGER touch", "ALTER TABLE staff ENABLE TRIGGER touch", "DISABLE TRIGGER"],
+    ] as const) {
+      await client.query(change);
+      expect((await run("check.sql", 1)).stdout).toContain(shown);
+      await client.query(undo);
+    }
     expect((await run("check.sql")).stdout).toBe("Equal: ready to switch\n");
 
     await run("DROP PUBLICATION");
