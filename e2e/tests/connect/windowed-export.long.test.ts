@@ -43,7 +43,11 @@ withProgram("postgres", (program) => {
         FROM sales WINDOW ${window} GROUP BY ${key};`);
     const connect = new ConnectClient(cluster.ready.connect);
     const sink = { "connector.class": "JdbcSink", "connection.url": url, "auto.create": "true" };
-    await connect.create("changes", { ...sink, topics: "BY_TEXT", "table.name.format": "changes" });
+    const keyless = { ...sink, topics: "BY_TEXT", "table.name.format": "changes" };
+    expect(await connect.request("PUT", "/connectors/changes/config", keyless)).toMatchObject({
+      status: 201,
+      body: { warnings: [expect.stringContaining("with pk.mode=none, a crash of a worker can repeat rows")] },
+    });
     await connect.create("rows", {
       ...sink,
       topics: TABLES.map(([name]) => name.toUpperCase()).join(),

@@ -52,7 +52,7 @@ const UNASSIGNED: UnitStatus = { state: "UNASSIGNED", workerId: "", trace: null,
 export interface Validation {
   readonly plugin: KnownPlugin;
   readonly settings: readonly ValidatedSetting[];
-  /** Warnings about unused settings (CN28). */
+  /** The connector's own warnings, and those about unused settings (CN28). */
   readonly warnings: readonly string[];
 }
 
@@ -257,7 +257,9 @@ export class Connectors {
     // The path may name the class that the body omits.
     const named = new Map([["connector.class", plugin.name], ...given]);
     const redact = secrets.redactorOf(named, settings);
-    const errors = [...missing, ...frameworkErrors, ...own].map(({ setting, message }) => ({
+    const ownErrors = own.filter(({ isWarning }) => !isWarning);
+    const ownWarnings = own.filter(({ isWarning }) => isWarning).map(({ message }) => redact(message));
+    const errors = [...missing, ...frameworkErrors, ...ownErrors].map(({ setting, message }) => ({
       setting,
       message: redact(message),
     }));
@@ -267,7 +269,7 @@ export class Connectors {
       value: {
         plugin,
         settings: validatedSettings(listedSettings(defined), shown, errors, unused),
-        warnings: unused.map(({ message }) => message),
+        warnings: [...unused.map(({ message }) => message), ...(errors.length === 0 ? ownWarnings : [])],
       },
     };
   }

@@ -55,7 +55,9 @@ export const debeziumJdbcSink = defineSink({
     },
     "primary.key.mode": {
       type: "string",
-      doc: "Where the primary key comes from: the record's key, value or headers, or its topic, partition and offset (kafka).",
+      doc:
+        "Where the primary key comes from: the record's key, value or headers, or its topic, partition and offset (kafka). " +
+        "With none, a crash can repeat rows.",
       default: "none",
       oneOf: ["none", "kafka", "record_key", "record_value", "record_header"],
       importance: "high",

@@ -39,7 +39,9 @@ export const jdbcSink = defineSink({
     },
     "pk.mode": {
       type: "string",
-      doc: "Where the primary key comes from: the record's key, its value, or its topic, partition and offset (kafka).",
+      doc:
+        "Where the primary key comes from: the record's key, its value, or its topic, partition and offset (kafka). " +
+        "With none, a crash can repeat rows.",
       default: "none",
       oneOf: ["none", "kafka", "record_key", "record_value"],
       importance: "high",

@@ -77,6 +77,15 @@ export function keyModeErrors(
       setting: names.keyMode,
       message: `insert.mode=${insertMode} needs a key; set ${names.keyMode} to record_key, record_value or kafka`,
     });
+  if (insertMode === "insert" && keyMode === "none")
+    errors.push({
+      setting: names.keyMode,
+      isWarning: true,
+      message:
+        `with ${names.keyMode}=none, a crash of a worker can repeat rows; set insert.mode=upsert and ` +
+        `${names.keyMode}=record_key or record_value. To copy tables without a key between PostgreSQL databases, ` +
+        "use snapshot.mode=replica in the source and insert.mode=replica in a JdbcSink",
+    });
   if (deletes && keyMode !== "record_key")
     errors.push({ setting: "delete.enabled", message: `delete.enabled=true needs ${names.keyMode}=record_key` });
   if (keyMode === "kafka" && keyFields.length !== 0 && keyFields.length !== 3)
