@@ -140,6 +140,20 @@ describe("lag, commits and resets", () => {
     expect((await call("GET", "/groups/books")).status).toBe(404);
   });
 
+  test("partitions without a commit count as lag once the members have left, but not if none ever joined", async () => {
+    await topic("begun", 3);
+    await produce("begun", 3, 0, 9);
+    await call("PUT", "/groups/begun/offsets", { begun: { 0: 1 } });
+    const lags = async () => [
+      (await call<GroupLagReply>("GET", "/groups/begun/lag")).body.lag,
+      (await call<{ info: GroupViewInfo }>("GET", "/live?view=group:begun")).body.info.summary?.lag,
+    ];
+    await expect.poll(lags, { timeout: 30_000 }).toEqual([2, 2]);
+    await call("POST", "/groups/begun/members", { topics: ["begun"], member: "one", from: "earliest" });
+    expect((await call("DELETE", "/groups/begun/members/one")).status).toBe(200);
+    await expect.poll(lags, { timeout: 30_000 }).toEqual([8, 8]);
+  });
+
   test("deleted records do not count as lag", async () => {
     await topic("purged", 1);
     await produce("purged", 1, 0, 10);

@@ -21,3 +21,11 @@ export function lagOf(position: number | null, ends: Ends): number | null {
   const from = nextUnreadOffset(position, ends);
   return from === null || ends.end === null ? null : Math.max(0, ends.end - from);
 }
+
+/**
+ * Whether a group's lag includes its topics' partitions that have neither a commit nor an owner. Members that return
+ * get all of them. A group without a protocol type selects its partitions itself.
+ */
+export function awaitsWholeTopics(protocolType: string, memberCount: number): boolean {
+  return protocolType !== "" && memberCount === 0;
+}

@@ -1,5 +1,5 @@
 /** Computes consumer lag in records, and in seconds from the timestamp of the record at the committed offset. */
-import { compareText, type Ends, nextUnreadOffset } from "@vitrine/core";
+import { awaitsWholeTopics, compareText, type Ends, lagOf, nextUnreadOffset } from "@vitrine/core";
 import type { GroupLagReply, PartitionLag } from "@vitrine/api";
 import type { Admin, GroupDescription } from "@vitrine/kafka-client";
 import type { CommittedTimes } from "./committed-times.ts";
@@ -36,7 +36,7 @@ export type StartOffsetOf = (
   at: { readonly topic: string; readonly partition: number; readonly member: string },
 ) => number | null;
 
-/** The lag of a group, in its committed and its assigned partitions. */
+/** The lag of a group, in its committed and its assigned partitions, and in those that wait for its members. */
 export async function groupLag(
   admin: Admin,
   group: GroupDescription,
@@ -60,7 +60,13 @@ export async function groupLag(
   }
   const wanted = new Map<string, Set<number>>();
   for (const { topic, partition } of rows.values()) wanted.set(topic, (wanted.get(topic) ?? new Set()).add(partition));
+  if (awaitsWholeTopics(group.protocolType, group.members.length))
+    for (const topic of wanted.keys()) wanted.set(topic, new Set(admin.engine.topic(topic)?.partitions.keys()));
   const ends = await endsOf(admin, wanted);
+  for (const [topic, ofTopic] of ends)
+    for (const [partition, offsets] of ofTopic)
+      if (!rows.has(`${topic}/${partition}`) && lagOf(null, offsets) !== 0)
+        rows.set(`${topic}/${partition}`, { topic, partition, committed: null, metadata: "" });
   const bounds = (row: { topic: string; partition: number }) =>
     ends.get(row.topic)?.get(row.partition) ?? { logStart: null, end: null };
   const position = (row: { topic: string; partition: number; committed: number | null }) => {

@@ -3,7 +3,7 @@
  * the timestamps of the records at committed offsets. Leaders are queried at most once per second, with bounded
  * concurrency, and only while a view is open or a small lag may consist of transaction markers.
  */
-import { type Ends, partitionKey } from "@vitrine/core";
+import { type Ends, lagOf, partitionKey } from "@vitrine/core";
 import { partitionColumns, type LiveTables } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { CommittedTimes, type TimeQuery, endsOf } from "@vitrine/operations";
@@ -32,6 +32,12 @@ export class GroupEnds {
     if (row !== undefined && partitionColumns.get(row, "positions_epoch") >= 0)
       return { logStart: partitionColumns.get(row, "log_start"), end: partitionColumns.get(row, "hw") };
     return this.#remote.get(topic)?.get(partition) ?? UNKNOWN_ENDS;
+  }
+
+  /** The partitions without a commit that are known to have records. */
+  *unreadPartitions(topic: string, commits: ReadonlyMap<number, unknown>): Iterable<number> {
+    for (let partition = 0; this.#tables.get("partitions", partitionKey(topic, partition)) !== undefined; partition++)
+      if (!commits.has(partition) && (lagOf(null, this.endsOf(topic, partition)) ?? 0) > 0) yield partition;
   }
 
   /** The lag of a committed offset. It is 0 if only transaction markers follow. */

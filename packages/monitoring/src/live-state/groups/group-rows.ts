@@ -26,7 +26,7 @@ import {
   type ViewSpec,
   withAlarms,
 } from "@vitrine/api";
-import { type ContainedErrors, type NodeId, nextUnreadOffset, partitionKey } from "@vitrine/core";
+import { awaitsWholeTopics, type ContainedErrors, type NodeId, nextUnreadOffset, partitionKey } from "@vitrine/core";
 import { secondsSince } from "@vitrine/operations";
 import { ConsistentOffsets } from "./consistent-offsets.ts";
 import type { GroupTracker, TrackedCommit, TrackedGroup } from "./group-tracker.ts";
@@ -277,6 +277,8 @@ export class GroupRows {
       const hasStopped = alarms?.some((alarm) => alarm.status === "stopped" && alarm.topic === topic) === true;
       const isUnsubscribed = !hasStopped && isLeftOver(group.members, topic);
       for (const [partition, commit] of commits) add(topic, partition, commit, isUnsubscribed);
+      if (commits.size === 0 || !awaitsWholeTopics(group.fields.protocol_type, group.members.length)) continue;
+      for (const partition of this.#parts.ends.unreadPartitions(topic, commits)) add(topic, partition, null);
     }
     for (const key of owners.keys()) {
       const slash = key.lastIndexOf("/");
