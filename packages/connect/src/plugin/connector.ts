@@ -26,7 +26,7 @@ export type TaskConfig = Readonly<Record<string, string>>;
 export interface SettingFault {
   readonly setting: string;
   readonly message: string;
-  /** For a connector's `validate`: the configuration is accepted, and the message is among the response's `warnings`. */
+  /** For a connector's `validate`: the configuration is accepted, and the message is returned in `warnings`. */
   readonly isWarning?: boolean;
 }
 
