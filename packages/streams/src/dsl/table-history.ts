@@ -13,6 +13,9 @@ import { decodeOrNull } from "../stores/store-codecs.ts";
 type Row = ValueAndTimestamp<unknown>;
 export type PlainRows = TypedKeyValueStore<unknown, Row>;
 
+/** In a task's metadata: the latest time at which a row of a table with history got another value (SM20). */
+export const CHANGED_KEY = "~changed";
+
 /** Shorter than any row. */
 const DELETED = "\0";
 
@@ -48,13 +51,15 @@ export class TableHistory implements TaskStore<PlainRows> {
     return replaced === DELETED ? null : decodeOrNull(values, replaced ?? row);
   }
 
-  /** `deletedMs` is the time of the key's last tombstone, or -1. */
-  put(key: BinaryString, value: unknown, timestampMs: number, deletedMs: number): void {
+  /** `deletedMs` is the time of the key's last tombstone, or -1. Returns whether the key had another value. */
+  put(key: BinaryString, value: unknown, timestampMs: number, deletedMs: number): boolean {
     const { rows, values } = this.api;
     const row = values.encode(value === null ? null : { value, timestampMs });
-    const replaced = this.#rowToRetain(key, row, timestampMs, deletedMs);
+    const old = rows.get(key);
+    const replaced = this.#rowToRetain(key, old, row, timestampMs, deletedMs);
     if (replaced !== null) this.#record(key, timestampMs, replaced);
     rows.put(key, row);
+    return old === null ? deletedMs >= 0 : old.slice(8) !== row?.slice(8);
   }
 
   /** A key without a row gets a tombstone. An older update that arrives later ends there. */
@@ -117,13 +122,13 @@ export class TableHistory implements TaskStore<PlainRows> {
   /** What `row` replaces; null if no stream can need that, or if it is retained already. */
   #rowToRetain(
     key: BinaryString,
+    old: BinaryString | null,
     row: BinaryString | null,
     timestampMs: number,
     deletedMs: number,
   ): BinaryString | null {
     const clock = this.#host.clock!;
     if (timestampMs <= clock.historyFromMs || clock.isFuture(timestampMs)) return null;
-    const old = this.api.rows.get(key);
     if (old === row || (old !== null && int64At(old, 0) >= timestampMs)) return null;
     const [prefix, time] = [delimited(key), int64String(timestampMs)];
     const isFirst =

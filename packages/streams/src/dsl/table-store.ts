@@ -17,7 +17,7 @@ import { MATERIALIZED } from "./arguments.ts";
 import type { BuildContext, OptionalSerdes, Table, TableView } from "./context.ts";
 import { ExpiringStore } from "./expiring-store.ts";
 import { TableDeletions } from "./table-deletions.ts";
-import { type PlainRows, TableHistory } from "./table-history.ts";
+import { CHANGED_KEY, type PlainRows, TableHistory } from "./table-history.ts";
 
 export type StoreSettings = TableOptions & OptionalSerdes;
 
@@ -164,6 +164,7 @@ export class TableWriter {
     const taskStore = rowsOf(outer);
     this.#deletions = outer instanceof TableDeletions ? outer : null;
     this.#history = taskStore instanceof TableHistory ? taskStore : null;
+    if (this.#history !== null) this.#noteChange(-1);
     this.#expiring = taskStore instanceof ExpiringStore ? taskStore : null;
     if (this.#expiring !== null) this.#startExpiring(this.#expiring);
   }
@@ -197,9 +198,10 @@ export class TableWriter {
       const outcome = store.putEncoded(bytes, newValue, timestampMs);
       if (outcome === "expired") return this.#operator.drop("late");
       isLatest = outcome === "latest";
-    } else if (this.#history !== null)
-      this.#history.put(bytes, newValue, timestampMs, this.#deletions!.deletedMs(bytes));
-    else store.putEncoded(bytes, newValue === null ? null : { value: newValue, timestampMs });
+    } else if (this.#history !== null) {
+      if (this.#history.put(bytes, newValue, timestampMs, this.#deletions!.deletedMs(bytes)))
+        this.#noteChange(timestampMs);
+    } else store.putEncoded(bytes, newValue === null ? null : { value: newValue, timestampMs });
     if (newValue === null && (this.#history !== null || this.isTimeOrdered))
       this.#deletions!.note(bytes, timestampMs, this.#operator.task.host.nowMs());
     if (isLatest) this.#expiring?.noteUpdate(bytes, newValue === null ? null : timestampMs);
@@ -217,10 +219,17 @@ export class TableWriter {
     const deletedMs = this.#deletions!.deletedMs(bytes);
     const changedMs = row === null ? deletedMs : int64At(row, 0);
     // A wrong timestamp must not keep a row in place until the wall clock reaches it.
-    if (changedMs > cursor.source!.followsMs! && !clock.isFuture(changedMs))
+    if (changedMs > cursor.source!.followsMs! && !clock.isFuture(changedMs)) {
+      if (this.#history !== null) this.#noteChange(changedMs);
       return this.#history?.insertEarlier(bytes, value, timestampMs, deletedMs);
+    }
     if (value === null && row === null) this.#history?.noteRepeatedDeletion(bytes, timestampMs);
     this.update(record, value, this.oldValue(key), timestampMs);
+  }
+
+  #noteChange(timeMs: number): void {
+    const { metadata } = this.#operator.task;
+    metadata.set(CHANGED_KEY, Math.max(timeMs, metadata.get(CHANGED_KEY) ?? -1));
   }
 
   #encode(key: unknown): BinaryString {

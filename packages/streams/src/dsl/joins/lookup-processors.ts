@@ -6,6 +6,7 @@ import type { BuiltInProcessor, Operator } from "../../core/operator.ts";
 import { type Codec, codecOf } from "../../serdes/binary-string.ts";
 import { syncResult, type UserFunction } from "../arguments.ts";
 import type { TableView, ValueGetter } from "../context.ts";
+import { CHANGED_KEY } from "../table-history.ts";
 import type { DelayedRecord, GraceBuffer } from "./grace-buffer.ts";
 
 type AnyRecord = StreamRecord<unknown, unknown>;
@@ -38,8 +39,9 @@ export class LookupJoiner implements BuiltInProcessor<unknown, unknown, unknown,
     const tableValue = row?.value ?? null;
     // A global table is not read in time order. A row after the start of the history is known to be its key's first.
     if (keySelector === null && row !== null && row.timestampMs > timestampMs) {
-      const { clock } = operator.task;
-      if (row.timestampMs <= clock.historyFromMs || clock.isFuture(row.timestampMs)) operator.newerRowJoins++;
+      const { clock, metadata } = operator.task;
+      const lacksHistory = row.timestampMs <= clock.historyFromMs || clock.isFuture(row.timestampMs);
+      if (lacksHistory && timestampMs < (metadata.get(CHANGED_KEY) ?? Infinity)) operator.newerRowJoins++;
     }
     if (tableValue === null && !isLeft) return operator.drop(tableKey === null ? "null_key" : "no_join_match");
     operator.emit({ key, value: syncResult(joiner(value, tableValue, key), operator), timestampMs, headers });
