@@ -76,6 +76,6 @@ async function afterFirstEvent(result: QueryResult): Promise<QueryResult> {
     result.close();
     void events.return?.().catch(() => {});
   };
-  const { id, kind, columns, skipped } = result;
-  return { id, kind, columns, skipped, close, events: { [Symbol.asyncIterator]: () => ({ next }) } };
+  const { id, kind, columns, skipped, upstream } = result;
+  return { id, kind, columns, skipped, upstream, close, events: { [Symbol.asyncIterator]: () => ({ next }) } };
 }
