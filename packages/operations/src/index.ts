@@ -25,6 +25,7 @@ export {
   rejectRequest,
   withSideEffects,
 } from "./problems/problem-error.ts";
+export { BrokerDrains } from "./reassignments/broker-drains.ts";
 export { Reassignments } from "./reassignments/reassignments.ts";
 export type { ValueDecoder } from "./search/record-texts.ts";
 export type { OffsetRange, SearchOrder } from "./search/search-window.ts";

@@ -8,6 +8,7 @@ import { ProcessRow } from "./process-control.ts";
 export const BrokerSummary = Type.Object({
   id: NodeIdSchema,
   state: literals(["active", "fenced", "shutting_down"]),
+  cordoned: Type.Optional(Type.Literal(true, { description: "it is draining or drained, and gets no new replicas" })),
   epoch: Type.Integer(),
   host: Type.String(),
   kafka: Type.String({ description: "host:port for Kafka clients" }),

@@ -56,7 +56,7 @@ export type ReassignBody = Static<typeof ReassignBody>;
 export const BrokerShare = Type.Object({
   broker: BrokerId,
   rack: Type.Union([Type.String(), Type.Null()]),
-  active: Type.Boolean({ description: "the broker is neither fenced nor shutting down" }),
+  active: Type.Boolean({ description: "the broker is not fenced, cordoned or shutting down" }),
   replicas_before: Type.Integer(),
   replicas_after: Type.Integer(),
   preferred_before: Type.Integer({ description: "number of partitions for which it is the preferred leader" }),
@@ -139,6 +139,24 @@ export const OngoingReassignments = Type.Object({
   data: Type.Array(PartitionReassignment, { description: "the first 1,000 partitions" }),
 });
 export type OngoingReassignments = Static<typeof OngoingReassignments>;
+
+/** Body of `PUT /brokers/{id}/drain`. */
+export const DrainBody = strictObject({
+  throttle: ReassignBody.properties.throttle,
+  fewer_replicas: ReassignBody.properties.fewer_replicas,
+});
+export type DrainBody = Static<typeof DrainBody>;
+
+/** Response of `GET /brokers/{id}/drain`. */
+export const BrokerDrain = Type.Object({
+  broker: BrokerId,
+  state: literals(["none", "draining", "stalled", "drained"]),
+  voter: Type.Boolean({ description: "a voter can be drained, but not unregistered" }),
+  replicas: Type.Integer({ description: "number of replicas that are still on the broker" }),
+  waiting_for: Type.Array(BrokerId, { description: "fenced brokers that the moves need" }),
+  ...LeftToCopy,
+});
+export type BrokerDrain = Static<typeof BrokerDrain>;
 
 const PartitionName = Type.Object({ topic: Type.String(), partition: PartitionSchema });
 

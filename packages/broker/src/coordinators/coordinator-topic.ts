@@ -1,6 +1,6 @@
 /** The internal topic of one kind of coordinator. It is created on the first request for such a coordinator. */
 import { errorCode, type PartitionIndex } from "@vitrine/core";
-import type { MetadataImage } from "@vitrine/metadata";
+import { type MetadataImage, uncordonedBrokers } from "@vitrine/metadata";
 import { ApiKey, newCreateTopicsRequest, type CreateTopicsResponse } from "@vitrine/protocol/types";
 import type { ControllerChannel } from "../controller/controller-channel.ts";
 import type { Runtime } from "../runtime/runtime.ts";
@@ -89,6 +89,7 @@ export class CoordinatorTopic {
     const { replicationFactor: wanted } = this.#options;
     const registered = this.#image().brokers.size;
     const { defaultReplicationFactor } = this.#runtime.settings;
-    return registered < Math.max(1, Math.min(wanted, defaultReplicationFactor)) ? null : Math.min(wanted, registered);
+    if (registered < Math.max(1, Math.min(wanted, defaultReplicationFactor))) return null;
+    return Math.min(wanted, uncordonedBrokers(this.#image()).length);
   }
 }

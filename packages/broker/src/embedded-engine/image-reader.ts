@@ -6,6 +6,7 @@ import {
   effectiveTopicValue,
   endpointOf,
   internalEndpointOf,
+  isCordoned,
   minIsrOf,
   type BrokerRegistration,
   type MetadataImage,
@@ -121,7 +122,8 @@ export class ImageReader {
 
   #brokerInfo(broker: BrokerRegistration): BrokerInfo {
     const known = this.#brokers.get(broker);
-    if (known) return known;
+    const cordoned = isCordoned(this.#image(), broker.id);
+    if (known && (known.cordoned ?? false) === cordoned) return known;
     const client = clientEndpointOf(broker);
     const http = endpointOf(broker, "HTTP");
     const internal = internalEndpointOf(broker);
@@ -137,6 +139,7 @@ export class ImageReader {
       rack: broker.rack,
       fenced: broker.fenced,
       inControlledShutdown: broker.inControlledShutdown,
+      ...(cordoned && { cordoned }),
       ...(broker.diskFault !== null && { diskFault: broker.diskFault }),
     };
     this.#brokers.set(broker, info);

@@ -105,6 +105,7 @@ function brokerRows(context: RequestContext): BrokerSummary[] {
   return engine.brokers().map((broker) => ({
     id: broker.id,
     state: stateOf(broker),
+    ...(broker.cordoned && { cordoned: true as const }),
     epoch: broker.epoch,
     host: broker.host,
     kafka: `${broker.host}:${broker.kafkaPort}`,

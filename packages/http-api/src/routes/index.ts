@@ -27,6 +27,7 @@ import { processControlRoutes } from "./process-control.ts";
 import { produceRoutes } from "./produce.ts";
 import { queueJobRoutes } from "./queue-jobs.ts";
 import { queueRoutes } from "./queues.ts";
+import { drainRoutes } from "./drain.ts";
 import { reassignmentRoutes } from "./reassignments.ts";
 import { oneRecordRoutes } from "./one-record.ts";
 import { recordRoutes } from "./records.ts";
@@ -107,6 +108,7 @@ function clusterRoutes(app: FastifyInstance, context: HttpContext, options: Rout
   sqlRoutes(app, options.services ?? (() => ({})));
   brokerRoutes(app);
   reassignmentRoutes(app, context);
+  drainRoutes(app, context);
   historyRoutes(app);
   clusterLabelRoutes(app, context);
   actionRoutes(app);

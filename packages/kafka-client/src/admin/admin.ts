@@ -69,7 +69,7 @@ export class Admin {
   /** Includes brokers that are down. Before Kafka 4.0, only the replicas of all topics reveal those. */
   async brokerCount(): Promise<number> {
     await this.engine.loadTopics?.(null);
-    return this.engine.brokers().length;
+    return this.engine.brokers().filter(({ cordoned }) => !cordoned).length;
   }
 
   /** One request to one broker. `usable` is the newest version of an API that `protocol` defines too. */
@@ -316,6 +316,11 @@ export class Admin {
   /** Starts or cancels reassignments, without waiting for them to complete. */
   alterReassignments(targets: readonly replicas.ReassignmentTarget[]) {
     return replicas.alterReassignments(this.engine, targets);
+  }
+
+  /** Waits up to five seconds for the metadata to show it. */
+  unregisterBroker(id: NodeId) {
+    return replicas.unregisterBroker(this.engine, id);
   }
 
   /** Null if no controller responded, or the one that did is no longer the leader. */

@@ -8,6 +8,7 @@ import {
   newDescribeQuorumRequest,
   newElectLeadersRequest,
   newListPartitionReassignmentsRequest,
+  newUnregisterBrokerRequest,
 } from "@vitrine/protocol/types";
 import { ADMIN_MS, awaitMetadata, check, controllerCall } from "../requests/admin-call.ts";
 import { Attempts } from "../requests/attempts.ts";
@@ -159,6 +160,14 @@ export async function alterReassignments(engine: Engine, targets: readonly Reass
     return last.replicas === null || last.replicas.every((id, index) => visible[index] === id);
   };
   await awaitMetadata(engine, isVisible, [last.topic]);
+}
+
+export async function unregisterBroker(engine: Engine, brokerId: NodeId): Promise<void> {
+  const epoch = engine.broker(brokerId)?.epoch;
+  const request = newUnregisterBrokerRequest({ brokerId });
+  const response = await controllerCall(engine, ApiKey.UnregisterBroker, request, (body) => body);
+  check(response.errorCode, response.errorMessage, `broker ${brokerId} cannot be unregistered`);
+  await awaitMetadata(engine, () => engine.broker(brokerId)?.epoch !== epoch, null);
 }
 
 export type QuorumDescription = DescribeQuorumResponse["topics"][number]["partitions"][number];

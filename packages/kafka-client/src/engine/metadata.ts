@@ -46,6 +46,8 @@ export interface BrokerInfo {
   readonly rack: string | null;
   readonly fenced: boolean;
   readonly inControlledShutdown: boolean;
+  /** It accepts no new replicas. Only the embedded engine reports it. */
+  readonly cordoned?: true;
   /** Absent if the disk is healthy, or if the cluster does not report it. */
   readonly diskFault?: DiskFault;
 }

@@ -1,6 +1,6 @@
 /** Validates manual replica assignments and turns assignments into records for new partitions. */
 import { type NodeId, type PartitionIndex, type Rejection, type Uuid, ZERO_UUID } from "@vitrine/core";
-import { type MetadataImage, isActive, isHealthy } from "../image/image.ts";
+import { type MetadataImage, isActive, isCordoned, isHealthy, uncordonedBrokers } from "../image/image.ts";
 import type { PlacementBroker } from "../partitions/placement.ts";
 import { type MetadataRecord, partitionRecord } from "../image/records.ts";
 import { reject } from "./draft.ts";
@@ -10,6 +10,7 @@ export function checkAssignment(
   image: MetadataImage,
   brokerIds: readonly NodeId[],
   replicationFactor: number | null,
+  present: readonly NodeId[] = [],
 ): Rejection | null {
   const invalid = (message: string) => reject("INVALID_REPLICA_ASSIGNMENT", message);
   if (brokerIds.length === 0) return invalid("The manual partition assignment includes an empty replica list.");
@@ -19,6 +20,8 @@ export function checkAssignment(
     seen.add(id);
     if (!image.brokers.has(id))
       return invalid(`The manual partition assignment includes broker ${id}, but no such broker is registered.`);
+    if (isCordoned(image, id) && !present.includes(id))
+      return invalid(`Broker ${id} is cordoned and accepts no new replicas; choose another, or cancel its drain.`);
   }
   if (replicationFactor !== null && brokerIds.length !== replicationFactor)
     return invalid(
@@ -29,8 +32,9 @@ export function checkAssignment(
 
 /** The brokers as placement sees them; one that shuts down or has a disk fault (DH8) counts as fenced. */
 export function placementBrokers(image: MetadataImage): PlacementBroker[] {
-  const isUsable = image.brokers.keys().some((id) => isHealthy(image, id)) ? isHealthy : isActive;
-  return [...image.brokers.values()].map(({ id, rack }) => ({ id, rack, fenced: !isUsable(image, id) }));
+  const brokers = uncordonedBrokers(image);
+  const isUsable = brokers.some(({ id }) => isHealthy(image, id)) ? isHealthy : isActive;
+  return brokers.map(({ id, rack }) => ({ id, rack, fenced: !isUsable(image, id) }));
 }
 
 /** The record for a new partition, or null if none of its replicas is active. */

@@ -6,8 +6,21 @@ import { errorCode, type ErrorName, type NodeId, type Rejection } from "@vitrine
 import type { Command, ReplyOf } from "../controller-types.ts";
 import { featureRanges, supportedBy } from "../features.ts";
 import { enableAutomaticFeatures } from "./features.ts";
-import { type BrokerRegistration, elrEnabled, type MetadataImage } from "../image/image.ts";
-import { brokerRegistrationChangeRecord, registerBrokerRecord, unregisterBrokerRecord } from "../image/records.ts";
+import {
+  type BrokerRegistration,
+  configOf,
+  CORDONED_DIRS,
+  elrEnabled,
+  isCordoned,
+  type MetadataImage,
+} from "../image/image.ts";
+import {
+  BROKER_RESOURCE,
+  brokerRegistrationChangeRecord,
+  configRecord,
+  registerBrokerRecord,
+  unregisterBrokerRecord,
+} from "../image/records.ts";
 import {
   type BrokerRegistrationRequest,
   jsonTag,
@@ -153,6 +166,9 @@ function checkRegistration(
   if (request.clusterId !== image.clusterId)
     return reject("INCONSISTENT_CLUSTER_ID", `Expected cluster id ${image.clusterId}, got ${request.clusterId}.`);
   if (request.listeners.length === 0) return reject("INVALID_REGISTRATION", "No listeners specified.");
+  const removedDir = configOf(image, "broker", String(request.brokerId)).get(CORDONED_DIRS);
+  if (request.logDirs.some((id) => id === removedDir))
+    return reject("BROKER_ID_NOT_REGISTERED", `Broker ${request.brokerId} was removed from the cluster.`);
   if (known && known.incarnationId !== request.incarnationId && hasValidSession(control, draft, known))
     return reject("DUPLICATE_BROKER_REGISTRATION", `Another live broker is registered with id ${request.brokerId}.`);
   return checkFeatures(image, request);
@@ -235,9 +251,11 @@ export function unregisterBroker(
 ): ReplyOf<"unregisterBroker"> {
   const broker = draft.image.brokers.get(request.brokerId);
   if (!broker) {
-    const rejection = reject("BROKER_ID_NOT_REGISTERED", `Broker ID ${request.brokerId} is not currently registered`);
-    return { throttleTimeMs: 0, ...errorFields(rejection) };
+    const unknown = reject("BROKER_ID_NOT_REGISTERED", `Broker ID ${request.brokerId} is not currently registered`);
+    return { throttleTimeMs: 0, ...errorFields(unknown) };
   }
+  const rejection = isCordoned(draft.image, broker.id) ? completeDrain(draft, broker) : null;
+  if (rejection) return { throttleTimeMs: 0, ...errorFields(rejection) };
   updatePartitions(control, draft, { leaving: new Set([broker.id]) });
   draft.add([unregisterBrokerRecord({ brokerId: broker.id, brokerEpoch: broker.epoch })]);
   control.sessions.end(broker.id);
@@ -245,4 +263,17 @@ export function unregisterBroker(
   control.disks.forget(broker.id);
   enableAutomaticFeatures(draft);
   return { throttleTimeMs: 0, ...errorFields(null) };
+}
+
+/** M171. The cordon narrows to the directory, which a running broker would otherwise register again. */
+function completeDrain(draft: Draft, { id, logDirs }: BrokerRegistration): Rejection | null {
+  for (const topic of draft.image.topicsById.values())
+    for (const [, { replicas }] of topic.partitions)
+      if (replicas.includes(id))
+        return reject("POLICY_VIOLATION", `Broker ${id} still has replicas; drain it of all topics first.`);
+  const resource = { resourceType: BROKER_RESOURCE, resourceName: String(id) };
+  const names = [...configOf(draft.image, "broker", String(id)).keys()];
+  const valueOf = (name: string) => (name === CORDONED_DIRS ? (logDirs[0] ?? null) : null);
+  draft.add(names.map((name) => configRecord({ ...resource, name, value: valueOf(name) })));
+  return null;
 }

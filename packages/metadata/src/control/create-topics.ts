@@ -6,7 +6,7 @@ import type { NodeId, PartitionIndex, Rejection } from "@vitrine/core";
 import { ZERO_UUID, checkTopicName, errorCode, metricTopicName, randomUuid } from "@vitrine/core";
 import type { Command, ReplyOf } from "../controller-types.ts";
 import { CONFIG_SOURCE_CODES, topicConfigEntries } from "../configs/describe-configs.ts";
-import type { MetadataImage } from "../image/image.ts";
+import { type MetadataImage, uncordonedBrokers } from "../image/image.ts";
 import { placeReplicas } from "../partitions/placement.ts";
 import { type MetadataRecord, TOPIC_RESOURCE, configRecord, topicRecord } from "../image/records.ts";
 import { repeated } from "../repeated.ts";
@@ -226,5 +226,5 @@ function errorResult(name: string, rejection: Rejection): CreateTopicsResponseCr
 /** M40. */
 function defaultReplicationFactor({ settings }: Control, image: MetadataImage): number {
   const max = Number(settings.staticConfigs.get("vitrine.default.replication.factor.max") ?? 1);
-  return Math.max(settings.defaultReplicationFactor, Math.min(max, image.brokers.size));
+  return Math.max(settings.defaultReplicationFactor, Math.min(max, uncordonedBrokers(image).length));
 }

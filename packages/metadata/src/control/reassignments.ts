@@ -71,7 +71,7 @@ function move(
   allowFactorChange: boolean,
 ): Rejection | null {
   const { partition } = ref;
-  const rejection = checkAssignment(draft.image, wanted, null);
+  const rejection = checkAssignment(draft.image, wanted, null, partition.replicas);
   if (rejection) return rejection;
   const present = partition.replicas.length - partition.removingReplicas.length;
   if (!allowFactorChange && wanted.length !== present)

@@ -187,6 +187,18 @@ export function isHealthy(image: MetadataImage, id: NodeId): boolean {
   return isActive(image, id) && image.brokers.get(id)?.diskFault === null;
 }
 
+export const CORDONED_DIRS = "cordoned.log.dirs";
+
+/** Whether the broker accepts no new replicas (KIP-1066). */
+export function isCordoned(image: MetadataImage, id: NodeId): boolean {
+  return configOf(image, "broker", String(id)).get(CORDONED_DIRS) === "*";
+}
+
+/** The registered brokers that accept new replicas. */
+export function uncordonedBrokers(image: MetadataImage): BrokerRegistration[] {
+  return [...image.brokers.values()].filter(({ id }) => !isCordoned(image, id));
+}
+
 /** Whether eligible leader replicas (KIP-966) are on in this cluster. */
 export function elrEnabled(image: MetadataImage): boolean {
   return (image.features.get("eligible.leader.replicas.version") ?? 0) >= 1;

@@ -70,7 +70,8 @@ test("M45 too few brokers, or no live broker, gives an error message", () => {
     placeReplicas(from, { partitions: 1, replicationFactor }, seededRandom(1));
   expect(send(brokers(3), 4)).toEqual({
     ok: false,
-    message: "The target replication factor of 4 cannot be reached because only 3 broker(s) are registered.",
+    message:
+      "The target replication factor of 4 cannot be reached because only 3 broker(s) are registered and not cordoned.",
   });
   expect(
     send(

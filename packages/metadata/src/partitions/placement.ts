@@ -26,7 +26,7 @@ export function placeReplicas(
   if (replicationFactor > brokers.length)
     return {
       ok: false,
-      message: `The target replication factor of ${replicationFactor} cannot be reached because only ${brokers.length} broker(s) are registered.`,
+      message: `The target replication factor of ${replicationFactor} cannot be reached because only ${brokers.length} broker(s) are registered and not cordoned.`,
     };
   const live = interleaveRacks(
     brokers.filter((broker) => !broker.fenced),

@@ -11,7 +11,7 @@ import { spreadPreferred, spreadReplicas } from "./spread-replicas.ts";
 export interface PlanBroker {
   readonly id: NodeId;
   readonly rack: string | null;
-  /** False while it is fenced or shutting down; it then gets no new replica. */
+  /** False while it is fenced, cordoned or shutting down; it then gets no new replica. */
   readonly active: boolean;
 }
 

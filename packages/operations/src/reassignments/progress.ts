@@ -10,7 +10,12 @@ import { throttledTopics } from "./replication-throttle.ts";
 const SHOWN_MAX = 1_000;
 
 /** The bytes, rates and remaining times of all reassignments. `nowMs` must be monotonic. */
-export async function progressOf(admin: Admin, rates: CopyRates, nowMs: () => number): Promise<OngoingReassignments> {
+export async function progressOf(
+  admin: Admin,
+  rates: CopyRates,
+  nowMs: () => number,
+  leaving?: number,
+): Promise<OngoingReassignments> {
   const { engine } = admin;
   // Kafka lists the reassignments of all topics to a caller that may describe the cluster.
   const moves = (await admin.listReassignments()).filter(
@@ -21,11 +26,13 @@ export async function progressOf(admin: Admin, rates: CopyRates, nowMs: () => nu
   const measured = moves.map((move) => measure(engine, move, sizes));
   const copied = new Map(measured.map(({ key, bytes, left }) => [key, left === null ? null : bytes! - left]));
   const speeds = rates.measure(copied, nowMs());
-  const rows = measured.map(({ key, move, bytes, left }): PartitionReassignment => {
-    const { topic, partition, replicas, adding, removing } = move;
-    const lists = { replicas: [...replicas], adding: [...adding], removing: [...removing] };
-    return { topic, partition, ...lists, bytes, ...leftOf(left, speeds.get(key) ?? null) };
-  });
+  const rows = measured
+    .filter(({ move }) => leaving === undefined || move.removing.includes(leaving))
+    .map(({ key, move, bytes, left }): PartitionReassignment => {
+      const { topic, partition, replicas, adding, removing } = move;
+      const lists = { replicas: [...replicas], adding: [...adding], removing: [...removing] };
+      return { topic, partition, ...lists, bytes, ...leftOf(left, speeds.get(key) ?? null) };
+    });
   const known = rows.flatMap((row) => (row.bytes_left === null ? [] : [row.bytes_left]));
   const moving = rows.flatMap((row) => (row.bytes_per_second === null ? [] : [row.bytes_per_second]));
   return {

@@ -40,10 +40,10 @@ export async function readGoal(
   const chosen = await chosenPartitions(engine, body);
   const targets = new Map(inProgress.map((move) => [partitionKey(move.topic, move.partition), move.replicas]));
   const partitions = [...engine.topics()].flatMap((topic) => partitionsOf(topic, targets));
-  const brokers = engine.brokers().map(({ id, rack, fenced, inControlledShutdown }): PlanBroker => ({
+  const brokers = engine.brokers().map(({ id, rack, fenced, inControlledShutdown, cordoned }): PlanBroker => ({
     id,
     rack,
-    active: !fenced && !inControlledShutdown,
+    active: !fenced && !inControlledShutdown && !cordoned,
   }));
   const after =
     explicit.length > 0

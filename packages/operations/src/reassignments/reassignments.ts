@@ -15,7 +15,7 @@ import { ReplicationThrottle } from "./replication-throttle.ts";
 import { throwProblem, rejectAs, withSideEffects } from "../problems/problem-error.ts";
 
 /** The controller's limit per request. */
-const PARTITIONS_MAX = 10_000;
+export const PARTITIONS_MAX = 10_000;
 
 export class Reassignments {
   readonly #admin: Admin;
@@ -37,7 +37,8 @@ export class Reassignments {
   async start(body: ReassignBody, caller: Admin): Promise<ReassignmentPlan> {
     const inProgress = await this.#inProgress();
     const { throttle } = body;
-    if (!hasGoal(body) && (throttle === undefined || inProgress.length === 0)) throwProblem(noGoal());
+    if (!hasGoal(body) && throttle !== null && (throttle === undefined || inProgress.length === 0))
+      throwProblem(noGoal());
     const plan = await this.#plan(hasGoal(body) ? body : { ...body, partitions: [] }, inProgress);
     if (plan.partitions.length > PARTITIONS_MAX)
       rejectAs(
@@ -52,19 +53,22 @@ export class Reassignments {
     return plan;
   }
 
-  progress(): Promise<OngoingReassignments> {
-    return progressOf(this.#admin, this.#rates, () => performance.now());
+  /** Of all reassignments, or of those that remove a replica from the broker `leaving`. */
+  progress(leaving?: number): Promise<OngoingReassignments> {
+    return progressOf(this.#admin, this.#rates, () => performance.now(), leaving);
   }
 
-  /** Restores the original replicas: of one partition, one topic, or all. */
+  /** Restores the original replicas: of one partition, one topic, those that leave a broker, or all. */
   async cancel(
-    { topic, partition }: { topic?: string; partition?: number },
+    { topic, partition, leaving }: { topic?: string; partition?: number; leaving?: number },
     caller: Admin,
   ): Promise<CancelledReassignments> {
     const inProgress = await this.#admin.listReassignments();
     const chosen = inProgress.filter(
       (move) =>
-        (topic === undefined || move.topic === topic) && (partition === undefined || move.partition === partition),
+        (topic === undefined || move.topic === topic) &&
+        (partition === undefined || move.partition === partition) &&
+        (leaving === undefined || move.removing.includes(leaving)),
     );
     const cancellations = chosen.map((move) => ({ topic: move.topic, partition: move.partition, replicas: null }));
     await caller.alterReassignments(cancellations);

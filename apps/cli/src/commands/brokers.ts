@@ -1,0 +1,75 @@
+/** `vitrine brokers`. */
+import type { BrokerDrain, BrokerSummary, ReassignmentPlan } from "@vitrine/api";
+import { counted } from "@vitrine/core";
+import { checkRemovable, drainBroker, removeBroker, runPlan } from "@vitrine/app-server/broker-moves";
+import { type ClusterApi, hasStatus } from "@vitrine/app-server/cluster-api";
+import { CommandError } from "@vitrine/app-server/command-error";
+import { table } from "@vitrine/app-server/terminal-text";
+import { type CommonOptions, print, warn, write } from "./run-command.ts";
+
+const PROGRESS_INTERVAL_MS = 2_000;
+const DRY_RUN = { dry_run: 1 };
+
+type Flag = "execute" | "dryRun" | "cancel" | "fewerReplicas";
+type MoveOptions = CommonOptions & { readonly throttle?: number } & Partial<Record<Flag, boolean>>;
+
+export async function listBrokers(api: ClusterApi, options: CommonOptions): Promise<void> {
+  const brokers = await api.list<BrokerSummary>("/brokers");
+  const stateOf = ({ state, cordoned }: BrokerSummary) => (cordoned ? `${state}, cordoned` : state);
+  const rows = brokers.map((one) => [one.id, one.kafka, stateOf(one), one.replicas, one.leaders]);
+  await print(options, brokers, table([["BROKER", "ADDRESS", "STATE", "REPLICAS", "LEADERS"], ...rows]));
+}
+
+export async function balance(api: ClusterApi, options: MoveOptions): Promise<void> {
+  const plan = await api.json<ReassignmentPlan>("POST", "/reassignments", { query: DRY_RUN, json: { spread: true } });
+  await print(options, plan, planText(plan));
+  if (!options.execute) return warn("This is a preview; pass --execute to apply it.");
+  await runPlan(api, plan, options.throttle, (progress) => report(progress.partitions, progress));
+  if (!options.json) await write("The moves are complete.\n");
+}
+
+export async function drain(api: ClusterApi, id: number, options: MoveOptions, removes: boolean): Promise<void> {
+  const path = `/brokers/${id}/drain`;
+  if (options.cancel) return print(options, await api.json("DELETE", path), `Broker ${id} accepts replicas again.`);
+  const { throttle, fewerReplicas = false } = options;
+  const json = { fewer_replicas: fewerReplicas, ...(throttle !== undefined && { throttle }) };
+  if (removes) await checkRemovable(api, id);
+  const plan = await api.json<ReassignmentPlan>("PUT", path, { query: DRY_RUN, json }).catch((error: unknown) => {
+    if (!hasStatus(error, 422) || !error.problem.hint?.includes("fewer_replicas")) throw error;
+    throw new CommandError(`${error.problem.detail}; start or add a broker, or pass --fewer-replicas`);
+  });
+  await print(options, plan, planText(plan));
+  if (options.dryRun) return;
+  await (removes ? removeBroker : drainBroker)(api, id, json, (progress) => report(progress.replicas, progress));
+  if (!options.json) await write(`Broker ${id} is ${removes ? "removed from the cluster" : "drained"}.\n`);
+}
+
+function planText({ effect: { text, bytes, brokers, risks } }: ReassignmentPlan): string {
+  const rows = brokers.map((one) => [
+    one.broker,
+    `${one.replicas_before} -> ${one.replicas_after}`,
+    `${one.preferred_before} -> ${one.preferred_after}`,
+  ]);
+  return [
+    table([["BROKER", "REPLICAS", "PREFERRED LEADERS"], ...rows]),
+    bytes > 0 ? `${text} That is ${sizeText(bytes)}.` : text,
+    ...risks.map((risk) => `Warning: ${risk.text}`),
+  ].join("\n");
+}
+
+let reportedMs: number | null = null;
+
+function report(partitions: number, { bytes_left, seconds_left, waiting_for = [] }: Partial<BrokerDrain>): void {
+  if (partitions === 0 || performance.now() - (reportedMs ?? -Infinity) < PROGRESS_INTERVAL_MS) return;
+  if (reportedMs === null) warn("The moves continue if you interrupt this command; run it again to finish.");
+  reportedMs = performance.now();
+  const parts = [
+    `${counted(partitions, "partition")} left`,
+    bytes_left === null ? "a broker is not responding" : bytes_left && sizeText(bytes_left),
+    seconds_left && `about ${seconds_left} s`,
+    ...waiting_for.map((id) => `waiting for broker ${id}`),
+  ];
+  warn(parts.filter(Boolean).join(", "));
+}
+
+const sizeText = (bytes: number) => `${(bytes / 2 ** 20).toFixed(1)} MiB`;

@@ -1,0 +1,61 @@
+/** Starts replica moves and waits for them. The controller continues them if the caller exits. */
+import { setTimeout as delay } from "node:timers/promises";
+import type { BrokerDrain, DrainBody, OngoingReassignments, ReassignmentPlan } from "@vitrine/api";
+import { type ClusterApi, hasStatus, retrying } from "./cluster-api.ts";
+import { CommandError } from "./command-error.ts";
+
+const POLL_MS = 250;
+
+type OnDrain = (drain: BrokerDrain) => void;
+
+export async function drainBroker(api: ClusterApi, id: number, json: DrainBody, onProgress?: OnDrain): Promise<void> {
+  const path = `/brokers/${id}/drain`;
+  for (let state = "stalled"; state !== "drained";) {
+    if (state === "stalled") await retrying(() => api.json("PUT", path, { json }));
+    await delay(POLL_MS);
+    const drain = await retrying(() => api.json<BrokerDrain>("GET", path));
+    if (drain.state === "none") throw new CommandError(`The drain of broker ${id} was cancelled.`);
+    onProgress?.(drain);
+    state = drain.state;
+  }
+  await clearThrottle(api);
+}
+
+/** Throws for a voter, so that it is not drained in vain. */
+export async function checkRemovable(api: ClusterApi, id: number): Promise<void> {
+  if ((await api.json<BrokerDrain>("GET", `/brokers/${id}/drain`)).voter)
+    throw new CommandError(`Broker ${id} is a voter, and the voters are fixed; drain or replace it instead.`);
+}
+
+export async function removeBroker(api: ClusterApi, id: number, json: DrainBody, onProgress?: OnDrain): Promise<void> {
+  await retrying(() => checkRemovable(api, id));
+  await drainBroker(api, id, json, onProgress);
+  await retrying(() => api.text("DELETE", `/brokers/${id}`)).catch((error: unknown) => {
+    // The response to an earlier attempt was lost.
+    if (!hasStatus(error, 404)) throw error;
+  });
+}
+
+/** Waits for all reassignments, including those of an interrupted call, and then elects the preferred leaders. */
+export async function runPlan(
+  api: ClusterApi,
+  plan: ReassignmentPlan,
+  throttle?: number,
+  onProgress?: (progress: OngoingReassignments) => void,
+): Promise<void> {
+  if (plan.partitions.length > 0) await api.json("POST", "/reassignments", { json: { ...plan, throttle } });
+  else if (throttle !== undefined && (await ongoing(api)).partitions > 0)
+    await api.json("POST", "/reassignments", { json: { throttle } });
+  for (let progress; (progress = await ongoing(api)).partitions > 0; await delay(POLL_MS)) onProgress?.(progress);
+  await clearThrottle(api);
+  await retrying(() => api.json("POST", "/elections"));
+}
+
+const ongoing = (api: ClusterApi) => retrying(() => api.json<OngoingReassignments>("GET", "/reassignments"));
+
+/** The server that set the throttle removes it too, unless it has restarted. */
+async function clearThrottle(api: ClusterApi): Promise<void> {
+  const { partitions, throttled_topics: topics } = await ongoing(api);
+  if (partitions === 0 && topics.length > 0)
+    await retrying(() => api.json("POST", "/reassignments", { json: { throttle: null } }));
+}

@@ -1,0 +1,67 @@
+/** Routes that drain a broker and remove it from the cluster. */
+import { BrokerDrain, CancelledReassignments, DrainBody, ReassignmentPlan } from "@vitrine/api";
+import { BrokerDrains } from "@vitrine/operations";
+import type { FastifyInstance, FastifyRequest } from "fastify";
+import Type from "typebox";
+import { rejectIfAttached } from "../access/attached.ts";
+import { onCluster } from "../access/permissions.ts";
+import { readJson } from "../body/read-json.ts";
+import type { HttpContext } from "../options.ts";
+import { addRoute } from "./add-route.ts";
+import { NodeParams } from "./brokers.ts";
+import { bodies, DryRunQuery, replies } from "./schemas.ts";
+
+const ERRORS = [404, 422, 501, 503, 504] as const;
+
+export function drainRoutes(app: FastifyInstance, context: HttpContext): void {
+  const permission = [...onCluster("ALTER"), ...onCluster("ALTER_CONFIGS")];
+  const common = { tags: ["cluster"], params: NodeParams, permission };
+
+  addRoute(app, "PUT", "/brokers/:id/drain", {
+    ...common,
+    operationId: "drainBroker",
+    summary: "Move all replicas off a broker, and keep new ones away from it",
+    description: "The broker may be down. Repeat the request to change the throttle, or if the drain is stalled.",
+    querystring: DryRunQuery,
+    body: bodies({ "application/json": DrainBody }),
+    response: replies({ 200: ReassignmentPlan }, [400, 409, 415, ...ERRORS]),
+    async handler(request) {
+      const body = await readJson(request.raw, DrainBody, { idleMs: context.limits.bufferedBodyIdleMs });
+      return drainsOf(request)[request.query.dry_run === true ? "plan" : "start"](request.params.id, body);
+    },
+  });
+
+  addRoute(app, "GET", "/brokers/:id/drain", {
+    ...common,
+    operationId: "describeDrain",
+    permission: onCluster("DESCRIBE"),
+    summary: "Get the progress of a broker's drain; it is stalled if replicas remain and none is moving",
+    response: replies({ 200: BrokerDrain }, ERRORS),
+    handler: async (request, reply) =>
+      reply.header("cache-control", "no-store").send(await drainsOf(request).status(request.params.id)),
+  });
+
+  addRoute(app, "DELETE", "/brokers/:id/drain", {
+    ...common,
+    operationId: "cancelDrain",
+    summary: "Cancel a broker's drain, so that it accepts replicas again",
+    response: replies({ 200: CancelledReassignments }, ERRORS),
+    handler: (request) => drainsOf(request).cancel(request.params.id),
+  });
+
+  addRoute(app, "DELETE", "/brokers/:id", {
+    ...common,
+    operationId: "removeBroker",
+    summary: "Unregister a drained broker that is not a voter; its data directory cannot join again",
+    response: replies({ 204: Type.Null() }, [409, ...ERRORS]),
+    async handler(request, reply) {
+      await drainsOf(request).unregister(request.params.id);
+      return reply.code(204).send();
+    },
+  });
+}
+
+function drainsOf({ admin, services }: Pick<FastifyRequest, "admin" | "services">): BrokerDrains {
+  rejectIfAttached(admin.engine, "a broker can be emptied with a reassignment, but not cordoned or removed");
+  return new BrokerDrains(admin, services.reassignments);
+}

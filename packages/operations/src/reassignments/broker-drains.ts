@@ -1,0 +1,112 @@
+/**
+ * Drains and unregisters brokers. A drain is a cordon (KIP-1066) and ordinary reassignments, so all of its state is in
+ * the metadata log, and any server can continue it.
+ */
+import type { BrokerDrain, CancelledReassignments, DrainBody, ReassignmentPlan } from "@vitrine/api";
+import { counted } from "@vitrine/core";
+import type { Admin } from "@vitrine/kafka-client";
+import { rejectAs, rejectRequest, withSideEffects } from "../problems/problem-error.ts";
+import { PARTITIONS_MAX, type Reassignments } from "./reassignments.ts";
+
+const QUORUM_TIMEOUT_MS = 5_000;
+const NAMED_MAX = 5;
+
+export class BrokerDrains {
+  readonly #admin: Admin;
+  readonly #reassignments: Reassignments;
+
+  constructor(admin: Admin, reassignments: Reassignments) {
+    this.#admin = admin;
+    this.#reassignments = reassignments;
+  }
+
+  /** A dry run. */
+  async plan(id: number, body: DrainBody): Promise<ReassignmentPlan> {
+    const offline = (await this.#partitionsOn(id)).filter(({ leader }) => leader === -1).map(({ name }) => name);
+    if (offline.length > 0)
+      rejectRequest({
+        status: 409,
+        slug: "last-copy",
+        title: "The broker may have the last copy",
+        detail:
+          `broker ${id} may have the last copy of ${counted(offline.length, "offline partition")}: ` +
+          `${offline.slice(0, NAMED_MAX).join(", ")}${offline.length > NAMED_MAX ? ", ..." : ""}`,
+        hint: "start the brokers of those partitions, or delete their topics to give the records up",
+      });
+    return this.#reassignments.plan({ ...body, empty: [id] });
+  }
+
+  /** Idempotent. It starts as many moves as one request can; the drain is "stalled" when it needs another call. */
+  async start(id: number, body: DrainBody): Promise<ReassignmentPlan> {
+    const plan = await this.plan(id, body);
+    await this.#cordon(id, true);
+    // Without their replicas, they are planned again from the metadata that has the cordon.
+    const partitions = plan.partitions.slice(0, PARTITIONS_MAX).map(({ topic, partition }) => ({ topic, partition }));
+    return withSideEffects("applied", this.#reassignments.start({ ...body, empty: [id], partitions }, this.#admin));
+  }
+
+  async status(id: number): Promise<BrokerDrain> {
+    const { engine } = this.#admin;
+    const { partitions: moving, bytes_left, bytes_per_second, seconds_left } = await this.#reassignments.progress(id);
+    const held = await this.#partitionsOn(id);
+    // A move completes once all of its target replicas are in sync.
+    const needed = new Set(held.flatMap(({ replicas, leader }) => replicas.filter((one) => one !== id || leader < 0)));
+    const progress = held.length === 0 ? "drained" : moving > 0 ? "draining" : "stalled";
+    return {
+      broker: id,
+      state: engine.broker(id)?.cordoned ? progress : "none",
+      voter: await this.#isVoter(id),
+      replicas: held.length,
+      waiting_for: [...needed].filter((one) => engine.broker(one)?.fenced).toSorted((a, b) => a - b),
+      bytes_left,
+      bytes_per_second,
+      seconds_left,
+    };
+  }
+
+  /** Replicas that have already moved stay where they are. */
+  async cancel(id: number): Promise<CancelledReassignments> {
+    // The cordon goes first, because a client that follows the drain would restart its moves.
+    await this.#cordon(id, false);
+    return withSideEffects("applied", this.#reassignments.cancel({ leaving: id }, this.#admin));
+  }
+
+  async unregister(id: number): Promise<void> {
+    const { length } = await this.#partitionsOn(id);
+    const conflict = (slug: string, detail: string) =>
+      rejectRequest({ status: 409, slug, title: "The broker cannot be removed", detail });
+    if (await this.#isVoter(id))
+      conflict("broker-is-voter", `broker ${id} is a voter, and the voters are fixed; drain or replace it instead`);
+    if (length > 0) conflict("broker-not-drained", `broker ${id} has ${counted(length, "replica")}; drain it first`);
+    // The server that set the throttle may have stopped before it could remove it.
+    if ((await this.#admin.listReassignments()).length === 0)
+      await this.#reassignments.start({ throttle: null }, this.#admin);
+    // For a cordoned broker the controller repeats the check atomically, and for topics that the caller cannot see.
+    await this.#cordon(id, true);
+    await withSideEffects("applied", this.#admin.unregisterBroker(id));
+  }
+
+  async #partitionsOn(id: number) {
+    const { engine } = this.#admin;
+    await this.#admin.reloadMetadata();
+    const ids = engine.brokers().map((broker) => broker.id);
+    if (!ids.includes(id))
+      rejectAs("BROKER_ID_NOT_REGISTERED", `broker ${id} does not exist; the brokers are ${ids.join(", ")}`);
+    return [...engine.topics()].flatMap(({ name, partitions }) =>
+      partitions.flatMap((one) => (one.replicas.includes(id) ? [{ ...one, name: `${name}-${one.partition}` }] : [])),
+    );
+  }
+
+  async #isVoter(id: number): Promise<boolean> {
+    const quorum = await this.#admin.describeQuorum(QUORUM_TIMEOUT_MS);
+    if (quorum === null) rejectAs("NOT_CONTROLLER", "no active controller has responded; retry shortly");
+    return quorum.currentVoters.some(({ replicaId }) => replicaId === id);
+  }
+
+  async #cordon(id: number, isOn: boolean): Promise<void> {
+    const changes = [["cordoned.log.dirs", isOn ? "*" : null]] as const;
+    const errorPrefix = `the cordon of broker ${id} cannot be changed`;
+    await this.#admin.alterConfigs([{ type: "broker", name: String(id), changes, errorPrefix }]);
+    await this.#admin.awaitMetadata(() => (this.#admin.engine.broker(id)?.cordoned ?? false) === isOn);
+  }
+}
