@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { SERVER_FRAMES } from "@vitrine/api";
 import { startCluster, waitFor, type RunningCluster } from "../../fixtures/cluster/cluster.ts";
+import { commandLine } from "../../fixtures/cluster/command-line.ts";
 import { createTopic, produce } from "../../fixtures/cluster/topics.ts";
 import { testDataFlow } from "../../fixtures/workloads/data-flow.ts";
 
@@ -13,6 +14,9 @@ afterAll(() => cluster?.stop());
 
 const text = async (path: string, headers: Record<string, string> = {}) =>
   (await cluster.fetch(path, { headers })).text();
+
+const { run } = await commandLine(() => ({}));
+const wait = (...args: string[]) => run(["wait", "--url", cluster.url, ...args]);
 
 describe("health", () => {
   test.each(["/livez", "/readyz", "/status/ready", "/healthy", "/ready"])(
@@ -38,12 +42,32 @@ describe("health", () => {
         what: "the isolated broker to be not ready",
       });
       expect((await fetch(`${broker.http}/livez`)).status).toBe(200);
+      await waitFor(async () => /voters: \[3\].*\nbrokers: \[3\]/.test(await text("/readyz?sync=cluster")), {
+        what: "the cluster's checks to name the broker",
+      });
+      expect(await wait("--timeout", "0")).toMatchObject({ code: 1, stderr: expect.stringContaining("do not stop") });
+      for (const url of ["/readyz", `${cluster.ready.brokers[0]!.http}/readyz?sync=broker`])
+        await waitFor(async () => (await text(url)) === "ready\n", { what: url });
     } finally {
       expect((await cluster.control(`/brokers/${broker.id}/rejoin`)).status).toBe(200);
     }
     await waitFor(async () => (await fetch(`${broker.http}/readyz`)).status === 200, {
       what: "the broker to be ready again",
     });
+  });
+
+  test("`vitrine wait` succeeds without a spare replica only if downtime is allowed", async () => {
+    for (const base of [cluster.url, ...cluster.ready.brokers.map((broker) => broker.http)])
+      await waitFor(async () => (await text(`${base}/readyz?sync=cluster`)) === "ready\n", { what: base });
+    expect((await cluster.fetch("/readyz?sync=broker")).status).toBe(422);
+    await createTopic(cluster, "single", { assignments: { 0: [1] } });
+    const stopped = run(["wait", "--data-dir", import.meta.dirname, "--timeout", "0"]);
+    expect(await Promise.all([wait(), wait("--allow-downtime"), stopped])).toMatchObject([
+      { code: 1, stderr: expect.stringContaining("redundancy: 1 partition with") },
+      { code: 0, stdout: expect.stringContaining("can interrupt clients") },
+      { code: 3, stderr: expect.stringContaining("No cluster is running") },
+    ]);
+    expect((await cluster.fetch("/topics/single", { method: "DELETE" })).ok).toBe(true);
   });
 });
 

@@ -37,9 +37,11 @@ describeWith(namespaces(), "a cluster of containers", () => {
     waitFor(condition, { what: container.output, everyMs: 500, timeoutMs: 120_000 });
   const healthy = (container: Container) =>
     until(container, async () => (await container.healthCheck()).exitCode === 0);
+  const syncCheck = (container: Container) => container.exec(["vitrine", "container", "--sync-check"]);
+  const synced = (container: Container) => until(container, async () => (await syncCheck(container)).exitCode === 0);
   const curl = async (url: string) => (await host.run(["curl", "-s", url])).output;
 
-  test("CM2 CM3 CM9 the manual's cluster keeps its records when a container is replaced with an empty one", async () => {
+  test("CM2 CM3 CM9 CM12 the manual's cluster keeps its records when a container is replaced with an empty one", async () => {
     const declared = {
       VITRINE_INIT: "{topics: [{name: orders, partitions: 3, records: [{value: seed}]}]}",
       VITRINE_CONSOLE: "true",
@@ -63,6 +65,7 @@ describeWith(namespaces(), "a cluster of containers", () => {
     const third = await service(3, volume);
     await until(third, () => third.output().includes("Waiting for the controller quorum: kafka-1:9093 is unreachable"));
     expect(await third.healthCheck()).toMatchObject({ exitCode: 1 });
+    expect(await syncCheck(third)).toMatchObject({ exitCode: 1 });
     const [second, first] = [await service(2), await service(1)];
     for (const container of [first, second, third]) await container.ready();
     await until(first, () => isInSync(1));
@@ -73,9 +76,13 @@ describeWith(namespaces(), "a cluster of containers", () => {
     const replacement = await service(1);
     await replacement.ready();
     await healthy(replacement);
-    await until(replacement, () => isInSync(1));
+    await synced(replacement);
+    expect(await replacement.exec(["vitrine", "wait"])).toMatchObject({ exitCode: 0 });
+    expect(await isInSync(1)).toBe(true);
     expect(await third.stop("SIGTERM")).toEqual({ exitCode: 0, output: expect.stringMatching(/Stopped\.\n$/) });
     await write(1);
+    await synced(second);
+    expect(await second.exec(["vitrine", "wait", "--timeout", "0"])).toMatchObject({ exitCode: 1 });
     const { output: read } = await host.run(kcat(1, "-C", "-eqE", "-X", "log_level=0"));
     expect(read.match(/^\w+$/gm)?.toSorted()).toEqual(acknowledged.toSorted());
     await until(second, async () => (await curl("kafka-2:8080/topics/orders/values")).includes("seed"));
@@ -114,6 +121,7 @@ describeWith(namespaces(), "a cluster of containers", () => {
     await healthy(controller);
     await healthy(broker);
     await until(controller, () => controller.output().includes("Controller 0 is ready."));
+    await Promise.all([controller, broker].map(synced));
     expect((await controller.exec(["vitrine", "topics", "list"])).output).toContain("Run the command on a broker");
     const login = [
       "security.protocol=SASL_PLAINTEXT",

@@ -177,6 +177,8 @@ export interface HttpApiOptions {
   readonly followRecords?: RecordFollower;
   /** Additional /readyz checks, such as replica lag, disks and draining. */
   readonly health?: () => readonly HealthCheck[];
+  /** The further checks of `/readyz?sync=`. Absent for an attached cluster. */
+  readonly syncChecks?: () => Promise<Record<"broker" | "cluster", readonly HealthCheck[]>>;
   /** Makes requests wait, and `/readyz` fail, until the declared state exists. */
   readonly hold?: ClientHold | undefined;
   readonly limits?: Partial<HttpLimits>;

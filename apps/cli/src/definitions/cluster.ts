@@ -8,6 +8,7 @@ import {
   COMMAND_CONFIG,
   HOST,
   JSON_PROGRESS,
+  withClusterOptions,
   withGatewayOptions,
   withServiceOptions,
 } from "./shared-options.ts";
@@ -87,6 +88,16 @@ export function defineClusterCommands(program: Command): void {
     .option("--data-dir <dir>", "the cluster's data directory, or a bundle's operator or host directory", "data")
     .option("--json", "print one JSON object")
     .action(async (options) => (await import("../commands/status.ts")).status(options));
+
+  withClusterOptions(program.command("wait"))
+    .summary("wait until the next node can be stopped")
+    .description(
+      "Wait until all brokers, voters and replicas are in sync. With a bundle's directory as --data-dir, every " +
+        "host's gateway must be ready too. Exits with 0 if one node can be stopped, 3 if nothing responds, otherwise 1.",
+    )
+    .option("--timeout <seconds>", "how long to wait", integer(0), 600)
+    .option("--allow-downtime", "succeed even if a partition or the quorum cannot spare a node")
+    .action(async (options) => (await import("../commands/wait.ts")).wait(options));
 
   program
     .command("down")

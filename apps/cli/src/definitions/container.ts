@@ -22,8 +22,10 @@ export function defineContainerCommand(program: Command): void {
         "container image's entry point: Kafka listeners accept connections from the network.",
     )
     .option("--health-check", "check the running cluster instead; exit with 0 if it is ready, otherwise 1")
-    .action(async ({ healthCheck, ...options }) => {
-      if (healthCheck) return (await import("@vitrine/app-server/health-check")).healthCheck();
+    .option("--sync-check", "like --health-check, but this node must also have caught up; for a start-up probe")
+    .action(async ({ healthCheck, syncCheck, ...options }) => {
+      if (healthCheck || syncCheck)
+        return (await import("@vitrine/app-server/health-check")).healthCheck(syncCheck === true);
       // PID 1 ignores signals that it has no handler for. The supervisor adds its handlers before it starts a child.
       for (const signal of ["SIGINT", "SIGTERM"] as const)
         process.on(signal, () => process.listenerCount(signal) === 1 && process.exit(0));

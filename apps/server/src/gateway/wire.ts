@@ -29,6 +29,7 @@ import { openHttpSecurity } from "../node/security/http-security.ts";
 import { openLogger } from "../node/logger.ts";
 import { realClock, realRandom, realScheduler, uniqueUuid } from "../node/real-time.ts";
 import { openNodeSecurity } from "../node/security/node-security.ts";
+import { syncChecker } from "../node/sync-checks.ts";
 import { type AttachedCluster, engineOptions, serveAttached } from "../attach/attached-cluster.ts";
 import { OWN_COLOUR, OWN_NAME } from "../attach/attached-specs.ts";
 import type { GatewayStart } from "../supervisor/control-messages.ts";
@@ -182,6 +183,7 @@ export async function openGateway({
     services: () => start.services,
     serviceReports,
     health: () => healthOf(broker),
+    syncChecks: syncChecker(cluster.internal),
   });
   const attached =
     clusters === null ? [] : await serveAttachedClusters(start, clusters, { errors: broker.errors, logger, security });

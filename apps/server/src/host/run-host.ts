@@ -7,7 +7,7 @@ import { takeLock } from "../data-directory/cluster-lock.ts";
 import { lostDirectoryNotice } from "../data-directory/established.ts";
 import { planGateway } from "../gateway/gateway-plan.ts";
 import { isListenerVariable } from "../layout/broker-listeners.ts";
-import { hostPort } from "../layout/layout.ts";
+import { hostPort, LEADER_RETURN } from "../layout/layout.ts";
 import { withoutPortAdvice } from "../layout/ports.ts";
 import { environmentSettings, type NodeConfig, parseNodeConfig } from "../node/config.ts";
 import { readAdminFile } from "../node/security/admin-file.ts";
@@ -101,6 +101,7 @@ function nodeEnv({ properties, logFile }: NodeConfig, defaultLogFile: string): N
     VITRINE_SET_VITRINE_LOG_FILE: logFile ?? defaultLogFile,
     // A replaced host looks like a new one. Without this, two of them could elect an empty log over the survivor's.
     VITRINE_SET_VITRINE_QUORUM_ESTABLISHED: properties.get("vitrine.quorum.established") ?? "true",
+    VITRINE_SET_LEADER_IMBALANCE_CHECK_INTERVAL_SECONDS: properties.get(LEADER_RETURN.name) ?? LEADER_RETURN.value,
   };
 }
 

@@ -213,3 +213,6 @@ export function reachable(host: string): string {
 export function hostPort(host: string, port: number): string {
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }
+
+/** For hosts and containers. With Kafka's five minutes, a rolling restart would end with the last broker idle. */
+export const LEADER_RETURN = { name: "leader.imbalance.check.interval.seconds", value: "15" } as const;

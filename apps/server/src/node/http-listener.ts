@@ -24,6 +24,7 @@ import type { NodeLogger } from "./logger.ts";
 import { brokerReading, nodeMetricsReader } from "./node-metrics.ts";
 import { openHttpSecurity } from "./security/http-security.ts";
 import type { NodeSecurity } from "./security/node-security.ts";
+import { syncChecker } from "./sync-checks.ts";
 
 type LogStore = Awaited<ReturnType<typeof openSqliteLogStore>>;
 
@@ -121,6 +122,7 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
     ...(hostDir !== undefined && { backups: new HostSnapshots(config.dataDir, hostDir) }),
     hold: parts.hold,
     health: () => healthOf(broker),
+    syncChecks: syncChecker(cluster.internal),
     brokerMetrics: () => ({
       ...brokerReading({ broker, engine, store, connections, stats: () => store.stats() }),
       scrub: store.scrubStats(),

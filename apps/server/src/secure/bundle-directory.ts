@@ -26,6 +26,8 @@ export interface BundleDirectory {
   readonly own: BundleHost | undefined;
   /** Acts as the cluster, so a changed password does not matter. Rejects with the reason unless the status is 2xx. */
   readonly send: (url: string, init: RequestInit) => Promise<Response>;
+  /** Like `send`, but it resolves with any response. */
+  readonly fetch: typeof fetch;
 }
 
 /** Call it if `isBundleDirectory`. Throws if a file is unreadable. */
@@ -44,7 +46,7 @@ export function openBundleDirectory(given: string): BundleDirectory {
   const files = securityFiles(path);
   const own = hosts.find(({ id }) => existsSync(files.keyStoreOf(`node-${id}`)));
   const fetch = nodeFetch({ secret: bundle.secret, ca: readFileSync(files.authority, "utf8") });
-  return { path, bundle, hosts, own, send: (url, init) => fetch(url, init).then(checkStatus, explainFailure) };
+  return { path, bundle, hosts, own, fetch, send: (url, init) => fetch(url, init).then(checkStatus, explainFailure) };
 }
 
 function bundleOfHost(dir: string): Bundle {

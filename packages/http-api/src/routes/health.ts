@@ -1,6 +1,7 @@
 /** Liveness, readiness and metrics endpoints. They are cheap and never cached. */
 import { describeDiskFault } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
+import { rejectRequest } from "@vitrine/operations";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import Type from "typebox";
 import { isCatchingUp } from "../access/catching-up.ts";
@@ -12,7 +13,12 @@ import { querySchema } from "../http/query.ts";
 import { addRoute } from "./add-route.ts";
 import { ByMediaType, replies } from "./schemas.ts";
 
-const VerboseQuery = querySchema({ verbose: Type.Boolean({ description: "list each check on its own line" }) });
+const ReadyQuery = querySchema({
+  verbose: Type.Boolean({ description: "list each check on its own line" }),
+  sync: Type.Enum(["broker", "cluster"], {
+    description: "also require that this broker's replicas are in sync, or that any one node can be stopped",
+  }),
+});
 const Metrics = new ByMediaType({ "application/openmetrics-text": Type.String() });
 const Text = new ByMediaType({ "text/plain": Type.String() });
 
@@ -31,15 +37,21 @@ export function healthRoutes(app: FastifyInstance, context: HttpContext, options
       tags: ["health"],
       permission: "public",
       summary: "Readiness check: this process can serve requests",
-      querystring: VerboseQuery,
+      querystring: ReadyQuery,
       response: replies({ 200: Text, 503: Text }, [422]),
-      handler(request, reply) {
+      async handler(request, reply) {
+        const { sync } = request.query;
+        if (sync !== undefined && options.syncChecks === undefined)
+          rejectSync("sync does not apply to an attached cluster; use GET /cluster");
+        if (sync === "broker" && request.engine.selfId === null)
+          rejectSync("sync=broker does not apply to a gateway; use a broker's port");
+        const synced = sync === undefined ? [] : (await options.syncChecks!())[sync];
         // The process's own checks override metadata checks with the same name.
         const own = options.health?.() ?? [];
         const known = clusterChecks(request.engine, context).filter((check) =>
           own.every(({ name }) => name !== check.name),
         );
-        const checks = [...known, ...own];
+        const checks = [...known, ...own, ...synced];
         const ready = checks.every((check) => check.ok);
         const hasDetails = mayDescribeCluster(request.identity);
         const textOf = ({ name, detail }: HealthCheck) => (hasDetails ? `${name}: ${detail}\n` : `${name}\n`);
@@ -110,4 +122,8 @@ function clusterChecks(engine: Engine, { closing, role, hold }: HttpContext): He
     ...(hold?.waitingFor ? [{ name: "init", ok: false, detail: `waiting for ${hold.waitingFor}` }] : []),
     { name: "draining", ok: !closing.aborted, detail: closing.aborted ? "this process is stopping" : "no" },
   ];
+}
+
+function rejectSync(detail: string): never {
+  return rejectRequest({ status: 422, slug: "invalid-parameter", title: "Invalid parameter", detail });
 }

@@ -175,7 +175,9 @@ export type QuorumDescription = DescribeQuorumResponse["topics"][number]["partit
 export async function describeQuorum(engine: Engine, timeoutMs: number): Promise<QuorumDescription | null> {
   const topics = [{ topicName: "__cluster_metadata", partitions: [{ partitionIndex: 0 }] }];
   const request = newDescribeQuorumRequest({ topics });
-  const result = await engine.call(ApiKey.DescribeQuorum, request, { to: "controller", timeoutMs });
+  // A node's channel to its own controller carries only commands.
+  const to = engine.selfId !== null && engine.selfId === engine.controllerId() ? "self" : "controller";
+  const result = await engine.call(ApiKey.DescribeQuorum, request, { to, timeoutMs });
   const quorum = result.ok ? result.body.topics[0]?.partitions[0] : undefined;
   return quorum?.errorCode === 0 ? quorum : null;
 }

@@ -1,7 +1,7 @@
 /** Decides whether a container is a member of a larger cluster, and computes its configuration (SPEC.md). No I/O. */
 import { join } from "node:path";
 import { objectOf } from "@vitrine/core";
-import { hostPort, type NodeKind, reachable, upProfile } from "../../layout/layout.ts";
+import { hostPort, LEADER_RETURN, type NodeKind, reachable, upProfile } from "../../layout/layout.ts";
 import { formatEndpoint, ListenerSettingError } from "../../node/listener-settings.ts";
 import type { Properties } from "../../node/security/protocols.ts";
 import { type Outcome, failure } from "../../outcome.ts";
@@ -151,6 +151,7 @@ function configure(
   };
   const node: Settings = {
     ...defaultsFor(given, quorum),
+    [LEADER_RETURN.name]: LEADER_RETURN.value,
     "vitrine.log.file": join(dataDir, "logs", `${roles[0]}-${nodeId}.log`),
     ...objectOf(given),
     ...common,

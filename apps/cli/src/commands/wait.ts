@@ -1,0 +1,102 @@
+/** `vitrine wait`: paces a rolling restart. */
+import { setTimeout as delay } from "node:timers/promises";
+import type { ClusterReply } from "@vitrine/api";
+import { counted, errorMessageOf } from "@vitrine/core";
+import { openBundleDirectory } from "@vitrine/app-server/bundle-directory";
+import { CommandError, EXIT } from "@vitrine/app-server/command-error";
+import { isBundleDirectory } from "@vitrine/app-server/is-bundle-directory";
+import { fetchFor } from "./credentials.ts";
+import { type ClusterOptions, locateCluster } from "./locate-cluster.ts";
+import { runAction, warn, write } from "./run-command.ts";
+
+const POLL_INTERVAL_MS = 500;
+const REQUEST_TIMEOUT_MS = 5_000;
+/** Longer than the controller takes to miss a voter. It also lets clients and load balancers find a restarted node. */
+const STEADY_MS = 3_000;
+
+interface Target {
+  readonly urls: readonly string[];
+  readonly send: typeof fetch;
+}
+
+export function wait(options: ClusterOptions & { timeout: number; allowDowntime?: boolean }): Promise<void> {
+  return runAction(async () => {
+    const deadlineMs = performance.now() + options.timeout * 1000;
+    let target: Target | string = await findTarget(options);
+    let [steadySinceMs, printed] = [Infinity, ""];
+    for (; ; await delay(POLL_INTERVAL_MS)) {
+      // A node that was just started may not have published its address yet.
+      if (typeof target === "string") target = await findTarget(options);
+      const { failing, isReachable } = await probeAll(target);
+      const lasting = failing.find((line) => line.startsWith("redundancy"));
+      const pending = failing.filter((line) => !line.startsWith("redundancy")).join("; ");
+      const nowMs = performance.now();
+      steadySinceMs = pending === "" ? Math.min(steadySinceMs, nowMs) : Infinity;
+      if (nowMs - steadySinceMs >= STEADY_MS) {
+        if (lasting === undefined) return write("The cluster is in sync. You can stop one node.\n");
+        const text = `The cluster is in sync, but stopping a node can interrupt clients (${lasting}).`;
+        if (options.allowDowntime) return write(`${text}\n`);
+        throw new CommandError(`${text} Add replicas, or pass --allow-downtime.`);
+      }
+      if (pending === "") continue;
+      if (nowMs >= deadlineMs)
+        throw new CommandError(
+          `The cluster is not in sync after ${options.timeout} s, so do not stop another node: ${pending}`,
+          isReachable ? EXIT.failed : EXIT.unreachable,
+        );
+      if (pending !== printed) warn(`waiting: ${(printed = pending)}`);
+    }
+  });
+}
+
+/** A string is the reason why there is no target yet. */
+async function findTarget(options: ClusterOptions): Promise<Target | string> {
+  const { url, dataDir } = options;
+  if (url === undefined && dataDir !== undefined && isBundleDirectory(dataDir))
+    try {
+      const { hosts, fetch: send } = openBundleDirectory(dataDir);
+      return { urls: hosts.flatMap(({ brokerUrl, gatewayUrl }) => [brokerUrl, gatewayUrl]), send };
+    } catch (error) {
+      throw new CommandError(`Cannot read the bundle in ${dataDir}: ${errorMessageOf(error)}`);
+    }
+  const location = locateCluster(options);
+  if (location.ok) return { urls: [location.value.url], send: await fetchFor(location.value) };
+  if (url === undefined) return location.message;
+  throw new CommandError(location.message, EXIT.unreachable);
+}
+
+async function probeAll(target: Target | string): Promise<{ failing: string[]; isReachable: boolean }> {
+  if (typeof target === "string") return { failing: [target], isReachable: false };
+  let silent = 0;
+  const lines = target.urls.map((url) =>
+    probe(url, target.send).catch((error: unknown) => {
+      silent++;
+      return [`${url} does not respond (${errorMessageOf((error as Error).cause ?? error)})`];
+    }),
+  );
+  return { failing: [...new Set((await Promise.all(lines)).flat())], isReachable: silent < lines.length };
+}
+
+/** The failing checks of one process. */
+async function probe(url: string, send: typeof fetch): Promise<string[]> {
+  const get = async (path: string) => {
+    const response = await send(url + path, { signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS) });
+    return { status: response.status, text: await response.text() };
+  };
+  const failingIn = ({ status, text }: { status: number; text: string }) => {
+    if (text.startsWith("not ready\n")) return text.trimEnd().split("\n").slice(1);
+    return text === "ready\n" ? [] : [`${url} responds with ${status}; check the address and the credentials`];
+  };
+  const checked = await get("/readyz?sync=cluster");
+  if (checked.status !== 422) return failingIn(checked);
+  // Release 0.3.0 and `vitrine attach` reject the parameter, but their summary covers brokers and replicas.
+  const [ready, summary] = await Promise.all([get("/readyz"), get("/v1/cluster")]);
+  if (ready.status !== 200) return failingIn(ready);
+  if (summary.status !== 200) return failingIn(summary);
+  const { brokers, brokers_active, under_replicated, leaderless } = JSON.parse(summary.text) as ClusterReply;
+  return [
+    ...(brokers_active < brokers ? [`brokers: ${brokers_active} of ${brokers} active`] : []),
+    ...(under_replicated > 0 ? [`replicas: ${counted(under_replicated, "partition")} under-replicated`] : []),
+    ...(leaderless > 0 ? [`replicas: ${counted(leaderless, "partition")} offline`] : []),
+  ];
+}
