@@ -1,7 +1,7 @@
 /** Multi-step cluster operations, with the result types of the public API. */
 export { describeBatches } from "./batches/describe-batches.ts";
 export type { Lab, LabPreview, LabRun } from "./cluster/lab.ts";
-export type { ProcessCommand, ProcessControl, ProcessResult } from "./cluster/process-control.ts";
+export type * from "./cluster/process-control.ts";
 export { resetCluster } from "./cluster/reset-cluster.ts";
 export { FaultRules } from "./faults/fault-rules.ts";
 export { CommittedTimes, type TimeQuery } from "./groups/committed-times.ts";

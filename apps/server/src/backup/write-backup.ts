@@ -48,8 +48,8 @@ export async function writeBackup(request: BackupRequest): Promise<BackupResult>
     const isRunning = readLock(from) !== null && !isAbandoned(from);
     const wasSeeding = isSeeding(from);
     cut = await takeConsistentCut(dirs, { isRunning, signal });
-    if (readCluster(from).brokers.length !== cluster.brokers.length)
-      throw new Error("brokers were added to the cluster during the backup; run it again");
+    if (readCluster(from).brokers.join() !== cluster.brokers.join())
+      throw new Error("brokers were added or removed during the backup; run it again");
     for (const dir of nodes) if (!dirs.includes(dir)) onWarning(`${dir} is missing, so the backup lacks its replicas.`);
     for (const dir of isRunning ? cut.unresponsive : [])
       onWarning(`${basename(dir)} is down or not responding. Its files are copied as they are.`);

@@ -5,6 +5,8 @@ import {
   newClusterFile,
   parseClusterFile,
   storedClusterFile,
+  withBroker,
+  withoutBroker,
 } from "./cluster-file.ts";
 
 const random = { clusterId: "c", secret: "s" };
@@ -50,8 +52,8 @@ test("the file round-trips, and corrupt, newer or incomplete files are rejected"
   const stored = storedClusterFile(known);
   expect(stored).toMatchObject({ formatVersion: 1, secret: "s" });
   expect(messageOf(parseClusterFile("{", "/d/cluster.json"))).toContain("is not valid JSON");
-  expect(messageOf(parseClusterFile(JSON.stringify({ ...stored, formatVersion: 3 }), "f"))).toContain(
-    "written by a newer Vitrine (format 3; this version supports 2)",
+  expect(messageOf(parseClusterFile(JSON.stringify({ ...stored, formatVersion: 4 }), "f"))).toContain(
+    "written by a newer Vitrine (format 4; this version supports 3)",
   );
   expect(messageOf(parseClusterFile(JSON.stringify({ ...stored, secret: undefined }), "f"))).toContain("is incomplete");
 });
@@ -67,4 +69,21 @@ test("chosen IDs apply to a new cluster and must match an existing one", () => {
     { ok: false, message: expect.stringContaining("has cluster ID chosen, not other") },
     { ok: false, message: expect.stringContaining("has node ID 0, not 1") },
   ]);
+});
+
+test("UR5 a restart keeps live changes, and a gap needs a format that earlier releases reject", () => {
+  const known = withoutBroker({ ...withBroker(withBroker(made(3), 4), 5), addedLive: [4, 5] }, 4);
+  const stored = storedClusterFile(known);
+  expect(stored).toMatchObject({ formatVersion: 3, brokers: [1, 2, 3, 5] });
+  expect(parseClusterFile(JSON.stringify(stored), "f")).toEqual({ ok: true, value: known });
+  expect(storedClusterFile(withoutBroker(known, 5))).toMatchObject({ formatVersion: 1 });
+  const fit = (brokers: number | null) => fitClusterFile(known, { brokers, controllers: null }, "/d");
+  for (const brokers of [null, 3, 4]) expect(fit(brokers)).toEqual({ ok: true, value: known });
+  expect(fit(6)).toMatchObject({ value: { brokers: [1, 2, 3, 4, 5, 6] } });
+  expect(fit(2).ok).toBe(false);
+});
+
+test("QV5 a third broker that is removed before the next start raises no replication", () => {
+  const grown = withBroker(made(2), 3);
+  expect([grown.raisesReplication, withoutBroker(grown, 3).raisesReplication]).toEqual([true, undefined]);
 });

@@ -2,8 +2,9 @@
 import { type Outcome, failure } from "../outcome.ts";
 
 /** Incremented when the directory layout changes. Older formats are migrated; newer ones are rejected. */
-export const FORMAT_VERSION = 2;
+export const FORMAT_VERSION = 3;
 /** Only secured clusters use format 2, so that releases without security reject them and still open all others. */
+const SECURED_FORMAT_VERSION = 2;
 const UNSECURED_FORMAT_VERSION = 1;
 
 /** The content of `cluster.json` while a backup is being written. Earlier versions reject it too, as incomplete. */
@@ -15,8 +16,10 @@ export interface ClusterFile {
   readonly isSecured?: true;
   /** Shared by all nodes; it authenticates peer connections. */
   readonly secret: string;
-  /** Consecutive broker IDs, from 1 unless a container chose its node ID. */
+  /** Ascending broker IDs, from 1 unless a container chose its node ID. A removed broker may leave a gap. */
   readonly brokers: readonly number[];
+  /** The brokers that were added while the cluster ran. `--brokers` need not count them (UR5). */
+  readonly addedLive?: readonly number[];
   /** IDs of dedicated controllers, from 101. Empty if the brokers are the voters. */
   readonly controllers: readonly number[];
   /** The quorum's voters. They change only offline (QV2), because a voter unknown to the others could split it. */
@@ -62,7 +65,7 @@ export function fitClusterFile(known: ClusterFile, wanted: WantedCluster, dataDi
     return failure(`The data in ${dataDir} has ${name} ${stored}, not ${given}; use that ID, or an empty directory.`);
   }
   const brokers = wanted.brokers ?? known.brokers.length;
-  if (brokers < known.brokers.length) {
+  if (brokers < known.brokers.length - (known.addedLive?.length ?? 0)) {
     return failure(
       `The cluster in ${dataDir} has ${known.brokers.length} brokers; --brokers ${brokers} would remove replicas ` +
         `that may hold the only copy of some records. Use --brokers ${known.brokers.length} or more, or choose ` +
@@ -76,9 +79,29 @@ export function fitClusterFile(known: ClusterFile, wanted: WantedCluster, dataDi
         `(${describeQuorum(known)}); omit --controllers, or choose another --data-dir.`,
     );
   }
-  const growth = known.brokers.length < 3 && brokers >= 3 ? RAISES_REPLICATION : {};
-  const fitted = { ...known, brokers: sequence(firstBrokerId, brokers), ...growth };
+  let fitted = known;
+  while (fitted.brokers.length < brokers) fitted = withBroker(fitted, freeBrokerId(fitted));
   return { ok: true, value: withSecurity(fitted, wanted.secure ?? known.isSecured ?? false) };
+}
+
+export function freeBrokerId({ brokers }: ClusterFile): number {
+  return sequence(brokers[0] ?? 1, brokers.length + 1).find((id) => !brokers.includes(id))!;
+}
+
+export function withBroker(known: ClusterFile, id: number): ClusterFile {
+  const brokers = [...known.brokers, id].toSorted((a, b) => a - b);
+  return { ...known, brokers, ...(brokers.length === 3 && RAISES_REPLICATION) };
+}
+
+export function withoutBroker({ raisesReplication, addedLive = [], ...known }: ClusterFile, id: number): ClusterFile {
+  const brokers = known.brokers.filter((other) => other !== id);
+  const growth = raisesReplication && brokers.length >= 3 && RAISES_REPLICATION;
+  return { ...known, brokers, addedLive: addedLive.filter((other) => other !== id), ...growth };
+}
+
+/** The number of brokers, including the gaps between their IDs. */
+export function brokerSlots({ brokers }: Pick<ClusterFile, "brokers">): number {
+  return brokers.at(-1)! - brokers[0]! + 1;
 }
 
 /** The voters that the cluster should have (QV1); the same array if it has them. */
@@ -96,9 +119,10 @@ function withSecurity({ isSecured: _was, ...cluster }: ClusterFile, isSecured: b
  * with an earlier, unsecured configuration cannot read it, whichever release it belongs to.
  */
 export function storedClusterFile({ clusterId, isSecured, secret, ...nodes }: ClusterFile): object {
-  return isSecured
-    ? { formatVersion: FORMAT_VERSION, clusterId, securedSecret: secret, ...nodes }
-    : { formatVersion: UNSECURED_FORMAT_VERSION, clusterId, secret, ...nodes };
+  const withoutGaps = isSecured ? SECURED_FORMAT_VERSION : UNSECURED_FORMAT_VERSION;
+  // Earlier releases would renumber the brokers after a gap, and start without their data.
+  const formatVersion = brokerSlots(nodes) > nodes.brokers.length ? FORMAT_VERSION : withoutGaps;
+  return { formatVersion, clusterId, ...(isSecured ? { securedSecret: secret } : { secret }), ...nodes };
 }
 
 export function parseClusterFile(text: string, path: string): Outcome<ClusterFile> {
@@ -141,7 +165,8 @@ export function parseClusterFile(text: string, path: string): Outcome<ClusterFil
   ) {
     return failure(`${path} is incomplete; restore it from a backup, or choose another --data-dir.`);
   }
-  const growth = "raisesReplication" in parsed ? RAISES_REPLICATION : {};
+  const addedLive = idsOf(parsed, "addedLive");
+  const growth = { ...("raisesReplication" in parsed && RAISES_REPLICATION), ...(addedLive && { addedLive }) };
   return { ok: true, value: withSecurity({ clusterId, secret, brokers, controllers, voters, ...growth }, isSecured) };
 }
 

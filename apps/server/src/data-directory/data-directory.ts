@@ -3,6 +3,7 @@ import { randomBytes } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, rmSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { randomUuid } from "@vitrine/core";
+import { syncDirectory } from "@vitrine/storage/sqlite/identity";
 import { GIT_IGNORE_FILE } from "../node/git-ignore.ts";
 import {
   type ClusterFile,
@@ -33,8 +34,10 @@ export interface DataDirectory {
   readonly leftovers: readonly number[];
   /** Records this run's processes, for the next start's `leftovers`, and the cluster's addresses once it is ready. */
   recordProcesses(pids: readonly number[], ready: ReadyReport | null): void;
-  /** Creates or updates `.gitignore` and `cluster.json`. Until then, a failed start changes nothing. */
+  /** Updates `.gitignore` and, durably, `cluster.json`. Until then, a failed start changes nothing. */
   save(changed?: ClusterFile): Outcome<void>;
+  /** `cluster`, with the changes that have been saved since. */
+  saved(): ClusterFile;
   /** Removes the files of a new cluster that never served. Whatever was there before this start stays. */
   discard(options: { readonly keepLogs: boolean }): void;
   /** Releases the lock, and removes the directory if this start created it and it is empty. */
@@ -93,10 +96,17 @@ export function openDataDirectory(given: string, wanted: WantedCluster): Outcome
     return opened;
   }
   const { cluster, isNew, wasSecured, isChanged } = opened.value;
+  let current = cluster;
+  const saved = () => current;
   const save = (changed?: ClusterFile) => {
     ignoreClusterFiles(path);
     if (!isChanged && !changed) return DONE;
-    return attempt(path, () => writeAtomically(file, storedClusterFile(changed ?? cluster)));
+    return attempt(path, () => {
+      writeAtomically(file, storedClusterFile(changed ?? current));
+      // If a power failure restored the old file, the cluster would start without its new voters or brokers.
+      syncDirectory(path);
+      current = changed ?? current;
+    });
   };
   const { leftovers, recordProcesses } = lock.value;
   const before = attempt(path, () => new Set([...entriesOf(path), ...entriesOf(logs)]));
@@ -112,7 +122,7 @@ export function openDataDirectory(given: string, wanted: WantedCluster): Outcome
   const warning = isNew && before.ok ? sharingWarning(path, readdirSync(path)) : null;
   return {
     ok: true,
-    value: { path, cluster, isNew, wasSecured, warning, leftovers, recordProcesses, save, discard, release },
+    value: { path, cluster, isNew, wasSecured, warning, leftovers, recordProcesses, save, saved, discard, release },
   };
 }
 

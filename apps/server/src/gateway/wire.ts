@@ -128,7 +128,8 @@ export async function openGateway({
     engine: cluster.internal,
     version: VERSION,
     run: randomBytes(4).toString("hex"),
-    nodes: spec.nodes,
+    // Other nodes can be removed, so only the metadata and the supervisor list them.
+    nodes: spec.nodes.filter(({ roles }) => roles.includes("controller")),
     processControl: processControl !== null,
     minutes: new MetricHistory({
       file: start.chartsFile,

@@ -66,6 +66,8 @@ export interface LayoutRequest {
   readonly ephemeral?: boolean;
   /** Other origins whose pages may call the HTTP listeners. */
   readonly allowedOrigins?: readonly string[];
+  /** The broker count that the default settings follow, if it has changed since the start. */
+  readonly brokersAtStart?: number;
   /** A node's security settings. */
   readonly securityOf?: ((id: number) => Readonly<Record<string, string>>) | undefined;
 }
@@ -74,7 +76,7 @@ export function planLayout(request: LayoutRequest): Layout {
   const { cluster, ports, host } = request;
   const quorum = cluster.voters.map((nodeId) => ({ nodeId, ...peerAddressOf(request, nodeId) }));
   const voters = quorum.map((voter) => `${voter.nodeId}@${hostPort(voter.host, voter.port)}`).join(",");
-  const brokers = cluster.brokers.map((id, at) => brokerSpec(request, voters, id, at));
+  const brokers = cluster.brokers.map((id) => brokerSpec(request, voters, id));
   const controllers = cluster.controllers.map((id, at) => controllerSpec(request, voters, id, ports.controllers[at]!));
   const nodes = [...controllers, ...brokers];
   return {
@@ -115,9 +117,9 @@ export function upProfile(brokerCount: number): Record<string, string> {
 /** The data is deleted on exit, so writes do not wait for fsync. */
 const EPHEMERAL_PROFILE = { "vitrine.durability": "os", "vitrine.ephemeral": "true" };
 
-function brokerSpec(request: LayoutRequest, voters: string, id: number, index: number): NodeSpec {
+function brokerSpec(request: LayoutRequest, voters: string, id: number): NodeSpec {
   const { cluster, host } = request;
-  const listeners = listenersOf(request, index);
+  const listeners = listenersOf(request, id);
   const { clients, internal, peer, http } = listeners;
   const roles: NodeKind[] = cluster.voters.includes(id) ? ["broker", "controller"] : ["broker"];
   const dir = join(request.dataDir, `broker-${id}`);
@@ -137,7 +139,8 @@ function brokerSpec(request: LayoutRequest, voters: string, id: number, index: n
   return { kind: "broker", id, roles, dir, host, ports, listeners, properties };
 }
 
-function listenersOf({ listeners = null, host, ports }: LayoutRequest, index: number): BrokerListeners {
+function listenersOf({ listeners = null, host, ports, cluster }: LayoutRequest, id: number): BrokerListeners {
+  const index = id - cluster.brokers[0]!;
   return brokerListeners(listeners, host, ports.brokers[index]!, index);
 }
 
@@ -189,18 +192,16 @@ function commonProperties(
     ),
     "vitrine.cluster.secret.file": join(request.dataDir, "cluster.json"),
     ...(request.ephemeral ? EPHEMERAL_PROFILE : {}),
-    ...upProfile(request.cluster.brokers.length),
+    ...upProfile(request.brokersAtStart ?? request.cluster.brokers.length),
     ...request.securityOf?.(node.id),
   };
 }
 
 function peerAddressOf(request: LayoutRequest, id: number): HostPort {
   const { cluster, ports } = request;
-  const broker = cluster.brokers.indexOf(id);
-  const { host, port } =
-    broker === -1
-      ? { host: request.host, port: ports.controllers[cluster.controllers.indexOf(id)]! }
-      : listenersOf(request, broker).peer;
+  const { host, port } = !cluster.brokers.includes(id)
+    ? { host: request.host, port: ports.controllers[cluster.controllers.indexOf(id)]! }
+    : listenersOf(request, id).peer;
   return { host: reachable(host), port };
 }
 

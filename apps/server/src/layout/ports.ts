@@ -15,7 +15,7 @@ export interface BrokerPorts {
 
 export interface ClusterPorts {
   readonly gateway: number;
-  /** In the order of the brokers. */
+  /** By broker ID, counted from the first, so that a broker keeps its ports when another is removed. */
   readonly brokers: readonly BrokerPorts[];
   /** Peer ports of dedicated controllers. */
   readonly controllers: readonly number[];
@@ -97,6 +97,27 @@ export async function choosePorts(request: {
   return { ok: true, value: withPorts(block, (port) => free.get(port) ?? port) };
 }
 
+/** Gives the broker at `index` free ports, beside those of a running cluster that was started with `--port port`. */
+export async function withBrokerPorts(
+  running: ClusterPorts,
+  index: number,
+  { port, host }: { readonly port: number; readonly host: string },
+): Promise<Outcome<ClusterPorts>> {
+  const own = { ...portBlock(port, index + 1, 0, running.brokers[0]!.internal !== undefined).brokers[index]! };
+  // The ports of a node that is down look free.
+  const taken = namesOf(running, host, []).map((named) => named.port);
+  const rangeStart = running.gateway - (running.gateway % RANGE_SIZE);
+  for (const kind of ["kafka", "peer", "http", "internal"] as const) {
+    if (own[kind] === undefined) continue;
+    const at = kind === "internal" ? INTERNAL_HOST : host;
+    const held = await (port === 0 ? listenAnywhere(at, rangeStart, taken) : tryListen(own[kind], at));
+    await held.release();
+    if (held.error !== null) return failure(portErrorMessage({ ...held, name: "the new broker" }, at, held.error));
+    taken.push((own[kind] = held.port));
+  }
+  return { ok: true, value: { ...running, brokers: running.brokers.toSpliced(index, 1, own) } };
+}
+
 interface NamedPort {
   readonly name: string;
   readonly host: string;
@@ -173,10 +194,11 @@ async function reservePortRange(host: string): Promise<number> {
   return FREE_PORTS.from;
 }
 
-async function listenAnywhere(host: string, rangeStart: number): Promise<Held> {
+async function listenAnywhere(host: string, rangeStart: number, taken: readonly number[] = []): Promise<Held> {
   for (let tries = 0; tries < TRIES_MAX; tries++) {
     const isOwn = tries < TRIES_MAX / 2;
     const port = isOwn ? rangeStart + randomInt(1, RANGE_SIZE) : FREE_PORTS.from + randomInt(FREE_PORTS.count);
+    if (taken.includes(port)) continue;
     const held = await tryListen(port, host);
     if (held.error === null || (held.error !== "EADDRINUSE" && held.error !== "EACCES")) return held;
   }

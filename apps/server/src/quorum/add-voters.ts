@@ -1,8 +1,7 @@
 /** Gives a grown cluster its voters, while `vitrine up` holds the directory and no node runs (QV1 to QV3). */
 import { errorMessageOf } from "@vitrine/core";
-import { syncDirectory } from "@vitrine/storage/sqlite";
 import { grownVoters } from "../data-directory/cluster-file.ts";
-import { attempt, type DataDirectory, nodesOf } from "../data-directory/data-directory.ts";
+import { type DataDirectory, nodesOf } from "../data-directory/data-directory.ts";
 import type { Outcome } from "../outcome.ts";
 import type { Progress } from "../up/progress.ts";
 import { planGrowth, type StoppedNode } from "./plans.ts";
@@ -31,9 +30,7 @@ export async function addVoters(
   }
   const cluster = { ...before, voters, raisesReplication: true as const };
   const saved = directory.save(cluster);
-  // If a power failure restored the old file, the sole voter would lead without what the others have committed.
-  const synced = saved.ok ? attempt(path, () => syncDirectory(path)) : saved;
-  if (!synced.ok) return synced;
+  if (!saved.ok) return saved;
   progress.line(`Brokers ${voters.join(", ")} are now the voters of the controller quorum.`);
   return { ok: true, value: { ...directory, cluster } };
 }

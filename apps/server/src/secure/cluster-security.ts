@@ -31,6 +31,8 @@ const RENEWAL_CHECK_MS = 86_400_000;
 export interface ClusterSecurity {
   /** Added to a node's configuration. */
   readonly nodeSettings: (id: number) => Settings;
+  /** Issues the certificate of a node that joins the running cluster, and renews it from then on. */
+  readonly addNode?: (id: number) => Promise<unknown>;
   /** For the gateway and the services. */
   readonly gatewaySettings: Settings;
   /** The host in the URLs that users are given, for which the HTTP certificate is valid. */
@@ -71,7 +73,7 @@ async function open(request: SecurityRequest): Promise<ClusterSecurity> {
   // The logs name users, their addresses, and topics.
   makePrivateDirectory(join(directory.path, "logs"));
   const authority = await openAuthority(files, cluster.clusterId);
-  const nodeNames = [...cluster.controllers, ...cluster.brokers].map((id) => `node-${id}`);
+  const nodeNames = new Set([...cluster.controllers, ...cluster.brokers].map((id) => `node-${id}`));
   const hosts = [...advertised, ...boundHosts(options, listeners), ...options.httpAccess.allowedHosts];
   const renew = () =>
     Promise.all([GATEWAY_NAME, ...nodeNames].map((name) => renewKeyStore(files, authority, name, hosts)));
@@ -104,6 +106,10 @@ async function open(request: SecurityRequest): Promise<ClusterSecurity> {
   const local = reachable(options.host);
   return {
     nodeSettings: (id) => settingsOf(`node-${id}`),
+    addNode(id) {
+      nodeNames.add(`node-${id}`);
+      return renew();
+    },
     gatewaySettings: { ...settingsOf(GATEWAY_NAME), ...securitySettingsIn(given), ...plan.settings },
     urlHost: own === null || isValidFor(own.leaf, local) ? local : advertised[0]!,
     managed: { files, isNewPassword: isNewAdmin && password === null },

@@ -4,7 +4,7 @@
  */
 import type { ProcessRow, ServiceReport } from "@vitrine/api";
 import { PROCESS_ACTIONS } from "@vitrine/api";
-import type { ProcessCommand, ProcessResult } from "@vitrine/operations";
+import type { ProcessCommand, ProcessResult, ResizeCommand, ResizeResult } from "@vitrine/operations";
 import type { AttachedSpec } from "../attach/attached-specs.ts";
 import type { DeclaredState } from "../init/declared-state.ts";
 import type { GatewaySpec } from "../layout/layout.ts";
@@ -65,7 +65,7 @@ export type ToGateway =
   | { readonly type: "reset-hold-set" }
   | { readonly type: "service-reports"; readonly reports: readonly ServiceReport[] }
   | { readonly type: "processes"; readonly rows: readonly ProcessRow[] }
-  | { readonly type: "result"; readonly requestId: number; readonly result: ProcessResult };
+  | { readonly type: "result"; readonly requestId: number; readonly result: ProcessResult | ResizeResult };
 
 export type FromChild =
   /** The process is ready: a broker is registered and unfenced, a controller is voting, or the gateway is listening. */
@@ -85,6 +85,7 @@ export type FromChild =
   | { readonly type: "admin-password"; readonly password: string | null }
   /** From the gateway: a user requested a process action. */
   | { readonly type: "command"; readonly requestId: number; readonly command: ProcessCommand }
+  | { readonly type: "resize"; readonly requestId: number; readonly command: ResizeCommand }
   /** From the gateway: damage a broker's replica of the lab topic. */
   | { readonly type: "damage-lab-replica"; readonly broker: number }
   /** From the gateway: simulate a full disk on a broker. */
@@ -116,6 +117,11 @@ export function readFromChild(message: unknown): FromChild | null {
       return command && typeof fields["requestId"] === "number"
         ? { type: "command", requestId: fields["requestId"], command }
         : null;
+    }
+    case "resize": {
+      const { remove, dryRun } = { ...(fields["command"] as Record<string, unknown>) };
+      if (remove !== null && typeof remove !== "number") return null;
+      return { type: "resize", requestId: Number(fields["requestId"]), command: { remove, dryRun: dryRun === true } };
     }
     case "damage-lab-replica":
       return { type: "damage-lab-replica", broker: Number(fields["broker"]) };

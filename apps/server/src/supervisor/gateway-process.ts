@@ -1,9 +1,9 @@
 /** Supervises the gateway process: restarts it when it exits, and receives the console's process commands from it. */
 import type { ChildProcess } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import type { ProcessRow, ServiceReport } from "@vitrine/api";
+import type { ServiceReport } from "@vitrine/api";
 import { errorMessageOf } from "@vitrine/core";
-import type { ProcessCommand, ProcessResult } from "@vitrine/operations";
+import type { ProcessControl } from "@vitrine/operations";
 import type { SetHold } from "../init/startup-hold.ts";
 import { type GatewayStart, readFromChild, type ToGateway } from "./control-messages.ts";
 import { exitReason } from "./exit-reason.ts";
@@ -24,16 +24,9 @@ export interface GatewayPlan {
   readonly onAdminPassword: (password: string | null) => void;
 }
 
-interface ControlHooks {
-  rows(): readonly ProcessRow[];
-  run(command: ProcessCommand): Promise<ProcessResult>;
-  playFullDisk(broker: number, forMs: number): void;
-  damageLabReplica(broker: number): void;
-}
-
 export interface GatewayHooks {
   /** Absent if the console has no process control. */
-  readonly control?: ControlHooks;
+  readonly control?: Required<Omit<ProcessControl, "onChange">>;
   /** For a reset. Absent if the cluster cannot be ephemeral. */
   readonly setHold?: SetHold;
   onExit(): void;
@@ -134,9 +127,11 @@ export class GatewayProcess {
         this.#failure = message.message;
         this.#started.resolve(message.message);
         return;
-      case "command": {
-        const { requestId, command } = message;
-        void this.#hooks.control?.run(command).then((result) => this.send({ type: "result", requestId, result }));
+      case "command":
+      case "resize": {
+        const { control } = this.#hooks;
+        const done = message.type === "resize" ? control?.resize(message.command) : control?.run(message.command);
+        void done?.then((result) => this.send({ type: "result", requestId: message.requestId, result }));
         return;
       }
       case "stop-workers":

@@ -212,6 +212,7 @@ export class ManagedProcess<Spec extends NodeIdentity = NodeSpec> {
         this.#hooks.onSignal(this, message.signal);
         return;
       case "command":
+      case "resize":
       case "admin-password":
       case "stop-workers":
       case "reset-hold":

@@ -1,6 +1,6 @@
 /** Process control in the gateway: sends commands to the supervisor over IPC and receives process states from it. */
 import type { ProcessRow } from "@vitrine/api";
-import type { ProcessCommand, ProcessControl, ProcessResult } from "@vitrine/operations";
+import type { ProcessCommand, ProcessControl, ProcessResult, ResizeCommand, ResizeResult } from "@vitrine/operations";
 
 /** Longer than the supervisor's slowest process action. */
 const RESPONSE_TIMEOUT_MS = 90_000;
@@ -8,7 +8,7 @@ const RESPONSE_TIMEOUT_MS = 90_000;
 export class RemoteProcessControl implements ProcessControl {
   readonly #send: (message: object) => void;
   readonly #listeners = new Set<() => void>();
-  readonly #waiting = new Map<number, (result: ProcessResult) => void>();
+  readonly #waiting = new Map<number, (result: ProcessResult | ResizeResult) => void>();
   #current: readonly ProcessRow[];
   #requestIds = 0;
 
@@ -22,6 +22,14 @@ export class RemoteProcessControl implements ProcessControl {
   }
 
   run(command: ProcessCommand): Promise<ProcessResult> {
+    return this.#request("command", command);
+  }
+
+  resize(command: ResizeCommand): Promise<ResizeResult> {
+    return this.#request("resize", command);
+  }
+
+  #request<Result extends ProcessResult | ResizeResult>(type: string, command: object): Promise<Result> {
     const requestId = ++this.#requestIds;
     return new Promise((resolve) => {
       const timer = setTimeout(
@@ -30,9 +38,9 @@ export class RemoteProcessControl implements ProcessControl {
       );
       this.#waiting.set(requestId, (result) => {
         clearTimeout(timer);
-        resolve(result);
+        resolve(result as Result);
       });
-      this.#send({ type: "command", requestId, command });
+      this.#send({ type, requestId, command });
     });
   }
 
@@ -56,7 +64,7 @@ export class RemoteProcessControl implements ProcessControl {
   }
 
   /** From the supervisor: a command finished. Results of commands that timed out are dropped. */
-  settle(requestId: number, result: ProcessResult): void {
+  settle(requestId: number, result: ProcessResult | ResizeResult): void {
     const waiter = this.#waiting.get(requestId);
     this.#waiting.delete(requestId);
     waiter?.(result);

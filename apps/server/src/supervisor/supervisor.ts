@@ -3,10 +3,10 @@
  * supervisor: children exit when their IPC channel closes, and first resume any frozen siblings, whose pids they know.
  */
 import type { ProcessRow, ProcessAction } from "@vitrine/api";
-import type { ProcessCommand, ProcessResult } from "@vitrine/operations";
+import type { ProcessCommand, ProcessResult, ResizeCommand, ResizeResult } from "@vitrine/operations";
 import { GatewayProcess, type GatewayPlan } from "./gateway-process.ts";
 import type { Hold } from "../init/client-hold.ts";
-import type { Layout } from "../layout/layout.ts";
+import type { Layout, NodeSpec } from "../layout/layout.ts";
 import { ManagedProcess, nodeFilesOf, type NodeLaunch } from "./managed-process.ts";
 import { unsupportedOn, actionConflict } from "./process-actions.ts";
 import { StartupWatch } from "./startup-watch.ts";
@@ -16,6 +16,7 @@ export interface SupervisorOptions {
   readonly launch: NodeLaunch;
   readonly gateway: GatewayPlan;
   readonly restartOnCrash: boolean;
+  readonly resize: (command: ResizeCommand) => Promise<ResizeResult>;
   /** A process started, exited or changed state. */
   onChange(process: ManagedProcess | null): void;
   /** The set of pids changed. */
@@ -37,7 +38,7 @@ const RECOVERY_ACTIONS: ReadonlyMap<ManagedProcess["state"], ProcessAction> = ne
 ]);
 
 export class Supervisor {
-  readonly processes: readonly ManagedProcess[];
+  processes: readonly ManagedProcess[];
   readonly gateway: GatewayProcess;
   /** The nodes that the cluster started without, each with its error message. */
   readonly startFailures = new Map<ManagedProcess, string>();
@@ -46,22 +47,17 @@ export class Supervisor {
   /** Processes that a lab scenario has frozen, isolated or stopped. They are restored if the gateway exits. */
   readonly #faulted = new Set<ManagedProcess>();
   #stopping = false;
+  #hold: Hold | null = null;
 
   constructor(options: SupervisorOptions) {
     this.#options = options;
-    const hooks = {
-      onChange: () => this.#changed(null),
-      onExit: (process: ManagedProcess) => this.#onExit(process),
-      onSignal: (process: ManagedProcess) => this.#onChildSignal(process),
-    };
-    this.processes = options.layout.nodes.map(
-      (spec) => new ManagedProcess(spec, { ...options.launch, ...nodeFilesOf(spec) }, hooks),
-    );
+    this.processes = options.layout.nodes.map((spec) => this.#manage(spec));
     const brokerOf = (id: number) => this.processes.find(({ spec }) => spec.kind === "broker" && spec.id === id);
     this.gateway = new GatewayProcess(options.gateway, options.launch.env, {
       control: {
         rows: () => this.rows(),
         run: (command) => this.run(command),
+        resize: options.resize,
         playFullDisk: (broker, forMs) => brokerOf(broker)?.send({ type: "full-disk", forMs }),
         damageLabReplica: (broker) => brokerOf(broker)?.send({ type: "damage-lab-replica" }),
       },
@@ -86,6 +82,7 @@ export class Supervisor {
 
   /** Resolves when the processes that serve clients have applied the hold. The others apply it before they do. */
   async setHold(hold: Hold | null): Promise<void> {
+    this.#hold = hold;
     const applied = this.processes.map((process) => {
       const confirmed = process.hold.set(hold);
       return process.state === "running" || process.state === "isolated" ? confirmed : Promise.resolve();
@@ -135,6 +132,22 @@ export class Supervisor {
     return { ok: true, reply: { verb: command.verb, process: process.row() } };
   }
 
+  /** Resolves with null when the new node is ready, or with an error message. It stays supervised either way. */
+  add(spec: NodeSpec): Promise<string | null> {
+    const process = this.#manage(spec);
+    void process.hold.set(this.#hold);
+    this.processes = [...this.processes, process];
+    return this.#restart(process);
+  }
+
+  /** For a broker without replicas, which has nothing to hand over or flush. */
+  async remove(process: ManagedProcess): Promise<void> {
+    this.processes = this.processes.filter((other) => other !== process);
+    process.kill("asked");
+    await process.waitFor((state) => state === "exited", STOP_WITHIN_MS);
+    this.#changed(null);
+  }
+
   /** Stops brokers, then controllers, then the gateway. A process that does not exit in time is killed. */
   async stopAll(): Promise<void> {
     this.#stopping = true;
@@ -150,6 +163,15 @@ export class Supervisor {
     this.#stopping = true;
     for (const process of this.processes) process.kill("asked");
     this.gateway.kill();
+  }
+
+  #manage(spec: NodeSpec): ManagedProcess {
+    const launch = { ...this.#options.launch, ...nodeFilesOf(spec) };
+    return new ManagedProcess(spec, launch, {
+      onChange: () => this.#changed(null),
+      onExit: (process) => this.#onExit(process),
+      onSignal: (process) => this.#onChildSignal(process),
+    });
   }
 
   #canServe(): boolean {
@@ -205,6 +227,7 @@ export class Supervisor {
     if (process.state === "frozen") process.kill("asked");
     else if (process.state !== "exited") await this.#stopOne(process);
     if (!(await process.waitFor((state) => state === "exited", STOP_WITHIN_MS))) return `${process.name} did not exit`;
+    if (!this.processes.includes(process)) return `${process.name} was removed`;
     process.start();
     const watch = new StartupWatch({ pids: () => [process.pid] });
     return this.#waitUntilReady(process, watch).finally(() => watch.stop());
@@ -244,7 +267,7 @@ export class Supervisor {
     if (!this.#options.restartOnCrash || this.#stopping || process.row().exit?.reason === "asked") return;
     const timer = setTimeout(() => {
       this.#restarts.delete(timer);
-      if (!this.#stopping && process.state === "exited") process.start();
+      if (!this.#stopping && process.state === "exited" && this.processes.includes(process)) process.start();
     }, process.restartDelayMs());
     this.#restarts.add(timer);
   }

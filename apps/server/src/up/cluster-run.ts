@@ -56,7 +56,7 @@ export async function prepareRun(run: Run, { hasGatewayProcess }: { readonly has
   const options = { ...run.options, httpAccess };
   const { host, rackPrefix, ephemeral, readyFile } = options;
   const { cluster, path: dataDir } = directory;
-  const layout = planLayout({
+  const layoutRequest = {
     cluster,
     ports,
     dataDir,
@@ -67,7 +67,8 @@ export async function prepareRun(run: Run, { hasGatewayProcess }: { readonly has
     allowedHosts: hasGatewayProcess ? brokerHosts : [],
     allowedOrigins: httpAccess.allowedOrigins,
     securityOf: security?.nodeSettings,
-  });
+  };
+  const layout = planLayout(layoutRequest);
   const console = prepareConsole(INSTALLATION);
   const token = randomBytes(24).toString("base64url");
   const ticket = randomBytes(24).toString("base64url");
@@ -119,7 +120,7 @@ export async function prepareRun(run: Run, { hasGatewayProcess }: { readonly has
   };
   const setAdminPassword = (current: string | null) => void (password = current);
   const reporting = { reportOf, writeReadyFile, announce, setAdminPassword };
-  return { layout, console, token, ticket, gateway, access, options, services, ...reporting };
+  return { layout, layoutRequest, console, token, ticket, gateway, access, options, services, ...reporting };
 }
 
 /** A secured cluster's HTTP ports also accept the names that it gives to clients. */

@@ -1,6 +1,7 @@
 /** Decides the listeners and the security of a start. Each part is loaded only if an option or a setting needs it. */
 import { hostname } from "node:os";
 import { readWorkerProperties } from "../properties-file.ts";
+import { brokerSlots } from "../data-directory/cluster-file.ts";
 import type { DataDirectory } from "../data-directory/data-directory.ts";
 import { isListenerVariable } from "../layout/broker-listeners.ts";
 import { reachable } from "../layout/layout.ts";
@@ -41,7 +42,7 @@ export async function planNetwork(
   const secure = directory.cluster.isSecured ? planSecureSettings(given, worker.value) : null;
   if (secure?.ok === false) return secure;
   const properties = new Map([...given, ...Object.entries(secure?.value.settings ?? {})]);
-  const listeners = await listenersFor(options, properties, directory.cluster.brokers.length);
+  const listeners = await listenersFor(options, properties, brokerSlots(directory.cluster));
   if (!listeners.ok) return listeners;
   const isSecured = securesAnything(properties);
   const openSecurity: NetworkPlan["openSecurity"] = async () => {

@@ -112,6 +112,7 @@ function noProcessControl({ kind, id, roles }: NodeSpec): ProcessControl {
   return {
     rows: () => [row],
     run: () => Promise.resolve({ ok: false, reason: "unsupported", detail: NO_PROCESS_CONTROL }),
+    resize: () => Promise.resolve({ ok: false, reason: "unsupported", detail: NO_PROCESS_CONTROL }),
     onChange: () => () => {},
   };
 }

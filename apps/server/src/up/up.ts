@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { counted } from "@vitrine/core";
 import type { AttachedSpec } from "../attach/attached-specs.ts";
 import { childEnv } from "../supervisor/child-env.ts";
-import type { ClusterIdentity } from "../data-directory/cluster-file.ts";
+import { brokerSlots, type ClusterIdentity } from "../data-directory/cluster-file.ts";
 import { isForeign } from "../data-directory/cluster-lock.ts";
 import { prepareRun, type Run, type StartFailure } from "./cluster-run.ts";
 import {
@@ -29,6 +29,7 @@ import type { Outcome } from "../outcome.ts";
 import { createProgress, type Progress } from "./progress.ts";
 import { finishGrowth, prepareQuorum } from "../quorum/up-hooks.ts";
 import { removeReadyFile } from "./ready-file.ts";
+import { resizer } from "./resize.ts";
 import { reportingSlowStart } from "./slow-start.ts";
 import { topicCheck } from "../secure/node-access.ts";
 import { storeRequiredSettings } from "../secure/required-settings.ts";
@@ -178,7 +179,7 @@ function portsFor(
   sharesHttp: boolean,
   { listeners, isSecured }: NetworkPlan,
 ): Promise<Outcome<ClusterPorts>> {
-  const counts = { brokers: brokers.length, controllers: controllers.length };
+  const counts = { brokers: brokerSlots({ brokers }), controllers: controllers.length };
   return choosePorts({ port, host, ...counts, sharesHttp, listeners, isSecured });
 }
 
@@ -192,13 +193,21 @@ async function run(plan: Run): Promise<StartFailure | null> {
   let pids: readonly number[] = [];
   let isReady = false;
   let hasServed = false;
-  const states = new Map<ManagedProcess, string>();
+  const states = new WeakMap<ManagedProcess, string>();
   const env = childEnv(cluster.isSecured);
   if (!options.ephemeral) env[ESTABLISHED_VARIABLE] = establishedFileOf(directory.path);
   // A node cannot distinguish a lost directory from a new cluster.
   const markEstablished = () => (env["VITRINE_SET_VITRINE_QUORUM_ESTABLISHED"] ??= "true");
   if (!directory.isNew) markEstablished();
-  const supervisor = new Supervisor({
+  const isRunning = () => isReady && !stop.begun;
+  const publish = () => {
+    if (!isRunning()) return;
+    directory.recordProcesses(pids, report());
+    prepared.writeReadyFile(report());
+  };
+  const resize = resizer(plan, prepared.layoutRequest, isRunning);
+  const supervisor: Supervisor = new Supervisor({
+    resize: (command) => resize(supervisor, command).finally(publish),
     layout,
     launch: { entry: INSTALLATION.brokerEntry, env },
     gateway: {
@@ -209,9 +218,7 @@ async function run(plan: Run): Promise<StartFailure | null> {
       serviceReports: services.reports,
       onAdminPassword(password) {
         prepared.setAdminPassword(password);
-        if (!isReady || stop.begun) return;
-        directory.recordProcesses(pids, report());
-        prepared.writeReadyFile(report());
+        publish();
       },
       start: {
         options,
@@ -301,7 +308,7 @@ function headline(brokers: number, controllers: number, directory: DataDirectory
 /** Reports each process's state if it differs from the last reported one in `states`. */
 function reportStateChanges(
   supervisor: Supervisor,
-  states: Map<ManagedProcess, string>,
+  states: WeakMap<ManagedProcess, string>,
   progress: Progress,
   startedAtMs: number,
 ): void {

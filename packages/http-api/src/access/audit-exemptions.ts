@@ -46,6 +46,7 @@ const RECORDED_IN_DETAIL = [
   "DELETE /brokers/:id",
   "POST /brokers/:id/:verb",
   "POST /controllers/:id/:verb",
+  "POST /brokers",
   "POST /lab/:scenario",
   "POST /faults",
   "DELETE /faults",

@@ -10,9 +10,10 @@ import type { Engine } from "@vitrine/kafka-client/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { afterCatchingUp } from "../access/catching-up.ts";
-import { Admin } from "@vitrine/kafka-client";
+import { Admin, untilMetadata } from "@vitrine/kafka-client";
 import { closest } from "@vitrine/core";
-import { type ProcessControl, type ProcessResult, throwProblem, rejectRequest } from "@vitrine/operations";
+import { throwProblem, rejectRequest } from "@vitrine/operations";
+import type { ProcessControl, ProcessResult, ResizeCommand } from "@vitrine/operations";
 import type { HttpContext } from "../options.ts";
 import { addRoute } from "./add-route.ts";
 import { DryRunQuery, replies } from "./schemas.ts";
@@ -29,6 +30,8 @@ const Report = Type.Object(
   },
 );
 
+const METADATA_WAIT_MS = 5_000;
+
 type ActionRequest = FastifyRequest<{ Params: Static<typeof ActionParams>; Querystring: Static<typeof DryRunQuery> }>;
 
 /** The cluster defaults that the preflight uses for topics without an override. */
@@ -37,6 +40,28 @@ interface TopicDefaults {
 }
 
 export function processControlRoutes(app: FastifyInstance, context: HttpContext): void {
+  addRoute(app, "POST", "/brokers", {
+    tags: ["process control"],
+    operationId: "addBroker",
+    permission: PROCESS_CONTROL,
+    summary: "Start another broker, without replicas, in a cluster of vitrine up; ?dry_run=1 only returns its id",
+    security: [{ token: [] }],
+    querystring: DryRunQuery,
+    response: replies({ 200: Type.Object({ id: Type.Integer() }) }, [401, 403, 409, 501, 503]),
+    options: { config: { runsAsNode: true } },
+    async handler(request) {
+      const { engine, query } = request;
+      if (!engine.hasQuorum()) {
+        const detail = "a broker cannot register without a controller quorum; restart the voters first";
+        throwProblem(actionProblem({ ok: false, reason: "conflict", detail }, "add a broker"));
+      }
+      const id = await resize(request, context, { remove: null, dryRun: query.dry_run });
+      // The caller's next request may plan replicas for it.
+      const isActive = () => engine.broker(id)?.fenced === false;
+      if (!query.dry_run) await untilMetadata(engine, isActive, performance.now() + METADATA_WAIT_MS);
+      return { id };
+    },
+  });
   for (const kind of ["broker", "controller"] as const)
     addRoute(app, "POST", `/${kind}s/:id/:verb`, {
       tags: ["process control"],
@@ -69,15 +94,7 @@ async function runAction(
 ): Promise<FastifyReply> {
   const { id } = request.params;
   const verb = actionOf(request.params.verb);
-  const control = context.processControl;
-  if (control === null)
-    rejectRequest({
-      status: 501,
-      slug: "no-process-control",
-      title: "Process control not available",
-      detail:
-        "this server does not manage the cluster's processes; use the gateway of vitrine up (port 8080 by default)",
-    });
+  const control = context.processControl ?? rejectWithoutControl();
   const row = control.rows().find((process) => process.kind === kind && process.id === id);
   if (row === undefined) throwProblem(unknownProcess(control, kind, id));
   if (request.query.dry_run === true)
@@ -87,14 +104,36 @@ async function runAction(
   // An unsupported action is reported without requiring the token.
   const unsupported = row.unsupported[verb];
   if (unsupported !== undefined)
-    throwProblem(actionProblem({ ok: false, reason: "unsupported", detail: unsupported }, kind, id, verb));
+    throwProblem(actionProblem({ ok: false, reason: "unsupported", detail: unsupported }, `${verb} ${kind} ${id}`));
   requireStartupToken(request, context);
   const result = await control.run({ verb, kind, id });
-  if (!result.ok) throwProblem(actionProblem(result, kind, id, verb));
+  if (!result.ok) throwProblem(actionProblem(result, `${verb} ${kind} ${id}`));
   request.engine.noteAction("control-process", [
     { of: kind, name: String(id), field: "process", before: row.state, after: result.reply.process.state },
   ]);
   return reply.header("cache-control", "no-store").send(result.reply);
+}
+
+/** Adds or removes a broker's process, and returns its id. */
+export async function resize(request: FastifyRequest, context: HttpContext, command: ResizeCommand): Promise<number> {
+  const control = context.processControl;
+  if (control?.resize === undefined) rejectWithoutControl();
+  requireStartupToken(request, context);
+  const result = await control.resize(command);
+  const isAdded = command.remove === null;
+  if (!result.ok) throwProblem(actionProblem(result, isAdded ? "add a broker" : `remove broker ${command.remove}`));
+  const change = { name: String(result.id), field: "process", before: null, after: isAdded ? "added" : "removed" };
+  if (!command.dryRun) request.engine.noteAction("control-process", [{ of: "broker", ...change }]);
+  return result.id;
+}
+
+function rejectWithoutControl(): never {
+  return rejectRequest({
+    status: 501,
+    slug: "no-process-control",
+    title: "Process control not available",
+    detail: "this server does not manage the cluster's processes; use the gateway of vitrine up (port 8080 by default)",
+  });
 }
 
 /** Where callers are not authenticated, the route's permission admits everyone, so only the token protects it. */
@@ -130,11 +169,11 @@ function unknownProcess(control: ProcessControl, kind: string, id: number) {
 
 const STATUS = { unknown: 404, unsupported: 501, conflict: 409, failed: 503 } as const;
 
-function actionProblem(result: ProcessResult & { ok: false }, kind: string, id: number, verb: ProcessAction) {
+function actionProblem(result: ProcessResult & { ok: false }, action: string) {
   return httpProblem({
     status: STATUS[result.reason],
     slug: `process-${result.reason}`,
-    title: `Cannot ${verb} ${kind} ${id}`,
+    title: `Cannot ${action}`,
     detail: result.detail,
     retriable: result.reason === "failed",
     sideEffects: result.reason === "failed" ? "possible" : "none",

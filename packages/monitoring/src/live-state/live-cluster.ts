@@ -319,6 +319,8 @@ export class LiveCluster implements LiveSource {
       const event = this.#processes.take(row, { from, state: this.nodes.stateOf(row.id) });
       if (event !== null) events.push(event);
     }
+    this.nodes.retainProcesses(rows, nowMs);
+    this.#summaryDirty = true;
     this.#push(events, nowMs);
     // The change may have cost the quorum.
     if (events.length > 0) this.applyMetadata();

@@ -6,6 +6,8 @@ export interface ProcessControl {
   rows(): readonly ProcessRow[];
   /** Runs one action and resolves when the new state is reached or the attempt is abandoned. Never rejects. */
   run(command: ProcessCommand): Promise<ProcessResult>;
+  /** Starts a new broker, or ends an unregistered one and deletes its directory. Never rejects. */
+  resize?(command: ResizeCommand): Promise<ResizeResult>;
   /** Makes a broker reject writes as if its disk were full. A duration of 0 ends the simulation. */
   playFullDisk?(broker: number, forMs: number): void;
   /** Makes a broker flip a stored bit in its replica of `LAB_DAMAGED_TOPIC`. */
@@ -21,6 +23,14 @@ export interface ProcessCommand {
   /** The caller will restore the process. If the caller exits first, the supervisor does. */
   readonly lent?: boolean;
 }
+
+export interface ResizeCommand {
+  /** null adds a broker. */
+  readonly remove: number | null;
+  readonly dryRun?: boolean | undefined;
+}
+
+export type ResizeResult = { readonly ok: true; readonly id: number } | Extract<ProcessResult, { ok: false }>;
 
 export type ProcessResult =
   | { readonly ok: true; readonly reply: ProcessReply }

@@ -138,6 +138,7 @@ export class GatewayMerge implements PositionFeed {
       if (broker !== undefined && baseUrlOf(broker) === connection.baseUrl) continue;
       connection.close();
       this.#connections.delete(id);
+      if (broker === undefined) this.#cluster.quorum.setReport(id, []);
       this.#brokerRows.clear(id);
     }
     for (const broker of brokers.values()) {

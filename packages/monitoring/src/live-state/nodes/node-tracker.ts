@@ -87,8 +87,21 @@ export class NodeTracker {
   /** The row remains if the configuration or the supervisor still lists the node. */
   removeBroker(id: NodeId, nowMs: number): void {
     this.#change(id, nowMs, (entry) => (entry.broker = null));
+    this.#dropIfUnlisted(id);
+  }
+
+  /** Forgets the processes that the supervisor no longer has. */
+  retainProcesses(rows: readonly ProcessRow[], nowMs: number): void {
+    for (const [id, { process }] of this.#entries) {
+      if (process === null || rows.some((row) => row.id === id)) continue;
+      this.#change(id, nowMs, (entry) => (entry.process = null));
+      this.#dropIfUnlisted(id);
+    }
+  }
+
+  #dropIfUnlisted(id: NodeId): void {
     const entry = this.#entries.get(id);
-    if (entry === undefined || entry.known !== null || entry.process !== null) return;
+    if (entry === undefined || entry.known !== null || entry.process !== null || entry.broker !== null) return;
     this.#entries.delete(id);
     this.#tables.remove("nodes", String(id));
   }
@@ -103,6 +116,7 @@ export class NodeTracker {
 
   /** Clears a silent node's live metrics, retaining its disk usage and process identity. */
   stopRates(id: NodeId, nowMs: number): void {
+    if (!this.#entries.has(id)) return;
     this.#change(id, nowMs, (entry) => {
       if (entry.report !== null)
         entry.report = {
