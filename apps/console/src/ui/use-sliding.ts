@@ -11,7 +11,8 @@ const slideMs = 700;
 
 /**
  * Animates elements in `box` that have `data-slides="KEY"` from their previous `data-lane` to the current one, unless
- * the user prefers reduced motion. No element between the box and them may be positioned.
+ * the user prefers reduced motion. A new element starts at the one whose key is its `data-origin`. No element between
+ * the box and them may be positioned.
  */
 export function useSliding(box: RefObject<HTMLElement | null>, content: unknown): void {
   const positions = useRef<ReadonlyMap<string, Position>>(new Map());
@@ -29,7 +30,7 @@ export function useSliding(box: RefObject<HTMLElement | null>, content: unknown)
     if (matchMedia("(prefers-reduced-motion: reduce)").matches) return;
     for (const element of elements) {
       const key = element.dataset["slides"] ?? "";
-      const [from, to] = [before.get(key), now.get(key)];
+      const [from, to] = [before.get(key) ?? before.get(element.dataset["origin"] ?? ""), now.get(key)];
       if (from === undefined || to === undefined || from.row === to.row) continue;
       const offset = `translate(${from.left - to.left}px, ${from.top - to.top}px)`;
       element.animate(

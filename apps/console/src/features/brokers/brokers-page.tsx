@@ -14,6 +14,7 @@ import { HealthPending } from "../../ui/health-frame.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { ClusterLeaderImbalance } from "../reassign/leader-imbalance.tsx";
+import { AddBrokerButton } from "../scaling/scaling-controls.tsx";
 import { NodeCard } from "./node-card.tsx";
 import { ProcessDialog } from "./process-dialog.tsx";
 import type { ProcessRequest } from "./process-dialog.tsx";
@@ -30,6 +31,7 @@ export function BrokersPage() {
   return (
     <Page
       title="Brokers"
+      actions={<AddBrokerButton />}
       meta={
         info && (
           <span>

@@ -18,6 +18,7 @@ import { ChangedMark } from "../../ui/table/changed-mark.tsx";
 import { classNames } from "../../ui/class-names.ts";
 import { Stat } from "../../ui/panel.tsx";
 import { Tag } from "../../ui/status.tsx";
+import { ScalingControls } from "../scaling/scaling-controls.tsx";
 import { NodeControls } from "./node-controls.tsx";
 import type { ProcessRequest } from "./process-dialog.tsx";
 import { WritePath } from "./write-path.tsx";
@@ -89,6 +90,7 @@ export const NodeCard = memo(function NodeCard({
           onAction={onAction}
           {...(node.replicas > 0 ? {} : { className: "ml-auto" })}
         />
+        <ScalingControls node={node} />
       </header>
       <div className="rounded-b-lg bg-surface px-4 pt-3 pb-2.5">
         {isBroker && (

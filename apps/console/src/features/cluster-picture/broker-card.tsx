@@ -7,6 +7,7 @@ import { classNames } from "../../ui/class-names.ts";
 import { NodeControls } from "../brokers/node-controls.tsx";
 import { recoveryAction } from "../brokers/process-actions.ts";
 import type { ProcessRequest } from "../brokers/process-dialog.tsx";
+import { ScalingControls } from "../scaling/scaling-controls.tsx";
 
 interface BrokerCardProps {
   broker: number;
@@ -61,6 +62,7 @@ export function BrokerCard({ broker, column, isCompact, onAction, children }: Br
             isCompact={isCompact}
           />
         )}
+        <ScalingControls node={node} />
       </header>
       {children}
     </section>

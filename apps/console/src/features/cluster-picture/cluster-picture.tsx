@@ -12,6 +12,7 @@ import { classNames } from "../../ui/class-names.ts";
 import { useWidth } from "../../ui/use-width.ts";
 import { useFlow } from "../flow/use-flow.ts";
 import { describeOutage, lastOutage } from "../live-map/leader-moves.ts";
+import { AddBrokerButton } from "../scaling/scaling-controls.tsx";
 import { isHidden } from "../topics/hidden-topics.ts";
 import { BrokerGrid, topicPort } from "./broker-grid.tsx";
 import { ClientCards, clientPort } from "./client-cards.tsx";
@@ -44,7 +45,10 @@ export default function ClusterPicture({ actions }: { actions: ReactNode }) {
       <header className="flex min-h-10 flex-wrap items-center gap-x-4 border-b border-line px-4 py-1">
         <h2 className="panel-title">Cluster</h2>
         <ClusterFigures />
-        <span className="ml-auto py-1">{actions}</span>
+        <span className="ml-auto flex flex-wrap items-center gap-2 py-1">
+          <AddBrokerButton />
+          {actions}
+        </span>
       </header>
       <div className="rounded-b-lg bg-raised p-2 sm:px-4 sm:pt-3">
         {!hasTopics || brokers.length === 0 ? (

@@ -61,8 +61,9 @@ function Chips({ topic, set: { broker, state, replicas } }: { topic: string; set
       key={partition}
       title={`${topic}-${partition}`}
       data-partition={partition}
-      // `useSliding` moves this chip from the card of the previous leader.
-      data-slides={isLeader ? `${topic}/${partition}` : undefined}
+      // `useSliding` moves this chip from the card of the previous leader, or a new replica from its leader.
+      data-slides={isLeader ? `${topic}/${partition}` : `${topic}/${partition}/${broker}`}
+      data-origin={`${topic}/${partition}`}
       data-lane={broker}
       className={classNames(
         "grid h-5 min-w-5 place-items-center rounded-[5px] border text-2xs font-semibold num",

@@ -110,7 +110,7 @@ export function ScenarioPanel({ scenario }: { scenario: LabScenario }) {
 
 function Impact({ preview: { acts } }: { preview: LabDryRun }) {
   if (acts.length === 0)
-    return <Status tone="good">This scenario stops no processes and uses its own topics and groups.</Status>;
+    return <Status tone="good">This scenario stops no processes of yours and uses its own topics and groups.</Status>;
   return (
     <div data-testid="lab-acts">
       <h3 className="text-xs font-medium text-ink-3">Impact on the cluster</h3>

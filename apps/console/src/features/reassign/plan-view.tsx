@@ -1,5 +1,8 @@
 import type { PlannedPartition, ReassignmentPlan } from "@vitrine/api";
+import { ProblemError } from "@vitrine/live-client";
 import { formatBytes } from "../../format/numbers.ts";
+import { explain } from "../../rest/problem-error.ts";
+import { Button } from "../../ui/button.tsx";
 import { type Column } from "../../ui/table/data-table.tsx";
 import { Status } from "../../ui/status.tsx";
 import { partitionColumn, PartitionTable } from "../../ui/table/partition-table.tsx";
@@ -72,3 +75,20 @@ const columns: readonly Column<PlannedPartition>[] = [
     cell: ({ bytes }) => formatBytes(bytes),
   },
 ];
+
+export function PlanError({ error, onFewer }: { error: Error; onFewer: () => void }) {
+  const { title, text } = explain(error);
+  const isTooFew = error instanceof ProblemError && error.problem.kafka_error === "INVALID_REPLICATION_FACTOR";
+  const detail = isTooFew && error instanceof ProblemError ? `${error.problem.detail}.` : text;
+  return (
+    <div role="alert" className="rounded-md bg-warn-soft px-3 py-2.5 text-sm" data-testid="reassign-refused">
+      <p className="font-medium text-warn">{isTooFew ? "Too few brokers for this plan" : title}</p>
+      <p className="mt-0.5 text-ink">{detail}</p>
+      {isTooFew && (
+        <Button size="small" className="mt-2" onClick={onFewer} data-testid="reassign-fewer">
+          Reduce the replication factor where needed
+        </Button>
+      )}
+    </div>
+  );
+}

@@ -1,4 +1,3 @@
-import { ProblemError } from "@vitrine/live-client";
 import { useQuery } from "@tanstack/react-query";
 import { LoaderCircle } from "lucide-react";
 import { ADMINISTRATOR } from "../../access/permission.ts";
@@ -8,7 +7,6 @@ import { useClusterInfo } from "../../live/selectors.ts";
 import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
 import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
-import { explain } from "../../rest/problem-error.ts";
 import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { Page } from "../../shell/page.tsx";
 import { Button } from "../../ui/button.tsx";
@@ -20,7 +18,7 @@ import { ElectLeadersDialog } from "./elect-leaders-dialog.tsx";
 import { checkGoal, goalBody, goalOf, reassignCommand, throttleOf } from "./goal.ts";
 import { GoalFields } from "./goal-fields.tsx";
 import { ClusterLeaderImbalance } from "./leader-imbalance.tsx";
-import { PlanView } from "./plan-view.tsx";
+import { PlanError, PlanView } from "./plan-view.tsx";
 import { ReassignmentProgress, useReassignments } from "./reassignment-progress.tsx";
 
 /** The Reassign page: plans a reassignment, starts it and shows its progress. */
@@ -112,22 +110,5 @@ export function ReassignPage() {
         </div>
       </Panel>
     </Page>
-  );
-}
-
-function PlanError({ error, onFewer }: { error: Error; onFewer: () => void }) {
-  const { title, text } = explain(error);
-  const isTooFew = error instanceof ProblemError && error.problem.kafka_error === "INVALID_REPLICATION_FACTOR";
-  const detail = isTooFew && error instanceof ProblemError ? `${error.problem.detail}.` : text;
-  return (
-    <div role="alert" className="rounded-md bg-warn-soft px-3 py-2.5 text-sm" data-testid="reassign-refused">
-      <p className="font-medium text-warn">{isTooFew ? "Too few brokers for this plan" : title}</p>
-      <p className="mt-0.5 text-ink">{detail}</p>
-      {isTooFew && (
-        <Button size="small" className="mt-2" onClick={onFewer} data-testid="reassign-fewer">
-          Reduce the replication factor where needed
-        </Button>
-      )}
-    </div>
   );
 }

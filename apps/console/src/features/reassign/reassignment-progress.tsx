@@ -1,4 +1,4 @@
-import type { PartitionReassignment, OngoingReassignments } from "@vitrine/api";
+import type { BrokerDrain, PartitionReassignment, OngoingReassignments } from "@vitrine/api";
 import { useQuery, type UseQueryResult } from "@tanstack/react-query";
 import { Undo2 } from "lucide-react";
 import { ADMINISTRATOR } from "../../access/permission.ts";
@@ -85,11 +85,11 @@ export function ReassignmentProgress({ query }: { query: UseQueryResult<OngoingR
   );
 }
 
-function remainingLabel({
+export function remainingLabel({
   bytes_left: bytes,
   bytes_per_second: rate,
   seconds_left: seconds,
-}: OngoingReassignments): string {
+}: OngoingReassignments | BrokerDrain): string {
   if (bytes === null) return "A broker has not reported its progress.";
   if (bytes === 0) return "All data is copied; the new replicas are catching up with the latest records.";
   const left = `${formatBytes(bytes)} remaining`;

@@ -1,0 +1,117 @@
+import type { BrokerDrain, DrainBody, ReassignmentPlan } from "@vitrine/api";
+import { useQuery } from "@tanstack/react-query";
+import { useState } from "react";
+import { toast } from "sonner";
+import { ADMINISTRATOR } from "../../access/permission.ts";
+import { plural } from "../../format/numbers.ts";
+import { http, liveHttp } from "../../rest/http.ts";
+import { explain } from "../../rest/problem-error.ts";
+import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
+import { statusOf } from "../../rest/use-polled.ts";
+import { CommandLine } from "../../ui/command-line.tsx";
+import { FormDialog } from "../../ui/dialog.tsx";
+import { InputField } from "../../ui/field.tsx";
+import { FormError } from "../../ui/form-error.tsx";
+import { checkGoal, describeThrottle, goalOf, throttleOf } from "../reassign/goal.ts";
+import { PlanError, PlanView } from "../reassign/plan-view.tsx";
+
+const DRY_RUN = { dry_run: 1 };
+const POLL_MS = 1_000;
+const FAILED_POLLS_MAX = 60;
+
+/** Previews and starts the moves that give a broker its share of the replicas, or that remove it. */
+export function MoveDialog({ broker, removes, onClose }: { broker: number; removes: boolean; onClose: () => void }) {
+  const [throttleText, setThrottleText] = useState("");
+  const [fewer, setFewer] = useState(false);
+  const throttle = throttleOf(throttleText);
+  const throttleError = checkGoal(goalOf({ throttle: throttleText })).throttle;
+  const json = { fewer_replicas: fewer, ...(throttle !== null && { throttle }) };
+  const plan = useQuery({
+    queryKey: ["move-plan", broker, removes, fewer],
+    async queryFn() {
+      if (!removes) return http.reassign({ spread: true }, { dryRun: true });
+      await http.text("DELETE", `/brokers/${broker}`, { query: DRY_RUN });
+      return http.json<ReassignmentPlan>("PUT", `/brokers/${broker}/drain`, { query: DRY_RUN, json });
+    },
+    gcTime: 0,
+  });
+  const partitions = plan.data?.partitions ?? [];
+  const start = useDialogMutation({
+    refresh: ["reassignments"],
+    request: () =>
+      removes
+        ? http.json("PUT", `/brokers/${broker}/drain`, { json })
+        : http.reassign({ partitions, ...json }, { dryRun: false }),
+    done: () => (removes ? `Draining broker ${broker}` : `Reassigning ${plural(partitions.length, "partition")}`),
+    onDone() {
+      void follow(broker, removes ? () => removeIfDrained(broker, json) : electIfMoved);
+      onClose();
+    },
+    showsErrorInline: true,
+  });
+  const flags = `${throttle === null ? "" : ` --throttle ${throttle}`}${fewer ? " --fewer-replicas" : ""}`;
+  const isEmpty = !plan.isSuccess || (!removes && partitions.length === 0);
+  return (
+    <FormDialog
+      title={removes ? `Drain and remove broker ${broker}` : `Move replicas onto broker ${broker}`}
+      description="Clients keep working. Each old replica is deleted once its replacement is in sync."
+      width="wide"
+      testId="move-dialog"
+      onClose={onClose}
+      onSubmit={() => start.mutate()}
+      submit={{
+        children: removes ? "Drain and remove" : `Move ${plural(partitions.length, "partition")}`,
+        requires: ADMINISTRATOR,
+        disabledReason: isEmpty ? "There is no plan to run." : start.isPending ? "It is starting." : throttleError,
+        "data-testid": "move-confirm",
+      }}
+    >
+      <InputField
+        label="Throttle"
+        error={throttleError}
+        help={describeThrottle(throttleText)}
+        value={throttleText}
+        onValue={setThrottleText}
+        placeholder="10 MB"
+      />
+      {plan.isPending && <p className="text-ink-2">Computing the plan.</p>}
+      {plan.isError && <PlanError error={plan.error} onFewer={() => setFewer(true)} />}
+      {plan.isSuccess && <PlanView plan={plan.data} />}
+      <CommandLine command={`npx vitrine brokers ${removes ? `remove ${broker}` : "balance --execute"}${flags}`} />
+      <FormError error={start.error} />
+    </FormDialog>
+  );
+}
+
+const followed = new Map<number, unknown>();
+
+/** Repeats `step` until it returns true or is replaced, also after the user has gone to another page. */
+async function follow(broker: number, step: () => Promise<boolean>): Promise<void> {
+  followed.set(broker, step);
+  for (let failures = 0; followed.get(broker) === step; await new Promise((done) => setTimeout(done, POLL_MS))) {
+    try {
+      if (await step()) return;
+      failures = 0;
+    } catch (error) {
+      const status = statusOf(error) ?? 0;
+      if ((status < 400 || status >= 500) && ++failures < FAILED_POLLS_MAX) continue;
+      const details = { description: explain(error).text, duration: Infinity, closeButton: true };
+      return void toast.error(`The change of broker ${broker} did not finish`, details);
+    }
+  }
+}
+
+async function electIfMoved(): Promise<boolean> {
+  if ((await liveHttp.reassignments()).partitions > 0) return false;
+  await liveHttp.electPreferredLeaders({ dryRun: false });
+  return true;
+}
+
+async function removeIfDrained(broker: number, json: DrainBody): Promise<boolean> {
+  const { state } = await liveHttp.json<BrokerDrain>("GET", `/brokers/${broker}/drain`);
+  if (state === "stalled") await liveHttp.json("PUT", `/brokers/${broker}/drain`, { json });
+  if (state !== "drained") return state === "none";
+  await liveHttp.text("DELETE", `/brokers/${broker}`);
+  toast.success(`Broker ${broker} was removed`);
+  return true;
+}

@@ -1,0 +1,83 @@
+import type { BrokerDrain, NodeFields } from "@vitrine/api";
+import { Plus } from "lucide-react";
+import { useState } from "react";
+import { ADMINISTRATOR, DESCRIBE_CLUSTER } from "../../access/permission.ts";
+import { useDenial } from "../../access/use-access.ts";
+import { plural } from "../../format/numbers.ts";
+import { usePointInTime } from "../../live/point-in-time.ts";
+import { useClusterInfo } from "../../live/selectors.ts";
+import { http } from "../../rest/http.ts";
+import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
+import { usePolled } from "../../rest/use-polled.ts";
+import { ActionButton } from "../../ui/button.tsx";
+import { remainingLabel } from "../reassign/reassignment-progress.tsx";
+import { MoveDialog } from "./move-dialog.tsx";
+
+/** Starts another broker, if this gateway controls the processes. */
+export function AddBrokerButton() {
+  const add = useDialogMutation({
+    request: () => http.json<{ id: number }>("POST", "/brokers"),
+    done: ({ id }) => `Broker ${id} has joined. Rebalance moves replicas onto it.`,
+    onDone: () => undefined,
+  });
+  if (useClusterInfo()?.process_control !== true) return null;
+  return (
+    <ActionButton
+      requires={ADMINISTRATOR}
+      icon={<Plus aria-hidden size={13} />}
+      disabledReason={add.isPending ? "A broker is starting." : null}
+      onClick={() => add.mutate()}
+    >
+      Add broker
+    </ActionButton>
+  );
+}
+
+/** For a broker that is not a voter: the buttons that fill and remove it, and the progress of its drain. */
+export function ScalingControls({ node }: { node: NodeFields }) {
+  const isDenied = useDenial(DESCRIBE_CLUSTER) !== null;
+  const isHidden = usePointInTime() !== null || isDenied || node.roles.includes("controller") || node.epoch < 0;
+  return isHidden ? null : <Controls node={node} />;
+}
+
+function Controls({ node: { id, replicas, state } }: { node: NodeFields }) {
+  const [dialog, setDialog] = useState<{ removes: boolean } | null>(null);
+  const path = `/brokers/${id}/drain`;
+  const drain = usePolled(["reassignments", path], (signal) => http.json<BrokerDrain>("GET", path, { signal })).last
+    ?.data;
+  const cancel = useDialogMutation({
+    refresh: ["reassignments"],
+    request: () => http.json("DELETE", path),
+    done: () => `Broker ${id} accepts replicas again`,
+    onDone: () => undefined,
+  });
+  if (drain === undefined || drain.voter) return null;
+  const button = (label: string, onClick: () => void, tone: "default" | "primary" = "default") => (
+    <ActionButton requires={ADMINISTRATOR} tone={tone} aria-label={`${label}: broker ${id}`} onClick={onClick}>
+      {label}
+    </ActionButton>
+  );
+  const isUnused = drain.state === "none" && replicas === 0 && state === "online";
+  return (
+    <div className="flex flex-wrap items-center gap-1.5">
+      {isUnused && button("Rebalance", () => setDialog({ removes: false }), "primary")}
+      {button("Remove", () => setDialog({ removes: true }))}
+      {drain.state !== "none" && (
+        <>
+          {button("Keep", () => cancel.mutate())}
+          <p className="text-xs num" data-testid={`broker-${id}-drain`}>
+            {drainText(drain)}
+          </p>
+        </>
+      )}
+      {dialog !== null && <MoveDialog broker={id} {...dialog} onClose={() => setDialog(null)} />}
+    </div>
+  );
+}
+
+function drainText(drain: BrokerDrain): string {
+  if (drain.state === "drained") return "Drained.";
+  const left = `Draining: ${plural(drain.replicas, "replica")} left.`;
+  if (drain.waiting_for.length > 0) return `${left} Waiting for broker ${drain.waiting_for.join(", ")}.`;
+  return `${left} ${drain.state === "stalled" ? "None is moving; Remove continues." : remainingLabel(drain)}`;
+}
