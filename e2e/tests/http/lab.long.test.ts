@@ -7,7 +7,13 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { LAB_SCENARIO_NAMES, type LabClient, type LabLine, type LabScenarioName } from "@vitrine/api";
+import {
+  type ClusterReply,
+  LAB_SCENARIO_NAMES,
+  type LabClient,
+  type LabLine,
+  type LabScenarioName,
+} from "@vitrine/api";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { fetchToEnd } from "../../references/clients/partition-requests.ts";
 import { type RunningCluster, startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
@@ -121,6 +127,21 @@ test("LB8 damaged-replica: only the lab's topic is damaged, and nothing is lost"
   expect((await playWithProducers("damaged-replica")).get("producer")).toMatchObject({ lost: 0, doubled: 0 });
   const events = (await repairEvents(cluster)).map(({ topic, change }) => `${topic} ${change}`);
   expect([...new Set(events)]).toEqual(["lab-damaged-replica damaged", "lab-damaged-replica repaired"]);
+});
+
+test("LB10 scale-out: nothing is lost, and the added broker is removed, also if the run is stopped", async () => {
+  const processes = async () => (await cluster.json<ClusterReply>("/cluster")).processes.map(({ id }) => id);
+  const intact = { lost: 0, doubled: 0 };
+  expect([...(await playWithProducers("scale-out")).values()]).toMatchObject([intact, intact, intact]);
+  expect(await processes()).toEqual([1, 2, 3]);
+  const headers = { authorization: `Bearer ${cluster.ready.token}` };
+  let output = "";
+  for await (const text of (await cluster.control("/lab/scale-out")).body!.pipeThrough(new TextDecoderStream())) {
+    output += text;
+    if (text.includes("broker 4 leads")) await cluster.fetch("/lab", { method: "DELETE", headers });
+  }
+  expect(output).toContain('"healthy":true,"outcome":"stopped"');
+  expect(await processes()).toEqual([1, 2, 3]);
 });
 
 test("zombie-producer: with a transactional id every order is written once", async () => {

@@ -14,6 +14,7 @@ export const LAB_SCENARIO_NAMES = [
   "delivery-semantics",
   "slow-consumer",
   "rebalance-storm",
+  "scale-out",
 ] as const;
 export type LabScenarioName = (typeof LAB_SCENARIO_NAMES)[number];
 
@@ -293,6 +294,20 @@ export const LAB_SCENARIOS: readonly LabScenario[] = [
     verbs: [],
     disturbs: false,
     seconds: 20,
+  },
+  {
+    name: "scale-out",
+    title: "Adding and removing a broker",
+    question: "A broker joins, takes over partitions and leaves again. What do the producers notice?",
+    expect: [
+      "A new broker is idle: existing partitions stay where they are until they are reassigned.",
+      "A new replica copies the log and joins the ISR before the old one is deleted.",
+      "Producers retry when a leader moves. No record is lost or duplicated.",
+    ],
+    brokers: 3,
+    verbs: [],
+    disturbs: false,
+    seconds: 10,
   },
 ];
 

@@ -37,8 +37,8 @@ test("steps are printed with their time, and counts only as JSON", () => {
   expect(labLineText({ lab: "counts", at_ms: 1_520, clients: [] }, PLAIN)).toBeNull();
 });
 
-test("the list has ten scenarios", () => {
-  expect(scenarioListText(false).split("\n")).toHaveLength(10);
+test("the list has eleven scenarios", () => {
+  expect(scenarioListText(false).split("\n")).toHaveLength(11);
   expect(
     scenarioListText(true)
       .split("\n")

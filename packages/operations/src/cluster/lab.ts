@@ -13,7 +13,7 @@ export interface LabRun {
   readonly engine: Engine;
   readonly emit: (line: LabLine) => void;
   /** Reports a broker process's state change for the audit log. */
-  readonly onProcessChange: (broker: number, before: string, after: string) => void;
+  readonly onProcessChange: (broker: number, before: string | null, after: string) => void;
   /** The caller has disconnected. The scenario ends, and the cluster is still restored. */
   readonly gone: AbortSignal;
   /** This server is shutting down. */

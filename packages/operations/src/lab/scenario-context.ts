@@ -3,10 +3,10 @@
  * restores the cluster.
  */
 import type { LabClient, LabLine, LiveEvent, ProcessAction } from "@vitrine/api";
-import type { NodeId } from "@vitrine/core";
+import { errorMessageOf, type NodeId } from "@vitrine/core";
 import type { Engine, PartitionInfo } from "@vitrine/kafka-client/engine";
 import { Admin, untilMetadata } from "@vitrine/kafka-client";
-import { type LabRun, type ProcessControl, putTopic } from "@vitrine/operations";
+import { BrokerDrains, type LabRun, type ProcessControl, putTopic, Reassignments } from "@vitrine/operations";
 import { type BrokerRoles, healthProblem } from "./cluster-health.ts";
 import { type NodeCredentials, Producer, type ProducerPlan } from "./producer.ts";
 import { isFullyReadable, readBack, type ReadBack } from "./read-back.ts";
@@ -51,6 +51,7 @@ export class ScenarioContext {
   readonly #affected = new Set<NodeId>();
   readonly #producers: Producer[] = [];
   readonly #cleanups: (() => Promise<void>)[] = [];
+  #added: NodeId | null = null;
   #fullDisk: NodeId | null = null;
   #counted: readonly Counted[] = [];
   #ticker: ReturnType<typeof setInterval> | null = null;
@@ -119,6 +120,40 @@ export class ScenarioContext {
     this.#affected.add(id);
     const failure = await this.#control(action, id, true);
     if (failure !== null) throw new Error(`cannot ${action} broker ${id}: ${failure}`);
+  }
+
+  /** `close` removes it, unless the scenario has. */
+  async addBroker(): Promise<NodeId> {
+    this.#throwIfStopped();
+    const id = (this.#added = await this.#resize(null));
+    await untilMetadata(
+      this.engine,
+      () => this.engine.broker(id)?.fenced === false,
+      performance.now() + WAIT_TIMEOUT_MS,
+    );
+    return id;
+  }
+
+  /** LB10. It continues if the scenario is stopped. */
+  async removeAddedBroker(): Promise<void> {
+    const id = this.#added;
+    if (id === null || this.#options.closing.aborted) return;
+    const admin = new Admin(this.engine);
+    const drains = new BrokerDrains(admin, new Reassignments(admin, this.#options.closing));
+    await drains.start(id, {});
+    const isDrained = () =>
+      [...this.engine.topics()].every(({ partitions }) => partitions.every(({ replicas }) => !replicas.includes(id)));
+    await untilMetadata(this.engine, isDrained, performance.now() + RECOVERY_TIMEOUT_MS);
+    await drains.unregister(id);
+    await this.#resize(id);
+    this.#added = null;
+  }
+
+  async #resize(remove: NodeId | null): Promise<NodeId> {
+    const result = await this.#options.processControl.resize?.({ remove });
+    if (!result?.ok) throw new Error(result?.detail ?? "this cluster cannot add a broker; start it with `vitrine up`");
+    this.#options.onProcessChange(result.id, null, remove === null ? "added" : "removed");
+    return result.id;
   }
 
   /** Makes a broker reject writes as if its disk were full. A duration of 0 ends the simulation. */
@@ -208,7 +243,10 @@ export class ScenarioContext {
     if (this.#ticker !== null) clearInterval(this.#ticker);
     // Concurrent with `heal`, because a client may be blocked until its broker is restored.
     const ends = Promise.allSettled([...this.#cleanups.map((end) => end()), this.stopProducers()]);
-    const healthy = await this.heal();
+    await this.removeAddedBroker().catch((error: unknown) =>
+      this.reportStep(`Broker ${this.#added} remains in the cluster: ${errorMessageOf(error)}`),
+    );
+    const healthy = (await this.heal()) && this.#added === null;
     await ends;
     const admin = new Admin(this.engine);
     // If the election fails now, the controller restores the preferred leaders later.

@@ -7,6 +7,7 @@ import { frozenFollower } from "./frozen-follower.ts";
 import { fullDisk } from "./full-disk.ts";
 import { minInsync } from "./min-insync.ts";
 import { rebalanceStorm } from "./rebalance-storm.ts";
+import { scaleOut } from "./scale-out.ts";
 import { slowConsumer } from "./slow-consumer.ts";
 import { split } from "./split.ts";
 import { zombieProducer } from "./zombie-producer.ts";
@@ -22,4 +23,5 @@ export const SCRIPTS: Readonly<Record<LabScenarioName, Script>> = {
   "delivery-semantics": deliverySemantics,
   "slow-consumer": slowConsumer,
   "rebalance-storm": rebalanceStorm,
+  "scale-out": scaleOut,
 };
