@@ -18,6 +18,19 @@ export interface BrokerControl {
   /** Disconnects the broker from the other nodes, but not from its clients. */
   isolate(brokerId: number): Promise<void>;
   rejoin(brokerId: number): Promise<void>;
+  /** Starts another broker, and resolves with its id. It has no replicas of existing topics until `balance()`. */
+  addBroker(): Promise<number>;
+  /** Spreads replicas and leaders evenly across the brokers, and waits for the moves. */
+  balance(options?: MoveOptions): Promise<void>;
+  /** Moves all replicas off a broker that is not a voter, unregisters it and ends its process. */
+  removeBroker(brokerId: number, options?: MoveOptions): Promise<void>;
+}
+
+interface MoveOptions {
+  /** Bytes per second that each broker may copy. Default: no limit. */
+  readonly throttle?: number;
+  /** The promise then rejects, and the moves continue. Default: 120,000. */
+  readonly timeoutMs?: number;
 }
 
 interface TopicReply {
@@ -28,7 +41,8 @@ interface ClusterReply {
 }
 
 const LEADER_TIMEOUT_MS = 30_000;
-const LEADER_POLL_MS = 50;
+const MOVE_TIMEOUT_MS = 120_000;
+const POLL_MS = 50;
 
 export function brokerControl(send: Send): BrokerControl {
   const action = (verb: string) => async (brokerId: number) => {
@@ -45,9 +59,25 @@ export function brokerControl(send: Send): BrokerControl {
         // The metadata names a failed broker until the controller has noticed.
         const { processes } = await send<ClusterReply>(failure, "GET", "/v1/cluster");
         if (processes.some(({ id, state }) => id === leader && state === "running")) return leader!;
-        await sleep(LEADER_POLL_MS);
+        await sleep(POLL_MS);
       } while (performance.now() < deadlineMs);
       throw new Error(`${failure}: no running broker took over within ${LEADER_TIMEOUT_MS} ms; restart a replica`);
+    },
+    addBroker: async () => (await send<{ id: number }>("Vitrine could not add a broker", "POST", "/v1/brokers")).id,
+    async balance({ throttle, timeoutMs } = {}) {
+      const [failure, path] = ["Vitrine could not balance the brokers", "/v1/reassignments"];
+      await send(failure, "POST", path, { spread: true, throttle });
+      const isDone = async () => (await send<{ partitions: number }>(failure, "GET", path)).partitions === 0;
+      await untilMoved(failure, isDone, timeoutMs);
+      await send(failure, "POST", "/v1/elections");
+    },
+    async removeBroker(brokerId, { throttle, timeoutMs } = {}) {
+      const [failure, path] = [`Vitrine could not remove broker ${brokerId}`, `/v1/brokers/${brokerId}`];
+      await send(failure, "DELETE", `${path}?dry_run=1`);
+      await send(failure, "PUT", `${path}/drain`, { throttle });
+      const isDone = async () => (await send<{ state: string }>(failure, "GET", `${path}/drain`)).state !== "draining";
+      await untilMoved(failure, isDone, timeoutMs);
+      await send(failure, "DELETE", path);
     },
     kill: action("kill"),
     stopBroker: action("stop"),
@@ -57,4 +87,16 @@ export function brokerControl(send: Send): BrokerControl {
     isolate: action("isolate"),
     rejoin: action("rejoin"),
   };
+}
+
+async function untilMoved(failure: string, isDone: () => Promise<boolean>, timeoutMs = MOVE_TIMEOUT_MS): Promise<void> {
+  const deadlineMs = performance.now() + timeoutMs;
+  // A test may kill the active controller during the moves.
+  const orRetry = (error: { status?: number }) =>
+    [503, 504].includes(error.status ?? 0) ? false : Promise.reject(error);
+  while (!(await isDone().catch(orRetry))) {
+    if (performance.now() > deadlineMs)
+      throw new Error(`${failure}: replicas still move after ${timeoutMs} ms; restart brokers, or raise timeoutMs`);
+    await sleep(POLL_MS);
+  }
 }

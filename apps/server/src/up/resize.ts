@@ -41,7 +41,7 @@ export function resizer(run: Run, atStart: LayoutRequest, isRunning: () => boole
     if (!saved.ok) return failed(saved.message);
     ports = chosen.value;
     const error = await supervisor.add(spec);
-    return error === null ? { ok: true, id } : failed(`${error}; restart or remove broker ${id}`);
+    return error === null ? { ok: true, id } : failed(`${error}; restart it, or send DELETE /brokers/${id}`);
   }
 
   async function remove(supervisor: Supervisor, id: number, dryRun: boolean): Promise<ResizeResult> {
