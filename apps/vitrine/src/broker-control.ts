@@ -73,6 +73,8 @@ export function brokerControl(send: Send): BrokerControl {
     },
     async removeBroker(brokerId, { throttle, timeoutMs } = {}) {
       const [failure, path] = [`Vitrine could not remove broker ${brokerId}`, `/v1/brokers/${brokerId}`];
+      if ((await send<{ voter: boolean }>(failure, "GET", `${path}/drain`)).voter)
+        throw new Error(`${failure}: it is a voter, and the voters are fixed; remove one from addBroker()`);
       await send(failure, "DELETE", `${path}?dry_run=1`);
       await send(failure, "PUT", `${path}/drain`, { throttle });
       const isDone = async () => (await send<{ state: string }>(failure, "GET", `${path}/drain`)).state !== "draining";

@@ -20,6 +20,11 @@ export async function listBrokers(api: ClusterApi, options: CommonOptions): Prom
   await print(options, brokers, table([["BROKER", "ADDRESS", "STATE", "REPLICAS", "LEADERS"], ...rows]));
 }
 
+export async function addBroker(api: ClusterApi, options: CommonOptions): Promise<void> {
+  const added = await api.json<{ id: number }>("POST", "/brokers");
+  await print(options, added, `Broker ${added.id} has joined. \`vitrine brokers balance\` moves replicas onto it.`);
+}
+
 export async function balance(api: ClusterApi, options: MoveOptions): Promise<void> {
   const plan = await api.json<ReassignmentPlan>("POST", "/reassignments", { query: DRY_RUN, json: { spread: true } });
   await print(options, plan, planText(plan));

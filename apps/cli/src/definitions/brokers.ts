@@ -6,7 +6,7 @@ const THROTTLE = ["--throttle <bytes>", "bytes per second that each broker may c
 
 export function defineBrokerCommands(program: Command): void {
   const load = () => import("../commands/brokers.ts");
-  const brokers = program.command("brokers").description("list, balance, drain and remove brokers");
+  const brokers = program.command("brokers").description("list, add, balance, drain and remove brokers");
   const drainCommand = (name: string, description: string) =>
     dataCommand(brokers, name, description)
       .argument("<id>", "the broker, which may be down", integer(0))
@@ -17,6 +17,10 @@ export function defineBrokerCommands(program: Command): void {
   dataCommand(brokers, "list", "list the brokers with their replica and leader counts")
     .alias("ls")
     .action((options) => run(options, async (api) => (await load()).listBrokers(api, options)));
+
+  dataCommand(brokers, "add", "start another broker in a running vitrine up").action((options) =>
+    run(options, async (api) => (await load()).addBroker(api, options)),
+  );
 
   dataCommand(brokers, "balance", "preview an even spread of replicas and leaders, such as onto a new broker")
     .option("--execute", "move the replicas, and wait for them")

@@ -9,6 +9,7 @@ import { readJson } from "../body/read-json.ts";
 import type { HttpContext } from "../options.ts";
 import { addRoute } from "./add-route.ts";
 import { NodeParams } from "./brokers.ts";
+import { resize } from "./process-control.ts";
 import { bodies, DryRunQuery, replies } from "./schemas.ts";
 
 const ERRORS = [404, 422, 501, 503, 504] as const;
@@ -52,10 +53,21 @@ export function drainRoutes(app: FastifyInstance, context: HttpContext): void {
   addRoute(app, "DELETE", "/brokers/:id", {
     ...common,
     operationId: "removeBroker",
+    options: { config: { runsAsNode: true } },
     summary: "Unregister a drained broker that is not a voter; its data directory cannot join again",
-    response: replies({ 204: Type.Null() }, [409, ...ERRORS]),
+    description:
+      "The gateway of `vitrine up` also ends the process and deletes its directory, which needs process control. " +
+      "`?dry_run=1` only checks whether that is possible.",
+    querystring: DryRunQuery,
+    response: replies({ 204: Type.Null() }, [401, 409, ...ERRORS]),
     async handler(request, reply) {
-      await drainsOf(request).unregister(request.params.id);
+      const { id } = request.params;
+      const drains = drainsOf(request);
+      const process = context.processControl?.rows().find((row) => row.id === id && !row.roles.includes("controller"));
+      if (process) await resize(request, context, { remove: id, dryRun: true });
+      if (request.query.dry_run === true) return reply.code(204).send();
+      if (!process || !(await drains.isUnknown(id))) await drains.unregister(id);
+      if (process) await resize(request, context, { remove: id });
       return reply.code(204).send();
     },
   });

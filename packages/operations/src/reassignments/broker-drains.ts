@@ -86,6 +86,16 @@ export class BrokerDrains {
     await withSideEffects("applied", this.#admin.unregisterBroker(id));
   }
 
+  /** Whether the broker has neither a registration nor a replica, as after a failed first start. */
+  async isUnknown(id: number): Promise<boolean> {
+    const { engine } = this.#admin;
+    // This also fails without a controller, when the metadata could be stale.
+    if (await this.#isVoter(id)) return false;
+    await this.#admin.reloadMetadata();
+    const partitions = [...engine.topics()].flatMap((topic) => topic.partitions);
+    return engine.broker(id) === undefined && partitions.every(({ replicas }) => !replicas.includes(id));
+  }
+
   async #partitionsOn(id: number) {
     const { engine } = this.#admin;
     await this.#admin.reloadMetadata();

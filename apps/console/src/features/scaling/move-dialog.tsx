@@ -20,12 +20,14 @@ const POLL_MS = 1_000;
 const FAILED_POLLS_MAX = 60;
 
 /** Previews and starts the moves that give a broker its share of the replicas, or that remove it. */
-export function MoveDialog({ broker, removes, onClose }: { broker: number; removes: boolean; onClose: () => void }) {
+export function MoveDialog({ drain, removes, onClose }: { drain: BrokerDrain; removes: boolean; onClose: () => void }) {
+  const { broker } = drain;
   const [throttleText, setThrottleText] = useState("");
   const [fewer, setFewer] = useState(false);
   const throttle = throttleOf(throttleText);
   const throttleError = checkGoal(goalOf({ throttle: throttleText })).throttle;
-  const json = { fewer_replicas: fewer, ...(throttle !== null && { throttle }) };
+  // An empty field lifts the throttle of this drain, but not that of other moves.
+  const json = { fewer_replicas: fewer, ...((throttle !== null || drain.state === "draining") && { throttle }) };
   const plan = useQuery({
     queryKey: ["move-plan", broker, removes, fewer],
     async queryFn() {
@@ -53,7 +55,7 @@ export function MoveDialog({ broker, removes, onClose }: { broker: number; remov
   const isEmpty = !plan.isSuccess || (!removes && partitions.length === 0);
   return (
     <FormDialog
-      title={removes ? `Drain and remove broker ${broker}` : `Move replicas onto broker ${broker}`}
+      title={removes ? `Drain and remove broker ${broker}` : `Give broker ${broker} its share`}
       description="Clients keep working. Each old replica is deleted once its replacement is in sync."
       width="wide"
       testId="move-dialog"

@@ -3,6 +3,7 @@ import { Plus } from "lucide-react";
 import { useState } from "react";
 import { ADMINISTRATOR, DESCRIBE_CLUSTER } from "../../access/permission.ts";
 import { useDenial } from "../../access/use-access.ts";
+import { useIsAttached } from "../../clusters/use-clusters.ts";
 import { plural } from "../../format/numbers.ts";
 import { usePointInTime } from "../../live/point-in-time.ts";
 import { useClusterInfo } from "../../live/selectors.ts";
@@ -37,7 +38,7 @@ export function AddBrokerButton() {
 export function ScalingControls({ node }: { node: NodeFields }) {
   const isDenied = useDenial(DESCRIBE_CLUSTER) !== null;
   const isHidden = usePointInTime() !== null || isDenied || node.roles.includes("controller") || node.epoch < 0;
-  return isHidden ? null : <Controls node={node} />;
+  return useIsAttached() || isHidden ? null : <Controls node={node} />;
 }
 
 function Controls({ node: { id, replicas, state } }: { node: NodeFields }) {
@@ -57,10 +58,11 @@ function Controls({ node: { id, replicas, state } }: { node: NodeFields }) {
       {label}
     </ActionButton>
   );
-  const isUnused = drain.state === "none" && replicas === 0 && state === "online";
+  const acceptsReplicas = drain.state === "none" && state === "online";
   return (
     <div className="flex flex-wrap items-center gap-1.5">
-      {isUnused && button("Rebalance", () => setDialog({ removes: false }), "primary")}
+      {acceptsReplicas &&
+        button("Rebalance", () => setDialog({ removes: false }), replicas === 0 ? "primary" : "default")}
       {button("Remove", () => setDialog({ removes: true }))}
       {drain.state !== "none" && (
         <>
@@ -70,7 +72,7 @@ function Controls({ node: { id, replicas, state } }: { node: NodeFields }) {
           </p>
         </>
       )}
-      {dialog !== null && <MoveDialog broker={id} {...dialog} onClose={() => setDialog(null)} />}
+      {dialog !== null && <MoveDialog drain={drain} {...dialog} onClose={() => setDialog(null)} />}
     </div>
   );
 }
