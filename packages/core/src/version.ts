@@ -1,4 +1,4 @@
 import manifest from "../../../package.json" with { type: "json" };
 
-/** The release version. The root `package.json` is the only file that defines it. */
+/** Only the root `package.json` defines it. Between releases, it is the next one with `-dev`. */
 export const VERSION: string = manifest.version;
