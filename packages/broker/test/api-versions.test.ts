@@ -69,6 +69,7 @@ test("B31 finalized features come from the metadata", () => {
       { name: "transaction.version", minVersionLevel: 2, maxVersionLevel: 2 },
       { name: "group.version", minVersionLevel: 1, maxVersionLevel: 1 },
       { name: "share.version", minVersionLevel: 1, maxVersionLevel: 1 },
+      { name: "vitrine.version", minVersionLevel: 1, maxVersionLevel: 1 },
     ]);
     expect(finalizedFeaturesEpoch).toBeGreaterThan(0);
     expect(zkMigrationReady).toBe(false);

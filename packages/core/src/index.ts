@@ -32,6 +32,7 @@ export * from "./position.ts";
 export * from "./principal.ts";
 export { parseProperties } from "./properties.ts";
 export * from "./random.ts";
+export * from "./releases.ts";
 export * from "./reusable-memory.ts";
 export * from "./schemas-topic.ts";
 export * from "./side-effects.ts";

@@ -1,4 +1,4 @@
-import { errorFromCode } from "@vitrine/core";
+import { errorFromCode, VITRINE_VERSION } from "@vitrine/core";
 import { newUpdateFeaturesRequest, newUpdateFeaturesRequestFeatureUpdateKey } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
 import { TestCluster } from "../test/test-cluster.ts";
@@ -9,6 +9,7 @@ import { snapshotRecords } from "./image/snapshot.ts";
 const ELR = "eligible.leader.replicas.version";
 const UPGRADE = 1;
 const SAFE_DOWNGRADE = 2;
+const UNSAFE_DOWNGRADE = 3;
 
 function update(cluster: TestCluster, feature: string, level: number, upgradeType = UPGRADE, validateOnly = false) {
   const one = newUpdateFeaturesRequestFeatureUpdateKey({ feature, maxVersionLevel: level, upgradeType });
@@ -100,11 +101,11 @@ test("M81 disabling the ELR feature clears all ELRs, and is rejected while an IS
   expect(cluster.partition("t").elr).toEqual([]);
 });
 
-/** Restarts the controller on metadata that was written before share groups. */
-function upgraded(brokerCount: number): TestCluster {
+/** Restarts the controller on metadata that was written before the feature existed. */
+function upgraded(brokerCount: number, feature = SHARE_VERSION): TestCluster {
   const cluster = TestCluster.of(brokerCount);
   const without = <Value>(features: ReadonlyMap<string, Value>) =>
-    new Map([...features].filter(([name]) => name !== SHARE_VERSION));
+    new Map([...features].filter(([name]) => name !== feature));
   const { image } = cluster;
   const brokers = new Map(
     [...image.brokers].map(([id, broker]) => [id, { ...broker, features: without(broker.features) }]),
@@ -156,4 +157,21 @@ test.each([
   expect(snapshotRecords(cluster.image)).toContainEqual(featureLevelRecord({ name: SHARE_VERSION, featureLevel: 0 }));
   expect(update(cluster, SHARE_VERSION, 1).error).toBe("NONE");
   expect(cluster.image.features.get(SHARE_VERSION)).toBe(1);
+});
+
+test("M83 a new topic setting waits for the last broker, and only an unsafe downgrade lowers the level", () => {
+  const cluster = upgraded(2, VITRINE_VERSION);
+  cluster.createWith("t", [[1, 2]]);
+  const alter = (operation: number) =>
+    cluster.alterConfig(2, "t", "vitrine.retention.arrival.enable", operation, "true");
+  restart(cluster, 1);
+  cluster.kill(2);
+  expect(alter(0).errorMessage).toContain("the cluster has vitrine.version 0 instead of 1");
+  cluster.register(2);
+  expect(alter(0).errorCode).toBe(0);
+  expect(update(cluster, VITRINE_VERSION, 0, SAFE_DOWNGRADE).message).toContain("use an unsafe downgrade");
+  expect(update(cluster, VITRINE_VERSION, 0, UNSAFE_DOWNGRADE).error).toBe("NONE");
+  restart(cluster, 1);
+  expect(cluster.image.features.get(VITRINE_VERSION)).toBe(0);
+  expect(alter(1).errorCode).toBe(0);
 });

@@ -1,7 +1,8 @@
 /**
- * The cluster features (KIP-584) that this version supports, under Kafka's names. Clients discover them through
- * ApiVersions.
+ * The cluster features (KIP-584) that this version supports: Kafka's, and one of its own. Clients discover them
+ * through ApiVersions.
  */
+import { LEVEL_MAX, VITRINE_VERSION } from "@vitrine/core";
 import type { BrokerRegistration, FeatureRange } from "./image/image.ts";
 
 export const METADATA_VERSION = "metadata.version";
@@ -22,13 +23,17 @@ export const SUPPORTED_FEATURES: ReadonlyMap<string, FeatureRange> = new Map([
   ["group.version", { min: 0, max: 1 }],
   // Share groups (KIP-932).
   [SHARE_VERSION, { min: 0, max: 1 }],
+  [VITRINE_VERSION, { min: 0, max: LEVEL_MAX }],
 ]);
 
 /**
  * Features that change nothing for existing clients, with the level that an upgraded cluster gets automatically (M82).
  * The image retains their level 0, which distinguishes a feature that was disabled from one that was never set.
  */
-export const AUTOMATIC_FEATURES: ReadonlyMap<string, number> = new Map([[SHARE_VERSION, 1]]);
+export const AUTOMATIC_FEATURES: ReadonlyMap<string, number> = new Map([
+  [SHARE_VERSION, 1],
+  [VITRINE_VERSION, LEVEL_MAX],
+]);
 
 /** Kafka's 4.1-IV0, the level of clusters created before Vitrine recorded metadata.version. */
 export const UNWRITTEN_METADATA_VERSION = 26;

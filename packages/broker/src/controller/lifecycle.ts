@@ -11,7 +11,15 @@
  * that shut down cleanly. An older copy of a directory looks intact too, so the first registration also reports where
  * the logs end, and the controller may hold it back until it can compare them with the peers'.
  */
-import { HTTP_LISTENER, INTERNAL_LISTENER, PEER_LISTENER, counted, errorFromCode, type Offset } from "@vitrine/core";
+import {
+  HTTP_LISTENER,
+  INTERNAL_LISTENER,
+  PEER_LISTENER,
+  counted,
+  errorFromCode,
+  type Offset,
+  VERSION,
+} from "@vitrine/core";
 import { METADATA_LOG } from "@vitrine/storage/log";
 import { type MetadataImage, supportedFeatures, diskReportTag } from "@vitrine/metadata";
 import {
@@ -216,8 +224,10 @@ export class Lifecycle {
     this.#awaitsPeersSinceMs = null;
     const error = errorFromCode(reply.errorCode).name;
     if (error !== "NONE") {
+      const fix =
+        error === "UNSUPPORTED_VERSION" ? ` (the cluster's feature levels need a release after ${VERSION})` : "";
       if (error !== "NOT_CONTROLLER" && error !== this.#lastRejection)
-        logger("warn", `the controller did not register this broker: ${error}; retrying`);
+        logger("warn", `the controller did not register this broker: ${error}${fix}; retrying`);
       this.#lastRejection = error;
       return RETRY_MS;
     }

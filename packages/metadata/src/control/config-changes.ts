@@ -10,6 +10,8 @@ import {
   parseConfigValue,
   type Rejection,
   SCHEMAS_POLICY_MESSAGE,
+  gateObstacle,
+  VITRINE_VERSION,
 } from "@vitrine/core";
 import type {
   CreateTopicsRequestCreatableTopic,
@@ -201,10 +203,17 @@ function alterOne(
   const next = parsed.value;
   const rejection =
     checkLength(name, next) ??
+    checkGate(image, type, name) ??
     (type === "broker" ? checkMinIsrChange(image, resourceName, name, operation) : null) ??
     (type === "group" ? checkBrokerBounds(image, control.settings, name, Number(next)) : null);
   if (!rejection) values.set(name, next);
   return rejection;
+}
+
+/** A broker of an earlier release would ignore the setting (M83). */
+function checkGate({ features }: MetadataImage, type: ResourceType, name: string): Rejection | null {
+  const obstacle = gateObstacle(`${type} ${name}`, features.get(VITRINE_VERSION) ?? 0);
+  return obstacle === null ? null : reject("INVALID_CONFIG", `${name} cannot be set yet: ${obstacle}.`);
 }
 
 function checkLength(name: string, value: string): Rejection | null {
@@ -379,7 +388,7 @@ export function newTopicConfigs(
     if (value === null) return reject("INVALID_CONFIG", `Null value not supported for topic configs: ${name}`);
     const parsed = parseConfigValue(def, value);
     if (!parsed.ok) return reject("INVALID_CONFIG", parsed.message);
-    const rejection = checkLength(name, parsed.value);
+    const rejection = checkLength(name, parsed.value) ?? checkGate(image, "topic", name);
     if (rejection) return rejection;
     own.set(name, parsed.value);
   }

@@ -2,7 +2,7 @@
  * UpdateFeatures (KIP-584, KIP-778). Finalized levels decrease only in an explicit downgrade. A request is applied
  * atomically.
  */
-import type { Rejection } from "@vitrine/core";
+import { type Rejection, VITRINE_VERSION } from "@vitrine/core";
 import type { UpdateFeaturesRequestFeatureUpdateKey } from "@vitrine/protocol/types";
 import type { Command, ReplyOf } from "../controller-types.ts";
 import { AUTOMATIC_FEATURES, losesMetadata, METADATA_VERSION, SUPPORTED_FEATURES, supportedBy } from "../features.ts";
@@ -64,6 +64,8 @@ function updateOne(control: Control, draft: Draft, update: UpdateFeaturesRequest
     return invalid(
       `Downgrading from ${present} could lose metadata, so neither a safe nor an unsafe downgrade is allowed.`,
     );
+  if (feature === VITRINE_VERSION && level < present && update.upgradeType !== UNSAFE_DOWNGRADE)
+    return invalid("Earlier releases may not understand what was created since the upgrade; use an unsafe downgrade.");
   if (feature === ELR) {
     const rejection = level === 0 ? clearAllElrs(draft) : agreeOnMinIsr(control, draft);
     if (rejection) return invalid(rejection);
@@ -72,11 +74,13 @@ function updateOne(control: Control, draft: Draft, update: UpdateFeaturesRequest
   return null;
 }
 
-/** Finalizes each automatic feature that was never set, once every registered broker supports it (M82). */
+/** Finalizes each automatic feature that was not disabled, once every registered broker supports it (M82). */
 export function enableAutomaticFeatures(draft: Draft): void {
   for (const [name, featureLevel] of AUTOMATIC_FEATURES) {
     const { image } = draft;
-    if (!image.features.has(name) && image.brokers.size > 0 && notSupported(image, name, featureLevel) === null)
+    const present = image.features.get(name);
+    const isDue = present === undefined || (present > 0 && present < featureLevel);
+    if (isDue && image.brokers.size > 0 && notSupported(image, name, featureLevel) === null)
       draft.add([featureLevelRecord({ name, featureLevel })]);
   }
 }

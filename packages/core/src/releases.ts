@@ -1,0 +1,75 @@
+/** What releases must agree on to share a cluster. `release-gates.test.ts` checks that nothing skips it. */
+
+/** The feature whose level says which of Vitrine's own additions every broker understands (M83). */
+export const VITRINE_VERSION = "vitrine.version";
+
+/** How a node or gateway that reports no release is shown. */
+export const UNREPORTED_RELEASE = "0.3.0 or earlier";
+
+/** The first release that supports each level, from level 1. */
+const LEVEL_RELEASES = ["0.4.0"];
+export const LEVEL_MAX = LEVEL_RELEASES.length;
+
+export const PROCESS_ROLES = ["broker", "controller", "gateway", "schema-registry", "connect", "sql"] as const;
+
+export interface ProcessRelease {
+  readonly role: (typeof PROCESS_ROLES)[number];
+  /** A node's id, or the address from which another process connects. */
+  readonly name: string;
+  /** Null if the node does not respond. */
+  readonly release: string | null;
+}
+
+/** A node's response to `RELEASES_TAG`. */
+export interface ReleaseReport {
+  readonly release: string;
+  readonly level: number;
+  readonly voters: readonly number[];
+  /** The registered brokers that support no level, even if they are down. */
+  readonly unreported: readonly number[];
+  readonly connected: readonly ProcessRelease[];
+}
+
+export interface Gate {
+  readonly level: number;
+  /** These processes do not register, so the finalized level says nothing about them. */
+  readonly role?: ProcessRelease["role"];
+}
+
+/** What an older process would reject, ignore or misread. */
+export const GATES: ReadonlyMap<string, Gate> = new Map([
+  ["topic vitrine.retention.arrival.enable", { level: 1 }],
+  ["token vitrine_url_", { level: 1, role: "gateway" }],
+  ["plan 3", { level: 1, role: "sql" }],
+  ["connector FileStreamSource format=typed-csv", { level: 1, role: "connect" }],
+  ["connector JdbcSink insert.mode=replica", { level: 1, role: "connect" }],
+  ["connector PostgresConnector snapshot.mode=replica", { level: 1, role: "connect" }],
+]);
+
+export function levelOf(release: string): number {
+  const rank = (text: string) => text.split(".", 3).reduce((sum, part) => sum * 1e4 + Number.parseInt(part, 10), 0);
+  return LEVEL_RELEASES.filter((first) => rank(first) <= rank(release)).length;
+}
+
+/** Why something in `GATES` cannot be used yet, and the fix. Null if it can, or has no gate. */
+export function gateObstacle(name: string, level: number, processes: readonly ProcessRelease[] = []): string | null {
+  const gate = GATES.get(name);
+  if (gate === undefined) return null;
+  const fix = `finish the upgrade to ${LEVEL_RELEASES[gate.level - 1]}, which GET /cluster/releases shows`;
+  if (level < gate.level) return `the cluster has ${VITRINE_VERSION} ${level} instead of ${gate.level}; ${fix}`;
+  const older = processes.find(({ role, release }) => role === gate.role && levelOf(release ?? "") < gate.level);
+  return older === undefined ? null : `a ${older.role} process runs ${older.release}; ${fix}`;
+}
+
+/** One line per release, such as "0.4.0: broker 1, sql 10.0.0.1". */
+export function releaseLines(processes: readonly ProcessRelease[]): string[] {
+  return Array.from(
+    Map.groupBy(processes, ({ release }) => release ?? "not responding"),
+    ([release, all]) => `${release}: ${all.map(({ role, name }) => `${role} ${name}`).join(", ")}`,
+  ).sort();
+}
+
+export function distinctProcesses(processes: readonly ProcessRelease[]): ProcessRelease[] {
+  const byKey = new Map(processes.map((one) => [`${one.role} ${one.name} ${one.release}`, one]));
+  return [...byKey.keys()].sort().map((key) => byKey.get(key)!);
+}
