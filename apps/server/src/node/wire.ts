@@ -28,6 +28,7 @@ import type { NodeSecurity } from "./security/node-security.ts";
 import { followDynamicStores, followPasswordChanges, openSecurity } from "./security/open-security.ts";
 import { ListenerSettingError } from "./security/protocols.ts";
 import { compileTopicRegex } from "./topic-regex.ts";
+import { checkPeerReleases } from "./peer-releases.ts";
 
 export interface NodeOptions {
   readonly config: NodeConfig;
@@ -82,6 +83,11 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
   const secured = openSecurity({ config, secret, logger: logger.write, image: () => broker.image });
   if (!secured.ok) return secured;
   const { nodeSecurity, kafkaListeners } = secured;
+  const conflict = await checkPeerReleases(config, nodeSecurity.peerTls());
+  if (conflict !== null) {
+    nodeSecurity.close();
+    return { ok: false, message: conflict };
+  }
   // The HTTP API is most of a node's code, so it loads while the storage thread opens the files.
   const httpListener = config.listen.http ? import("./http-listener.ts") : null;
   const incarnationId = uniqueUuid();

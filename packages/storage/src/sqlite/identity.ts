@@ -1,4 +1,5 @@
 /** What a supervisor needs to know about a log directory before it starts a node. Does not load SQLite. */
+export { FORMAT_VERSION } from "./files/file-names.ts";
 export {
   adoptDirectory,
   type DirectoryOwner,
