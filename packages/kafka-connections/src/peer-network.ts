@@ -28,7 +28,7 @@ export interface PeerNetworkOptions {
   readonly clientId: string;
   /** The cluster secret for peer listeners; null towards client listeners (gateway, tools). */
   readonly auth: ChannelAuth;
-  /** The client software name and version, sent to client listeners. */
+  /** The client software name and version. Nodes send none. */
   readonly software?: Software;
   /** Default: no TLS. A function is called for each new connection, so that it uses reloaded certificates. */
   readonly tls?: TlsChoice | (() => TlsChoice);

@@ -253,7 +253,7 @@ export class PeerNode {
         this.#loggedFailure = "authentication";
         this.#settings.logger(
           "error",
-          this.#settings.software === null
+          this.#settings.software === null || this.#settings.clientId === "gateway"
             ? `authentication with ${this.#name()} failed: ${detail}. Both nodes need the same cluster secret.`
             : `authentication with ${this.#name()} failed: ${detail}`,
         );

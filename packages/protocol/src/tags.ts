@@ -86,6 +86,9 @@ export const PURGED_TO_TAG = FIRST_PRIVATE_TAG + 71;
 /** On DeleteTopics: the Schema Registry's topic may be deleted too (M158). */
 export const FORCE_DELETION_TAG = FIRST_PRIVATE_TAG + 95;
 
+/** On DescribeCluster: the response has the node's `ReleaseReport`. */
+export const RELEASES_TAG = FIRST_PRIVATE_TAG + 110;
+
 /** The bytes of a tag, or null when the struct does not carry it. */
 export function tagData(struct: { readonly unknownTags?: readonly UnknownTag[] }, tag: number): Uint8Array | null {
   return struct.unknownTags?.find((entry) => entry.tag === tag)?.data ?? null;

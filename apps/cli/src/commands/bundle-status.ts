@@ -9,7 +9,7 @@ import { failCommand } from "@vitrine/app-server/outcome";
 import { withoutSecrets } from "@vitrine/app-server/ready-file";
 import { escapeText, table } from "@vitrine/app-server/terminal-text";
 import { faultLines, readFaults } from "./status-faults.ts";
-import { type Health, healthLines, unknownHealth } from "./status-problems.ts";
+import { type Health, healthLines, unknownHealth, fetchReleases, statusOfReleases } from "./status-problems.ts";
 
 const TIMEOUT_MS = 5_000;
 
@@ -52,6 +52,10 @@ export async function bundleStatus(dataDir: string, lock: LockFile | null, isJso
     serving.map(({ host }) => host.brokerUrl),
     probes.filter(({ gatewayError }) => gatewayError === null).map(({ host }) => host.gatewayUrl),
   );
+  const releases = await fetchReleases(
+    source.send,
+    serving.map(({ host }) => host.brokerUrl),
+  );
   const report = {
     state,
     dataDir,
@@ -61,6 +65,7 @@ export async function bundleStatus(dataDir: string, lock: LockFile | null, isJso
     ...expiry,
     health,
     faults,
+    releases,
   };
   if (isJson) return void process.stdout.write(`${JSON.stringify(report)}\n`);
 
@@ -85,6 +90,7 @@ export async function bundleStatus(dataDir: string, lock: LockFile | null, isJso
           `  Partitions ${partitions.total}: ${partitions.under_replicated} under-replicated, ${partitions.leaderless} offline`,
         ]
       : []),
+    ...statusOfReleases(releases),
     ...expiryLines(expiry).map((line) => `  Expires    ${escapeText(line)}`),
     ...faultLines(faults, (gateway) => commandFor(`faults clear --url ${gateway}`, "data")),
     ...healthLines(health, commandLine, isDegraded ? "No other problems." : undefined),

@@ -1,6 +1,6 @@
-/** The problem list in `vitrine status`. */
-import type { ProblemList } from "@vitrine/api";
-import { counted, errorMessageOf } from "@vitrine/core";
+/** The problem list and the releases in `vitrine status`. */
+import type { ClusterReleases, ProblemList } from "@vitrine/api";
+import { counted, errorMessageOf, releaseLines } from "@vitrine/core";
 import { fetchFor } from "./credentials.ts";
 import { locateCluster } from "./locate-cluster.ts";
 import { type ActiveFaults, readFaults } from "./status-faults.ts";
@@ -16,7 +16,7 @@ export const unknownHealth = (error: string): Health => ({ status: "unknown", pr
 export async function readCondition(
   dataDir: string,
   brokers: readonly string[],
-): Promise<{ readonly health: Health; readonly faults?: ActiveFaults }> {
+): Promise<{ readonly health: Health; readonly faults?: ActiveFaults; readonly releases?: ClusterReleases | null }> {
   const found = locateCluster({ dataDir });
   if (!found.ok) return { health: unknownHealth(found.message) };
   const { url, login } = found.value;
@@ -24,8 +24,34 @@ export async function readCondition(
     return { health: unknownHealth(`no password for ${login.username}; set VITRINE_PASSWORD`) };
   const send = await fetchFor(found.value).catch(errorMessageOf);
   if (typeof send === "string") return { health: unknownHealth(send) };
-  const [health, faults] = await Promise.all([readHealth(send, url), readFaults(send, brokers, [url])]);
-  return { health, faults };
+  const [health, faults, releases] = await Promise.all([
+    readHealth(send, url),
+    readFaults(send, brokers, [url]),
+    fetchReleases(send, [url]),
+  ]);
+  return { health, faults, releases };
+}
+
+/** From the first server that responds. Those of release 0.3.0 lack the route. */
+export function fetchReleases(
+  send: (url: string, init: RequestInit) => Promise<Response>,
+  urls: readonly string[],
+): Promise<ClusterReleases | null> {
+  const reads = urls.map(async (url) => {
+    const response = await send(`${url}/v1/cluster/releases`, { signal: AbortSignal.timeout(TIMEOUT_MS) });
+    const body = await response.text();
+    if (!response.ok) throw new Error(body);
+    return JSON.parse(body) as ClusterReleases;
+  });
+  return Promise.any(reads).catch(() => null);
+}
+
+export function statusOfReleases(releases: ClusterReleases | null | undefined): string[] {
+  if (!releases) return [];
+  const { mixed, level, processes } = releases;
+  const release = mixed ? "mixed" : (processes.find((one) => one.release)?.release ?? "unknown");
+  const details = mixed ? releaseLines(processes) : [];
+  return [`  Release    ${release} (vitrine.version ${level})`, ...details.map((line) => " ".repeat(13) + line)];
 }
 
 async function readHealth(send: typeof fetch, url: string): Promise<Health> {

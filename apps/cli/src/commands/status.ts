@@ -10,7 +10,7 @@ import { isAlive } from "@vitrine/app-server/process-identity";
 import { withoutSecrets } from "@vitrine/app-server/ready-file";
 import { serviceLines } from "@vitrine/app-server/summary";
 import { faultLines } from "./status-faults.ts";
-import { healthLines, readCondition } from "./status-problems.ts";
+import { healthLines, readCondition, statusOfReleases } from "./status-problems.ts";
 
 /** Longer than the supervisor's shutdown timeout for its processes. */
 const DOWN_WITHIN_MS = 60_000;
@@ -66,6 +66,7 @@ export async function status(options: { readonly dataDir: string; readonly json?
   for (const line of serviceLines(lock.ready)) print(line);
   if (security) print(`  Secured    certificates and client files are in ${dirname(security.ca_file)}`);
   if (expiry) for (const line of expiryLines(expiry)) print(`  Expires    ${line}`);
+  for (const line of statusOfReleases(condition?.releases)) print(line);
   print(`  To stop    ${commandFor("down", dataDir)}`);
   const commandLine = (command: string) => commandFor(command, dataDir);
   if (condition?.faults)

@@ -82,7 +82,8 @@ export async function openGateway({
   const properties = new Map(Object.entries(start.security ?? {}));
   const nodeSecurity = openNodeSecurity(properties, logger);
   const auth = { user: "gateway", secret: start.secret };
-  const peers = new TcpPeerNetwork({ clientId: "gateway", auth, tls: nodeSecurity.peerTls, logger });
+  const software = { name: "vitrine-gateway", version: VERSION };
+  const peers = new TcpPeerNetwork({ clientId: "gateway", auth, software, tls: nodeSecurity.peerTls, logger });
   // Only the peer listener accepts requests on behalf of a principal.
   const clients = start.security === undefined ? anonymousClients(logger) : null;
   const unusedAddress = { host: spec.host, port: 0 };

@@ -1,5 +1,5 @@
 /** Bodies of /brokers, /cluster and /metadata. */
-import { CLUSTER_COLOURS } from "@vitrine/core";
+import { CLUSTER_COLOURS, PROCESS_ROLES } from "@vitrine/core";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { literals, NodeIdSchema, Nullable, OffsetSchema, PageSchema } from "./common.ts";
@@ -33,6 +33,19 @@ export const LabelClusterBody = Type.Object(
   { additionalProperties: false, minProperties: 1 },
 );
 export type LabelClusterBody = Static<typeof LabelClusterBody>;
+
+export const ClusterReleases = Type.Object({
+  level: Nullable(Type.Integer({ description: "the level of the feature vitrine.version; null for Apache Kafka" })),
+  mixed: Type.Boolean({ description: "whether any process runs another release than this server" }),
+  processes: Type.Array(
+    Type.Object({
+      role: Type.Enum([...PROCESS_ROLES]),
+      name: Type.String({ description: "a node's id, or the address from which the process connects" }),
+      release: Nullable(Type.String({ description: "null if the node does not respond" })),
+    }),
+  ),
+});
+export type ClusterReleases = Static<typeof ClusterReleases>;
 
 export const ClusterReply = Type.Object({
   cluster_id: Type.String(),

@@ -16,6 +16,7 @@ const ProblemKind = Type.Enum([
   "under-replicated",
   "replica-damaged",
   "compaction-held",
+  "mixed-releases",
   "data-loss",
   "stray-logs",
   "service-down",

@@ -2,10 +2,18 @@
  * DescribeCluster, versions 0 to 2: the cluster id, the brokers with their client addresses, and a broker that forwards
  * to the controller. v1: only the broker endpoint type is supported (KIP-919). v2: fenced brokers on request.
  */
-import { errorCode, type ErrorName } from "@vitrine/core";
+import { errorCode, type ErrorName, type ReleaseReport, VERSION, VITRINE_VERSION } from "@vitrine/core";
 import { clientEndpointOf } from "@vitrine/metadata";
-import { newDescribeClusterResponse, type DescribeClusterRequest } from "@vitrine/protocol/types";
-import type { Handler } from "../requests/request.ts";
+import {
+  newDescribeClusterResponse,
+  type DescribeClusterRequest,
+  ApiKey,
+  jsonTag,
+  RELEASES_TAG,
+  tagJson,
+} from "@vitrine/protocol/types";
+import type { RequestContext } from "../ports.ts";
+import type { BrokerParts, Handler } from "../requests/request.ts";
 import { CLUSTER_OPERATIONS } from "./authorized-operations.ts";
 import { aliveBrokers, controllerFor } from "./03-metadata.ts";
 
@@ -36,9 +44,25 @@ export const describeCluster: Handler = (parts, request, from, reply) => {
       controllerId: controllerFor(parts, alive),
       brokers,
       ...(body.includeClusterAuthorizedOperations ? { clusterAuthorizedOperations: CLUSTER_OPERATIONS } : {}),
+      ...(tagJson(body, RELEASES_TAG) === true && { unknownTags: [jsonTag(RELEASES_TAG, releaseReport(parts, from))] }),
     }),
   );
 };
+
+function releaseReport(parts: BrokerParts, from: RequestContext): ReleaseReport {
+  const { features, brokers } = parts.image();
+  const allows = ({ principal }: RequestContext, operation: "DESCRIBE" | "CLUSTER_ACTION") =>
+    parts.access.of(principal, ApiKey.DescribeCluster)?.allows(operation, "CLUSTER") !== false;
+  // Otherwise any user could hold features back by naming its software after an old service.
+  const connected = parts.traffic.processes.list((via) => allows(via, "CLUSTER_ACTION"));
+  return {
+    release: VERSION,
+    level: features.get(VITRINE_VERSION) ?? 0,
+    voters: parts.runtime.config.voters.map(({ nodeId }) => nodeId),
+    unreported: [...brokers.values()].flatMap((broker) => (broker.features.has(VITRINE_VERSION) ? [] : broker.id)),
+    connected: allows(from, "DESCRIBE") ? connected : connected.map((one) => ({ ...one, name: "" })),
+  };
+}
 
 const BROKERS = 1;
 const CONTROLLERS = 2;

@@ -3,6 +3,7 @@ import { ErrorCounts } from "@vitrine/core";
 import type { LogKey } from "@vitrine/storage/log";
 import { TopicFetchers } from "./topic-fetchers.ts";
 import { TopicWriters } from "./topic-writers.ts";
+import { ConnectedProcesses } from "./connected-processes.ts";
 
 export interface Counters {
   recordsIn: number;
@@ -23,6 +24,7 @@ export class Traffic {
   readonly byApi = new Map<number, number>();
   readonly writers = new TopicWriters();
   readonly fetchers = new TopicFetchers();
+  readonly processes = new ConnectedProcesses();
   readonly errors = new ErrorCounts();
   readonly #byPartition = new Map<LogKey, Counters>();
 

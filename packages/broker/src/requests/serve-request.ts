@@ -18,6 +18,7 @@ export function serveRequest(parts: BrokerParts, sent: ApiRequest, via: RequestC
     return containedReply(parts, sent, via, given)("close");
   const [request, from] = unwrapForwarded(sent, via);
   parts.traffic.request(request.apiKey);
+  parts.traffic.processes.record(sent, via);
   const reply = containedReply(parts, request, from, given);
   const handler = HANDLERS.get(request.apiKey);
   if (!handler) {

@@ -3,6 +3,7 @@ import type { Engine } from "@vitrine/kafka-client/engine";
 import { areAttributesVisible } from "@vitrine/monitoring/live-state";
 import type { FastifyInstance } from "fastify";
 import { Counter, Gauge } from "prom-client";
+import { VERSION } from "@vitrine/core";
 import { isCatchingUp } from "../access/catching-up.ts";
 import { isDispatched } from "../clusters/dispatch.ts";
 import type { HttpContext } from "../options.ts";
@@ -134,6 +135,8 @@ export function serverGauges(context: HttpContext, gauges: HttpGauges): void {
       for (const [lost, count] of errors.counts) this.inc({ lost }, count);
     },
   });
+  const help = "Always 1; the label is the release of this process";
+  new Gauge({ name: "vitrine_release", help, labelNames: ["release"], registers: [registry] }).labels(VERSION).set(1);
   processMetrics(gauge, registry);
 }
 

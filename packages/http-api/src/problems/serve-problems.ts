@@ -5,6 +5,7 @@ import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { HttpContext } from "../options.ts";
 import { lossMetrics, problemMetrics } from "./problem-metrics.ts";
 import { problemRoutes } from "./problem-routes.ts";
+import { gaugesIn } from "../metrics/metrics.ts";
 
 interface Sources {
   readonly shared: LiveSource;
@@ -44,6 +45,10 @@ export function serveProblems(
       sources.set(name, () => context.pipeline.errorsOf(name));
   }
   problemRoutes(app, ofRequest);
+  if (context.role === "gateway")
+    gaugesIn(context)("vitrine_releases_mixed", "1 if a node, gateway or service is known to run another release", () =>
+      Number(monitorOf(shared)?.releases?.mixed === true),
+    );
   if (context.role === "gateway")
     context.callerMetrics.push(async (request) => {
       const monitor = ofRequest(request);

@@ -1,12 +1,13 @@
 /** Broker and cluster state as this process knows it, and routing metadata for leader-aware clients. */
 import type { FastifyInstance } from "fastify";
-import { BrokerList, BrokerSummary, ClusterReply } from "@vitrine/api";
+import { BrokerList, BrokerSummary, ClusterReply, ClusterReleases } from "@vitrine/api";
 import type { ProcessRow } from "@vitrine/api";
 import { CLUSTER_COLOUR, CLUSTER_NAME } from "@vitrine/core";
 import type { BrokerInfo, Engine } from "@vitrine/kafka-client/engine";
 import { rejectAs } from "@vitrine/operations";
 import Type from "typebox";
-import { VISIBLE_TOPICS } from "../access/permissions.ts";
+import { readReleases } from "@vitrine/kafka-client";
+import { VISIBLE_TOPICS, onCluster } from "../access/permissions.ts";
 import type { RequestContext } from "../options.ts";
 import { AtQuery, clusterAt, contextAt, contextOf } from "../past/cluster-at.ts";
 import { querySchema } from "../http/query.ts";
@@ -69,6 +70,18 @@ export function brokerRoutes(app: FastifyInstance): void {
           ? { ...clusterReply(context), ...(faultRules > 0 && { fault_rules: faultRules }) }
           : { ...clusterReply(contextOf(context, past), new Set()), quorum: past.hasQuorum };
       return reply.header("cache-control", "no-store").send(body);
+    },
+  });
+
+  addRoute(app, "GET", "/cluster/releases", {
+    tags: ["cluster"],
+    operationId: "listReleases",
+    permission: onCluster("DESCRIBE"),
+    summary: "List the release of every node, and of the gateways and services that are connected to them",
+    response: replies({ 200: ClusterReleases }, [503]),
+    async handler({ engine }, reply) {
+      const releases = (await readReleases(engine)) ?? { level: null, mixed: false, processes: [] };
+      return reply.header("cache-control", "no-store").send(releases);
     },
   });
 

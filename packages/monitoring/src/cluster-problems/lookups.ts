@@ -1,6 +1,6 @@
-/** The requests that confirm a suspected problem. A cluster without suspects causes none. */
+/** The requests that confirm a suspected problem. Without suspects, only the releases are polled. */
 import { type ContainedErrors, partitionKey } from "@vitrine/core";
-import { Admin } from "@vitrine/kafka-client";
+import { Admin, readReleases, type Releases } from "@vitrine/kafka-client";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { CommittedTimes, expectedProblem, partitionProducers } from "@vitrine/operations";
 import type { Wait } from "./rules/wait.ts";
@@ -10,12 +10,14 @@ import type { Hold } from "./rules/transaction-rules.ts";
 const RECORDS_PER_ROUND = 200;
 const TRANSACTIONS_PER_ROUND = 10;
 const REASSIGNMENTS_INTERVAL_MS = 3_000;
+const RELEASES_INTERVAL_MS = 30_000;
 const DEFAULTS_INTERVAL_MS = 60_000;
 const RETENTION_CONFIGS = ["retention.ms", "retention.bytes", "cleanup.policy"];
 
 export class Lookups {
   /** The replicas that reassignments are adding, by partition key. */
   adding: ReadonlyMap<string, readonly number[]> = new Map();
+  releases: Releases | null = null;
   readonly topicDefaults = new Map<string, string>();
   readonly #admin: Admin;
   readonly #errors: ContainedErrors;
@@ -26,6 +28,10 @@ export class Lookups {
   constructor(engine: Engine, errors: ContainedErrors) {
     this.#admin = new Admin(engine);
     this.#errors = errors;
+  }
+
+  pollReleases(): void {
+    this.#start("releases", RELEASES_INTERVAL_MS, async () => (this.releases = await readReleases(this.#admin.engine)));
   }
 
   reassignments(): void {

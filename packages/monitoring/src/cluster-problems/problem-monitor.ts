@@ -10,11 +10,12 @@ import {
 } from "@vitrine/monitoring/live-state";
 import type { Visibility } from "@vitrine/kafka-client/engine";
 import { waitAtMost } from "@vitrine/operations";
+import type { Releases } from "@vitrine/kafka-client";
 import { EMPTY_PIPELINE } from "../pipeline/pipeline-source.ts";
 import { ExpiredMembers } from "./expired-members.ts";
 import { brokerFacts, groupFacts, heldPartitions, currentErrors } from "./live-facts.ts";
 import { Lookups } from "./lookups.ts";
-import { brokerFindings, unreachableCluster } from "./rules/broker-rules.ts";
+import { brokerFindings, unreachableCluster, releaseFindings } from "./rules/broker-rules.ts";
 import { isDemoLeftover } from "./rules/demo-leftovers.ts";
 import { CLUSTER, everyViewer, type Finding, type LostRecords, NO_QUORUM } from "./rules/finding.ts";
 import { GroupRules } from "./rules/group-rules.ts";
@@ -103,6 +104,10 @@ export class ProblemMonitor implements ProblemSource {
 
   list(viewer: Visibility | undefined): ProblemList {
     return this.#shownTo(viewer).list;
+  }
+
+  get releases(): Releases | null {
+    return this.#lookups.releases;
   }
 
   lostRecords(viewer: Visibility | undefined): LostRecords[] {
@@ -206,6 +211,8 @@ export class ProblemMonitor implements ProblemSource {
     if (brokers.isStarting)
       return yield unknown("starting", "The cluster's metadata has not been loaded yet", "Wait for the controllers.");
     this.#restore();
+    if (!live.engine.isAttached && brokers.nodes.some(({ state }) => state === "online")) lookups.pollReleases();
+    yield* releaseFindings(lookups.releases);
     yield* lossFindings(live.engine.losses?.list() ?? [], nowMs);
     if (live.selfId !== null && live.engine.brokers().length > 1)
       yield unknown(

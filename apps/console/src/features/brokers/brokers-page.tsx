@@ -5,6 +5,7 @@ import { useState } from "react";
 import { DESCRIBE_CLUSTER } from "../../access/permission.ts";
 import { useDenial } from "../../access/use-access.ts";
 import { plural } from "../../format/numbers.ts";
+import { usePointInTime } from "../../live/point-in-time.ts";
 import { useClusterInfo, useRowKeys, useRows } from "../../live/selectors.ts";
 import { useBrokerIds } from "../../nodes/broker-ids.ts";
 import { curl } from "../../rest/curl.ts";
@@ -18,6 +19,7 @@ import { AddBrokerButton } from "../scaling/scaling-controls.tsx";
 import { NodeCard } from "./node-card.tsx";
 import { ProcessDialog } from "./process-dialog.tsx";
 import type { ProcessRequest } from "./process-dialog.tsx";
+import { MixedReleases } from "./releases.tsx";
 
 /** The Brokers page: state, load and process controls of every node. */
 export function BrokersPage() {
@@ -27,6 +29,7 @@ export function BrokersPage() {
   const [request, setRequest] = useState<ProcessRequest | null>(null);
   const brokers = useBrokerIds();
   const seesCluster = useDenial(DESCRIBE_CLUSTER) === null;
+  const isLive = usePointInTime() === null;
   const controllers = keys.filter((key) => !brokers.includes(key)).toSorted((a, b) => Number(a) - Number(b));
   return (
     <Page
@@ -49,6 +52,7 @@ export function BrokersPage() {
           The counts cover only the topics that you can access. Broker metrics require DESCRIBE on the cluster.
         </Notice>
       )}
+      {seesCluster && isLive && <MixedReleases />}
       <ClusterLeaderImbalance />
       {!info ? (
         <HealthPending>Waiting for the brokers.</HealthPending>

@@ -22,6 +22,7 @@ import { ScalingControls } from "../scaling/scaling-controls.tsx";
 import { NodeControls } from "./node-controls.tsx";
 import type { ProcessRequest } from "./process-dialog.tsx";
 import { WritePath } from "./write-path.tsx";
+import { NodeRelease } from "./releases.tsx";
 
 /** One node's state, roles, partitions, rates and process controls. */
 export const NodeCard = memo(function NodeCard({
@@ -147,6 +148,7 @@ export const NodeCard = memo(function NodeCard({
               {seesCluster && (
                 <span data-testid={`${name}-pid`}>{node.pid === null || gone ? "no process" : `pid ${node.pid}`}</span>
               )}
+              {seesCluster && <NodeRelease id={node.id} testId={`${name}-release`} />}
               <span data-testid={`${name}-heard`}>
                 <LastSeen node={node.id} />
               </span>

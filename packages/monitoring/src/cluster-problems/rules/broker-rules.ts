@@ -1,7 +1,8 @@
-/** Problems of nodes, the quorum, disks, certificates and replicas (PB6 to PB10, PB25, PB41). */
+/** Problems of nodes, the quorum, disks, certificates and replicas (PB6 to PB10, PB25, PB41, PB70). */
 import { durationText, type NodeFields, type ProblemResource, type ReplicaDamage } from "@vitrine/api";
-import { describeDiskFault, type DiskFault, partitionKey, upperFirst } from "@vitrine/core";
+import { describeDiskFault, type DiskFault, partitionKey, upperFirst, releaseLines } from "@vitrine/core";
 import type { Outage, PartitionInfo, TopicInfo } from "@vitrine/kafka-client/engine";
+import type { Releases } from "@vitrine/kafka-client";
 import {
   amount,
   BRIEF_MS,
@@ -57,6 +58,8 @@ const DISK_LOW_SHARE = 0.05;
 const DISK_AMPLE_BYTES = 5 * 1024 ** 3;
 /** Automatic renewal usually happens 30 days ahead or earlier. */
 const CERTIFICATE_WARNING_MS = 14 * 86_400_000;
+/** Outlasts a rolling upgrade. */
+const MIXED_MS = 30 * 60_000;
 
 const broker = (id: number): ProblemResource => ({ type: "broker", name: String(id) });
 const hasExited = ({ state }: NodeFacts) => state === "down" || state === "stopped";
@@ -101,6 +104,20 @@ export function* brokerFindings(facts: BrokerFacts, nowMs: number): Generator<Fi
   for (const [topic, replicas] of facts.damage) yield damageFinding(topic, replicas);
   for (const [id, holds] of Map.groupBy(facts.compactionHolds, (hold) => hold.id))
     yield compactionFinding(id, [...new Set(holds.map(({ topic }) => topic))]);
+}
+
+export function* releaseFindings(releases: Releases | null): Generator<Finding> {
+  if (releases?.mixed !== true) return;
+  yield {
+    kind: "mixed-releases",
+    resource: CLUSTER,
+    severity: "warning",
+    title: "The cluster runs several releases",
+    evidence: [...releaseLines(releases.processes), "New features may be off, and client errors may go unreported"],
+    nextStep: "Upgrade the remaining processes, and remove the brokers that will not return.",
+    audience: clusterViewers,
+    pendingMs: MIXED_MS,
+  };
 }
 
 function* nodeFindings(node: NodeFacts, nowMs: number): Generator<Finding> {

@@ -1,0 +1,33 @@
+import type { ClusterReleases } from "@vitrine/api";
+import { releaseLines } from "@vitrine/core";
+import { liveHttp } from "../../rest/http.ts";
+import { usePolled } from "../../rest/use-polled.ts";
+import { Notice } from "../../ui/notice.tsx";
+
+function useReleases(): ClusterReleases | undefined {
+  return usePolled(
+    ["releases"],
+    (signal) => liveHttp.json<ClusterReleases>("GET", "/cluster/releases", { signal }),
+    ({ mixed, processes }) => !mixed && processes.every(({ release }) => release !== null),
+  ).last?.data;
+}
+
+export function NodeRelease({ id, testId }: { id: number; testId: string }) {
+  const release = useReleases()?.processes.find(({ name }) => name === String(id))?.release;
+  return release ? <span data-testid={testId}>release {release}</span> : null;
+}
+
+export function MixedReleases() {
+  const releases = useReleases();
+  if (releases?.mixed !== true) return null;
+  return (
+    <Notice tone="warn" testId="mixed-releases">
+      The cluster runs several releases. Some new features wait until the upgrade is complete.
+      {releaseLines(releases.processes).map((line) => (
+        <span key={line} className="block">
+          {line}
+        </span>
+      ))}
+    </Notice>
+  );
+}
