@@ -1,9 +1,11 @@
 /** A cluster that release 0.3.0 created is upgraded node by node. Broker 3 is the last. */
-import { mkdtempSync, rmSync } from "node:fs";
+import { hash } from "node:crypto";
+import { mkdtempSync, rmSync, cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { CreatedApiToken } from "@vitrine/api";
+import type { ClusterReleases, CreatedApiToken } from "@vitrine/api";
 import { expect, onTestFinished, test } from "vitest";
+import { releaseLines, VERSION } from "@vitrine/core";
 import { startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
 import { type Started, startProgram } from "../../fixtures/cluster/command-line.ts";
 import { earlierRelease } from "../../fixtures/cluster/earlier-release.ts";
@@ -11,6 +13,7 @@ import { createTopic, describeTopic } from "../../fixtures/cluster/topics.ts";
 import { vitrineEntry } from "../../fixtures/cluster/vitrine-entry.ts";
 import { describeWith } from "../../fixtures/system/prerequisite.ts";
 import { CompactedTopic, EAGER_CLEANER, EAGER_TOPIC } from "../../fixtures/workloads/compacted-topic.ts";
+import { freePorts } from "../../fixtures/system/free-ports.ts";
 
 const REPLICAS = { "led-by-new": [2, 3, 1], "led-by-old": [3, 2, 1] };
 
@@ -35,6 +38,27 @@ async function stoppedCluster(entry: string, secure = false) {
     const args = [version, "broker", "--config", join(dataDir, `broker-${id}`, "broker.json")];
     nodes.set(id, startProgram(process.execPath, args, { env: EAGER_CLEANER }));
   };
+  /** Starts a gateway or service. Its port takes the place of a node id. */
+  const startServer = async (...args: string[]) => {
+    const port = (await freePorts(1))[0]!;
+    nodes.set(port, startProgram(process.execPath, [...args, "--port", String(port)], { cwd: dataDir }));
+    const address = Object.assign(new URL(cluster.url), { port }).origin;
+    await waitFor(async () => (await fetch(`${address}/readyz`)).status < 500, {
+      what: args.join(" "),
+      timeoutMs: 180_000,
+    });
+    return { port, address };
+  };
+  const startGateway = async (version: string) => {
+    const text = readFileSync(join(dataDir, "broker-1", "broker.json"), "utf8").replaceAll("node-1", "gateway");
+    const { securedSecret } = JSON.parse(readFileSync(join(dataDir, "cluster.json"), "utf8")) as {
+      securedSecret: string;
+    };
+    const [config, secret] = [join(dataDir, "broker-1", "gateway.json"), join(dataDir, "secret")];
+    writeFileSync(config, JSON.stringify({ ...(JSON.parse(text) as object), listeners: undefined }));
+    writeFileSync(secret, securedSecret);
+    return (await startServer(version, "gateway", "--config", config, "--secret-file", secret)).address;
+  };
   const url = cluster.ready.brokers[0]!.http;
   const send = (path: string, init?: RequestInit) => fetch(new URL(path, url), init);
   const json = async <T>(path: string, init?: RequestInit) => (await (await send(path, init)).json()) as T;
@@ -50,7 +74,7 @@ async function stoppedCluster(entry: string, secure = false) {
     }
   };
   const open = (name: keyof typeof REPLICAS) => new CompactedTopic(name, served, cluster.bootstrapServers);
-  return { start, stop, untilPreferred, open, ready: cluster.ready };
+  return { start, stop, startServer, startGateway, nodes, dataDir, json, untilPreferred, open, ready: cluster.ready };
 }
 
 describeWith(earlierRelease(), "release 0.3.0", ({ entry: earlier }) => {
@@ -104,10 +128,82 @@ describeWith(earlierRelease(), "release 0.3.0", ({ entry: earlier }) => {
     for (const topic of topics) await expect.poll(() => topic.records()).toEqual(expected);
   });
 
-  test("HA27 it stores and revokes a URL token, but grants it nothing", { timeout: 600_000 }, async () => {
+  test("M83 a node can go back to it while mixed, and SQL waits for it", { timeout: 600_000 }, async () => {
     const current = await vitrineEntry();
-    const { start, stop, ready } = await stoppedCluster(earlier, true);
-    const [upgraded, , old] = ready.brokers.map(({ http }) => http);
+    const { start, stop, startServer, nodes, dataDir, json, untilPreferred, open, ready } =
+      await stoppedCluster(earlier);
+    await using topic = open("led-by-old");
+    const [dir, copy] = [join(dataDir, "broker-3"), join(dataDir, "copy")];
+    const restart = async (id: number, version: string) => {
+      await stop(id);
+      start(id, version);
+      await untilPreferred();
+    };
+    const releases = async () => {
+      const { level, mixed, processes } = await json<ClusterReleases>("/cluster/releases");
+      return [level, mixed, ...releaseLines(processes)];
+    };
+    const contents = () =>
+      readdirSync(dir, { withFileTypes: true }).map((file) => [
+        file.name,
+        file.isFile() && hash("sha1", readFileSync(join(dir, file.name))),
+      ]);
+    const moveDataAway = () => {
+      for (const name of readdirSync(dir)) if (name !== "broker.json") rmSync(join(dir, name), { recursive: true });
+    };
+    cpSync(dir, copy, { recursive: true });
+    for (const id of [1, 2, 3]) start(id, id === 2 ? earlier : current);
+    await untilPreferred();
+    await topic.write("mixed", "x");
+    await expect.poll(releases).toEqual([0, true, "0.3.0 or earlier: broker 2", `${VERSION}: broker 1, broker 3`]);
+
+    await stop(3);
+    const upgradedContents = contents();
+    start(3, earlier);
+    expect(await nodes.get(3)!.finished).toMatchObject({ code: 1, stderr: expect.stringContaining("newer Vitrine") });
+    expect(contents()).toEqual(upgradedContents);
+    moveDataAway();
+    await restart(3, earlier);
+    expect(await topic.records()).toEqual(["mixed=x"]);
+
+    for (const id of [2, 3]) await restart(id, current);
+    const brokers = `${VERSION}: broker 1, broker 2, broker 3`;
+    await expect.poll(releases).toEqual([1, false, brokers]);
+
+    const startSql = (version: string, state: string) =>
+      startServer(version, "sql", "server", "--bootstrap-server", ready.brokers[0]!.kafka, "--state-dir", state);
+    const [oldSql, newSql] = await Promise.all([startSql(earlier, "old"), startSql(current, "new")]);
+    const run = async ({ address }: typeof oldSql, ksql: string) => {
+      const headers = { "content-type": "application/json" };
+      const body = JSON.stringify({ ksql, streamsProperties: { "processing.guarantee": "at_least_once" } });
+      const response = await fetch(`${address}/ksql`, { method: "POST", headers, body });
+      return `${response.status} ${await response.text()}`;
+    };
+    const windows = (name: string) =>
+      `CREATE TABLE ${name} AS SELECT k, COUNT(*) AS n FROM s WINDOW TUMBLING (SIZE 1 HOUR) GROUP BY k;`;
+    const stream = "CREATE STREAM s (k STRING KEY, v INT) WITH (KAFKA_TOPIC='s', PARTITIONS=1, VALUE_FORMAT='JSON');";
+    expect(await run(oldSql, stream)).toMatch(/^200/);
+    expect(await run(newSql, windows("a"))).toMatch(/^200.*no window header.*a sql process runs 0\.3\.0/);
+    expect(await run(oldSql, "TERMINATE ALL; DROP TABLE a;")).toMatch(/^200/);
+    await stop(oldSql.port);
+    await expect.poll(releases).toEqual([1, false, `${brokers}, sql 127.0.0.1`]);
+    expect(await run(newSql, windows("b"))).toMatch(/^200.*"warnings":\[\]/);
+    await stop(newSql.port);
+
+    await stop(3);
+    moveDataAway();
+    cpSync(copy, dir, { recursive: true });
+    start(3, earlier);
+    const log = () => readFileSync(join(dataDir, "logs", "broker-3.log"), "utf8");
+    await expect.poll(log).toContain("did not register this broker: UNSUPPORTED_VERSION");
+    await restart(3, current);
+    expect(await topic.records()).toEqual(["mixed=x"]);
+  });
+
+  test("HA27 URL tokens wait for it, and it grants them nothing", { timeout: 600_000 }, async () => {
+    const current = await vitrineEntry();
+    const { start, stop, startGateway, ready } = await stoppedCluster(earlier, true);
+    const [upgraded, , third] = ready.brokers.map(({ http }) => http);
     const headers = { authorization: `Basic ${btoa(`${ready.security!.username}:${ready.security!.password}`)}` };
     const until = (status: number, url: string, init: RequestInit) =>
       waitFor(async () => (await fetch(url, init)).status === status, { what: `${status} from ${url}` });
@@ -115,15 +211,30 @@ describeWith(earlierRelease(), "release 0.3.0", ({ entry: earlier }) => {
     const write = { method: "POST", body: "x" };
     // The old nodes elect the controller.
     for (const id of [2, 3]) start(id, earlier);
-    await until(200, `${old}/tokens`, { headers });
+    await until(200, `${third}/tokens`, { headers });
     start(1, current);
     await until(201, upgraded + path, { ...write, headers });
 
     const body = JSON.stringify({ name: "hook", url: { topic: "led-by-old" } });
-    const created = await fetch(`${upgraded}/tokens`, { method: "POST", headers, body });
+    const create = () => fetch(`${upgraded}/tokens`, { method: "POST", headers, body });
+    const rejected = await create();
+    expect([rejected.status, await rejected.text()]).toEqual([501, expect.stringContaining("vitrine.version 0")]);
+    for (const node of [2, 3]) {
+      await stop(node);
+      start(node, current);
+      await until(200, `${ready.brokers[node - 1]!.http}/readyz`, { headers });
+    }
+    await expect
+      .poll(async () => (await fetch(`${upgraded}/cluster/releases`, { headers })).json())
+      .toMatchObject({ level: 1 });
+    const created = await create();
     const { id, token } = (await created.json()) as CreatedApiToken;
     const hook = `${path}&access_token=${token}`;
+
+    // A gateway does not register, so an old one can still join.
+    const old = await startGateway(earlier);
     await expect.poll(async () => (await fetch(`${old}/tokens`, { headers })).text()).toContain(id);
+    expect(await (await create()).text()).toContain("a gateway process runs 0.3.0 or earlier");
     expect((await fetch(old + hook, write)).status).toBe(401);
     for (const text of [token, token.replace("_url_", "_api_")])
       expect((await fetch(old + path, { ...write, headers: { authorization: `Bearer ${text}` } })).status).toBe(401);

@@ -1,6 +1,6 @@
 /** A complete broker in a test's process, with real groups and logs, but without a disk or a port. */
 import { Broker, type PeerNetwork, type Scheduler } from "@vitrine/broker";
-import { type Random, randomUuid, seededRandom } from "@vitrine/core";
+import { type Random, randomUuid, seededRandom, ANONYMOUS } from "@vitrine/core";
 import type { SharedEngine } from "@vitrine/kafka-client/engine";
 import { embeddedEngine } from "@vitrine/broker/embedded-engine";
 import { Admin, Producer } from "@vitrine/kafka-client";
@@ -12,13 +12,15 @@ const ALONE: PeerNetwork = {
   probe: () => undefined,
   onPeerEvent: () => undefined,
 };
-import { recordFormat } from "@vitrine/protocol";
+import { recordFormat, ApiKey, newDescribeClusterRequest } from "@vitrine/protocol";
 
 export interface OneBroker {
   readonly broker: Broker;
   readonly engine: SharedEngine;
   /** Writes values as JSON, and texts as they are. */
   write(topic: string, records: readonly TestValue[]): Promise<void>;
+  /** Sends a request on a connection with this client software. The result closes the connection. */
+  connectAs(name: string, version: string): Promise<() => void>;
   stop(): Promise<void>;
   /** Stops the broker, and starts another one with its logs. */
   restart(): Promise<OneBroker>;
@@ -94,6 +96,25 @@ async function start(
       const outcome = await producer.send({ topic, partition: 0, acks: "all", timeoutMs: 5_000 }, made);
       if (!outcome.ok) throw new Error(outcome.failure.message);
     },
+    connectAs: (name, version) =>
+      new Promise((connected) => {
+        const request = {
+          apiKey: ApiKey.DescribeCluster,
+          apiVersion: 0,
+          clientId: name,
+          body: newDescribeClusterRequest(),
+        };
+        const listeners: (() => void)[] = [];
+        const from = { listener: "client", connectionId: name, remote: "127.0.0.1:1", principal: ANONYMOUS } as const;
+        const close = () => {
+          for (const listener of listeners) listener();
+        };
+        broker.submit(
+          request,
+          { ...from, software: () => ({ name, version }), onClosed: (listener) => listeners.push(listener) },
+          () => connected(close),
+        );
+      }),
     stop,
     restart: () => stop().then(() => start(settings, random, store.disk.crash())),
   };

@@ -2,6 +2,7 @@
  * The operations behind the REST API, on connectors, tasks, statuses and plugins. Errors are returned as values with a
  * message.
  */
+import { upgradeObstacle } from "@vitrine/kafka-client";
 import {
   setTarget,
   configure,
@@ -230,6 +231,15 @@ export class Connectors {
           message: "this worker does not use transactions; set exactly.once.source.support=enabled on the worker",
         },
       ];
+    // Any worker may get the connector's tasks, and an older one would fail them.
+    const gates = [...settings].flatMap(([name, value]) =>
+      [` ${name}`, ` ${name}=${value.trim().toLowerCase()}`].map((part) => [name, part] as const),
+    );
+    for (const [setting, part] of [["connector.class", ""] as const, ...gates]) {
+      const obstacle = await upgradeObstacle(engine, `connector ${plugin.name}${part}`);
+      if (obstacle !== null)
+        missing.push({ setting, message: `${plugin.name}${part} cannot be used yet: ${obstacle}` });
+    }
     let own: readonly SettingFault[];
     let ofPipeline: PipelineCheck | null = null;
     try {

@@ -7,13 +7,15 @@ import {
   CreatedPageToken,
   CreatePageTokenBody,
   grantRow,
+  httpProblem,
 } from "@vitrine/api";
 import type { ApiToken } from "@vitrine/core";
 import type { Identity } from "@vitrine/http-server";
-import { rejectRequest } from "@vitrine/operations";
+import { rejectRequest, throwProblem } from "@vitrine/operations";
 import { isAdministrator } from "@vitrine/security";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
+import { upgradeObstacle } from "@vitrine/kafka-client";
 import { actorOf } from "../access/caller.ts";
 import { readJson } from "../body/read-json.ts";
 import { querySchema } from "../http/query.ts";
@@ -25,7 +27,7 @@ import { loginOf, passwordLoginOf, type TokenStore } from "./accounts.ts";
 import { CREDENTIALS_ENDED } from "./rejections.ts";
 import { authenticatorOf, rejectMethod, rejectUnauthenticated, requireScopes, unsupported } from "./requirements.ts";
 import { apiTokenScope, pageTokenLimit, pageTokenScope } from "./token-scope.ts";
-import { newApiToken } from "./tokens.ts";
+import { newApiToken, URL_TOKEN_PREFIX } from "./tokens.ts";
 import { DEFAULT_RATE_PER_SECOND } from "./url-tokens.ts";
 
 const API_TOKEN_DAYS = 90;
@@ -67,6 +69,11 @@ export function tokenRoutes(app: FastifyInstance, context: HttpContext): void {
       if ((body.scope ?? body.url) !== undefined) requireScopes(context);
       const scope = apiTokenScope(request.identity, body);
       const rate = body.url && { recordsPerSecond: body.url.records_per_s ?? DEFAULT_RATE_PER_SECOND };
+      const obstacle = body.url && (await upgradeObstacle(request.engine, `token ${URL_TOKEN_PREFIX}`));
+      if (obstacle) {
+        const detail = `URL tokens cannot be created yet: ${obstacle}`;
+        throwProblem(httpProblem({ status: 501, slug: "upgrade-incomplete", title: "Upgrade incomplete", detail }));
+      }
       const createdMs = Date.now();
       const expiresMs = createdMs + days * DAY_MS;
       const { text, stored } = newApiToken({ ...creator, ...rate, name: body.name, createdMs, expiresMs, scope });

@@ -31,6 +31,7 @@ export interface Notice {
     | "never_expires"
     | "repeated_keys"
     | "at_least_once"
+    | "earlier_release"
     | "nonstandard"
     | "numbers_as_text"
     | "dates_as_text"

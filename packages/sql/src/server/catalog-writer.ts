@@ -12,7 +12,6 @@ import { auditedChanges } from "./audit.ts";
 import { subjectsOf } from "./authorization.ts";
 import type { Cleanup } from "./cleanup.ts";
 import { type CommandLog, encodeCommand } from "./command-log.ts";
-import { withDecodingVersion } from "./decoding-version.ts";
 import { withDefaultGuarantee } from "./default-guarantee.ts";
 import { CATALOG_TIMEOUT_MS, WAITING_CHANGES_MAX } from "./limits.ts";
 import type { ApplicationHost } from "./query-application.ts";
@@ -20,6 +19,7 @@ import { retainingOldResults } from "./result-retention.ts";
 import type { StatementResult } from "./results.ts";
 import type { Draft, Prepared, StatementContext } from "./statement-context.ts";
 import type { Supervisor } from "./supervisor.ts";
+import { forEveryServer } from "./mixed-releases.ts";
 
 export function commandOf(change: Change, sql: string, { state, session }: StatementContext): Command {
   // A login ends with the request's session, and a query outlives it.
@@ -78,7 +78,7 @@ export class CatalogWriter {
       const prepared = await prepare(context);
       if ("unchanged" in prepared) return { kind: "unchanged", message: prepared.unchanged, warnings: [] };
       let draft: Draft = prepared;
-      for (const revise of [withDefaultGuarantee, retainingOldResults, withDecodingVersion])
+      for (const revise of [withDefaultGuarantee, retainingOldResults, forEveryServer])
         draft = await revise(draft, context);
       const command = { ...commandOf(draft.change, sql, context), ...(draft.creator && { creator: draft.creator }) };
       // The topic is never shortened, and any user may send TERMINATE ALL.

@@ -7,12 +7,17 @@ import { columnsOf, sourcesOf } from "../planner/sources.ts";
 import { sampleOf } from "./plan-select.ts";
 import type { Draft, StatementContext } from "./statement-context.ts";
 
+const valueTypeOf = (source: SourceDefinition) => structType(columnsOf(source, "value"));
+
+export function mayNeedDecoding(source: SourceDefinition): boolean {
+  return source.valueFormat.readsTypeHeader === true && /DECIMAL|DOUBLE|TIME/.test(formatType(valueTypeOf(source)));
+}
+
 async function needsDecoding(source: SourceDefinition, context: StatementContext): Promise<boolean> {
-  const type = structType(columnsOf(source, "value"));
-  if (source.valueFormat.readsTypeHeader !== true || !/DECIMAL|DOUBLE|TIME/.test(formatType(type))) return false;
+  if (!mayNeedDecoding(source)) return false;
   // An unavailable input does not prevent the creation of a query.
   const sample = await sampleOf(source.topic, context).catch(() => []);
-  return rowDecoder(labelsIn(sample), type) !== null;
+  return rowDecoder(labelsIn(sample), valueTypeOf(source)) !== null;
 }
 
 export async function withDecodingVersion(draft: Draft, context: StatementContext): Promise<Draft> {
