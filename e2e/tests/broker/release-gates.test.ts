@@ -1,0 +1,38 @@
+import { readFileSync } from "node:fs";
+import { GATES, LEVEL_MAX, levelOf, VERSION } from "@vitrine/core";
+import { expect, test } from "vitest";
+import { RELEASED_FORMATS, sharedFormats } from "../../tools/shared-formats.ts";
+
+/** The changes since the previous release that need no gate, with the reason. */
+const UNGATED = new Map([
+  ["broker vitrine.producer.ids.max", "each broker limits only its own memory"],
+  ["cursor formatBackwardCursor", "an older gateway accepts it, and pages backward anyway"],
+  ["report client_errors", "an older gateway skips unknown tables"],
+  ["report fetchers", "an older gateway skips unknown tables"],
+  ["report missing_topics", "client_errors replaces it, and a gateway works without either"],
+  ["plan 2", "it can still be read and written"],
+  ["sql-field defaulted", "an older server applies the defaults as overrides"],
+  ["sql-field hasWindowHeader", "XC26 omits it"],
+  ["sql-field ignoresTombstoneTimes", "XC26 omits it"],
+  ["sql-field isColumn", "only the planner reads it"],
+  ["sql-field readsTablesFirst", "XC26 omits it"],
+  ["tag CLEANED_TO_TAG 70", "a replica that omits it holds purges back (PG2)"],
+  ["tag FORCE_DELETION_TAG 95", "an older controller deletes the topic without it"],
+  ["tag KEY_BATCHES_TAG 87", "without it in the response, the gateway fetches the ranges"],
+  ["tag KEY_READ_TAG 86", "an older broker runs the empty search beside it"],
+  ["tag PRODUCERS_TAG 85", "an older broker lists all producers"],
+  ["tag PURGED_TO_TAG 71", "an upgraded leader purges nothing while a follower is older (PG2)"],
+  ["tag RELEASES_TAG 110", "its absence identifies an older node"],
+]);
+
+test("M83 whatever processes exchange is as in the previous release, or has a gate or a reason", async () => {
+  const released = new Set(readFileSync(RELEASED_FORMATS, "utf8").trim().split(/\r?\n/));
+  const changed = new Set(await sharedFormats()).symmetricDifference(released);
+  const gated = GATES.keys().filter((name) => !released.has(name));
+  const fix = "add the change to GATES and check it where it is first used, or explain it in UNGATED";
+  expect([...changed].sort(), fix).toEqual([...gated, ...UNGATED.keys()].sort());
+});
+
+test("M83 a process's release implies its level", () => {
+  expect(["0.3.0 or earlier", "0.3.12", "0.4.0-dev", "", VERSION].map(levelOf)).toEqual([0, 0, 1, 0, LEVEL_MAX]);
+});
