@@ -85,6 +85,7 @@ test("figures on Overview, Topics and Brokers are those of an independent read",
     );
     await expect(page.getByTestId(`broker-${broker.id}-epoch`)).toHaveText(broker.epoch.toLocaleString("en-US"));
     await expect(page.getByTestId(`broker-${broker.id}-pid`)).toHaveText(`pid ${broker.process.pid}`);
+    await expect(page.getByTestId(`broker-${broker.id}-release`)).toHaveText(/^release \d+\.\d+\.\d+/);
   }
 });
 

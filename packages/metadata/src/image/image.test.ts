@@ -222,6 +222,7 @@ test("M61 activation writes features and min.insync.replicas for a new cluster, 
     featureLevelRecord({ name: "transaction.version", featureLevel: 2 }),
     featureLevelRecord({ name: "group.version", featureLevel: 1 }),
     featureLevelRecord({ name: "share.version", featureLevel: 1 }),
+    featureLevelRecord({ name: "vitrine.version", featureLevel: 1 }),
     configRecord({ resourceType: 4, resourceName: "", name: "min.insync.replicas", value: "2" }),
   ];
   expect(cluster.log).toEqual(first);
