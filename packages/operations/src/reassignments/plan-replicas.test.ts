@@ -124,3 +124,20 @@ test("a balanced assignment is unchanged", () => {
   const after = plan({ brokers: brokersOf([null, null]), partitions, goal: { ...NOTHING, spread: true } });
   for (const [at, replicas] of after.entries()) expect(replicas).toBe(partitions[at]!.replicas);
 });
+
+test("spread: a new broker gets its share of a topic that is listed after large ones", () => {
+  const sizes = { __consumer_offsets: 50, __transaction_state: 50, large: 100, orders: 12 };
+  const partitions = Object.entries(sizes).flatMap(([topic, length]) =>
+    Array.from({ length }, (_, at) => ({
+      ...partitionOf(
+        at,
+        [0, 1, 2].map((step) => 1 + ((at + step) % 3)),
+      ),
+      topic,
+    })),
+  );
+  const after = plan({ brokers: brokersOf([null, null, null, null]), partitions, goal: { ...NOTHING, spread: true } });
+  const orders = after.slice(-sizes.orders);
+  expect(orders.filter((replicas) => replicas.includes(4))).toHaveLength(9);
+  expect(Math.abs(orders.filter(([leader]) => leader === 4).length - 3)).toBeLessThanOrEqual(1);
+});

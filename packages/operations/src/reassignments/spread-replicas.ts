@@ -4,6 +4,7 @@ import { minBy, type PlacedPartition, type BrokerLoad } from "./broker-load.ts";
 
 /** Candidate partitions per move. Any of them would improve the balance. */
 const CANDIDATES_MAX = 50;
+const GOLDEN_RATIO = (1 + Math.sqrt(5)) / 2;
 
 interface Spread {
   readonly partitions: readonly PlacedPartition[];
@@ -36,6 +37,11 @@ export function spreadReplicas(spread: Spread): readonly (readonly NodeId[])[] {
   return placement.replicas;
 }
 
+/** The entries in an order whose prefixes sample the list evenly, so that the first topics do not take all moves. */
+function interleaved<Item>(items: readonly Item[]): [number, Item][] {
+  return [...items.entries()].toSorted(([a], [b]) => ((a * GOLDEN_RATIO) % 1) - ((b * GOLDEN_RATIO) % 1));
+}
+
 /** The partitions that are spread, and which of them are on each broker. */
 class Placement {
   readonly replicas: (readonly NodeId[])[];
@@ -45,7 +51,7 @@ class Placement {
   constructor(spread: Spread) {
     this.#spread = spread;
     this.replicas = [...spread.planned];
-    for (const [index, replicas] of this.replicas.entries())
+    for (const [index, replicas] of interleaved(this.replicas))
       for (const id of replicas) this.#partitionsOn(id).add(index);
   }
 
@@ -126,7 +132,7 @@ export function spreadPreferred(
   const ordered = [...planned];
   for (let changed = true; changed;) {
     changed = false;
-    for (const [index, replicas] of ordered.entries()) {
+    for (const [index, replicas] of interleaved(ordered)) {
       const first = replicas[0]!;
       const next = minBy(
         replicas.filter((id) => targets.has(id)),
