@@ -42,7 +42,7 @@ export function BrokerCard({ broker, column, isCompact, onAction, children }: Br
             : "border-dashed border-g-orange",
       )}
     >
-      <header className={classNames("flex flex-col gap-1.5 py-2", isCompact ? "px-1.5" : "px-2")}>
+      <header className={classNames("flex min-w-0 flex-col gap-1.5 py-2", isCompact ? "px-1.5" : "px-2")}>
         <div className="flex flex-wrap items-center justify-between gap-x-2">
           <h3 className="text-sm leading-6 font-semibold">
             <ResourceLink resource={{ type: "broker", name: String(broker) }} className="hover:underline">

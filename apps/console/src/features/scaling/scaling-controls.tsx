@@ -1,6 +1,7 @@
 import type { BrokerDrain, NodeFields } from "@vitrine/api";
 import { Plus } from "lucide-react";
 import { useState } from "react";
+import { toast } from "sonner";
 import { ADMINISTRATOR, DESCRIBE_CLUSTER } from "../../access/permission.ts";
 import { useDenial } from "../../access/use-access.ts";
 import { useIsAttached } from "../../clusters/use-clusters.ts";
@@ -11,7 +12,7 @@ import { http } from "../../rest/http.ts";
 import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { usePolled } from "../../rest/use-polled.ts";
 import { ActionButton } from "../../ui/button.tsx";
-import { remainingLabel } from "../reassign/reassignment-progress.tsx";
+import { remainingLabel, useReassignments } from "../reassign/reassignment-progress.tsx";
 import { MoveDialog } from "./move-dialog.tsx";
 
 /** Starts another broker, if this gateway controls the processes. */
@@ -44,8 +45,9 @@ export function ScalingControls({ node }: { node: NodeFields }) {
 function Controls({ node: { id, replicas, state } }: { node: NodeFields }) {
   const [dialog, setDialog] = useState<{ removes: boolean } | null>(null);
   const path = `/brokers/${id}/drain`;
-  const drain = usePolled(["reassignments", path], (signal) => http.json<BrokerDrain>("GET", path, { signal })).last
-    ?.data;
+  const isMoving = (useReassignments().data?.partitions ?? 0) > 0;
+  const read = (signal: AbortSignal) => http.json<BrokerDrain>("GET", path, { signal });
+  const drain = usePolled(["reassignments", path], read, (last) => last.state === "none" && !isMoving).last?.data;
   const cancel = useDialogMutation({
     refresh: ["reassignments"],
     request: () => http.json("DELETE", path),
@@ -54,20 +56,30 @@ function Controls({ node: { id, replicas, state } }: { node: NodeFields }) {
   });
   if (drain === undefined || drain.voter) return null;
   const button = (label: string, onClick: () => void, tone: "default" | "primary" = "default") => (
-    <ActionButton requires={ADMINISTRATOR} tone={tone} aria-label={`${label}: broker ${id}`} onClick={onClick}>
+    <ActionButton
+      requires={ADMINISTRATOR}
+      tone={tone}
+      className="min-w-0"
+      aria-label={`${label}: broker ${id}`}
+      onClick={onClick}
+    >
       {label}
     </ActionButton>
   );
+  const open = (removes: boolean) => {
+    // The toast of the previous step would cover the dialog's buttons.
+    toast.dismiss();
+    setDialog({ removes });
+  };
   const acceptsReplicas = drain.state === "none" && state === "online";
   return (
     <div className="flex flex-wrap items-center gap-1.5">
-      {acceptsReplicas &&
-        button("Rebalance", () => setDialog({ removes: false }), replicas === 0 ? "primary" : "default")}
-      {button("Remove", () => setDialog({ removes: true }))}
+      {acceptsReplicas && button("Rebalance", () => open(false), replicas === 0 ? "primary" : "default")}
+      {button("Remove", () => open(true))}
       {drain.state !== "none" && (
         <>
           {button("Keep", () => cancel.mutate())}
-          <p className="text-xs num" data-testid={`broker-${id}-drain`}>
+          <p className="text-xs tabular-nums" data-testid={`broker-${id}-drain`}>
             {drainText(drain)}
           </p>
         </>
