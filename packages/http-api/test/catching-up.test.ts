@@ -80,6 +80,7 @@ describe("a process that cannot catch up", () => {
         "GET /v1/status/ready",
         "GET /v1/tokens",
         "GET /v1/topics/{topic}/metrics",
+        "POST /v1/brokers",
         "POST /v1/brokers/{id}/{verb}",
         "POST /v1/controllers/{id}/{verb}",
         "POST /v1/frames",

@@ -90,10 +90,10 @@ export class NodeTracker {
     this.#dropIfUnlisted(id);
   }
 
-  /** Forgets the processes that the supervisor no longer has. */
+  /** Forgets the processes that the supervisor no longer has. Voters are never removed. */
   retainProcesses(rows: readonly ProcessRow[], nowMs: number): void {
     for (const [id, { process }] of this.#entries) {
-      if (process === null || rows.some((row) => row.id === id)) continue;
+      if (process === null || process.roles.includes("controller") || rows.some((row) => row.id === id)) continue;
       this.#change(id, nowMs, (entry) => (entry.process = null));
       this.#dropIfUnlisted(id);
     }
