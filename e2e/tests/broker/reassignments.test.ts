@@ -1,5 +1,6 @@
 /** Partition reassignment over HTTP on a real cluster under write load, and preferred leader election. */
 import type {
+  BrokerDrain,
   CancelledReassignments,
   ElectionReply,
   Problem,
@@ -143,4 +144,31 @@ test.each([
   [{ partitions: [{ topic: "home", partition: 0, replicas: [1] }], spread: true }, 422, "INVALID_REQUEST"],
 ] as const)("%j is %d", async (body, status, error) => {
   expect(await request("POST", "/reassignments", body)).toMatchObject({ status, body: { kafka_error: error } });
+});
+
+test("a drain keeps replication factors unless told otherwise, can be cancelled, and removes no voter", async () => {
+  await createTopic(cluster, "everywhere");
+  const drain = (method: string, body?: object) => request(method, "/brokers/3/drain", body);
+  const state = async () => (await cluster.json<BrokerDrain>("/brokers/3/drain")).state;
+  const slowly = { fewer_replicas: true, throttle: 1 };
+  expect(await drain("PUT", {})).toMatchObject({ status: 422, body: { kafka_error: "INVALID_REPLICATION_FACTOR" } });
+  expect((await request("PUT", "/brokers/3/drain?dry_run=1", slowly)).status).toBe(200);
+  expect(await state()).toBe("none");
+
+  await drain("PUT", slowly);
+  expect(await drain("GET")).toMatchObject({ body: { state: "draining", voter: true, waiting_for: [] } });
+  expect(await drain("DELETE")).toMatchObject({
+    body: { cancelled: expect.arrayContaining([{ topic: "orders", partition: 0 }]) as unknown },
+  });
+  expect([await state(), await inProgress()]).toMatchObject(["none", { partitions: 0, throttled_topics: [] }]);
+
+  await drain("PUT", slowly);
+  await request("DELETE", "/reassignments");
+  expect(await state()).toBe("stalled");
+  await drain("PUT", {});
+  await waitFor(async () => (await state()) === "drained", { what: "the drain" });
+  await request("POST", "/reassignments", { spread: true });
+  expect(await cluster.json("/brokers/3")).toMatchObject({ cordoned: true, replicas: 0 });
+  expect((await request<Problem>("DELETE", "/brokers/3")).body.type).toContain("broker-is-voter");
+  for (const method of ["GET", "DELETE"]) expect((await request(method, "/brokers/9/drain")).status).toBe(404);
 });

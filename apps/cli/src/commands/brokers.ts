@@ -2,6 +2,7 @@
 import type { BrokerDrain, BrokerSummary, ReassignmentPlan } from "@vitrine/api";
 import { counted } from "@vitrine/core";
 import { checkRemovable, drainBroker, removeBroker, runPlan } from "@vitrine/app-server/broker-moves";
+import { megabytes } from "@vitrine/app-server/byte-progress";
 import { type ClusterApi, hasStatus } from "@vitrine/app-server/cluster-api";
 import { CommandError } from "@vitrine/app-server/command-error";
 import { table } from "@vitrine/app-server/terminal-text";
@@ -57,7 +58,7 @@ function planText({ effect: { text, bytes, brokers, risks } }: ReassignmentPlan)
   ]);
   return [
     table([["BROKER", "REPLICAS", "PREFERRED LEADERS"], ...rows]),
-    bytes > 0 ? `${text} That is ${sizeText(bytes)}.` : text,
+    bytes > 0 ? `${text} That is ${megabytes(bytes)}.` : text,
     ...risks.map((risk) => `Warning: ${risk.text}`),
   ].join("\n");
 }
@@ -70,11 +71,9 @@ function report(partitions: number, { bytes_left, seconds_left, waiting_for = []
   reportedMs = performance.now();
   const parts = [
     `${counted(partitions, "partition")} left`,
-    bytes_left === null ? "a broker is not responding" : bytes_left && sizeText(bytes_left),
+    bytes_left === null ? "a broker is not responding" : bytes_left && megabytes(bytes_left),
     seconds_left && `about ${seconds_left} s`,
     ...waiting_for.map((id) => `waiting for broker ${id}`),
   ];
   warn(parts.filter(Boolean).join(", "));
 }
-
-const sizeText = (bytes: number) => `${(bytes / 2 ** 20).toFixed(1)} MiB`;

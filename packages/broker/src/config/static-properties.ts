@@ -39,7 +39,8 @@ function isReadable(type: ConfigDef["type"], text: string): boolean {
 
 /** Whether this is a Kafka setting that Vitrine accepts and reports, but does not act on. */
 export function hasNoEffect(name: string): boolean {
-  return definitionOf(name)?.ignored === true;
+  // The controller sees a cordon only as a dynamic setting.
+  return definitionOf(name)?.ignored === true || name === "cordoned.log.dirs";
 }
 
 function definitionOf(name: string): ConfigDef | undefined {

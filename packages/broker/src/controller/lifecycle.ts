@@ -45,6 +45,7 @@ export type LifecycleState = "starting" | "recovering" | "running" | "draining" 
 
 /** The backoff after a failed request, or while there is no controller. */
 const RETRY_MS = 15;
+const REMOVED_RETRY_MS = 60_000;
 /** The heartbeat interval during a controlled shutdown. It is short because leaderships move within milliseconds. */
 const DRAIN_HEARTBEAT_MS = 20;
 /** The longest heartbeat interval of a broker that has a disk fault or is probing its disk (DH5). */
@@ -223,6 +224,10 @@ export class Lifecycle {
     if (verdict !== null && "awaitedPeers" in verdict) return this.#awaitPeers(verdict.awaitedPeers);
     this.#awaitsPeersSinceMs = null;
     const error = errorFromCode(reply.errorCode).name;
+    if (error === "BROKER_ID_NOT_REGISTERED") {
+      logger("error", "this broker was removed from the cluster; stop it, or start it with an empty data directory");
+      return REMOVED_RETRY_MS;
+    }
     if (error !== "NONE") {
       const fix =
         error === "UNSUPPORTED_VERSION" ? ` (the cluster's feature levels need a release after ${VERSION})` : "";

@@ -44,7 +44,9 @@ export const IDENTITY: readonly ConfigDef[] = [
   text("metadata.log.dir", null, "Directory of the metadata log. Vitrine stores it with the other data.", {
     ignored: true,
   }),
-  list("cordoned.log.dirs", "", "Log directories that accept no new replicas.", { dynamic: true, ignored: true }),
+  list("cordoned.log.dirs", "", "Set to * for one running broker, it keeps new replicas away. Paths have no effect.", {
+    dynamic: true,
+  }),
   list("config.providers", "", "Names of the config providers that resolve variables in settings.", {
     dynamic: true,
     ignored: true,
