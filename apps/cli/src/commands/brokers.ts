@@ -3,13 +3,12 @@ import type { BrokerDrain, BrokerSummary, ReassignmentPlan } from "@vitrine/api"
 import { counted } from "@vitrine/core";
 import { checkRemovable, drainBroker, removeBroker, runPlan } from "@vitrine/app-server/broker-moves";
 import { megabytes } from "@vitrine/app-server/byte-progress";
-import { type ClusterApi, hasStatus } from "@vitrine/app-server/cluster-api";
+import { type ClusterApi, hasStatus, retrying } from "@vitrine/app-server/cluster-api";
 import { CommandError } from "@vitrine/app-server/command-error";
 import { table } from "@vitrine/app-server/terminal-text";
 import { type CommonOptions, print, warn, write } from "./run-command.ts";
 
 const PROGRESS_INTERVAL_MS = 2_000;
-const DRY_RUN = { dry_run: 1 };
 
 type Flag = "execute" | "dryRun" | "cancel" | "fewerReplicas";
 type MoveOptions = CommonOptions & { readonly throttle?: number } & Partial<Record<Flag, boolean>>;
@@ -27,11 +26,11 @@ export async function addBroker(api: ClusterApi, options: CommonOptions): Promis
 }
 
 export async function balance(api: ClusterApi, options: MoveOptions): Promise<void> {
-  const plan = await api.json<ReassignmentPlan>("POST", "/reassignments", { query: DRY_RUN, json: { spread: true } });
+  const plan = await preview(api, "POST", "/reassignments", { spread: true });
   await print(options, plan, planText(plan));
   if (!options.execute) return warn("This is a preview; pass --execute to apply it.");
   await runPlan(api, plan, options.throttle, (progress) => report(progress.partitions, progress));
-  if (!options.json) await write("The moves are complete.\n");
+  if (!options.json) await write("No moves remain.\n");
 }
 
 export async function drain(api: ClusterApi, id: number, options: MoveOptions, removes: boolean): Promise<void> {
@@ -39,8 +38,8 @@ export async function drain(api: ClusterApi, id: number, options: MoveOptions, r
   if (options.cancel) return print(options, await api.json("DELETE", path), `Broker ${id} accepts replicas again.`);
   const { throttle, fewerReplicas = false } = options;
   const json = { fewer_replicas: fewerReplicas, ...(throttle !== undefined && { throttle }) };
-  if (removes) await checkRemovable(api, id);
-  const plan = await api.json<ReassignmentPlan>("PUT", path, { query: DRY_RUN, json }).catch((error: unknown) => {
+  if (removes) await retrying(() => checkRemovable(api, id), { onRetry });
+  const plan = await preview(api, "PUT", path, json).catch((error: unknown) => {
     if (!hasStatus(error, 422) || !error.problem.hint?.includes("fewer_replicas")) throw error;
     throw new CommandError(`${error.problem.detail}; start or add a broker, or pass --fewer-replicas`);
   });
@@ -49,6 +48,14 @@ export async function drain(api: ClusterApi, id: number, options: MoveOptions, r
   await (removes ? removeBroker : drainBroker)(api, id, json, (progress) => report(progress.replicas, progress));
   if (!options.json) await write(`Broker ${id} is ${removes ? "removed from the cluster" : "drained"}.\n`);
 }
+
+/** A first request waits for a controller election, but not for a wrong address. */
+function onRetry(error: CommandError): void {
+  if (hasStatus(error, 0)) throw error;
+}
+
+const preview = (api: ClusterApi, method: string, path: string, json: object) =>
+  retrying(() => api.json<ReassignmentPlan>(method, path, { query: { dry_run: 1 }, json }), { onRetry });
 
 function planText({ effect: { text, bytes, brokers, risks } }: ReassignmentPlan): string {
   const rows = brokers.map((one) => [

@@ -17,7 +17,7 @@ const TIMEOUT_MS = 5_000;
 export async function bundleStatus(dataDir: string, lock: LockFile | null, isJson: boolean): Promise<void> {
   let source: BundleDirectory;
   try {
-    source = openBundleDirectory(dataDir);
+    source = await openBundleDirectory(dataDir);
   } catch (error) {
     return failCommand(`Cannot read the bundle in ${dataDir}: ${errorMessageOf(error)}`);
   }
@@ -81,9 +81,10 @@ export async function bundleStatus(dataDir: string, lock: LockFile | null, isJso
   // Data commands do not read a bundle's directory.
   const url = (probes.find(({ gatewayError }) => gatewayError === null) ?? probes[0])?.host.gatewayUrl;
   const commandLine = (command: string) => commandFor(`${command} --url ${url}`, "data");
+  const ownState = source.hosts.includes(source.own!) ? "is not ready" : "was removed from the cluster";
   const lines = [
     `The cluster of ${dataDir} is ${state}: ${serving.length} of ${hosts.length} brokers are ready.`,
-    ...(isOwnReady ? [] : [`This host, ${source.own?.name}, is not ready.`]),
+    ...(isOwnReady ? [] : [`This host, ${source.own?.name}, ${ownState}.`]),
     table(rows),
     ...(partitions
       ? [

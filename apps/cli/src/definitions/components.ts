@@ -35,6 +35,7 @@ export function defineComponentCommands(program: Command): void {
       "name or IP address at which clients and the other hosts reach a host; repeatable",
       collect,
     )
+    .option("--add-host <name>", "add a host that is not a voter to the bundle in --out; repeatable", collect)
     .requiredOption("--out <dir>", "a new directory, or an earlier bundle")
     .option("--port <p>", "the gateway's port on every host; the other ports shift with it (default: 8080)")
     .option("--allowed-host <name>", "additional name for all certificates, such as a proxy's; repeatable", collect)

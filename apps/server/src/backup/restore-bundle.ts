@@ -5,12 +5,12 @@ import { readIfExists } from "../data-directory/atomic-file.ts";
 import { checkOwners, hasNodeData } from "../data-directory/node-directory.ts";
 import { GIT_IGNORE_FILE } from "../node/git-ignore.ts";
 import type { NodeLocation } from "../quorum/plans.ts";
-import { type Bundle, directoryOf } from "../secure/bundle-plan.ts";
+import { type Bundle, directoryOf, hostsOf } from "../secure/bundle-plan.ts";
 import type { SecurityFiles } from "../secure/security-files.ts";
 import { hasRestoreMark, removeRestoreMark } from "./restore-mark.ts";
 
-export function hostNodesOf(out: string, { hosts }: Pick<Bundle, "hosts">): NodeLocation[] {
-  return hosts.map((host, at) => ({ id: at + 1, dir: resolve(out, directoryOf(host), "data") }));
+export function hostNodesOf(out: string, bundle: Pick<Bundle, "hosts">): NodeLocation[] {
+  return hostsOf(bundle).map(({ id, name }) => ({ id, dir: resolve(out, directoryOf(name), "data") }));
 }
 
 /** Call it before the operator's client files are rewritten. Returns lines for the user; none if nothing was done. */

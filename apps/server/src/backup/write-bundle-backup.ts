@@ -25,7 +25,7 @@ interface Metadata {
 /** On failure, removes everything it wrote and rejects with a message for the user. */
 export async function writeBundleBackup(request: BackupRequest): Promise<BackupResult> {
   const { from, to, onWarning } = request;
-  const source = openBundleDirectory(from);
+  const source = await openBundleDirectory(from);
   const target = new BackupTarget(to, from);
   const failed = new AbortController();
   const signal = AbortSignal.any([request.signal, failed.signal]);
@@ -44,7 +44,7 @@ export async function writeBundleBackup(request: BackupRequest): Promise<BackupR
     const listings = await Promise.all(hosts.map((host) => host.list()));
     const totalBytes = listings.flatMap(({ files }) => files).reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
     target.checkSpace(totalBytes);
-    for (const name of [OPERATOR, ...source.bundle.hosts.map(directoryOf)])
+    for (const name of [OPERATOR, ...source.hosts.map((host) => directoryOf(host.name))])
       for (const path of [name, join(name, SECURITY_DIRECTORY)]) target.privateDirectory(path);
     let copiedBytes = 0;
     const onBytes = (count: number) => request.onProgress({ copiedBytes: (copiedBytes += count), totalBytes });

@@ -1,14 +1,19 @@
 /** Reaches a bundle's cluster from its operator's directory or a host's, both of which have the cluster secret. */
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import type { BrokerSummary, ClusterReply } from "@vitrine/api";
 import { errorMessageOf } from "@vitrine/core";
 import { nodeFetch } from "@vitrine/security/authentication";
 import { readGatewayConfig } from "../gateway/gateway-config.ts";
 import { hostPort } from "../layout/layout.ts";
 import { errorCodeOf } from "../outcome.ts";
-import { type Bundle, portsOf } from "./bundle-plan.ts";
+import { isAdvertisable } from "../up/up-options.ts";
+import { type Bundle, hostsOf, portsOf } from "./bundle-plan.ts";
 import { OPERATOR, parseBundle } from "./bundle.ts";
 import { securityFiles } from "./security-files.ts";
+
+const DISCOVERY_TIMEOUT_MS = 5_000;
+const NODE_ID_MAX = 10_000;
 
 export interface BundleHost {
   readonly id: number;
@@ -22,7 +27,7 @@ export interface BundleDirectory {
   readonly path: string;
   readonly bundle: Bundle;
   readonly hosts: readonly BundleHost[];
-  /** The host that the directory belongs to; undefined for the operator's. */
+  /** The host that the directory belongs to; undefined for the operator's. It is not in `hosts` once removed. */
   readonly own: BundleHost | undefined;
   /** Acts as the cluster, so a changed password does not matter. Rejects with the reason unless the status is 2xx. */
   readonly send: (url: string, init: RequestInit) => Promise<Response>;
@@ -31,23 +36,54 @@ export interface BundleDirectory {
 }
 
 /** Call it if `isBundleDirectory`. Throws if a file is unreadable. */
-export function openBundleDirectory(given: string): BundleDirectory {
+export async function openBundleDirectory(given: string): Promise<BundleDirectory> {
   const path = existsSync(join(given, OPERATOR, "bundle.json")) ? join(given, OPERATOR) : given;
   const file = join(path, "bundle.json");
-  const bundle = existsSync(file) ? parseBundle(readFileSync(file, "utf8"), file) : bundleOfHost(path);
+  const stored = existsSync(file) ? parseBundle(readFileSync(file, "utf8"), file) : bundleOfHost(path);
+  const files = securityFiles(path);
+  const fetch = nodeFetch({ secret: stored.secret, ca: readFileSync(files.authority, "utf8") });
+  const send: BundleDirectory["send"] = (url, init) => fetch(url, init).then(checkStatus, explainFailure);
+  const bundle = { ...stored, hosts: await currentHosts(stored, send) };
+  const hosts = addressesOf(bundle);
+  const own = [...hosts, ...addressesOf(stored)].find(({ id }) => existsSync(files.keyStoreOf(`node-${id}`)));
+  return { path, bundle, hosts, own, fetch, send };
+}
+
+function addressesOf(bundle: Bundle): BundleHost[] {
   const ports = portsOf(bundle);
-  const hosts = bundle.hosts.map((name, at) => ({
-    id: at + 1,
+  return hostsOf(bundle).map(({ id, name }) => ({
+    id,
     name,
     kafka: hostPort(name, ports.kafka),
     brokerUrl: `https://${hostPort(name, ports.http)}`,
     gatewayUrl: `https://${hostPort(name, bundle.port)}`,
   }));
-  const files = securityFiles(path);
-  const own = hosts.find(({ id }) => existsSync(files.keyStoreOf(`node-${id}`)));
-  const fetch = nodeFetch({ secret: bundle.secret, ca: readFileSync(files.authority, "utf8") });
-  return { path, bundle, hosts, own, fetch, send: (url, init) => fetch(url, init).then(checkStatus, explainFailure) };
 }
+
+/** Hosts join and leave without a change to the files, so the first voter with a quorum is asked. */
+async function currentHosts(stored: Bundle, send: BundleDirectory["send"]): Promise<readonly string[]> {
+  const done = new AbortController();
+  const timer = setTimeout(() => done.abort(), DISCOVERY_TIMEOUT_MS);
+  const read = async (url: string) => (await send(url, { signal: done.signal })).json();
+  const voters = addressesOf(stored).filter(({ id }) => stored.voters.includes(id));
+  const replies = voters.map(async ({ brokerUrl }) => {
+    const { quorum, removed_brokers: removed = [] } = (await read(`${brokerUrl}/v1/cluster`)) as ClusterReply;
+    if (!quorum) throw new Error("no controller quorum");
+    const hosts = stored.hosts.map((name, at) => (removed.includes(at + 1) ? "" : name));
+    for (const { id, http } of ((await read(`${brokerUrl}/v1/brokers`)) as { data: BrokerSummary[] }).data) {
+      const name = hostOf(http?.split("//")[1] ?? "");
+      if (id <= NODE_ID_MAX && isAdvertisable(name)) hosts[id - 1] ||= name;
+    }
+    return withoutHoles(hosts);
+  });
+  const hosts = await Promise.any(replies).catch(() => stored.hosts);
+  clearTimeout(timer);
+  done.abort();
+  return hosts;
+}
+
+const hostOf = (address: string) => address.trim().replace(/^\[?(.*?)\]?:\d+$/, "$1");
+const withoutHoles = (hosts: readonly (string | undefined)[]) => Array.from(hosts, (name) => name ?? "");
 
 function bundleOfHost(dir: string): Bundle {
   const path = join(dir, "gateway.json");
@@ -57,12 +93,15 @@ function bundleOfHost(dir: string): Bundle {
   const { clusterId, controllers, secretFile, port, allowedHost } = options;
   if (!bootstrap || !clusterId || !controllers || !secretFile || !port)
     throw new Error(`${path} lacks settings that \`vitrine bundle\` wrote; use the operator's directory`);
-  const hosts = bootstrap.split(",").map((server) => server.trim().replace(/^\[?(.*?)\]?:\d+$/, "$1"));
+  const hosts = bootstrap.split(",").map(hostOf);
+  // The list may end before this host.
+  const ownId = /\bnode-(\d{1,4})\.pem/.exec(readdirSync(securityFiles(dir).directory).join())?.[1];
+  if (ownId) hosts[Number(ownId) - 1] ??= allowedHost[0] ?? "";
   return {
     clusterId,
     secret: readFileSync(secretFile, "utf8").trim(),
     voters: controllers.split(",").map((voter) => Number.parseInt(voter, 10)),
-    hosts,
+    hosts: withoutHoles(hosts),
     port: Number(port),
     allowedHosts: allowedHost.filter((name) => !hosts.includes(name)),
   };

@@ -1,5 +1,12 @@
 /** The configuration files of `vitrine bundle`: one broker and one gateway per host, on the same ports. No I/O. */
-import { DEFAULT_CLIENT_LISTENER, HTTP_LISTENER, INTERNAL_LISTENER, isLoopback, PEER_LISTENER } from "@vitrine/core";
+import {
+  DEFAULT_CLIENT_LISTENER,
+  HTTP_LISTENER,
+  INTERNAL_LISTENER,
+  isLoopback,
+  objectOf,
+  PEER_LISTENER,
+} from "@vitrine/core";
 import { CONFIG_DIR } from "../node/config.ts";
 import { hostPort, upProfile } from "../layout/layout.ts";
 import { portBlock } from "../layout/ports.ts";
@@ -12,6 +19,7 @@ export const SECRET_FILE = "cluster-secret";
 export interface Bundle {
   readonly clusterId: string;
   readonly secret: string;
+  /** In a backup, "" stands for a removed host, so that the later ones keep their IDs. */
   readonly hosts: readonly string[];
   readonly voters: readonly number[];
   /** The gateway's port; the others follow from it as in `vitrine up`. */
@@ -22,6 +30,9 @@ export interface Bundle {
 
 /** Windows does not allow the colons of an IPv6 address. */
 export const directoryOf = (host: string) => host.replaceAll(":", "-");
+
+export const hostsOf = ({ hosts }: Pick<Bundle, "hosts">) =>
+  hosts.flatMap((name, at) => (name === "" ? [] : [{ id: at + 1, name }]));
 
 export const portsOf = ({ port }: Bundle) => portBlock(port, 1, 0, true).brokers[0]!;
 
@@ -40,6 +51,8 @@ export function hostConfigs(bundle: Bundle, id: number, security: Settings): { b
     })
       .map(([name, port]) => `${name}://${hostPort(at, port)}`)
       .join(",");
+  // A host derives node IDs from the positions in its bootstrap list.
+  const bootstrap = hosts.includes("") ? hosts.slice(0, hosts.indexOf("")) : hosts;
   const profile = upProfile(hosts.length);
   const common = (commonName: string) => ({
     "cluster.id": clusterId,
@@ -61,9 +74,18 @@ export function hostConfigs(bundle: Bundle, id: number, security: Settings): { b
     },
     gateway: {
       listeners: `${HTTP_LISTENER}://${hostPort(bound, bundle.port)}`,
-      "bootstrap.servers": hosts.map((one) => hostPort(one, ports.internal!)).join(","),
+      "bootstrap.servers": bootstrap.map((one) => hostPort(one, ports.internal!)).join(","),
       "min.insync.replicas": profile["min.insync.replicas"]!,
       ...common(GATEWAY_NAME),
     },
   };
+}
+
+const OWN_SETTING =
+  /^(?:node\.id|process\.roles|(?:advertised\.)?listeners|bootstrap\.servers|ssl\.keystore\.location)$/;
+
+/** An added host must agree with the others on defaults and security, so it starts from the first host's settings. */
+export function inheritSettings({ "broker.rack": _rack, ...first }: Settings, generated: Settings): Settings {
+  const isOwn = (name: string) => OWN_SETTING.test(name) || name === "vitrine.http.allowed.hosts";
+  return { ...first, ...objectOf(Object.entries(generated).filter(([name]) => isOwn(name))) };
 }

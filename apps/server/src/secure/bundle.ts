@@ -13,9 +13,17 @@ import { hostPort } from "../layout/layout.ts";
 import { failCommand, type Outcome } from "../outcome.ts";
 import { BROKERS_MAX, isAdvertisable, parseUpOptions } from "../up/up-options.ts";
 import { chosenPassword, newAdmin, writeAdminFile, writeClientFiles } from "./administrator.ts";
-import { type Bundle, directoryOf, hostConfigs, portsOf, SECRET_FILE } from "./bundle-plan.ts";
+import {
+  type Bundle,
+  directoryOf,
+  hostConfigs,
+  hostsOf,
+  inheritSettings,
+  portsOf,
+  SECRET_FILE,
+} from "./bundle-plan.ts";
 import { issueKeyStore, openAuthority } from "./node-certificates.ts";
-import { planSecureSettings } from "./secure-settings.ts";
+import { planSecureSettings, type Settings } from "./secure-settings.ts";
 import { GATEWAY_NAME, makePrivateDirectory, securityFiles, writePrivate } from "./security-files.ts";
 import { parseHttpAccessOptions } from "../server-options.ts";
 
@@ -23,6 +31,7 @@ export const OPERATOR = "operator";
 
 export interface RawBundleOptions {
   readonly host?: readonly string[];
+  readonly addHost?: readonly string[];
   readonly out: string;
   readonly port?: string;
   readonly allowedHost?: readonly string[];
@@ -43,6 +52,8 @@ export async function writeBundle(raw: RawBundleOptions): Promise<string> {
   const bundleFile = join(operator, "bundle.json");
   const stored = readIfExists(bundleFile);
   const known = stored === null ? null : parseBundle(stored, bundleFile);
+  if (known === null && raw.addHost)
+    throw new Error(`--add-host needs the cluster's bundle in --out, but ${bundleFile} does not exist.`);
   if (known === null && existsSync(raw.out) && readdirSync(raw.out).length > 0)
     throw new Error(`${raw.out} is not empty and has no ${OPERATOR}/bundle.json; choose a new directory for --out.`);
   const plan = planBundle(raw, known);
@@ -50,6 +61,11 @@ export async function writeBundle(raw: RawBundleOptions): Promise<string> {
   const files = securityFiles(operator);
   if (raw.adminPasswordFile && existsSync(files.admin) && password !== readAdminFile(files.admin).password)
     throw new Error("--admin-password-file applies only to a new bundle; use `vitrine reset-password` to change it.");
+  if (raw.addHost && !(existsSync(files.authority) && existsSync(files.authorityKey)))
+    throw new Error(`--add-host needs the CA that the hosts trust; restore ${files.authority} and its key.`);
+  const firstHost = join(raw.out, directoryOf(plan.hosts[0]!));
+  const inherited = raw.addHost && ["broker.json", "gateway.json"].map((name) => readSettings(join(firstHost, name)));
+  const written = hostsOf(plan).slice(-(raw.addHost ?? plan.hosts).length);
 
   const restored = known === null ? [] : await restoreBundle(raw.out, known, files);
   mkdirSync(raw.out, { recursive: true });
@@ -62,50 +78,80 @@ export async function writeBundle(raw: RawBundleOptions): Promise<string> {
   writeClientFiles(files, readAdminFile(files.admin));
 
   const { settings } = valueOf(planSecureSettings(new Map()));
-  for (const [index, host] of plan.hosts.entries()) {
+  for (const { id, name: host } of written) {
     const directory = join(raw.out, directoryOf(host));
     const own = securityFiles(directory);
     makePrivateDirectory(own.directory);
     ignoreInGit(directory, ["*"]);
     for (const file of ["authority", "trust", "admin"] as const)
       writePrivate(own[file], readFileSync(files[file], "utf8"));
-    for (const name of [`node-${index + 1}`, GATEWAY_NAME])
+    for (const name of [`node-${id}`, GATEWAY_NAME])
       writePrivate(own.keyStoreOf(name), await issueKeyStore(authority, name, [host, ...plan.allowedHosts]));
     writePrivate(join(directory, SECRET_FILE), `${plan.secret}\n`);
-    const { broker, gateway } = hostConfigs(plan, index + 1, settings);
-    const texts = { "broker.json": jsonOf(broker), "gateway.json": jsonOf(gateway), [UNIT_FILE]: SYSTEMD_UNIT };
+    const { broker, gateway } = hostConfigs(plan, id, settings);
+    const textOf = (config: Settings, at: number) =>
+      jsonOf(inherited ? inheritSettings(inherited[at]!, config) : config);
+    const texts = { "broker.json": textOf(broker, 0), "gateway.json": textOf(gateway, 1), [UNIT_FILE]: SYSTEMD_UNIT };
     for (const [name, text] of Object.entries(texts)) {
       const path = join(directory, name);
       // The user may have added settings.
       if (!existsSync(path)) writePrivate(path, text);
     }
   }
+  if (raw.addHost)
+    return [
+      ...restored,
+      ...written.map(({ id, name }) => `Added ${join(raw.out, directoryOf(name))} (node ${id}, not a voter).`),
+      `The settings are those in ${firstHost}, without a rack. The running hosts need no change.`,
+      "Copy the directory to its host as DIR, and run there:",
+      "  vitrine host DIR",
+      "  vitrine brokers balance --data-dir DIR\n",
+    ].join("\n");
   return known === null ? instructions(plan, raw.out) : [...restored, renewalInstructions(raw.out)].join("\n");
 }
 
+function readSettings(path: string): Settings {
+  try {
+    return JSON.parse(readFileSync(path, "utf8")) as Settings;
+  } catch {
+    // A JSON error may quote a password.
+    throw new Error(
+      `An added host takes its settings from ${path}, which is missing or invalid; copy it from its host.`,
+    );
+  }
+}
+
+const hostName = (given: string) => given.replace(/^\[(.*)\]$/, "$1").toLowerCase();
+
+function withHosts(present: readonly string[], added: readonly string[], flag: string): string[] {
+  for (const [index, host] of added.entries()) {
+    if (!isAdvertisable(host) || host === OPERATOR)
+      throw new Error(`${flag} must be a host name or IP address without scheme or port, not ${host}.`);
+    if (added.indexOf(host) !== index) throw new Error(`${flag} ${host} is given twice; each host runs one broker.`);
+    if (present.includes(host)) throw new Error(`${host} is already in the bundle; start a new copy of its directory.`);
+  }
+  return [...present, ...added];
+}
+
 function planBundle(raw: RawBundleOptions, known: Bundle | null): Bundle {
-  const hosts = raw.host?.map((host) => host.replace(/^\[(.*)\]$/, "$1").toLowerCase()) ?? known?.hosts ?? [];
+  const hosts = raw.host?.map(hostName) ?? known?.hosts ?? [];
   const { port } = valueOf(parseUpOptions({ port: raw.port ?? String(known?.port ?? 8080) }));
   const allowedHosts = raw.allowedHost ? valueOf(parseHttpAccessOptions(raw)).allowedHosts : known?.allowedHosts;
   const fixed = { hosts, port, allowedHosts: allowedHosts ?? [] };
   if (known !== null) {
-    if (JSON.stringify({ ...known, ...fixed }) === JSON.stringify(known)) return known;
+    if (JSON.stringify({ ...known, ...fixed }) === JSON.stringify(known))
+      return { ...known, hosts: withHosts(hosts, raw.addHost?.map(hostName) ?? [], "--add-host") };
     throw new Error(
-      `The bundle in ${raw.out} is for ${known.hosts.join(", ")} on port ${known.port}, and its hosts, names and ` +
-        "ports cannot change; pass only --out to renew its certificates, or choose another --out for a new cluster " +
-        "and copy the data with `vitrine move`.",
+      `The bundle in ${raw.out} is for ${known.hosts.join(", ")} on port ${known.port}, and its voters, names and ` +
+        "ports cannot change; pass only --out to renew its certificates, use --add-host to add a broker, or choose " +
+        "another --out for a new cluster and copy the data with `vitrine move`.",
     );
   }
   if (hosts.length === 0 || hosts.length > BROKERS_MAX)
     throw new Error(`Name 1 to ${BROKERS_MAX} hosts, for example: --host a.example --host b.example --host c.example`);
-  for (const [index, host] of hosts.entries()) {
-    if (!isAdvertisable(host) || host === OPERATOR)
-      throw new Error(`--host must be a host name or IP address without scheme or port, not ${host}.`);
-    if (hosts.indexOf(host) !== index) throw new Error(`--host ${host} is given twice; each host runs one broker.`);
-  }
   if (port === 0) throw new Error("--port must not be 0, because the hosts need to know each other's ports.");
   const { clusterId, secret, voters } = newClusterFile({ brokers: hosts.length, controllers: 0 }, randomIdentity());
-  return { clusterId, secret, voters, ...fixed };
+  return { clusterId, secret, voters, ...fixed, hosts: withHosts([], hosts, "--host") };
 }
 
 export function parseBundle(text: string, path: string): Bundle {
@@ -130,7 +176,7 @@ function instructions(plan: Bundle, out: string): string {
         `  ${join(out, directoryOf(host))}  (node ${at + 1}${plan.voters.includes(at + 1) ? ", voter" : ""})`,
     ),
     ...(tolerated === 0
-      ? ["With fewer than three hosts, the cluster stops when the first host fails. Hosts cannot be added later."]
+      ? ["With fewer than three hosts, the cluster stops when the first host fails. Voters cannot be added later."]
       : []),
     "",
     "On every host, in any order; the cluster forms once all voters are running:",

@@ -65,6 +65,7 @@ export const ClusterReply = Type.Object({
   under_replicated: Type.Integer(),
   leaderless: Type.Integer(),
   processes: Type.Array(ProcessRow),
+  removed_brokers: Type.Optional(Type.Array(NodeIdSchema, { description: "drained and unregistered; absent if none" })),
   fault_rules: Type.Optional(
     Type.Integer({
       description: "active fault rules, if there are any; a broker counts those of all gateways, a gateway its own",

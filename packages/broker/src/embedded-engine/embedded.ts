@@ -27,7 +27,7 @@ import {
   principalText,
   type Uuid,
 } from "@vitrine/core";
-import { configOf, internalEndpointOf } from "@vitrine/metadata";
+import { configOf, internalEndpointOf, removedBrokers } from "@vitrine/metadata";
 import {
   type FetchRequest,
   GATEWAY_VERSIONS,
@@ -86,6 +86,7 @@ class EmbeddedEngine implements SharedEngine {
   readonly clusterId: string;
   readonly history: ClusterHistory;
   readonly losses: RecordedLosses = { list: () => this.#reader.losses(), dismissalRequest: dismissLossesRequest };
+  readonly removedBrokers = () => removedBrokers(this.#broker.image);
   readonly #broker: Broker;
   readonly #options: EmbeddedEngineOptions;
   readonly #listeners = new Set<() => void>();

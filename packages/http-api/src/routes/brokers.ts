@@ -65,9 +65,14 @@ export function brokerRoutes(app: FastifyInstance): void {
     handler({ query: { at }, context }, reply) {
       const past = at === undefined ? null : clusterAt(context.engine, at);
       const faultRules = context.faults?.ruleCount ?? 0;
+      const removed = context.engine.removedBrokers?.() ?? [];
       const body =
         past === null
-          ? { ...clusterReply(context), ...(faultRules > 0 && { fault_rules: faultRules }) }
+          ? {
+              ...clusterReply(context),
+              ...(faultRules > 0 && { fault_rules: faultRules }),
+              ...(removed.length > 0 && { removed_brokers: removed }),
+            }
           : { ...clusterReply(contextOf(context, past), new Set()), quorum: past.hasQuorum };
       return reply.header("cache-control", "no-store").send(body);
     },

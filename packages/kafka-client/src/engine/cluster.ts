@@ -120,6 +120,10 @@ class BoundEngine implements Required<Omit<Engine, "isAttached" | "controllerEpo
     };
   }
 
+  removedBrokers() {
+    return this.#shared.removedBrokers?.() ?? [];
+  }
+
   get losses(): RecordedLosses | undefined {
     const { losses } = this.#shared;
     if (losses === undefined || this.visibility === undefined) return losses;

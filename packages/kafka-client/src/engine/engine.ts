@@ -122,6 +122,8 @@ export interface Engine {
   readonly history?: ClusterHistory | undefined;
   /** Absent if the cluster does not record them, or is reached through the Kafka protocol. */
   readonly losses?: RecordedLosses | undefined;
+  /** Vitrine only: the brokers that were drained and unregistered. */
+  removedBrokers?(): NodeId[];
   /** Calls the listener after each metadata change, and causes no request. Returns a function that unsubscribes. */
   onMetadata(listener: () => void): () => void;
   /**

@@ -194,6 +194,14 @@ export function isCordoned(image: MetadataImage, id: NodeId): boolean {
   return configOf(image, "broker", String(id)).get(CORDONED_DIRS) === "*";
 }
 
+/** The brokers that were drained and unregistered (M171). */
+export function removedBrokers({ configs, brokers }: MetadataImage): NodeId[] {
+  return [...configs]
+    .flatMap(([key, values]) => (values.has(CORDONED_DIRS) ? (/^broker:(\d+)$/.exec(key)?.[1] ?? []) : []))
+    .map(Number)
+    .filter((id) => !brokers.has(id));
+}
+
 /** The registered brokers that accept new replicas. */
 export function uncordonedBrokers(image: MetadataImage): BrokerRegistration[] {
   return [...image.brokers.values()].filter(({ id }) => !isCordoned(image, id));

@@ -75,6 +75,7 @@ export class ReplicationThrottle {
       rejectAs(
         "BROKER_NOT_AVAILABLE",
         `the throttle cannot be set on broker ${unresponsive.join(", ")}: no response; nothing was moved`,
+        { retriable: true },
       );
     await admin.alterConfigs(topics);
     // `clear` finds the topics in the metadata.
