@@ -196,10 +196,12 @@ export function isCordoned(image: MetadataImage, id: NodeId): boolean {
 
 /** The brokers that were drained and unregistered (M171). */
 export function removedBrokers({ configs, brokers }: MetadataImage): NodeId[] {
-  return [...configs]
-    .flatMap(([key, values]) => (values.has(CORDONED_DIRS) ? (/^broker:(\d+)$/.exec(key)?.[1] ?? []) : []))
-    .map(Number)
-    .filter((id) => !brokers.has(id));
+  return configs
+    .entries()
+    .filter(([key, values]) => values.has(CORDONED_DIRS) && /^broker:\d+$/.test(key))
+    .map(([key]) => Number(key.slice("broker:".length)))
+    .filter((id) => !brokers.has(id))
+    .toArray();
 }
 
 /** The registered brokers that accept new replicas. */

@@ -105,7 +105,7 @@ export class LiveCluster implements LiveSource {
   readonly events: EventRing;
   readonly partitions = new PartitionTracker(this.tables);
   readonly nodes: NodeTracker;
-  readonly quorum = new QuorumTracker(this.tables);
+  readonly quorum = new QuorumTracker(this.tables, () => this.engine.removedBrokers?.() ?? []);
   readonly groups = new GroupTracker();
   readonly fetches: MemberFetches = new MemberFetches(this);
   readonly clientErrors = new ClientErrorRows();

@@ -10,8 +10,11 @@ export class QuorumTracker {
   /** By reporting node, and then by reported node. */
   readonly #reports = new Map<NodeId, ReadonlyMap<NodeId, QuorumFields>>();
   readonly #silent = new Set<NodeId>();
+  readonly #removed: () => readonly NodeId[];
 
-  constructor(tables: LiveTables) {
+  /** The leader keeps reporting a removed broker as an observer. */
+  constructor(tables: LiveTables, removed: () => readonly NodeId[]) {
+    this.#removed = removed;
     this.#tables = tables;
   }
 
@@ -36,6 +39,7 @@ export class QuorumTracker {
       if (report.has(reporter)) nodes.add(reporter);
     }
     for (const node of leader?.keys() ?? []) nodes.add(node);
+    for (const node of this.#removed()) if (leader?.get(node)?.voter !== true) nodes.delete(node);
     for (const node of nodes) this.#tables.set("quorum", String(node), this.#row(node, leader));
     for (const row of this.#tables.snapshot("quorum")) {
       const node = quorumColumns.get(row, "node");
