@@ -1,6 +1,6 @@
 /** A cluster that release 0.3.0 created is upgraded node by node. Broker 3 is the last. */
 import { hash } from "node:crypto";
-import { mkdtempSync, rmSync, cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { ClusterReleases, CreatedApiToken } from "@vitrine/api";
@@ -199,6 +199,33 @@ describeWith(earlierRelease(), "release 0.3.0", ({ entry: earlier }) => {
     await restart(3, current);
     expect(await topic.records()).toEqual(["mixed=x"]);
   });
+
+  test("M171 under its controller, a drained broker is removed only once it is stopped", async () => {
+    const current = await vitrineEntry();
+    const { start, stop, dataDir, json, untilPreferred, ready } = await stoppedCluster(earlier);
+    for (const id of [2, 3]) start(id, earlier);
+    await waitFor(async () => (await fetch(`${ready.brokers[2]!.http}/readyz`)).ok, { what: "an old controller" });
+    const first = JSON.parse(readFileSync(join(dataDir, "broker-1", "broker.json"), "utf8")) as { listeners: string };
+    const ports = [...(await freePorts(4))];
+    const listeners = first.listeners.replaceAll(/:\d+/g, () => `:${ports.pop()}`);
+    const dir = join(dataDir, "broker-4");
+    const own = { "node.id": "4", "process.roles": "broker", "log.dirs": dir, "advertised.listeners": listeners };
+    mkdirSync(dir);
+    writeFileSync(join(dir, "broker.json"), JSON.stringify({ ...first, ...own, listeners }));
+    for (const id of [1, 4]) start(id, current);
+    await untilPreferred();
+    const untilState = (state: string) =>
+      waitFor(async () => (await json<{ state: string }>("/brokers/4")).state === state, { what: state });
+    const brokers = (...args: string[]) =>
+      startProgram(process.execPath, [current, "brokers", ...args, "--url", ready.brokers[0]!.http]).finished;
+    await untilState("active");
+    expect((await brokers("balance", "--execute")).stdout).toMatch(/^4 +0 -> [1-9]/m);
+    expect((await brokers("remove", "4")).stderr).toContain("broker 4 must be stopped");
+    await stop(4);
+    await untilState("fenced");
+    expect(await brokers("remove", "4")).toMatchObject({ code: 0 });
+    expect(await json("/cluster")).toMatchObject({ brokers: 3, removed_brokers: [4] });
+  }, 600_000);
 
   test("HA27 URL tokens wait for it, and it grants them nothing", { timeout: 600_000 }, async () => {
     const current = await vitrineEntry();

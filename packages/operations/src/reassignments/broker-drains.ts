@@ -4,7 +4,7 @@
  */
 import type { BrokerDrain, CancelledReassignments, DrainBody, ReassignmentPlan } from "@vitrine/api";
 import { counted } from "@vitrine/core";
-import type { Admin } from "@vitrine/kafka-client";
+import { type Admin, readReleases } from "@vitrine/kafka-client";
 import { rejectAs, rejectRequest, withSideEffects } from "../problems/problem-error.ts";
 import { PARTITIONS_MAX, type Reassignments } from "./reassignments.ts";
 
@@ -78,6 +78,10 @@ export class BrokerDrains {
     if (await this.#isVoter(id))
       conflict("broker-is-voter", `broker ${id} is a voter, and the voters are fixed; drain or replace it instead`);
     if (length > 0) conflict("broker-not-drained", `broker ${id} has ${counted(length, "replica")}; drain it first`);
+    const { engine } = this.#admin;
+    // An older controller ignores the cordon, and would let the broker register again.
+    if (!engine.broker(id)?.fenced && (await readReleases(engine))?.level === 0)
+      conflict("broker-is-running", `while vitrine.version is 0, broker ${id} must be stopped before it is removed`);
     // The server that set the throttle may have stopped before it could remove it.
     if ((await this.#admin.listReassignments()).length === 0)
       await this.#reassignments.start({ throttle: null }, this.#admin);
