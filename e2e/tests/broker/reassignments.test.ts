@@ -155,7 +155,9 @@ test("a drain keeps replication factors unless told otherwise, can be cancelled,
   expect((await request("PUT", "/brokers/3/drain?dry_run=1", slowly)).status).toBe(200);
   expect(await state()).toBe("none");
 
-  await drain("PUT", slowly);
+  // Like a secured gateway, a broker reaches the others as a peer.
+  const init = { method: "PUT", body: JSON.stringify(slowly) };
+  expect((await fetch(`${cluster.ready.brokers[0]!.http}/brokers/3/drain`, init)).status).toBe(200);
   expect(await drain("GET")).toMatchObject({ body: { state: "draining", voter: true, waiting_for: [] } });
   expect(await drain("DELETE")).toMatchObject({
     body: { cancelled: expect.arrayContaining([{ topic: "orders", partition: 0 }]) as unknown },

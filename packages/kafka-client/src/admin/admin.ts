@@ -152,7 +152,7 @@ export class Admin {
     return configs.alterTopicConfigs(this.engine, topic, changes, options);
   }
 
-  /** Sends one request to the broker. False if it did not respond. */
+  /** On an attached cluster, sends one request to the broker, and returns false if it did not respond. */
   alterBrokerConfigs(node: NodeId, changes: configs.ConfigChanges, errorPrefix: string) {
     return configs.alterBrokerConfigs(this.engine, node, changes, errorPrefix);
   }

@@ -110,7 +110,9 @@ export class ReplicationThrottle {
 
   /** Returns the unfenced brokers that did not respond. */
   async #setRates(bytesPerSecond: string | null): Promise<number[]> {
-    const nodes = this.#admin.engine.brokers().flatMap(({ id, fenced }) => (fenced ? [] : [id]));
+    const { engine } = this.#admin;
+    // A fenced broker may return during the moves, but an attached cluster cannot be given its rate.
+    const nodes = engine.brokers().flatMap(({ id, fenced }) => (fenced && engine.isAttached ? [] : [id]));
     const changes = RATES.map((name) => [name, bytesPerSecond] as const);
     const responded = await Promise.all(
       nodes.map((id) => this.#admin.alterBrokerConfigs(id, changes, `the throttle cannot be set on broker ${id}`)),
