@@ -6,10 +6,16 @@ import { startCluster } from "../../fixtures/cluster/cluster.ts";
 import { commandLine } from "../../fixtures/cluster/command-line.ts";
 
 test("an older Connect worker is reported, and holds back a new connector setting", async () => {
-  await using cluster = await startCluster({ args: ["--brokers", "1"] });
+  await using cluster = await startCluster({ args: ["--brokers", "1", "--controllers", "1"] });
   const { run } = await commandLine(() => ({}));
   const validate = async () => {
-    const body = JSON.stringify({ name: "files", topic: "t", file: "a.csv", format: "Typed-CSV" });
+    const body = JSON.stringify({
+      name: "files",
+      "connector.class": "FileStreamSource",
+      topic: "t",
+      file: "a.csv",
+      format: "Typed-CSV",
+    });
     const init = { method: "PUT", headers: { "content-type": "application/json" }, body };
     return (await cluster.fetch("/services/connect/connector-plugins/FileStreamSource/config/validate", init)).text();
   };
@@ -24,7 +30,8 @@ test("an older Connect worker is reported, and holds back a new connector settin
   expect(await validate()).toContain("format=typed-csv cannot be used yet: a connect process runs 0.3.0");
   const { stdout } = await run(["status", "--data-dir", cluster.dataDir]);
   expect(stdout.replaceAll(/\s+/g, " ")).toContain(
-    `Release mixed (vitrine.version 1) 0.3.0: connect 127.0.0.1 ${VERSION}: broker 1, connect 127.0.0.1`,
+    `Release mixed (vitrine.version 1) 0.3.0: connect 127.0.0.1 ${VERSION}: broker 1, connect 127.0.0.1, ` +
+      "controller 101, gateway 127.0.0.1",
   );
   expect(await (await cluster.fetch("/metrics")).text()).toContain(`vitrine_release{release="${VERSION}"} 1`);
   worker.close();

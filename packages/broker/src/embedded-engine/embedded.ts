@@ -34,6 +34,7 @@ import {
   newestVersion,
   type ProduceRequest,
   type ProduceResponse,
+  ApiKey,
 } from "@vitrine/protocol/types";
 import { Echoes } from "./echoes.ts";
 import { embeddedHistory } from "./embedded-history.ts";
@@ -234,7 +235,8 @@ class EmbeddedEngine implements SharedEngine {
 
   #onResponse(apiKey: number, node: NodeId, body: unknown, { principal }: Caller): void {
     const nowMs = this.#options.nowMs();
-    this.#lastContactMs.set(node, nowMs);
+    // The rare probes of a standby controller would make it look silent in between.
+    if (apiKey !== ApiKey.DescribeCluster) this.#lastContactMs.set(node, nowMs);
     const kind = QUOTA_KINDS.get(apiKey);
     const { throttleTimeMs = 0 } = (body ?? {}) as { throttleTimeMs?: number };
     if (kind !== undefined && throttleTimeMs > 0)
@@ -289,7 +291,9 @@ class EmbeddedEngine implements SharedEngine {
     const network = clients ?? this.#options.peers;
     // A broker stops reading a throttled connection, so requests without records use another one.
     const isRecords = QUOTA_KINDS.has(apiKey) || clients === undefined;
-    const connectionKind: ConnectionKind = options.longPoll ? "poll" : isRecords ? "data" : "control";
+    // A probe that timed out behind a waiting write would close that write's connection.
+    const isAlone = options.longPoll || (isRecords && apiKey === ApiKey.DescribeCluster);
+    const connectionKind: ConnectionKind = isAlone ? "poll" : isRecords ? "data" : "control";
     // The peer listener's newest versions include some that only brokers may send.
     const isGatewayAsPeer = this.selfId === null && clients === undefined;
     const apiVersion = options.version ?? (isGatewayAsPeer ? (newestVersion(GATEWAY_VERSIONS, apiKey) ?? -1) : -1);
@@ -307,11 +311,11 @@ class EmbeddedEngine implements SharedEngine {
     });
   }
 
-  /** undefined on brokers, and for a broker whose client listeners are only advertised at other addresses. */
+  /** undefined on brokers, for a controller, and for a broker that advertises only other addresses to clients. */
   #clientNetworkFor(node: NodeId): PeerNetwork | undefined {
     const { clients } = this.#options;
     const broker = clients && this.#broker.image.brokers.get(node);
-    return broker && internalEndpointOf(broker) === undefined ? undefined : clients;
+    return broker && internalEndpointOf(broker) && clients;
   }
 
   #clientEndpoints(): PeerEndpoint[] {
