@@ -80,6 +80,19 @@ test("UR1 UR3 UR4 a rejected change leaves the brokers as they are", SLOW, async
   expect([await processesOf(cluster), await valuesOf(cluster, "only")]).toEqual([[1, 2], ["copy"]]);
 });
 
+test("QV1 brokers that joined a running sole voter become voters at the next start", SLOW, async () => {
+  const options = { dataDir: join(root, "voters"), args: ["--brokers", "1"] };
+  {
+    await using cluster = await startCluster(options);
+    for (const id of [2, 3]) expect(await (await cluster.control("/brokers")).json()).toEqual({ id });
+    await createTopic(cluster, "orders", { replication: 3 });
+    await produce(cluster, "orders", "kept");
+  }
+  await using cluster = await startCluster(options);
+  expect(cluster.output).toContain("Brokers 1, 2, 3 are now the voters");
+  expect(await valuesOf(cluster, "orders")).toEqual(["kept"]);
+});
+
 test("startVitrine() adds, fills and removes a broker, also a dead one, and reset() keeps it", SLOW, async () => {
   const { startVitrine } = (await import(join(dirname(await vitrineEntry()), "index.js"))) as typeof Library;
   await using cluster = await startVitrine({ brokers: 2, topics: ["orders:6"] });

@@ -1,6 +1,6 @@
 import { createServer } from "node:net";
 import { expect, test } from "vitest";
-import { choosePorts, portBlock } from "./ports.ts";
+import { choosePorts, portBlock, withBrokerPorts } from "./ports.ts";
 
 const request = { brokers: 3, controllers: 0, host: "127.0.0.1" };
 
@@ -59,4 +59,11 @@ test("clusters that start concurrently get disjoint ports", async () => {
   expect(ports.length).toBe(12 * 9);
   expect(new Set(ports.map((port) => port >> 8)).size).toBe(12);
   expect(new Set(ports).size).toBe(ports.length);
+});
+
+test("UR2 an added broker gets the ports that the next start gives it", async () => {
+  let port = 11_000;
+  while (!(await choosePorts({ ...request, brokers: 4, port, isSecured: true })).ok) port += 7;
+  const added = await withBrokerPorts(portBlock(port, 3, 0, true), 3, { ...request, port });
+  expect(added).toEqual({ ok: true, value: portBlock(port, 4, 0, true) });
 });

@@ -37,7 +37,7 @@ export const scaleOut: Script = {
     const total = (count: "lost" | "doubled") => clients.reduce((sum, { counts }) => sum + (counts[count] ?? 0), 0);
     const [moved, , unmoved] = producers.map(({ longestWaitMs }) => Math.round(longestWaitMs));
     const seen = [
-      `Two replicas moved to broker ${id} and off it again: ${records(total("lost"))} lost, ${total("doubled")} duplicated.`,
+      `Two replicas moved to broker ${id} and back: ${records(total("lost"))} lost, ${total("doubled")} duplicated.`,
       `The slowest write took ${moved} ms where the leader moved, and ${unmoved} ms where nothing moved.`,
     ];
     return { clients, seen };
