@@ -315,7 +315,8 @@ class EmbeddedEngine implements SharedEngine {
   #clientNetworkFor(node: NodeId): PeerNetwork | undefined {
     const { clients } = this.#options;
     const broker = clients && this.#broker.image.brokers.get(node);
-    return broker && internalEndpointOf(broker) && clients;
+    if (broker) return internalEndpointOf(broker) && clients;
+    return this.#broker.config.voters.some(({ nodeId }) => nodeId === node) ? undefined : clients;
   }
 
   #clientEndpoints(): PeerEndpoint[] {
