@@ -19,6 +19,7 @@ import { keepResults } from "./page.ts";
 import { partitions } from "./partitions.ts";
 import { produceHttp } from "./produce-http.ts";
 import { type Bench, type BenchResult, PEERS } from "./result.ts";
+import { rollingUpgrade } from "./rolling-upgrade.ts";
 import { startUp } from "./start-up.ts";
 import { streams } from "./streams/streams.ts";
 import { curlToPage } from "./web/curl-to-page.ts";
@@ -38,6 +39,7 @@ const BENCHES: readonly Bench[] = [
   keyHistory,
   produceHttp,
   failover,
+  rollingUpgrade,
   jobs,
   consoleCost,
   partitions,

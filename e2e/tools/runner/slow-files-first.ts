@@ -16,6 +16,7 @@ const SLOW_FILES = [
   "streams-recovery",
   "client-contract",
   "librdkafka-suite",
+  "rolling-upgrade",
   "lab",
   "compare-sql-history",
   "queue-failures",
