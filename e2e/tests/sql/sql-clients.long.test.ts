@@ -119,6 +119,15 @@ test("ksql-python-ng and ksqldb for Python", async ({ skip }) => {
   });
 });
 
+test("CREATE CONNECTOR returns the warnings of Kafka Connect", async () => {
+  const [created] = await runSql(
+    cluster,
+    `CREATE SOURCE CONNECTOR warned WITH ('connector.class' = 'DatagenConnector', 'kafka.topic' = 'warned',
+       'quickstart' = 'users', 'colour' = 'blue'); DROP CONNECTOR warned`,
+  );
+  expect(created!["warnings"]).toEqual([{ message: expect.stringContaining("colour") }]);
+});
+
 test("connector statements reach Kafka Connect, and ASSERT waits for its topic", async () => {
   const client = openKsqldbJs();
   const [plugins] = await runSql(cluster, "SHOW CONNECTOR PLUGINS");

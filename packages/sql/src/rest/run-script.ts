@@ -56,7 +56,12 @@ export class ScriptRun {
 
   async #execute(parsed: ParsedStatement): Promise<{ entity: Entity | null; warnings: readonly string[] }> {
     const external = this.#executeExternal(parsed);
-    if (external !== null) return { entity: await external, warnings: [] };
+    if (external !== null) {
+      const entity = await external;
+      // Connect's response to a new connector has the warnings about its settings.
+      const info = entity["info"] as { warnings?: readonly string[] } | undefined;
+      return { entity, warnings: info?.warnings ?? [] };
+    }
     const result = await this.#context.service.execute(parsed, this.#session);
     return { entity: entityOf(result), warnings: result.warnings };
   }
