@@ -1,4 +1,4 @@
-import { ZERO_UUID } from "@vitrine/core";
+import { Offset, ZERO_UUID } from "@vitrine/core";
 import type { BrokerInfo, PartitionInfo } from "@vitrine/kafka-client/engine";
 import { newDescribeQuorumResponsePartitionData, newDescribeQuorumResponseReplicaState } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
@@ -29,7 +29,7 @@ function failing({ partition, third, position, caughtUpMs = [NOW_MS, NOW_MS - 50
       brokers: () =>
         IDS.map((id) => ({ id, ...address, fenced: false, inControlledShutdown: false, ...(id === 3 && third) })),
       topics: () => [{ ...topic, partitions: [{ ...healthy, ...partition }] }],
-      metadataPosition: () => ({ offset: 10, epoch: 2, ...position }),
+      metadataPosition: () => ({ offset: Offset(position?.offset ?? 10), epoch: position?.epoch ?? 2 }),
     },
     currentVoters ? newDescribeQuorumResponsePartitionData({ highWatermark: 10, leaderEpoch: 2, currentVoters }) : null,
   );
