@@ -9,7 +9,7 @@ import type { Sale } from "../../fixtures/workloads/sales-pipeline.ts";
 const SHOPS = [0, 1, 2];
 const WRITERS = ["producer", "idempotent", "transactional"];
 const READERS = ["group", "browser", "queue", "dead letters", "connector", "query"];
-const WRITE_INTERVAL_MS = 1_000;
+const WRITE_INTERVAL_MS = 250;
 const STATEMENTS = `
   CREATE STREAM IF NOT EXISTS sales (shop INT, atMs BIGINT, amount INT) WITH (KAFKA_TOPIC='sales', FORMAT='JSON');
   CREATE TABLE IF NOT EXISTS totals AS
