@@ -2,7 +2,10 @@
 import type { Client } from "pg";
 import type { TableName } from "./pgoutput.ts";
 
-/** A partition may be read by itself or through its root, and references every partition of the other table. */
+/**
+ * Lists the pairs of tables that a foreign key links. Partitions and their ancestors are included, because a snapshot
+ * can read either.
+ */
 const REFERENCES = `
   SELECT child, parent FROM pg_constraint,
     LATERAL (SELECT conrelid UNION SELECT relid::oid FROM pg_partition_tree(conrelid)
