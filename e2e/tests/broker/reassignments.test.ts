@@ -172,5 +172,7 @@ test("a drain keeps replication factors unless told otherwise, can be cancelled,
   await request("POST", "/reassignments", { spread: true });
   expect(await cluster.json("/brokers/3")).toMatchObject({ cordoned: true, replicas: 0 });
   expect((await request<Problem>("DELETE", "/brokers/3")).body.type).toContain("broker-is-voter");
+  expect((await request<Problem>("DELETE", "/brokers/3?dry_run=1")).body.type).toContain("broker-is-voter");
+  expect((await request("DELETE", "/brokers/9?dry_run=1")).status).toBe(404);
   for (const method of ["GET", "DELETE"]) expect((await request(method, "/brokers/9/drain")).status).toBe(404);
 });

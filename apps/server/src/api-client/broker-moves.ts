@@ -23,8 +23,6 @@ export async function drainBroker(api: ClusterApi, id: number, json: DrainBody, 
 
 /** Throws for a broker that has to stay, so that it is not drained in vain. */
 export async function checkRemovable(api: ClusterApi, id: number): Promise<void> {
-  if ((await api.json<BrokerDrain>("GET", `/brokers/${id}/drain`)).voter)
-    throw new CommandError(`Broker ${id} is a voter, and the voters are fixed; drain or replace it instead.`);
   await api.text("DELETE", `/brokers/${id}`, { query: { dry_run: 1 } });
 }
 

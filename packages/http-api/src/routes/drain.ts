@@ -57,7 +57,7 @@ export function drainRoutes(app: FastifyInstance, context: HttpContext): void {
     summary: "Unregister a drained broker that is not a voter; its data directory cannot join again",
     description:
       "The gateway of `vitrine up` also ends the process and deletes its directory, which needs process control. " +
-      "`?dry_run=1` only checks whether that is possible.",
+      "`?dry_run=1` only checks whether the broker could be removed after a drain.",
     querystring: DryRunQuery,
     response: replies({ 204: Type.Null() }, [401, 409, ...ERRORS]),
     async handler(request, reply) {
@@ -65,9 +65,9 @@ export function drainRoutes(app: FastifyInstance, context: HttpContext): void {
       const drains = drainsOf(request);
       const process = context.processControl?.rows().find((row) => row.id === id && !row.roles.includes("controller"));
       if (process) await resize(request, context, { remove: id, dryRun: true });
-      if (request.query.dry_run === true) return reply.code(204).send();
-      if (!process || !(await drains.isUnknown(id))) await drains.unregister(id);
-      if (process) await resize(request, context, { remove: id });
+      const isDryRun = request.query.dry_run === true;
+      if (!process || !(await drains.isUnknown(id))) await drains[isDryRun ? "checkRemovable" : "unregister"](id);
+      if (process && !isDryRun) await resize(request, context, { remove: id });
       return reply.code(204).send();
     },
   });

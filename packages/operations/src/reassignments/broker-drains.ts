@@ -71,12 +71,15 @@ export class BrokerDrains {
     return withSideEffects("applied", this.#reassignments.cancel({ leaving: id }, this.#admin));
   }
 
+  /** Throws for a broker that is unknown, or has to stay even after a drain. */
+  async checkRemovable(id: number): Promise<void> {
+    await this.#partitionsOn(id);
+    await this.#rejectVoter(id);
+  }
+
   async unregister(id: number): Promise<void> {
     const { length } = await this.#partitionsOn(id);
-    const conflict = (slug: string, detail: string) =>
-      rejectRequest({ status: 409, slug, title: "The broker cannot be removed", detail });
-    if (await this.#isVoter(id))
-      conflict("broker-is-voter", `broker ${id} is a voter, and the voters are fixed; drain or replace it instead`);
+    await this.#rejectVoter(id);
     if (length > 0) conflict("broker-not-drained", `broker ${id} has ${counted(length, "replica")}; drain it first`);
     const { engine } = this.#admin;
     // An older controller ignores the cordon, and would let the broker register again.
@@ -111,6 +114,11 @@ export class BrokerDrains {
     );
   }
 
+  async #rejectVoter(id: number): Promise<void> {
+    if (await this.#isVoter(id))
+      conflict("broker-is-voter", `broker ${id} is a voter, and the voters are fixed; drain or replace it instead`);
+  }
+
   async #isVoter(id: number): Promise<boolean> {
     const quorum = await this.#admin.describeQuorum(QUORUM_TIMEOUT_MS);
     if (quorum === null) rejectAs("NOT_CONTROLLER", "no active controller has responded; retry shortly");
@@ -123,4 +131,8 @@ export class BrokerDrains {
     await this.#admin.alterConfigs([{ type: "broker", name: String(id), changes, errorPrefix }]);
     await this.#admin.awaitMetadata(() => (this.#admin.engine.broker(id)?.cordoned ?? false) === isOn);
   }
+}
+
+function conflict(slug: string, detail: string): never {
+  return rejectRequest({ status: 409, slug, title: "The broker cannot be removed", detail });
 }
