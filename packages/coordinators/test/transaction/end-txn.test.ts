@@ -123,7 +123,7 @@ test.each([true, false])("TC30 before v2, the state identifies a retried EndTxn;
   t.add(producer);
   expect(t.end(producer, commits, 4)).toBe("-1@-1");
   expect(t.line).toBe(`${commits ? "PrepareCommit" : "PrepareAbort"} 1000@0 t-0`);
-  expect(t.end(producer, commits, 4)).toBe("CONCURRENT_TRANSACTIONS");
+  expect(t.end(producer, commits, 4)).toBe("-1@-1");
   expect(t.end(producer, !commits, 4)).toBe("INVALID_TXN_STATE");
   t.writeAll();
   expect(t.end(producer, commits, 4)).toBe("-1@-1");
@@ -136,7 +136,8 @@ test.each([true, false])("TC31 in v2, the previous epoch identifies a retried En
   const producer = t.begin();
   t.add(producer, { t: [0] }, 5);
   expect(t.end(producer, commits)).toBe("1000@1");
-  expect(t.end(producer, commits)).toBe("CONCURRENT_TRANSACTIONS");
+  expect(t.end(producer, commits)).toBe("1000@1");
+  expect(t.end(producer, !commits)).toBe("CONCURRENT_TRANSACTIONS");
   // Aborting the next transaction while the markers are pending does not fence the producer.
   expect(t.end({ id: 1_000, epoch: 1 }, false)).toBe("CONCURRENT_TRANSACTIONS");
   t.writeAll();
@@ -164,7 +165,7 @@ test.each([true, false])("TC32 in v2 the last epoch ends with a new producer id;
   t.add(last, { t: [0] }, 5);
   expect(t.end(last, commits)).toBe("1001@0");
   expect(t.deliveries).toMatchObject([{ producerId: 1_000, producerEpoch: 32_767 }]);
-  expect(t.end(last, commits)).toBe("CONCURRENT_TRANSACTIONS");
+  expect(t.end(last, commits)).toBe("1001@0");
   expect(t.end({ id: 1_001, epoch: 0 }, false)).toBe("CONCURRENT_TRANSACTIONS");
   t.writeAll();
   expect(t.end(last, commits)).toBe("1001@0");

@@ -26,8 +26,12 @@ export function endTxn(draft: Draft, command: EndTxn, newProducerId: number | nu
   const isV2 = apiVersion >= FIRST_V2;
   // Waiting additions must be handled first. Otherwise an abort would conflict with the previous transaction's commit
   // and get INVALID_TXN_STATE, which is fatal to the client.
-  const isChanging = entry.pending !== null || draft.shard.additions.has(entry);
-  const outcome = (isV2 ? checkV2 : checkV1)(request, current, isChanging);
+  const hasAdditions = draft.shard.additions.has(entry);
+  const check = isV2 ? checkV2 : checkV1;
+  // The decision is final, so a retry need not wait for the markers either. Clients back off for up to a second.
+  const decided = isPrepared(current.state) ? completed(current, draft.context.wallMs) : null;
+  if (decided && check(request, decided, hasAdditions) === "repeated") return respond(draft, command, decided);
+  const outcome = check(request, current, entry.pending !== null || hasAdditions);
   if (outcome === "repeated") return respond(draft, command, current);
   if (outcome !== "end") return reject(draft, command, outcome);
   const end = endOf(current, { commits: request.committed, transactionVersion: isV2 ? 2 : 0 }, newProducerId);
@@ -55,7 +59,7 @@ function checkV1(request: EndTxn["request"], current: TransactionMetadata, isCha
   if (isChanging) return "CONCURRENT_TRANSACTIONS";
   if (current.state === "Ongoing") return "end";
   if (current.state === "Empty" || commits !== isCommit(current)) return "INVALID_TXN_STATE";
-  return isPrepared(current.state) ? "CONCURRENT_TRANSACTIONS" : "repeated";
+  return "repeated";
 }
 
 /** Each transaction has its own epoch, so a request with the previous epoch is a retry. */
