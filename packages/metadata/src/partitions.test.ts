@@ -300,6 +300,24 @@ test("M37 leaders are rebalanced after five minutes if a broker's imbalance exce
   expect(cluster.line(T)).toBe("1@2 isr 1,2,3 elr - last -");
 });
 
+test("M37 leaders are not rebalanced until a controlled shutdown has ended", () => {
+  const cluster = three(1);
+  cluster.createWith("other", [[3, 2]]);
+  cluster.kill(1);
+  restart(cluster, 1);
+  cluster.alterPartition(T, [1, 2, 3]);
+  for (const [isFenced, leader] of [
+    [false, 2],
+    [true, 1],
+  ]) {
+    cluster.nowMs += 300_000;
+    for (const id of [1, 2]) cluster.heartbeat(id);
+    expect(cluster.heartbeat(3, { shutDown: true }).reply).toMatchObject({ isFenced });
+    cluster.run({ type: "tick" });
+    expect(cluster.partition(T).leader).toBe(leader);
+  }
+});
+
 test("M37 an imbalance of exactly 10 % is tolerated, and rebalancing can be disabled", () => {
   const rows: [number, boolean, boolean][] = [
     [9, true, false],

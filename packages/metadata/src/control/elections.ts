@@ -85,6 +85,8 @@ export function electLeaderless(control: Control, draft: Draft): void {
 
 /** Runs preferred elections for brokers whose imbalance exceeds `leader.imbalance.per.broker.percentage`. */
 export function rebalanceLeaders(control: Control, draft: Draft): void {
+  // Clients are already looking for new leaders, and a second move would add to their pause.
+  for (const broker of draft.image.brokers.values()) if (broker.inControlledShutdown && !broker.fenced) return;
   const unbalanced = unbalancedBrokers(draft, control.settings.leaderImbalancePerBrokerPercentage);
   if (unbalanced.size === 0) return;
   const records: MetadataRecord[] = [];
