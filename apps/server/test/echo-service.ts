@@ -1,6 +1,6 @@
 /**
  * A test service that responds with its process id and the request. It crashes on request, and fails to start if its
- * bootstrap host is "nowhere".
+ * bootstrap host is "nowhere". With "stuck", it never finishes closing.
  */
 import { createServiceServer } from "@vitrine/http-server";
 import { runService } from "../src/services/run-service.ts";
@@ -14,6 +14,7 @@ runService(async ({ bootstrap, access }) => {
     serialize: (body) => JSON.stringify(body),
     routedPath: (path) => path,
   });
+  if (bootstrap[0]?.host === "stuck") app.addHook("onClose", () => new Promise(() => {}));
   return app.post("/*", ({ url, body }) => {
     if (url === "/crash") process.exit(3);
     process.stdout.write(`${url}\n`);

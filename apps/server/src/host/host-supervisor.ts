@@ -26,6 +26,8 @@ export interface HostPlan {
   readonly onChange: () => void;
 }
 
+/** Tasks and queries get 5 s to commit, and then leave their groups. The three limits fit in a pod's 30 s. */
+const SERVICES_STOP_WITHIN_MS = 10_000;
 const NODE_STOP_WITHIN_MS = 10_000;
 const GATEWAY_STOP_WITHIN_MS = 5_000;
 /** Lets a signal to the whole process group reach this process, which then stops its children in order. */
@@ -89,7 +91,7 @@ export class HostSupervisor {
   /** The services stop first, while they can still commit and leave their groups. */
   async stop(): Promise<void> {
     this.#stopping = true;
-    await this.#services?.close();
+    await this.#services?.close(SERVICES_STOP_WITHIN_MS);
     await this.#gateway?.stop(GATEWAY_STOP_WITHIN_MS);
     await this.node.stop(NODE_STOP_WITHIN_MS);
   }

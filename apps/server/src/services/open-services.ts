@@ -28,7 +28,7 @@ export interface OpenServices {
   stopWorkers(): Promise<void>;
   /** The state and work of each service. It starts none. */
   readonly reports: () => Promise<ServiceReport[]>;
-  close(): Promise<void>;
+  close(withinMs?: number): Promise<void>;
 }
 
 /** A service whose port is unavailable is reported to `warn` and skipped. */
@@ -98,9 +98,9 @@ export async function openServices(context: ServiceContext, warn: (message: stri
       await Promise.all(Array.from(ports, async ([{ workTopic }, port]) => workTopic && port.stopProcess()));
       await deleteState();
     },
-    async close() {
+    async close(withinMs) {
       closed.abort();
-      await Promise.all(Array.from(ports.values(), (port) => port.close()));
+      await Promise.all(Array.from(ports.values(), (port) => port.close(withinMs)));
       if (dataDir === null) await deleteState();
       certificates?.close();
     },

@@ -10,7 +10,7 @@ import type { FromService, RelayedClient, ServiceStart, ToService } from "./serv
 
 enableCompileCache();
 
-const STOP_WITHIN_MS = 2_000;
+const ORPHAN_STOP_WITHIN_MS = 2_000;
 
 /**
  * Connections are queued until `open` resolves. If it rejects, their clients get its message, and the next connection
@@ -29,8 +29,11 @@ export function runService(
   let report = (): ServiceWork => ({});
 
   const send = (message: FromService) => void process.send?.(message, undefined, {}, () => {});
-  const stop = () => {
-    setTimeout(() => process.exit(0), STOP_WITHIN_MS).unref();
+  const stop = (withinMs: number) => {
+    setTimeout(() => {
+      process.stderr.write(`the service did not stop within ${withinMs} ms; its uncommitted work will be repeated\n`);
+      process.exit(0);
+    }, withinMs).unref();
     for (const socket of connections) socket.destroy();
     void Promise.resolve(app?.close()).finally(() => process.exit(0));
   };
@@ -97,11 +100,11 @@ export function runService(
         sendReport();
         return;
       case "stop":
-        stop();
+        stop(message.withinMs);
         return;
     }
   });
-  onParentExit(stop);
+  onParentExit(() => stop(ORPHAN_STOP_WITHIN_MS));
   // On a full disk the log cannot be written, but the service keeps running.
   for (const out of [process.stdout, process.stderr]) out.on("error", () => {});
   // Ctrl-C in a terminal signals the whole process group, but the parent decides when the service stops.

@@ -44,7 +44,7 @@ export type ToService =
   /** Sent with the socket. The service acknowledges it with `taken`. */
   | { readonly type: "connection"; readonly id: number; readonly relayed: RelayedClient | undefined }
   | { readonly type: "report" }
-  | { readonly type: "stop" };
+  | { readonly type: "stop"; readonly withinMs: number };
 
 export type FromService =
   | { readonly type: "ready" }

@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { Agent, request } from "node:http";
 import { connect as connectHttp2 } from "node:http2";
 import { tmpdir } from "node:os";
@@ -160,6 +160,15 @@ test("a service keeps serving if its log cannot be written", async () => {
     expect([first.status, second.status]).toEqual([200, 200]);
     expect(pidIn(first)).toBe(pidIn(second));
   }
+});
+
+test("a service gets its parent's time limit to stop, and logs that it was exceeded", async () => {
+  const dir = mkdtempSync(join(tmpdir(), "vitrine-service-"));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const { port, url } = await openPort("stuck", join(dir, "out"));
+  await call(url);
+  await port.close(20);
+  expect(readFileSync(join(dir, "out"), "utf8")).toContain("did not stop within 20 ms");
 });
 
 test("a port in use is returned as an error", async () => {

@@ -79,10 +79,10 @@ export class ServicePort {
   }
 
   /** Resolves when the port is closed and the process has exited. */
-  async close(): Promise<void> {
+  async close(withinMs?: number): Promise<void> {
     this.#closed = true;
     this.#server.close();
-    await this.#process?.stop();
+    await this.#process?.stop(withinMs);
   }
 
   /** Stops the process without restarting it. The port stays open. */

@@ -16,7 +16,9 @@ import type { FromService, RelayedClient, ServiceStart, ToService } from "./serv
 const WAITING_MAX = 1_000;
 /** A start needs two seconds of CPU time, which an overloaded machine supplies slowly. The gateway waits for 90 s. */
 const START_STALL_MS = 80_000;
-const STOP_WITHIN_MS = 3_000;
+const STOP_WITHIN_MS = 2_000;
+/** Time for the process to exit after its own deadline. */
+const EXIT_WITHIN_MS = 1_000;
 /** How long a rejected client has to read its error response. */
 const FINAL_OUTPUT_MS = 2_000;
 /** A busy service responds later, and its previous report is used meanwhile. */
@@ -140,10 +142,10 @@ export class ServiceProcess {
   }
 
   /** Resolves when the process has exited. Kills it after a timeout. */
-  async stop(): Promise<void> {
+  async stop(withinMs = STOP_WITHIN_MS): Promise<void> {
     if (this.#child.exitCode !== null || this.#child.signalCode !== null) return;
-    this.#send({ type: "stop" });
-    const timer = setTimeout(() => this.#child.kill("SIGKILL"), STOP_WITHIN_MS);
+    this.#send({ type: "stop", withinMs });
+    const timer = setTimeout(() => this.#child.kill("SIGKILL"), withinMs + EXIT_WITHIN_MS);
     await this.#exited;
     clearTimeout(timer);
   }
