@@ -27,54 +27,53 @@ interface Write {
 export const rollingUpgrade: Bench = {
   name: "rolling-upgrade",
   title: "Rolling upgrade",
+  shapes: CLIENTS.map(({ stage }) => stage),
   async run(options) {
     const found = upgradePrerequisites();
     if (!found.ok) return skipped(found.reason, options);
-    const rounds: Awaited<ReturnType<typeof runRound>>[] = [];
-    while (rounds.length < (options.repeat ?? 1)) rounds.push(await runRound(found, options));
-    const rows = CLIENTS.map(({ title }, index): BenchRow => {
-      const results = rounds.map((round) => round[index]!);
+    const rows: BenchRow[] = [];
+    for (const client of CLIENTS.filter(({ stage }) => options.only?.includes(stage) ?? true)) {
+      const results: Awaited<ReturnType<typeof runRound>>[] = [];
+      while (results.length < (options.repeat ?? 1)) results.push(await runRound(client, found, options));
       const figures = {
         "longest pause in the upgrade ms": rounded(Math.max(...results.map(({ pausesMs }) => pausesMs[0]!))),
         "longest pause in the restart ms": rounded(Math.max(...results.map(({ pausesMs }) => pausesMs[1]!))),
         acknowledged: results.reduce((sum, { acknowledged }) => sum + acknowledged, 0),
         wrong: results.reduce((sum, { wrong }) => sum + wrong, 0),
       };
-      return { shape: title, figures };
-    });
+      rows.push({ shape: client.title, figures });
+    }
     return {
       method:
         "Three secured hosts on one machine are upgraded from 0.3.0 with `down`, `host` and `wait`, and then " +
         `restarted in the same way. Each client writes to ${PARTITIONS.length} partitions every ${INTERVAL_MS} ms. ` +
+        "Each has a run of its own, because the hosts share the cores, and all clients together saturate two. " +
         "librdkafka has its default backoffs, and aborts every third transaction; the HTTP client moves to the next " +
-        "gateway after an error. Pause: the longest time between two acknowledgements or commits for one partition, " +
-        "including the return of the preferred leaders. Wrong: acknowledged records that are lost or duplicated.",
+        "gateway after an error. Pause: the longest time between two acknowledgements, commits or deliberate aborts " +
+        "for one partition, including the return of the preferred leaders. Wrong: acknowledged records that are lost " +
+        "or duplicated, and aborted ones that are visible.",
       cpuSeconds: { brokers: null, gateway: null, client: null, reason: "the processes are replaced during the run" },
       rows,
     };
   },
 };
 
-async function runRound({ earlier, python }: { earlier: string; python: string }, options: BenchOptions) {
+async function runRound(
+  { stage, topic }: (typeof CLIENTS)[number],
+  { earlier, python }: { earlier: string; python: string },
+  options: BenchOptions,
+) {
   await using cluster = new RollingHosts();
   await cluster.open(earlier);
-  for (const { topic } of CLIENTS) await cluster.json("PUT", `/topics/${topic}`, { partitions: PARTITIONS.length });
-  const producers = cluster.kafkaClients(python, INTERVAL_MS, "idempotent", "transactional");
-  await using http = httpWriters(cluster, (await cluster.command(cluster.hosts[0]!, "tokens", "create", "b")).trim());
-  const writes = () => [...jsonLines<Write>(producers.stdout()), ...http.acknowledged];
+  for (const client of CLIENTS) await cluster.json("PUT", `/topics/${client.topic}`, { partitions: PARTITIONS.length });
+  await using writers = stage === "http" ? await httpWriters(cluster) : kafkaWriters(cluster, python, stage);
   const untilSteady = async () => {
     const fromMs = Date.now();
     const isSteady = () => {
-      const fresh = Map.groupBy(
-        writes().filter(({ seenMs }) => seenMs > fromMs),
-        ({ stage, shop }) => stage + shop,
-      );
-      return (
-        [...fresh.values()].filter(({ length }) => length >= STEADY_WRITES).length ===
-        CLIENTS.length * PARTITIONS.length
-      );
+      const fresh = writers.writes().filter(({ seenMs }) => seenMs > fromMs);
+      return PARTITIONS.every((partition) => fresh.filter(({ shop }) => shop === partition).length >= STEADY_WRITES);
     };
-    await waitFor(isSteady, { what: () => `steady writes ${producers.stderr()}`, ...SLOWLY });
+    await waitFor(isSteady, { what: "steady writes", ...SLOWLY });
     return Date.now();
   };
   const marksMs = [await untilSteady()];
@@ -89,38 +88,48 @@ async function runRound({ earlier, python }: { earlier: string; python: string }
       await step(`${phase}: stopping host ${index + 1}`, () => cluster.command(host, "down"));
       await step(`${phase}: starting host ${index + 1}`, () => cluster.start(host));
     }
-    await step(`${phase}: leaders return`, () => cluster.untilLeadersReturn("sales"));
+    await step(`${phase}: leaders return`, () => cluster.untilLeadersReturn(topic));
     marksMs.push(await untilSteady());
   }
-  producers.child.stdin.end();
-  if ((await producers.finished).code !== 0) throw new Error(`a producer failed: ${producers.stderr()}`);
-  await http[Symbol.asyncDispose]();
-  const reader = await cluster.kafkaClients(python, 0, ...CLIENTS.map(({ topic }) => `read:${topic}`)).finished;
-  const stored = Map.groupBy(jsonLines<Write>(reader.stdout), ({ stage, shop, atMs }) => `${stage}:${shop}:${atMs}`);
-  return CLIENTS.map(({ stage, topic }) => {
-    const own = writes().filter((write) => write.stage === stage);
-    const pauses = PARTITIONS.flatMap((partition) =>
-      own
-        .filter(({ shop }) => shop === partition)
-        .map(({ seenMs }, index, all) => ({ endMs: seenMs, ms: seenMs - (all[index - 1]?.seenMs ?? seenMs) })),
-    );
-    const longestMs = (fromMs: number, toMs = Infinity) =>
-      pauses
-        .filter(({ endMs }) => endMs > fromMs && endMs <= toMs)
-        .reduce((longest, { ms }) => Math.max(longest, ms), 0);
-    const byStep = steps.map(({ startMs }, index) => Math.round(longestMs(startMs, steps[index + 1]?.startMs)));
-    options.log(`  ${stage}, the longest pause that ended in each step: ${byStep.join(", ")} ms`);
-    const wrong = own.filter(({ shop, atMs }) => stored.get(`${topic}:${shop}:${atMs}`)?.length !== 1).length;
-    return {
-      pausesMs: [0, 1].map((phase) => longestMs(marksMs[phase]!, marksMs[phase + 1])),
-      acknowledged: own.length,
-      wrong,
-    };
-  });
+  await writers[Symbol.asyncDispose]();
+  const reader = await cluster.kafkaClients(python, 0, `read:${topic}`).finished;
+  const stored = Map.groupBy(jsonLines<Write>(reader.stdout), ({ shop, atMs }) => `${shop}:${atMs}`);
+  const own = writers.writes();
+  const pauses = PARTITIONS.flatMap((partition) =>
+    own
+      .filter(({ shop }) => shop === partition)
+      .map(({ seenMs }, index, all) => ({ endMs: seenMs, ms: seenMs - (all[index - 1]?.seenMs ?? seenMs) })),
+  );
+  const longestMs = (fromMs: number, toMs = Infinity) =>
+    pauses.filter(({ endMs }) => endMs > fromMs && endMs <= toMs).reduce((longest, { ms }) => Math.max(longest, ms), 0);
+  const byStep = steps.map(({ startMs }, index) => Math.round(longestMs(startMs, steps[index + 1]?.startMs)));
+  options.log(`  ${stage}, the longest pause that ended in each step: ${byStep.join(", ")} ms`);
+  const copiesOf = ({ shop, atMs }: Write) => stored.get(`${shop}:${atMs}`)?.length ?? 0;
+  return {
+    pausesMs: [0, 1].map((phase) => longestMs(marksMs[phase]!, marksMs[phase + 1])),
+    acknowledged: own.filter((write) => write.stage === stage).length,
+    wrong: own.filter((write) => copiesOf(write) !== (write.stage === "aborted" ? 0 : 1)).length,
+  };
+}
+
+function kafkaWriters(cluster: RollingHosts, python: string, stage: string) {
+  const producer = cluster.kafkaClients(python, INTERVAL_MS, stage);
+  return {
+    writes: () => jsonLines<Write>(producer.stdout()),
+    async [Symbol.asyncDispose]() {
+      producer.child.stdin.end();
+      const timer = setTimeout(() => producer.child.kill(), SLOWLY.timeoutMs);
+      const { code, stderr } = await producer.finished;
+      clearTimeout(timer);
+      if (code !== 0) throw new Error(`the producer failed: ${stderr}`);
+    },
+  };
 }
 
 /** One writer per partition, each of which starts at another gateway. */
-function httpWriters({ hosts, port, security }: RollingHosts, token: string) {
+async function httpWriters(cluster: RollingHosts) {
+  const { hosts, port, security } = cluster;
+  const token = (await cluster.command(hosts[0]!, "tokens", "create", "b")).trim();
   const dispatcher = new Agent({ connect: { ca: readFileSync(join(security, "ca.pem")) } });
   const headers = { authorization: `Bearer ${token}`, "content-type": "application/json" };
   const acknowledged: Write[] = [];
@@ -137,7 +146,7 @@ function httpWriters({ hosts, port, security }: RollingHosts, token: string) {
     }
   });
   return {
-    acknowledged,
+    writes: () => acknowledged,
     async [Symbol.asyncDispose]() {
       stop.abort();
       await Promise.all(writers);

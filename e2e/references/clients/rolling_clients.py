@@ -51,13 +51,14 @@ def transactional():
     producer = Producer({**BASE, "transactional.id": "payments"})
     producer.init_transactions()
     for sales in rounds(producer, "payments", int(INTERVAL_MS) / 1000, producer.begin_transaction):
-        if sales[0]["atMs"] % 3 == 0:
+        aborts = sales[0]["atMs"] % 3 == 0
+        if aborts:
             producer.flush()
             producer.abort_transaction()
-            continue
-        producer.commit_transaction()
+        else:
+            producer.commit_transaction()
         for sale in sales:
-            emit("transactional", sale)
+            emit("aborted" if aborts else "transactional", sale)
 
 
 def group():
