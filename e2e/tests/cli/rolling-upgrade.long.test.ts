@@ -69,7 +69,7 @@ describeWith(upgradePrerequisites(), "a rolling upgrade from 0.3.0", ({ earlier,
     await untilProgress("at the start");
     await cluster.wait();
     for (const host of cluster.hosts) {
-      await cluster.command(host, "down");
+      expect(await cluster.command(host, "down")).toContain("Stopped the host");
       await expect(cluster.wait(0)).rejects.toThrow(/exited with 1: .*do not stop another node.*replicas: /);
       await untilProgress(`without ${host}`);
       await cluster.start(host);

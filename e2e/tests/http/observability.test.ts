@@ -45,7 +45,11 @@ describe("health", () => {
       await waitFor(async () => /voters: \[3\].*\nbrokers: \[3\]/.test(await text("/readyz?sync=cluster")), {
         what: "the cluster's checks to name the broker",
       });
-      expect(await wait("--timeout", "0")).toMatchObject({ code: 1, stderr: expect.stringContaining("do not stop") });
+      const isolated = run(["wait", "--url", broker.http, "--timeout", "0"]);
+      expect(await Promise.all([wait("--timeout", "0"), isolated])).toMatchObject([
+        { code: 1, stderr: expect.stringContaining("do not stop") },
+        { code: 1, stderr: expect.stringContaining(`${broker.http} is not ready (`) },
+      ]);
       for (const url of ["/readyz", `${cluster.ready.brokers[0]!.http}/readyz?sync=broker`])
         await waitFor(async () => (await text(url)) === "ready\n", { what: url });
     } finally {

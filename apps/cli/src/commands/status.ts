@@ -95,7 +95,8 @@ export async function down(options: { readonly dataDir: string }): Promise<void>
       `The cluster in ${dataDir} did not stop within ${DOWN_WITHIN_MS / 1000} s ` +
         `(remaining processes: ${left.join(", ")}). Retry, or see ${dataDir}/logs.`,
     );
+  const what = isBundleDirectory(dataDir) ? "host" : "cluster";
   process.stdout.write(
-    lock === null ? `No cluster is running in ${dataDir}.\n` : `Stopped the cluster in ${dataDir}.\n`,
+    lock === null ? `No ${what} is running in ${dataDir}.\n` : `Stopped the ${what} in ${dataDir}.\n`,
   );
 }

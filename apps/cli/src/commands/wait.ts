@@ -13,6 +13,7 @@ const POLL_INTERVAL_MS = 500;
 const REQUEST_TIMEOUT_MS = 5_000;
 /** Longer than the controller takes to miss a voter. It also lets clients and load balancers find a restarted node. */
 const STEADY_MS = 3_000;
+const CLUSTER_CHECK = /^(?:controller|voters|brokers|replicas|redundancy):/;
 
 interface Target {
   readonly urls: readonly string[];
@@ -36,7 +37,10 @@ export function wait(options: ClusterOptions & { timeout: number; allowDowntime?
         if (lasting === undefined) return write("The cluster is in sync. You can stop one node.\n");
         const text = `The cluster is in sync, but stopping a node can interrupt clients (${lasting}).`;
         if (options.allowDowntime) return write(`${text}\n`);
-        throw new CommandError(`${text} Add replicas, or pass --allow-downtime.`);
+        throw new CommandError(
+          `${text} Add replicas, or pass --allow-downtime. To list the partitions, run ` +
+            "`vitrine kafka-tool kafka-topics --describe --at-min-isr-partitions` with your connection options.",
+        );
       }
       if (pending === "") continue;
       if (nowMs >= deadlineMs)
@@ -74,7 +78,9 @@ async function probeAll(target: Target | string): Promise<{ failing: string[]; i
       return [`${url} does not respond (${errorMessageOf((error as Error).cause ?? error)})`];
     }),
   );
-  return { failing: [...new Set((await Promise.all(lines)).flat())], isReachable: silent < lines.length };
+  // The processes learn of a change at different times, so only one report of each check is kept.
+  const byCheck = Map.groupBy((await Promise.all(lines)).flat(), (line) => line.split(" ")[0]);
+  return { failing: Array.from(byCheck.values(), ([first]) => first!), isReachable: silent < lines.length };
 }
 
 /** The failing checks of one process. */
@@ -84,7 +90,12 @@ async function probe(url: string, send: typeof fetch): Promise<string[]> {
     return { status: response.status, text: await response.text() };
   };
   const failingIn = ({ status, text }: { status: number; text: string }) => {
-    if (text.startsWith("not ready\n")) return text.trimEnd().split("\n").slice(1);
+    if (text.startsWith("not ready\n")) {
+      const lines = text.trimEnd().split("\n").slice(1);
+      // A process that is not ready itself has an outdated view of the others.
+      const own = lines.find((line) => !CLUSTER_CHECK.test(line));
+      return own === undefined ? lines : [`${url} is not ready (${own})`];
+    }
     return text === "ready\n" ? [] : [`${url} responds with ${status}; check the address and the credentials`];
   };
   const checked = await get("/readyz?sync=cluster");

@@ -52,7 +52,7 @@ export function syncChecks(metadata: Metadata, quorum: Quorum): Record<"broker" 
     cluster: [
       current,
       check("voters", absent.length > 0 && `${listed(absent)} down or behind`),
-      check("brokers", down.length > 0 && `${listed(down)} down or stopping; start or remove them`),
+      check("brokers", down.length > 0 && `${listed(down)} down or stopping`),
       check("replicas", behind > 0 && `${counted(behind, "partition")} not in sync on brokers ${listed(lagging)}`),
       check(
         "redundancy",
