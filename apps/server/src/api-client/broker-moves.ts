@@ -56,9 +56,13 @@ export async function runPlan(
 
 const ongoing = (api: ClusterApi) => retrying(() => api.json<OngoingReassignments>("GET", "/reassignments"));
 
-/** The server that set the throttle removes it too, unless it has restarted. */
+/** A request that moves nothing removes Vitrine's own throttle, even if the server that set it has restarted. */
 async function clearThrottle(api: ClusterApi): Promise<void> {
   const { partitions, throttled_topics: topics } = await ongoing(api);
-  if (partitions === 0 && topics.length > 0)
-    await retrying(() => api.json("POST", "/reassignments", { json: { throttle: null } }));
+  if (partitions > 0 || topics.length === 0) return;
+  const json = { spread: true, partitions: [] };
+  await retrying(() => api.json("POST", "/reassignments", { json })).catch((error: unknown) => {
+    // 0.3.0 rejects the empty list.
+    if (!hasStatus(error, 400, 422)) throw error;
+  });
 }

@@ -27,7 +27,6 @@ export const ReassignBody = strictObject({
   topics: Type.Optional(Type.Array(TopicName, { minItems: 1, description: "topics to reassign; default: all topics" })),
   partitions: Type.Optional(
     Type.Array(ReassignablePartition, {
-      minItems: 1,
       description: "individual partitions; `replicas` sets their exact replicas, as in a Kafka reassignment file",
     }),
   ),
@@ -181,3 +180,7 @@ export const ElectionReply = Type.Object({
   }),
 });
 export type ElectionReply = Static<typeof ElectionReply>;
+
+export const CREDENTIALS_WARNING =
+  "Removal revokes nothing: the cluster secret, certificates and admin password on the broker's host still give full " +
+  'access. Erase its directory. If you cannot, follow "Replace the credentials" in operate/hosts.md of the manual.';

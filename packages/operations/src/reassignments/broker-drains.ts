@@ -42,7 +42,10 @@ export class BrokerDrains {
     await this.#cordon(id, true);
     // Without their replicas, they are planned again from the metadata that has the cordon.
     const partitions = plan.partitions.slice(0, PARTITIONS_MAX).map(({ topic, partition }) => ({ topic, partition }));
-    return withSideEffects("applied", this.#reassignments.start({ ...body, empty: [id], partitions }, this.#admin));
+    return withSideEffects(
+      "applied",
+      this.#reassignments.start({ ...body, empty: [id], partitions }, this.#admin, "own"),
+    );
   }
 
   async status(id: number): Promise<BrokerDrain> {
@@ -87,7 +90,7 @@ export class BrokerDrains {
       conflict("broker-is-running", `while vitrine.version is 0, broker ${id} must be stopped before it is removed`);
     // The server that set the throttle may have stopped before it could remove it.
     if ((await this.#admin.listReassignments()).length === 0)
-      await this.#reassignments.start({ throttle: null }, this.#admin);
+      await this.#reassignments.start({ throttle: null }, this.#admin, "own");
     // For a cordoned broker the controller repeats the check atomically, and for topics that the caller cannot see.
     await this.#cordon(id, true);
     await withSideEffects("applied", this.#admin.unregisterBroker(id));

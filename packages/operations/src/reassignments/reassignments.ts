@@ -34,7 +34,7 @@ export class Reassignments {
   }
 
   /** Resolves once the controller has started it. `caller` sends the request, so that the audit log names it. */
-  async start(body: ReassignBody, caller: Admin): Promise<ReassignmentPlan> {
+  async start(body: ReassignBody, caller: Admin, clears: "own" | "all" = "all"): Promise<ReassignmentPlan> {
     const inProgress = await this.#inProgress();
     const { throttle } = body;
     if (!hasGoal(body) && throttle !== null && (throttle === undefined || inProgress.length === 0))
@@ -47,7 +47,9 @@ export class Reassignments {
           "select fewer topics",
       );
     const start = () => caller.alterReassignments(plan.partitions);
-    if (throttle === null) await this.#throttle.clear();
+    if (throttle === null) await this.#throttle.clear(clears);
+    // The server that set a throttle may have stopped before it could remove it.
+    else if (inProgress.length + plan.partitions.length === 0) await this.#throttle.clear("own");
     if (typeof throttle === "number") await this.#throttle.hold([...inProgress, ...movesOf(plan)], throttle, start);
     else await withSideEffects(throttle === null ? "possible" : "none", start());
     return plan;
@@ -72,8 +74,9 @@ export class Reassignments {
     );
     const cancellations = chosen.map((move) => ({ topic: move.topic, partition: move.partition, replicas: null }));
     await caller.alterReassignments(cancellations);
+    const whose = leaving === undefined ? "all" : "own";
     if (chosen.length === inProgress.length)
-      await withSideEffects(cancellations.length > 0 ? "applied" : "none", this.#throttle.clear());
+      await withSideEffects(cancellations.length > 0 ? "applied" : "none", this.#throttle.clear(whose));
     return { cancelled: chosen.map((move) => ({ topic: move.topic, partition: move.partition })) };
   }
 
