@@ -159,7 +159,9 @@ test("M171 it is removed, although its broker, the controller and the command ar
   await until(nodes.get(controller)!.stdout, /"msg":"ready"/);
   await until(() => call("GET", "/brokers/4/drain"), /"state":"draining"/);
 
-  await succeed(start(["brokers", "remove", "4", "--data-dir", hostOf(4), ...FAST]));
+  const removal = start(["brokers", "remove", "4", "--data-dir", hostOf(4), ...FAST]);
+  await succeed(removal);
+  expect(removal.stderr()).toContain("Removal revokes nothing");
   await until(() => readFileSync(join(dir, hostOf(4), "logs/broker-4.log"), "utf8"), /was removed from the cluster/);
   await untilComplete(3);
   expect(await statusIds("bundle")).toEqual([1, 2, 3]);

@@ -1,5 +1,11 @@
 /** `vitrine brokers`. */
-import type { BrokerDrain, BrokerSummary, ReassignmentPlan } from "@vitrine/api";
+import {
+  type BrokerDrain,
+  type BrokerSummary,
+  type ClusterReply,
+  CREDENTIALS_WARNING,
+  type ReassignmentPlan,
+} from "@vitrine/api";
 import { counted } from "@vitrine/core";
 import { checkRemovable, drainBroker, removeBroker, runPlan } from "@vitrine/app-server/broker-moves";
 import { megabytes } from "@vitrine/app-server/byte-progress";
@@ -35,7 +41,8 @@ export async function balance(api: ClusterApi, options: MoveOptions): Promise<vo
 
 export async function drain(api: ClusterApi, id: number, options: MoveOptions, removes: boolean): Promise<void> {
   const path = `/brokers/${id}/drain`;
-  if (options.cancel) return print(options, await api.json("DELETE", path), `Broker ${id} accepts replicas again.`);
+  const kept = `Broker ${id} accepts replicas again. \`vitrine brokers balance\` restores its replicas and leaders.`;
+  if (options.cancel) return print(options, await api.json("DELETE", path), kept);
   const { throttle, fewerReplicas = false } = options;
   const json = { fewer_replicas: fewerReplicas, ...(throttle !== undefined && { throttle }) };
   if (removes) await retrying(() => checkRemovable(api, id), { onRetry });
@@ -45,8 +52,12 @@ export async function drain(api: ClusterApi, id: number, options: MoveOptions, r
   });
   await print(options, plan, planText(plan));
   if (options.dryRun) return;
+  // `vitrine up` deletes the directory of a broker that it runs.
+  const keepsFiles =
+    removes && (await retrying(() => api.json<ClusterReply>("GET", "/cluster"))).processes.length === 0;
   await (removes ? removeBroker : drainBroker)(api, id, json, (progress) => report(progress.replicas, progress));
   if (!options.json) await write(`Broker ${id} is ${removes ? "removed from the cluster" : "drained"}.\n`);
+  if (keepsFiles) warn(`Warning: ${CREDENTIALS_WARNING}`);
 }
 
 /** A first request waits for a controller election, but not for a wrong address. */

@@ -197,7 +197,7 @@ function instructions(plan: Bundle, out: string): string {
 
 function renewalInstructions(out: string): string {
   return (
-    `Renewed the certificates in ${out}. The CA, the cluster ID and the configuration files are unchanged.\n` +
+    `Renewed the certificates in ${out}. The cluster ID and the configuration files are unchanged.\n` +
     "Copy each host's security directory to it; running processes reload their certificates.\n"
   );
 }

@@ -1,9 +1,10 @@
-import type { BrokerDrain, DrainBody, ReassignmentPlan } from "@vitrine/api";
+import { type BrokerDrain, CREDENTIALS_WARNING, type DrainBody, type ReassignmentPlan } from "@vitrine/api";
 import { useQuery } from "@tanstack/react-query";
 import { useState } from "react";
 import { toast } from "sonner";
 import { ADMINISTRATOR } from "../../access/permission.ts";
 import { plural } from "../../format/numbers.ts";
+import { useClusterInfo } from "../../live/selectors.ts";
 import { http, liveHttp } from "../../rest/http.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
@@ -12,6 +13,7 @@ import { CommandLine } from "../../ui/command-line.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { InputField } from "../../ui/field.tsx";
 import { FormError } from "../../ui/form-error.tsx";
+import { Notice } from "../../ui/notice.tsx";
 import { checkGoal, describeThrottle, goalOf, throttleOf } from "../reassign/goal.ts";
 import { PlanError, PlanView } from "../reassign/plan-view.tsx";
 
@@ -22,6 +24,7 @@ const FAILED_POLLS_MAX = 60;
 /** Previews and starts the moves that give a broker its share of the replicas, or that remove it. */
 export function MoveDialog({ drain, removes, onClose }: { drain: BrokerDrain; removes: boolean; onClose: () => void }) {
   const { broker } = drain;
+  const keepsFiles = useClusterInfo()?.process_control !== true;
   const [throttleText, setThrottleText] = useState("");
   const [fewer, setFewer] = useState(false);
   const throttle = throttleOf(throttleText);
@@ -79,6 +82,7 @@ export function MoveDialog({ drain, removes, onClose }: { drain: BrokerDrain; re
       {plan.isPending && <p className="text-ink-2">Computing the plan.</p>}
       {plan.isError && <PlanError error={plan.error} onFewer={() => setFewer(true)} />}
       {plan.isSuccess && <PlanView plan={plan.data} />}
+      {removes && keepsFiles && <Notice tone="warn">{CREDENTIALS_WARNING}</Notice>}
       <CommandLine command={`npx vitrine brokers ${removes ? `remove ${broker}` : "balance --execute"}${flags}`} />
       <FormError error={start.error} />
     </FormDialog>
