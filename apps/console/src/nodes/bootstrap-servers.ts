@@ -2,10 +2,12 @@ import { isUnavailable, nodeColumns } from "@vitrine/api";
 import { useStore } from "zustand";
 import { liveStore } from "../live/store.ts";
 
-const serversMax = 3; // enough for any client to find the others
+const SERVERS_MAX = 3; // enough for any client to find the others
+/** Outside a command, the list is read as the cluster's brokers, so it fits the largest `vitrine up`. */
+export const LISTED_SERVERS_MAX = 32;
 
-/** A `bootstrap.servers` value for this cluster: up to three brokers, preferring those that are online. */
-export function useBootstrapServers(): string {
+/** A `bootstrap.servers` value for this cluster: up to `serversMax` brokers, preferring those that are online. */
+export function useBootstrapServers(serversMax = SERVERS_MAX): string {
   return useStore(liveStore, ({ views }) => {
     const rows = [...(views.get("cluster")?.rows.values() ?? [])].map(({ row }) => nodeColumns.fields(row));
     const brokers = rows

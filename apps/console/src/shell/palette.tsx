@@ -19,7 +19,7 @@ import { connection } from "../live/connection.ts";
 import { useClusterInfo, useRowKeys } from "../live/selectors.ts";
 import { liveStore } from "../live/store.ts";
 import { demoTraffic, trafficRequirement, trafficStore } from "../live/demo-traffic.ts";
-import { useBootstrapServers } from "../nodes/bootstrap-servers.ts";
+import { LISTED_SERVERS_MAX, useBootstrapServers } from "../nodes/bootstrap-servers.ts";
 import { useBrokerIds } from "../nodes/broker-ids.ts";
 import { setPreferences } from "../prefs/preferences.ts";
 import { processKind } from "../rest/processes.ts";
@@ -175,7 +175,7 @@ function useNavigationCommands(): Command[] {
   const brokers = useRowKeys("cluster");
   const brokerIds = useBrokerIds();
   const clusters = useClusters();
-  const servers = useBootstrapServers();
+  const servers = useBootstrapServers(LISTED_SERVERS_MAX);
   const isReadOnly = useReadOnlyReason() !== null;
   const createTopic = useCreateTopicRequirement(null);
   return useMemo(() => {

@@ -1,9 +1,9 @@
-import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
+import { LISTED_SERVERS_MAX, useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
 import { CopyButton } from "../../ui/command-line.tsx";
 
 /** The address that Kafka clients connect to. */
 export function BootstrapAddress() {
-  const servers = useBootstrapServers();
+  const servers = useBootstrapServers(LISTED_SERVERS_MAX);
   if (servers === "") return null;
   return (
     <div className="flex items-center gap-1 text-xs">
