@@ -88,6 +88,16 @@ test("draining a broker under load is planned, throttled, cancelled and restarte
     removing: [2],
   });
   expect(moving.bytes_left).toBeGreaterThan(0);
+  expect(await cluster.json("/cluster")).toMatchObject({ under_replicated: 0 });
+  expect(await cluster.json("/topics")).toMatchObject({
+    data: expect.arrayContaining([
+      expect.objectContaining({ name: "orders", replication: 2, under_replicated: 0 }),
+    ]) as unknown,
+  });
+  expect((await describeTopic(cluster, "orders")).partitions[0]).toMatchObject({ adding: [3] });
+  const metrics = await (await fetch(`${cluster.ready.brokers[0]!.http}/metrics`)).text();
+  for (const scope of ["partitions", "broker"])
+    expect(metrics).toMatch(RegExp(`^vitrine_${scope}_under_replicated\\S* 0$`, "m"));
 
   const cancelled = await request<CancelledReassignments>("DELETE", "/reassignments?topic=orders&partition=0");
   expect(cancelled.body).toEqual({ cancelled: [{ topic: "orders", partition: 0 }] });

@@ -3,11 +3,13 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import type { BrokerSummary, ClusterReply } from "@vitrine/api";
+import { Kafka } from "kafkajs";
 import { afterAll, expect, test } from "vitest";
 import type * as Library from "../../../apps/vitrine/src/index.ts";
-import { type ReadyFile, type RunningCluster, startCluster } from "../../fixtures/cluster/cluster.ts";
+import { type ReadyFile, type RunningCluster, startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
 import { commandLine } from "../../fixtures/cluster/command-line.ts";
 import { createTopic, produce, valuesOf } from "../../fixtures/cluster/topics.ts";
+import { callJson } from "../../fixtures/http/json-call.ts";
 import { vitrineEntry } from "../../fixtures/cluster/vitrine-entry.ts";
 
 const SLOW = { timeout: 240_000 };
@@ -114,4 +116,31 @@ test("startVitrine() adds, fills and removes a broker, also a dead one, and rese
   expect(await shares()).toEqual([6, 6]);
   await cluster.reset();
   expect(await cluster.addBroker()).toBe(3);
+});
+
+test("PB72 moves leave another tool's throttle, and status reports an unfinished removal", SLOW, async () => {
+  await using cluster = await startCluster({ args: ["--brokers", "1", "--restart", "on-crash"] });
+  const [rate, list] = ["leader.replication.throttled.rate", "leader.replication.throttled.replicas"];
+  await createTopic(cluster, "listed", { partitions: 4, config: { [list]: "0:1,3:9" } });
+  await createTopic(cluster, "starred", { partitions: 4, config: { [list]: "*" } });
+  await createTopic(cluster, "plain", { partitions: 4 });
+  const admin = new Kafka({ brokers: [cluster.bootstrapServers] }).admin();
+  const resources = [{ type: 4, name: "1", configEntries: [{ name: rate, value: "7654321" }] }];
+  await admin.alterConfigs({ validateOnly: false, resources }).finally(() => admin.disconnect());
+  const paths = ["/brokers/1", "/topics/listed", "/topics/starred", "/topics/plain"];
+  const configs = async () => JSON.stringify(await Promise.all(paths.map((path) => cluster.json(`${path}/config`))));
+  await expect.poll(configs).toContain("7654321");
+  const before = await configs();
+
+  await cluster.control("/brokers");
+  expect(await vitrine(cluster, "brokers", "balance", "--execute", "--throttle", "1000000")).toContain("0 -> 6");
+  expect(await configs()).toBe(before);
+  await callJson(cluster, "DELETE", "/brokers/2/drain");
+  await callJson(cluster, "PUT", "/brokers/2/drain", { throttle: null });
+  const isReported = async () => JSON.stringify(await cluster.json("/cluster/problems")).includes("broker-drained");
+  await waitFor(isReported, { what: "the drained broker's problem", timeoutMs: 30_000 });
+  expect(await vitrine(cluster, "status")).toContain("brokers remove 2");
+  await vitrine(cluster, "brokers", "remove", "2");
+  await waitFor(async () => !(await isReported()), { what: "the problem to clear" });
+  expect(await configs()).toBe(before);
 });

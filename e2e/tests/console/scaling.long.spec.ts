@@ -17,6 +17,7 @@ test("a broker is added on Overview, takes its share after a preview, and is dra
   await card.getByRole("button", { name: "Rebalance" }).click();
   await expect(dialog.getByTestId("share-4")).toContainText("Replicas03");
   await expect(replicas).toHaveCount(0);
+  await expect(page.getByTestId("bootstrap-servers")).toHaveText(/^([^,]+,){3}[^,]+$/);
   await dialog.getByLabel("Throttle").fill("fast");
   await expect(dialog.getByTestId("move-confirm")).toBeDisabled();
   await dialog.getByLabel("Throttle").fill("1 MB");
@@ -37,6 +38,7 @@ test("a broker is added on Overview, takes its share after a preview, and is dra
   };
   await remove("1 kB");
   await expect(drain).toContainText(/Draining: .* remaining/);
+  await expect(page.getByTestId("verdict-text")).toContainText("all 4 brokers are online");
   expect(await card.evaluate(({ scrollWidth, clientWidth }) => scrollWidth - clientWidth)).toBe(0);
   await ui.open("/brokers");
   await expect(drain).toContainText("Draining");

@@ -72,6 +72,7 @@ function partition(p: number, leader: number, isr: readonly number[], change: Pa
     elr: 0,
     partition_epoch: 1,
     min_isr: 2,
+    adding: 0,
     positions_epoch: 1,
     topic: "orders",
     ...change,

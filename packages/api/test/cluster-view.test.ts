@@ -11,9 +11,10 @@ import {
   restartSequence,
   type Row,
   topicColumns,
+  TOPIC_VIEW_WIDTH,
 } from "../src/index.ts";
 
-const COLS: readonly string[] = partitionColumns.cols.slice(0, -1);
+const COLS: readonly string[] = partitionColumns.cols.slice(0, TOPIC_VIEW_WIDTH);
 
 function row(fields: { p: number; leader?: number; epoch?: number; hw?: number; partitionEpoch?: number }): Row {
   const values: Record<string, unknown> = {

@@ -64,7 +64,7 @@ async function readHealth(send: typeof fetch, url: string): Promise<Health> {
   }
 }
 
-const ACCEPT_LOSS_COMMAND = /vitrine (topics accept-loss \S+ --partition \w+)/;
+const NEXT_COMMAND = /vitrine (topics accept-loss \S+ --partition \w+|brokers (?:remove \d+|drain \d+ --cancel))/g;
 
 /** `commandLine` completes a suggested command, so that it cannot reach another cluster when it is pasted. */
 export function healthLines(
@@ -82,7 +82,7 @@ export function healthLines(
       ...problem.evidence,
       ...problem.symptoms.map(({ title }) => `Symptom: ${title}`),
       ...more(problem.symptoms_omitted),
-      `Next step: ${problem.next_step.replace(ACCEPT_LOSS_COMMAND, quoted)}`,
+      `Next step: ${problem.next_step.replace(NEXT_COMMAND, quoted)}`,
       ...(problem.dismissible ? [`To dismiss: ${commandLine(`dismiss ${problem.id}`)}`] : []),
     ].map((line) => " ".repeat(11) + line),
   ]);

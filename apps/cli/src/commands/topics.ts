@@ -43,7 +43,7 @@ export async function describeTopic(
         row.partition,
         row.leader < 0 ? null : row.leader,
         row.leader_epoch,
-        row.replicas.join(),
+        row.replicas.join() + (row.adding ? ` (adding ${row.adding.join()})` : ""),
         row.isr.join(),
         row.log_start,
         row.high_watermark,

@@ -1,6 +1,7 @@
 /** `kafka-topics`. */
+import { isUnderReplicated, replicationFactorOf } from "@vitrine/api";
 import { compareText, objectOf } from "@vitrine/core";
-import type { Admin, TopicSpec } from "@vitrine/kafka-client";
+import type { Admin, Reassignment, TopicSpec } from "@vitrine/kafka-client";
 import type { PartitionInfo, TopicInfo } from "@vitrine/kafka-client/engine";
 import { CommandError } from "@vitrine/app-server/command-error";
 import { type Arguments, parseInteger } from "./arguments.ts";
@@ -9,7 +10,7 @@ import type { Tool, ToolContext } from "./tool.ts";
 import { allTopics, topicPattern } from "./topic-selection.ts";
 
 const PARTITION_FILTERS = new Map<string, (partition: PartitionInfo, minIsr: number) => boolean>([
-  ["under-replicated-partitions", ({ isr, replicas }) => isr.length < replicas.length],
+  ["under-replicated-partitions", isUnderReplicated],
   ["unavailable-partitions", ({ leader }) => leader === -1],
   ["under-min-isr-partitions", ({ leader, isr }, minIsr) => leader === -1 || isr.length < minIsr],
   ["at-min-isr-partitions", ({ isr }, minIsr) => isr.length === minIsr],
@@ -80,22 +81,27 @@ async function applyToMatches({ args, connect, print }: ToolContext, action: (ty
   if (action === "list") return print([topics.map(({ name }) => name).join("\n")]);
   if (topics.length === 0 && wanted !== undefined && !args.has("if-exists"))
     throw new CommandError(`Topic '${wanted}' does not exist as expected`);
+  const mayBeMoving = action === "describe" && topics.some(({ partitions }) => partitions.some(isUnderReplicated));
+  // Metadata does not name the adding replicas. Listing them needs a controller and a permission, so it is optional.
+  const moves = mayBeMoving ? await admin.listReassignments().catch(() => []) : [];
   for (const topic of topics) {
-    if (action === "describe") await print(await describe(admin, topic, args));
+    if (action === "describe") await print(await describe(admin, topic, moves, args));
     else if (action === "alter") await admin.createPartitions(topic.name, count!);
     else await admin.deleteTopic(topic.name);
   }
 }
 
-async function describe(admin: Admin, topic: TopicInfo, args: Arguments): Promise<string[]> {
-  const { name, partitions } = topic;
+async function describe(admin: Admin, topic: TopicInfo, moves: Reassignment[], args: Arguments): Promise<string[]> {
+  const { name } = topic;
+  const adding = new Map(moves.filter((move) => move.topic === name).map((move) => [move.partition, move.adding]));
+  const partitions = topic.partitions.map((row) => ({ ...row, adding: adding.get(row.partition) ?? [] }));
   const configs = (await admin.describeConfigs({ type: "topic", name }))
     .filter(({ source }) => source !== "DEFAULT_CONFIG")
     .map((config) => `${config.name}=${config.value}`)
     .toSorted(compareText);
   const summary =
     `Topic: ${name}${topic.hasSubstituteId ? "" : `\tTopicId: ${topic.topicId}`}\tPartitionCount: ${partitions.length}` +
-    `\tReplicationFactor: ${partitions[0]?.replicas.length}\tConfigs: ${configs.join()}`;
+    `\tReplicationFactor: ${replicationFactorOf(partitions[0])}\tConfigs: ${configs.join()}`;
   if (args.has("topics-with-overrides")) return configs.length > 0 ? [summary] : [];
   const filters = [...PARTITION_FILTERS].filter(([option]) => args.has(option));
   const eligible = await admin.eligibleLeaders(name);

@@ -1,4 +1,5 @@
 /** Process metrics: memory, CPU, disk and rates for the console, and the broker's counters for /metrics. */
+import { replicationFactorOf } from "@vitrine/api";
 import type { Broker, BrokerOptions } from "@vitrine/broker";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { type NodeMetrics } from "@vitrine/monitoring/live-state";
@@ -140,7 +141,7 @@ function ledPartitions(broker: Broker, engine: Engine): LedPartition[] {
     const info = engine.topic(topic);
     led.push({
       isr: assigned.isr.length,
-      replicas: assigned.replicas.length,
+      replicas: replicationFactorOf({ ...assigned, adding: assigned.addingReplicas }),
       minIsr: info?.partitions[partition]?.awaitsSecondReplica ? 1 : (info?.minInsyncReplicas ?? 1),
       lag: new Map(followers.map(({ node, logEnd }) => [node, lagOf(logEnd, { logStart, end }) ?? 0])),
     });

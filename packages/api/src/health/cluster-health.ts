@@ -1,6 +1,6 @@
 import { counted, countedOwn, upperFirst } from "@vitrine/core";
 import type { Row } from "../views/columns.ts";
-import { inMask, isBelowMinIsr, isOffline, isUnderReplicated } from "../views/view-rows.ts";
+import { isBelowMinIsr, isOffline, missingReplicas } from "../views/view-rows.ts";
 import { nodeColumns, type NodeState, partitionColumns } from "../views/views.ts";
 import type { HealthLevel } from "./health-status.ts";
 
@@ -92,12 +92,9 @@ export function clusterHealth(partitions: Iterable<Row>, nodes: Iterable<Row>): 
       belowMinIsr++;
       firstBelowMinIsr ??= partitionColumns.get(row, "topic");
     }
-    if (!isUnderReplicated(row)) continue;
-    underReplicated++;
-    const isr = partitionColumns.get(row, "isr");
-    partitionColumns.get(row, "replicas").forEach((node, index) => {
-      if (!inMask(isr, index)) missing.set(node, (missing.get(node) ?? 0) + 1);
-    });
+    const behind = missingReplicas(row);
+    if (behind.length > 0) underReplicated++;
+    for (const node of behind) missing.set(node, (missing.get(node) ?? 0) + 1);
   }
   return {
     partitions: count,

@@ -14,6 +14,8 @@ const ProblemKind = Type.Enum([
   "partitions-offline",
   "below-min-isr",
   "under-replicated",
+  "reassignment-stalled",
+  "broker-drained",
   "replica-damaged",
   "compaction-held",
   "mixed-releases",

@@ -71,7 +71,8 @@ export const TopicSummary = Type.Object({
   internal: Type.Boolean(),
   partitions: Type.Integer(),
   replication: Type.Integer(),
-  under_replicated: Type.Integer({ description: "partitions with fewer in-sync replicas than replicas" }),
+  min_isr: Type.Optional(Type.Integer({ description: "the effective min.insync.replicas" })),
+  under_replicated: Type.Integer({ description: "partitions with fewer in-sync replicas than the replication factor" }),
   leaderless: Type.Integer(),
 });
 export type TopicSummary = Static<typeof TopicSummary>;
@@ -85,6 +86,7 @@ export const PartitionDetail = Type.Object({
   replicas: Type.Array(NodeIdSchema),
   isr: Type.Array(NodeIdSchema),
   elr: Type.Array(NodeIdSchema),
+  adding: Type.Optional(Type.Array(NodeIdSchema, { description: "the replicas that a reassignment is adding" })),
   log_start: Type.Union([OffsetSchema, Type.Null()]),
   high_watermark: Type.Union([OffsetSchema, Type.Null()], { description: "null while the leader is not responding" }),
 });

@@ -3,7 +3,14 @@ import { clientColumns, clientErrorColumns, clientMetricColumns, producerColumns
 import { groupColumns, groupPartitionColumns } from "./group-rows.ts";
 import { commitColumns, commitKey } from "./node-rows.ts";
 import { transactionColumns } from "./transaction-rows.ts";
-import { nodeColumns, type PartitionFields, partitionColumns, topicColumns, type ViewSpec } from "./views.ts";
+import {
+  nodeColumns,
+  type PartitionFields,
+  partitionColumns,
+  topicColumns,
+  type ViewSpec,
+  TOPIC_VIEW_WIDTH,
+} from "./views.ts";
 import { lagOf, partitionKey, unreachable } from "@vitrine/core";
 
 export type QuorumRole =
@@ -134,7 +141,7 @@ export function viewCols(view: ViewSpec): readonly string[] {
       return topicColumns.cols;
     case "topic":
     case "partition":
-      return partitionColumns.cols.slice(0, -1);
+      return partitionColumns.cols.slice(0, TOPIC_VIEW_WIDTH);
     case "all-topics":
       return partitionColumns.cols;
     case "quorum":
@@ -265,8 +272,24 @@ function known(offset: number | undefined): number | null {
   return offset === undefined || offset < 0 ? null : offset;
 }
 
-export function isUnderReplicated(row: Row): boolean {
-  return isrCount(row) < partitionColumns.get(row, "replicas").length;
+type Assignment = Readonly<Record<"replicas" | "isr", readonly number[]> & { adding?: readonly number[] }>;
+
+/** As in Kafka, the replicas that a reassignment is adding do not count until it completes. */
+export function replicationFactorOf(partition: Assignment | undefined): number {
+  return (partition?.replicas.length ?? 0) - (partition?.adding?.length ?? 0);
+}
+
+export function isUnderReplicated(partition: Assignment): boolean {
+  return partition.isr.length < replicationFactorOf(partition);
+}
+
+/** The brokers whose replicas make a partition row under-replicated; none if it is not. */
+export function missingReplicas(row: Row): number[] {
+  const replicas = partitionColumns.get(row, "replicas");
+  if (isrCount(row) === replicas.length) return [];
+  const [isr, adding] = [isrOf(row), fromMask(partitionColumns.get(row, "adding"), replicas)];
+  if (!isUnderReplicated({ replicas, isr, adding })) return [];
+  return replicas.filter((id) => !isr.includes(id) && !adding.includes(id));
 }
 
 export function isOffline(row: Row): boolean {

@@ -210,7 +210,7 @@ export const nodeColumns = columns<NodeFields>()([
 
 /**
  * A row of `topic:NAME`, `topic:*` and `partition:NAME/N`. `isr` and `elr` are bit masks over `replicas`, and `leo` and
- * `durable` are parallel to it. -1 means unknown. `topic` is last, so that `topic:NAME` can omit it.
+ * `durable` are parallel to it. -1 means unknown. Only `topic:*` has `topic` and the columns after it.
  */
 export interface PartitionFields {
   readonly p: number;
@@ -239,6 +239,8 @@ export interface PartitionFields {
    */
   readonly positions_epoch: number;
   readonly topic: string;
+  /** A bit mask of the replicas that a reassignment is adding. */
+  readonly adding: number;
 }
 
 export const partitionColumns = columns<PartitionFields>()([
@@ -260,7 +262,11 @@ export const partitionColumns = columns<PartitionFields>()([
   "min_isr",
   "positions_epoch",
   "topic",
+  "adding",
 ]);
+
+/** The number of columns in `topic:NAME` and `partition:NAME/N`. */
+export const TOPIC_VIEW_WIDTH = partitionColumns.cols.indexOf("topic");
 
 /** A row of `topics`. */
 export interface TopicFields {

@@ -104,6 +104,7 @@ export class ImageReader {
       replicas: state.replicas,
       isr: state.isr,
       elr: state.elr,
+      ...(state.addingReplicas.length > 0 && { adding: state.addingReplicas }),
       ...(awaitsSecondReplica(state) && { awaitsSecondReplica: true }),
     }));
     const internal = isInternalTopic(topic.name);

@@ -1,4 +1,5 @@
 /** HTTP API metrics for /metrics (OpenMetrics): requests by route and status, durations and bytes in flight. */
+import { isUnderReplicated } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { areAttributesVisible } from "@vitrine/monitoring/live-state";
 import type { FastifyInstance } from "fastify";
@@ -93,8 +94,8 @@ export function clusterGauges(context: HttpContext, engine: Engine): void {
   );
   ofMetadata(
     "vitrine_partitions_under_replicated",
-    "Partitions with fewer in-sync replicas than replicas",
-    count((p) => p.isr.length < p.replicas.length),
+    "Partitions with fewer in-sync replicas than the replication factor",
+    count(isUnderReplicated),
   );
   ofMetadata(
     "vitrine_partitions_leaderless",

@@ -1,6 +1,6 @@
 /** Broker and cluster state as this process knows it, and routing metadata for leader-aware clients. */
 import type { FastifyInstance } from "fastify";
-import { BrokerList, BrokerSummary, ClusterReply, ClusterReleases } from "@vitrine/api";
+import { BrokerList, BrokerSummary, ClusterReply, ClusterReleases, isUnderReplicated } from "@vitrine/api";
 import type { ProcessRow } from "@vitrine/api";
 import { CLUSTER_COLOUR, CLUSTER_NAME } from "@vitrine/core";
 import type { BrokerInfo, Engine } from "@vitrine/kafka-client/engine";
@@ -154,7 +154,7 @@ export function clusterReply(context: RequestContext, dead = context.deadNodes.r
     count.topics += 1;
     count.partitions += topic.partitions.length;
     for (const partition of topic.partitions) {
-      if (partition.isr.length < partition.replicas.length) count.under += 1;
+      if (isUnderReplicated(partition)) count.under += 1;
       if (partition.leader === -1 || dead.has(partition.leader)) count.leaderless += 1;
     }
   }

@@ -1,6 +1,14 @@
 /** Topic routes: create, list, describe, add partitions and delete. */
 import type { FastifyInstance } from "fastify";
-import { CreateTopicBody, LeaderEpochsList, PatchTopicBody, TopicDetail, TopicList } from "@vitrine/api";
+import {
+  CreateTopicBody,
+  LeaderEpochsList,
+  PatchTopicBody,
+  TopicDetail,
+  TopicList,
+  replicationFactorOf,
+  isUnderReplicated,
+} from "@vitrine/api";
 import type { PartitionDetail, TopicSummary } from "@vitrine/api";
 import { isInternalTopic, SCHEMAS_DELETION_MESSAGE } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
@@ -191,8 +199,9 @@ function summary(topic: TopicInfo): TopicSummary {
     topic_id: topic.topicId,
     internal: topic.internal,
     partitions: topic.partitions.length,
-    replication: topic.partitions[0]?.replicas.length ?? 0,
-    under_replicated: topic.partitions.filter((row) => row.isr.length < row.replicas.length).length,
+    replication: replicationFactorOf(topic.partitions[0]),
+    min_isr: topic.minInsyncReplicas,
+    under_replicated: topic.partitions.filter(isUnderReplicated).length,
     leaderless: topic.partitions.filter((row) => row.leader === -1).length,
   };
 }
@@ -220,7 +229,7 @@ async function describe(
     name: topic.name,
     topic_id: topic.topicId,
     internal: topic.internal,
-    replication: topic.partitions[0]?.replicas.length ?? 0,
+    replication: replicationFactorOf(topic.partitions[0]),
     partitions: topic.partitions.map((row): PartitionDetail => ({
       partition: row.partition,
       leader: row.leader,
@@ -229,6 +238,7 @@ async function describe(
       replicas: [...row.replicas],
       isr: [...row.isr],
       elr: [...row.elr],
+      ...(row.adding && { adding: [...row.adding] }),
       log_start: (bounds.get(row.partition) ?? EMPTY_LOG).logStart,
       high_watermark: (bounds.get(row.partition) ?? EMPTY_LOG).end,
     })),

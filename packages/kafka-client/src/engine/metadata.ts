@@ -11,6 +11,8 @@ export interface PartitionInfo {
   readonly isr: readonly NodeId[];
   /** Eligible leader replicas (KIP-966). */
   readonly elr: readonly NodeId[];
+  /** The replicas that a reassignment is adding, if any. Only the embedded engine reports them. */
+  readonly adding?: readonly NodeId[];
   /** Its only replica is being copied, and still satisfies min.insync.replicas. Only the embedded engine reports it. */
   readonly awaitsSecondReplica?: true;
 }

@@ -13,6 +13,8 @@ import {
   partitionColumns,
   topicColumns,
   topicOfCompaction,
+  inMask,
+  replicasOf,
 } from "@vitrine/api";
 import { isHiddenTopic, partitionKey } from "@vitrine/core";
 import type { LiveCluster, TrackedGroup } from "@vitrine/monitoring/live-state";
@@ -21,6 +23,7 @@ import type { BrokerFacts } from "./rules/broker-rules.ts";
 import { clientOf } from "./rules/client-advice.ts";
 import { BRIEF_MS } from "./rules/finding.ts";
 import type { GroupFacts, Position, Readers, TopicRetention } from "./rules/group-facts.ts";
+import type { Copy } from "./rules/move-rules.ts";
 import { isMissingTopic } from "./rules/error-rules.ts";
 
 export function brokerFacts(live: LiveCluster): Omit<BrokerFacts, "adding" | "gatewayCertificateExpiryMs"> {
@@ -30,7 +33,8 @@ export function brokerFacts(live: LiveCluster): Omit<BrokerFacts, "adding" | "ga
     const node = nodeColumns.fields(row);
     const isExpectedToReport = live.selfId === null && node.http_port > 0;
     const isSilent = isExpectedToReport && (node.rss === null || (ages.get(node.id) ?? 0) > BRIEF_MS);
-    return { ...node, diskFault: engine.broker(node.id)?.diskFault, isSilent };
+    const { diskFault, cordoned = false } = engine.broker(node.id) ?? {};
+    return { ...node, diskFault, isSilent, isDrained: cordoned && node.replicas === 0 };
   });
   const hasFencedLeader = nodes.some(({ state, leaders }) => state === "fenced" && leaders > 0);
   const degraded = tables
@@ -55,6 +59,16 @@ export function brokerFacts(live: LiveCluster): Omit<BrokerFacts, "adding" | "ga
       ),
     ),
   };
+}
+
+export function copies({ tables }: LiveCluster): Copy[] {
+  return tables
+    .snapshot("partitions", (row) => partitionColumns.get(row, "adding") > 0)
+    .flatMap((row) => {
+      const { adding, hw, positions_epoch: reported } = partitionColumns.fields(row);
+      const added = replicasOf(row).filter(({ inIsr }, index) => reported >= 0 && !inIsr && inMask(adding, index));
+      return added.map(({ node, lag }) => ({ node, lag: lag ?? hw }));
+    });
 }
 
 export function heldPartitions({ tables }: LiveCluster): HeldPartition[] {

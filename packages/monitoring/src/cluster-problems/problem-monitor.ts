@@ -13,7 +13,7 @@ import { waitAtMost } from "@vitrine/operations";
 import type { Releases } from "@vitrine/kafka-client";
 import { EMPTY_PIPELINE } from "../pipeline/pipeline-source.ts";
 import { ExpiredMembers } from "./expired-members.ts";
-import { brokerFacts, groupFacts, heldPartitions, currentErrors } from "./live-facts.ts";
+import { brokerFacts, groupFacts, heldPartitions, currentErrors, copies } from "./live-facts.ts";
 import { Lookups } from "./lookups.ts";
 import { brokerFindings, unreachableCluster, releaseFindings } from "./rules/broker-rules.ts";
 import { isDemoLeftover } from "./rules/demo-leftovers.ts";
@@ -24,6 +24,7 @@ import { PipelineRules } from "./rules/pipeline-rules.ts";
 import { ProblemTracker } from "./rules/problem-tracker.ts";
 import { ErrorRules } from "./rules/error-rules.ts";
 import { withStallCauses } from "./rules/group-finding.ts";
+import { MoveRules } from "./rules/move-rules.ts";
 import { TransactionRules } from "./rules/transaction-rules.ts";
 import { StateFile, type StateFileOptions } from "./state-file.ts";
 
@@ -58,6 +59,7 @@ export class ProblemMonitor implements ProblemSource {
   readonly #expired = new ExpiredMembers();
   readonly #errors = new ErrorRules();
   readonly #transactions = new TransactionRules();
+  readonly #moves = new MoveRules();
   readonly #pipelineRules = new PipelineRules();
   /** By viewer, or by this monitor for those who see everything. */
   readonly #lists = new WeakMap<object, { list: ProblemList; text: string; round: number; version: number }>();
@@ -212,6 +214,7 @@ export class ProblemMonitor implements ProblemSource {
       return yield unknown("starting", "The cluster's metadata has not been loaded yet", "Wait for the controllers.");
     this.#restore();
     if (!live.engine.isAttached && brokers.nodes.some(({ state }) => state === "online")) lookups.pollReleases();
+    yield* this.#moves.findings(copies(live), nowMs);
     yield* releaseFindings(lookups.releases);
     yield* lossFindings(live.engine.losses?.list() ?? [], nowMs);
     if (live.selfId !== null && live.engine.brokers().length > 1)

@@ -47,3 +47,8 @@ test.each<[string, Partial<EffectInput>]>([
 ])("%s is reported as a risk", (kind, change) => {
   expect(effectOf({ ...input, ...change }).effect.risks.map((risk) => risk.kind)).toContain(kind);
 });
+
+test("a plan mentions the moves in progress", () => {
+  const { text } = effectOf({ ...input, after: new Map(), inProgress: new Set(["t/0"]) }).effect;
+  expect(text).toBe("The figures count 1 move in progress as complete. Nothing else moves.");
+});

@@ -41,7 +41,7 @@ export function effectOf(input: EffectInput): { partitions: PlannedPartition[]; 
       bytes: added.length === 0 ? 0 : sizeBytes === null ? null : sizeBytes * added.length,
     })),
     effect: {
-      text: summaryOf(changes.length, copies),
+      text: summaryOf(changes.length, copies, input.inProgress.size),
       bytes,
       replicas: copies,
       brokers,
@@ -71,7 +71,11 @@ function sizeOf(
   return null;
 }
 
-function summaryOf(partitions: number, copies: number): string {
+function summaryOf(partitions: number, copies: number, moving: number): string {
+  if (moving > 0) {
+    const rest = partitions === 0 ? "Nothing else moves." : summaryOf(partitions, copies, 0);
+    return `The figures count ${counted(moving, "move")} in progress as complete. ${rest}`;
+  }
   if (partitions === 0) return "Nothing moves: the partitions already have their target replicas.";
   const changed = partitions === 1 ? "1 partition changes" : `${partitions} partitions change`;
   if (copies === 0) return `${changed}, and nothing is copied.`;

@@ -1,4 +1,5 @@
 /** Creates a topic, or verifies that the existing one matches. Effective values are compared, not their spelling. */
+import { replicationFactorOf } from "@vitrine/api";
 import type { CreateTopicBody } from "@vitrine/api";
 import { objectOf, parseConfigValue } from "@vitrine/core";
 import type { ConfigDef } from "@vitrine/core";
@@ -35,7 +36,7 @@ function settingsOf({ config = {} }: CreateTopicBody): (readonly [string, string
 async function ensureSame(admin: Admin, topic: TopicInfo, body: CreateTopicBody): Promise<false> {
   const { partitions = DEFAULT, replication = DEFAULT, assignments = {} } = body;
   const differs: string[] = [];
-  const replicas = topic.partitions[0]?.replicas.length ?? 0;
+  const replicas = replicationFactorOf(topic.partitions[0]);
   if (partitions !== DEFAULT && partitions !== topic.partitions.length)
     differs.push(`it has ${topic.partitions.length} partitions, not ${partitions}`);
   if (replication !== DEFAULT && replication !== replicas)

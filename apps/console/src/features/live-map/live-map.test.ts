@@ -30,6 +30,7 @@ function partitionRow(fields: Partial<PartitionFields>): Row {
     elr: 0,
     partition_epoch: 0,
     min_isr: 2,
+    adding: 0,
     positions_epoch: fields.epoch ?? 4,
     topic: "orders",
     ...fields,

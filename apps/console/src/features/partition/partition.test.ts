@@ -26,6 +26,7 @@ function partition({
     lso: hw,
     log_start: logStart,
     isr: maskOf(replicas, replicas),
+    adding: 0,
     positions_epoch: 0,
     topic: "t",
   });

@@ -51,7 +51,7 @@ function Controls({ node: { id, replicas, state } }: { node: NodeFields }) {
   const cancel = useDialogMutation({
     refresh: ["reassignments"],
     request: () => http.json("DELETE", path),
-    done: () => `Broker ${id} accepts replicas again`,
+    done: () => `Broker ${id} accepts replicas again. Rebalance restores its replicas and leaders.`,
     onDone: () => undefined,
   });
   if (drain === undefined || drain.voter) return null;
@@ -90,7 +90,7 @@ function Controls({ node: { id, replicas, state } }: { node: NodeFields }) {
 }
 
 function drainText(drain: BrokerDrain): string {
-  if (drain.state === "drained") return "Drained.";
+  if (drain.state === "drained") return "Drained, but still registered. Remove finishes the removal.";
   const left = `Draining: ${plural(drain.replicas, "replica")} left.`;
   if (drain.waiting_for.length > 0) return `${left} Waiting for broker ${drain.waiting_for.join(", ")}.`;
   return `${left} ${drain.state === "stalled" ? "None is moving; Remove continues." : remainingLabel(drain)}`;

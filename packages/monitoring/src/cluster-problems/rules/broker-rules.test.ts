@@ -4,6 +4,7 @@ import { expect, test } from "vitest";
 import { type BrokerFacts, brokerFindings, type NodeFacts, releaseFindings } from "./broker-rules.ts";
 import { type Finding, NO_QUORUM } from "./finding.ts";
 import { lossFindings } from "./loss-rules.ts";
+import { MoveRules } from "./move-rules.ts";
 import { ProblemTracker, PROBLEMS_MAX, SYMPTOMS_MAX } from "./problem-tracker.ts";
 
 const node = (id: number, changes: Partial<NodeFacts> = {}): NodeFacts => ({
@@ -54,6 +55,8 @@ test.each<[string, Partial<NodeFacts>, string, string]>([
   ["PB8", { disk_free: 4e9 }, "ok", "ok"],
   ["PB9", { certificate_expiry: 15 * 86_400_000 }, "ok", "ok"],
   ["PB9", { certificate_expiry: 5_000 }, "warning", "critical"],
+  ["PB72", { isDrained: true }, "ok", "warning"],
+  ["PB72", { isDrained: true, roles: ["broker", "controller"] }, "ok", "ok"],
   ["PB25", { stray_logs: 2 }, "warning", "warning"],
   ["PB42", { untracked_fetches: 1 }, "unknown", "unknown"],
   ["PB41", { forgotten_producers: 1 }, "warning", "warning"],
@@ -190,4 +193,15 @@ test("PB70 a cluster is a warning only while it has been mixed for half an hour"
   expect([after(0, true), after(29, true), after(30, true)]).toEqual([[], [], ["warning 0.3.0: sql 10.0.0.1"]]);
   after(31, false);
   expect(after(32, false)).toEqual([]);
+});
+
+test.each([
+  ["is slow", [[9], [9], [8], [9], [7]], [0, 0, 0, 0, 0]],
+  ["stops and resumes", [[9], [9], [9], [8], [7]], [0, 0, 1, 1, 0]],
+  ["falls behind and is cancelled", [[1], [2], [3], [], [4]], [0, 0, 1, 0, 0]],
+  ["is joined by another", [[5], [4], [3, 9], [2, 9], [1, 9]], [0, 0, 0, 0, 0]],
+])("PB71: a move that %s", (_name, rounds, expected) => {
+  const rules = new MoveRules();
+  const copies = rounds.map((lags) => lags.map((lag) => ({ node: 4, lag })));
+  expect(copies.map((round, at) => [...rules.findings(round, at * 30_000)].length)).toEqual(expected);
 });

@@ -1,4 +1,4 @@
-/** Problems of nodes, the quorum, disks, certificates and replicas (PB6 to PB10, PB25, PB41, PB70). */
+/** Problems of nodes, the quorum, disks, certificates and replicas (PB6 to PB10, PB25, PB41, PB70, PB72). */
 import { durationText, type NodeFields, type ProblemResource, type ReplicaDamage } from "@vitrine/api";
 import { describeDiskFault, type DiskFault, partitionKey, upperFirst, releaseLines } from "@vitrine/core";
 import type { Outage, PartitionInfo, TopicInfo } from "@vitrine/kafka-client/engine";
@@ -33,6 +33,8 @@ export interface NodeFacts extends Pick<
   readonly diskFault: DiskFault | undefined;
   /** Its reports do not reach the gateway. */
   readonly isSilent: boolean;
+  /** It is cordoned and has no replicas. */
+  readonly isDrained?: boolean;
 }
 
 export interface BrokerFacts {
@@ -61,13 +63,16 @@ const CERTIFICATE_WARNING_MS = 14 * 86_400_000;
 /** Outlasts a rolling upgrade. */
 const MIXED_MS = 30 * 60_000;
 
-const broker = (id: number): ProblemResource => ({ type: "broker", name: String(id) });
+export const broker = (id: number): ProblemResource => ({ type: "broker", name: String(id) });
 const hasExited = ({ state }: NodeFacts) => state === "down" || state === "stopped";
 const isChanging = ({ state }: NodeFacts) => state === "starting" || state === "stopping" || state === "fenced";
 /** A lost quorum cannot cause these states. */
 const isCutOff = (node: NodeFacts) => hasExited(node) || node.state === "frozen" || node.state === "isolated";
 const typeOf = ({ roles }: NodeFacts) => (roles.includes("broker") ? "broker" : "controller");
-const faultsOf = (id: number) => [findingKey("node-unavailable", broker(id)), findingKey("disk-fault", broker(id))];
+export const faultsOf = (id: number) => [
+  findingKey("node-unavailable", broker(id)),
+  findingKey("disk-fault", broker(id)),
+];
 
 export function unreachableCluster({ sinceMs, reason }: Outage): Finding {
   return {
@@ -148,6 +153,17 @@ function* nodeFindings(node: NodeFacts, nowMs: number): Generator<Finding> {
       audience: everyViewer,
       pendingMs: SUSTAINED_MS,
       causes: [NO_QUORUM],
+    };
+  if (node.isDrained && !node.roles.includes("controller"))
+    yield {
+      kind: "broker-drained",
+      resource,
+      severity: "warning",
+      title: `Broker ${node.id} is drained, but still registered`,
+      evidence: ["It has no replicas and gets no new ones. Its removal may have been interrupted"],
+      nextStep: `Finish with vitrine brokers remove ${node.id}, or keep it with vitrine brokers drain ${node.id} --cancel.`,
+      audience: clusterViewers,
+      pendingMs: BRIEF_MS,
     };
   if (hasExited(node)) return;
   yield* diskFindings(node);

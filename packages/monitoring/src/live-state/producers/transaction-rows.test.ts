@@ -192,7 +192,15 @@ test("blocked partitions come from the leaders' reports, largest backlog first",
   const { tables, rows, info, until } = watched();
   const row = (p: number, lso: number, hw: number) => {
     const none = { leader: 1, epoch: 0, isr: 1, leo: [hw], durable: [hw], size: 0, in_msgs: 0, in_bytes: 0, elr: 0 };
-    const rest = { replicas: [1], partition_epoch: 0, min_isr: 1, positions_epoch: 0, topic: "orders", log_start: 0 };
+    const rest = {
+      replicas: [1],
+      partition_epoch: 0,
+      min_isr: 1,
+      adding: 0,
+      positions_epoch: 0,
+      topic: "orders",
+      log_start: 0,
+    };
     tables.set("partitions", `orders/${p}`, partitionColumns.row({ ...none, ...rest, p, lso, hw }));
   };
   row(0, 10, 10);

@@ -23,6 +23,7 @@ const row = (topic: string, p: number, { leader, isr, hw }: { leader: number; is
     elr: 0,
     partition_epoch: 0,
     min_isr: 2,
+    adding: p === 1 ? 4 : 0,
     positions_epoch: 0,
     topic,
   });

@@ -5,11 +5,10 @@
  */
 import {
   type ClusterHealth,
-  inMask,
   isBelowMinIsr,
   isOffline,
-  isUnderReplicated,
   type LiveTables,
+  missingReplicas,
   partitionColumns,
   type PartitionCounts,
   type Row,
@@ -47,7 +46,8 @@ export class PartitionTally {
 
   /** A `sign` of -1 subtracts a previously added row. */
   put(row: Row, sign: 1 | -1): void {
-    const isUnder = isUnderReplicated(row);
+    const missing = missingReplicas(row);
+    const isUnder = missing.length > 0;
     this.partitions += sign;
     if (partitionColumns.get(row, "replicas").length === 1) this.singleReplica += sign;
     if (isUnder) this.underReplicated += sign;
@@ -61,13 +61,12 @@ export class PartitionTally {
       leader.leaders += sign;
       if (isBelowMinIsr(row)) leader.belowMinIsr += sign;
     }
-    const isr = partitionColumns.get(row, "isr");
-    partitionColumns.get(row, "replicas").forEach((id, index) => {
+    for (const id of partitionColumns.get(row, "replicas")) {
       const node = this.#node(id);
       node.replicas += sign;
       if (isUnder) node.underReplicated += sign;
-      if (!inMask(isr, index)) node.missing += sign;
-    });
+      if (missing.includes(id)) node.missing += sign;
+    }
   }
 
   /** Counts partitions with no leader or a dead one. */

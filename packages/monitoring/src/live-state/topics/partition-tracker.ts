@@ -119,6 +119,7 @@ function rowOf({ topic, info, minIsr, positions }: Entry): Row {
     min_isr: info.awaitsSecondReplica ? 1 : Math.min(minIsr, info.replicas.length),
     positions_epoch: positions?.leaderEpoch ?? -1,
     topic,
+    adding: maskOf(info.adding ?? [], info.replicas),
   });
 }
 

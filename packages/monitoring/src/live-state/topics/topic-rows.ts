@@ -8,6 +8,7 @@ import {
   topicColumns,
   topicOfCompaction,
   type TopicViewInfo,
+  replicationFactorOf,
 } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { topicCompaction } from "./compaction-rows.ts";
@@ -84,7 +85,7 @@ export class TopicRows {
       name: topic.name,
       topic_id: topic.topicId,
       partitions: topic.partitions.length,
-      rf: topic.partitions[0]?.replicas.length ?? 0,
+      rf: replicationFactorOf(topic.partitions[0]),
       urp: sums.underReplicated,
       offline: sums.offline(this.#dead),
       below_min_isr: sums.belowMinIsr(NONE_DEAD),

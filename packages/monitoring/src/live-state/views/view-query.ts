@@ -9,6 +9,7 @@ import {
   type TableChanges,
   type TableName,
   type ViewSpec,
+  TOPIC_VIEW_WIDTH,
 } from "@vitrine/api";
 import { type NodeId, partitionKey } from "@vitrine/core";
 import type { Visibility } from "@vitrine/kafka-client/engine";
@@ -235,7 +236,7 @@ function topicSource(topic: string, wanted: (partition: number) => boolean): Sou
       const slash = key.lastIndexOf("/");
       return key.slice(0, slash) === topic && wanted(Number(key.slice(slash + 1)));
     },
-    show: (row) => row.slice(0, -1),
+    show: (row) => row.slice(0, TOPIC_VIEW_WIDTH),
     showKey: (key) => key.slice(key.lastIndexOf("/") + 1),
   };
 }
