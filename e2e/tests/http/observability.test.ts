@@ -67,7 +67,7 @@ describe("health", () => {
     await createTopic(cluster, "single", { assignments: { 0: [1] } });
     const stopped = run(["wait", "--data-dir", import.meta.dirname, "--timeout", "0"]);
     expect(await Promise.all([wait(), wait("--allow-downtime"), stopped])).toMatchObject([
-      { code: 1, stderr: expect.stringContaining("redundancy: 1 partition with") },
+      { code: 1, stderr: expect.stringMatching(/redundancy: 1 partition with.*, in single\)/) },
       { code: 0, stdout: expect.stringContaining("can interrupt clients") },
       { code: 3, stderr: expect.stringContaining("No cluster is running") },
     ]);

@@ -1,8 +1,9 @@
 /** `vitrine wait`: paces a rolling restart. */
 import { setTimeout as delay } from "node:timers/promises";
-import type { ClusterReply } from "@vitrine/api";
+import type { ClusterReply, TopicSummary } from "@vitrine/api";
 import { counted, errorMessageOf } from "@vitrine/core";
 import { openBundleDirectory } from "@vitrine/app-server/bundle-directory";
+import { ClusterApi } from "@vitrine/app-server/cluster-api";
 import { CommandError, EXIT } from "@vitrine/app-server/command-error";
 import { isBundleDirectory } from "@vitrine/app-server/is-bundle-directory";
 import { fetchFor } from "./credentials.ts";
@@ -10,6 +11,7 @@ import { type ClusterOptions, locateCluster } from "./locate-cluster.ts";
 import { runAction, warn, write } from "./run-command.ts";
 
 const POLL_INTERVAL_MS = 500;
+const NAMED_MAX = 10;
 const REQUEST_TIMEOUT_MS = 5_000;
 /** Longer than the controller takes to miss a voter. It also lets clients and load balancers find a restarted node. */
 const STEADY_MS = 3_000;
@@ -35,7 +37,7 @@ export function wait(options: ClusterOptions & { timeout: number; allowDowntime?
       steadySinceMs = pending === "" ? Math.min(steadySinceMs, nowMs) : Infinity;
       if (nowMs - steadySinceMs >= STEADY_MS) {
         if (lasting === undefined) return write("The cluster is in sync. You can stop one node.\n");
-        const text = `The cluster is in sync, but stopping a node can interrupt clients (${lasting}).`;
+        const text = `The cluster is in sync, but stopping a node can interrupt clients (${lasting}${await topicsAtRisk(target)}).`;
         if (options.allowDowntime) return write(`${text}\n`);
         throw new CommandError(
           `${text} Add replicas, or pass --allow-downtime. To list the partitions, run ` +
