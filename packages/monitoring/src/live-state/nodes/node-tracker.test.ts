@@ -48,3 +48,13 @@ test("a starting process does not show the previous process's uptime or connecti
   nodes.setProcess(processIs("starting", 9), 0);
   expect(shown()).toMatchObject({ pid: 9, up_since: null, connections: null, disk_used: 700 });
 });
+
+test("without a supervisor, a voter that registers is a broker too", () => {
+  const tables = new LiveTables();
+  const nodes = new NodeTracker(tables);
+  const address = { host: "a", peerPort: 1, kafkaPort: 2, httpPort: 3 };
+  for (const id of [1, 2]) nodes.setKnown({ id, roles: ["controller"], ...address }, 0);
+  nodes.setBroker({ id: 2, epoch: 0, rack: null, fenced: false, inControlledShutdown: false, ...address }, 0);
+  const rolesOf = (id: string) => nodeColumns.get(tables.get("nodes", id)!, "roles");
+  expect([rolesOf("1"), rolesOf("2")]).toEqual([["controller"], ["broker", "controller"]]);
+});

@@ -146,8 +146,7 @@ export class NodeTracker {
 
   controllers(): NodeId[] {
     const controllers: NodeId[] = [];
-    for (const [id, entry] of this.#entries)
-      if (rolesOf(entry.process, entry.known).includes("controller")) controllers.push(id);
+    for (const [id, entry] of this.#entries) if (rolesOf(entry).includes("controller")) controllers.push(id);
     return controllers;
   }
 
@@ -187,13 +186,15 @@ function stateOf({ process, broker, known }: Entry): NodeState {
     case undefined:
       break;
   }
-  if (broker === null) return rolesOf(process, known).includes("broker") ? "starting" : "online";
+  if (broker === null) return rolesOf({ process, known, broker }).includes("broker") ? "starting" : "online";
   if (broker.fenced) return "fenced";
   return broker.inControlledShutdown ? "stopping" : "online";
 }
 
-function rolesOf(process: ProcessRow | null, known: KnownNode | null): readonly NodeRole[] {
-  return process?.roles ?? known?.roles ?? ["broker"];
+/** The list of voters does not say which of them are brokers too, but their registrations do. */
+function rolesOf({ process, known, broker }: Pick<Entry, "process" | "known" | "broker">): readonly NodeRole[] {
+  const roles = process?.roles ?? known?.roles ?? ["broker"];
+  return broker === null || roles.includes("broker") ? roles : ["broker", ...roles];
 }
 
 function fieldsOf(id: NodeId, entry: Entry, controller: NodeId): NodeFields {
@@ -205,7 +206,7 @@ function fieldsOf(id: NodeId, entry: Entry, controller: NodeId): NodeFields {
   return {
     ...report,
     id,
-    roles: rolesOf(process, known),
+    roles: rolesOf(entry),
     state: entry.state,
     state_since: entry.since,
     pid: process === null ? report.pid : process.pid,
