@@ -122,6 +122,8 @@ test("a fourth host takes its share, although the server that started the moves 
 
   await succeed(start(["bundle", "--add-host", hostOf(4), "--out", "bundle"]));
   expect(await statusIds("bundle")).toEqual([1, 2, 3, 4]);
+  const { stderr: awaited } = await run(["wait", "--data-dir", "bundle", "--timeout", "0"]);
+  expect([3, 4].map((id) => awaited.includes(`${hostOf(id)}:`))).toEqual([true, false]);
   launch(4);
   await until(nodes.get(4)!.stdout, /The host is ready/);
   expect(await statusIds(hostOf(2))).toEqual([1, 2, 3, 4]);

@@ -60,8 +60,8 @@ async function findTarget(options: ClusterOptions): Promise<Target | string> {
   const { url, dataDir } = options;
   if (url === undefined && dataDir !== undefined && isBundleDirectory(dataDir))
     try {
-      const { hosts, fetch: send } = await openBundleDirectory(dataDir);
-      return { urls: hosts.flatMap(({ brokerUrl, gatewayUrl }) => [brokerUrl, gatewayUrl]), send };
+      const { members, fetch: send } = await openBundleDirectory(dataDir);
+      return { urls: members.flatMap(({ brokerUrl, gatewayUrl }) => [brokerUrl, gatewayUrl]), send };
     } catch (error) {
       throw new CommandError(`Cannot read the bundle in ${dataDir}: ${errorMessageOf(error)}`);
     }

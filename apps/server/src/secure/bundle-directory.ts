@@ -27,6 +27,8 @@ export interface BundleDirectory {
   readonly path: string;
   readonly bundle: Bundle;
   readonly hosts: readonly BundleHost[];
+  /** `hosts` without the other hosts that have never joined, if a voter can tell. */
+  readonly members: readonly BundleHost[];
   /** The host that the directory belongs to; undefined for the operator's. It is not in `hosts` once removed. */
   readonly own: BundleHost | undefined;
   /** Acts as the cluster, so a changed password does not matter. Rejects with the reason unless the status is 2xx. */
@@ -43,10 +45,12 @@ export async function openBundleDirectory(given: string): Promise<BundleDirector
   const files = securityFiles(path);
   const fetch = nodeFetch({ secret: stored.secret, ca: readFileSync(files.authority, "utf8") });
   const send: BundleDirectory["send"] = (url, init) => fetch(url, init).then(checkStatus, explainFailure);
-  const bundle = { ...stored, hosts: await currentHosts(stored, send) };
+  const { names, joined } = await currentHosts(stored, send);
+  const bundle = { ...stored, hosts: names };
   const hosts = addressesOf(bundle);
   const own = [...hosts, ...addressesOf(stored)].find(({ id }) => existsSync(files.keyStoreOf(`node-${id}`)));
-  return { path, bundle, hosts, own, fetch, send };
+  const members = hosts.filter((host) => host === own || (joined?.includes(host.id) ?? true));
+  return { path, bundle, hosts, members, own, fetch, send };
 }
 
 function addressesOf(bundle: Bundle): BundleHost[] {
@@ -61,7 +65,7 @@ function addressesOf(bundle: Bundle): BundleHost[] {
 }
 
 /** Hosts join and leave without a change to the files, so the first voter with a quorum is asked. */
-async function currentHosts(stored: Bundle, send: BundleDirectory["send"]): Promise<readonly string[]> {
+async function currentHosts(stored: Bundle, send: BundleDirectory["send"]) {
   const done = new AbortController();
   const timer = setTimeout(() => done.abort(), DISCOVERY_TIMEOUT_MS);
   const read = async (url: string) => (await send(url, { signal: done.signal })).json();
@@ -70,13 +74,14 @@ async function currentHosts(stored: Bundle, send: BundleDirectory["send"]): Prom
     const { quorum, removed_brokers: removed = [] } = (await read(`${brokerUrl}/v1/cluster`)) as ClusterReply;
     if (!quorum) throw new Error("no controller quorum");
     const hosts = stored.hosts.map((name, at) => (removed.includes(at + 1) ? "" : name));
-    for (const { id, http } of ((await read(`${brokerUrl}/v1/brokers`)) as { data: BrokerSummary[] }).data) {
+    const { data } = (await read(`${brokerUrl}/v1/brokers`)) as { data: BrokerSummary[] };
+    for (const { id, http } of data) {
       const name = hostOf(http?.split("//")[1] ?? "");
       if (id <= NODE_ID_MAX && isAdvertisable(name)) hosts[id - 1] ||= name;
     }
-    return withoutHoles(hosts);
+    return { names: withoutHoles(hosts), joined: [...stored.voters, ...data.map(({ id }) => id)] };
   });
-  const hosts = await Promise.any(replies).catch(() => stored.hosts);
+  const hosts = await Promise.any(replies).catch(() => ({ names: stored.hosts, joined: null }));
   clearTimeout(timer);
   done.abort();
   return hosts;
