@@ -169,6 +169,10 @@ test("M171 it is removed, although its broker, the controller and the command ar
   expect(await statusIds("bundle")).toEqual([1, 2, 3]);
   expect((await run(["status", "--data-dir", hostOf(4)])).stdout).toContain("was removed from the cluster");
   await stop(nodes.get(4), "SIGTERM");
+  expect((await run(["wait", "--data-dir", hostOf(4), "--timeout", "0"])).stderr).toContain(`${hostOf(4)}:`);
+  launch(4);
+  await until(nodes.get(4)!.stdout, /Broker 4 was removed from the cluster/);
+  await stop(nodes.get(4), "SIGTERM");
   await untilWritten();
   await expectIntact();
 }, 400_000);

@@ -37,12 +37,10 @@ export function wait(options: ClusterOptions & { timeout: number; allowDowntime?
       steadySinceMs = pending === "" ? Math.min(steadySinceMs, nowMs) : Infinity;
       if (nowMs - steadySinceMs >= STEADY_MS) {
         if (lasting === undefined) return write("The cluster is in sync. You can stop one node.\n");
-        const text = `The cluster is in sync, but stopping a node can interrupt clients (${lasting}${await topicsAtRisk(target)}).`;
+        const topics = await topicsAtRisk(target);
+        const text = `The cluster is in sync, but stopping a node can interrupt clients (${lasting}${topics}).`;
         if (options.allowDowntime) return write(`${text}\n`);
-        throw new CommandError(
-          `${text} Add replicas, or pass --allow-downtime. To list the partitions, run ` +
-            "`vitrine kafka-tool kafka-topics --describe --at-min-isr-partitions` with your connection options.",
-        );
+        throw new CommandError(`${text} Add replicas, or pass --allow-downtime.`);
       }
       if (pending === "") continue;
       if (nowMs >= deadlineMs)
@@ -83,6 +81,18 @@ async function probeAll(target: Target | string): Promise<{ failing: string[]; i
   // The processes learn of a change at different times, so only one report of each check is kept.
   const byCheck = Map.groupBy((await Promise.all(lines)).flat(), (line) => line.split(" ")[0]);
   return { failing: Array.from(byCheck.values(), ([first]) => first!), isReachable: silent < lines.length };
+}
+
+/** `/readyz` is public and names no topics. Empty if the caller may not list them. */
+async function topicsAtRisk(target: Target | string): Promise<string> {
+  if (typeof target === "string") return "";
+  const lists = target.urls.map((url) =>
+    new ClusterApi({ url, token: null }, target.send).list<TopicSummary>("/topics", { internal: 1 }).catch(() => []),
+  );
+  const topics = (await Promise.all(lists)).flat().filter(({ replication, min_isr = 1 }) => replication <= min_isr);
+  const names = [...new Set(topics.map(({ name }) => name))];
+  const more = names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : "";
+  return names.length === 0 ? "" : `, in ${names.slice(0, NAMED_MAX).join(", ")}${more}`;
 }
 
 /** The failing checks of one process. */

@@ -13,6 +13,7 @@ import { environmentSettings, type NodeConfig, parseNodeConfig } from "../node/c
 import { readAdminFile } from "../node/security/admin-file.ts";
 import { failCommand } from "../outcome.ts";
 import { writeClientFiles } from "../secure/administrator.ts";
+import { openBundleDirectory } from "../secure/bundle-directory.ts";
 import { checkRequiredSettings, securityNamesIn, storeRequiredSettings } from "../secure/required-settings.ts";
 import { securityFiles } from "../secure/security-files.ts";
 import type { RawServerOptions } from "../server-options.ts";
@@ -76,7 +77,10 @@ async function superviseDirectory(dataDir: string, raw: RawServerOptions): Promi
     lostDirectoryNotice(dataDir, config.clusterId, config.dataDir);
   if (lost) print(lost);
   refreshClientFiles(dataDir);
-  const notice = setTimeout(() => print(waitingNotice(config)), WAITING_NOTICE_MS);
+  const notice = setTimeout(
+    () => void waitingNotice(config, dataDir).then((line) => isReady || print(line)),
+    WAITING_NOTICE_MS,
+  );
   const error = await supervisor.start().catch(errorMessageOf);
   clearTimeout(notice);
   if (stop.begun) return;
@@ -115,7 +119,10 @@ function refreshClientFiles(dataDir: string): void {
   }
 }
 
-function waitingNotice({ voters }: NodeConfig): string {
+async function waitingNotice({ voters, nodeId, dataDir }: NodeConfig, hostDir: string): Promise<string> {
+  const bundle = await openBundleDirectory(hostDir).catch(() => null);
+  if (bundle?.own && !bundle.hosts.includes(bundle.own))
+    return `Broker ${nodeId} was removed from the cluster. It can join again only if it starts without ${dataDir}.`;
   const addresses = voters.map(({ host, port }) => hostPort(host, port)).join(", ");
   return (
     `The host is not ready yet. It needs a majority of the voters (${addresses}), and all of them if its data ` +

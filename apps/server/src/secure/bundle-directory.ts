@@ -27,7 +27,7 @@ export interface BundleDirectory {
   readonly path: string;
   readonly bundle: Bundle;
   readonly hosts: readonly BundleHost[];
-  /** `hosts` without the other hosts that have never joined, if a voter can tell. */
+  /** `own`, and the hosts that have joined; all of them if no voter responds. */
   readonly members: readonly BundleHost[];
   /** The host that the directory belongs to; undefined for the operator's. It is not in `hosts` once removed. */
   readonly own: BundleHost | undefined;
@@ -49,7 +49,10 @@ export async function openBundleDirectory(given: string): Promise<BundleDirector
   const bundle = { ...stored, hosts: names };
   const hosts = addressesOf(bundle);
   const own = [...hosts, ...addressesOf(stored)].find(({ id }) => existsSync(files.keyStoreOf(`node-${id}`)));
-  const members = hosts.filter((host) => host === own || (joined?.includes(host.id) ?? true));
+  const members = [
+    ...hosts.filter((host) => host !== own && (joined?.includes(host.id) ?? true)),
+    ...(own ? [own] : []),
+  ];
   return { path, bundle, hosts, members, own, fetch, send };
 }
 
