@@ -73,9 +73,12 @@ function recordProgress(core: RaftCore, state: Leader, request: FetchRequest, no
   });
 }
 
-/** A replica has one fetch in flight, so an earlier one that is still parked belongs to a closed connection. */
+/**
+ * A voter has one fetch in flight, so an earlier one that is still parked belongs to a closed connection. Observers may
+ * share an id, as gateways do, and would complete each other's fetches in a busy loop.
+ */
 function dropEarlierFetch(core: RaftCore, state: Leader, request: FetchRequest): void {
-  if (request.replicaId < 0) return;
+  if (!core.config.voters.includes(request.replicaId)) return;
   const at = state.parked.findIndex((parked) => parked.request.replicaId === request.replicaId);
   if (at === -1) return;
   const [earlier] = state.parked.splice(at, 1);

@@ -114,6 +114,17 @@ describe("leading", () => {
     expect(scripted.wire.replies.filter(({ response }) => response.type === "fetch")).toHaveLength(2);
   });
 
+  test("R14 the fetches of observers that share an id stay parked together", () => {
+    const scripted = new ScriptedNode().lead();
+    const request = fetchRequest({ fetchOffset: Offset(1), lastFetchedEpoch: 1, replicaId: 7, highWatermark: 0 });
+    const responses = () => scripted.wire.replies.filter(({ response }) => response.type === "fetch");
+    scripted.request(request, 7);
+    scripted.request(request, 7);
+    expect(responses()).toEqual([]);
+    scripted.propose("a");
+    expect(responses()).toHaveLength(2);
+  });
+
   test("R14 parked fetches complete when leadership is lost", () => {
     const scripted = new ScriptedNode().lead();
     scripted.request(fetchRequest({ fetchOffset: Offset(1), lastFetchedEpoch: 1, highWatermark: 1 }));
