@@ -44,6 +44,9 @@ export interface ControllerOptions {
   readonly random: Random;
 }
 
+/** librdkafka's longest default reconnect backoff. Until it ends, a client may not reach a restarted broker. */
+const CLIENT_RECONNECT_MS = 10_000;
+
 type Handlers = { [T in CommandType]: (control: Control, draft: Draft, command: Command<T>) => ReplyOf<T> };
 
 export class Controller {
@@ -84,6 +87,7 @@ export class Controller {
     const reply = this.#handlers[command.type](this.#control, draft, command);
     if (command.audit) logAction(draft, this.#image, command as Command, command.audit);
     this.#image = draft.image;
+    if (draft.events.some(({ type }) => type === "broker-unfenced")) this.#postponeRebalance(at.nowMs);
     return { records: draft.records, reply, endOffset: draft.endOffset, events: draft.events };
   }
 
@@ -146,6 +150,11 @@ export class Controller {
       return null;
     },
   };
+
+  #postponeRebalance(nowMs: number): void {
+    const delayMs = Math.min(CLIENT_RECONNECT_MS, this.#control.settings.leaderImbalanceCheckIntervalMs);
+    if (this.#rebalanceAtMs !== null) this.#rebalanceAtMs = Math.max(this.#rebalanceAtMs, nowMs + delayMs);
+  }
 
   #scheduleRebalance(nowMs: number): void {
     this.#rebalanceAtMs = nowMs + this.#control.settings.leaderImbalanceCheckIntervalMs;

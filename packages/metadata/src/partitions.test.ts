@@ -318,6 +318,21 @@ test("M37 leaders are not rebalanced until a controlled shutdown has ended", () 
   }
 });
 
+test("M37 a restarted broker leads only after clients have had ten seconds to reconnect", () => {
+  const cluster = three(1);
+  cluster.kill(1);
+  cluster.nowMs += 299_000;
+  restart(cluster, 1);
+  cluster.alterPartition(T, [1, 2, 3]);
+  const leaders = [9_999, 1].map((stepMs) => {
+    cluster.nowMs += stepMs;
+    for (const id of [1, 2, 3]) cluster.heartbeat(id);
+    cluster.run({ type: "tick" });
+    return cluster.partition(T).leader;
+  });
+  expect(leaders).toEqual([2, 1]);
+});
+
 test("M37 an imbalance of exactly 10 % is tolerated, and rebalancing can be disabled", () => {
   const rows: [number, boolean, boolean][] = [
     [9, true, false],

@@ -13,8 +13,10 @@ import { runAction, warn, write } from "./run-command.ts";
 const POLL_INTERVAL_MS = 500;
 const NAMED_MAX = 10;
 const REQUEST_TIMEOUT_MS = 5_000;
-/** Longer than the controller takes to miss a voter. It also lets clients and load balancers find a restarted node. */
+/** Longer than the controller takes to miss a voter. */
 const STEADY_MS = 3_000;
+/** The next stop moves partitions to the restarted node, to which librdkafka may take this long to reconnect. */
+const STEADY_AFTER_OUTAGE_MS = 10_000;
 const CLUSTER_CHECK = /^(?:controller|voters|brokers|replicas|redundancy):/;
 
 interface Target {
@@ -35,7 +37,7 @@ export function wait(options: ClusterOptions & { timeout: number; allowDowntime?
       const pending = failing.filter((line) => !line.startsWith("redundancy")).join("; ");
       const nowMs = performance.now();
       steadySinceMs = pending === "" ? Math.min(steadySinceMs, nowMs) : Infinity;
-      if (nowMs - steadySinceMs >= STEADY_MS) {
+      if (nowMs - steadySinceMs >= (printed === "" ? STEADY_MS : STEADY_AFTER_OUTAGE_MS)) {
         if (lasting === undefined) return write("The cluster is in sync. You can stop one node.\n");
         const topics = await topicsAtRisk(target);
         const text = `The cluster is in sync, but stopping a node can interrupt clients (${lasting}${topics}).`;
