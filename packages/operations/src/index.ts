@@ -26,6 +26,7 @@ export {
   withSideEffects,
 } from "./problems/problem-error.ts";
 export { BrokerDrains } from "./reassignments/broker-drains.ts";
+export { moveLeader } from "./reassignments/move-leader.ts";
 export { Reassignments } from "./reassignments/reassignments.ts";
 export type { ValueDecoder } from "./search/record-texts.ts";
 export type { OffsetRange, SearchOrder } from "./search/search-window.ts";

@@ -41,6 +41,7 @@ const RECORDED_IN_DETAIL = [
   "POST /reassignments",
   "DELETE /reassignments",
   "POST /elections",
+  "POST /topics/:topic/partitions/:partition/leader",
   "PUT /brokers/:id/drain",
   "DELETE /brokers/:id/drain",
   "DELETE /brokers/:id",

@@ -13,11 +13,11 @@ import type { Static } from "typebox";
 import { onCluster } from "../access/permissions.ts";
 import { readJson } from "../body/read-json.ts";
 import { findTopic, findTopicWith } from "@vitrine/kafka-client";
-import { rejectAs } from "@vitrine/operations";
+import { moveLeader, rejectAs } from "@vitrine/operations";
 import type { HttpContext } from "../options.ts";
 import { querySchema } from "../http/query.ts";
 import { addRoute } from "./add-route.ts";
-import { bodies, DryRunQuery, replies } from "./schemas.ts";
+import { bodies, DryRunQuery, PartitionParams, replies } from "./schemas.ts";
 
 const ScopeQuery = querySchema({
   topic: Type.String({ description: "only this topic" }),
@@ -70,6 +70,22 @@ export function reassignmentRoutes(app: FastifyInstance, context: HttpContext): 
       await scopeOf(request.engine, request.query);
       return request.services.reassignments.cancel(request.query, request.admin);
     },
+  });
+
+  addRoute(app, "POST", "/topics/:topic/partitions/:partition/leader", {
+    tags: ["cluster"],
+    operationId: "moveLeader",
+    permission: onCluster("ALTER"),
+    summary: "Make another in-sync replica the partition's leader and its preferred leader",
+    params: PartitionParams,
+    querystring: querySchema({
+      broker: Type.Integer({ minimum: 0, maximum: 2_147_483_647, description: "default: the next in-sync replica" }),
+    }),
+    response: replies(
+      { 200: Type.Object({ leader: Type.Integer(), previous_leader: Type.Integer() }) },
+      [404, 409, 422, 503, 504],
+    ),
+    handler: ({ admin, params, query }) => moveLeader(admin, params, query.broker),
   });
 
   addRoute(app, "POST", "/elections", {
