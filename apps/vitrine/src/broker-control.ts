@@ -2,15 +2,17 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Send } from "./fault-injection.ts";
 
-/** The actions need `brokers` above 1, because a single broker runs in the process that would carry them out. */
+/** With one broker, killing, stopping and freezing are outages. Isolating and scaling need `brokers` above 1. */
 export interface BrokerControl {
   /** The id of the partition's leader. After a failure, it waits up to 30 s until a running broker has taken over. */
   leaderOf(topic: string, partition?: number): Promise<number>;
+  /** Makes an in-sync replica the leader, by default the next one, and resolves with its id. */
+  moveLeader(topic: string, partition?: number, brokerId?: number): Promise<number>;
   /** Ends the broker's process with SIGKILL. */
   kill(brokerId: number): Promise<void>;
   /** A controlled shutdown, which moves the broker's leaderships first. */
   stopBroker(brokerId: number): Promise<void>;
-  /** Starts the broker, after stopping it if it is running. */
+  /** Starts the broker, after stopping it if it is running. Waits until it is ready, unless there is no quorum. */
   restart(brokerId: number): Promise<void>;
   /** Suspends the process with SIGSTOP. Its connections stay open. */
   freeze(brokerId: number): Promise<void>;
@@ -62,6 +64,11 @@ export function brokerControl(send: Send): BrokerControl {
         await sleep(POLL_MS);
       } while (performance.now() < deadlineMs);
       throw new Error(`${failure}: no running broker took over within ${LEADER_TIMEOUT_MS} ms; restart a replica`);
+    },
+    async moveLeader(topic, partition = 0, brokerId) {
+      const query = brokerId === undefined ? "" : `?broker=${brokerId}`;
+      const path = `/v1/topics/${encodeURIComponent(topic)}/partitions/${partition}/leader${query}`;
+      return (await send<{ leader: number }>("Vitrine could not move the leader", "POST", path)).leader;
     },
     addBroker: async () => (await send<{ id: number }>("Vitrine could not add a broker", "POST", "/v1/brokers")).id,
     async balance({ throttle, timeoutMs } = {}) {

@@ -10,10 +10,11 @@ import { adminRequest } from "./admin-request.ts";
 import { type BrokerControl, brokerControl } from "./broker-control.ts";
 import { type FaultOptions, type InjectedFault, injectFault, type Send } from "./fault-injection.ts";
 import type { InitAcl, InitUser, VitrineInit } from "./init-types.ts";
+import { type Outage, type OutageOptions, startOutage } from "./outage.ts";
 import { findNodeForCluster } from "./runtime/newer-node.ts";
 
 export type { FaultHit, FaultRequest, FaultStatus } from "./fault-injection.ts";
-export type { FaultOptions, InjectedFault, VitrineInit };
+export type { FaultOptions, InjectedFault, Outage, OutageOptions, VitrineInit };
 
 export interface VitrineOptions {
   /** Number of brokers. One starts fastest; use three for replication. Default: 1. */
@@ -48,11 +49,13 @@ export interface RunningVitrine extends BrokerControl, AsyncDisposable {
   readonly token: string;
   /** Adds a rule that fails, delays or disconnects client requests. Resolves when every running broker applies it. */
   inject(options: FaultOptions): Promise<InjectedFault>;
-  /** Removes all fault rules, and releases the requests that they delay. */
+  /** Makes Kafka unreachable. Resolves when the outage has begun; afterwards, the ports and records are the same. */
+  outage(options?: OutageOptions): Promise<Outage>;
+  /** Removes all fault rules and outages, and releases the requests that they delay. */
   clearFaults(): Promise<void>;
   /**
    * Deletes all fault rules, topics, groups, users and ACLs, except the administrator, then restores `topics` and
-   * `init`.
+   * `init`. It works from any state: outages end, and stopped, frozen and isolated brokers return.
    */
   reset(): Promise<void>;
   /** Stops the cluster and deletes its data. Further calls have no effect. */
@@ -139,6 +142,7 @@ export async function startVitrine(options: VitrineOptions = {}): Promise<Runnin
       token: ready.token,
       ...brokerControl(send),
       inject: (rule) => injectFault(send, rule),
+      outage: (outage) => startOutage(send, outage),
       clearFaults: async () => void (await send("Vitrine could not remove the fault rules", "DELETE", "/v1/faults")),
       reset: () => adminRequest(ready, "Vitrine could not be reset", "POST", "/v1/reset"),
       stop,

@@ -33,14 +33,14 @@ async function startEphemeral(...args: readonly string[]): Promise<Ephemeral> {
   throw new Error("the cluster ended while it started");
 }
 
-test("one broker is one process without process control; it exits and deletes its data when its parent disconnects", async () => {
+test("one broker is one process, which cannot be isolated; it exits and deletes its data when its parent disconnects", async () => {
   const { child, url, dataDir } = await startEphemeral("--brokers", "1");
   const exited = once(child, "exit");
   const sent = await fetch(`${url}/topics/orders/values`, { method: "POST", body: "hello" });
   expect(sent.status).toBe(201);
   expect(existsSync(dataDir)).toBe(true);
-  const killed = await fetch(`${url}/brokers/1/kill`, { method: "POST" });
-  expect([killed.status, await killed.text()]).toEqual([501, expect.stringContaining("a single process")]);
+  const isolated = await fetch(`${url}/brokers/1/isolate`, { method: "POST" });
+  expect([isolated.status, await isolated.text()]).toEqual([501, expect.stringContaining("a single process")]);
   const { data } = (await (await fetch(`${url}/brokers`)).json()) as { data: { process: { pid: number } }[] };
   expect(data.map((broker) => broker.process.pid)).toEqual([child.pid]);
   child.disconnect();

@@ -6,9 +6,14 @@ import type { ErrorName } from "./errors.ts";
 
 export type FaultTransport = "kafka" | "http" | "websocket";
 
+/** What happens to a port's connections during an outage. */
+export type OutageMode = "refuse" | "hang";
+
 /** A selector that is null selects every request. */
 export interface FaultRule {
   readonly id: number;
+  /** Acts on the client ports. The other effects then apply only to HTTP requests and WebSocket frames. */
+  readonly outage?: OutageMode;
   /** The name of a Kafka API, which also stands for the HTTP routes and WebSocket frames that do the same. */
   readonly request: string;
   readonly via: FaultTransport | null;
@@ -101,6 +106,10 @@ export interface InjectedFault {
 export interface FaultPoint {
   /** The number of rules that are active or still delay a request, from all gateways. */
   readonly ruleCount: number;
+  /** Whether the client port of any broker has an outage. */
+  readonly hasOutage: boolean;
+  /** Calls the listener when the outage of this node's client ports starts, changes or ends. */
+  onOutage(listener: (mode: OutageMode | null) => void): void;
   /** Calls `onDecision` once, possibly at once. With `only`, no other rule is considered. */
   claim(subject: FaultSubject, onDecision: (fault: InjectedFault | null) => void, only?: FaultRule): void;
   /** Calls the listener for each new rule. Returns a function that unsubscribes. */
@@ -115,7 +124,7 @@ const RECORDED_CHARACTERS_MAX = 255;
 /** null if the rule does not select the request (FI1). */
 export function matchFault(rule: FaultRule, subject: FaultSubject): FaultMatch | null {
   const { via, topics, groups = [], transactionalIds = [], clientId = null, broker = null } = subject;
-  if (rule.request !== subject.request) return null;
+  if (rule.outage ? via === "kafka" : rule.request !== subject.request) return null;
   const isSelected =
     (rule.via ?? via) === via &&
     (rule.broker ?? broker) === broker &&
@@ -139,6 +148,11 @@ export function matchFault(rule: FaultRule, subject: FaultSubject): FaultMatch |
     partitions: partitions?.slice(0, RECORDED_PARTITIONS_MAX) ?? null,
     group: rule.group ?? groups[0]?.slice(0, RECORDED_CHARACTERS_MAX) ?? null,
   };
+}
+
+/** The combined effect of overlapping outages (FO2). */
+export function outageModeOf(rules: readonly Pick<FaultRule, "outage">[]): OutageMode | null {
+  return (["refuse", "hang"] as const).find((mode) => rules.some(({ outage }) => outage === mode)) ?? null;
 }
 
 /** The error message that a client gets. */

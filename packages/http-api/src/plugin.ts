@@ -65,7 +65,12 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
     faults: options.faults ?? null,
     faultRules:
       options.faults && options.processControl
-        ? new FaultRules(cluster.engineFor({ principal: NODE_PRINCIPAL }), options.faults, closing.signal)
+        ? new FaultRules(
+            cluster.engineFor({ principal: NODE_PRINCIPAL }),
+            options.faults,
+            options.processControl,
+            closing.signal,
+          )
         : null,
     closing: closing.signal,
     damageOf: options.damageOf ?? (() => []),

@@ -3,6 +3,7 @@ export { describeBatches } from "./batches/describe-batches.ts";
 export type { Lab, LabPreview, LabRun } from "./cluster/lab.ts";
 export type * from "./cluster/process-control.ts";
 export { resetCluster } from "./cluster/reset-cluster.ts";
+export { restoreProcesses } from "./cluster/restore-processes.ts";
 export { FaultRules } from "./faults/fault-rules.ts";
 export { CommittedTimes, type TimeQuery } from "./groups/committed-times.ts";
 export { asOffsets, groupDetail, groupSummaries, revokingOf } from "./groups/group-details.ts";

@@ -1,4 +1,4 @@
-/** `vitrine faults add|list|wait|remove|clear`. */
+/** `vitrine faults add|outage|move-leader|list|wait|remove|clear`. */
 import { FAULT_LIMITS, type Fault, type FaultBody, type FaultList } from "@vitrine/api";
 import { counted } from "@vitrine/core";
 import { type ClusterApi, hasStatus } from "@vitrine/app-server/cluster-api";
@@ -38,6 +38,34 @@ export async function addFault(api: ClusterApi, options: AddOptions): Promise<vo
     ...effects,
     ...limits,
   };
+  await addRule(api, json, options);
+}
+
+interface OutageOptions extends CommonOptions, Pick<FaultBody, "broker" | "via"> {
+  readonly hang?: boolean;
+  readonly for?: number;
+  readonly schemaRegistry?: boolean;
+}
+
+export async function startOutage(api: ClusterApi, options: OutageOptions): Promise<void> {
+  const { hang, broker, via, schemaRegistry, for: durationMs } = options;
+  checkDuration("--for", durationMs, 1, FAULT_LIMITS.expiryMsMax);
+  const outage = hang ? "hang" : "refuse";
+  await addRule(api, { outage, broker, via, schema_registry: schemaRegistry, expires_in_ms: durationMs }, options);
+}
+
+export async function moveLeader(
+  api: ClusterApi,
+  topic: string,
+  partition: number,
+  options: CommonOptions & { readonly to?: number },
+): Promise<void> {
+  const path = `/topics/${encodeURIComponent(topic)}/partitions/${partition}/leader`;
+  const moved = await api.json<{ leader: number }>("POST", path, { query: { broker: options.to } });
+  await print(options, moved, String(moved.leader));
+}
+
+async function addRule(api: ClusterApi, json: object, options: CommonOptions): Promise<void> {
   const fault = await change<Fault>(api, "POST", "/faults", json);
   await print(options, fault, String(fault.id));
   const lifetime = durationText(fault.expires_ms - fault.created_ms);

@@ -9,6 +9,7 @@ Examples:
   vitrine faults add --request Produce --topic orders --error NOT_ENOUGH_REPLICAS --times 3
   vitrine faults add --request Produce --disconnect after --times 1
   vitrine faults add --request OffsetCommit --group billing --delay 5s
+  vitrine faults outage --for 10s
   vitrine faults wait 1 --hits 3 --timeout 10s
   vitrine faults clear`;
 
@@ -52,6 +53,22 @@ export function defineFaultCommands(program: Command): void {
     .option("--expires-in <duration>", "end after this long (default: 5m)", duration)
     .addHelpText("after", () => `\n${requestTypesText()}\n${EXAMPLES}`)
     .action((options) => run(options, async (api) => (await load()).addFault(api, options)));
+
+  dataCommand(faults, "outage", "refuse client connections, and print the id of the rule; `remove` ends it")
+    .option("--hang", "leave the connections open, without responses")
+    .option("--for <duration>", "end after this long (default: 5m)", duration)
+    .option("--schema-registry", "include Schema Registry")
+    .option("--broker <id>", "only the Kafka ports of this broker", integer(0))
+    .addOption(new Option("--via <transport>", "leave out HTTP and WebSocket requests").choices(["kafka"]))
+    .action((options) => run(options, async (api) => (await load()).startOutage(api, options)));
+
+  dataCommand(faults, "move-leader", "make another in-sync replica a partition's leader, and print its id")
+    .argument("<topic>", "the topic's name")
+    .argument("[partition]", "the partition's number", integer(0), 0)
+    .option("--to <id>", "the new leader (default: the next in-sync replica)", integer(0))
+    .action((topic, partition, options) =>
+      run(options, async (api) => (await load()).moveLeader(api, topic, partition, options)),
+    );
 
   dataCommand(faults, "list", "list the active and the recently ended rules, with their hits")
     .alias("ls")

@@ -28,7 +28,7 @@ import { openServices, type OpenServices } from "../services/open-services.ts";
 const INITIAL_CONNECT_MS = 3_000;
 const TOPICS_KNOWN_MS = 10_000;
 
-const NO_SERVICES: Omit<OpenServices, "stopWorkers"> = {
+const NO_SERVICES: Omit<OpenServices, "stopWorkers" | "setRegistryOutage"> = {
   addresses: {},
   reports: async () => [],
   resumeWork: async () => {},

@@ -5,6 +5,7 @@
  */
 import type { Broker } from "@vitrine/broker";
 import { listen, type Listener, type ListenerOptions } from "@vitrine/broker/listener";
+import type { OutageMode } from "@vitrine/core";
 
 export interface ClientListener extends Pick<Listener, "connectionCount" | "clients" | "close"> {
   /** Resolves when the port is open; rejects with the system's error if another process has taken it meanwhile. */
@@ -19,8 +20,14 @@ export async function listenOnceRegistered(broker: Broker, options: ListenerOpti
   const opened = Promise.withResolvers<void>();
   let opening: Promise<void> | null = null;
   let listener: Listener | null = null;
+  let outage: OutageMode | null = null;
+  broker.faults.onOutage((mode) => {
+    outage = mode;
+    listener?.setOutage(mode);
+  });
   const open = async () => {
     listener = await listen(options);
+    listener.setOutage(outage);
   };
   const stopWatching = broker.onDelta(({ after }) => {
     if (after.brokers.get(nodeId)?.incarnationId !== incarnationId) return;

@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { ServiceReport } from "@vitrine/api";
+import type { OutageMode } from "@vitrine/core";
 import { childEnv } from "../supervisor/child-env.ts";
 import { hostPort, reachable } from "../layout/layout.ts";
 import { portErrorMessage } from "../layout/ports.ts";
@@ -26,6 +27,7 @@ export interface OpenServices {
   watchForWork(hasTopic: TopicCheck): Promise<void>;
   /** For a reset: stops the Connect worker and the SQL server, and deletes the SQL state. Requests restart them. */
   stopWorkers(): Promise<void>;
+  readonly setRegistryOutage: (mode: OutageMode | null) => Promise<void>;
   /** The state and work of each service. It starts none. */
   readonly reports: () => Promise<ServiceReport[]>;
   close(withinMs?: number): Promise<void>;
@@ -94,6 +96,7 @@ export async function openServices(context: ServiceContext, warn: (message: stri
         await delay(WORK_POLL_INTERVAL_MS, undefined, { ref: false });
       }
     },
+    setRegistryOutage: async (mode) => [...ports].find(([{ name }]) => name === "schema_registry")?.[1].setOutage(mode),
     async stopWorkers() {
       await Promise.all(Array.from(ports, async ([{ workTopic }, port]) => workTopic && port.stopProcess()));
       await deleteState();

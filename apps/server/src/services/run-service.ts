@@ -96,6 +96,10 @@ export function runService(
         if (socket !== undefined) accept(socket, message.relayed);
         send({ type: "taken", id: message.id });
         return;
+      case "disconnect":
+        for (const connection of connections) connection.destroy();
+        send({ type: "disconnected" });
+        return;
       case "report":
         sendReport();
         return;

@@ -44,10 +44,13 @@ export type ToService =
   /** Sent with the socket. The service acknowledges it with `taken`. */
   | { readonly type: "connection"; readonly id: number; readonly relayed: RelayedClient | undefined }
   | { readonly type: "report" }
+  /** Close all client connections. The reply is `disconnected`. */
+  | { readonly type: "disconnect" }
   | { readonly type: "stop"; readonly withinMs: number };
 
 export type FromService =
   | { readonly type: "ready" }
+  | { readonly type: "disconnected" }
   | { readonly type: "taken"; readonly id: number }
   /** The response to `report`; null if it failed. */
   | { readonly type: "report"; readonly work: ServiceWork | null }

@@ -4,6 +4,8 @@
  */
 import { createServer, type Socket } from "node:net";
 import type { ServiceReport, ServiceWork } from "@vitrine/api";
+import type { OutageMode } from "@vitrine/core";
+import { PortOutage } from "@vitrine/kafka-connections/port-outage";
 import { errorCodeOf } from "../outcome.ts";
 import type { ServicePlan, ServiceProcess } from "./service-process.ts";
 
@@ -16,7 +18,8 @@ const FAILED_START_SHOWN_MS = 60_000;
 
 export class ServicePort {
   readonly #plan: ServicePlan;
-  readonly #server = createServer({ pauseOnConnect: true }, (socket) => void this.#take(socket));
+  readonly #server = createServer({ pauseOnConnect: true });
+  readonly #injected = new PortOutage(this.#server, (socket) => void this.#take(socket));
   #process: ServiceProcess | null = null;
   #closed = false;
   #port = 0;
@@ -81,8 +84,16 @@ export class ServicePort {
   /** Resolves when the port is closed and the process has exited. */
   async close(withinMs?: number): Promise<void> {
     this.#closed = true;
-    this.#server.close();
+    void this.#injected.close();
     await this.#process?.stop(withinMs);
+  }
+
+  /** Starts or changes an injected outage, which closes the open connections; null ends it. */
+  async setOutage(mode: OutageMode | null): Promise<void> {
+    this.#injected.set(mode);
+    if (mode !== null) await this.#process?.disconnectClients();
+    // Node binds the port on the next tick.
+    await new Promise(setImmediate);
   }
 
   /** Stops the process without restarting it. The port stays open. */

@@ -41,6 +41,7 @@ export class ServiceProcess {
   /** Sockets that were sent but not acknowledged. They are unread, so after a crash the next process can serve them. */
   readonly #unacknowledged = new Map<number, Socket>();
   #connections = 0;
+  readonly #onDisconnected: (() => void)[] = [];
   #failure: string | null = null;
   #wasReady = false;
   #work: ServiceWork | null = null;
@@ -141,6 +142,17 @@ export class ServiceProcess {
     else this.#waiting.push(socket);
   }
 
+  /** Waits for the confirmation, unless the process is stuck. */
+  async disconnectClients(): Promise<void> {
+    for (const socket of this.#waiting?.splice(0) ?? []) socket.destroy();
+    if (this.#waiting !== null) return;
+    this.#send({ type: "disconnect" });
+    await new Promise<void>((resolve) => {
+      this.#onDisconnected.push(resolve);
+      setTimeout(resolve, STOP_WITHIN_MS).unref();
+    });
+  }
+
   /** Resolves when the process has exited. Kills it after a timeout. */
   async stop(withinMs = STOP_WITHIN_MS): Promise<void> {
     if (this.#child.exitCode !== null || this.#child.signalCode !== null) return;
@@ -170,6 +182,7 @@ export class ServiceProcess {
   }
 
   #onMessage(message: FromService): void {
+    if (message.type === "disconnected") return this.#onDisconnected.shift()?.();
     if (message.type === "failed") {
       this.#failure = message.message;
       return;

@@ -4,6 +4,7 @@
  */
 import type { ProcessRow, ServiceReport } from "@vitrine/api";
 import { PROCESS_ACTIONS } from "@vitrine/api";
+import type { OutageMode } from "@vitrine/core";
 import type { ProcessCommand, ProcessResult, ResizeCommand, ResizeResult } from "@vitrine/operations";
 import type { AttachedSpec } from "../attach/attached-specs.ts";
 import type { DeclaredState } from "../init/declared-state.ts";
@@ -54,6 +55,9 @@ export interface GatewayStart {
   readonly rows: readonly ProcessRow[] | null;
 }
 
+/** null: the request has no result. */
+export type ControlResult = ProcessResult | ResizeResult | null;
+
 export type ToGateway =
   | ToChild
   /**
@@ -65,7 +69,7 @@ export type ToGateway =
   | { readonly type: "reset-hold-set" }
   | { readonly type: "service-reports"; readonly reports: readonly ServiceReport[] }
   | { readonly type: "processes"; readonly rows: readonly ProcessRow[] }
-  | { readonly type: "result"; readonly requestId: number; readonly result: ProcessResult | ResizeResult };
+  | { readonly type: "result"; readonly requestId: number; readonly result: ControlResult };
 
 export type FromChild =
   /** The process is ready: a broker is registered and unfenced, a controller is voting, or the gateway is listening. */
@@ -86,6 +90,7 @@ export type FromChild =
   /** From the gateway: a user requested a process action. */
   | { readonly type: "command"; readonly requestId: number; readonly command: ProcessCommand }
   | { readonly type: "resize"; readonly requestId: number; readonly command: ResizeCommand }
+  | { readonly type: "registry-outage"; readonly requestId: number; readonly command: OutageMode | null }
   /** From the gateway: damage a broker's replica of the lab topic. */
   | { readonly type: "damage-lab-replica"; readonly broker: number }
   /** From the gateway: simulate a full disk on a broker. */
@@ -122,6 +127,10 @@ export function readFromChild(message: unknown): FromChild | null {
       const { remove, dryRun } = { ...(fields["command"] as Record<string, unknown>) };
       if (remove !== null && typeof remove !== "number") return null;
       return { type: "resize", requestId: Number(fields["requestId"]), command: { remove, dryRun: dryRun === true } };
+    }
+    case "registry-outage": {
+      const command = fields["command"] === "refuse" || fields["command"] === "hang" ? fields["command"] : null;
+      return { type: "registry-outage", requestId: Number(fields["requestId"]), command };
     }
     case "damage-lab-replica":
       return { type: "damage-lab-replica", broker: Number(fields["broker"]) };

@@ -26,7 +26,7 @@ export interface GatewayPlan {
 
 export interface GatewayHooks {
   /** Absent if the console has no process control. */
-  readonly control?: Required<Omit<ProcessControl, "onChange">>;
+  readonly control?: Required<Omit<ProcessControl, "onChange" | "useFaultRules">>;
   /** For a reset. Absent if the cluster cannot be ephemeral. */
   readonly setHold?: SetHold;
   onExit(): void;
@@ -132,6 +132,11 @@ export class GatewayProcess {
         const { control } = this.#hooks;
         const done = message.type === "resize" ? control?.resize(message.command) : control?.run(message.command);
         void done?.then((result) => this.send({ type: "result", requestId: message.requestId, result }));
+        return;
+      }
+      case "registry-outage": {
+        const done = this.#hooks.control?.setRegistryOutage(message.command);
+        void done?.then(() => this.send({ type: "result", requestId: message.requestId, result: null }));
         return;
       }
       case "stop-workers":

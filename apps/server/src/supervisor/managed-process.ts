@@ -150,9 +150,9 @@ export class ManagedProcess<Spec extends NodeIdentity = NodeSpec> {
   }
 
   /** A controlled shutdown. The process is killed if it does not exit in time. */
-  async stop(withinMs: number): Promise<void> {
+  async stop(withinMs: number, transferLeadership = true): Promise<void> {
     if (this.#current === "exited") return;
-    this.requestStop(true, withinMs);
+    this.requestStop(transferLeadership, withinMs);
     if (await this.waitFor((state) => state === "exited", withinMs + EXIT_WITHIN_MS)) return;
     this.kill("asked");
     await this.waitFor((state) => state === "exited", EXIT_WITHIN_MS);
@@ -213,6 +213,7 @@ export class ManagedProcess<Spec extends NodeIdentity = NodeSpec> {
         return;
       case "command":
       case "resize":
+      case "registry-outage":
       case "admin-password":
       case "stop-workers":
       case "reset-hold":

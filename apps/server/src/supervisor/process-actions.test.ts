@@ -8,6 +8,10 @@ test("a frozen process can be unfrozen, killed or restarted, and an exited one o
   expect(actionsAllowedIn("exited", "linux")).toEqual(["restart"]);
 });
 
+test.each(["starting", "stopping"] as const)("UW5 a process that is %s can be restarted", (state) => {
+  expect(actionConflict("restart", state, "broker 2")).toBe(null);
+});
+
 test("on Windows, freezing is unsupported, with a reason", () => {
   expect(actionsAllowedIn("running", "win32")).toEqual(["stop", "kill", "restart", "isolate"]);
   expect(unsupportedOn("win32").freeze).toContain("no signals to suspend and resume");

@@ -2,9 +2,9 @@
 import type { ProcessState, ProcessAction } from "@vitrine/api";
 
 const BY_STATE: Readonly<Record<ProcessState, readonly ProcessAction[]>> = {
-  starting: ["stop", "kill"],
+  starting: ["stop", "kill", "restart"],
   running: ["stop", "kill", "restart", "freeze", "isolate"],
-  stopping: ["kill"],
+  stopping: ["kill", "restart"],
   frozen: ["unfreeze", "kill", "restart"],
   isolated: ["rejoin", "stop", "kill", "restart", "freeze"],
   exited: ["restart"],

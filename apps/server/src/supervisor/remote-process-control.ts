@@ -1,6 +1,8 @@
 /** Process control in the gateway: sends commands to the supervisor over IPC and receives process states from it. */
 import type { ProcessRow } from "@vitrine/api";
+import type { OutageMode } from "@vitrine/core";
 import type { ProcessCommand, ProcessControl, ProcessResult, ResizeCommand, ResizeResult } from "@vitrine/operations";
+import type { ControlResult } from "./control-messages.ts";
 
 /** Longer than the supervisor's slowest process action. */
 const RESPONSE_TIMEOUT_MS = 90_000;
@@ -8,7 +10,7 @@ const RESPONSE_TIMEOUT_MS = 90_000;
 export class RemoteProcessControl implements ProcessControl {
   readonly #send: (message: object) => void;
   readonly #listeners = new Set<() => void>();
-  readonly #waiting = new Map<number, (result: ProcessResult | ResizeResult) => void>();
+  readonly #waiting = new Map<number, (result: ControlResult) => void>();
   #current: readonly ProcessRow[];
   #requestIds = 0;
 
@@ -29,7 +31,11 @@ export class RemoteProcessControl implements ProcessControl {
     return this.#request("resize", command);
   }
 
-  #request<Result extends ProcessResult | ResizeResult>(type: string, command: object): Promise<Result> {
+  setRegistryOutage(mode: OutageMode | null): Promise<unknown> {
+    return this.#request("registry-outage", mode);
+  }
+
+  #request<Result extends ControlResult>(type: string, command: unknown): Promise<Result> {
     const requestId = ++this.#requestIds;
     return new Promise((resolve) => {
       const timer = setTimeout(
@@ -64,7 +70,7 @@ export class RemoteProcessControl implements ProcessControl {
   }
 
   /** From the supervisor: a command finished. Results of commands that timed out are dropped. */
-  settle(requestId: number, result: ProcessResult | ResizeResult): void {
+  settle(requestId: number, result: ControlResult): void {
     const waiter = this.#waiting.get(requestId);
     this.#waiting.delete(requestId);
     waiter?.(result);

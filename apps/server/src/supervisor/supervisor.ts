@@ -2,7 +2,8 @@
  * Starts a cluster's processes, runs process actions on them, and shuts them down in order. No child outlives the
  * supervisor: children exit when their IPC channel closes, and first resume any frozen siblings, whose pids they know.
  */
-import type { ProcessRow, ProcessAction } from "@vitrine/api";
+import { type ProcessRow, type ProcessAction, RECOVERY_ACTIONS } from "@vitrine/api";
+import type { OutageMode } from "@vitrine/core";
 import type { ProcessCommand, ProcessResult, ResizeCommand, ResizeResult } from "@vitrine/operations";
 import { GatewayProcess, type GatewayPlan } from "./gateway-process.ts";
 import type { Hold } from "../init/client-hold.ts";
@@ -17,6 +18,7 @@ export interface SupervisorOptions {
   readonly gateway: GatewayPlan;
   readonly restartOnCrash: boolean;
   readonly resize: (command: ResizeCommand) => Promise<ResizeResult>;
+  readonly setRegistryOutage: (mode: OutageMode | null) => Promise<void>;
   /** A process started, exited or changed state. */
   onChange(process: ManagedProcess | null): void;
   /** The set of pids changed. */
@@ -31,12 +33,6 @@ const STOP_WITHIN_MS = 10_000;
 const STOP_ALL_WITHIN_MS = 5_000;
 const ISOLATE_WITHIN_MS = 5_000;
 
-const RECOVERY_ACTIONS: ReadonlyMap<ManagedProcess["state"], ProcessAction> = new Map([
-  ["frozen", "unfreeze"],
-  ["isolated", "rejoin"],
-  ["exited", "restart"],
-]);
-
 export class Supervisor {
   processes: readonly ManagedProcess[];
   readonly gateway: GatewayProcess;
@@ -46,6 +42,8 @@ export class Supervisor {
   readonly #restarts = new Set<NodeJS.Timeout>();
   /** Processes that a lab scenario has frozen, isolated or stopped. They are restored if the gateway exits. */
   readonly #faulted = new Set<ManagedProcess>();
+  /** Ends the waits of the restarts in progress. */
+  readonly #onQuorumLost = new Set<() => void>();
   #stopping = false;
   #hold: Hold | null = null;
 
@@ -58,6 +56,7 @@ export class Supervisor {
         rows: () => this.rows(),
         run: (command) => this.run(command),
         resize: options.resize,
+        setRegistryOutage: options.setRegistryOutage,
         playFullDisk: (broker, forMs) => brokerOf(broker)?.send({ type: "full-disk", forMs }),
         damageLabReplica: (broker) => brokerOf(broker)?.send({ type: "damage-lab-replica" }),
       },
@@ -65,6 +64,7 @@ export class Supervisor {
       onExit: () => {
         this.#changed(null);
         void this.#revertFaults();
+        void options.setRegistryOutage(null);
       },
       onRestart: (ticket) => options.onGatewayRestart(ticket),
     });
@@ -137,7 +137,9 @@ export class Supervisor {
     const process = this.#manage(spec);
     void process.hold.set(this.#hold);
     this.processes = [...this.processes, process];
-    return this.#restart(process);
+    process.start();
+    const watch = new StartupWatch({ pids: () => [process.pid] });
+    return this.#waitUntilReady(process, watch).finally(() => watch.stop());
   }
 
   /** For a broker without replicas, which has nothing to hand over or flush. */
@@ -213,7 +215,7 @@ export class Supervisor {
     const faulted = [...this.#faulted];
     this.#faulted.clear();
     for (const { state, spec } of faulted) {
-      const action = RECOVERY_ACTIONS.get(state);
+      const action = RECOVERY_ACTIONS[state];
       if (action !== undefined) await this.run({ verb: action, kind: spec.kind, id: spec.id, lent: false });
     }
   }
@@ -223,14 +225,36 @@ export class Supervisor {
     return process.state === "exited" ? null : `${process.name} did not exit`;
   }
 
+  /** Whether a majority of the voters can reach each other, now or once they have started. */
+  #canFormQuorum(): boolean {
+    const voters = this.processes.filter(({ spec }) => spec.roles.includes("controller"));
+    return 2 * voters.filter(({ state }) => state === "running" || state === "starting").length > voters.length;
+  }
+
+  /** UW5 */
   async #restart(process: ManagedProcess): Promise<string | null> {
-    if (process.state === "frozen") process.kill("asked");
-    else if (process.state !== "exited") await this.#stopOne(process);
-    if (!(await process.waitFor((state) => state === "exited", STOP_WITHIN_MS))) return `${process.name} did not exit`;
+    const { state } = process;
+    if (state === "frozen") process.kill("asked");
+    // Without a controller, the transfer of leaderships could only time out.
+    else if (state === "running" || state === "isolated")
+      await process.stop(STOP_WITHIN_MS, state === "running" && this.#canFormQuorum());
+    if (!(await process.waitFor((now) => now === "exited" || now === "starting", 2 * STOP_WITHIN_MS)))
+      return `${process.name} did not exit`;
     if (!this.processes.includes(process)) return `${process.name} was removed`;
+    if (this.#stopping) return "the cluster is stopping";
     process.start();
-    const watch = new StartupWatch({ pids: () => [process.pid] });
-    return this.#waitUntilReady(process, watch).finally(() => watch.stop());
+    const starting = this.processes.filter((other) => other.state === "starting");
+    const watch = new StartupWatch({ pids: () => starting.map(({ pid }) => pid) });
+    const quorumLost = Promise.withResolvers<void>();
+    this.#onQuorumLost.add(quorumLost.resolve);
+    try {
+      if (this.#canFormQuorum())
+        await Promise.race([Promise.all(starting.map((one) => this.#waitUntilReady(one, watch))), quorumLost.promise]);
+      return process.state === "starting" && !this.#canFormQuorum() ? null : await this.#waitUntilReady(process, watch);
+    } finally {
+      this.#onQuorumLost.delete(quorumLost.resolve);
+      watch.stop();
+    }
   }
 
   async #waitUntilReady(process: ManagedProcess, { expired }: StartupWatch): Promise<string | null> {
@@ -293,5 +317,6 @@ export class Supervisor {
     this.#options.onPids([...this.processes.map(({ pid }) => pid), this.gateway.pid].filter((pid) => pid !== null));
     this.gateway.send({ type: "processes", rows: this.rows() });
     this.#options.onChange(process);
+    if (!this.#canFormQuorum()) for (const resolve of this.#onQuorumLost) resolve();
   }
 }

@@ -1,24 +1,19 @@
 /**
  * `vitrine up --ephemeral --brokers 1`: runs the broker, HTTP API and console in this process. Without replication and
- * process control it starts in a third of the time.
+ * a supervisor it starts in a third of the time.
  */
-import { PROCESS_ACTIONS, type ProcessRow } from "@vitrine/api";
-import type { ProcessControl } from "@vitrine/operations";
 import type { RunningNode } from "../node/index.ts";
 import { childEnv } from "../supervisor/child-env.ts";
 import { prepareRun, type Run, type StartFailure } from "./cluster-run.ts";
 import { ClientHold, type Hold } from "../init/client-hold.ts";
 import { createDeclared, resetHook } from "../init/init-hooks.ts";
 import { DECLARED_STATE, StartupHold } from "../init/startup-hold.ts";
-import type { NodeSpec } from "../layout/layout.ts";
 import { gatewayHttpOptions } from "../server-options.ts";
 import { StartupWatch } from "../supervisor/startup-watch.ts";
+import { oneProcessControl } from "./one-process-control.ts";
 import { reportingSlowStart } from "./slow-start.ts";
 
 const STOP_WITHIN_MS = 2_000;
-const NO_PROCESS_CONTROL =
-  "process control is not available because this cluster runs in a single process; " +
-  "start it with more brokers (--brokers 3, or brokers: 3 in startVitrine), or without --ephemeral";
 
 export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
   const { directory, progress, stop, onStop } = plan;
@@ -57,7 +52,7 @@ export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
       ephemeral: config.ephemeral,
       services: () => services.addresses,
       serviceReports: services.reports,
-      processControl: noProcessControl(spec),
+      processControl: { ...oneProcessControl(spec), setRegistryOutage: services.setRegistryOutage },
       aroundReset: resetHook(plan.declared, gateway, () => services.stopWorkers(), access, setHold),
     },
     onAdminPassword(password) {
@@ -94,25 +89,4 @@ export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
   const failed = await console.run();
   if (failed !== null && !stop.begun) progress.line(failed);
   return null;
-}
-
-/** Lists the process, with every action marked as unsupported. */
-function noProcessControl({ kind, id, roles }: NodeSpec): ProcessControl {
-  const row: ProcessRow = {
-    kind,
-    id,
-    roles: [...roles],
-    pid: process.pid,
-    state: "running",
-    since_ms: Date.now(),
-    exit: null,
-    verbs: [],
-    unsupported: Object.fromEntries(PROCESS_ACTIONS.map((action) => [action, NO_PROCESS_CONTROL])),
-  };
-  return {
-    rows: () => [row],
-    run: () => Promise.resolve({ ok: false, reason: "unsupported", detail: NO_PROCESS_CONTROL }),
-    resize: () => Promise.resolve({ ok: false, reason: "unsupported", detail: NO_PROCESS_CONTROL }),
-    onChange: () => () => {},
-  };
 }

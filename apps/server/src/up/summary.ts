@@ -68,7 +68,9 @@ export function summaryText(summary: Summary, paint: Paint, isTerminal = false):
     ...kafkaLines(brokers),
     ...serviceLines(summary.ready),
     ...(security ? [`  Sign in    ${signInLine(security, isTerminal && summary.isNewPassword === true)}`] : []),
-    ...(hasProcessControl && !security ? [`  Token      ${token}  ${paint.dim("(process control with curl)")}`] : []),
+    ...((hasProcessControl || summary.ephemeral) && !security
+      ? [`  Token      ${token}  ${paint.dim("(process control with curl)")}`]
+      : []),
     "",
     "  Try:",
     `    ${curl} -d 'hello' ${gateway}/topics/orders/values`,

@@ -234,6 +234,7 @@ async function run(plan: Run): Promise<StartFailure | null> {
         problemsDirectory: join(directory.path, "problem-state"),
       },
     },
+    setRegistryOutage: services.setRegistryOutage,
     restartOnCrash: options.restartOnCrash,
     onChange() {
       hasServed ||= supervisor.processes.some(({ spec, state }) => spec.kind === "broker" && state === "running");

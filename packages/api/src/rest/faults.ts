@@ -12,10 +12,12 @@ const Count = (minimum: number, description: string) =>
   Type.Optional(Type.Integer({ minimum, maximum: 4_294_967_295, description }));
 
 export const FaultBody = strictObject({
-  request: Type.String({
-    maxLength: 100,
-    description: "a Kafka request, such as Produce, Fetch or OffsetCommit; it includes its HTTP and WebSocket forms",
-  }),
+  request: Type.Optional(
+    Type.String({
+      maxLength: 100,
+      description: "a Kafka request, such as Produce, Fetch or OffsetCommit; it includes its HTTP and WebSocket forms",
+    }),
+  ),
   via: Type.Optional(Transport),
   topic: Name("only requests for this topic"),
   partition: Type.Optional(PartitionSchema),
@@ -36,6 +38,10 @@ export const FaultBody = strictObject({
     Type.Number({ exclusiveMinimum: 0, maximum: 1, description: "the share of the selected requests that it takes" }),
   ),
   seed: Count(0, "determines which requests make up the share; default 1"),
+  outage: Type.Optional(
+    literals(["refuse", "hang"], { description: "client connections are refused, or hang, until the rule ends" }),
+  ),
+  schema_registry: Type.Optional(Type.Boolean({ description: "the outage includes Schema Registry" })),
   expires_in_ms: Type.Optional(
     Type.Integer({ minimum: 1, maximum: FAULT_LIMITS.expiryMsMax, description: "default: five minutes" }),
   ),

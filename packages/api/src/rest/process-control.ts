@@ -17,6 +17,13 @@ export const ProcessActionSchema = literals(PROCESS_ACTIONS);
 export const ProcessState = literals(["starting", "running", "stopping", "frozen", "isolated", "exited"]);
 export type ProcessState = Static<typeof ProcessState>;
 
+/** The action that brings a process back from a state that it does not leave automatically. */
+export const RECOVERY_ACTIONS: Readonly<Partial<Record<ProcessState, ProcessAction>>> = {
+  frozen: "unfreeze",
+  isolated: "rejoin",
+  exited: "restart",
+};
+
 export const ProcessRow = Type.Object({
   kind: literals(["broker", "controller"]),
   id: Type.Integer(),

@@ -313,6 +313,8 @@ class EmbeddedEngine implements SharedEngine {
 
   /** undefined on brokers, for a controller, and for a broker that advertises only other addresses to clients. */
   #clientNetworkFor(node: NodeId): PeerNetwork | undefined {
+    // The console, a reset and a test's own checks must work during an outage of the client ports (FO4).
+    if (this.#broker.faults.hasOutage) return undefined;
     const { clients } = this.#options;
     const broker = clients && this.#broker.image.brokers.get(node);
     if (broker) return internalEndpointOf(broker) && clients;

@@ -12,6 +12,8 @@ import {
   type FaultSync,
   type InjectedFault,
   matchFault,
+  type OutageMode,
+  outageModeOf,
 } from "@vitrine/core";
 import type { BrokerPart } from "../runtime/broker-part.ts";
 import { EventListeners } from "../runtime/event-listeners.ts";
@@ -43,21 +45,29 @@ export class NodeFaults implements BrokerPart {
   readonly #purgatory: Purgatory;
   readonly #owners = new Map<string, Owner>();
   readonly #listeners: EventListeners<FaultRule>;
+  readonly #outageListeners: EventListeners<OutageMode | null>;
+  #outages: readonly FaultRule[] = [];
   #claimCount = 0;
 
   constructor(runtime: Runtime, purgatory: Purgatory) {
     this.#runtime = runtime;
     this.#purgatory = purgatory;
     this.#listeners = new EventListeners("fault rule", runtime.errors);
+    this.#outageListeners = new EventListeners("port outage", runtime.errors);
   }
 
   /** For callers outside a turn: the HTTP API and the gateway in this process. */
   point(): FaultPoint {
     const ruleCount = () => this.ruleCount;
+    const hasOutage = () => this.#outages.length > 0;
     return {
       get ruleCount() {
         return ruleCount();
       },
+      get hasOutage() {
+        return hasOutage();
+      },
+      onOutage: (listener) => void this.#outageListeners.listen(listener),
       claim: (subject, onDecision, only) => this.#runtime.enqueue(() => this.claim(subject, onDecision, only)),
       onRule: (listener) => this.#listeners.listen(listener),
       sync: (poll, respond) => this.#runtime.enqueue(() => this.sync(poll, respond)),
@@ -69,6 +79,8 @@ export class NodeFaults implements BrokerPart {
     const candidates = [...this.#owners.values()].flatMap((owner) => {
       const matches = owner.last.rules
         .filter((rule) => only === undefined || isSameRule(rule, only))
+        // An older rule must not let a request through an outage (FO3).
+        .toSorted((one, other) => outageRank(other) - outageRank(one))
         .flatMap((rule) => matchFault(rule, subject) ?? []);
       return matches.length === 0 ? [] : [{ owner, matches }];
     });
@@ -86,6 +98,7 @@ export class NodeFaults implements BrokerPart {
     owner.last = poll;
     owner.lastPollMs = this.#runtime.nowMs;
     this.#countRules();
+    this.#applyOutages(poll.droppedUpToId);
     for (const { claimId, rule } of poll.decisions) {
       const claim = owner.claims.get(claimId);
       owner.claims.delete(claimId);
@@ -109,6 +122,8 @@ export class NodeFaults implements BrokerPart {
       if (nowMs < owner.lastPollMs + LEASE_MS) continue;
       this.#owners.delete(ownerId);
       this.#countRules();
+      this.#applyOutages();
+      this.#purgatory.touch(DELAYS_KEY);
       const { rules } = owner.last;
       if (rules.length > 0)
         logger(
@@ -160,7 +175,9 @@ export class NodeFaults implements BrokerPart {
   #wait(ownerId: string, rule: FaultRule, delayMs: number, onEnd: () => void): void {
     const runtime = this.#runtime;
     const tryComplete = (_nowMs: number, expired: boolean): boolean => {
-      const isRemoved = this.#owners.get(ownerId)?.last.retainedIds.includes(rule.id) === false;
+      const isRetained = this.#owners.get(ownerId)?.last.retainedIds.includes(rule.id);
+      // The delay of an outage has no end of its own, so it ends with the gateway's lease.
+      const isRemoved = rule.outage ? !isRetained : isRetained === false;
       if (expired || isRemoved) runtime.enqueue(onEnd);
       return expired || isRemoved;
     };
@@ -177,12 +194,28 @@ export class NodeFaults implements BrokerPart {
     respond?.(Array.from(owner.claims.values(), ({ id, matches }) => ({ id, matches })));
   }
 
+  #applyOutages(droppedUpToId = 0): void {
+    const own = () => this.#outages.filter(({ broker }) => broker === null || broker === this.#runtime.config.nodeId);
+    const before = own();
+    this.#outages = [...this.#owners.values()].flatMap(({ last }) => last.rules.filter(({ outage }) => outage));
+    const mode = outageModeOf(own());
+    // This closes the hanging connections, whose requests must not reach a cluster that has been reset (FO5).
+    if (before.some(({ id }) => id <= droppedUpToId)) this.#outageListeners.emit("refuse");
+    else if (mode === outageModeOf(before)) return;
+    this.#runtime.logger("warn", `injected outage of the client ports: ${mode ?? "ended"}`);
+    this.#outageListeners.emit(mode);
+  }
+
   #countRules(): void {
     this.ruleCount = [...this.#owners.values()].reduce(
       (count, { last }) => count + last.rules.length + (last.holdingCount ?? 0),
       0,
     );
   }
+}
+
+function outageRank({ outage }: FaultRule): number {
+  return [undefined, "hang", "refuse"].indexOf(outage);
 }
 
 /** Each poll brings new copies of the rules, and the ids of different gateways overlap. */

@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import { type ConnectedClient, type Logger, principalText } from "@vitrine/core";
+import { type ConnectedClient, isNode, type Logger, type OutageMode, OWN_SOFTWARE, principalText } from "@vitrine/core";
 import { FrameDecoder, FrameError, type FrameMemory, FrameTooLarge } from "@vitrine/kafka-connections";
 import { ApiKey, peekRequest, ProtocolError } from "@vitrine/protocol";
 import { ClientRecord } from "./client-record.ts";
@@ -58,6 +58,7 @@ export class Connection implements Receiver {
   #muteTimer: NodeJS.Timeout | null = null;
   #muteEndMs = 0;
   #silent = false;
+  #isHanging = false;
   #closed = false;
   #ending = false;
 
@@ -79,7 +80,7 @@ export class Connection implements Receiver {
     });
     this.#socket = socket;
     this.#outgoing = new Outgoing(socket, {
-      isOpen: () => !this.#closed && !this.#silent,
+      isOpen: () => !this.#closed && !this.#silent && !this.#isHanging,
       flushed: () => {
         if (!this.#ending) this.run();
       },
@@ -118,7 +119,7 @@ export class Connection implements Receiver {
     const { sasl } = this.#dispatcher;
     try {
       while (!this.#closed && !this.#silent && !this.#ending) {
-        if (this.#isFull() || this.#muteTimer !== null || sasl?.session.isBlocked) break;
+        if (this.#isHanging || this.#isFull() || this.#muteTimer !== null || sasl?.session.isBlocked) break;
         const frame = this.#held ?? this.#decoder.next(this.#frameBytesMax());
         this.#held = null;
         if (frame === null) {
@@ -158,6 +159,16 @@ export class Connection implements Receiver {
     this.#socket.pause();
     clearInterval(this.#idleTimer);
     if (this.#authTimer) clearTimeout(this.#authTimer);
+  }
+
+  /** Unlike `silence`, a hang loses no bytes. The cluster's own processes keep their connections (FO4). */
+  setOutage(mode: OutageMode | null): void {
+    const isOwn = isNode(this.#dispatcher.principal) || OWN_SOFTWARE.has(this.#client.software.name);
+    if (this.#socket.destroyed || (isOwn && !this.#isHanging)) return;
+    this.#isHanging = mode !== null;
+    if (mode === "refuse") return this.destroy();
+    this.#outgoing.flush();
+    this.resume();
   }
 
   destroy(): void {
@@ -306,7 +317,7 @@ export class Connection implements Receiver {
 
   #onIdle(): void {
     // A connection that the listener has paused, or that waits for a response, is not idle.
-    if (this.#muteTimer !== null || this.#decoder.isWaiting || this.#outgoing.count > 0) return;
+    if (this.#isHanging || this.#muteTimer !== null || this.#decoder.isWaiting || this.#outgoing.count > 0) return;
     this.#end(`was idle for ${this.#settings.limits.idleTimeoutMs} ms`);
   }
 

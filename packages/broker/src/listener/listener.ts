@@ -1,7 +1,8 @@
-import { canonicalAddress, type ConnectedClient, type ErrorCounts, type Logger } from "@vitrine/core";
+import { canonicalAddress, type ConnectedClient, type ErrorCounts, type Logger, type OutageMode } from "@vitrine/core";
 import { once } from "node:events";
 import { createServer, type AddressInfo, type Socket } from "node:net";
 import type { FrameMemory } from "@vitrine/kafka-connections";
+import { PortOutage } from "@vitrine/kafka-connections/port-outage";
 import { ApiKey, CLIENT_ADVERTISED, PEER_ADVERTISED, type Advertised } from "@vitrine/protocol/types";
 import { AcceptQueue } from "./accept-queue.ts";
 import { closingError, hostOf, RejectedClients, rejectedConnection, remoteOf } from "./connected-client.ts";
@@ -69,6 +70,8 @@ export interface Listener {
    * their streams have a gap, and the other side reconnects.
    */
   isolate(on: boolean): void;
+  /** Starts or changes an injected outage; null ends it (FO1). */
+  setOutage(mode: OutageMode | null): void;
   /** Stops accepting, sends pending responses and closes all connections. Resolves when they are closed. */
   close(): Promise<void>;
 }
@@ -90,6 +93,7 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
   let retryTimer: NodeJS.Timeout | null = null;
   let lastId = 0;
   let isolated = false;
+  let outage: OutageMode | null = null;
   const { listener } = options;
   const endpoints = [options, ...(options.otherAddresses ?? [])].map((address): Endpoint => {
     const security = address.security ?? defaultSecurity(options);
@@ -165,6 +169,7 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
       const connection = new Connection(accepted, settings);
       connections.add(connection);
       if (isolated) connection.silence();
+      if (outage !== null) connection.setOutage(outage);
     };
     if (tls === null) open(transport, null);
     else tls.accept(transport, (done) => (done.ok ? open(done.socket, done.subject) : reject(done.reason)));
@@ -191,27 +196,33 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
     for (const connection of idleFirst.slice(0, excess)) connection.evict("too many connections (max.connections)");
   };
   const stopWatching = admission?.onChange(endExcess);
-  const servers = endpoints.map((endpoint) => {
-    const server = createServer(
-      { pauseOnConnect: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000 },
-      (socket) => {
-        endpointOf.set(socket, endpoint);
-        if (acceptQueue === null) accept(socket);
-        else acceptQueue.add(socket);
-      },
-    );
+  const servers = endpoints.map(() => {
+    const server = createServer({
+      pauseOnConnect: true,
+      noDelay: true,
+      keepAlive: true,
+      keepAliveInitialDelay: 60_000,
+    });
     server.maxConnections = limits.connectionsMax;
     return server.on("drop", () =>
       logger("warn", `a connection was refused: the ${listener} listener is at its limit of ${limits.connectionsMax}`),
     );
   });
+  const ports = servers.map(
+    (server, index) =>
+      new PortOutage(server, (socket) => {
+        endpointOf.set(socket, endpoints[index]!);
+        if (acceptQueue === null) accept(socket);
+        else acceptQueue.add(socket);
+      }),
+  );
   const close = async () => {
     if (retryTimer) clearTimeout(retryTimer);
     stopWatching?.();
     clearInterval(revocationTimer);
     acceptQueue?.close();
     for (const { tls } of endpoints) tls?.close();
-    const closed = servers.map((server) => new Promise((done) => server.close(done)));
+    const closed = ports.map((port) => port.close());
     for (const connection of connections) {
       if (isolated) connection.destroy();
       else connection.end();
@@ -245,6 +256,11 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
         if (on) connection.silence();
         else connection.destroy();
       }
+    },
+    setOutage(mode) {
+      outage = mode;
+      for (const port of ports) port.set(mode);
+      for (const connection of connections) connection.setOutage(mode);
     },
     close,
   };

@@ -16,14 +16,20 @@ export function isExempt({ headers }: FastifyRequest): boolean {
 }
 
 /** Resolves after the rule's delay, or with null if no rule takes the request. */
-export function claimFault(point: FaultPoint, subject: FaultSubject, only?: FaultRule): Promise<InjectedFault | null> {
-  return new Promise((resolve) =>
+export async function claimFault(
+  point: FaultPoint,
+  subject: FaultSubject,
+  only?: FaultRule,
+): Promise<InjectedFault | null> {
+  const taken = await new Promise<InjectedFault | null>((resolve) =>
     point.claim(
       subject,
       (fault) => (fault ? fault.wait(fault.rule.delayMs, () => resolve(fault)) : resolve(null)),
       only,
     ),
   );
+  // The request has waited for the end of an outage, and another outage or rule may select it now.
+  return taken?.rule.outage === "hang" && takesEffect(taken.rule) ? claimFault(point, subject, only) : taken;
 }
 
 export function responseDelay(fault: InjectedFault): Promise<void> {

@@ -1,11 +1,14 @@
 /** POST /reset: returns an ephemeral cluster to its initial state in milliseconds, without a restart. */
 import { ADMINISTRATOR_ONLY } from "@vitrine/http-server";
-import type { FastifyInstance } from "fastify";
-import { rejectRequest, resetCluster, withSideEffects } from "@vitrine/operations";
+import type { FastifyInstance, FastifyRequest } from "fastify";
+import { rejectRequest, resetCluster, restoreProcesses, withSideEffects } from "@vitrine/operations";
 import type { RouteOptions } from "../options.ts";
 import { addRoute } from "./add-route.ts";
 import { removeFaults } from "./faults.ts";
 import { NO_CONTENT_SCHEMA, replies } from "./schemas.ts";
+
+const RECOVER_WITHIN_MS = 90_000;
+const ATTEMPTS_MAX = 3;
 
 export function resetRoutes(app: FastifyInstance, options: RouteOptions): void {
   const { ephemeral, aroundReset } = options;
@@ -18,6 +21,7 @@ export function resetRoutes(app: FastifyInstance, options: RouteOptions): void {
       "Only for ephemeral clusters (`vitrine up --ephemeral`), on the gateway. State declared with " +
       "`--topic` or `--init` is restored. Topics created during the reset " +
       "may survive it. A recreated topic has a new id. Producers keep working, including transactional ones. " +
+      "Stopped, frozen and isolated brokers are brought back first. " +
       "On a secured cluster, the caller and the super users keep their passwords and ACLs.",
     options: { config: { runsAsNode: true } },
     response: replies({ 204: NO_CONTENT_SCHEMA }, [403, 503]),
@@ -31,14 +35,11 @@ export function resetRoutes(app: FastifyInstance, options: RouteOptions): void {
             "only a cluster started with --ephemeral can be reset, and only on its gateway; delete topics " +
             "individually with DELETE /topics/NAME",
         });
-      // First, so that a delayed write cannot reach a recreated topic, and no rule fails the seed records.
-      const { faultRules } = request.context;
-      if (faultRules !== null) await removeFaults(request, faultRules, undefined, { dropsRequests: true });
       const local = options.security?.local;
       const keepsUser = (name: string) =>
         name === request.principal.name || local!.authorizer.isSuperUser({ type: "User", name });
       const reset = () => withSideEffects("possible", resetCluster(request.admin, local?.isEnabled ? keepsUser : null));
-      const detail = await (aroundReset?.(reset) ?? reset().then(() => null));
+      const detail = await afterRecovery(request, () => aroundReset?.(reset) ?? reset().then(() => null));
       if (detail !== null)
         rejectRequest({
           status: 503,
@@ -50,4 +51,24 @@ export function resetRoutes(app: FastifyInstance, options: RouteOptions): void {
       return reply.code(204).send();
     },
   });
+}
+
+/** Ends all injected failures, and then runs the reset, which resolves with null or the reason of its failure (FO5). */
+async function afterRecovery(request: FastifyRequest, reset: () => Promise<string | null>): Promise<string | null> {
+  const { faultRules, processControl } = request.context;
+  if (faultRules === null || processControl === null) return reset();
+  const deadlineMs = performance.now() + RECOVER_WITHIN_MS;
+  for (let attempt = 1; ; attempt++) {
+    // The rules go first, so that a delayed write cannot reach a recreated topic, and no rule fails the seed records.
+    await Promise.all([
+      removeFaults(request, faultRules, undefined, { dropsRequests: true }),
+      withSideEffects("possible", restoreProcesses(request.engine, processControl, deadlineMs)),
+    ]);
+    // The removal did not wait for the brokers that were fenced.
+    await faultRules.distribute();
+    // The controller may notice a failure only after it has ended, and fence a broker or resign during the reset.
+    const result = reset();
+    const hasFailed = (await result.catch(String)) !== null;
+    if (!hasFailed || attempt === ATTEMPTS_MAX || performance.now() > deadlineMs) return result;
+  }
 }

@@ -1,4 +1,5 @@
-import type { ProcessAction, ProcessReply, ProcessRow } from "@vitrine/api";
+import type { Fault, FaultBody, ProcessAction, ProcessReply, ProcessRow } from "@vitrine/api";
+import type { OutageMode } from "@vitrine/core";
 
 /** Controls the processes through the supervisor. Only the gateway has one. */
 export interface ProcessControl {
@@ -12,8 +13,18 @@ export interface ProcessControl {
   playFullDisk?(broker: number, forMs: number): void;
   /** Makes a broker flip a stored bit in its replica of `LAB_DAMAGED_TOPIC`. */
   damageLabReplica?(broker: number): void;
+  /** Starts or changes an outage of Schema Registry's port; null ends it. Never rejects. */
+  setRegistryOutage?(mode: OutageMode | null): Promise<unknown>;
+  /** Receives the gateway's rules, if the actions are carried out as outages. */
+  useFaultRules?(rules: OutageRules): void;
   /** Called after each change of a row; returns a function that unsubscribes. */
   onChange(listener: () => void): () => void;
+}
+
+export interface OutageRules {
+  add(body: FaultBody): Promise<Fault>;
+  remove(id: number): Promise<unknown>;
+  list(): readonly Fault[];
 }
 
 export interface ProcessCommand {

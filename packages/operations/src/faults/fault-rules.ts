@@ -1,9 +1,18 @@
 /** The fault rules of a gateway: adds and removes them, distributes them to the nodes, and waits for their hits. */
 import { randomUUID } from "node:crypto";
 import type { Fault, FaultBody } from "@vitrine/api";
-import { closest, type FaultClaim, type FaultPoint, type FaultSync, type NodeId } from "@vitrine/core";
+import {
+  closest,
+  type FaultClaim,
+  type FaultPoint,
+  type FaultSync,
+  type NodeId,
+  type OutageMode,
+  outageModeOf,
+} from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { ApiKey, FAULTS_TAG, jsonTag, newDescribeClusterRequest, tagJson } from "@vitrine/protocol/types";
+import type { ProcessControl } from "../cluster/process-control.ts";
 import { FaultLedger, type FaultState } from "./fault-ledger.ts";
 import { NodeLink, type PollResult } from "./node-link.ts";
 
@@ -22,9 +31,14 @@ export class FaultRules {
   readonly #links = new Map<NodeId | typeof THIS_PROCESS, NodeLink>();
   readonly #timers = new Map<number, { readonly dueMs: number; readonly timer: NodeJS.Timeout }>();
   readonly #waiters = new Set<() => void>();
+  readonly #control: ProcessControl;
+  #registryOutage: OutageMode | null = null;
+  #registryChange: Promise<unknown> | undefined;
 
   /** `engine` must act as the node, which makes it use the brokers' peer listeners. */
-  constructor(engine: Engine, local: FaultPoint, closing: AbortSignal) {
+  constructor(engine: Engine, local: FaultPoint, control: ProcessControl, closing: AbortSignal) {
+    this.#control = control;
+    control.useFaultRules?.(this);
     this.#engine = engine;
     this.#local = local;
     this.#closing = closing;
@@ -38,7 +52,7 @@ export class FaultRules {
   /** Resolves when the rule is in force on every running broker (FI6). Throws a problem if it is invalid. */
   async add(body: FaultBody): Promise<Fault> {
     const fault = this.#ledger.add(body, Date.now());
-    await this.#distribute();
+    await this.distribute();
     return this.#describe(fault);
   }
 
@@ -61,11 +75,14 @@ export class FaultRules {
   async remove(id?: number, { dropsRequests = false } = {}): Promise<Fault[]> {
     const removed = this.#ledger.list().filter((fault) => (id ?? fault.id) === fault.id);
     for (const fault of removed) this.#ledger.remove(fault.id, dropsRequests);
-    if (removed.length > 0) await this.#distribute();
+    // This closes the connections that hang.
+    if (dropsRequests && this.#registryOutage === "hang") this.#setRegistryOutage("refuse");
+    if (removed.length > 0) await this.distribute();
     return removed.map((fault) => this.#describe(fault));
   }
 
-  #distribute(): Promise<void> {
+  /** Resolves when every running broker has the current rules. */
+  async distribute(): Promise<void> {
     const { version } = this.#ledger;
     this.#update();
     const isAwaited = (node: NodeId | typeof THIS_PROCESS, { confirmedVersion, failure }: NodeLink) =>
@@ -73,12 +90,20 @@ export class FaultRules {
       failure !== "down" &&
       failure !== "unsupported" &&
       (node === THIS_PROCESS || this.#engine.broker(node)?.fenced === false);
+    await this.#registryChange;
     return this.#until(() => ![...this.#links].some(([node, link]) => isAwaited(node, link)), CONFIRM_WITHIN_MS);
+  }
+
+  #setRegistryOutage(mode: OutageMode | null): void {
+    if (mode !== this.#registryOutage) this.#registryChange = this.#control.setRegistryOutage?.(mode);
+    this.#registryOutage = mode;
   }
 
   #update(): void {
     if (this.#ledger.version === 0) return;
     this.#setTimers();
+    const ofRegistry = this.#ledger.list().filter(({ state, rule }) => state === "active" && rule.schema_registry);
+    this.#setRegistryOutage(outageModeOf(ofRegistry.map(({ rule }) => rule)));
     const others = this.#engine.brokers().filter(({ id }) => id !== this.#engine.selfId);
     for (const node of [THIS_PROCESS, ...others.map(({ id }) => id)] as const) {
       if (!this.#links.has(node)) this.#links.set(node, this.#openLink(node));

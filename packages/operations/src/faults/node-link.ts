@@ -49,8 +49,9 @@ export class NodeLink {
     const { ledger } = this.#host;
     if (!this.#host.isWanted()) return false;
     if (ledger.activeRules().length > 0 || ledger.holdingCount() > 0) return true;
-    // A node that cannot be reached drops its rules when its lease ends.
-    return this.failure === null && (this.confirmedVersion !== ledger.version || this.#decisions.length > 0);
+    if (this.failure === "down" || this.failure === "unsupported") return false;
+    // A frozen or isolated node would otherwise return with removed rules, and apply them until its lease ends.
+    return this.confirmedVersion !== ledger.version || this.#decisions.length > 0;
   }
 
   async #run(): Promise<void> {

@@ -8,6 +8,7 @@ import {
 } from "@vitrine/api";
 import { closest, counted, type ErrorName, ERRORS, type FaultRule } from "@vitrine/core";
 import { rejectRequest } from "../problems/problem-error.ts";
+import { describeOutage, outageEffects, readOutage } from "./outage-rule.ts";
 
 const TYPES: ReadonlyMap<string, FaultRequestType> = new Map(Object.entries(faultRequestTypes()));
 const SELECTORS: readonly FaultSelectorName[] = ["topic", "partition", "group", "transactional_id"];
@@ -16,6 +17,8 @@ const ALWAYS_APPLIED = "NOT_ENOUGH_REPLICAS_AFTER_APPEND";
 
 /** Returns the rule with the defaults that apply to it. Throws a problem that lists the valid choices. */
 export function readRule(body: FaultBody): FaultBody {
+  if (body.outage !== undefined || body.schema_registry !== undefined) return readOutage(body, reject);
+  if (body.request === undefined) reject("request", "a rule needs a request or an outage");
   const type = TYPES.get(body.request);
   if (type === undefined) rejectChoice("request", body.request, "a request that a rule can select", [...TYPES.keys()]);
   const via = transportOf(body, type);
@@ -87,7 +90,7 @@ function reject(field: string, detail: string, hint?: string, extra = {}): never
 export function toFaultRule(id: number, body: FaultBody): FaultRule {
   return {
     id,
-    request: body.request,
+    request: body.request ?? "",
     via: body.via ?? null,
     topic: body.topic ?? null,
     partition: body.partition ?? null,
@@ -100,6 +103,7 @@ export function toFaultRule(id: number, body: FaultBody): FaultRule {
     isApplied: body.applied === true,
     responseDelayMs: body.response_delay_ms ?? 0,
     disconnect: body.disconnect ?? null,
+    ...outageEffects(body),
   };
 }
 
@@ -107,6 +111,7 @@ const TRANSPORT_NAMES = { kafka: "the Kafka protocol", http: "HTTP", websocket: 
 
 /** For example: "Produce for topic orders: fail with NOT_ENOUGH_REPLICAS, 3 times". */
 export function describeRule(body: FaultBody): string {
+  if (body.outage !== undefined) return describeOutage(body);
   const { partition, error, disconnect, share } = body;
   const some = <Value>(value: Value | undefined, text: (value: Value) => string) =>
     value === undefined ? [] : [text(value)];
