@@ -1,6 +1,9 @@
 /** Suites that need only a plain Apache Kafka broker share this one. Each uses topics and groups of its own. */
+import { ZERO_UUID } from "@vitrine/core";
 import { openKafkaEngine, parseServers } from "@vitrine/kafka-client/network-engine";
+import { ApiKey, newMetadataRequest } from "@vitrine/protocol";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { SaslPeer } from "../../../packages/broker/test/listener/sasl-peer.ts";
 import { ABORT_RESULTS, playAbortSequences } from "../../fixtures/workloads/abort-sequences.ts";
 import { attachTo } from "../../fixtures/cluster/attached.ts";
 import { startCluster } from "../../fixtures/cluster/cluster.ts";
@@ -30,6 +33,19 @@ describeWith(kafkaJars(), "Apache Kafka", ({ classPath }) => {
     const vitrine = await playAbortSequences(cluster.bootstrapServers);
     expect(vitrine).toEqual(await playAbortSequences(kafka.bootstrapServers));
     expect(vitrine).toEqual(ABORT_RESULTS);
+  });
+
+  test("like Vitrine without its wait, fails the Metadata request that creates a topic", async () => {
+    await using cluster = await startCluster({
+      args: ["--brokers", "1", "--set", "vitrine.auto.create.topics.wait.ms=0"],
+    });
+    const firstTopicsOf = async ({ bootstrapServers }: { bootstrapServers: string }) => {
+      const peer = new SaslPeer(Number(bootstrapServers.split(":")[1]));
+      onTestFinished(() => void peer.socket.destroy());
+      const request = newMetadataRequest({ topics: [{ name: "created-on-request", topicId: ZERO_UUID }] });
+      return (await peer.request(ApiKey.Metadata, 12, request))!.topics;
+    };
+    expect(await firstTopicsOf(cluster)).toEqual(await firstTopicsOf(kafka));
   });
 
   test("an attached gateway protects _schemas unless its deletion is forced", async () => {

@@ -46,6 +46,8 @@ export interface BrokerSettings {
   readonly minInsyncReplicas: number;
   /** `auto.create.topics.enable` */
   readonly autoCreateTopics: boolean;
+  /** `vitrine.auto.create.topics.wait.ms` */
+  readonly autoCreateWaitMs: number;
   /** `controlled.shutdown.enable` */
   readonly controlledShutdown: boolean;
   /** `log.retention.check.interval.ms` */
@@ -128,6 +130,7 @@ export function readSettings(config: BrokerConfig): BrokerSettings {
     defaultReplicationFactor: number("default.replication.factor", 1),
     minInsyncReplicas: number("min.insync.replicas", 1),
     autoCreateTopics: flag("auto.create.topics.enable", true),
+    autoCreateWaitMs: number("vitrine.auto.create.topics.wait.ms", 1_000),
     controlledShutdown: flag("controlled.shutdown.enable", true),
     retentionCheckIntervalMs: number("log.retention.check.interval.ms", 300_000),
     cleanerEnabled: flag("log.cleaner.enable", true),

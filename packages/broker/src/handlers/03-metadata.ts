@@ -28,8 +28,7 @@ import type { BrokerParts, Handler } from "../requests/request.ts";
 import { actorOf } from "./audit.ts";
 import { CLUSTER_OPERATIONS, TOPIC_OPERATIONS } from "./authorized-operations.ts";
 
-/** How long a request waits for a topic that is being created. */
-const CREATION_WAIT_MS = 1_000;
+const CREATION_TIMEOUT_MS_MIN = 1_000;
 /** The purgatory key of requests that wait for new topics. */
 export const TOPICS_KEY = "topics";
 
@@ -100,11 +99,13 @@ function createThen(
     assignments: [],
     configs: [],
   }));
+  const waitMs = runtime.settings.autoCreateWaitMs;
+  const timeoutMs = Math.max(waitMs, CREATION_TIMEOUT_MS_MIN);
   let failed = false;
   channel.call(
     ApiKey.CreateTopics,
-    newCreateTopicsRequest({ topics, timeoutMs: CREATION_WAIT_MS }),
-    CREATION_WAIT_MS,
+    newCreateTopicsRequest({ topics, timeoutMs }),
+    timeoutMs,
     (result) => {
       if (!result.ok) failed = true;
       else
@@ -129,8 +130,8 @@ function createThen(
     return true;
   };
   // Without a controller, the call has already failed.
-  if (tryComplete(runtime.nowMs, false)) return;
-  purgatory.park({ deadlineMs: runtime.nowMs + CREATION_WAIT_MS, keys: [TOPICS_KEY], tryComplete }, runtime.nowMs);
+  if (tryComplete(runtime.nowMs, waitMs === 0)) return;
+  purgatory.park({ deadlineMs: runtime.nowMs + waitMs, keys: [TOPICS_KEY], tryComplete }, runtime.nowMs);
 }
 
 function find(

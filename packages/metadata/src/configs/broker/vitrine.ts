@@ -37,6 +37,12 @@ export const VITRINE: readonly ConfigDef[] = [
       min: 1,
     },
   ),
+  int(
+    "vitrine.auto.create.topics.wait.ms",
+    1_000,
+    "How long a Metadata request waits for a topic that it creates. With 0, it gets an error, as in Apache Kafka.",
+    { min: 0, max: 30_000 },
+  ),
   long("vitrine.clock.jump.pause.ms", 3_600_000, "How long expiry ignores a forward jump of the wall clock.", {
     dynamic: true,
     min: 0,
