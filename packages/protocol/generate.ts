@@ -5,6 +5,7 @@
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { emitCodec } from "./generate/emit-codec.ts";
+import { emitLayouts } from "./generate/emit-layouts.ts";
 import { emitTypes } from "./generate/emit-types.ts";
 import { emitApiMap, emitCodecs, emitMetadataMap, emitTypesIndex } from "./generate/emit-index.ts";
 import { apiFile } from "./generate/shape.ts";
@@ -20,6 +21,7 @@ export function generate(): Map<string, string> {
   }
   out.set("types.ts", emitTypesIndex(generatedFiles()));
   out.set("api-map.ts", emitApiMap(APIS));
+  out.set("layouts.ts", emitLayouts(APIS));
   out.set("metadata-map.ts", emitMetadataMap(SCHEMAS));
   out.set("codecs.ts", emitCodecs(APIS, SCHEMAS));
   return out;

@@ -13,6 +13,25 @@ export function sampleMessage(message: MessageTable, v: number, random: Random):
   return sampleStruct(message, message.fields, v, random, 0);
 }
 
+/** A message with two distinct items in every list. Each int8 is 2, which is valid in every enumeration. */
+export function fullMessage(message: MessageTable, v: number): object {
+  let count = 0;
+  const valueOf = (field: FieldTable): unknown => {
+    if (!isPrimitive(field.type)) return structWith(structOf(message, field.type).fields);
+    if (field.type === "string") return `name-${++count}`;
+    if (field.type === "uuid") return uuidFromBytes(new Uint8Array(16).fill(++count));
+    if (field.type === "records") return new Uint8Array(0);
+    if (field.type === "int8") return 2;
+    return field.type.includes("int") && !isBig(field) ? ++count : defaultValue(message, field);
+  };
+  const fieldOf = (field: FieldTable) => (field.isArray ? [valueOf(field), valueOf(field)] : valueOf(field));
+  const structWith = (fields: readonly FieldTable[]): object =>
+    Object.fromEntries(
+      fields.map((one) => [one.name, has(one.versions, v) ? fieldOf(one) : defaultValue(message, one)]),
+    );
+  return structWith(message.fields);
+}
+
 function sampleStruct(
   message: MessageTable,
   fields: readonly FieldTable[],

@@ -1,9 +1,11 @@
 /** The form of an authorization rule, and what the rules share. */
 import { type AclOperation, errorCode, type Uuid, ZERO_UUID } from "@vitrine/core";
 import type { MetadataImage } from "@vitrine/metadata";
-import type { ApiKey, ApiName, RequestOf, ResponseOf } from "@vitrine/protocol/types";
+import type { ApiKey, ApiName, ErrorFields, RequestOf, ResponseOf } from "@vitrine/protocol/types";
 import type { RequestContext } from "../ports.ts";
 import type { RequestAccess } from "./request-access.ts";
+
+export type { ErrorFields };
 
 export const TOPIC_DENIED = errorCode("TOPIC_AUTHORIZATION_FAILED");
 export const GROUP_DENIED = errorCode("GROUP_AUTHORIZATION_FAILED");
@@ -39,11 +41,6 @@ export type Rule<Name extends ApiName> = (
   request: Request<Name>,
   context: RuleContext,
 ) => Ruling<Request<Name>, Response<Name>>;
-
-export interface ErrorFields {
-  readonly errorCode: number;
-  readonly errorMessage: string;
-}
 
 /** The rule of a request that needs one operation on the cluster. */
 export function onCluster<Name extends ApiName>(
