@@ -2,30 +2,22 @@
 import { objectOf } from "../../../packages/core/src/chosen-names.ts";
 
 export type FaultRequest =
-  | "Produce"
-  | "Fetch"
-  | "Metadata"
-  | "ListOffsets"
-  | "OffsetCommit"
-  | "OffsetFetch"
-  | "FindCoordinator"
-  | "JoinGroup"
-  | "SyncGroup"
-  | "Heartbeat"
-  | "LeaveGroup"
-  | "ConsumerGroupHeartbeat"
-  | "InitProducerId"
-  | "AddPartitionsToTxn"
-  | "AddOffsetsToTxn"
-  | "TxnOffsetCommit"
-  | "EndTxn"
-  | "ShareGroupHeartbeat"
-  | "ShareFetch"
-  | "ShareAcknowledge";
+  | ("Produce" | "Fetch" | "Metadata" | "FindCoordinator" | "ApiVersions" | "SaslHandshake" | "SaslAuthenticate")
+  | `Offset${"Commit" | "Fetch" | "Delete" | "ForLeaderEpoch"}`
+  | ("JoinGroup" | "SyncGroup" | "Heartbeat" | "LeaveGroup" | "ShareFetch" | "ShareAcknowledge")
+  | `${"Consumer" | "Share"}Group${"Heartbeat" | "Describe"}`
+  | ("InitProducerId" | "AddPartitionsToTxn" | "AddOffsetsToTxn" | "TxnOffsetCommit" | "EndTxn" | "WriteTxnMarkers")
+  | `Create${"Topics" | "Partitions" | "Acls"}`
+  | `Delete${"Topics" | "Records" | "Groups" | "Acls" | "ShareGroupOffsets"}`
+  | `List${"Offsets" | "Groups" | "Transactions" | "ConfigResources" | "PartitionReassignments"}`
+  | `Describe${"Cluster" | "Quorum" | "LogDirs" | "TopicPartitions" | "Groups" | "Producers" | "Transactions" | "Acls"}`
+  | `${"Describe" | "Alter"}${"Configs" | "ClientQuotas" | "UserScramCredentials" | "ShareGroupOffsets"}`
+  | ("IncrementalAlterConfigs" | "AlterPartitionReassignments" | "ElectLeaders" | "UnregisterBroker" | "UpdateFeatures")
+  | ("GetTelemetrySubscriptions" | "PushTelemetry");
 
 export interface FaultOptions {
-  /** A Kafka request. It includes the HTTP routes and WebSocket frames that do the same, unless `via` is set. */
-  readonly request: FaultRequest;
+  /** A Kafka request, with the HTTP routes and WebSocket frames that do the same. Default: every type. */
+  readonly request?: FaultRequest;
   readonly via?: "kafka" | "http" | "websocket";
   readonly topic?: string;
   readonly partition?: number;
@@ -35,7 +27,7 @@ export interface FaultOptions {
   readonly transactionalId?: string;
   /** Only requests to the broker with this id. */
   readonly broker?: number;
-  /** A Kafka error, such as `NOT_ENOUGH_REPLICAS`. One that the request cannot return is rejected, with the choices. */
+  /** Any Kafka error, such as `NOT_ENOUGH_REPLICAS`. */
   readonly error?: string;
   /** The request takes effect although it returns the error, as after `REQUEST_TIMED_OUT`. */
   readonly applied?: boolean;
@@ -45,6 +37,8 @@ export interface FaultOptions {
   readonly delayMs?: number;
   /** Holds the response after the request has taken effect. */
   readonly responseDelayMs?: number;
+  /** Counts the requests as hits, and does not change them. */
+  readonly countOnly?: boolean;
   /** The rule ends after this many hits in the whole cluster. Default: no limit. */
   readonly times?: number;
   /** This many selected requests pass first. */
@@ -61,6 +55,7 @@ export interface FaultOptions {
 export interface FaultHit {
   /** In milliseconds since 1970. */
   readonly timeMs: number;
+  readonly request: FaultRequest;
   readonly via: "kafka" | "http" | "websocket";
   readonly broker: number | null;
   readonly clientId: string | null;
@@ -108,7 +103,7 @@ interface FaultReply extends Omit<FaultStatus, "lastHits"> {
 }
 
 const WAIT_TIMEOUT_MS = 30_000;
-const HTTP_FIELDS = /\b(?:client_id|transactional_id|(?:response_)?delay_ms|expires_in_ms)\b/g;
+const HTTP_FIELDS = /\b(?:client_id|count_only|transactional_id|(?:response_)?delay_ms|expires_in_ms)\b/g;
 
 const toCamelCase = (name: string) => name.replaceAll(/_(.)/g, (_match, letter: string) => letter.toUpperCase());
 

@@ -66,8 +66,9 @@ test("every flag reaches the rule, and a failed wait repeats the warnings", asyn
 
 test.each([
   ["faults add --request produce --delay 1s", "did you mean Produce?"],
-  ["faults add --request Fetch --error INVALID_RECORD", "the choices are NOT_LEADER_OR_FOLLOWER"],
-  ["faults add --request Fetch", "pass --error, --disconnect, --delay or --response-delay"],
+  ["faults add --request Fetch --error NONE", "is not a Kafka error; the choices are"],
+  ["faults add --count-only --delay 1s", "count_only excludes"],
+  ["faults add --request Fetch", "pass --error, --disconnect, --delay, --response-delay or --count-only"],
   ["faults add --request Fetch --delay 5000", "a duration with a unit"],
   ["faults add --request Fetch --delay 6m", "--delay must be from 0ms to 5m, not 6m"],
   ["faults clear --token wrong", "The token was rejected; pass the cluster's start-up token"],

@@ -47,6 +47,20 @@ for (const [name, find] of Object.entries(FAULT_CLIENTS)) {
       await allHit();
     });
 
+    test("a client connects although its first request is cut, and its writes are counted", async () => {
+      const topic = await newTopic();
+      const allHit = await inject({ disconnect: "before", times: 1 }, { request: "Produce", topic, countOnly: true });
+      expect([await client.run("plain", topic), await valuesOf(cluster, topic)]).toEqual(["ok", ["0"]]);
+      await allHit();
+    });
+
+    test("a client connects after UNSUPPORTED_VERSION from ApiVersions", async () => {
+      const topic = await newTopic();
+      const allHit = await inject({ request: "ApiVersions", error: "UNSUPPORTED_VERSION", times: 1 });
+      expect(await client.run("plain", topic)).toEqual("ok");
+      await allHit();
+    });
+
     test("a fatal error reaches the application", async () => {
       const topic = await newTopic();
       await inject({ request: "Produce", topic, error: "TOPIC_AUTHORIZATION_FAILED", times: 1 });

@@ -25,7 +25,7 @@ test("a rule for one client is added from its drawer, counts its hits, and is re
   await expect(dialog.getByTestId("fault-client_id")).toHaveValue("till 7");
   await dialog.getByRole("button", { name: "Failed commit" }).click();
   await expect(dialog.getByTestId("fault-group")).toBeVisible();
-  await expect(dialog.getByTestId("fault-error")).not.toContainText("NOT_ENOUGH_REPLICAS");
+  await expect(dialog.getByTestId("fault-error")).toHaveValue("REBALANCE_IN_PROGRESS");
   await dialog.getByRole("button", { name: "Rejected writes" }).click();
   await expect(dialog.getByTestId("fault-group")).toBeHidden();
   await dialog.getByTestId("fault-error").selectOption("TOPIC_AUTHORIZATION_FAILED");

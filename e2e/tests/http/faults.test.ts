@@ -25,7 +25,7 @@ async function newTopic(): Promise<string> {
 
 beforeAll(async () => {
   cluster = await startCluster();
-  expectTypeOf<FaultOptions["request"]>().toEqualTypeOf<FaultRequestName>();
+  expectTypeOf<FaultOptions["request"]>().toEqualTypeOf<FaultRequestName | undefined>();
 });
 afterEach(() => send("clear", "DELETE", "/v1/faults"));
 afterAll(() => cluster.stop());
@@ -33,7 +33,7 @@ afterAll(() => cluster.stop());
 test("a rule needs the start-up token, is audited, and names the valid choices", async () => {
   const rule = { request: "Produce", topic: "missing", error: "NOT_ENOUGH_REPLICAS" } as const;
   expect((await cluster.fetch("/faults", json("POST", rule))).status).toBe(401);
-  await expect(inject({ ...rule, error: "NOT_COORDINATOR" })).rejects.toThrow(/422 .* the choices are NOT_ENOUGH/);
+  await expect(inject({ ...rule, error: "NONE" })).rejects.toThrow(/422 .* the choices are .*NOT_ENOUGH/);
   await expect(inject({ ...rule, delay: 5 } as FaultOptions)).rejects.toThrow("/delay is not a known field");
   const fault = await inject(rule);
   await expect(fault.waitForHits(1, { timeoutMs: 50 })).rejects.toThrow(
@@ -44,6 +44,14 @@ test("a rule needs the start-up token, is audited, and names the valid choices",
   await waitFor(isAudited, { what: "the audit log entry" });
   const expiring = await inject({ ...rule, expiresInMs: 1 });
   await expect(expiring.waitForHits()).rejects.toThrow("and is expired");
+});
+
+test("FI1 FI5 a rule without a type counts a client's requests, and none of the cluster's own", async () => {
+  const fault = await inject({ countOnly: true });
+  const topic = await newTopic();
+  expect((await cluster.fetch(`${cluster.ready.schema_registry}/subjects`)).status).toBe(200);
+  expect((await write(topic, "a")).status).toBe(201);
+  expect(await fault.status()).toMatchObject({ lastHits: [{ request: "Produce", via: "http", topic }], warnings: [] });
 });
 
 test("FI7 FI13 a count holds across the gateway and the brokers' own HTTP ports", async () => {

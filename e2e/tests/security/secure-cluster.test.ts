@@ -64,6 +64,18 @@ test("every HTTP port uses TLS and requires credentials", async () => {
   );
 });
 
+test.each([
+  [{ request: "SaslAuthenticate", error: "SASL_AUTHENTICATION_FAILED", skip: 1 }, /injected by fault rule/],
+  [{ request: "SaslHandshake", error: "UNSUPPORTED_SASL_MECHANISM" }, /does not support the requested SASL mechanism/],
+  [{ request: "SaslHandshake", disconnect: "before" }, /Closed connection/],
+  [{ request: "SaslAuthenticate", delay_ms: 1 }, /orders/],
+  [{ request: "ApiVersions", error: "UNSUPPORTED_VERSION" }, /orders/],
+])("FI16 the fault rule %o acts on a login", async (rule, outcome) => {
+  await cluster.fetch("/faults", withJson("POST", { ...rule, times: 1 }));
+  expect(await kafkaLogin({ mechanism: "scram-sha-256", ...cluster.security })).toMatch(outcome);
+  expect(await (await cluster.fetch("/faults", { method: "DELETE" })).json()).toMatchObject({ faults: [{ hits: 1 }] });
+});
+
 test("the administrator logs in with both SCRAM mechanisms", async () => {
   for (const mechanism of ["scram-sha-256", "scram-sha-512"] as const)
     expect(await kafkaLogin({ mechanism, ...cluster.security })).toContain("orders");

@@ -18,3 +18,4 @@ export { apiTokenRequest, dismissLossesRequest, userChangeRequest } from "./cont
 export { authorizerSettings } from "./authorization/authorizer-settings.ts";
 export { lineagesConflict } from "./quorum/lineage.ts";
 export { replaceMetadata, replayMetadata, type StoredMetadata } from "./quorum/stored-metadata.ts";
+export { isExemptFromFaults } from "./faults/fault-gate.ts";

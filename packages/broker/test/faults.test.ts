@@ -3,6 +3,7 @@ import { faultRequestTypes } from "../../api/src/fault-requests.ts";
 import {
   ANONYMOUS,
   errorCode,
+  ERRORS,
   type FaultClaim,
   type FaultDecision,
   type FaultRule,
@@ -10,12 +11,19 @@ import {
   seededRandom,
   ZERO_UUID,
 } from "@vitrine/core";
-import { buildBatch, CLIENT_ADVERTISED, decodeRequest, encodeRequest, encodeResponse } from "@vitrine/protocol";
+import {
+  buildBatch,
+  CLIENT_ADVERTISED,
+  decodeRequest,
+  encodeRequest,
+  encodeResponse,
+  isServed,
+} from "@vitrine/protocol";
 import * as wire from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
 import { APIS } from "../../protocol/messages/index.ts";
-import { sampleMessage } from "../../protocol/test/sample.ts";
-import { FAULT_TARGETS } from "../src/faults/fault-targets.ts";
+import { fullMessage, sampleMessage } from "../../protocol/test/sample.ts";
+import { FaultTarget } from "../src/faults/fault-target.ts";
 import type { RequestContext } from "../src/ports.ts";
 import { GroupClient } from "./group-client.ts";
 import { SmallCluster } from "./small-cluster.ts";
@@ -80,6 +88,12 @@ class Gateway {
     return response;
   }
 
+  call<Body>(apiKey: number, apiVersion: number, body: object): Body {
+    const response = this.send<Body>(apiKey, apiVersion, body);
+    this.cluster.until(() => response.body !== undefined, `the response to ${wire.apiName(apiKey)}`);
+    return response.body as Body;
+  }
+
   write(value: string, topics = ["orders"], from: Partial<RequestContext> = {}, acks = -1) {
     const partitionData = () => [
       { index: 0, records: buildBatch([{ key: null, value: Buffer.from(value), timestampMs: 1 }]) },
@@ -95,39 +109,53 @@ const errorsOf = ({ body }: ReturnType<Gateway["write"]>) =>
     ? body.responses.map(({ name, partitionResponses }) => `${name} ${partitionResponses[0]!.errorCode}`).toSorted()
     : body;
 
-test("FI3 every request type returns each of its errors in every version, in a field that the version has", () => {
-  const types = Object.entries(faultRequestTypes());
-  expect([...FAULT_TARGETS.keys()].map(wire.apiName).toSorted()).toEqual(types.map(([name]) => name).toSorted());
+const SERVED = APIS.flatMap((api) =>
+  Array.from({ length: api.versions.max + 1 }, (_, apiVersion) => ({ api, apiKey: api.key, apiVersion })),
+).filter(({ apiKey, apiVersion }) => isServed(CLIENT_ADVERTISED, apiKey, apiVersion));
+
+test("FI2 rules cover every advertised request, with the selectors that its table has", () => {
+  const found: Record<string, Set<string>> = {};
+  for (const { api, ...header } of SERVED)
+    for (const typed of [{}, { keyType: 1, resources: [{ resourceType: 32, resourceName: "billing" }] }]) {
+      const request = { ...header, clientId: "", body: { ...fullMessage(api.request, header.apiVersion), ...typed } };
+      const { topics, groups, transactionalIds } = new FaultTarget(request, { topicsById: new Map() as never }).subject(
+        1,
+      );
+      const values = {
+        topic: topics,
+        partition: topics?.[0]?.partitions,
+        group: groups,
+        transactional_id: transactionalIds,
+      };
+      const selectors = (found[api.name] ??= new Set());
+      for (const [name, value] of Object.entries(values)) if (value?.length) selectors.add(name);
+    }
+  const declared = Object.entries(faultRequestTypes()).map(([name, { selectors }]) => [name, new Set(selectors)]);
+  expect(Object.fromEntries(declared)).toEqual(found);
+});
+
+test("FI3 every request returns any error in every version, in a field that the version has", () => {
   const gateway = new Gateway();
   const random = seededRandom(3);
-  for (const [request, { errors }] of types) {
-    const api = APIS.find(({ name }) => name === request)!;
-    const { min, max } = CLIENT_ADVERTISED.get(api.key)!;
-    for (let apiVersion = Math.max(min, wire.apiRow(api.key)!.min), hits = 0; apiVersion <= max; hits = 0) {
-      for (let round = 0; hits < 3 && round < 200; round++) {
-        const error = errors[random.nextUint32() % errors.length]!;
-        gateway.inject({ request, error });
-        const header = { apiKey: api.key, apiVersion, correlationId: 1, clientId: "" };
-        const sample = { ...(sampleMessage(api.request, apiVersion, random) as object), ...PLAIN_FIELDS };
-        const { body } = decodeRequest(encodeRequest(header, sample).subarray(4));
-        const response = gateway.send<object>(api.key, apiVersion, body as object, { connectionId: `${round}` });
-        gateway.cluster.until(() => response.body !== undefined, request);
-        if (gateway.hits === 0 || response.body === "close") continue;
-        // These name nothing that could carry the error, which no real client's request does.
-        const { coordinatorKeys, groups } = body as { coordinatorKeys?: unknown[]; groups?: unknown[] };
-        if ((apiVersion >= 4 && coordinatorKeys?.length === 0) || (apiVersion >= 8 && groups?.length === 0)) continue;
-        if (request === "OffsetFetch" && !JSON.stringify(response.body).includes(`"errorCode":${errorCode(error)}`))
-          continue;
-        hits++;
-        const encode = (reply: object) => Buffer.from(encodeResponse(api.key, apiVersion, 1, reply)).toString("hex");
-        const codes = [error, ...(error === "PRODUCER_FENCED" ? (["INVALID_PRODUCER_EPOCH"] as const) : [])].map(
-          errorCode,
-        );
-        expect(encode(response.body!), `${request} v${apiVersion} ${error}`).not.toBe(
-          encode(withoutErrors(response.body, codes) as object),
-        );
-      }
-      expect(hits, `${request} v${apiVersion++}`).toBe(3);
+  const errors = ERRORS.filter(({ code }) => code !== 0).map(({ name }) => name);
+  const anyError = () => errors[random.nextUint32() % errors.length]!;
+  for (const { api, apiKey, apiVersion } of SERVED) {
+    const encode = (reply: unknown) => Buffer.from(encodeResponse(apiKey, apiVersion, 1, reply)).toString("hex");
+    const responseTo = (sample: unknown, error: FaultRule["error"]) => {
+      gateway.inject({ request: api.name, error });
+      const frame = encodeRequest(
+        { apiKey, apiVersion, correlationId: 1, clientId: "" },
+        { ...(sample as object), ...PLAIN_FIELDS },
+      );
+      return gateway.call<object | "close">(apiKey, apiVersion, decodeRequest(frame.subarray(4)).body as object);
+    };
+    for (const error of ["NOT_COORDINATOR", "TOPIC_AUTHORIZATION_FAILED", anyError()] as const) {
+      const response = responseTo(fullMessage(api.request, apiVersion), error);
+      const codes = [errorCode(error), ...(error === "PRODUCER_FENCED" ? [errorCode("INVALID_PRODUCER_EPOCH")] : [])];
+      expect(encode(response), `${api.name} v${apiVersion} ${error}`).not.toBe(encode(withoutErrors(response, codes)));
+      // Empty lists, null lists and repeated items must also get a response that can be encoded.
+      const odd = responseTo(sampleMessage(api.request, apiVersion, random), error);
+      if (odd !== "close") expect(() => encode(odd), `${api.name} v${apiVersion} ${error}`).not.toThrow();
     }
   }
   expect([...gateway.cluster.broker(1).errors.counts]).toEqual([]);
@@ -170,11 +198,7 @@ test("FI1 FI3 a write fails only for the selected topic, and is stored only if t
 
 test("FI3 a coordinator's error fails a whole commit, and a topic's error only that topic", () => {
   const gateway = new Gateway(({ cluster }) => new GroupClient(cluster, "billing").coordinator());
-  const call = <Body>(apiKey: number, body: object) => {
-    const response = gateway.send<Body>(apiKey, 7, body);
-    gateway.cluster.until(() => response.body !== undefined, "a response");
-    return response.body as Body;
-  };
+  const call = <Body>(apiKey: number, body: object) => gateway.call<Body>(apiKey, 7, body);
   const commit = (committedOffset: number) => {
     const partitions = [wire.newOffsetCommitRequestOffsetCommitRequestPartition({ committedOffset })];
     const topics = ["orders", "stock"].map((name) => ({ name, topicId: ZERO_UUID, partitions }));
@@ -193,6 +217,75 @@ test("FI3 a coordinator's error fails a whole commit, and a topic's error only t
     "orders 1",
     "stock 3",
   ]);
+});
+
+test.each([false, true])("FI3 CreateTopics fails only the selected topic; it exists afterwards: %s", (isApplied) => {
+  const gateway = new Gateway();
+  gateway.inject({ request: "CreateTopics", topic: "a", error: "REQUEST_TIMED_OUT", isApplied });
+  const topics = ["a", "b"].map((name) =>
+    wire.newCreateTopicsRequestCreatableTopic({ name, numPartitions: 1, replicationFactor: 1 }),
+  );
+  const response = gateway.call<wire.CreateTopicsResponse>(
+    ApiKey.CreateTopics,
+    7,
+    wire.newCreateTopicsRequest({ topics }),
+  );
+  expect(response.topics.map((topic) => `${topic.name} ${topic.errorCode}`)).toEqual(["a 7", "b 0"]);
+  gateway.cluster.pass(1_000);
+  expect(topics.map(({ name }) => gateway.cluster.broker(1).image.topicsByName.has(name))).toEqual([isApplied, true]);
+});
+
+test("FI3 Metadata for all topics keeps its brokers and the other topics", () => {
+  const gateway = new Gateway();
+  gateway.inject({ request: "Metadata", topic: "orders", error: "LEADER_NOT_AVAILABLE" });
+  const { brokers, topics } = gateway.call<wire.MetadataResponse>(
+    ApiKey.Metadata,
+    13,
+    wire.newMetadataRequest({ topics: null }),
+  );
+  expect(brokers).toHaveLength(3);
+  expect(topics.map((one) => `${one.name} ${one.errorCode} ${one.partitions.length}`).toSorted()).toEqual([
+    "orders 5 0",
+    "stock 0 1",
+  ]);
+});
+
+test.each(["Heartbeat", "OffsetCommit", "LeaveGroup"])(
+  "FI15 UNKNOWN_MEMBER_ID from %s evicts the member",
+  (request) => {
+    const gateway = new Gateway(({ cluster }) => new GroupClient(cluster, "billing").coordinator());
+    const group = new GroupClient(gateway.cluster, "billing");
+    const member = group.alone();
+    const heartbeat = () => group.heartbeat(member.memberId, member.generation);
+    gateway.inject({ request, error: "UNKNOWN_MEMBER_ID" }, 1);
+    if (request === "Heartbeat") heartbeat();
+    else if (request === "LeaveGroup") group.leave(member.memberId);
+    else group.commit("orders", 1, member);
+    expect([gateway.hits, heartbeat()]).toEqual([1, "UNKNOWN_MEMBER_ID"]);
+  },
+);
+
+test.each(["ConsumerGroupHeartbeat", "ShareGroupHeartbeat"] as const)("FI15 %s evicts its member too", (request) => {
+  const gateway = new Gateway(({ cluster }) => new GroupClient(cluster, "billing").coordinator());
+  const heartbeat = (fields: object) => {
+    const body = wire[`new${request}Request`]({ groupId: "billing", memberId: "member", ...fields });
+    return gateway.call<wire.ShareGroupHeartbeatResponse>(ApiKey[request], 1, body);
+  };
+  const join = () => heartbeat({ subscribedTopicNames: ["orders"], rebalanceTimeoutMs: 1_000, topicPartitions: [] });
+  const { memberEpoch, errorCode: joined } = join();
+  gateway.inject({ request, error: "UNKNOWN_MEMBER_ID" }, 1);
+  const responses = [heartbeat({ memberEpoch }), heartbeat({ memberEpoch }), join()];
+  expect([joined, ...responses.map((one) => one.errorCode)]).toEqual([0, 25, 25, 0]);
+});
+
+test.each([
+  [{}, 0],
+  [{ "vitrine.auto.create.topics.wait.ms": "0" }, errorCode("UNKNOWN_TOPIC_OR_PARTITION")],
+])("with %o, the Metadata request that creates a topic gets the error code %i", (settings, code) => {
+  const cluster = new SmallCluster(settings);
+  const request = wire.newMetadataRequest({ topics: [{ name: "new", topicId: ZERO_UUID }] });
+  expect(cluster.call(1, ApiKey.Metadata, request, 12)).toMatchObject({ topics: [{ errorCode: code }] });
+  cluster.until(() => cluster.broker(1).image.topicsByName.has("new"), "the topic");
 });
 
 test("FI4 a fetch that was already waiting in a session fails, and the next one returns its record", () => {

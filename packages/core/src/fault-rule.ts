@@ -16,6 +16,8 @@ export interface FaultRule {
   readonly outage?: OutageMode;
   /** The name of a Kafka API, which also stands for the HTTP routes and WebSocket frames that do the same. */
   readonly request: string;
+  /** For a rule without a type, whose `request` is empty: the types that have its selectors. */
+  readonly requests?: readonly string[];
   readonly via: FaultTransport | null;
   readonly topic: string | null;
   readonly partition: number | null;
@@ -43,7 +45,7 @@ export interface FaultTopic {
 export interface FaultSubject {
   readonly request: string;
   readonly via: FaultTransport;
-  /** null: all topics. Absent if this type of request names none. */
+  /** null: all topics. Absent if the request names none, and needs none to carry an error. */
   readonly topics?: readonly FaultTopic[] | null;
   readonly groups?: readonly string[];
   readonly transactionalIds?: readonly string[];
@@ -54,6 +56,8 @@ export interface FaultSubject {
 /** A rule that selects a request, and what is recorded if it takes the request. */
 export interface FaultMatch {
   readonly ruleId: number;
+  /** Release 0.3.0 omits it. */
+  readonly request?: string;
   readonly via: FaultTransport;
   readonly broker: number | null;
   readonly clientId: string | null;
@@ -91,6 +95,8 @@ export interface FaultSync {
   readonly holdingCount?: number;
   /** A reset removed the rules up to this id, so the requests that they delay must not take effect. */
   readonly droppedUpToId?: number;
+  /** Requests `{ claims }`. A 0.3.0 broker returns the bare list, which shows that it lacks the newer rules. */
+  readonly wantsEnvelope?: true;
   readonly decisions: readonly FaultDecision[];
 }
 
@@ -104,6 +110,7 @@ export interface InjectedFault {
 
 /** The fault rules in force in one process. Callbacks run within the broker's turn, and must not throw. */
 export interface FaultPoint {
+  readonly nodeId: number;
   /** The number of rules that are active or still delay a request, from all gateways. */
   readonly ruleCount: number;
   /** Whether the client port of any broker has an outage. */
@@ -121,10 +128,15 @@ export interface FaultPoint {
 const RECORDED_PARTITIONS_MAX = 100;
 const RECORDED_CHARACTERS_MAX = 255;
 
+export function selectsType({ request, requests }: FaultRule, name: string): boolean {
+  return requests?.includes(name) ?? request === name;
+}
+
 /** null if the rule does not select the request (FI1). */
 export function matchFault(rule: FaultRule, subject: FaultSubject): FaultMatch | null {
   const { via, topics, groups = [], transactionalIds = [], clientId = null, broker = null } = subject;
-  if (rule.outage ? via === "kafka" : rule.request !== subject.request) return null;
+  if (rule.outage ? via === "kafka" : !selectsType(rule, subject.request)) return null;
+  if (rule.topic !== null && topics === undefined) return null;
   const isSelected =
     (rule.via ?? via) === via &&
     (rule.broker ?? broker) === broker &&
@@ -141,6 +153,7 @@ export function matchFault(rule: FaultRule, subject: FaultSubject): FaultMatch |
   const partitions = rule.partition === null ? topic?.partitions : [rule.partition];
   return {
     ruleId: rule.id,
+    request: subject.request,
     via,
     broker,
     clientId: clientId?.slice(0, RECORDED_CHARACTERS_MAX) ?? null,

@@ -15,6 +15,7 @@ type SameName = "request" | "via" | "topic" | "partition" | "group" | "broker" |
 interface AddOptions extends CommonOptions, Pick<FaultBody, SameName | "times" | "skip" | "share" | "seed"> {
   readonly clientId?: string;
   readonly transactionalId?: string;
+  readonly countOnly?: boolean;
   readonly delay?: number;
   readonly responseDelay?: number;
   readonly expiresIn?: number;
@@ -26,8 +27,10 @@ export async function addFault(api: ClusterApi, options: AddOptions): Promise<vo
   checkDuration("--delay", options.delay, 0, FAULT_LIMITS.delayMs);
   checkDuration("--response-delay", options.responseDelay, 0, FAULT_LIMITS.delayMs);
   checkDuration("--expires-in", options.expiresIn, 1, FAULT_LIMITS.expiryMsMax);
-  if (error === undefined && disconnect === undefined && !options.delay && !options.responseDelay)
-    throw new CommandError("The rule has no effect; pass --error, --disconnect, --delay or --response-delay.");
+  if (error === undefined && disconnect === undefined && !options.delay && !options.responseDelay && !options.countOnly)
+    throw new CommandError(
+      "The rule has no effect; pass --error, --disconnect, --delay, --response-delay or --count-only.",
+    );
   const selectors = { via, topic, partition, group, client_id: options.clientId, broker };
   const effects = { error, applied, disconnect, delay_ms: options.delay, response_delay_ms: options.responseDelay };
   const limits = { times, skip, share, seed, expires_in_ms: options.expiresIn };
@@ -36,6 +39,7 @@ export async function addFault(api: ClusterApi, options: AddOptions): Promise<vo
     ...selectors,
     transactional_id: options.transactionalId,
     ...effects,
+    count_only: options.countOnly,
     ...limits,
   };
   await addRule(api, json, options);

@@ -9,6 +9,7 @@ Examples:
   vitrine faults add --request Produce --topic orders --error NOT_ENOUGH_REPLICAS --times 3
   vitrine faults add --request Produce --disconnect after --times 1
   vitrine faults add --request OffsetCommit --group billing --delay 5s
+  vitrine faults add --client-id shop --count-only
   vitrine faults outage --for 10s
   vitrine faults wait 1 --hits 3 --timeout 10s
   vitrine faults clear`;
@@ -26,7 +27,7 @@ export function defineFaultCommands(program: Command): void {
 
   dataCommand(faults, "add", "add a rule and print its id; it is in force when the command returns")
     .optionsGroup("Selectors:")
-    .requiredOption("--request <type>", "required: a type from the list below, including its HTTP and WebSocket forms")
+    .option("--request <type>", "a type from the list below, including its HTTP and WebSocket forms (default: all)")
     .option("--topic <name>", "only requests for this topic")
     .option("--partition <n>", "only requests for this partition of --topic", integer(0))
     .option("--group <id>", "only requests of this group or queue")
@@ -45,6 +46,7 @@ export function defineFaultCommands(program: Command): void {
     )
     .option("--delay <duration>", "hold the request before it takes effect, such as 500ms or 5s", duration)
     .option("--response-delay <duration>", "hold the response after the request has taken effect", duration)
+    .option("--count-only", "count the requests as hits, and do not change them")
     .optionsGroup("Limits:")
     .option("--times <n>", "end after this many hits in the whole cluster (default: no limit)", integer(1))
     .option("--skip <n>", "let this many selected requests pass first", integer(0))
@@ -92,9 +94,12 @@ export function defineFaultCommands(program: Command): void {
 
 function requestTypesText(): string {
   const rows = Object.entries(faultRequestTypes()).map(
-    ([name, { selectors }]) => `  ${name.padEnd(24)}${selectors.map((one) => `--${one.replace("_", "-")}`).join(" ")}`,
+    ([name, { selectors }]) => `  ${name.padEnd(30)}${selectors.map((one) => `--${one.replace("_", "-")}`).join(" ")}`,
   );
-  return ["Request types, with their selectors besides --client-id and --broker:", ...rows].join("\n");
+  return [
+    "Request types, with their selectors besides --client-id and --broker:",
+    ...rows.map((row) => row.trimEnd()).sort(),
+  ].join("\n");
 }
 
 /** Requires a unit, because a bare number could mean seconds or milliseconds. */

@@ -8,13 +8,15 @@ type Handler = Pick<Broker, "submit">;
 type Submission = Parameters<Broker["submit"]>;
 
 export class HeldRequests implements Handler {
+  readonly faults: Broker["faults"];
   readonly #broker: Pick<Broker, "submit" | "image">;
   readonly #hold: ClientHold;
   readonly #saslListeners: ReadonlySet<string | undefined>;
   /** By connection. The listener limits the number and size of a connection's unanswered requests. */
   readonly #queues = new Map<string, Submission[]>();
 
-  constructor(broker: Pick<Broker, "submit" | "image">, hold: ClientHold, saslListeners: readonly string[]) {
+  constructor(broker: Pick<Broker, "submit" | "image" | "faults">, hold: ClientHold, saslListeners: readonly string[]) {
+    this.faults = broker.faults;
     this.#broker = broker;
     this.#hold = hold;
     this.#saslListeners = new Set(saslListeners);

@@ -12,12 +12,7 @@ const Count = (minimum: number, description: string) =>
   Type.Optional(Type.Integer({ minimum, maximum: 4_294_967_295, description }));
 
 export const FaultBody = strictObject({
-  request: Type.Optional(
-    Type.String({
-      maxLength: 100,
-      description: "a Kafka request, such as Produce, Fetch or OffsetCommit; it includes its HTTP and WebSocket forms",
-    }),
-  ),
+  request: Name("a Kafka request, such as Produce, including its HTTP and WebSocket forms; default: every type"),
   via: Type.Optional(Transport),
   topic: Name("only requests for this topic"),
   partition: Type.Optional(PartitionSchema),
@@ -32,6 +27,7 @@ export const FaultBody = strictObject({
   ),
   delay_ms: Delay("holds the request before it takes effect"),
   response_delay_ms: Delay("holds the response after the request has taken effect"),
+  count_only: Type.Optional(Type.Boolean({ description: "counts the requests as hits, and does not change them" })),
   times: Count(1, "the rule ends after this many hits in the whole cluster; default: no limit"),
   skip: Count(0, "this many selected requests pass first"),
   share: Type.Optional(
@@ -50,6 +46,7 @@ export type FaultBody = Static<typeof FaultBody>;
 
 export const FaultHit = Type.Object({
   time_ms: Type.Integer({ description: "when the rule took the request, in milliseconds since 1970" }),
+  request: Type.String(),
   via: Transport,
   broker: Nullable(Type.Integer()),
   client_id: Nullable(Type.String()),

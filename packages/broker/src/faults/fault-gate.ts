@@ -1,8 +1,9 @@
-/** The one place where fault rules act on Kafka requests: between the listener and everything that serves them. */
-import { OWN_SOFTWARE, type FaultSubject, type FaultSync, type InjectedFault, isNode } from "@vitrine/core";
+/** Applies fault rules to Kafka requests, between the listener and everything that serves them. */
+import { OWN_SOFTWARE, type FaultSync, type InjectedFault, isNode } from "@vitrine/core";
 import {
   ApiKey,
   apiName,
+  CLIENT_ADVERTISED,
   FAULTS_TAG,
   type FetchResponse,
   jsonTag,
@@ -12,7 +13,7 @@ import {
 import { type ApiRequest, type Reply, type RequestContext } from "../ports.ts";
 import { unwrapForwarded } from "../requests/forwarding.ts";
 import type { BrokerParts } from "../requests/request.ts";
-import { type AnyTarget, FAULT_TARGETS, failureOf, topicNamesOf, withSessionPartitions } from "./fault-targets.ts";
+import { FaultTarget, withSessionPartitions } from "./fault-target.ts";
 import type { NodeFaults } from "./node-faults.ts";
 
 interface Server {
@@ -63,7 +64,10 @@ export class FaultGate {
     const principals = [from.principal, unwrapForwarded(request, from)[1].principal];
     if (this.#parts.access.isEnabled && !principals.every(isNode)) return false;
     this.faults.sync(poll, (claims) =>
-      this.#reply(reply, newDescribeClusterResponse({ unknownTags: [jsonTag(FAULTS_TAG, claims)] })),
+      this.#reply(
+        reply,
+        newDescribeClusterResponse({ unknownTags: [jsonTag(FAULTS_TAG, poll.wantsEnvelope ? { claims } : claims)] }),
+      ),
     );
     return true;
   }
@@ -72,78 +76,75 @@ export class FaultGate {
   #serveFetch(sent: ApiRequest, from: RequestContext, reply: Reply): void {
     this.#next.serve(sent, from, (response, muteMs) => {
       const body = response as FetchResponse | "close";
-      if (this.faults.ruleCount === 0 || body === "close" || body.errorCode !== 0 || isExempt(from))
+      if (this.faults.ruleCount === 0 || body === "close" || body.errorCode !== 0 || isExemptFromFaults(from))
         return reply(body, muteMs);
       const request = withSessionPartitions(sent, this.#parts.sessions.partitionsOf(body.sessionId));
       const exchange = { request, from, reply: (faulty: Parameters<Reply>[0]) => reply(faulty, muteMs) };
-      this.faults.claim(this.#subjectOf(request), (fault) => {
+      const target = new FaultTarget(request, this.#parts.image());
+      this.faults.claim(target.subject(this.#parts.runtime.config.nodeId), (fault) => {
         if (fault === null) this.#reply(exchange.reply, body);
-        else fault.wait(fault.rule.delayMs, () => this.#respond(exchange, fault, body));
+        else fault.wait(fault.rule.delayMs, () => this.#respond(exchange, target, fault, body));
       });
     });
   }
 
   #claim(exchange: Exchange): void {
     const { request, from, reply } = exchange;
-    if (!FAULT_TARGETS.has(request.apiKey) || isExempt(from)) return this.#next.serve(request, from, reply);
+    if (!CLIENT_ADVERTISED.has(request.apiKey) || isExemptFromFaults(from))
+      return this.#next.serve(request, from, reply);
+    const target = new FaultTarget(request, this.#parts.image());
     const waiting: Exchange[] = [];
     this.#blocked.set(from.connectionId, waiting);
     const resume = (fault: InjectedFault | null) => {
       this.#blocked.delete(from.connectionId);
       if (fault === null) this.#next.serve(request, from, reply);
-      else this.#inject(exchange, fault);
+      else this.#inject(exchange, target, fault);
       for (const later of waiting) this.serve(later.request, later.from, later.reply);
     };
-    this.faults.claim(this.#subjectOf(request), (fault) => {
+    this.faults.claim(target.subject(this.#parts.runtime.config.nodeId), (fault) => {
       if (fault === null || fault.rule.delayMs === 0) resume(fault);
       else fault.wait(fault.rule.delayMs, () => resume(fault));
     });
   }
 
-  #inject(exchange: Exchange, fault: InjectedFault): void {
+  #inject(exchange: Exchange, target: FaultTarget, fault: InjectedFault): void {
     const { request, from } = exchange;
     const { disconnect, error, isApplied } = fault.rule;
     if (disconnect !== null && from.onClosed !== undefined) {
       this.#blocked.set(from.connectionId, "closing");
       from.onClosed(() => this.#parts.runtime.enqueue(() => this.#blocked.delete(from.connectionId)));
     }
+    // They are served as the client's own requests, so a client cannot evict a member that it could not remove (FI15).
+    if (error === "UNKNOWN_MEMBER_ID")
+      for (const eviction of target.evictions(fault.rule)) this.#next.serve(eviction, from, () => {});
     const isWhole = error === null || isApplied;
-    const body = isWhole ? request.body : targetOf(request).rest(request.body, this.#failureOf(request, fault));
-    if (disconnect === "before" || body === null) return this.#respond(exchange, fault, null);
+    const body = isWhole ? request.body : target.rest(fault.rule);
+    if (disconnect === "before" || body === null) return this.#respond(exchange, target, fault, null);
     this.#next.serve({ ...request, body }, from, (response, muteMs) => {
       // As in Kafka, a producer with acks=0 learns of an error only by losing its connection.
       const isLost = response === "close" || (response === null && error !== null);
       const reply: Reply = (faulty) => exchange.reply(isLost ? "close" : faulty, muteMs);
-      this.#respond({ request, from, reply }, fault, isLost ? null : (response as object | null));
+      this.#respond({ request, from, reply }, target, fault, isLost ? null : (response as object | null));
     });
   }
 
   /** `response` is that of the part of the request that was served, if any. */
-  #respond({ request, from, reply }: Exchange, fault: InjectedFault, response: object | null): void {
+  #respond(
+    { request, from, reply }: Exchange,
+    target: FaultTarget,
+    fault: InjectedFault,
+    response: object | null,
+  ): void {
     const { id, disconnect, error, responseDelayMs } = fault.rule;
     const send = () => {
       if (disconnect !== null) {
         from.recordRejection?.(`sent ${apiName(request.apiKey)}, and fault rule ${id} closed the connection`);
         this.#reply(reply, "close");
       } else if (error === null) this.#reply(reply, response);
-      else this.#reply(reply, targetOf(request).fail(request.body, this.#failureOf(request, fault), response));
+      else this.#reply(reply, target.fail(fault.rule, response));
     };
     if (responseDelayMs === 0) send();
     else fault.wait(responseDelayMs, send);
-  }
-
-  #subjectOf(request: ApiRequest): FaultSubject {
-    return {
-      ...targetOf(request).subject(request.body, topicNamesOf(request, this.#parts.image())),
-      request: apiName(request.apiKey),
-      via: "kafka",
-      clientId: request.clientId,
-      broker: this.#parts.runtime.config.nodeId,
-    };
-  }
-
-  #failureOf(request: ApiRequest, { rule }: InjectedFault) {
-    return failureOf(rule, request, this.#parts.image());
   }
 
   /** An error while writing a response must not end the turn. */
@@ -152,11 +153,7 @@ export class FaultGate {
   }
 }
 
-function targetOf({ apiKey }: ApiRequest): AnyTarget {
-  return FAULT_TARGETS.get(apiKey)!;
-}
-
 /** A request from a closed connection, such as a parked fetch, would use up a hit that no client sees (FI5). */
-function isExempt({ principal, software, isClosed }: RequestContext): boolean {
+export function isExemptFromFaults({ principal, software, isClosed }: RequestContext): boolean {
   return isNode(principal) || OWN_SOFTWARE.has(software?.().name) || isClosed?.() === true;
 }

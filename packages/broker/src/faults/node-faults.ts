@@ -61,6 +61,7 @@ export class NodeFaults implements BrokerPart {
     const ruleCount = () => this.ruleCount;
     const hasOutage = () => this.#outages.length > 0;
     return {
+      nodeId: this.#runtime.config.nodeId,
       get ruleCount() {
         return ruleCount();
       },

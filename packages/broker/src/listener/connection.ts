@@ -119,7 +119,7 @@ export class Connection implements Receiver {
     const { sasl } = this.#dispatcher;
     try {
       while (!this.#closed && !this.#silent && !this.#ending) {
-        if (this.#isHanging || this.#isFull() || this.#muteTimer !== null || sasl?.session.isBlocked) break;
+        if (this.#isHanging || this.#isFull() || this.#muteTimer !== null || sasl?.isBlocked) break;
         const frame = this.#held ?? this.#decoder.next(this.#frameBytesMax());
         this.#held = null;
         if (frame === null) {

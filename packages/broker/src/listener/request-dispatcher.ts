@@ -1,14 +1,17 @@
 /** Authenticates one connection, decodes its requests, passes them to the handler and encodes the responses. */
-import type { RequestContext } from "@vitrine/broker";
-import { attachFrame, holdsOf, type Principal } from "@vitrine/core";
+import { isExemptFromFaults, type RequestContext } from "@vitrine/broker";
+import { attachFrame, errorCode, holdsOf, type Principal } from "@vitrine/core";
 import { ApiKey, apiName, decodeRequest, encodeResponseParts, encodeUnknownApiVersions } from "@vitrine/protocol";
-import { type FetchRequest, isServed, ProtocolError, type RequestNumbers } from "@vitrine/protocol";
+import type { ApiVersionsResponse, FetchRequest } from "@vitrine/protocol";
+import { isServed, ProtocolError, type RequestNumbers } from "@vitrine/protocol";
 import type { ClientRecord } from "./client-record.ts";
 import type { Outgoing } from "./outgoing.ts";
 import type { Slot } from "./reply-queue.ts";
 import { protocolName } from "./security/listener-security.ts";
 import { SaslGate, type SaslGateHost } from "./security/sasl-gate.ts";
 import { type Accepted, type DispatchSettings, FETCH_BYTES_WHEN_FULL, type ReplyBody } from "./types.ts";
+
+const UNSUPPORTED_VERSION = errorCode("UNSUPPORTED_VERSION");
 
 export interface DispatcherHost extends Pick<SaslGateHost, "reject" | "isClosed"> {
   readonly outgoing: Outgoing;
@@ -105,7 +108,11 @@ export class RequestDispatcher {
   #reply(slot: Slot, { apiKey, apiVersion, correlationId }: RequestNumbers, body: ReplyBody): void {
     if (slot.done || this.#host.isClosed()) return;
     if (body === "close") slot.close = true;
-    else if (body !== null) {
+    else if (apiKey === ApiKey.ApiVersions && (body as ApiVersionsResponse | null)?.errorCode === UNSUPPORTED_VERSION) {
+      // From a fault rule. Clients read this error in version 0, and then repeat the request (KIP-511).
+      slot.frame = [encodeUnknownApiVersions(correlationId, this.#settings.advertised)];
+      this.sasl?.session.forgetApiVersions();
+    } else if (body !== null) {
       try {
         slot.frame = encodeResponseParts(apiKey, apiVersion, correlationId, body);
         if (slot.isFetch) slot.holds = holdsOf(body);
@@ -133,6 +140,11 @@ export class RequestDispatcher {
       host: this.#accepted.host,
       protocol: protocolName(this.#accepted.security),
       isClosed: () => host.isClosed(),
+      faults: () => {
+        const { listener, handler } = this.#settings;
+        const isSelectable = listener === "client" && !isExemptFromFaults(this.#context);
+        return isSelectable && handler.faults?.ruleCount ? handler.faults : null;
+      },
       reserve: () => this.#reserve(0),
       identified: (clientId) => host.client.identify(clientId, ApiKey.SaslHandshake, 0, null),
       authenticated: (principal) => {

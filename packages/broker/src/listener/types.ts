@@ -1,5 +1,6 @@
 import type { Socket } from "node:net";
 import type { ApiRequest, Arrival, RequestContext } from "@vitrine/broker";
+import type { FaultPoint } from "@vitrine/core";
 import type { Advertised } from "@vitrine/protocol/types";
 import type { Caller, ListenerSecurity } from "./security/listener-security.ts";
 
@@ -11,6 +12,8 @@ export type ReplyBody = object | null | "close";
  * for `muteMs`, because a quota is exceeded (KIP-219).
  */
 export interface RequestHandler {
+  /** For SASL requests, which the listener serves itself. */
+  readonly faults?: FaultPoint;
   submit(request: ApiRequest, from: RequestContext, reply: (body: ReplyBody, muteMs?: number) => void): void;
 }
 

@@ -7,6 +7,7 @@ import {
   type FaultSubject,
   type InjectedFault,
   injectedMessage,
+  selectsType,
 } from "@vitrine/core";
 import type { FastifyRequest } from "fastify";
 
@@ -44,7 +45,7 @@ export function takesEffect({ error, isApplied, disconnect }: FaultRule): boolea
 /** Calls the listener, outside the broker's turn, for each new rule that cuts the reads that are already open. */
 export function onDisconnectRule(point: FaultPoint, closing: AbortSignal, listener: (rule: FaultRule) => void): void {
   const stop = point.onRule((rule) => {
-    if (rule.request === "Fetch" && rule.disconnect !== null) queueMicrotask(() => listener(rule));
+    if (selectsType(rule, "Fetch") && rule.disconnect !== null) queueMicrotask(() => listener(rule));
   });
   closing.addEventListener("abort", stop);
 }

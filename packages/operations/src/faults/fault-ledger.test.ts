@@ -1,5 +1,5 @@
 import { FAULT_LIMITS, type FaultBody } from "@vitrine/api";
-import { type FaultClaim, type FaultMatch, type FaultSync, randomBelow, seededRandom } from "@vitrine/core";
+import { type FaultClaim, type FaultMatch, type FaultSync, matchFault, randomBelow, seededRandom } from "@vitrine/core";
 import { expect, test, vi } from "vitest";
 import { expectedProblem } from "../problems/problem-error.ts";
 import { FaultLedger } from "./fault-ledger.ts";
@@ -35,8 +35,10 @@ function rejectionOf(add: () => unknown): string {
 }
 
 test.each<[FaultBody, RegExp]>([
-  [{ ...FAILING, request: "produce" }, /the choices are Produce, Fetch, .* did you mean Produce\?/],
-  [{ ...FAILING, error: "REBALANCE_IN_PROGRESS" }, /not an error that Produce can return; the choices are NOT_ENOUGH/],
+  [{ ...FAILING, request: "produce" }, /not a request that a rule can select did you mean Produce\?/],
+  [{ ...FAILING, error: "NONE" }, /not a Kafka error; the choices are .*NOT_ENOUGH/],
+  [{ ...FAILING, count_only: true }, /count_only excludes an error/],
+  [{ request: "AlterConfigs", topic: "t", group: "g", delay_ms: 1 }, /either a topic or a group/],
   [{ ...FAILING, error: "NOT_ENOUGH_REPLICA" }, /did you mean NOT_ENOUGH_REPLICAS\?/],
   [{ request: "constructor", delay_ms: 1 }, /is not a request that a rule can select/],
   [{ request: "Fetch", group: "g", delay_ms: 1 }, /cannot be selected by group; select them by topic, partition/],
@@ -65,6 +67,27 @@ test("FI2 a stored rule shows its defaults, and its limit to the Kafka protocol"
 
 test("FI10 FI11 rules take requests in turn, after those that they skip", () => {
   expect(takers([{ skip: 1, times: 2 }, { times: 2 }], 6)).toEqual([2, 1, 1, 2, 0, 0]);
+});
+
+test("FI10 a rule that only counts neither hides another rule nor is hidden by it", () => {
+  const ledger = new FaultLedger();
+  const faults = [{ count_only: true }, { ...FAILING, times: 1 }, { count_only: true }].map((one) =>
+    ledger.add(one, 0),
+  );
+  const matches = faults.map(({ id }) => matchOf(id));
+  expect([ledger.decide(matches, 0)?.id, ledger.decide(matches, 0)]).toEqual([2, null]);
+  expect(faults.map(({ hits }) => hits)).toEqual([2, 1, 2]);
+});
+
+test("FI1 a rule without a type selects every request that has its selectors", () => {
+  const ledger = new FaultLedger();
+  for (const selectors of [{}, { topic: "t" }, { topic: "t", partition: 0 }])
+    ledger.add({ ...selectors, delay_ms: 1 }, 0);
+  const rulesOf = (request: string, fields = {}) =>
+    ledger.activeRules().flatMap((rule) => matchFault(rule, { request, via: "kafka", ...fields })?.ruleId ?? []);
+  expect([rulesOf("ApiVersions"), rulesOf("DescribeConfigs")]).toEqual([[1], [1]]);
+  expect(rulesOf("CreateTopics", { topics: [{ name: "t", partitions: null }] })).toEqual([1, 2]);
+  expect(rulesOf("Fetch", { topics: [{ name: "t", partitions: [0] }] })).toEqual([1, 2, 3]);
 });
 
 test("FI11 a seed determines which requests make up a share", () => {

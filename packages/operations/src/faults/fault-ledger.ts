@@ -61,23 +61,25 @@ export class FaultLedger {
     return [...this.#entries.values()].filter(({ fault }) => fault.state === "active").map(({ rule }) => rule);
   }
 
-  /** The first rule that takes the request. One that lets it pass leaves it to the next. */
+  /** The first rule that takes the request. One that lets it pass leaves it to the next (FI10). */
   decide(matches: readonly FaultMatch[], wallMs: number): FaultRule | null {
+    let taker: FaultRule | null = null;
     for (const { ruleId, clientId, ...match } of matches) {
       const entry = this.#entries.get(ruleId);
       if (entry?.fault.state !== "active") continue;
       const { fault, random } = entry;
-      const { skip = 0, share = 1, times } = fault.rule;
+      const { skip = 0, share = 1, times, count_only: onlyCounts } = fault.rule;
+      if (taker !== null && !onlyCounts) continue;
       if (++fault.selected <= skip || random.nextUint32() >= share * 2 ** 32) continue;
       const partitions = match.partitions && [...match.partitions];
-      fault.last_hits.push({ time_ms: wallMs, ...match, client_id: clientId, partitions });
+      fault.last_hits.push({ time_ms: wallMs, request: entry.rule.request, ...match, client_id: clientId, partitions });
       if (fault.last_hits.length > FAULT_LIMITS.listedHits) fault.last_hits.shift();
       const holdMs = entry.rule.delayMs + entry.rule.responseDelayMs;
       if (holdMs > 0 && fault.hits + 1 === times) fault.holds_until_ms = wallMs + holdMs;
       if (++fault.hits === times) this.#end(fault, "exhausted");
-      return entry.rule;
+      if (!onlyCounts) taker = entry.rule;
     }
-    return null;
+    return taker;
   }
 
   /** The exhausted rules whose last hits are still delayed. */

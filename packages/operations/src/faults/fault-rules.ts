@@ -30,6 +30,7 @@ export class FaultRules {
   readonly #ledger = new FaultLedger();
   readonly #links = new Map<NodeId | typeof THIS_PROCESS, NodeLink>();
   readonly #timers = new Map<number, { readonly dueMs: number; readonly timer: NodeJS.Timeout }>();
+  readonly #olderBrokers = new Set<NodeId | typeof THIS_PROCESS>();
   readonly #waiters = new Set<() => void>();
   readonly #control: ProcessControl;
   #registryOutage: OutageMode | null = null;
@@ -152,11 +153,14 @@ export class FaultRules {
 
   /** DescribeCluster only carries the tag. A broker that does not know the tag responds without it. */
   async #pollBroker(node: NodeId, poll: FaultSync, signal: AbortSignal): Promise<PollResult> {
-    const request = newDescribeClusterRequest({ unknownTags: [jsonTag(FAULTS_TAG, poll)] });
+    const request = newDescribeClusterRequest({ unknownTags: [jsonTag(FAULTS_TAG, { ...poll, wantsEnvelope: true })] });
     const options = { to: { node }, timeoutMs: POLL_TIMEOUT_MS, longPoll: true, signal };
     const result = await this.#engine.call(ApiKey.DescribeCluster, request, options);
     if (!result.ok) return result.reason === "refused" ? "down" : "no-response";
-    return (tagJson(result.body, FAULTS_TAG) as FaultClaim[] | null) ?? "unsupported";
+    const reply = tagJson(result.body, FAULTS_TAG) as { claims: FaultClaim[] } | FaultClaim[] | null;
+    if (Array.isArray(reply)) this.#olderBrokers.add(node);
+    else this.#olderBrokers.delete(node);
+    return Array.isArray(reply) ? reply : (reply?.claims ?? "unsupported");
   }
 
   #until(isDone: () => boolean, waitMs: number): Promise<void> {
@@ -193,6 +197,11 @@ export class FaultRules {
 
   *#linkWarnings(): Iterable<string> {
     for (const [node, { failure }] of this.#links) {
+      if (this.#olderBrokers.has(node))
+        yield (
+          `broker ${node} runs 0.3.0, which evicts no member, and ignores outages and rules without a type or for ` +
+            "administrative, ApiVersions or SASL requests; upgrade it"
+        );
       if (failure === "unsupported") yield `broker ${node} runs a release without fault rules; upgrade it`;
       if (failure === "no-response") yield `broker ${node} does not respond to the gateway, and may not apply the rule`;
     }

@@ -87,6 +87,11 @@ export class SaslSession {
     return kind === "handshake" || kind === "authenticate" ? "superfluous" : "serve";
   }
 
+  /** An ApiVersions request that got UNSUPPORTED_VERSION may be repeated. */
+  forgetApiVersions(): void {
+    this.#hasSentApiVersions = false;
+  }
+
   /** Starts an exchange; null on success. `isBare`: the request has version 0. */
   handshake(name: string, isBare: boolean, nowMs: number): SaslFailure | null {
     invariant(this.#exchange === null && !this.#hasFailed, "a SASL handshake must be routed first");

@@ -1,15 +1,16 @@
+import { faultErrors } from "@vitrine/api";
 import { expect, test } from "vitest";
 import { commandArguments, type FaultForm, initialForm, PRESETS, ruleOf, withValidChoices } from "./fault-form.ts";
 
 const read = (fields: Partial<FaultForm>) => ruleOf(withValidChoices({ ...initialForm("till"), ...fields }));
 
-test("a rule has only the selectors and errors that its request and transport allow", () => {
+test("a rule has only the selectors that its request and transport allow", () => {
   const filled = { topic: "orders", partition: "0", group: "billing", times: "", isApplied: true };
   expect(read({ ...filled, request: "Heartbeat", via: "http" }).rule).toEqual({
     request: "Heartbeat",
     group: "billing",
     client_id: "till",
-    error: "REBALANCE_IN_PROGRESS",
+    error: "NOT_ENOUGH_REPLICAS",
   });
   expect(read({ ...filled, via: "http", error: "REQUEST_TIMED_OUT" }).rule).toEqual({
     request: "Produce",
@@ -20,8 +21,13 @@ test("a rule has only the selectors and errors that its request and transport al
   });
 });
 
-test.each(PRESETS)("the preset $label names an error that its request can return", ({ fields }) => {
-  expect(read(fields).rule.error ?? "").toBe(fields.error);
+test.each(PRESETS)("the preset $label names a Kafka error, if any", ({ fields }) => {
+  expect([undefined, ...faultErrors()]).toContain(read(fields).rule.error);
+});
+
+test("a rule that counts any request has no type, error or delay", () => {
+  const { rule } = read({ request: "", outcome: "count", delay: "5s", times: "" });
+  expect(commandArguments(rule).join(" ")).toBe("faults add --client-id till --count-only");
 });
 
 test("invalid numbers and durations are reported by field", () => {

@@ -1,5 +1,7 @@
 /** The fields of the "Inject a fault" dialog, and the rule that they describe. Pure. */
 import {
+  ANY_FAULT_REQUEST,
+  APPLIED_FAULT_ERRORS,
   FAULT_LIMITS,
   type FaultBody,
   type FaultRequestName,
@@ -10,17 +12,17 @@ import type { FaultTransport } from "@vitrine/core";
 import { durationError, parseDuration } from "../../format/quantities.ts";
 import { formatDuration } from "../../format/time.ts";
 
-export const REQUEST_TYPES: Readonly<Record<FaultRequestName, FaultRequestType>> = faultRequestTypes();
+export const REQUEST_TYPES = { "": ANY_FAULT_REQUEST, ...faultRequestTypes() };
 
 export type Selector = FaultRequestType["selectors"][number] | "client_id" | "broker";
 export type TextField = Selector | "delay" | "responseDelay" | "times" | "skip" | "percent" | "expiresIn";
 
 /** A field that does not apply to the request retains its text, but is not part of the rule. */
 export interface FaultForm extends Readonly<Record<TextField, string>> {
-  readonly request: FaultRequestName;
+  readonly request: FaultRequestName | "";
   readonly via: FaultTransport | "";
   /** `before` and `after` disconnect; `none` only delays. */
-  readonly outcome: "error" | "before" | "after" | "none";
+  readonly outcome: "error" | "before" | "after" | "none" | "count";
   readonly error: string;
   readonly isApplied: boolean;
 }
@@ -57,13 +59,13 @@ export function initialForm(clientId: string): FaultForm {
 
 /** Replaces the choices that the request does not allow. */
 export function withValidChoices(form: FaultForm): FaultForm {
-  const { transports, errors, appliedErrors } = REQUEST_TYPES[form.request];
-  const error = errors.find((name) => name === form.error) ?? errors[0]!;
+  const { transports } = REQUEST_TYPES[form.request];
+  const error = form.error || "UNKNOWN_SERVER_ERROR";
   return {
     ...form,
     via: transports.length > 1 && form.via !== "" && transports.includes(form.via) ? form.via : "",
     error,
-    isApplied: isAlwaysApplied(error) || (form.isApplied && appliedErrors.includes(error)),
+    isApplied: isAlwaysApplied(error) || (form.isApplied && APPLIED_FAULT_ERRORS.includes(error)),
   };
 }
 
@@ -88,8 +90,10 @@ export function ruleOf(form: FaultForm): { rule: FaultBody; errors: ReadonlyMap<
   const offered = selectorsOf(form);
   const name = (field: Selector) => (offered.includes(field) && form[field] !== "" ? form[field] : undefined);
   const id = (field: Selector) => (offered.includes(field) ? parsed(field, integer(0)) : undefined);
+  const onlyCounts = form.outcome === "count";
+  const delay = (field: TextField) => (onlyCounts ? undefined : parsed(field, duration(0, FAULT_LIMITS.delayMs)));
   const fields = {
-    request: form.request,
+    request: form.request || undefined,
     via: form.via || undefined,
     topic: name("topic"),
     partition: id("partition"),
@@ -100,8 +104,9 @@ export function ruleOf(form: FaultForm): { rule: FaultBody; errors: ReadonlyMap<
     error: form.outcome === "error" ? form.error : undefined,
     applied: (form.outcome === "error" && form.isApplied) || undefined,
     disconnect: form.outcome === "before" || form.outcome === "after" ? form.outcome : undefined,
-    delay_ms: parsed("delay", duration(0, FAULT_LIMITS.delayMs)),
-    response_delay_ms: parsed("responseDelay", duration(0, FAULT_LIMITS.delayMs)),
+    delay_ms: delay("delay"),
+    response_delay_ms: delay("responseDelay"),
+    count_only: onlyCounts || undefined,
     times: parsed("times", integer(1)),
     skip: parsed("skip", integer(0)),
     share: parsed("percent", share),

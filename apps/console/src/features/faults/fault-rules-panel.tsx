@@ -127,8 +127,9 @@ function LastHits({ hits }: { hits: readonly FaultHit[] }) {
   );
 }
 
-function hitText({ via, broker, client_id: clientId, topic, partitions, group }: FaultHit): string {
+function hitText({ request, via, broker, client_id: clientId, topic, partitions, group }: FaultHit): string {
   const parts = [
+    request,
     TRANSPORT_LABELS[via],
     clientId && `client ${clientId}`,
     broker !== null && `broker ${broker}`,

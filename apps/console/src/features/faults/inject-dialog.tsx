@@ -1,4 +1,4 @@
-import type { Fault, FaultRequestName } from "@vitrine/api";
+import { APPLIED_FAULT_ERRORS, type Fault, faultErrors } from "@vitrine/api";
 import { useId, useState } from "react";
 import { useRowKeys } from "../../live/selectors.ts";
 import { useBrokerIds } from "../../nodes/broker-ids.ts";
@@ -41,7 +41,11 @@ const OUTCOMES = [
   ["before", "Disconnect before it takes effect"],
   ["after", "Disconnect after it takes effect"],
   ["none", "Only delay"],
+  ["count", "Only count"],
 ] as const;
+const REQUESTS = Object.keys(REQUEST_TYPES)
+  .sort()
+  .map((name) => [name, name || "Any request"] as const);
 const SUGGESTIONS_MAX = 200;
 const GRID = "grid grid-cols-2 gap-3 sm:grid-cols-4";
 
@@ -109,9 +113,9 @@ export function InjectDialog({ clientId, guard, onClose }: InjectDialogProps) {
         <SelectField
           label="Request"
           value={form.request}
-          onValue={(value) => change({ request: value as FaultRequestName })}
+          onValue={(value) => change({ request: value as FaultForm["request"] })}
           data-testid="fault-request"
-          options={Object.keys(REQUEST_TYPES)}
+          options={REQUESTS}
         />
         {type.transports.length > 1 && (
           <SelectField
@@ -153,10 +157,10 @@ export function InjectDialog({ clientId, guard, onClose }: InjectDialogProps) {
             value={form.error}
             onValue={(value) => change({ error: value })}
             data-testid="fault-error"
-            options={type.errors}
+            options={faultErrors()}
           />
         )}
-        {form.outcome === "error" && type.appliedErrors.some((name) => name === form.error) && (
+        {form.outcome === "error" && APPLIED_FAULT_ERRORS.includes(form.error) && (
           <label className="flex items-center gap-2 text-sm sm:col-span-2">
             <input
               type="checkbox"
@@ -170,8 +174,8 @@ export function InjectDialog({ clientId, guard, onClose }: InjectDialogProps) {
         )}
       </div>
       <div className="grid grid-cols-2 gap-3 sm:grid-cols-3">
-        {input("delay", "Delay the request by", "None, or such as 5s")}
-        {input("responseDelay", "Delay the response by", "None, or such as 5s")}
+        {!rule.count_only && input("delay", "Delay the request by", "None, or such as 5s")}
+        {!rule.count_only && input("responseDelay", "Delay the response by", "None, or such as 5s")}
         {input("expiresIn", "Expires in", "5 min")}
         {input("times", "Times", "No limit")}
         {input("skip", "Skip the first", "0")}

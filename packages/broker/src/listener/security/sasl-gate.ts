@@ -1,8 +1,8 @@
 /** Drives one connection's `SaslSession`: decodes its SASL requests, verifies claims and encodes the responses. */
-import { errorCode, type Principal } from "@vitrine/core";
+import { errorCode, type FaultPoint, type InjectedFault, injectedMessage, type Principal } from "@vitrine/core";
 import { ApiKey, apiName, decodeRequest, encodeResponseParts, type RequestNumbers } from "@vitrine/protocol";
 import { newApiVersionsResponse, newSaslAuthenticateResponse, newSaslHandshakeResponse } from "@vitrine/protocol";
-import type { SaslAuthenticateRequest, SaslHandshakeRequest } from "@vitrine/protocol";
+import type { RequestFrameHeader, SaslAuthenticateRequest, SaslHandshakeRequest } from "@vitrine/protocol";
 import { type SaslRequestKind, SaslSession, type SaslStep } from "@vitrine/security";
 import type { Login, SaslAuthenticator, SaslConnection } from "./listener-security.ts";
 
@@ -13,6 +13,8 @@ export interface SaslGateHost extends SaslConnection {
   readonly protocol: string;
   /** Reserves the next position in the response order, and returns the function that fills it. */
   reserve(): (response: Frame) => void;
+  /** null if no fault rule can select this connection now. */
+  faults(): FaultPoint | null;
   identified(clientId: string | null): void;
   authenticated(principal: Principal): void;
   /** Records the reason now. After the delay, runs `respond` and closes the connection. */
@@ -32,6 +34,7 @@ export class SaslGate {
   readonly #host: SaslGateHost;
   readonly #session: SaslSession;
   #login: Login | undefined;
+  #isHeldByRule = false;
 
   constructor(authenticator: SaslAuthenticator, host: SaslGateHost) {
     this.#authenticator = authenticator;
@@ -39,8 +42,13 @@ export class SaslGate {
     this.#session = new SaslSession(authenticator.mechanisms);
   }
 
-  get session(): Pick<SaslSession, "isAuthenticated" | "isBlocked" | "expectsBareToken"> {
+  get session(): Pick<SaslSession, "isAuthenticated" | "expectsBareToken" | "forgetApiVersions"> {
     return this.#session;
+  }
+
+  /** No further frame may be read. */
+  get isBlocked(): boolean {
+    return this.#isHeldByRule || this.#session.isBlocked;
   }
 
   /** Whether this connection's user was disabled or deleted, or its password has changed. */
@@ -96,6 +104,38 @@ export class SaslGate {
     this.#host.identified(header.clientId);
     const fill = this.#host.reserve();
     const respond = (response: object) => fill(encode(numbers, response));
+    const serve = () => this.#serve(numbers, body, respond);
+    const faults = this.#host.faults();
+    if (faults === null) return serve();
+    this.#applyRules(faults, header, serve, respond).catch((error: unknown) => this.#host.crashed(error));
+  }
+
+  /** A login affects only its connection, so it does not matter whether a fault precedes or follows it (FI16). */
+  async #applyRules(
+    faults: FaultPoint,
+    { apiKey, clientId }: RequestFrameHeader,
+    serve: () => void,
+    respond: (response: object) => void,
+  ): Promise<void> {
+    this.#isHeldByRule = true;
+    const subject = { request: apiName(apiKey), via: "kafka", clientId, broker: faults.nodeId } as const;
+    const fault = await new Promise<InjectedFault | null>((resolve) => faults.claim(subject, resolve));
+    if (fault) await new Promise<void>((end) => fault.wait(fault.rule.delayMs + fault.rule.responseDelayMs, end));
+    this.#isHeldByRule = false;
+    if (this.#host.isClosed()) return;
+    const rule = fault?.rule;
+    if (!rule?.error && !rule?.disconnect) return serve();
+    const reason = `sent ${subject.request}, and fault rule ${rule.id} closed the connection`;
+    if (rule.error === null) return this.#host.reject(reason);
+    const error = { errorCode: errorCode(rule.error), errorMessage: injectedMessage(rule) };
+    const response =
+      apiKey === ApiKey.SaslHandshake
+        ? newSaslHandshakeResponse({ ...error, mechanisms: [...this.#authenticator.mechanisms.keys()] })
+        : newSaslAuthenticateResponse(error);
+    this.#host.reject(reason, 0, () => respond(response));
+  }
+
+  #serve(numbers: RequestNumbers, body: unknown, respond: (response: object) => void): void {
     if (numbers.apiKey === ApiKey.SaslAuthenticate) {
       const message = textOf((body as SaslAuthenticateRequest).authBytes);
       return this.#advance(this.#session.receive(message), (step) => respond(authenticateResponse(step)));
