@@ -44,6 +44,7 @@ catalog:
   "@types/react": 19.3.0
   "@types/react-dom": 19.3.0
   "@types/ws": 8.18.2
+  "@types/yazl": 3.3.0
   "@vitejs/plugin-react": 6.3.0
   ajv: 8.20.0
   ajv-draft-04: 1.0.0
@@ -100,6 +101,7 @@ catalog:
   vite: 8.3.8
   ws: 8.23.0
   yaml: 2.9.1
+  yazl: 3.3.1
   zustand: 5.1.0
 # The cloud key management SDKs are unused and would be most of the installation.
 overrides:

@@ -6,8 +6,12 @@ const ROOT = resolve(HERE, "../../..");
 const isBuilt = !import.meta.url.endsWith(".ts");
 /** The checkout's root, which is compiled into a checkout's cached build. null in the published package. */
 const checkout = isBuilt ? (process.env.VITRINE_CHECKOUT ?? null) : ROOT;
+/** The archive and the Python wheel bring their own Node. */
+const isStandalone = process.execPath === resolve(HERE, "../runtime/node");
 
 export interface Installation {
+  /** How a user runs the command. */
+  readonly command: string;
   /** Starts one node: broker, controller or both. */
   readonly brokerEntry: string;
   /** Starts the gateway under the supervisor. */
@@ -25,11 +29,20 @@ export interface Installation {
 }
 
 export const INSTALLATION: Installation = {
+  command: isStandalone ? "vitrine" : checkout === null ? "npx vitrine" : "npx -y pnpm@12 vitrine",
   brokerEntry: isBuilt ? join(HERE, "broker.js") : join(ROOT, "apps/server/src/node/main.ts"),
   gatewayEntry: join(HERE, isBuilt ? "gateway-main.js" : "gateway/gateway-main.ts"),
   consoleDir: checkout === null ? join(HERE, "console") : join(checkout, "apps/console/dist"),
   consoleSources: checkout === null ? null : join(checkout, "apps/console"),
   clientFile: join(HERE, "client.js"),
   docsDir: checkout === null ? join(HERE, "docs") : join(checkout, "apps/docs"),
-  compileCacheDir: isBuilt ? join(HERE, ".compile-cache") : join(ROOT, "node_modules/.cache/vitrine-compile"),
+  compileCacheDir: compileCacheDir(),
 };
+
+function compileCacheDir(): string {
+  const { XDG_CACHE_HOME, HOME } = process.env;
+  const userCache = XDG_CACHE_HOME || (HOME && join(HOME, ".cache"));
+  // Such an installation is often read-only, and pip does not uninstall files that it did not write.
+  if (isStandalone && userCache) return resolve(userCache, "vitrine/compiled");
+  return isBuilt ? join(HERE, ".compile-cache") : join(ROOT, "node_modules/.cache/vitrine-compile");
+}

@@ -1,4 +1,4 @@
-/** One virtual environment with every Python client and reference, at the versions in requirements.txt. */
+/** A virtual environment with pinned packages: by default, the clients and references in requirements.txt. */
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -9,21 +9,22 @@ const STEP_TIMEOUT_MS = 10 * 60_000;
 
 export type Python = { readonly ok: true; readonly program: string } | { readonly ok: false; readonly reason: string };
 
-let found: Python | undefined;
+const found = new Map<string, Python>();
 
 /** The environment is moved after installation, so run its tools as modules (`-m pytest`), not as scripts. */
-export function findPython(): Python {
-  return (found ??= install());
+export function findPython(requirements = REQUIREMENTS): Python {
+  if (!found.has(requirements)) found.set(requirements, install(requirements));
+  return found.get(requirements)!;
 }
 
-function install(): Python {
+function install(requirements: string): Python {
   const system = spawnSync("python3", ["-c", "import sys; print(sys.executable, sys.version)"], { encoding: "utf8" });
   if (system.status !== 0) return { ok: false, reason: "python3 is not installed" };
   // With --no-deps, a package that is missing from the list fails its test instead of being installed unpinned.
-  const pip = ["-m", "pip", "install", "--quiet", "--no-compile", "--no-deps", "--requirement", REQUIREMENTS];
+  const pip = ["-m", "pip", "install", "--quiet", "--no-compile", "--no-deps", "--requirement", requirements];
   const environment = cachedDirectory(
     "python",
-    [system.stdout, readFileSync(REQUIREMENTS, "utf8")],
+    [system.stdout, readFileSync(requirements, "utf8")],
     (dir) => failureOf("python3", ["-m", "venv", dir]) ?? failureOf(join(dir, "bin/python3"), pip),
   );
   return environment.ok ? { ok: true, program: join(environment.dir, "bin/python3") } : environment;

@@ -34,7 +34,7 @@ export async function versionOfNode(path: string): Promise<string> {
 }
 
 /** Safe to run in several processes at once: the executable appears at `path` only when it is complete and runs. */
-export async function downloadNode(path: string): Promise<void> {
+export async function downloadNode(path: string, licensePath?: string): Promise<void> {
   mkdirSync(dirname(path), { recursive: true });
   const project = mkdtempSync(join(tmpdir(), "vitrine-node-"));
   const temporary = join(dirname(path), `${basename(project)}-${basename(path)}`);
@@ -46,6 +46,7 @@ export async function downloadNode(path: string): Promise<void> {
     const options = { cwd: project, timeout: DOWNLOAD_TIMEOUT_MS, shell: process.platform === "win32" };
     await run("npm", ["install", "--loglevel=error", ...NPM_FLAGS], options);
     copyFileSync(join(project, "node_modules", PACKAGE.name, PACKAGE.executable), temporary);
+    if (licensePath) copyFileSync(join(project, "node_modules", PACKAGE.name, "LICENSE"), licensePath);
     await versionOfNode(temporary).catch((cause: unknown) => {
       throw new Error(`${PACKAGE.name} does not run on this system; on Linux it needs glibc`, { cause });
     });

@@ -1,0 +1,214 @@
+"""A running cluster, and what a test can do to it."""
+
+import json
+import os
+import time
+from base64 import b64decode
+from collections.abc import Mapping, Sequence
+from typing import Any, Literal
+from urllib.parse import quote
+
+from ._api import Api, VitrineError
+from ._fault import Fault
+from ._process import ClusterProcess
+
+POLL_SECONDS = 0.05
+
+
+class Cluster:
+    """Starts a cluster on free local ports. It stops on `stop()`, after a `with` block, or with this process.
+
+    `topics` are `NAME[:PARTITIONS[:REPLICATION]]`, and `settings` are broker settings by their Kafka names. `init` is
+    the path of an init file, or its contents. `secure` turns on TLS, authentication and ACLs. Timeouts are in seconds.
+    """
+
+    def __init__(
+        self,
+        *,
+        brokers: int = 1,
+        topics: Sequence[str] = (),
+        settings: Mapping[str, str | int | float | bool] | None = None,
+        init: str | os.PathLike[str] | Mapping[str, object] | None = None,
+        secure: bool = False,
+        start_timeout: float = 120,
+    ) -> None:
+        __tracebackhide__ = True
+        if isinstance(topics, str | Mapping):
+            raise TypeError(f'topics must be a list such as ["orders:6"], not {topics!r}')
+        args = [f"--brokers={brokers}", *(f"--topic={topic}" for topic in topics), *(["--secure"] if secure else [])]
+        if init is not None:
+            args.append("--init=-" if isinstance(init, Mapping) else f"--init={os.fspath(init)}")
+        stdin = json.dumps(dict(init), allow_nan=False) if isinstance(init, Mapping) else ""
+        self._process = ClusterProcess(args, _as_environment(settings or {}), stdin)
+        try:
+            ready = self._process.wait_until_ready(start_timeout)
+        except BaseException:
+            self.stop()
+            raise
+        self.bootstrap_servers: str = ",".join(broker["kafka"] for broker in ready["brokers"])
+        self.url: str = ready["gateway"]
+        self.token: str = ready["token"]
+        self.schema_registry_url: str = ready.get("schema_registry") or ""
+        self.connect_url: str = ready.get("connect") or ""
+        self.ksql_url: str = ready.get("ksql") or ""
+        #: Whether a fault, an outage or a process action was requested since the last reset.
+        self.was_disrupted = False
+        self._security: dict[str, str] | None = ready.get("security")
+        self._api = Api(self.url, self.token, self._security)
+
+    @property
+    def client_config(self) -> dict[str, Any]:
+        """Settings for confluent-kafka. On a secured cluster, they include the CA and the administrator's login."""
+        config = {"bootstrap.servers": self.bootstrap_servers}
+        if self._security:
+            config |= {
+                "security.protocol": "SASL_SSL",
+                "ssl.ca.location": self._security["ca_file"],
+                "sasl.mechanism": "SCRAM-SHA-512",
+                "sasl.username": self._security["username"],
+                "sasl.password": self._security["password"],
+            }
+        return config
+
+    @property
+    def env(self) -> dict[str, str]:
+        """The cluster's addresses and credentials, by the variable names of `vitrine exec`."""
+        env = {
+            "KAFKA_BOOTSTRAP_SERVERS": self.bootstrap_servers,
+            "VITRINE_URL": self.url,
+            "VITRINE_TOKEN": self.token,
+            "SCHEMA_REGISTRY_URL": self.schema_registry_url,
+            "CONNECT_URL": self.connect_url,
+            "KSQL_URL": self.ksql_url,
+        }
+        if self._security:
+            for name in ("username", "password", "ca_file", "client_properties"):
+                env[f"VITRINE_{name.upper()}"] = self._security[name]
+        return env
+
+    def request(self, method: str, path: str, body: object = None) -> Any:
+        """Calls the HTTP API with a JSON body, and returns the parsed response. No fault rule selects the request."""
+        return self._api.request(method, path, body)
+
+    def values(self, topic: str, *, timeout: float = 30) -> list[bytes | None]:
+        """The topic's committed values, ordered by partition and offset. A tombstone is None."""
+        path, query = f"{_topic_path(topic)}/records", "?value_format=base64&limit=10000"
+        deadline = time.monotonic() + timeout
+        page = self.request("GET", path + query)
+        records = list(page["records"])
+        while not page["up_to_date"]:
+            if time.monotonic() > deadline:
+                raise VitrineError(f"{topic} was not read to its end in {timeout} s; restart brokers, or raise timeout")
+            if not page["records"]:
+                time.sleep(POLL_SECONDS)
+            page = self.request("POST", f"{path}/read{query}", {"cursor": page["next"]})
+            records += page["records"]
+        records.sort(key=lambda record: record["partition"])
+        return [None if record.get("value") is None else b64decode(record["value"]) for record in records]
+
+    def outage(
+        self,
+        mode: Literal["refuse", "hang"] = "refuse",
+        *,
+        duration_ms: int | None = None,
+        schema_registry: bool = False,
+        broker: int | None = None,
+        via: Literal["kafka"] | None = None,
+    ) -> Fault:
+        """Takes Kafka down until the end of the `with` block, `end()` or `duration_ms` (five minutes by default)."""
+        return self.inject(
+            outage=mode, expires_in_ms=duration_ms, schema_registry=schema_registry or None, broker=broker, via=via
+        )
+
+    def inject(self, request: str | None = None, **rule: str | float | bool | None) -> Fault:
+        """Adds a fault rule, such as `inject("Produce", topic="orders", error="NOT_ENOUGH_REPLICAS", times=3)`.
+
+        Selectors: `topic`, `partition`, `group`, `client_id`, `transactional_id`, `broker`, `via`.
+        Effects: `error`, `applied`, `disconnect`, `delay_ms`, `response_delay_ms`, `count_only`.
+        Limits: `times`, `skip`, `share`, `seed`, `expires_in_ms`.
+        """
+        __tracebackhide__ = True
+        self.was_disrupted = True
+        return Fault(self._api, {"request": request, **rule})
+
+    def clear_faults(self) -> None:
+        """Removes all fault rules, and ends outages."""
+        self.request("DELETE", "/v1/faults")
+
+    def leader_of(self, topic: str, partition: int = 0, *, timeout: float = 30) -> int:
+        """The id of the partition's leader. After a failure, waits until a running broker has taken over."""
+        deadline = time.monotonic() + timeout
+        while True:
+            partitions = self.request("GET", _topic_path(topic))["partitions"]
+            if not 0 <= partition < len(partitions):
+                raise VitrineError(f"{topic} has no partition {partition}; its last is {len(partitions) - 1}")
+            # The metadata names a failed broker until the controller has noticed.
+            for process in self.request("GET", "/v1/cluster")["processes"]:
+                if process["id"] == partitions[partition]["leader"] and process["state"] == "running":
+                    return int(process["id"])
+            if time.monotonic() > deadline:
+                raise VitrineError(f"{topic}-{partition} has no running leader after {timeout} s; restart a replica")
+            time.sleep(POLL_SECONDS)
+
+    def move_leader(self, topic: str, partition: int = 0, broker: int | None = None) -> int:
+        """Makes `broker`, or any other in-sync replica, the partition's leader. Returns the new leader's id."""
+        query = "" if broker is None else f"?broker={broker}"
+        return int(self.request("POST", f"{_topic_path(topic)}/partitions/{partition}/leader{query}")["leader"])
+
+    def kill(self, broker: int) -> None:
+        """Ends the broker without a controlled shutdown."""
+        self._act("kill", broker)
+
+    def stop_broker(self, broker: int) -> None:
+        """A controlled shutdown, which moves the broker's leaderships first."""
+        self._act("stop", broker)
+
+    def restart(self, broker: int) -> None:
+        """Starts the broker, after stopping it if it is running."""
+        self._act("restart", broker)
+
+    def freeze(self, broker: int) -> None:
+        """Suspends the broker. Its connections stay open."""
+        self._act("freeze", broker)
+
+    def unfreeze(self, broker: int) -> None:
+        self._act("unfreeze", broker)
+
+    def isolate(self, broker: int) -> None:
+        """Disconnects the broker from the other nodes, but not from its clients."""
+        self._act("isolate", broker)
+
+    def rejoin(self, broker: int) -> None:
+        self._act("rejoin", broker)
+
+    def reset(self) -> None:
+        """Brings all brokers back, deletes all faults, topics and groups, and restores `topics` and `init`."""
+        self.request("POST", "/v1/reset")
+        self.was_disrupted = False
+
+    def stop(self) -> None:
+        """Stops the cluster and deletes its data. Further calls have no effect."""
+        self._process.stop()
+
+    def __enter__(self) -> "Cluster":
+        return self
+
+    def __exit__(self, *_exception: object) -> None:
+        self.stop()
+
+    def _act(self, action: str, broker: int) -> None:
+        self.was_disrupted = True
+        self.request("POST", f"/v1/brokers/{broker}/{action}")
+
+
+def _topic_path(topic: str) -> str:
+    return f"/v1/topics/{quote(topic, safe='')}"
+
+
+def _as_environment(settings: Mapping[str, object]) -> dict[str, str]:
+    """`num.partitions` becomes VITRINE_SET_NUM_PARTITIONS, and True becomes `true`."""
+    env = {}
+    for name, value in settings.items():
+        variable = "VITRINE_SET_" + name.upper().replace("-", "__").replace(".", "_")
+        env[variable] = str(value).lower() if isinstance(value, bool) else str(value)
+    return env
