@@ -18,6 +18,7 @@ import { describeOtherWork, thisMachine } from "./machine.ts";
 import { keepResults } from "./page.ts";
 import { partitions } from "./partitions.ts";
 import { produceHttp } from "./produce-http.ts";
+import { pytest } from "./pytest.ts";
 import { type Bench, type BenchResult, PEERS } from "./result.ts";
 import { rollingUpgrade } from "./rolling-upgrade.ts";
 import { startUp } from "./start-up.ts";
@@ -32,6 +33,7 @@ import { subscribers } from "./web/subscribers.ts";
 const BENCHES: readonly Bench[] = [
   curlToPage,
   startUp,
+  pytest,
   kafkaReplicated,
   fanOut,
   oneRecord,
