@@ -43,3 +43,8 @@ test("exec passes the token that the HTTP example needs", async () => {
   const output = await outputOf("sh", ["-c", printedCommands("faults.md", "Bearer")]);
   expect(output.match(/"description":"OffsetCommit of group billing: delay by 5 s"/g)).toHaveLength(2);
 });
+
+test("the outage fails the second write only", async () => {
+  const output = await outputOf("sh", ["-c", printedCommands("outages.md", "faults outage")]);
+  expect(output).toMatch(/"first_offset":0.*"status":503.*"first_offset":1/s);
+});
