@@ -19,7 +19,8 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "packages/broker": `api coordinators/group coordinators/share-partition coordinators/transaction core metadata
     protocol protocol/batch protocol/copy-into protocol/types raft replication security storage/log`,
   "packages/broker/src/embedded-engine": "broker core kafka-client/engine metadata protocol/batch protocol/types",
-  "packages/broker/src/listener": `broker core kafka-connections protocol protocol/copy-into protocol/types security
+  "packages/broker/src/listener": `broker core kafka-connections kafka-connections/port-outage protocol
+    protocol/copy-into protocol/types security
     security/authentication security/certificates`,
   "packages/connect": `core formats/decimal formats/decimal-bytes formats/json http-server kafka-client
     kafka-client/backoff kafka-client/engine kafka-client/group-member protocol protocol/types`,

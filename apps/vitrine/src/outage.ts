@@ -25,7 +25,7 @@ export async function startOutage(send: Send, options: OutageOptions = {}): Prom
     throw new TypeError(`outage() takes options, such as { durationMs: 2000 }; got ${String(options)}`);
   const { mode = "refuse", durationMs, ...others } = options;
   const rule = { outage: mode, expiresInMs: durationMs, ...others };
-  const fault = await injectFault(send, rule as object as FaultOptions).catch((error: Error) => {
+  const fault = await injectFault(send, rule as FaultOptions).catch((error: Error) => {
     error.message = error.message.replaceAll("expiresInMs", "durationMs").replaceAll("/outage", "/mode");
     throw error;
   });
