@@ -7,6 +7,7 @@ import {
 } from "@vitrine/protocol/types";
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import { GroupClient } from "./group-client.ts";
+import { controllerErrorResponse } from "../src/handlers/controller-errors.ts";
 import { SmallCluster } from "./small-cluster.ts";
 import { TestClient } from "./test-client.ts";
 
@@ -254,5 +255,13 @@ describe("node failures and restarts", () => {
     cluster.until(() => stopped, "the stop");
     const other = [1, 2, 3].find((id) => id !== leader)!;
     expect(cluster.broker(other).image.topicsByName.get("t")!.partitions.get(0)!.leader).not.toBe(leader);
+  });
+});
+
+test("a failed UpdateFeatures request has its error at the top level and for each feature", () => {
+  const request = { featureUpdates: [{ feature: "group.version" }] };
+  expect(controllerErrorResponse(ApiKey.UpdateFeatures, request, "NOT_CONTROLLER", "")).toMatchObject({
+    errorCode: 41,
+    results: [{ feature: "group.version", errorCode: 41 }],
   });
 });
