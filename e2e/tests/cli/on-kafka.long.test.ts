@@ -37,7 +37,8 @@ describeWith(kafkaJars(), "Apache Kafka", ({ classPath }) => {
 
   test("like Vitrine without its wait, fails the Metadata request that creates a topic", async () => {
     await using cluster = await startCluster({
-      args: ["--brokers", "1", "--set", "vitrine.auto.create.topics.wait.ms=0"],
+      args: ["--brokers", "1"],
+      env: { VITRINE_SET_VITRINE_AUTO_CREATE_TOPICS_WAIT_MS: "0" },
     });
     const firstTopicsOf = async ({ bootstrapServers }: { bootstrapServers: string }) => {
       const peer = new SaslPeer(Number(bootstrapServers.split(":")[1]));
