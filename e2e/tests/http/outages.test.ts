@@ -94,12 +94,15 @@ test("FO4 Schema Registry is part of an outage only on request", async () => {
 
 test("FO6 the only broker can be frozen, killed and restarted, and a write that waited is lost with it", async () => {
   await vitrine.write("before");
+  const writes = await vitrine.inject({ request: "Produce", countOnly: true });
   await vitrine.freeze(1);
   const held = vitrine.write("held");
   await untilHit();
   await vitrine.kill(1);
   expect([(await held).status, await vitrine.ports()]).toEqual([503, ["ECONNREFUSED"]]);
   await expect(vitrine.freeze(1)).rejects.toThrow("cannot freeze broker 1 while it is exited");
+  expect(await writes.hits()).toBe(1);
+  await writes.remove();
   await vitrine.restart(1);
   expect([await stored(), await vitrine.ports(), await rules()]).toEqual([["before"], ["open"], []]);
 });

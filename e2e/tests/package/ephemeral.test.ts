@@ -33,7 +33,7 @@ async function startEphemeral(...args: readonly string[]): Promise<Ephemeral> {
   throw new Error("the cluster ended while it started");
 }
 
-test("one broker is one process, which cannot be isolated; it exits and deletes its data when its parent disconnects", async () => {
+test("one broker is one process; it exits and deletes its data when its parent disconnects", async () => {
   const { child, url, dataDir } = await startEphemeral("--brokers", "1");
   const exited = once(child, "exit");
   const sent = await fetch(`${url}/topics/orders/values`, { method: "POST", body: "hello" });

@@ -77,6 +77,8 @@ export class FaultLedger {
       const holdMs = entry.rule.delayMs + entry.rule.responseDelayMs;
       if (holdMs > 0 && fault.hits + 1 === times) fault.holds_until_ms = wallMs + holdMs;
       if (++fault.hits === times) this.#end(fault, "exhausted");
+      // The other rules get the request when the outage ends, and must not count it twice (FO3).
+      if (entry.rule.outage === "hang") return entry.rule;
       if (!onlyCounts) taker = entry.rule;
     }
     return taker;
