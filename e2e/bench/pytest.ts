@@ -39,7 +39,7 @@ export const pytest: Bench = {
     if (!python.ok) return skipped(python.reason, options);
     const repeats = options.repeat ?? REPEATS;
     const cwd = mkdtempSync(join(tmpdir(), "vitrine-pytest-"));
-    const env = { ...process.env, XDG_CACHE_HOME: join(cwd, "cache") };
+    const env = { ...process.env, XDG_CACHE_HOME: join(cwd, "cache"), PYTHONDONTWRITEBYTECODE: "" };
     const run = (program: string, ...args: string[]) =>
       execFileSync(program, args, { cwd, env, encoding: "utf8", stdio: "pipe", timeout: STEP_TIMEOUT_MS });
     const measureMs = ({ args }: (typeof SHAPES)[number]) => {
