@@ -22,7 +22,7 @@ export const BROKERS = 3;
 
 const LINGER_5_MS = { "linger.ms": "5" };
 /** Java's producer is also idempotent, and also sets TCP_NODELAY. */
-const LOW_LATENCY = { "linger.ms": "1", "enable.idempotence": "true", "socket.nagle.disable": "true" };
+export const LOW_LATENCY = { "linger.ms": "1", "enable.idempotence": "true", "socket.nagle.disable": "true" };
 
 /** The open loops come last, when the other workloads have warmed up the brokers. */
 export const REPLICATED: readonly Shape[] = [

@@ -22,6 +22,7 @@ import { pytest } from "./pytest.ts";
 import { type Bench, type BenchResult, PEERS } from "./result.ts";
 import { rollingUpgrade } from "./rolling-upgrade.ts";
 import { startUp } from "./start-up.ts";
+import { steadyLoad } from "./steady-load.ts";
 import { streams } from "./streams/streams.ts";
 import { curlToPage } from "./web/curl-to-page.ts";
 import { fanOut } from "./web/fan-out.ts";
@@ -35,6 +36,7 @@ const BENCHES: readonly Bench[] = [
   startUp,
   pytest,
   kafkaReplicated,
+  steadyLoad,
   fanOut,
   oneRecord,
   subscribers,
@@ -139,7 +141,7 @@ for (const bench of BENCHES.filter(({ name }) => positionals.length === 0 || pos
     `pnpm bench ${bench.name}`,
     ...(repeat === null ? [] : [`--repeat ${repeat}`]),
     ...(bench.shapes && only !== null ? [`--only ${only.join(",")}`] : []),
-    ...(bench === kafkaReplicated && peer !== null ? [`--peer ${peer}`] : []),
+    ...([kafkaReplicated, steadyLoad].includes(bench) && peer !== null ? [`--peer ${peer}`] : []),
     ...(scale === 1 ? [] : [`--scale ${scale}`]),
     ...(measured.warmUps && values["warm-up"] ? [`--warm-up ${warmUpSeconds}`] : []),
   ].join(" ");

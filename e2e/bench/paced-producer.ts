@@ -20,6 +20,8 @@ export interface Pace {
   /** Records per second. */
   readonly rate: number;
   readonly seconds: number;
+  /** Each record goes to the next partition, much as with keys. Otherwise the client fills one batch at a time. */
+  readonly isSpread?: true;
 }
 
 /** An open loop that reaches less than this share of its rate measures its backlog, not the broker's latency. */
@@ -48,8 +50,8 @@ export class PacedProducer {
     await this.#send(to, to.partitions, to.partitions * 10, to.partitions);
   }
 
-  run(to: PacedTopic, { rate, seconds }: Pace): Promise<ClientRun> {
-    return this.#send(to, 0, rate, Math.ceil(rate * seconds));
+  run(to: PacedTopic, { rate, seconds, isSpread }: Pace): Promise<ClientRun> {
+    return this.#send(to, isSpread ? to.partitions : 0, rate, Math.ceil(rate * seconds));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -10,7 +10,7 @@ const LOSS_MAX = 0.2;
 export interface WarmUp {
   readonly workload: string;
   readonly system: string;
-  /** One per round: records per second, or the reciprocal of an open loop's median latency in seconds. */
+  /** One per round: records per second, or the reciprocal of an open loop's cost, such as its median latency. */
   readonly rates: readonly number[];
   readonly isLevel: boolean;
 }
