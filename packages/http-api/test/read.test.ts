@@ -1,5 +1,6 @@
 import { buildBatch } from "@vitrine/protocol";
 import { errorCode } from "@vitrine/core";
+import { openRecordTail } from "@vitrine/kafka-client";
 import { ApiKey, newFetchResponse, newFetchResponsePartitionData, type FetchRequest } from "@vitrine/protocol/types";
 import { beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { serve } from "./harness.ts";
@@ -178,6 +179,53 @@ test("cursor reads and single-record reads wait for a new leader's high watermar
   await h.send("POST", "/topics/elected/records", { value: "c" });
   expect(await one).toMatchObject({ status: 200, json: { value: "b" } });
   expect(await next).toMatchObject({ status: 200, positions: ["0:2"] });
+});
+
+/** A topic with two acknowledged records, whose new leader has this high watermark. */
+async function electStaleLeader(name: string, highWatermark: number) {
+  h.engine.create(name);
+  for (const value of ["a", "b"]) await h.send("POST", `/topics/${name}/records`, { value });
+  h.engine.setLeader(name, 0, 2);
+  h.engine.learning.set(`${name}-0`, highWatermark);
+  h.engine.calls.length = 0;
+}
+
+async function catchUpAfterLookup() {
+  const lookup = { topics: [{ partitions: [{ timestamp: -1 }] }] };
+  await expect.poll(() => h.engine.calls.findLast(({ apiKey }) => apiKey === 2)?.body).toMatchObject(lookup);
+  h.engine.learning.clear();
+}
+
+test.each(["limit=9", "limit=1", "until=1", "wait=20s"])(
+  "RD14 a read with %s is not up to date at a stale end",
+  async (query) => {
+    const name = `stale-${query.replace("=", "")}`;
+    await electStaleLeader(name, 1);
+    expect(await read(`/topics/${name}/partitions/0/records?offset=0&${query}`)).toMatchObject({
+      positions: ["0:0"],
+      json: { up_to_date: false, unavailable: [{ partition: 0 }] },
+    });
+  },
+);
+
+test("RD14 a read waits for a new leader whose log appears empty", async () => {
+  await electStaleLeader("stale-empty", 0);
+  const [page] = await Promise.all([read("/topics/stale-empty/records"), catchUpAfterLookup()]);
+  expect(page).toMatchObject({ positions: ["0:0", "0:1"], json: { up_to_date: true, high_watermark: { 0: 2 } } });
+});
+
+test.each([0, 2])("RD14 a tail is caught up only when a new leader at offset %i has confirmed its end", async (end) => {
+  const topic = `stale-tail-${end}`;
+  h.engine.create(`${topic}-other`);
+  await electStaleLeader(topic, end);
+  const context = { engine: h.engine, closing: new AbortController().signal };
+  const tail = await openRecordTail(context, { topic, start: { from: "earliest" }, isolation: "committed" });
+  onTestFinished(tail.close);
+  const events = (async () => [await tail.next(), await tail.next()])();
+  await catchUpAfterLookup();
+  // Any append makes this engine's waiting fetches read again.
+  await h.send("POST", `/topics/${topic}-other/values`, "x");
+  expect(await events).toMatchObject([{ next: { offset: 2 } }, { type: "caught-up" }]);
 });
 
 test("a starting leader that has not loaded its topics does not cause a 404", async () => {

@@ -65,3 +65,4 @@ export type { LogRecord, RecordHeader } from "./read/log-record.ts";
 export { pauseOutlastsTombstones } from "./read/missed-tombstones.ts";
 export { isBatchError, isPermanentReadError, unreadable } from "./read/read-failures.ts";
 export { type TailStart, earlierPositions, logEndOffsets, startPositions } from "./read/start-position.ts";
+export { listConfirmedEnds, mayEndBeStale } from "./read/confirm-ends.ts";

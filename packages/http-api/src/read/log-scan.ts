@@ -5,7 +5,15 @@
 import { offsetOutOfRange } from "@vitrine/api";
 import type { Position } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
-import { Consumer, eventOf, isPermanentReadError, sleep, unreadable } from "@vitrine/kafka-client";
+import {
+  Consumer,
+  eventOf,
+  isPermanentReadError,
+  listConfirmedEnds,
+  mayEndBeStale,
+  sleep,
+  unreadable,
+} from "@vitrine/kafka-client";
 import type { ConsumerBatch, Failure, TailEvent } from "@vitrine/kafka-client";
 import { rejectAs, throwProblem } from "@vitrine/operations";
 import type { Positions, RecordsEvent, Source } from "../reader/reader-state.ts";
@@ -43,6 +51,8 @@ export class LogScan implements Source {
   readonly #consumer: Consumer;
   readonly #positions: Map<number, Position>;
   readonly #events: TailEvent[] = [];
+  /** The partitions that were read up to an end that covers every acknowledged record. */
+  readonly #confirmed = new Set<number>();
   readonly #startMs = performance.now();
   /** Whether the last round had failures, and did not wait for records. */
   #needsRetry = false;
@@ -75,7 +85,12 @@ export class LogScan implements Source {
     if (keys !== null && performance.now() >= Math.max(waitUntilMs, this.#startMs + SCAN_MS)) return false;
     const isBelow = (at: number, end = Infinity) => !this.logs.has(at) || this.#positions.get(at)!.offset < end;
     const open = options.partitions.filter((at) => isBelow(at, options.until ?? Infinity));
-    const behind = open.filter((at) => isBelow(at, this.logs.get(at)?.end));
+    const isRetried = (at: number) => this.failures.has(at) && !this.#confirmed.has(at);
+    const behind = open.filter((at) => isBelow(at, this.logs.get(at)?.end) || isRetried(at));
+    if (behind.length === 0 && !(await this.confirmEnds(open))) {
+      this.#needsRetry = this.failures.size > 0;
+      return true;
+    }
     const available = open.filter((at) => !this.failures.has(at));
     const waitMs = waitUntilMs - performance.now();
     if (behind.length > 0) await this.#fetch(behind, 0);
@@ -83,6 +98,27 @@ export class LogScan implements Source {
     else return false;
     this.#needsRetry = behind.length > 0 && this.failures.size > 0;
     return true;
+  }
+
+  /** For partitions at their fetched end. Returns false if one has a later end, or a failure, as a result (RD14). */
+  async confirmEnds(reached: readonly number[]): Promise<boolean> {
+    const { options, signal } = this.#page;
+    const topic = this.#engine.topicById(this.#page.topic.topicId) ?? this.#page.topic;
+    const partitions: number[] = [];
+    for (const at of reached) {
+      if (this.#confirmed.has(at)) continue;
+      if (mayEndBeStale(topic, at, this.#positions.get(at)!, this.logs.get(at)!.end)) partitions.push(at);
+      else this.#confirmed.add(at);
+    }
+    if (partitions.length === 0) return true;
+    const listed = await listConfirmedEnds(this.#engine, topic, { partitions, isolation: options.isolation, signal });
+    for (const [at, { error, offset: end }] of listed) {
+      const log = this.logs.get(at)!;
+      if (end > log.end) this.logs.set(at, { ...log, end, highWatermark: Math.max(end, log.highWatermark) });
+      if (error !== "NONE") this.failures.set(at, unreadable(this.#engine, topic.name, at, error));
+      else if (end <= this.#positions.get(at)!.offset) this.#confirmed.add(at);
+    }
+    return partitions.every((at) => this.#confirmed.has(at));
   }
 
   /** Returns false if the failures are reported instead. */

@@ -96,13 +96,17 @@ export async function readRecords(
     }
   } while (!signal.aborted && page.count < options.limit && page.sizeBytes < options.bytes);
   const positions = reader.positions();
+  const logOf = (partition: number) => (scan === null ? member!.logOf(partition) : scan.logs.get(partition));
+  const isAtEnd = () => partitions.every((at) => positions.get(at)!.offset >= (logOf(at)?.end ?? Infinity));
+  // A page may fill up exactly at a stale end. The shared tail lists the ends when it admits a reader.
+  if (scan?.failures.size === 0 && isAtEnd()) await scan.confirmEnds(partitions);
   const parts = Array.from(records, ([partition, found]) => {
-    const log = (scan === null ? member!.logOf(partition) : scan.logs.get(partition)) ?? UNKNOWN_LOG;
+    const log = logOf(partition) ?? UNKNOWN_LOG;
     return { partition, records: found, start: page.start!.get(partition)!, next: positions.get(partition)!, ...log };
   });
   const unavailable = Array.from(scan?.failures ?? [], ([partition, why]) => ({ partition, problem: problemOf(why) }));
   if (unavailable.length === parts.length && page.count === 0) throwProblem(unavailable[0]!.problem);
-  const upToDate = unavailable.length === 0 && parts.every((part) => part.next.offset >= part.end);
+  const upToDate = unavailable.length === 0 && isAtEnd();
   return { parts, unavailable, upToDate, gaps: history?.gaps ?? recreationGaps(topic, given, page.start!) };
 }
 

@@ -5,8 +5,10 @@
  */
 import type { NodeId, Position, Uuid } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
+import { sleep } from "../backoff.ts";
 import { fail, type Failure, failureOf, KafkaError } from "../failure.ts";
 import { untilMetadata } from "../metadata/metadata-wait.ts";
+import { listConfirmedEnds, mayEndBeStale } from "../read/confirm-ends.ts";
 import type { LogRecord } from "../read/log-record.ts";
 import { pauseOutlastsTombstones } from "../read/missed-tombstones.ts";
 import { earlierPositions, startPositions, type TailStart } from "../read/start-position.ts";
@@ -68,6 +70,7 @@ export type TailEvent =
 /** Long enough that thousands of idle tails cost almost nothing. */
 const FETCH_WAIT_MS = 20_000;
 const START_TIMEOUT_MS = 10_000;
+const CONFIRM_RETRY_MS = 100;
 /** How long a tail waits for its deleted topic to be recreated. */
 const RECREATION_TIMEOUT_MS = 2_000;
 
@@ -124,6 +127,8 @@ export class RecordTail {
   /** A cursor's positions in an earlier topic. They stay until their gap is taken, so a reconnect reports it too. */
   #earlier = new Map<number, Position>();
   #isCaughtUp = false;
+  /** The offsets still to reach before the first `caught-up`; Infinity while one is unknown. Null before the check. */
+  #ends: Map<number, number> | null = null;
   #isClosed = false;
   #awaitsRecreation = false;
   #isInterrupted = false;
@@ -176,6 +181,8 @@ export class RecordTail {
     const positions = await startPositions(this.#context.engine, query);
     if (this.#isClosed) return;
     this.#assign(positions);
+    // This start has already listed the ends.
+    this.#ends = start.from === "latest" ? new Map() : null;
     this.#isCaughtUp = false;
     this.#earlier = new Map([...earlierPositions(topic, start)].filter(([partition]) => positions.has(partition)));
     const gaps = recreationGaps(topic, start, positions);
@@ -246,9 +253,44 @@ export class RecordTail {
   #add(batch: ConsumerBatch | undefined): void {
     if (batch !== undefined) this.#events.push(this.#eventOf(batch));
     if (batch?.reset === null) this.#isCaughtUp = false;
-    if (this.#isCaughtUp || !this.#consumer.isCaughtUp()) return;
+    if (batch?.reset) this.#ends = null;
+    if (this.#isCaughtUp || !this.#consumer.isCaughtUp() || !this.#hasReachedEnds()) return;
     this.#isCaughtUp = true;
     this.#events.push({ type: "caught-up" });
+  }
+
+  /** Call it when the consumer is caught up, which may be with a new leader's stale high watermark (RD14). */
+  #hasReachedEnds(): boolean {
+    if (this.#ends === null) {
+      const topic = this.#context.engine.topicById(this.topicId) ?? this.#topic;
+      const suspects = this.#consumer
+        .assignment()
+        .filter(({ partition, position, log }) => mayEndBeStale(topic, partition, position!, log!.end));
+      this.#ends = new Map(suspects.map(({ partition }) => [partition, Infinity]));
+      this.#listEnds(this.#ends).catch((error: unknown) =>
+        this.#fail(failureOf("UNKNOWN_SERVER_ERROR", String(error))),
+      );
+    }
+    for (const [partition, end] of this.#ends)
+      if ((this.#consumer.position({ topic: this.#topic.name, partition })?.offset ?? end) >= end)
+        this.#ends.delete(partition);
+    return this.#ends.size === 0;
+  }
+
+  /** Retries for as long as the fetches do: until the tail moves or closes. */
+  async #listEnds(ends: Map<number, number>): Promise<void> {
+    const { engine } = this.#context;
+    const { isolation } = this.#options;
+    for (let partitions = [...ends.keys()]; partitions.length > 0 && ends === this.#ends && !this.#isClosed;) {
+      const listed = await listConfirmedEnds(engine, engine.topicById(this.topicId) ?? this.#topic, {
+        partitions,
+        isolation,
+      });
+      for (const [partition, { error, offset }] of listed) if (error === "NONE") ends.set(partition, offset);
+      partitions = partitions.filter((partition) => ends.get(partition) === Infinity);
+      if (partitions.length === 0) this.#wakeUp();
+      else await sleep(CONFIRM_RETRY_MS, undefined, engine);
+    }
   }
 
   #eventOf(batch: ConsumerBatch): TailEvent {
