@@ -2,7 +2,7 @@
 import type { ClusterReleases, ProblemList } from "@vitrine/api";
 import { counted, errorMessageOf, releaseLines } from "@vitrine/core";
 import { fetchFor } from "./credentials.ts";
-import { locateCluster } from "./locate-cluster.ts";
+import { type ClusterOptions, locateCluster } from "./locate-cluster.ts";
 import { type ActiveFaults, readFaults } from "./status-faults.ts";
 
 const TIMEOUT_MS = 5_000;
@@ -14,10 +14,10 @@ export const unknownHealth = (error: string): Health => ({ status: "unknown", pr
 
 /** Never rejects or prompts, because scripts rely on the command's exit code. `brokers` are their HTTP addresses. */
 export async function readCondition(
-  dataDir: string,
+  cluster: ClusterOptions,
   brokers: readonly string[],
 ): Promise<{ readonly health: Health; readonly faults?: ActiveFaults; readonly releases?: ClusterReleases | null }> {
-  const found = locateCluster({ dataDir });
+  const found = locateCluster(cluster);
   if (!found.ok) return { health: unknownHealth(found.message) };
   const { url, login } = found.value;
   if (login?.password === null)

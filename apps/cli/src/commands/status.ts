@@ -9,6 +9,7 @@ import { isBundleDirectory } from "@vitrine/app-server/is-bundle-directory";
 import { isAlive } from "@vitrine/app-server/process-identity";
 import { withoutSecrets } from "@vitrine/app-server/ready-file";
 import { serviceLines } from "@vitrine/app-server/summary";
+import { statusAtUrl, type StatusOptions } from "./status-at-url.ts";
 import { faultLines } from "./status-faults.ts";
 import { healthLines, readCondition, statusOfReleases } from "./status-problems.ts";
 
@@ -39,18 +40,21 @@ function findCluster(given: string): Outcome<Found> {
 }
 
 /** Exits with 0 if the cluster is ready, whatever its problems, and otherwise with 1. */
-export async function status(options: { readonly dataDir: string; readonly json?: boolean }): Promise<void> {
-  const found = findCluster(options.dataDir);
+export async function status(options: StatusOptions): Promise<void> {
+  if (options.url !== undefined) return statusAtUrl(options);
+  const found = findCluster(options.dataDir ?? "data");
   if (!found.ok) return failCommand(found.message);
   const { dataDir, state, lock } = found.value;
   if (isBundleDirectory(dataDir))
     return (await import("./bundle-status.ts")).bundleStatus(dataDir, lock, options.json === true);
+  // Unlike in other commands, ./data comes first, because scripts read the fields that only a data directory provides.
+  if (lock === null && options.dataDir === undefined && process.env.VITRINE_URL) return statusAtUrl(options);
   process.exitCode = state === "running" ? 0 : 1;
   const print = (text: string) => process.stdout.write(`${text}\n`);
   const expiry = lock?.ready?.security ? readExpiry(dataDir, Date.now()) : null;
   const isController = lock?.ready?.gateway === "";
   const brokerUrls = lock?.ready?.brokers.map(({ http }) => http) ?? [];
-  const condition = state === "running" && !isController ? await readCondition(dataDir, brokerUrls) : undefined;
+  const condition = state === "running" && !isController ? await readCondition({ dataDir }, brokerUrls) : undefined;
   if (options.json)
     return void print(
       JSON.stringify({ state, dataDir, ...(lock?.ready && withoutSecrets(lock.ready)), ...expiry, ...condition }),

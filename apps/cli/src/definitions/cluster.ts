@@ -85,7 +85,11 @@ export function defineClusterCommands(program: Command): void {
     .description(
       "Show whether a cluster is running, its addresses and problems. Exits with 0 if it is ready, otherwise 1.",
     )
-    .option("--data-dir <dir>", "the cluster's data directory, or a bundle's operator or host directory", "data")
+    .option("--url <url>", "HTTP address of the cluster (default: $VITRINE_URL, unless a cluster runs in ./data)")
+    .option(
+      "--data-dir <dir>",
+      `the cluster's data directory, or a bundle's operator or host directory (default: "data")`,
+    )
     .option("--json", "print one JSON object")
     .action(async (options) => (await import("../commands/status.ts")).status(options));
 
