@@ -7,6 +7,7 @@ import type { ClientConnection } from "@vitrine/kafka-connections";
 import { ApiKey, newMetadataRequest } from "@vitrine/protocol/types";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { waitFor } from "../../fixtures/cluster/cluster.ts";
+import { commandLine } from "../../fixtures/cluster/command-line.ts";
 import { portState, startTestCluster, type TestCluster } from "../../fixtures/cluster/test-cluster.ts";
 import { json, topicNames, valuesOf } from "../../fixtures/cluster/topics.ts";
 
@@ -15,6 +16,7 @@ beforeAll(async () => void (vitrine = await startTestCluster(1)));
 afterEach(() => vitrine.reset());
 afterAll(() => vitrine.cluster.stop());
 
+const { run } = await commandLine(() => ({ cwd: import.meta.dirname, env: { VITRINE_URL: vitrine.cluster.url } }));
 const stored = () => valuesOf(vitrine.cluster, "orders");
 const rules = async () => (await vitrine.cluster.json<FaultList>("/faults")).faults;
 const untilHit = () => waitFor(async () => (await rules()).some(({ hits }) => hits > 0), { what: "a hit" });
@@ -80,8 +82,12 @@ test("FO2 the port opens when the last outage has ended and the port is free", a
   await untilOpen();
 });
 
-test("FO4 Schema Registry is part of an outage only on request", async () => {
+test("FO4 Schema Registry is part of an outage only on request, but cannot start during one", async () => {
   const url = new URL("/subjects/orders-value/versions", vitrine.cluster.ready.schema_registry).href;
+  const early = await vitrine.outage({ via: "kafka" });
+  const first = await fetch(url);
+  expect([first.status, await first.text()]).toEqual([503, expect.stringContaining("use it once before an outage")]);
+  await early.end();
   await vitrine.cluster.json(url, json("POST", { schema: '"string"' }));
   await vitrine.outage();
   expect(await vitrine.cluster.json(url)).toEqual([1]);
@@ -107,10 +113,22 @@ test("FO6 the only broker can be frozen, killed and restarted, and a write that 
   expect([await stored(), await vitrine.ports(), await rules()]).toEqual([["before"], ["open"], []]);
 });
 
+test("the commands find an outage through VITRINE_URL, and explain its hits", async () => {
+  await vitrine.outage();
+  const { stdout, code } = await run(["status"]);
+  expect([code, stdout]).toEqual([0, expect.stringContaining("Outage of all brokers")]);
+  expect(stdout).toContain(`faults clear --url ${vitrine.cluster.url}`);
+  const { stderr } = await run(["faults", "wait", String((await rules())[0]!.id), "--timeout", "1ms"]);
+  expect(stderr).toContain("not Kafka clients");
+  const refused = await run(["status", "--json", "--url", `127.0.0.1:${vitrine.addresses[0]!.port}`]);
+  expect([refused.code, JSON.parse(refused.stdout)]).toMatchObject([1, { state: "stopped" }]);
+});
+
 test("invalid and unauthorized calls are rejected", async () => {
   for (const path of ["/faults", "/brokers/1/kill"])
     expect((await vitrine.cluster.fetch(path, json("POST", { outage: "refuse" }))).status).toBe(401);
   await expect(vitrine.outage({ topic: "orders" } as never)).rejects.toThrow("so it cannot have topic");
   await expect(vitrine.outage({ durationMs: 0 })).rejects.toThrow("durationMs");
+  await expect(vitrine.outage({ broker: 9 })).rejects.toThrow("broker 9 does not exist; the ids are 1");
   await expect(vitrine.moveLeader("orders")).rejects.toThrow("it has no other in-sync replica");
 });

@@ -114,7 +114,8 @@ export async function waitForHits(
   const passed = fault.selected - fault.hits;
   const notes = [
     fault.description,
-    ...(fault.selected === 0 ? ["No request matched it"] : []),
+    ...(fault.rule.outage ? ["An outage counts only HTTP and WebSocket requests, not Kafka clients"] : []),
+    ...(fault.selected === 0 && !fault.rule.outage ? ["No request matched it"] : []),
     ...(passed > 0 ? [`--skip or --share let ${counted(passed, "matching request")} pass`] : []),
     ...fault.warnings.map((warning) => `Warning: ${warning}`),
   ];

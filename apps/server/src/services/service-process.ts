@@ -23,6 +23,8 @@ const EXIT_WITHIN_MS = 1_000;
 const FINAL_OUTPUT_MS = 2_000;
 /** A busy service responds later, and its previous report is used meanwhile. */
 const REPORT_WAIT_MS = 500;
+const NO_BROKER_HINT =
+  ". It starts on first use, and needs Kafka for that: retry when Kafka is back, or use it once before an outage";
 
 /** Shared by all runs, because a socket that one run did not take goes to the next. */
 const RELAYED = new WeakMap<Socket, RelayedClient>();
@@ -226,7 +228,8 @@ export class ServiceProcess {
     this.#startup.stop();
     // The caller is not authenticated, and the reason may name files and settings.
     const isSecured = this.#plan.start.security !== undefined;
-    const reason = isSecured ? "see its log" : this.#failure;
+    const hint = this.#failure?.startsWith("no broker is reachable") ? NO_BROKER_HINT : "";
+    const reason = `${isSecured ? "see its log" : this.#failure}${hint}`;
     for (const socket of this.#waiting ?? []) void this.#reject(socket, `failed to start: ${reason}`);
     this.#waiting = [];
   }

@@ -7,7 +7,8 @@ import { actionConflict, actionsAllowedIn } from "../supervisor/process-actions.
 
 const NEEDS_PROCESSES =
   "this action is not available because this cluster runs in a single process; " +
-  "start it with more brokers (--brokers 3, or brokers: 3 in startVitrine), or without --ephemeral";
+  "start it with more brokers (--brokers 3, brokers: 3 in startVitrine, or Cluster(brokers=3) in Python), " +
+  "or without --ephemeral";
 
 export function oneProcessControl({ kind, id, roles }: NodeSpec): ProcessControl {
   let rules: OutageRules | undefined;

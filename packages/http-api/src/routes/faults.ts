@@ -30,7 +30,7 @@ export function faultRoutes(app: FastifyInstance, context: HttpContext, gate: Ta
     summary: "Add a rule that fails, delays or disconnects selected client requests",
     description: "Responds when every running broker applies the rule. An invalid rule gets the valid choices.",
     body: bodies({ "application/json": FaultBody }),
-    response: replies({ 201: Fault }, [400, 401, 403, 409, 415, 422, 501]),
+    response: replies({ 201: Fault }, [400, 401, 403, 404, 409, 415, 422, 501]),
     async handler(request, reply) {
       const rules = rulesToChange(request, context);
       const body = await readJson(request.raw, FaultBody, { idleMs: context.limits.bufferedBodyIdleMs });

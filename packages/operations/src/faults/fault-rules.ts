@@ -13,6 +13,7 @@ import {
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { ApiKey, FAULTS_TAG, jsonTag, newDescribeClusterRequest, tagJson } from "@vitrine/protocol/types";
 import type { ProcessControl } from "../cluster/process-control.ts";
+import { rejectRequest } from "../problems/problem-error.ts";
 import { FaultLedger, type FaultState } from "./fault-ledger.ts";
 import { NodeLink, type PollResult } from "./node-link.ts";
 
@@ -52,6 +53,7 @@ export class FaultRules {
 
   /** Resolves when the rule is in force on every running broker (FI6). Throws a problem if it is invalid. */
   async add(body: FaultBody): Promise<Fault> {
+    if (body.outage !== undefined && body.broker !== undefined) this.#requireBroker(body.broker);
     const fault = this.#ledger.add(body, Date.now());
     await this.distribute();
     return this.#describe(fault);
@@ -93,6 +95,15 @@ export class FaultRules {
       (node === THIS_PROCESS || this.#engine.broker(node)?.fenced === false);
     await this.#registryChange;
     return this.#until(() => ![...this.#links].some(([node, link]) => isAwaited(node, link)), CONFIRM_WITHIN_MS);
+  }
+
+  /** An outage of one broker has no hits, so nothing else would show that it had no effect. */
+  #requireBroker(broker: number): void {
+    const processes = this.#control.rows().filter(({ kind }) => kind === "broker");
+    const ids = new Set([...processes, ...this.#engine.brokers()].map(({ id }) => id));
+    if (ids.has(broker)) return;
+    const detail = `broker ${broker} does not exist; the ids are ${[...ids].join(", ")}`;
+    rejectRequest({ status: 404, slug: "unknown-process", title: "Unknown process", detail });
   }
 
   #setRegistryOutage(mode: OutageMode | null): void {
