@@ -1,5 +1,7 @@
 /** Paths of this installation's parts: source files in a checkout, built files in the package. */
+import { statSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { retainCompileCache } from "./compile-cache.ts";
 
 const HERE = import.meta.dirname;
 const ROOT = resolve(HERE, "../../..");
@@ -43,6 +45,12 @@ function compileCacheDir(): string {
   const { XDG_CACHE_HOME, HOME } = process.env;
   const userCache = XDG_CACHE_HOME || (HOME && join(HOME, ".cache"));
   // Such an installation is often read-only, and pip does not uninstall files that it did not write.
-  if (isStandalone && userCache) return resolve(userCache, "vitrine/compiled");
+  if (isStandalone && userCache) {
+    // Node adds a file for each new path, so a reinstallation gets its own directory, which is deleted as a whole.
+    const { ino, ctimeMs } = statSync(HERE);
+    const dir = resolve(userCache, "vitrine/compiled", `${ino}-${Math.floor(ctimeMs)}`);
+    retainCompileCache(dir);
+    return dir;
+  }
   return isBuilt ? join(HERE, ".compile-cache") : join(ROOT, "node_modules/.cache/vitrine-compile");
 }
