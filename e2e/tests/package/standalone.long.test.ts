@@ -97,7 +97,9 @@ describe("the archive", () => {
 
   test("runs through a link, passes variables on, and does not write to its folder", async () => {
     await run("ln -s .vitrine/bin/vitrine linked");
-    expect(await run("env my.own-name=7 ./linked exec -- env")).toContain("my.own-name=7");
+    const variables = ["my.own-name=7", "NODE_OPTIONS=--require=./missing.js"];
+    const printed = await run(`env ${variables.join(" ")} ./linked exec -- env`);
+    expect(printed.split("\n")).toEqual(expect.arrayContaining(variables));
     expect(await run("./linked up --no-such-flag", 1)).toContain("Run `vitrine up --help`");
     expect(files("dist/.*")).toEqual([]);
   });

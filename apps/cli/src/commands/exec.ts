@@ -57,6 +57,9 @@ export async function exec(command: readonly string[], options: ExecOptions): Pr
     env: {
       ...process.env,
       KAFKA_BOOTSTRAP_SERVERS: nodes.map(({ kafka }) => kafka).join(","),
+      // The commands of the archive and the wheel hide it from their own Node.
+      NODE_OPTIONS: (process.env["_VITRINE_CALLER_NODE_OPTIONS"] ?? process.env["NODE_OPTIONS"]) || undefined,
+      _VITRINE_CALLER_NODE_OPTIONS: undefined,
       VITRINE_URL: gateway,
       VITRINE_TOKEN: token,
       ...Object.fromEntries(availableServices(ready.value).map(({ urlVariable, url }) => [urlVariable, url])),

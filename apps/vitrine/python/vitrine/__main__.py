@@ -3,12 +3,12 @@
 import os
 import sys
 
-from ._process import COMMAND
+from ._process import COMMAND, node_environment
 
 
 def main() -> None:
     try:
-        os.execv(COMMAND[0], [*COMMAND, *sys.argv[1:]])
+        os.execve(COMMAND[0], [*COMMAND, *sys.argv[1:]], node_environment())
     except OSError as error:
         sys.exit(f"vitrine: cannot run {COMMAND[0]}: {error.strerror}; reinstall the wheel for this platform")
 

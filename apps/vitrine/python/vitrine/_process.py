@@ -20,6 +20,15 @@ STOP_TIMEOUT_SECONDS = 10
 RETAINED_LINES = 50
 
 
+def node_environment() -> dict[str, str]:
+    """NODE_OPTIONS is meant for the user's own Node. `vitrine exec` restores it for its command."""
+    return {
+        **os.environ,
+        "_VITRINE_CALLER_NODE_OPTIONS": os.environ.get("NODE_OPTIONS", ""),
+        "NODE_OPTIONS": os.environ.get("VITRINE_NODE_OPTIONS", ""),
+    }
+
+
 class ClusterProcess:
     def __init__(self, args: Sequence[str], env: Mapping[str, str], stdin: str) -> None:
         # Node's IPC channel. The cluster stops and deletes its data when our end closes, even by SIGKILL.
@@ -33,7 +42,7 @@ class ClusterProcess:
                     stdin=input_file,
                     stdout=subprocess.PIPE,
                     stderr=subprocess.STDOUT,
-                    env={**os.environ, **env, "NODE_CHANNEL_FD": str(child_end.fileno())},
+                    env={**node_environment(), **env, "NODE_CHANNEL_FD": str(child_end.fileno())},
                     pass_fds=[child_end.fileno()],
                     # Ctrl-C must not reach the cluster: fixtures may need it to clean up.
                     start_new_session=True,
