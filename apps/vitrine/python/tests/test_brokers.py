@@ -24,3 +24,14 @@ def test_leaders_move_and_a_killed_broker_is_back_after_the_test(vitrine):
     vitrine.kill(second)
     assert vitrine.leader_of("orders") != second
     assert vitrine.values("orders") == [b"7"]
+
+
+def test_values_are_complete_after_all_brokers_have_failed(vitrine):
+    vitrine.request("POST", "/v1/topics/orders/values", 7)
+    vitrine.isolate(3)
+    vitrine.freeze(3)
+    vitrine.kill(1)
+    vitrine.kill(2)
+    vitrine.recover()
+    assert states(vitrine)[3] == "running"
+    assert vitrine.values("orders") == [b"7"]

@@ -83,7 +83,44 @@ def test_a_hanging_outage_ends_after_its_duration(vitrine):
     assert outage.status()["state"] == "expired"
 
 
-def test_a_secured_cluster_with_settings_and_seed_records():
+@pytest.fixture
+def checked_in_teardown(vitrine):
+    writes = vitrine.inject("Produce", count_only=True)
+    produce(vitrine, [b"before"])
+    yield
+    produce(vitrine, [b"after"])
+    assert (vitrine.values("orders"), writes.hits()) == ([b"before", b"after"], 1)
+
+
+@pytest.mark.parametrize(("method", "argument"), [("outage", "refuse"), ("outage", "hang"), ("kill", 1), ("freeze", 1)])
+def test_a_failure_ends_before_fixtures_are_torn_down(vitrine, checked_in_teardown, method, argument):
+    getattr(vitrine, method)(argument)
+
+
+def test_a_teardown_can_undo_its_own_action(vitrine, request):
+    vitrine.freeze(1)
+    request.addfinalizer(lambda: vitrine.unfreeze(1))
+
+
+@pytest.mark.parametrize(
+    ("call", "message"),
+    [
+        (lambda cluster: cluster.outage().wait_for_hits(timeout=0), "not Kafka clients"),
+        (lambda cluster: cluster.outage(broker=9), "broker 9 does not exist"),
+        (lambda cluster: cluster.request("get", "/topics/missing"), "GET /topics/missing failed: 404"),
+        (lambda cluster: cluster.request("/topics", "GET"), "expected a method and a path"),
+        (lambda cluster: cluster.values("orders", timeout=None), "timeout must be a number"),
+        (lambda cluster: cluster.leader_of("orders", "0"), "partition must be an integer"),
+        (lambda cluster: cluster.isolate(1), r"Cluster\(brokers=3\)"),
+    ],
+)
+def test_mistakes_in_calls_are_explained(vitrine, call, message):
+    with pytest.raises((VitrineError, TypeError, ValueError), match=message):
+        call(vitrine)
+
+
+def test_a_secured_cluster_with_settings_and_seed_records(monkeypatch):
+    monkeypatch.setenv("NODE_OPTIONS", "--require ./missing.js")
     init = {"topics": [{"name": "orders", "partitions": 1, "records": [{"value": "größe"}]}]}
     settings = {"num.partitions": 4, "auto.create.topics.enable": False}
     with Cluster(secure=True, init=init, settings=settings, topics=["wide"]) as cluster:
@@ -93,7 +130,7 @@ def test_a_secured_cluster_with_settings_and_seed_records():
         assert cluster.values("orders") == ["größe".encode()]
         assert len(cluster.request("GET", "/v1/topics/wide")["partitions"]) == 4
         assert cluster.env["VITRINE_PASSWORD"] == cluster.client_config["sasl.password"]
-    with pytest.raises(VitrineError, match="got no response"):
+    with pytest.raises(VitrineError, match="the cluster was stopped"):
         cluster.reset()
 
 

@@ -5,8 +5,9 @@ import ssl
 from base64 import b64encode
 from contextlib import closing
 from http.client import HTTPConnection, HTTPException, HTTPSConnection
+from string import punctuation
 from typing import Any
-from urllib.parse import urlsplit
+from urllib.parse import quote, urlsplit
 
 # Longer than the cluster's own limits, whose errors say more.
 TIMEOUT_SECONDS = 150
@@ -24,6 +25,7 @@ class Api:
     """Acts as the administrator on a secured cluster, and with the start-up token on any other."""
 
     def __init__(self, url: str, token: str, security: dict[str, str] | None) -> None:
+        self.is_stopped = False
         self._address = urlsplit(url).netloc
         self._tls = ssl.create_default_context(cafile=security["ca_file"]) if security else None
         self._headers = {"Accept": "application/json", "Authorization": f"Bearer {token}", "Vitrine-Faults": "off"}
@@ -33,6 +35,11 @@ class Api:
 
     def request(self, method: str, path: str, body: object = None) -> Any:
         __tracebackhide__ = True
+        if self.is_stopped:
+            raise VitrineError(f"{method} {path} failed: the cluster was stopped; create a new Cluster")
+        if not (isinstance(method, str) and method.isalpha() and isinstance(path, str) and path.startswith("/")):
+            raise ValueError(f'expected a method and a path such as "GET", "/topics", not {method!r}, {path!r}')
+        method, path = method.upper(), quote(path, safe=punctuation)
         headers = self._headers if body is None else {**self._headers, "Content-Type": "application/json"}
         try:
             with closing(self._connect()) as connection:

@@ -7,12 +7,15 @@ from base64 import b64decode
 from collections.abc import Mapping, Sequence
 from typing import Any, Literal
 from urllib.parse import quote
+from weakref import WeakValueDictionary
 
 from ._api import Api, VitrineError
+from ._arguments import deadline_after, require_integer
 from ._fault import Fault
 from ._process import ClusterProcess
 
 POLL_SECONDS = 0.05
+RECOVERY_ACTIONS = {"frozen": "unfreeze", "isolated": "rejoin", "exited": "restart"}
 
 
 class Cluster:
@@ -43,7 +46,7 @@ class Cluster:
         try:
             ready = self._process.wait_until_ready(start_timeout)
         except BaseException:
-            self.stop()
+            self._process.stop()
             raise
         self.bootstrap_servers: str = ",".join(broker["kafka"] for broker in ready["brokers"])
         self.url: str = ready["gateway"]
@@ -53,6 +56,8 @@ class Cluster:
         self.ksql_url: str = ready.get("ksql") or ""
         #: Whether a fault, an outage or a process action was requested since the last reset.
         self.was_disrupted = False
+        self._faults: WeakValueDictionary[int, Fault] = WeakValueDictionary()
+        self._recovered: set[tuple[str, int]] = set()
         self._security: dict[str, str] | None = ready.get("security")
         self._api = Api(self.url, self.token, self._security)
 
@@ -93,15 +98,15 @@ class Cluster:
     def values(self, topic: str, *, timeout: float = 30) -> list[bytes | None]:
         """The topic's committed values, ordered by partition and offset. A tombstone is None."""
         path, query = f"{_topic_path(topic)}/records", "?value_format=base64&limit=10000"
-        deadline = time.monotonic() + timeout
-        page = self.request("GET", path + query)
+        deadline = deadline_after(timeout)
+        page = self._read_page(deadline, "GET", path + query)
         records = list(page["records"])
         while not page["up_to_date"]:
             if time.monotonic() > deadline:
                 raise VitrineError(f"{topic} was not read to its end in {timeout} s; restart brokers, or raise timeout")
             if not page["records"]:
                 time.sleep(POLL_SECONDS)
-            page = self.request("POST", f"{path}/read{query}", {"cursor": page["next"]})
+            page = self._read_page(deadline, "POST", f"{path}/read{query}", {"cursor": page["next"]})
             records += page["records"]
         records.sort(key=lambda record: record["partition"])
         return [None if record.get("value") is None else b64decode(record["value"]) for record in records]
@@ -129,15 +134,31 @@ class Cluster:
         """
         __tracebackhide__ = True
         self.was_disrupted = True
-        return Fault(self._api, {"request": request, **rule})
+        fault = Fault(self._api, {"request": request, **rule})
+        self._faults[fault.id] = fault
+        return fault
 
     def clear_faults(self) -> None:
         """Removes all fault rules, and ends outages."""
-        self.request("DELETE", "/v1/faults")
+        for status in self.request("DELETE", "/v1/faults")["faults"]:
+            if fault := self._faults.get(status["id"]):
+                fault._removed = status
+
+    def recover(self) -> None:
+        """Ends all faults and brings all brokers back. Unlike `reset()`, it deletes nothing."""
+        processes = self.request("GET", "/v1/cluster")["processes"]
+        # A frozen broker may also be isolated, and one that restarts needs the others.
+        for state, action in RECOVERY_ACTIONS.items():
+            for broker in [process["id"] for process in processes if process["state"] == state]:
+                self._act(action, broker)
+                self._recovered.add((action, broker))
+                processes = self.request("GET", "/v1/cluster")["processes"]
+        self.clear_faults()
 
     def leader_of(self, topic: str, partition: int = 0, *, timeout: float = 30) -> int:
         """The id of the partition's leader. After a failure, waits until a running broker has taken over."""
-        deadline = time.monotonic() + timeout
+        require_integer("partition", partition)
+        deadline = deadline_after(timeout)
         while True:
             partitions = self.request("GET", _topic_path(topic))["partitions"]
             if not 0 <= partition < len(partitions):
@@ -152,6 +173,7 @@ class Cluster:
 
     def move_leader(self, topic: str, partition: int = 0, broker: int | None = None) -> int:
         """Makes `broker`, or any other in-sync replica, the partition's leader. Returns the new leader's id."""
+        require_integer("partition", partition)
         query = "" if broker is None else f"?broker={broker}"
         return int(self.request("POST", f"{_topic_path(topic)}/partitions/{partition}/leader{query}")["leader"])
 
@@ -184,10 +206,12 @@ class Cluster:
     def reset(self) -> None:
         """Brings all brokers back, deletes all faults, topics and groups, and restores `topics` and `init`."""
         self.request("POST", "/v1/reset")
+        self._recovered.clear()
         self.was_disrupted = False
 
     def stop(self) -> None:
         """Stops the cluster and deletes its data. Further calls have no effect."""
+        self._api.is_stopped = True
         self._process.stop()
 
     def __enter__(self) -> "Cluster":
@@ -197,11 +221,29 @@ class Cluster:
         self.stop()
 
     def _act(self, action: str, broker: int) -> None:
+        require_integer("broker", broker)
         self.was_disrupted = True
-        self.request("POST", f"/v1/brokers/{broker}/{action}")
+        try:
+            self.request("POST", f"/v1/brokers/{broker}/{action}")
+        except VitrineError as error:
+            # A fixture may undo its own action in its teardown, after `recover()` has done so.
+            if error.status != 409 or (action, broker) not in self._recovered:
+                raise
+
+    def _read_page(self, deadline: float, method: str, path: str, body: object = None) -> Any:
+        """Retries while a partition has no leader, or its new leader is catching up."""
+        while True:
+            try:
+                return self.request(method, path, body)
+            except VitrineError as error:
+                if error.status not in (503, 504) or time.monotonic() > deadline:
+                    raise
+            time.sleep(POLL_SECONDS)
 
 
 def _topic_path(topic: str) -> str:
+    if not isinstance(topic, str) or not topic:
+        raise ValueError(f"topic must be a topic name, not {topic!r}")
     return f"/v1/topics/{quote(topic, safe='')}"
 
 

@@ -5,9 +5,11 @@ import time
 from typing import Any
 
 from ._api import Api, VitrineError
+from ._arguments import deadline_after, require_integer
 
 # The server ends a wait after a minute.
 WAIT_MAX_MS = 60_000
+OUTAGE_HITS = "an outage counts only HTTP and WebSocket requests, not Kafka clients; check the client instead"
 
 
 class Fault:
@@ -29,14 +31,15 @@ class Fault:
         return self._read("")
 
     def hits(self) -> int:
-        """The number of requests that the rule has taken so far."""
+        """The number of requests that the rule has taken so far. An outage does not count Kafka clients."""
         return int(self.status()["hits"])
 
     def wait_for_hits(self, count: int | None = None, *, timeout: float = 30) -> list[dict[str, Any]]:
         """Waits `timeout` seconds for `count` hits, by default the rule's `times` or one. Returns the last 100."""
         __tracebackhide__ = True
         count = self._expected_hits if count is None else count
-        deadline = time.monotonic() + timeout
+        require_integer("count", count)
+        deadline = deadline_after(timeout)
         status = self.status()
         while status["hits"] < count:
             left_ms = (deadline - time.monotonic()) * 1000
@@ -44,7 +47,8 @@ class Fault:
                 when = f"after {timeout} s" if status["state"] == "active" else f"and is {status['state']}"
                 summary = f"Fault rule {self.id} ({status['description']}) has {status['hits']} of {count} hits {when}"
                 unmatched = [] if status["selected"] else ["no request matched its selectors"]
-                raise VitrineError("; ".join([summary, *unmatched, *status["warnings"]]))
+                reasons = [OUTAGE_HITS] if status["rule"].get("outage") else unmatched
+                raise VitrineError("; ".join([summary, *reasons, *status["warnings"]]))
             status = self._read(f"?hits={count}&wait={math.ceil(min(left_ms, WAIT_MAX_MS))}ms")
         return list(status["last_hits"])
 
