@@ -21,6 +21,8 @@ export interface Clock {
   nowMs(): number;
   /** Wall clock, milliseconds since 1970: timestamps only. */
   wallMs(): number;
+  /** The wall clock time at which `nowMs` was 0. Absent: idle waits are not aligned (B112). */
+  readonly originMs?: number | undefined;
   /** How long a thread of this process has waited for a CPU since the previous call. Absent: never (DH2). */
   readonly cpuWaitedMs?: () => number;
 }

@@ -116,6 +116,31 @@ describe("the controller", () => {
     expect(cluster.logger.filter((line) => line.includes("is fenced"))).toEqual([]);
   });
 
+  test("B112 R14 idle nodes fetch and send heartbeats at the same instants", () => {
+    const clockOriginMs = 77;
+    cluster = new SmallCluster({}, { clockOriginMs });
+    new TestClient(cluster).createTopic("t");
+    cluster.pass(3_000);
+    const submits = [1, 2, 3].map((id) => vi.spyOn(cluster.broker(id), "submit"));
+    const [periodMs, stepMs] = [1_500, 25];
+    cluster.pass(periodMs - ((clockOriginMs + cluster.nowMs + 1) % periodMs));
+    const requests: [atMs: number, fetches: number, heartbeats: number][] = [];
+    for (let atMs = 0; atMs < periodMs; atMs += stepMs) {
+      for (const submit of submits) submit.mockClear();
+      cluster.pass(stepMs);
+      const keys = submits.flatMap(({ mock }) => mock.calls.map(([{ apiKey }]) => apiKey));
+      const count = (apiKey: number) => keys.filter((key) => key === apiKey).length;
+      if (keys.length > 0) requests.push([atMs, count(ApiKey.Fetch), count(ApiKey.BrokerHeartbeat)]);
+    }
+    // The metadata log and the partition have two followers each.
+    expect(requests).toEqual([
+      [0, 4, 2],
+      [500, 4, 0],
+      [750, 0, 2],
+      [1_000, 4, 0],
+    ]);
+  });
+
   test("B9 B10 when the active controller dies, its successor fences that broker immediately", () => {
     client.createTopic("t");
     const controller = cluster.controllerId;

@@ -35,6 +35,7 @@ interface Node {
 
 interface SmallClusterOptions {
   readonly tailBytesMax?: number;
+  readonly clockOriginMs?: number;
   readonly slices?: Pick<BrokerOptions, "changesPerTurn" | "metadataRecordsPerTurn">;
   readonly racks?: Readonly<Record<NodeId, string>>;
   readonly scramKeys?: BrokerOptions["scramKeys"];
@@ -60,15 +61,17 @@ export class SmallCluster {
   readonly #compileTopicRegex: BrokerOptions["compileTopicRegex"];
   readonly #storeOptions: { readonly tailBytesMax?: number };
   readonly #slices: SmallClusterOptions["slices"];
+  readonly #clockOriginMs: number | undefined;
   readonly #racks: Readonly<Record<NodeId, string>>;
 
   constructor(
     properties: Readonly<Record<string, string>> = {},
-    { racks = {}, slices, scramKeys, compileTopicRegex, ...storeOptions }: SmallClusterOptions = {},
+    { racks = {}, slices, scramKeys, compileTopicRegex, clockOriginMs, ...storeOptions }: SmallClusterOptions = {},
   ) {
     this.#scramKeys = scramKeys;
     this.#compileTopicRegex = compileTopicRegex;
     this.#storeOptions = storeOptions;
+    this.#clockOriginMs = clockOriginMs;
     this.#racks = racks;
     this.#slices = slices;
     this.#properties = new Map(
@@ -202,7 +205,11 @@ export class SmallCluster {
         incarnationId: randomUuid(random),
         properties: this.#properties,
       },
-      clock: { nowMs: () => this.nowMs, wallMs: () => 1_700_000_000_000 + Math.floor(this.nowMs) + this.wallErrorMs },
+      clock: {
+        nowMs: () => this.nowMs,
+        wallMs: () => 1_700_000_000_000 + Math.floor(this.nowMs) + this.wallErrorMs,
+        originMs: this.#clockOriginMs,
+      },
       random,
       store,
       ...this.#slices,

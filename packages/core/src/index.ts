@@ -1,5 +1,6 @@
 export * from "./acl.ts";
 export * from "./action.ts";
+export * from "./aligned-deadline.ts";
 export * from "./reported-action.ts";
 export type { BatchMetadata } from "./batch-metadata.ts";
 export type { Brand } from "./brand.ts";

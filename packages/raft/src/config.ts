@@ -21,6 +21,8 @@ export interface RaftTimings {
   readonly requestTimeoutMs: number;
   /** How long a leader may park a fetch. */
   readonly fetchMaxWaitMs: number;
+  /** The wall clock time at which the monotonic clock was 0. With it, idle fetches end together (R14). */
+  readonly clockOriginMs?: number | undefined;
   /** `controller.quorum.retry.backoff.ms`: the backoff after a failed request. */
   readonly retryBackoffMs: number;
   /**

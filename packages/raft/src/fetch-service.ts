@@ -3,7 +3,7 @@
  * and divergence checks (KAFKA-13141). A fetch with no data to return is parked until new records arrive, the high
  * watermark advances, its deadline passes or leadership is lost.
  */
-import { type ErrorName, Offset } from "@vitrine/core";
+import { alignedDeadlineMs, type ErrorName, Offset } from "@vitrine/core";
 import type { Batch } from "@vitrine/storage/log";
 import type { FetchRequest, FetchResponse, SnapshotId } from "./messages.ts";
 import type { ParkedFetch } from "./parked-fetches.ts";
@@ -59,7 +59,8 @@ export function serveFetch(
   if (isReplica) recordProgress(core, state, request, nowMs);
   const waitMs = Math.min(Math.max(0, request.maxWaitMs), core.config.timings.fetchMaxWaitMs);
   dropEarlierFetch(core, state, request);
-  const parked: ParkedFetch = { replyTo, request, deadlineMs: nowMs + waitMs, readId: null };
+  const deadlineMs = alignedDeadlineMs(nowMs, waitMs, core.config.timings.clockOriginMs);
+  const parked: ParkedFetch = { replyTo, request, deadlineMs, readId: null };
   if (state.parked.length >= core.config.limits.parkedFetchesMax) completeFetch(core, state, parked);
   else state.parked.push(parked);
 }

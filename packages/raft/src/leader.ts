@@ -3,7 +3,7 @@
  * checks that it still has a quorum. It never commits records of an older epoch by counting replicas; they commit only
  * once this epoch's first record does (Raft figure 8, KAFKA-12619).
  */
-import { invariant, type NodeId, Offset, ZERO_UUID } from "@vitrine/core";
+import { alignedDeadlineMs, invariant, type NodeId, Offset, ZERO_UUID } from "@vitrine/core";
 import type { Batch } from "@vitrine/storage/log";
 import { completeParkedFetches } from "./fetch-service.ts";
 import type { Candidate, Leader } from "./quorum-state.ts";
@@ -73,7 +73,7 @@ export function quorumLostAtMs(core: RaftCore, state: Leader): number {
 
 function beginQuorumEpoch(core: RaftCore, state: Leader, nowMs: number): void {
   const intervalMs = core.config.timings.fetchTimeoutMs / 2;
-  state.beginAtMs = nowMs + intervalMs;
+  state.beginAtMs = alignedDeadlineMs(nowMs, intervalMs, core.config.timings.clockOriginMs);
   for (const [voterId, replica] of state.progress.replicas) {
     const isFetching = replica.lastFetchMs >= 0 && nowMs - replica.lastFetchMs < intervalMs;
     if (replica.isVoter && !isFetching && !core.inFlight.has(voterId, "beginQuorumEpoch"))

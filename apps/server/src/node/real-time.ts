@@ -1,9 +1,16 @@
 /** The broker's clock, scheduler and randomness in production. */
 import { randomBytes } from "node:crypto";
 import type { Clock, Scheduler } from "@vitrine/broker";
-import { type Random, randomUuid, seededRandom, type Uuid } from "@vitrine/core";
+import { TIMER_EARLY_MS, type Random, randomUuid, seededRandom, type Uuid } from "@vitrine/core";
 
-export const realClock: Clock = { nowMs: () => performance.now(), wallMs: () => Date.now() };
+export const realClock: Clock = {
+  nowMs: () => performance.now(),
+  wallMs: () => Date.now(),
+  originMs: performance.timeOrigin,
+};
+
+/** A longer wait ends slightly late, because ending early would wake the process a second time. */
+const LONG_WAIT_MS = 100;
 
 export interface HaltableScheduler extends Scheduler {
   /** Stops all callbacks, so that the broker's store can be closed while the process keeps running. */
@@ -23,8 +30,8 @@ export function realScheduler(): HaltableScheduler {
     if (timer) clearTimeout(timer);
     firesAtMs = deadlineMs;
     // Timer delays are integers below 2^31. A timer that fires early is rearmed.
-    const inMs = Math.min(2 ** 31 - 1, Math.max(0, Math.ceil(deadlineMs - performance.now())));
-    timer = setTimeout(fire, inMs);
+    const inMs = Math.max(0, Math.ceil(deadlineMs - performance.now()));
+    timer = setTimeout(fire, Math.min(2 ** 31 - 1, inMs < LONG_WAIT_MS ? inMs : inMs + TIMER_EARLY_MS));
   };
   const fire = () => {
     timer = null;

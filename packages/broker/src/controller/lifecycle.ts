@@ -12,6 +12,7 @@
  * the logs end, and the controller may hold it back until it can compare them with the peers'.
  */
 import {
+  alignedDeadlineMs,
   HTTP_LISTENER,
   INTERNAL_LISTENER,
   PEER_LISTENER,
@@ -313,7 +314,7 @@ export class Lifecycle {
     const isUrgent = needsProbe || this.#disk.fault !== null;
     const idleMs = IDLE_INTERVALS * settings.heartbeatIntervalMs;
     if (!isUrgent && this.#hasWrittenNothing() && 4 * idleMs <= settings.sessionTimeoutMs)
-      this.#idleUntilMs = this.#runtime.nowMs + idleMs;
+      this.#idleUntilMs = alignedDeadlineMs(this.#runtime.nowMs, idleMs, this.#runtime.clock.originMs);
     this.#heartbeatTicket = this.#runtime.store.committedTicket;
     return Math.min(settings.heartbeatIntervalMs, isUrgent ? DISK_HEARTBEAT_MS : Infinity);
   }

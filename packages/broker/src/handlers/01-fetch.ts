@@ -15,6 +15,7 @@
  * - Follower fetches on a client listener are rejected.
  */
 import {
+  alignedDeadlineMs,
   attachHolds,
   errorCode,
   isOffset,
@@ -168,7 +169,7 @@ class FetchInProgress {
 
   start(): void {
     this.#read();
-    const { nowMs } = this.#parts.runtime;
+    const { nowMs, clock } = this.#parts.runtime;
     if (this.#canRespond() || (this.#request.maxWaitMs <= 0 && !this.#isReading())) {
       this.#respond();
       return;
@@ -176,7 +177,8 @@ class FetchInProgress {
     const { changeKey } = this.#context;
     const keys = changeKey === null ? Array.from(this.#slots.values(), (slot) => slot.key) : [changeKey];
     if (this.#access !== null && changeKey === null) keys.push(ACLS_KEY);
-    this.#park(keys, nowMs + Math.max(0, this.#request.maxWaitMs));
+    const waitMs = Math.max(0, this.#request.maxWaitMs);
+    this.#park(keys, this.#replicaId < 0 ? nowMs + waitMs : alignedDeadlineMs(nowMs, waitMs, clock.originMs));
   }
 
   /** Waits until `maxWaitAtMs`, or for a bounded time longer if a disk read is pending. */

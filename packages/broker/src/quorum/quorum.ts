@@ -53,6 +53,7 @@ export class Quorum {
       isEstablished: config.properties.get("vitrine.quorum.established") === "true",
       timings: {
         ...DEFAULT_RAFT_TIMINGS,
+        clockOriginMs: runtime.clock.originMs,
         electionTimeoutMs: settings.quorumElectionTimeoutMs,
         fetchTimeoutMs: settings.quorumFetchTimeoutMs,
         backoffMaxMs: settings.quorumElectionBackoffMaxMs,

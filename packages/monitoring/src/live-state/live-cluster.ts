@@ -84,6 +84,8 @@ const PENDING_ROWS_MAX = 200_000;
 const PROCESS_LOG_MAX = 1_000;
 /** Readers of the tables get one to two times this long to learn of a removed row, or else take a snapshot. */
 const TOMBSTONE_SECONDS = 60;
+/** The gateway samples between the brokers' reports, so that each sample includes exactly one from each. */
+const GATEWAY_OFFSET_MS = 500;
 
 /** A source of partition positions: the local broker, the brokers' `node` views, or polling. */
 export interface PositionFeed {
@@ -240,7 +242,8 @@ export class LiveCluster implements LiveSource {
   start({ ticks = true } = {}): void {
     if (this.#stop !== null) return;
     const stopEngine = this.engine.onMetadata(() => this.#applySoon());
-    const stopTimer = ticks ? everySecond(() => this.second()) : undefined;
+    const offsetMs = this.selfId === null ? GATEWAY_OFFSET_MS : 0;
+    const stopTimer = ticks ? everySecond(() => this.second(), offsetMs) : undefined;
     this.#stop = () => {
       stopEngine();
       stopTimer?.();

@@ -3,7 +3,7 @@
  * is space for it.
  */
 import { statfs } from "node:fs/promises";
-import type { Logger } from "@vitrine/core";
+import { alignedDelayMs, type Logger } from "@vitrine/core";
 import { type FileSystemBlocks, RESUME_FACTOR, spaceOf } from "@vitrine/storage/log";
 import { writeBallast } from "./ballast.ts";
 import type { ResolvedOptions } from "../options.ts";
@@ -11,6 +11,8 @@ import type { ResolvedOptions } from "../options.ts";
 const MEBIBYTE = 1024 * 1024;
 /** Delay before writing the ballast at startup, so that it does not slow down the first commits. */
 const BALLAST_AFTER_MS = 2_000;
+/** How often a missing ballast is looked for. After a full disk, it is replaced as soon as there is space. */
+const BALLAST_CHECK_MS = 30_000;
 /** The longest full-disk simulation that one call can request. */
 const SIMULATION_MS_MAX = 30_000;
 
@@ -24,6 +26,7 @@ export class FreeSpace {
   #timer: NodeJS.Timeout | null = null;
   #ballastTimer: NodeJS.Timeout | null = null;
   #isWritingBallast = false;
+  #ballastDueMs = 0;
   #simulatedUntilMs = 0;
   /** The free space when a transaction failed on a full disk, or -1. Cleared at the resume threshold. */
   #fullAtBytes = -1;
@@ -43,8 +46,7 @@ export class FreeSpace {
   }
 
   start(): void {
-    this.#timer = setInterval(() => void this.check(), this.#options.freeSpacePollMs);
-    this.#timer.unref();
+    this.#scheduleCheck();
     this.#ballastTimer = setTimeout(() => {
       this.#ballastTimer = null;
       this.#writeBallast();
@@ -55,7 +57,7 @@ export class FreeSpace {
   stop(): void {
     this.#stopped.abort();
     if (this.#ballastTimer) clearTimeout(this.#ballastTimer);
-    if (this.#timer) clearInterval(this.#timer);
+    if (this.#timer) clearTimeout(this.#timer);
   }
 
   /** Whether produce requests must be rejected, because the disk is nearly full or simulates it. */
@@ -94,6 +96,14 @@ export class FreeSpace {
     return this.#checking;
   }
 
+  #scheduleCheck(): void {
+    const delayMs = alignedDelayMs(performance.now(), this.#options.freeSpacePollMs, performance.timeOrigin);
+    this.#timer = setTimeout(() => {
+      this.#scheduleCheck();
+      void this.check();
+    }, delayMs).unref();
+  }
+
   /** If the query fails, the previous state stands. Initially the disk counts as having space. */
   async #check(): Promise<void> {
     const { dir, freeBytesMin, ballastBytes } = this.#options;
@@ -116,6 +126,7 @@ export class FreeSpace {
     } else if (this.nearlyFull && this.freeBytes >= freeBytesMin * RESUME_FACTOR) {
       this.nearlyFull = false;
       this.#fullAtBytes = -1;
+      this.#ballastDueMs = 0;
       this.#logger("info", `Disk space is available again for ${dir}: produce requests are accepted.`);
     }
     if (this.#timer && !this.nearlyFull && this.freeBytes > freeBytesMin * RESUME_FACTOR + ballastBytes)
@@ -127,11 +138,13 @@ export class FreeSpace {
     if (
       this.#ballastTimer ||
       this.#isWritingBallast ||
+      performance.now() < this.#ballastDueMs ||
       ballastBytes === 0 ||
       this.freeBytes < freeBytesMin + ballastBytes
     )
       return;
     this.#isWritingBallast = true;
+    this.#ballastDueMs = performance.now() + BALLAST_CHECK_MS;
     void writeBallast(dir, ballastBytes, this.#stopped.signal).then(() => {
       this.#isWritingBallast = false;
     });
