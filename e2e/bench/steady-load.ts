@@ -12,6 +12,11 @@ import { settle } from "./settle.ts";
 import { WarmUps } from "./warm-up.ts";
 
 const TOPIC = { topic: "steady", partitions: 6 };
+/**
+ * With idempotence, librdkafka busy-waits while a partition has five unacknowledged records. It would take a core from
+ * whichever system falls behind. The limit on requests is the one that idempotence implies.
+ */
+const PRODUCER = { ...LOW_LATENCY, acks: "all", "enable.idempotence": "false", "max.in.flight": "5" };
 const HIGH_RATE = 1_000;
 const LOW_RATE = 200;
 const ROUNDS = 3;
@@ -38,7 +43,7 @@ export const steadyLoad: Bench = {
     const warmUps = new WarmUps(options.warmUpSeconds, 1);
     const targets: Target[] = [];
     try {
-      await using producer = new PacedProducer(tool.path, { ...LOW_LATENCY, acks: "all" });
+      await using producer = new PacedProducer(tool.path, PRODUCER);
       const coldRows: BenchRow[] = [];
       for await (const target of startInTurn(options)) {
         targets.push(target);
@@ -48,7 +53,7 @@ export const steadyLoad: Bench = {
       return {
         method:
           `librdkafka ${tool.version} sleeps between records of ${RECORD_BYTES} bytes, and writes them to ` +
-          `${TOPIC.partitions} partitions in turn, with idempotence and \`linger.ms=1\`. A new cluster is measured ` +
+          `${TOPIC.partitions} partitions in turn, with \`linger.ms=1\`. A new cluster is measured ` +
           `once. The other loads are medians of ${options.repeat ?? ROUNDS} rounds of ` +
           `${ROUND_SECONDS * options.scale} s, after a warm-up that lasts until latency times CPU use levels off.`,
         cpuSeconds: { brokers: null, gateway: null, client: null, reason: "each row has its own" },
