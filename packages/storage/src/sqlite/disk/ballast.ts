@@ -1,4 +1,5 @@
 /** A file that only reserves disk space, which is released when the disk is full. */
+import { randomBytes } from "node:crypto";
 import { open, stat, unlink } from "node:fs/promises";
 import { unlinkSync } from "node:fs";
 import { join } from "node:path";
@@ -30,12 +31,8 @@ export async function writeBallast(dir: string, sizeBytes: number, signal: Abort
     if (existing && existing.size >= sizeBytes) return;
     const file = await open(path, "w", 0o600);
     try {
-      // Pseudo-random bytes, because zeros take no space on a compressing file system.
-      const chunk = new Uint8Array(Math.min(CHUNK_BYTES, sizeBytes));
-      for (let i = 0, x = 1; i < chunk.length; i++) {
-        x = (x * 1103515245 + 12345) & 0x7fffffff;
-        chunk[i] = x >>> 16;
-      }
+      // Random bytes, because zeros take no space on a compressing file system.
+      const chunk = randomBytes(Math.min(CHUNK_BYTES, sizeBytes));
       for (let written = 0; written < sizeBytes; written += chunk.length) {
         if (signal.aborted) return;
         await file.write(chunk, 0, Math.min(chunk.length, sizeBytes - written));
