@@ -20,7 +20,7 @@ export interface SqliteDiskOptions {
   readonly scrubBytesPerSecond?: number;
   /** The share of the time that the scrub may work, including its waits for the disk and the CPU. Default 0.0025. */
   readonly scrubTimeShare?: number;
-  /** From the start to the scrub's first pass. Default 10 s. */
+  /** From the start to the scrub's first pass, unless the directory is empty. Default 10 s. */
   readonly scrubDelayMs?: number;
   /** From the end of one pass to the next. Default 6 hours. */
   readonly scrubIntervalMs?: number;

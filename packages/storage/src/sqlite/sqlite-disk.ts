@@ -157,7 +157,7 @@ export class SqliteDisk implements LogDisk {
     this.#reads = reads;
     this.#cleaner = cleaner;
     this.#pools = [reads, cleaner];
-    this.#scrubber = new Scrubber(options, reads, logger);
+    this.#scrubber = new Scrubber(options, reads, logger, { isEmpty: opened.logs.length === 0 });
     this.#free = free;
     this.#setAside = new SetAsideLogs(opened.setAside, (keys) => this.#post({ type: "release-set-aside", keys }));
     const { logs, quorumState, snapshot, cleanShutdown, lostMetadata, lostProducerIds, earlierIncarnations } = opened;

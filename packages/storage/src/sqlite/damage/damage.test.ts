@@ -252,6 +252,14 @@ test("DF12 the scrub resumes its pass, and then finds damage that nothing has re
   expect((await open()).disk.scrubStats()).toEqual({ bytes: 0, passes: 0, completedMs });
 });
 
+test("DF12 the scrub of an empty directory waits", async () => {
+  const options = { scrubBytesPerSecond: 2 ** 30, scrubDelayMs: 0, scrubTimeShare: 1 };
+  const empty = await open({ ...options, dir: join(dir, "empty") });
+  const filled = await open(options);
+  await expect.poll(() => filled.disk.scrubStats().passes).toBe(1);
+  expect(empty.disk.scrubStats().passes).toBe(0);
+});
+
 test("DF3 a search checks only the part of the index that it skips", () => {
   execute(pathOf(1), "DELETE FROM batches WHERE base_offset = 6");
   const files = new ReadFiles();

@@ -12,6 +12,8 @@ const STEP_BYTES = 1024 * 1024;
 /** Each pass may work this long before `scrubTimeShare` applies, so that a small directory is checked promptly. */
 const FREE_WORK_MS = 400;
 const PAUSE_MS_MAX = 30_000;
+/** Nothing can have damaged an empty directory while the node was stopped, so its first load runs undisturbed. */
+const EMPTY_DELAY_MS = 600_000;
 const SAVE_INTERVAL_MS = 60_000;
 
 export interface ScrubStats {
@@ -44,7 +46,7 @@ export class Scrubber {
   #bytes = 0;
   #passes = 0;
 
-  constructor(options: ResolvedOptions, pool: ReadPool, logger: Logger) {
+  constructor(options: ResolvedOptions, pool: ReadPool, logger: Logger, { isEmpty }: { readonly isEmpty: boolean }) {
     this.#options = options;
     this.#pool = pool;
     this.#logger = logger;
@@ -53,7 +55,7 @@ export class Scrubber {
     this.#progress = typeof stored === "string" ? { key: "", offset: 0, completedMs: null } : (stored as Progress);
     this.#saved = this.#progress;
     if (options.scrubBytesPerSecond === 0) return;
-    this.#run().catch((error: unknown) => {
+    this.#run(isEmpty ? EMPTY_DELAY_MS : options.scrubDelayMs).catch((error: unknown) => {
       if (!this.#stopped.signal.aborted)
         logger("error", `The scrub of ${options.dir} stopped: ${String(error)}. Restart the node.`);
     });
@@ -68,8 +70,8 @@ export class Scrubber {
     return this.#save();
   }
 
-  async #run(): Promise<void> {
-    await this.#pause(this.#options.scrubDelayMs);
+  async #run(delayMs: number): Promise<void> {
+    await this.#pause(delayMs);
     // A whole pass follows a resumed one, because files may have changed while the node was stopped.
     if (this.#progress.key !== "") await this.#pass();
     for (;;) {
