@@ -4,7 +4,7 @@
  */
 import { readFileSync } from "node:fs";
 import { ESTABLISHED_VARIABLE } from "../data-directory/established.ts";
-import { limitHeapGrowthLater } from "../supervisor/heap-flags.ts";
+import { limitHeapGrowth } from "../supervisor/heap-flags.ts";
 import { followSupervisorHold } from "../supervisor/hold-channel.ts";
 import { onShutdownRequest } from "../up/shutdown-triggers.ts";
 import { parseNodeConfig, secretFrom } from "./config.ts";
@@ -85,7 +85,7 @@ export async function runNode(path: string | undefined, { isSupervised = false }
   });
   if (!started.ok) return fail(started.message);
   node = started.node;
-  limitHeapGrowthLater();
+  limitHeapGrowth();
 }
 
 function readText(path: string): string | null {

@@ -1,7 +1,7 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { closeSync, fstatSync, openSync } from "node:fs";
 import type { ProcessOutput } from "./exit-reason.ts";
-import { heapFlags, threadPoolFlags } from "./heap-flags.ts";
+import { heapFlags } from "./heap-flags.ts";
 import { rotateOutput } from "./output-rotation.ts";
 
 /** Forks a node or gateway. Without a file, it shares this process's output. Throws if the file cannot be opened. */
@@ -12,11 +12,7 @@ export function forkChild(
   file: string | null,
 ): { readonly child: ChildProcess; readonly output: ProcessOutput | null } {
   const forkTo = (out: number | "inherit") =>
-    fork(entry, args, {
-      stdio: ["ignore", out, out, "ipc"],
-      env,
-      execArgv: [...heapFlags(env), ...threadPoolFlags(env)],
-    });
+    fork(entry, args, { stdio: ["ignore", out, out, "ipc"], env, execArgv: [...heapFlags(env)] });
   if (file === null) return { child: forkTo("inherit"), output: null };
   const descriptor = openSync(file, "a", 0o600);
   try {
