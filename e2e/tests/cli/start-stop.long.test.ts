@@ -169,7 +169,7 @@ test("binding beyond loopback is rejected without --insecure", () => {
 });
 
 test.each([
-  [["sttus"], "unknown command 'sttus'; the commands are up, status, down, "],
+  [["sttus"], "unknown command 'sttus'; the commands are up, status, wait, down, "],
   [["up", "3"], "up takes options only, not '3'"],
   [["start", "--prot", "3"], "Did you mean --port?"],
   [["exec", "sh", "-c", "true"], "put the command to run and its options after --"],
