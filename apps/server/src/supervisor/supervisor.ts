@@ -231,7 +231,7 @@ export class Supervisor {
     return 2 * voters.filter(({ state }) => state === "running" || state === "starting").length > voters.length;
   }
 
-  /** UW5 */
+  /** Without a quorum, this returns before the node is ready, so that the caller can restart the others (UW5). */
   async #restart(process: ManagedProcess): Promise<string | null> {
     const { state } = process;
     if (state === "frozen") process.kill("asked");

@@ -8,7 +8,7 @@ import { LATEST, listOffsets, type OffsetsQuery } from "./list-offsets.ts";
 
 const TIMEOUT_MS = 5_000;
 
-/** It cannot be under the first leader, or once a record of the current leader epoch is readable. */
+/** The end is never stale under the first leader, or once a record of the current leader epoch is readable. */
 export function mayEndBeStale(topic: TopicInfo, partition: number, position: Position, end: number): boolean {
   const leaderEpoch = topic.partitions[partition]?.leaderEpoch ?? -1;
   return leaderEpoch < 0 || (leaderEpoch > 0 && (position.epoch !== leaderEpoch || position.offset > end));
