@@ -17,6 +17,7 @@ const WAITING_MAX = 1_000;
 /** A start needs two seconds of CPU time, which an overloaded machine supplies slowly. The gateway waits for 90 s. */
 const START_STALL_MS = 80_000;
 const STOP_WITHIN_MS = 2_000;
+const DISCONNECT_WITHIN_MS = 2_000;
 /** Time for the process to exit after its own deadline. */
 const EXIT_WITHIN_MS = 1_000;
 /** How long a rejected client has to read its error response. */
@@ -151,7 +152,7 @@ export class ServiceProcess {
     this.#send({ type: "disconnect" });
     await new Promise<void>((resolve) => {
       this.#onDisconnected.push(resolve);
-      setTimeout(resolve, STOP_WITHIN_MS).unref();
+      setTimeout(resolve, DISCONNECT_WITHIN_MS).unref();
     });
   }
 
