@@ -56,6 +56,33 @@ describe("B50 sizes and waiting", () => {
     expect(cluster.nowMs - beforeMs).toBeLessThan(520);
   });
 
+  test.each([
+    ["memory", {}],
+    ["disk", { tailBytesMax: 1 }],
+  ])("B50 a fetch from %s waits for min.bytes only while no size limit is reached", (_source, options) => {
+    const cluster = new SmallCluster(ALONE, options);
+    const client = new TestClient(cluster);
+    for (const name of ["a", "b", "idle"]) client.createTopic(name, { replicas: [1] });
+    for (let i = 0; i < 5; i++) client.produce("a", batchOf(1_000));
+    client.produce("b", batchOf(1_000));
+    for (const isolationLevel of [0, 1]) {
+      const waits = (names: string[], partitionMaxBytes: number, maxBytes: number, minBytes: number) => {
+        const partitions = [newFetchRequestFetchPartition({ partition: 0, partitionMaxBytes })];
+        const topics = names.map((topic) => ({ topic, topicId: ZERO_UUID, partitions }));
+        const request = newFetchRequest({ maxWaitMs: 500, minBytes, maxBytes, isolationLevel, topics });
+        const beforeMs = cluster.nowMs;
+        client.call(1, ApiKey.Fetch, 12, request);
+        return cluster.nowMs - beforeMs > 400;
+      };
+      expect(waits(["a"], 2_500, MIB, 2_500)).toBe(false);
+      expect(waits(["a"], MIB, 2_500, 2_500)).toBe(false);
+      expect(waits(["idle", "a"], 2_500, MIB, MIB)).toBe(false);
+      expect(waits(["a", "b"], MIB, 6_000, 6_000)).toBe(false);
+      expect(waits(["b"], 500, MIB, MIB)).toBe(false);
+      expect(waits(["a", "b"], MIB, MIB, MIB)).toBe(true);
+    }
+  });
+
   test("B50 a batch larger than every limit is returned when it is the first", () => {
     const { client } = oneLeader(1);
     client.createTopic("large", { configs: { "max.message.bytes": String(4 * MIB) } });

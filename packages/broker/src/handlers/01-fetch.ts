@@ -7,7 +7,8 @@
  *   receive the aborted transactions in the returned range (KIP-98). Followers read up to the log end offset.
  * - A follower's fetch is its acknowledgement. Its progress is recorded once, on arrival, and only after the divergence
  *   check (as in KIP-595; KAFKA-13141).
- * - Waits until min.bytes are available or max.wait.ms has passed. Errors and divergence are returned immediately.
+ * - Waits until min.bytes are available, a size limit is reached or max.wait.ms has passed. Errors and divergence are
+ *   returned immediately.
  * - A reader thread reads batches that are no longer in memory, while the request is parked.
  * - v7+: incremental sessions (KIP-227). v12+: diverging epochs. v13+: topic ids. v15+: replica epoch.
  * - v11+: with `replica.selector.class`, a consumer is redirected to a replica in its rack. A follower serves records
@@ -121,6 +122,8 @@ class FetchInProgress {
   readonly #access: RequestAccess | null;
   /** Set if the reader's process echoes its own writes (B111). */
   readonly #echoId: number | null;
+  /** Whether the last read reached a size limit or left readable records behind (B50). */
+  #isFull = false;
   #hasResponded = false;
 
   constructor(
@@ -296,6 +299,7 @@ class FetchInProgress {
     if (this.#replicaId >= 0 && this.#request.maxBytes === 0) return;
     let left = this.#maxBytes;
     let first = true;
+    this.#isFull = false;
     for (const slot of this.#slots.values()) {
       slot.batches = [];
       if (this.#access !== null) authorizeSlot(this.#access, slot);
@@ -314,6 +318,8 @@ class FetchInProgress {
       const read = found.batches;
       let sizeBytes = 0;
       for (const batch of read) sizeBytes += batch.bytes.byteLength;
+      const last = read.at(-1);
+      if (last && (sizeBytes >= maxBytes || last.meta.lastOffset + 1 < readableEnd)) this.#isFull = true;
       // Only the first batch of the response may exceed the limit (KIP-74).
       if (!first && sizeBytes > maxBytes) continue;
       slot.batches = read;
@@ -390,6 +396,7 @@ class FetchInProgress {
     // response would suggest that no records exist.
     if (this.#isReading()) return false;
     // Never wait for more bytes than a response can hold.
+    if (this.#isFull) return true;
     const minBytes = Math.min(this.#request.minBytes, this.#maxBytes);
     return bytes >= minBytes && (bytes > 0 || minBytes <= 0);
   }
