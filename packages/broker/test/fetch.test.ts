@@ -264,6 +264,17 @@ describe("B39 reading from the nearest replica (KIP-392)", () => {
     expect(baseOffsets(response.responses[0]!.partitions[0]!.records)).toEqual([1]);
   });
 
+  test.each([
+    ["at once with a selector", RACK_AWARE, 2],
+    ["only with the next response by default", {}, 1],
+  ])("B39 F20 followers learn the high watermark %s", (_when, properties, expected) => {
+    const { cluster, client } = racked(properties);
+    cluster.pass(1_000);
+    client.produce("t", batchOf(10));
+    cluster.pass(20);
+    expect([2, 3].map((id) => client.logOf("t", id).highWatermark)).toEqual([expected, expected]);
+  });
+
   test("B39 the response can be encoded in every version", () => {
     const { client } = racked();
     for (let version = 4; version <= 18; version++) {

@@ -76,7 +76,8 @@ export const fetch: Handler = (parts, request, from, reply) => {
     return;
   }
   if (isFromNode && (serveCopy(parts.runtime, body, reply) || parts.purgeLimits.serve(body, reply))) return;
-  const opening = toSessionRequest(body);
+  let opening = toSessionRequest(body);
+  if (replicaId >= 0 && parts.runtime.settings.readsFromNearest) opening = { ...opening, awaitsHighWatermark: true };
   const begun = parts.sessions.begin(opening, parts.runtime.nowMs, access?.principalText);
   if (!begun.ok) {
     reply(newFetchResponse({ errorCode: errorCode(begun.error) }));
@@ -385,6 +386,12 @@ class FetchInProgress {
     return false;
   }
 
+  #isHighWatermarkDue(): boolean {
+    for (const { spec, partition } of this.#slots.values())
+      if (partition && this.#context.isHighWatermarkDue(spec, partition.log.highWatermark)) return true;
+    return false;
+  }
+
   #canRespond(): boolean {
     let bytes = 0;
     for (const slot of this.#slots.values()) {
@@ -395,6 +402,7 @@ class FetchInProgress {
     // Responding now would discard the pending read. A busy partition could then starve a lagging one, and an empty
     // response would suggest that no records exist.
     if (this.#isReading()) return false;
+    if (this.#parts.runtime.settings.readsFromNearest && this.#isHighWatermarkDue()) return true;
     // Never wait for more bytes than a response can hold.
     if (this.#isFull) return true;
     const minBytes = Math.min(this.#request.minBytes, this.#maxBytes);

@@ -27,6 +27,8 @@ export interface SessionRequest {
   /** 0 opens a session, -1 closes one or requests none, and any other value continues one. */
   readonly sessionEpoch: number;
   readonly isFollower: boolean;
+  /** The follower serves consumers, so a new high watermark completes its waiting fetch (F20). */
+  readonly awaitsHighWatermark?: boolean;
   /** The follower's broker epoch; -1 for consumers. */
   readonly brokerEpoch: number;
   readonly partitions: readonly FetchSpec[];
@@ -67,6 +69,8 @@ export interface FetchContext {
   readonly isSuperseded: boolean;
   /** Whether no later request has changed the session's entry for this partition. */
   isCurrentSpec(spec: FetchSpec): boolean;
+  /** Whether the session awaits high watermarks, and has not been sent this one. */
+  isHighWatermarkDue(spec: FetchSpec, highWatermark: number): boolean;
   /** Registers the key by which `touch` refers to this partition. */
   watch(spec: FetchSpec, key: string): void;
   /**
@@ -96,6 +100,8 @@ interface CachedPartition {
   spec: FetchSpec;
   /** The value in the last response; -1 forces it to be sent again. */
   highWatermark: number;
+  /** The same, but never reset, because a repeat does not justify a response of its own. */
+  sentHighWatermark: number;
   logStartOffset: number;
   /** The key that `touch` uses for this partition; null until it is registered. */
   watched: string | null;
@@ -106,6 +112,7 @@ interface Session {
   readonly owner: string;
   readonly changeKey: string;
   readonly isFollower: boolean;
+  readonly awaitsHighWatermark: boolean;
   readonly usesTopicIds: boolean;
   readonly partitions: PartitionMap<CachedPartition>;
   /** Partitions that may have something to report, in serving order. */
@@ -159,7 +166,7 @@ export class FetchSessions {
 
   /**
    * Marks a partition as changed in all sessions that contain it. `isProgress`: only the high watermark or a replica's
-   * position has changed, which cannot complete a follower's waiting fetch (F20).
+   * position has changed, which wakes a follower's waiting fetch only if it awaits the high watermark (F20).
    */
   touch(key: string, isProgress = false): void {
     const watchers = this.#watchers.get(key);
@@ -167,7 +174,7 @@ export class FetchSessions {
     for (const cached of watchers) {
       const { session } = cached;
       session.changed.add(cached);
-      if (!isProgress || !session.isFollower) this.#onChange(session.changeKey);
+      if (!isProgress || !session.isFollower || session.awaitsHighWatermark) this.#onChange(session.changeKey);
     }
   }
 
@@ -227,6 +234,7 @@ export class FetchSessions {
       owner,
       changeKey: `fetch-session ${id}`,
       isFollower: request.isFollower,
+      awaitsHighWatermark: request.awaitsHighWatermark === true,
       usesTopicIds: request.partitions.some(usesTopicId),
       partitions: new PartitionMap(),
       changed: new Set(),
@@ -318,6 +326,12 @@ class SessionContext implements FetchContext {
     return !this.#session.isClosed && this.#session.partitions.get(spec)?.spec === spec;
   }
 
+  isHighWatermarkDue(spec: FetchSpec, highWatermark: number): boolean {
+    if (!this.#session.awaitsHighWatermark) return false;
+    const cached = this.#session.partitions.get(spec);
+    return cached !== undefined && highWatermark > cached.sentHighWatermark;
+  }
+
   watch(spec: FetchSpec, key: string): void {
     const cached = this.#session.partitions.get(spec);
     if (cached && !this.#session.isClosed) this.#watch(cached, key);
@@ -335,7 +349,14 @@ class SessionContext implements FetchContext {
 
 function updatePartition(session: Session, spec: FetchSpec): void {
   const known = session.partitions.get(spec);
-  const cached = known ?? { session, spec, highWatermark: -1, logStartOffset: -1, watched: null };
+  const cached = known ?? {
+    session,
+    spec,
+    highWatermark: -1,
+    sentHighWatermark: -1,
+    logStartOffset: -1,
+    watched: null,
+  };
   if (!known) session.partitions.set(spec, cached);
   cached.spec = spec;
   // A Vitrine follower may list a partition because it discarded the last response, so resend the high watermark.
@@ -350,6 +371,7 @@ function sessionlessContext(partitions: readonly FetchSpec[]): FetchContext {
     changeKey: null,
     isSuperseded: false,
     isCurrentSpec: () => true,
+    isHighWatermarkDue: () => false,
     watch() {},
     filterResponse: (results) => ({ sessionId: 0, results: [...results] }),
     throttledSessionId: 0,
@@ -366,6 +388,7 @@ function mustRespond(session: Session, summary: PartitionSummary): boolean {
   const moved = cached.highWatermark !== summary.highWatermark || cached.logStartOffset !== summary.logStartOffset;
   // A follower ignores the high watermark of an error or diverging response, so it must be sent again.
   cached.highWatermark = summary.isError || summary.isDiverging ? -1 : summary.highWatermark;
+  cached.sentHighWatermark = summary.highWatermark;
   cached.logStartOffset = summary.logStartOffset;
   const hasContent = summary.isError || summary.isDiverging || summary.isRedirected || summary.hasRecords;
   // A partition that returned records stays marked until the fetcher advances past them.
