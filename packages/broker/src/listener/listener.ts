@@ -13,7 +13,13 @@ import { clientSecurity } from "./security/client-security.ts";
 import { clusterSecurity } from "./security/cluster-security.ts";
 import { type ListenerSecurity, protocolName } from "./security/listener-security.ts";
 import { TlsAcceptor } from "./security/tls-acceptor.ts";
-import { type Admission, DEFAULT_LIMITS, type ListenerLimits, type RequestHandler } from "./types.ts";
+import {
+  type Admission,
+  CLIENT_IN_FLIGHT_BYTES_MAX,
+  DEFAULT_LIMITS,
+  type ListenerLimits,
+  type RequestHandler,
+} from "./types.ts";
 
 export interface ListenerAddress {
   /** The Kafka listener name. Requests carry it, so that responses contain that listener's advertised addresses. */
@@ -84,7 +90,8 @@ interface Endpoint {
 
 /** Opens a listener. Rejects with the system error (EADDRINUSE, EACCES) if an address cannot be bound. */
 export async function listen(options: ListenerOptions): Promise<Listener> {
-  const limits: ListenerLimits = { ...DEFAULT_LIMITS, ...options.limits };
+  const inFlightBytesMax = options.listener === "client" ? CLIENT_IN_FLIGHT_BYTES_MAX : DEFAULT_LIMITS.inFlightBytesMax;
+  const limits: ListenerLimits = { ...DEFAULT_LIMITS, inFlightBytesMax, ...options.limits };
   const logger = options.logger ?? (() => {});
   const connections = new Set<Connection>();
   const waiting = new Set<Connection>();

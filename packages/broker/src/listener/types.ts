@@ -92,6 +92,9 @@ const MIB = 1024 * 1024;
 /** The maximum size of a fetch response while `outputTotalBytesMax` is exceeded. */
 export const FETCH_BYTES_WHEN_FULL = MIB;
 
+/** `inFlightBytesMax` on a client listener. Other clients' writes wait behind what one producer has queued (B67). */
+export const CLIENT_IN_FLIGHT_BYTES_MAX = 8 * MIB;
+
 export const DEFAULT_LIMITS: ListenerLimits = {
   connectionsMax: 5_000,
   frameBytesMax: 100 * MIB,

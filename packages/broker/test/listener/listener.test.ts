@@ -14,6 +14,7 @@ import {
   newSaslHandshakeResponse,
   newVoteRequest,
 } from "@vitrine/protocol";
+import { CLIENT_IN_FLIGHT_BYTES_MAX } from "../../src/listener/types.ts";
 import { clusterRequest, requestFrame, cluster, Inbox, Opened, produce } from "./support.ts";
 
 let opened = new Opened();
@@ -66,6 +67,20 @@ describe("requests and responses", () => {
     expect(handler.seen.map(({ request }) => request.apiVersion)).toEqual([2, 1, 1]);
     vi.advanceTimersByTime(1);
     expect((await second).clusterId).toBe("second");
+  });
+
+  test("B67 a request above the in-flight byte limit is handled, and pauses only its connection", async () => {
+    const handler = new Inbox();
+    const { port } = await opened.listen({ handler });
+    const [bulk, other] = [await opened.raw(port), await opened.client(port)];
+    const header = { apiKey: ApiKey.Produce, apiVersion: 3, correlationId: 1, clientId: "" };
+    bulk.write(Buffer.concat([encodeRequest(header, produce(1, CLIENT_IN_FLIGHT_BYTES_MAX + 1)), requestFrame(2)]));
+    const [large] = await handler.count(1);
+    handler.auto = ({ reply }) => reply(cluster("x"));
+    await other.request(ApiKey.DescribeCluster, 1, clusterRequest);
+    expect(handler.seen.map(({ request }) => request.apiVersion)).toEqual([3, 1]);
+    large!.reply(newProduceResponse({}));
+    await handler.count(3);
   });
 
   test("a request can arrive byte by byte", async () => {
