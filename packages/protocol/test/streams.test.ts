@@ -2,7 +2,8 @@
  * Compressed payloads as non-Java libraries write them. Vitrine must read what Kafka's decoders read and reject what
  * they cannot.
  */
-import { gzipSync, zstdCompressSync } from "node:zlib";
+import { createHash } from "node:crypto";
+import { constants, gzipSync, zstdCompressSync } from "node:zlib";
 import { describe, expect, test } from "vitest";
 import { BATCH_AT, BATCH_HEADER_BYTES } from "../src/batch.ts";
 import { ProtocolError } from "../src/protocol-error.ts";
@@ -52,6 +53,19 @@ describe("valid streams in several pieces", () => {
     const batch = batchOf(codec, Buffer.concat(pieces));
     expect(validateProduceBatch(batch, rules)).toMatchObject({ ok: true, bytes: batch });
     expect(readRecords(batch).map(({ value }) => value![0])).toEqual(records.map((_, index) => index));
+  });
+
+  test("zstd frames are separated with every kind of header and block", () => {
+    const { ZSTD_c_checksumFlag, ZSTD_c_contentSizeFlag } = constants;
+    const noise = createHash("shake128", { outputLength: 140_000 }).digest();
+    const inputs = [0, 1, 300, 400_000].flatMap((size) => ["a", "abc", noise].map((fill) => Buffer.alloc(size, fill)));
+    for (const flags of [0, 1, 2, 3]) {
+      const params = { [ZSTD_c_checksumFlag]: flags & 1, [ZSTD_c_contentSizeFlag]: flags >> 1 };
+      const frames = inputs.map((input) => zstdCompressSync(input, { params }));
+      expect(Buffer.concat(inputs).equals(decompress("zstd", Buffer.concat(frames)))).toBe(true);
+      const tooMany = Array.from({ length: 1_001 }, (_, at) => frames[at] ?? SKIPPABLE);
+      expect(() => decompress("zstd", Buffer.concat(tooMany))).toThrow("more than 1000 frames");
+    }
   });
 
   test("concatenated zstd frames share the size limit, and their number is bounded", () => {
