@@ -2,51 +2,50 @@ packages: ["packages/*", "apps/*", "e2e"]
 # Workspace packages take their versions from here with "catalog:". The root package.json pins its own, because npm
 # reads it when it installs from the git URL.
 catalog:
-  "@aws-sdk/client-s3": 3.1194.0
-  "@axe-core/playwright": 4.14.0
+  "@aws-sdk/client-s3": 3.1200.0
+  "@axe-core/playwright": 4.14.1
   "@bufbuild/protobuf": 2.17.0
   "@codemirror/autocomplete": 6.20.4
   "@codemirror/commands": 6.11.2
   "@codemirror/lint": 6.9.8
   "@codemirror/state": 6.7.6
-  "@codemirror/view": 6.44.3
-  "@confluentinc/kafka-javascript": 1.10.1
+  "@codemirror/view": 6.44.5
+  "@confluentinc/kafka-javascript": 1.11.1
   "@confluentinc/schemaregistry": 1.10.1
   "@dagrejs/dagre": 3.1.5
   "@date-fns/tz": 1.5.0
   "@date-fns/utc": 2.1.1
-  "@fastify/swagger": 9.9.3
+  "@fastify/swagger": 9.9.5
   "@fastify/websocket": 11.3.8
-  "@fontsource-variable/inter": 5.3.2
+  "@fontsource-variable/inter": 6.0.1
   "@js-joda/core": 6.3.2
   "@kafkajs/confluent-schema-registry": 4.1.0
   "@msgpack/msgpack": 3.1.3
   "@node-rs/crc32": 1.10.8
   "@node-rs/xxhash": 1.7.8
   "@peculiar/x509": 3.1.0
-  "@platformatic/kafka": 2.12.1
-  # 1.65 cannot open a page in Firefox ESR 153, which lacks the command `emulation.setMediaFeaturesOverride`.
-  "@playwright/test": 1.64.1
+  "@platformatic/kafka": 2.15.0
+  "@playwright/test": 1.66.1
   "@redis/client": 6.4.0
-  "@sparticuz/chromium": 153.0.0
+  "@sparticuz/chromium": 158.0.1
   "@seriousme/openapi-schema-validator": 2.11.0
   "@tailwindcss/vite": 4.3.5
-  "@tanstack/react-query": 5.108.0
-  "@tanstack/react-router": 1.170.46
+  "@tanstack/react-query": 5.109.0
+  "@tanstack/react-router": 1.171.0
   "@tanstack/react-table": 9.3.1
-  "@tanstack/react-virtual": 3.14.26
+  "@tanstack/react-virtual": 3.15.6
   "@types/better-sqlite3": 9.6.0
   "@types/big.js": 7.0.0
   "@types/compression": 1.8.1
-  "@types/oidc-provider": 9.13.1
+  "@types/oidc-provider": 9.16.1
   "@types/pg": 8.23.1
   "@types/pngjs": 6.0.5
-  "@types/react": 19.3.0
+  "@types/react": 19.3.4
   "@types/react-dom": 19.3.0
   "@types/ws": 8.18.2
-  "@types/yazl": 3.3.0
-  "@vitejs/plugin-react": 6.3.0
-  ajv: 8.20.0
+  "@types/yazl": 3.3.1
+  "@vitejs/plugin-react": 6.4.0
+  ajv: 8.21.0
   ajv-draft-04: 1.0.0
   avsc: 5.7.9
   better-sqlite3: 13.2.0
@@ -58,21 +57,22 @@ catalog:
   csv-parse: 7.0.3
   date-fns: 4.4.0
   diff: 10.0.1
+  # Version 4 would take the browser client past its size limit.
   eventsource-parser: 3.1.1
-  fast-check: 4.10.2
-  fastify: 5.12.8
+  fast-check: 5.0.1
+  fastify: 5.12.10
   gifenc: 1.0.3
   hdr-histogram-js: 3.0.1
-  hyparquet: 1.31.5
+  hyparquet: 1.35.0
   hyparquet-writer: 0.17.0
   ioredis: 6.2.0
   jose: 6.3.1
   kafkajs: 2.2.4
-  lucide-react: 1.73.0
+  lucide-react: 1.97.0
   ksqldb-client: 1.0.5
   ksqldb-js: 1.1.2
   lz4-napi: 2.10.0
-  marked: 18.2.1
+  marked: 18.4.5
   minisearch: 7.2.0
   mqtt: 5.17.0
   mqtt-packet: 10.0.0
@@ -85,24 +85,24 @@ catalog:
   pngjs: 7.0.0
   postgres-array: 3.0.4
   prom-client: 15.1.3
-  radix-ui: 1.8.1
-  re2js: 2.10.0
+  radix-ui: 1.10.1
+  re2js: 2.12.0
   react: 19.3.1
   react-dom: 19.3.1
-  recharts: 3.10.1
+  recharts: 3.11.3
   reflect-metadata: 0.2.2
-  rolldown: 1.2.19
-  snappy: 7.4.3
-  strip-json-comments: 5.0.3
+  rolldown: 1.6.0
+  snappy: 7.4.4
+  strip-json-comments: 5.1.0
   sonner: 2.0.8
   tailwindcss: 4.3.5
-  typebox: 1.4.3
-  undici: 8.12.4
-  vite: 8.3.8
-  ws: 8.23.0
+  typebox: 1.4.9
+  undici: 8.14.1
+  vite: 8.4.6
+  ws: 8.23.4
   yaml: 2.9.1
   yazl: 3.3.1
-  zustand: 5.1.0
+  zustand: 5.1.1
 # The cloud key management SDKs are unused and would be most of the installation.
 overrides:
   "@confluentinc/schemaregistry>@aws-sdk/client-kms": "-"
@@ -124,7 +124,7 @@ allowBuilds:
 # `npx -y pnpm@12 start` and `test` install dependencies automatically.
 verifyDepsBeforeRun: install
 # Scripts run under the `node` dev dependency, regardless of the Node that runs the package manager.
-nodeVersion: 24.21.0
+nodeVersion: 24.24.0
 minimumReleaseAge: 1440
 blockExoticSubdeps: true
 # Coding agent instructions shipped by packages are not used. Without this setting, the first install prompts for them.

@@ -6,9 +6,9 @@
  */
 import { relative } from "node:path";
 import { fileURLToPath } from "node:url";
-import { SyntaxKind, type Node, type SourceFile } from "typescript/unstable/ast";
-import { isBinaryExpression, isElementAccessExpression } from "typescript/unstable/ast/is";
-import { API, TypeFlags, type Type } from "typescript/unstable/sync";
+import { SyntaxKind, type Node, type SourceFile } from "typescript/ast";
+import { isBinaryExpression, isElementAccessExpression } from "typescript/ast/is";
+import { API, TypeFlags, type Type } from "typescript/sync";
 import { expect, test } from "vitest";
 
 const ROOT = fileURLToPath(new URL("..", import.meta.url));
@@ -52,10 +52,10 @@ function isArbitraryString(type: Type | undefined): boolean {
 function accessesByAnyName(): string[] {
   const api = new API({ cwd: ROOT });
   try {
-    const snapshot = api.updateSnapshot({ openProjects: PROGRAMS.map((name) => ROOT + name) });
+    const snapshot = api.createSnapshot({ openProjects: PROGRAMS.map((name) => ROOT + name) });
     const seen = new Set<string>();
     return PROGRAMS.flatMap((name) => {
-      const { program, checker } = snapshot.getProject(ROOT + name)!;
+      const { program, checker } = snapshot.getConfiguredProject(ROOT + name)!;
       const paths = program.getSourceFileNames().filter((path) => isChecked(relative(ROOT, path)) && !seen.has(path));
       for (const path of paths) seen.add(path);
       const accesses = paths.flatMap((path) => {

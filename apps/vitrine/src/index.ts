@@ -143,7 +143,9 @@ export async function startVitrine(options: VitrineOptions = {}): Promise<Runnin
       ...brokerControl(send),
       inject: (rule) => injectFault(send, rule),
       outage: (outage) => startOutage(send, outage),
-      clearFaults: async () => void (await send("Vitrine could not remove the fault rules", "DELETE", "/v1/faults")),
+      clearFaults: async () => {
+        await send("Vitrine could not remove the fault rules", "DELETE", "/v1/faults");
+      },
       reset: () => adminRequest(ready, "Vitrine could not be reset", "POST", "/v1/reset"),
       stop,
       [Symbol.asyncDispose]: stop,

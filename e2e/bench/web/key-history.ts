@@ -95,7 +95,9 @@ function countUntilCaughtUp(client: RecordsClient, topic: string, key: string): 
       subscription.close();
       resolve(count);
     };
-    const onRecords = ({ length }: readonly unknown[]) => void ((count += length) >= LAST && end());
+    const onRecords = ({ length }: readonly unknown[]) => {
+      if ((count += length) >= LAST) end();
+    };
     const subscription = client.subscribe(topic, onRecords, {
       from: -LAST,
       filter: { key },

@@ -195,7 +195,12 @@ export class MixedLoad {
     const consumer = this.#kafka.consumer({ groupId });
     await consumer.connect();
     await consumer.subscribe({ topic: `${WORDS}-kafka` });
-    await consumer.run({ autoCommitInterval: 1_000, eachMessage: async () => void this.counts.read++ });
+    await consumer.run({
+      autoCommitInterval: 1_000,
+      eachMessage: async () => {
+        this.counts.read++;
+      },
+    });
     return () => consumer.disconnect();
   }
 
@@ -208,7 +213,9 @@ export class MixedLoad {
     if (!joined.ok) throw new Error(`cannot join ${group}: ${joined.status} ${await joined.text()}`);
     await this.#cluster.fetch(`${member}/records?wait=1s`).then((reply) => reply.text());
     await this.#cluster.fetch(`${member}/commit`, json("POST", {})).then((reply) => reply.text());
-    return async () => void (await this.#cluster.fetch(member, { method: "DELETE" }).then((reply) => reply.text()));
+    return async () => {
+      await this.#cluster.fetch(member, { method: "DELETE" }).then((reply) => reply.text());
+    };
   }
 
   async #tail(number: number): Promise<() => Promise<void>> {

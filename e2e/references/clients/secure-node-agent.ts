@@ -43,7 +43,9 @@ async function kafkaJavascript({ mechanism, password, topic, group }: SecureAtte
   // The binding reports the cause of a failed connection only to its logger.
   const failed = Promise.withResolvers<never>();
   const ignore = () => {};
-  const error = (message: string) => void (/authentication/i.test(message) && failed.reject(new Error(message)));
+  const error = (message: string) => {
+    if (/authentication/i.test(message)) failed.reject(new Error(message));
+  };
   const logger = { info: ignore, warn: ignore, debug: ignore, error, setLogLevel: ignore, namespace: () => logger };
   const kafka = new Kafka({
     "security.protocol": "sasl_ssl",

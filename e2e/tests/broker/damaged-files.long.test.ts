@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TopicSummary } from "@vitrine/api";
 import { randomBelow, seededRandom } from "@vitrine/core";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { openSqliteLogStore } from "../../../packages/storage/src/sqlite/index.ts";
 import { type RunningCluster, startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";

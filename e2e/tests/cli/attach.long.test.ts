@@ -143,7 +143,12 @@ describeWith(kafkaJars(), "attached to Apache Kafka", (jars) => {
     try {
       await consumer.subscribe({ topic: "read", fromBeginning: true });
       let count = 0;
-      await consumer.run({ autoCommitThreshold: 1, eachMessage: async () => void count++ });
+      await consumer.run({
+        autoCommitThreshold: 1,
+        eachMessage: async () => {
+          count++;
+        },
+      });
       await waitFor(() => count === 3, { what: "the records to be read", timeoutMs: 40_000 });
       const live = await LiveClient.open(attached.url);
       live.send({ t: "sub", id: "g", view: "groups", hz: 4 });

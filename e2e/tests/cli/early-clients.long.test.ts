@@ -57,7 +57,12 @@ function repeating(...actions: (() => Promise<unknown>)[]): AsyncDisposable {
         () => delay(20),
       );
   });
-  return { [Symbol.asyncDispose]: async () => void (stopped.abort(), await Promise.all(loops)) };
+  return {
+    [Symbol.asyncDispose]: async () => {
+      stopped.abort();
+      await Promise.all(loops);
+    },
+  };
 }
 
 function earlyClients({ url, kafka }: { url: string; kafka: string }): AsyncDisposable {
@@ -86,7 +91,9 @@ function produceOverSocket(url: string): Promise<void> {
     socket.onopen = () => {
       for (const frame of [{ t: "hello" }, produce]) socket.send(JSON.stringify(frame));
     };
-    socket.onmessage = ({ data }) => void (/"id":1\b/.test(String(data)) && socket.close());
+    socket.onmessage = ({ data }) => {
+      if (/"id":1\b/.test(String(data))) socket.close();
+    };
     socket.onclose = socket.onerror = () => resolve();
   });
 }

@@ -56,7 +56,7 @@ describeWith(findPython(), "the JSON Schema converter with Python", ({ program }
   }
 
   test("IO93 Python validates and reads what a source wrote, and a sink gets it back from Python", async () => {
-    const [converter, records] = [open(), sampleRecords(RECORDS, SEED)];
+    const [converter, records] = [open(), await sampleRecords(RECORDS, SEED)];
     const cases = [];
     for (const [at, record] of records.entries()) {
       const bytes = await converter.fromConnect(`own-${at}`, record);

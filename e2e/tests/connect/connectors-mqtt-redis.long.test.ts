@@ -31,7 +31,9 @@ withProgram("redis-server", (path) => {
     client.destroy();
     await server[Symbol.asyncDispose]();
   });
-  beforeEach(async () => void (await send("FLUSHALL")));
+  beforeEach(async () => {
+    await send("FLUSHALL");
+  });
 
   const add = async (ids: readonly number[], value = "old") => {
     for (const id of ids) await send("XADD", "s", `${id}-0`, "f", value);

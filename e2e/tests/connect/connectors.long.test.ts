@@ -158,7 +158,9 @@ withProgram("mosquitto", (path) => {
         async stored() {
           // A sentinel: once it arrives, all earlier messages have arrived.
           const last = Promise.withResolvers<void>();
-          client.on("message", (topic) => void (topic === "last" && last.resolve()));
+          client.on("message", (topic) => {
+            if (topic === "last") last.resolve();
+          });
           const other = await mqtt.connectAsync(urlOf(server));
           await other.publishAsync("last", "", { qos: 1 });
           await last.promise;

@@ -83,7 +83,9 @@ describe("a local cluster and an attached one", () => {
       own.fetch(`/clusters/prod/topics/theirs/values?timeout=${timeout}`, { method: "POST", body: "x".repeat(10_000) });
     await waitFor(async () => (await write("5s")).status === 201, { what: "writes to resume", timeoutMs: 40_000 });
     expect((await prod.control("/brokers/1/freeze")).status).toBe(200);
-    onTestFinished(async () => void (await prod.control("/brokers/1/unfreeze")));
+    onTestFinished(async () => {
+      await prod.control("/brokers/1/unfreeze");
+    });
     const late = await Promise.all(Array.from({ length: 200 }, () => write("2s")));
     for (const response of late) {
       expect([503, 504]).toContain(response.status);

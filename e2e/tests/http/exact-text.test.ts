@@ -3,7 +3,7 @@ import { isUtf8 } from "node:buffer";
 import { itemSlices, memberSlices } from "@vitrine/live-client";
 import { type Cluster, connect, type ConsumerRecord } from "@vitrine/live-client/browser";
 import { openQueue } from "@vitrine/live-client/queues";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Kafka, logLevel, Partitioners } from "kafkajs";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { type RunningCluster, startCluster } from "../../fixtures/cluster/cluster.ts";
@@ -33,10 +33,10 @@ const ROWS: readonly Row[] = [
   ...[...EDGES, [0x20, 0x22, 0xff, 0x22]]
     .map((data) => Buffer.from(data))
     .map((value): Row => ({ key: value, headers: [[value.toString(), value]], value })),
-  ...fc.sample(
+  ...(await fc.sample(
     fc.record({ key: fc.option(part), headers: fc.array(fc.tuple(texts, part), { maxLength: 1 }), value: part }),
-    30,
-  ),
+    { numRuns: 30 },
+  )),
 ];
 const TEXT_ROWS = ROWS.filter(({ key, headers, value }) =>
   [key ?? value, value, ...headers.map((pair) => pair[1])].every((bytes) => isUtf8(bytes)),
@@ -106,7 +106,9 @@ async function writeEveryWay(): Promise<void> {
     await call(`${T}/values${query}`, row.value, "text/plain");
     written.push({ ...row, headers: [] });
   }
-  for (const value of fc.sample(fc.tuple(space, json, space), 10).map((parts) => Buffer.from(parts.join("")))) {
+  for (const value of (await fc.sample(fc.tuple(space, json, space), { numRuns: 10 })).map((parts) =>
+    Buffer.from(parts.join("")),
+  )) {
     await call(`${T}/values`, value);
     // In a body that is declared as JSON, the surrounding whitespace is not part of the value.
     written.push({ key: null, headers: [], value: Buffer.from(value.toString().trim()) });

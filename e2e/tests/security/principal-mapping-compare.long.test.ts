@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parsePrincipalMapping } from "@vitrine/security";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
 import { distinguishedName } from "../../../packages/security/src/certificates/distinguished-name.ts";
 import { javaProgram } from "../../references/clients/available.ts";
@@ -50,7 +50,9 @@ const anyName = fc.array(relativeName, { maxLength: 4 }).map((names) => der(0x30
 
 describeWith(javaProgram("MapPrincipals.java"), "principals, compared with Apache Kafka", ({ classPath }) => {
   test("SA30 SA31 messy names map to the same users", async () => {
-    const cases = fc.sample(anyName, 1_000).flatMap((name) => RULES.map((rules) => ({ name, rules })));
+    const cases = (await fc.sample(anyName, { numRuns: 1_000 })).flatMap((name) =>
+      RULES.map((rules) => ({ name, rules })),
+    );
     const dir = mkdtempSync(join(tmpdir(), "vitrine-principals-"));
     onTestFinished(() => rmSync(dir, { recursive: true }));
     const lines = cases.map(({ name, rules }) => `${name.toString("hex")} ${Buffer.from(rules).toString("hex")}`);

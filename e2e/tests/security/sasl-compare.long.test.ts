@@ -240,7 +240,10 @@ describeWith(javaProgram("SecureProducers.java"), "TLS and SASL, compared with A
     const child = spawn(process.execPath, [await vitrineEntry(), "broker", "--config", file("broker.json")]);
     for (const stream of [child.stdout, child.stderr]) stream.on("data", (chunk: Buffer) => (log += chunk.toString()));
     const exited = once(child, "exit");
-    stopVitrine = async () => void (child.kill("SIGTERM"), await exited);
+    stopVitrine = async () => {
+      child.kill("SIGTERM");
+      await exited;
+    };
   });
 
   afterAll(async () => {

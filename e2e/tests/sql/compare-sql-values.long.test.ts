@@ -1,6 +1,6 @@
 /** SQL arithmetic, casts and text forms, compared with the JDK's `long`, `BigDecimal`, `Double` and `java.time`. */
 import { execFileSync } from "node:child_process";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { compileExpression } from "../../../packages/sql/src/expressions/compile.ts";
 import { summationFor } from "../../../packages/sql/src/functions/aggregate/summation.ts";
@@ -100,8 +100,9 @@ describeWith(
   javaProgram("../../references/comparisons/sql/SqlValuesReference.java"),
   "SQL values and the JDK",
   ({ classPath }) => {
-    test("XE4, XE7, XE9, XE23: seeded operations have Java's results", () => {
-      const cases = CASES.flatMap((arbitrary) => fc.sample(arbitrary, { seed: 31, numRuns: 1_500 }));
+    test("XE4, XE7, XE9, XE23: seeded operations have Java's results", async () => {
+      const samples = await Promise.all(CASES.map((arbitrary) => fc.sample(arbitrary, { seed: 31, numRuns: 1_500 })));
+      const cases = samples.flat();
       const input = cases.map(([operation]) => operation).join("\n");
       const args = [...SHORT_LIVED_JVM_FLAGS, "-cp", classPath, "SqlValuesReference"];
       const results = execFileSync("java", args, { input, encoding: "utf8" }).trimEnd().split("\n");

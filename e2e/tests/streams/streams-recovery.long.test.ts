@@ -291,7 +291,9 @@ exclusiveScenario("SB1, SB5: a slow burst keeps the session, and is committed af
     .toTable({ store: "rows" })
     .toStream()
     .flatMapValues(() => words)
-    .peek(() => void (isSlow && Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20)))
+    .peek(() => {
+      if (isSlow) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20);
+    })
     .to(s.output, STRINGS);
   await s.start(builder, { ...EXACTLY_ONCE, transactionTimeoutMs: 2_000, sessionTimeoutMs: 6_000 });
   await s.produce({ key: "k", value: "first" });

@@ -31,7 +31,9 @@ export async function mountImage(image: string) {
   return {
     name,
     root: await buildah("mount", name),
-    [Symbol.asyncDispose]: async () => void (await buildah("rm", name)),
+    [Symbol.asyncDispose]: async () => {
+      await buildah("rm", name);
+    },
   };
 }
 

@@ -1,5 +1,5 @@
 /** Gives every property test a fixed seed, so that a failure repeats. `VITRINE_TEST_SEED=N` explores other inputs. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 const DEFAULT_SEED = 1;
 

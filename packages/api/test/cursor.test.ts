@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { isInTopic } from "@vitrine/core";
 import {
@@ -25,17 +25,17 @@ const cursors = fc
   .array(fc.tuple(fc.nat({ max: 9_999 }), position), { minLength: 1, maxLength: 20 })
   .map((pairs) => new Map(pairs));
 
-test("a cursor round-trips through its text form", () => {
-  fc.assert(
+test("a cursor round-trips through its text form", async () => {
+  await fc.assert(
     fc.property(cursors, (cursor) => {
       expect(parseCursor(formatCursor(cursor))).toEqual(new Map([...cursor].toSorted(([a], [b]) => a - b)));
     }),
   );
 });
 
-test("a cursor ends with one topic id prefix, and matches only that topic", () => {
+test("a cursor ends with one topic id prefix, and matches only that topic", async () => {
   const bare = cursors.map((cursor) => new Map([...cursor].map(([p, { offset, epoch }]) => [p, { offset, epoch }])));
-  fc.assert(
+  await fc.assert(
     fc.property(bare, topicId, topicId, (cursor, id, other) => {
       const text = formatCursor(cursor, id);
       expect(text).toBe(`${formatCursor(cursor)}~${id.slice(0, 6)}`);
@@ -48,8 +48,8 @@ test("a cursor ends with one topic id prefix, and matches only that topic", () =
   );
 });
 
-test("single positions joined with commas form a valid cursor", () => {
-  fc.assert(
+test("single positions joined with commas form a valid cursor", async () => {
+  await fc.assert(
     fc.property(cursors, topicId, (cursor, id) => {
       const joined = [...cursor].map(([partition, at]) => formatPosition(partition, at, id)).join(",");
       expect(parseCursor(joined)).toEqual(parseCursor(formatCursor(cursor, id)));
@@ -57,8 +57,8 @@ test("single positions joined with commas form a valid cursor", () => {
   );
 });
 
-test("merging replaces only the given partitions", () => {
-  fc.assert(
+test("merging replaces only the given partitions", async () => {
+  await fc.assert(
     fc.property(cursors, cursors, (cursor, next) => {
       const merged = mergeCursor(cursor, next);
       for (const [partition, value] of merged) expect(value).toEqual(next.get(partition) ?? cursor.get(partition));
@@ -66,14 +66,14 @@ test("merging replaces only the given partitions", () => {
   );
 });
 
-test("an event cursor round-trips through its text form", () => {
+test("an event cursor round-trips through its text form", async () => {
   const cursor = fc.record({
     offset: fc.nat({ max: Number.MAX_SAFE_INTEGER }),
     epoch: fc.nat({ max: 2 ** 31 }),
     run: fc.stringMatching(/^[0-9a-z]{1,16}$/),
     index: fc.nat({ max: Number.MAX_SAFE_INTEGER }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(cursor, (value) => {
       expect(parseEventCursor(formatEventCursor(value))).toEqual(value);
     }),

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { LiveTables, type Row } from "../src/index.ts";
 
@@ -26,8 +26,8 @@ function asMap(rows: readonly Row[]): Map<string, Row> {
   return new Map(rows.map((row) => [String(row[0]), row]));
 }
 
-test("applying the changes since any version to that version's snapshot yields the current snapshot", () => {
-  fc.assert(
+test("applying the changes since any version to that version's snapshot yields the current snapshot", async () => {
+  await fc.assert(
     fc.property(ops, ops, (before, after) => {
       const tables = new LiveTables();
       for (const op of before) apply(tables, op);
@@ -43,8 +43,8 @@ test("applying the changes since any version to that version's snapshot yields t
   );
 });
 
-test("after tombstones are evicted, a reader gets either complete changes or `lost`", () => {
-  fc.assert(
+test("after tombstones are evicted, a reader gets either complete changes or `lost`", async () => {
+  await fc.assert(
     fc.property(ops, ops, (before, after) => {
       const tables = new LiveTables({ tombstonesMax: 1 });
       for (const op of before) apply(tables, op);

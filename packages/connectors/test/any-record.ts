@@ -1,7 +1,7 @@
 /** Generates Connect schemas with matching values, for property tests. */
 import type { ConnectValue, Schema } from "@vitrine/connect/plugin";
 import { DATE, DECIMAL, TIME, TIMESTAMP } from "@vitrine/connect/plugin";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 interface Typed {
   readonly schema: Schema;
@@ -79,6 +79,6 @@ function recordOf(members: fc.Arbitrary<Typed>): fc.Arbitrary<Typed> {
 
 export const anyRecord: fc.Arbitrary<Typed> = recordOf(optional(anything));
 
-export function sampleRecords(count: number, seed: number): readonly Typed[] {
+export function sampleRecords(count: number, seed: number): Promise<readonly Typed[]> {
   return fc.sample(anyRecord, { numRuns: count, seed });
 }

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { objectOf, ownValue } from "./index.ts";
 
@@ -12,9 +12,9 @@ const INHERITED = [
   "__defineGetter__",
 ];
 
-test("an object has exactly the given properties, whatever their names", () => {
+test("an object has exactly the given properties, whatever their names", async () => {
   const names = fc.oneof(fc.constantFrom(...INHERITED, "1", "", " "), fc.string());
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uniqueArray(names), names, (held, other) => {
       const object = objectOf(held.map((name, at) => [name, at]));
       for (const [at, name] of held.entries()) {

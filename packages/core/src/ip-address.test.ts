@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { canonicalAddress } from "./ip-address.ts";
 
@@ -32,8 +32,8 @@ test.each([
   expect(canonicalAddress(text)).toBeNull();
 });
 
-test("every notation of an address has the same canonical form", () => {
-  fc.assert(
+test("every notation of an address has the same canonical form", async () => {
+  await fc.assert(
     fc.property(fc.ipV6(), (text) => {
       const address = canonicalAddress(text)!;
       expect(canonicalAddress(address)).toBe(address);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { RecordSplitter } from "./lines.ts";
 
@@ -17,8 +17,8 @@ function cut(text: Buffer, positions: readonly number[]): Buffer[] {
   return ends.map((end, i) => text.subarray(i === 0 ? 0 : ends[i - 1], end));
 }
 
-test("lines do not depend on chunk boundaries, keep their CR, and include an unterminated last line", () => {
-  fc.assert(
+test("lines do not depend on chunk boundaries, keep their CR, and include an unterminated last line", async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.string({ unit: fc.constantFrom("a", "\r", "é", "\u0000"), maxLength: 6 })),
       fc.boolean(),

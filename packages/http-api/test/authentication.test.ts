@@ -4,7 +4,7 @@ import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { aclOfRow, type SessionReply } from "@vitrine/api";
 import { nodeAuthorization, principalOfNodeAuthorization } from "@vitrine/security/authentication";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, expect, test, vi } from "vitest";
 import { Cookie } from "../src/security/cookies.ts";
 import { administratorsOnly } from "../src/security/create-security.ts";
@@ -229,9 +229,9 @@ test("HA12: a provider's user shares a local user's ACLs but not its password, a
   expect(await status(page.headers)).toBe(401);
 });
 
-test("HA13: sign-in returns only to this server", () => {
+test("HA13: sign-in returns only to this server", async () => {
   const paths = fc.array(fc.constantFrom("/", "\\", "\t", "\n", " ", ".", "@", ":", "https:", "other.test", "%2f"));
-  fc.assert(
+  await fc.assert(
     fc.property(paths, (parts) => new URL(localPath(parts.join("")), "https://own.test").host === "own.test"),
     { numRuns: 2_000 },
   );
@@ -310,21 +310,15 @@ test("fuzzing: damaged credentials never throw, and never give another identity"
       .chain((character) => fc.constantFrom(character, character.repeat(16_000))),
   );
   await fc.assert(
-    fc.asyncProperty(
-      fc.constantFrom(...valid),
-      fc.nat(400),
-      fc.nat(40),
-      inserted,
-      async ([name, value], at, cut, added) => {
-        const start = at % value.length;
-        const damaged = value.slice(0, start) + added + value.slice(start + cut);
-        const headers = { host: "localhost:8080", upgrade: "websocket", [name]: damaged };
-        const request = { method: "GET", headers, socket: { remoteAddress: "10.9.9.9" } };
-        const result = await security.authenticate(request as Parameters<typeof security.authenticate>[0]);
-        if ("problem" in result) return [401, 429].includes(result.problem.status);
-        return result.principal.name === "alice" && (name === "authorization" || damaged.includes(value.slice(-43)));
-      },
-    ),
+    fc.property(fc.constantFrom(...valid), fc.nat(400), fc.nat(40), inserted, async ([name, value], at, cut, added) => {
+      const start = at % value.length;
+      const damaged = value.slice(0, start) + added + value.slice(start + cut);
+      const headers = { host: "localhost:8080", upgrade: "websocket", [name]: damaged };
+      const request = { method: "GET", headers, socket: { remoteAddress: "10.9.9.9" } };
+      const result = await security.authenticate(request as Parameters<typeof security.authenticate>[0]);
+      if ("problem" in result) return [401, 429].includes(result.problem.status);
+      return result.principal.name === "alice" && (name === "authorization" || damaged.includes(value.slice(-43)));
+    }),
     { numRuns: 3_000 },
   );
 });

@@ -130,7 +130,11 @@ describe("the client", () => {
     const socket = connect([first.url, second.url]);
     const epochs: number[] = [];
     const take = (e: LiveEvent) => e.type === "leader" && epochs.push(e.epoch);
-    socket.watch("events", { frame: (frame) => void (frame.t === "event" && take(frame.e)) });
+    socket.watch("events", {
+      frame: (frame) => {
+        if (frame.t === "event") take(frame.e);
+      },
+    });
     await until(() => socket.status.state === "live");
     await new Promise((resolve) => socket.watch("clusters", { frame: resolve }));
     engine.setPartition("orders", 0, { leader: 2 });
@@ -306,7 +310,9 @@ describe("the client", () => {
         records: (batch) => {
           for (const record of batch.records) seen.push(record.offset);
         },
-        caughtUp: () => void caughtUp.count++,
+        caughtUp: () => {
+          caughtUp.count++;
+        },
       },
     );
     await until(() => caughtUp.count === 1);

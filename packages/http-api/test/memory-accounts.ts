@@ -23,7 +23,10 @@ export function memoryAccounts(acls: readonly Acl[] = []) {
     changePassword: async (user, password) => void passwords.set(user, password),
     tokens: {
       all: () => tokens,
-      change: async (id, token) => void (token ? tokens.set(id, token) : tokens.delete(id)),
+      change: async (id, token) => {
+        if (token) tokens.set(id, token);
+        else tokens.delete(id);
+      },
     },
   };
   const local = { isEnabled: true, authorizer, denials: { list: () => [] }, recordDenial() {} };

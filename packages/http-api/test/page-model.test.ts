@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { randomBelow, seededRandom } from "@vitrine/core";
 import type { Problem, Subscription } from "@vitrine/live-client/browser";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { startSite } from "./page-site.ts";
 

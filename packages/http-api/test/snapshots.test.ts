@@ -2,7 +2,7 @@
 import { ANONYMOUS, randomBelow, seededRandom } from "@vitrine/core";
 import { Admin, Producer } from "@vitrine/kafka-client";
 import type { ConsumerRecord, Gap, RecordsClient, SubscribeOptions } from "@vitrine/live-client/browser";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
 import { LatestStates } from "../src/latest/latest-states.ts";
 import type { KeySet } from "../src/shared-tail/state/key-index.ts";
@@ -45,7 +45,9 @@ test.each(SEEDS)("LV1 LV2 a snapshot and its subscription have each record once,
   const limits = [{}, {}, { keys: ["a1", "b1"] }, { keys: ["b1"], key_prefixes: ["a"] }];
   const clients = await Promise.all(limits.map((limit) => clientOf(topic, limit)));
   const [plain, transactional] = [new Producer(engine), new Producer(engine, { transactionalId: topic })];
-  onTestFinished(async () => void (await Promise.all([plain.close(), transactional.close()])));
+  onTestFinished(async () => {
+    await Promise.all([plain.close(), transactional.close()]);
+  });
   await transactional.initTransactions();
   const newRecord = () => ({
     topic,

@@ -1,13 +1,13 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { challengeFor, cookieValue, credentialsIn } from "./credentials.ts";
 
 const basic = (text: string | Buffer) => ({ authorization: `Basic ${Buffer.from(text).toString("base64")}` });
 const upgrade = (offered: string) => ({ upgrade: "WebSocket", "sec-websocket-protocol": offered });
 
-test("Basic credentials survive encoding, with colons in the password", () => {
+test("Basic credentials survive encoding, with colons in the password", async () => {
   const name = fc.string({ unit: "grapheme", minLength: 1 }).filter((user) => !user.includes(":"));
-  fc.assert(
+  await fc.assert(
     fc.property(name, fc.string({ unit: "grapheme" }), (user, rest) => {
       const password = `:${rest}`;
       expect(credentialsIn(basic(`${user}:${password}`))).toEqual({ kind: "basic", user, password });

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { FrameDecoder, FrameError } from "../src/frame-decoder.ts";
 
@@ -15,10 +15,10 @@ function length(value: number): Buffer {
 }
 
 describe("decoding frames", () => {
-  test("any chunking gives the same frames in the same order", () => {
+  test("any chunking gives the same frames in the same order", async () => {
     const frames = fc.array(fc.uint8Array({ maxLength: 200 }), { maxLength: 12 });
     const cuts = fc.array(fc.nat({ max: 40 }), { maxLength: 60 });
-    fc.assert(
+    await fc.assert(
       fc.property(frames, cuts, fc.boolean(), (bodies, sizes, readLate) => {
         const stream = Buffer.concat(bodies.map(framed));
         const decoder = new FrameDecoder();

@@ -1,13 +1,13 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { Backoff, parseRecordsFrame, sseEvents } from "../src/index.ts";
 import { itemSlices, memberSlices } from "../src/json-slices.ts";
 
 const spaced = (value: unknown) => fc.constantFrom(JSON.stringify(value), JSON.stringify(value, null, 1));
 
-test("properties and items are sliced correctly, whatever their strings contain", () => {
+test("properties and items are sliced correctly, whatever their strings contain", async () => {
   const value = fc.jsonValue({ maxDepth: 3 });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.dictionary(fc.string(), value).chain((object) => fc.tuple(fc.constant(object), spaced(object))),
       ([object, text]) => {
@@ -18,7 +18,7 @@ test("properties and items are sliced correctly, whatever their strings contain"
       },
     ),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(value).chain((list) => spaced(list)),
       (text) => {
@@ -28,8 +28,8 @@ test("properties and items are sliced correctly, whatever their strings contain"
   );
 });
 
-test("scanning invalid JSON terminates", () => {
-  fc.assert(
+test("scanning invalid JSON terminates", async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: fc.constantFrom("{", "}", "[", "]", '"', "\\", ",", ":", "a", " ") }), (text) => {
       try {
         memberSlices(text, 0);
@@ -66,7 +66,7 @@ test("server-sent events do not depend on chunk boundaries", async () => {
   const stream =
     ': hello\r\nretry: 2000\n\nid: e:1\nevent: snap\ndata: {"a":1}\n\ndata: one\ndata: two\n\nevent: nothing\n\n';
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.nat({ max: stream.length }), { maxLength: 8 }), async (cuts) => {
+    fc.property(fc.array(fc.nat({ max: stream.length }), { maxLength: 8 }), async (cuts) => {
       const edges = [0, ...cuts.toSorted((a, b) => a - b), stream.length];
       const chunks = edges.slice(1).map((to, index) => Buffer.from(stream.slice(edges[index], to)));
       const events = await Array.fromAsync(sseEvents(ReadableStream.from(chunks)));

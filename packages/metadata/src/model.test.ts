@@ -7,7 +7,7 @@ import {
   newDeleteTopicsRequest,
   newElectLeadersRequest,
 } from "@vitrine/protocol/types";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { test } from "vitest";
 import { clusterConfigs } from "./control/draft.ts";
 import { minIsrOf } from "./configs/effective-configs.ts";
@@ -233,8 +233,8 @@ function checkEpochs(before: MetadataImage, after: MetadataImage): void {
     invariant(broker.epoch >= (before.brokers.get(id)?.epoch ?? 0), "broker epochs grow");
 }
 
-test("M38 random histories keep every invariant, no clean election loses what was committed, and snapshot and replay give the same cluster", () => {
-  fc.assert(
+test("M38 random histories keep every invariant, no clean election loses what was committed, and snapshot and replay give the same cluster", async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.record({ kind: fc.constantFrom(...KINDS), x: fc.nat(11), y: fc.nat(63) }), {
         minLength: 20,

@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { crc32c } from "@node-rs/crc32";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { listsAtomics } from "../src/addons/arm-atomics.ts";
 import { portableCrc32c } from "../src/addons/portable-crc32c.ts";
@@ -39,8 +39,8 @@ test("without native addons, only lz4 is unavailable, and each addon has a warni
   });
 });
 
-test("the portable snappy and CRC-32C agree with the native ones", () => {
-  fc.assert(
+test("the portable snappy and CRC-32C agree with the native ones", async () => {
+  await fc.assert(
     fc.property(inputs(20_000), (input) => {
       expect(input.equals(decompress("snappy", compressSnappyBlock(input)))).toBe(true);
       expect(input.equals(Buffer.concat(nativeBlocks(input).map(decompressSnappyBlock)))).toBe(true);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { buildBatch, partitionOfBytes, partitionOfKey, readBinaryStringRecords, readRecords } from "../src/index.ts";
 
@@ -11,8 +11,8 @@ const asStrings = <Row extends Record<"key" | "value", Uint8Array | null>>(row: 
   value: latin1(row.value),
 });
 
-test("records with binary strings are written and read exactly as records with bytes", () => {
-  fc.assert(
+test("records with binary strings are written and read exactly as records with bytes", async () => {
+  await fc.assert(
     fc.property(fc.array(record, { minLength: 1 }), (records) => {
       const batch = buildBatch(records);
       expect(buildBatch(records.map(asStrings))).toEqual(batch);
@@ -21,8 +21,8 @@ test("records with binary strings are written and read exactly as records with b
   );
 });
 
-test("a key has the same partition as a binary string and as bytes", () => {
-  fc.assert(
+test("a key has the same partition as a binary string and as bytes", async () => {
+  await fc.assert(
     fc.property(bytes, (key) => {
       expect(partitionOfBytes(latin1(key)!, 1_000_003)).toBe(partitionOfKey(key, 1_000_003));
     }),

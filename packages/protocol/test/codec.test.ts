@@ -1,5 +1,5 @@
 import { seededRandom } from "@vitrine/core";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ProtocolError } from "../src/protocol-error.ts";
 import { Reader } from "../src/reader.ts";
@@ -10,8 +10,8 @@ import { below, sampleMessage } from "./sample.ts";
 const codecs = everyCodec();
 
 describe("every version of every message", () => {
-  test.each(codecs.map((codec) => [codec.table.name, codec] as const))("%s round-trips", (_name, codec) => {
-    fc.assert(
+  test.each(codecs.map((codec) => [codec.table.name, codec] as const))("%s round-trips", async (_name, codec) => {
+    await fc.assert(
       fc.property(fc.integer(), (seed) => {
         const random = seededRandom(seed);
         for (let v = codec.table.versions.min; v <= codec.table.versions.max; v++) {
@@ -28,8 +28,8 @@ describe("every version of every message", () => {
 });
 
 describe("malformed input", () => {
-  test("mutated, truncated and random bytes yield only a message or a ProtocolError", () => {
-    fc.assert(
+  test("mutated, truncated and random bytes yield only a message or a ProtocolError", async () => {
+    await fc.assert(
       fc.property(fc.integer(), (seed) => {
         const random = seededRandom(seed);
         for (let round = 0; round < 60; round++) {
@@ -110,7 +110,7 @@ function mutate(bytes: Uint8Array, random: { nextUint32(): number }): Uint8Array
   return out;
 }
 
-test("short strings that differ in one byte are written and read as Node encodes them", () => {
+test("short strings that differ in one byte are written and read as Node encodes them", async () => {
   const bytes = fc.array(fc.constantFrom(0x00, 0x61, 0x62, 0x7f, 0xa9, 0xc3, 0xfd), { maxLength: 4 });
   const check = (all: readonly number[][]) => {
     for (const source of all.map((each) => Buffer.from(each))) {
@@ -121,5 +121,5 @@ test("short strings that differ in one byte are written and read as Node encodes
       expect([...writer.finish()]).toEqual([0, Buffer.byteLength(text), ...Buffer.from(text)]);
     }
   };
-  fc.assert(fc.property(fc.array(bytes, { minLength: 20 }), check), { seed: 1 });
+  await fc.assert(fc.property(fc.array(bytes, { minLength: 20 }), check), { seed: 1 });
 });

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
   buildBatch,
@@ -31,11 +31,11 @@ const record = fc.record({
 
 test.each(COMPRESSIONS)(
   "retained records keep their offsets, timestamps, keys, values, headers and sequence (%s)",
-  (compression) => {
-    fc.assert(
+  async (compression) => {
+    await fc.assert(
       fc.property(
         fc.array(record, { minLength: 1, maxLength: 8 }),
-        fc.infiniteStream(fc.boolean()),
+        fc.iterator(fc.boolean(), { minLength: 8 }),
         fc.option(fc.integer({ min: 0, max: 2 ** 42 })),
         (records, choices, deleteHorizonMs) => {
           const producer = { producerId: 9, producerEpoch: 1, baseSequence: 77 };

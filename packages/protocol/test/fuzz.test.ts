@@ -3,7 +3,7 @@
  * field.
  */
 import { seededRandom } from "@vitrine/core";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { APIS } from "../messages/index.ts";
 import { API_TABLE } from "../src/api-keys.ts";
@@ -66,8 +66,8 @@ const goodFrame = fc.tuple(anyRow, fc.nat(), fc.integer()).map(([row, pick, seed
 });
 
 describe("request and response frames", () => {
-  test("arbitrary bytes", () => {
-    fc.assert(
+  test("arbitrary bytes", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 400 }), (bytes) => {
         ignoreProtocolError(() => peekRequest(bytes));
         ignoreProtocolError(() => decodeRequest(bytes));
@@ -76,8 +76,8 @@ describe("request and response frames", () => {
     );
   });
 
-  test("arbitrary bytes after a header of every key", () => {
-    fc.assert(
+  test("arbitrary bytes after a header of every key", async () => {
+    await fc.assert(
       fc.property(anyRow, fc.nat(), fc.uint8Array({ maxLength: 200 }), (row, pick, bytes) => {
         const apiVersion = row.min + (pick % (row.max - row.min + 1));
         const head = Buffer.alloc(8);
@@ -90,8 +90,8 @@ describe("request and response frames", () => {
     );
   });
 
-  test("mutated frames throw only ProtocolError when decoded and re-encoded", () => {
-    fc.assert(
+  test("mutated frames throw only ProtocolError when decoded and re-encoded", async () => {
+    await fc.assert(
       fc.property(goodFrame, fc.array(mutation, { minLength: 1, maxLength: 4 }), (frame, changes) => {
         const decoded = ignoreProtocolError(() => decodeRequest(mutate(frame, changes)));
         if (!decoded) return;
@@ -184,8 +184,8 @@ describe("record batches", () => {
     compression: fc.constantFrom("producer" as const, "zstd" as const, "snappy" as const, "uncompressed" as const),
   });
 
-  test("validation never throws for arbitrary or mutated batches, with or without a valid CRC", () => {
-    fc.assert(
+  test("validation never throws for arbitrary or mutated batches, with or without a valid CRC", async () => {
+    await fc.assert(
       fc.property(
         fc.oneof(fc.uint8Array({ maxLength: 200 }), goodBatch),
         fc.array(mutation, { maxLength: 3 }),
@@ -210,8 +210,8 @@ describe("record batches", () => {
     );
   });
 
-  test("arbitrary payloads of every codec: bytes within the cap, or a ProtocolError", () => {
-    fc.assert(
+  test("arbitrary payloads of every codec: bytes within the cap, or a ProtocolError", async () => {
+    await fc.assert(
       fc.property(fc.constantFrom(...COMPRESSIONS), fc.uint8Array({ maxLength: 300 }), (codec, payload) => {
         const plain = ignoreProtocolError(() => decompress(codec, payload, 10_000));
         if (plain && codec !== "none") expect(plain.length).toBeLessThanOrEqual(10_000);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { seededRandom } from "@vitrine/core";
 import { describe, expect, test } from "vitest";
 import { BATCH_AT, isBatchError, patchBatch, readBatchMetadata, splitBatches } from "../src/batch.ts";
@@ -55,8 +55,8 @@ describe("murmur2", () => {
 });
 
 describe("batches", () => {
-  test.each(COMPRESSIONS)("records round-trip (%s)", (compression) => {
-    fc.assert(
+  test.each(COMPRESSIONS)("records round-trip (%s)", async (compression) => {
+    await fc.assert(
       fc.property(fc.array(record, { minLength: 1, maxLength: 8 }), fc.nat(), (records, baseOffset) => {
         const batch = buildBatch(records, { compression, baseOffset, leaderEpoch: 7 });
         expect(verifyBatchCrc(batch)).toBe(true);
@@ -95,8 +95,8 @@ describe("batches", () => {
       expect(splitBatches(both.subarray(0, end))).toMatchObject({ batches: { length: 1 }, error: null });
   });
 
-  test("random bytes yield a header or an error value, and reading records throws only ProtocolError", () => {
-    fc.assert(
+  test("random bytes yield a header or an error value, and reading records throws only ProtocolError", async () => {
+    await fc.assert(
       fc.property(fc.integer(), (seed) => {
         const random = seededRandom(seed);
         const compression = COMPRESSIONS[random.nextUint32() % COMPRESSIONS.length]!;

@@ -2,7 +2,7 @@
  * Validation of batches whose header, records and payload are inconsistent. The errors are those of Apache Kafka 4.3,
  * unless a case explains a difference.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ATTRIBUTE, BATCH_AT, BATCH_HEADER_BYTES } from "../src/batch.ts";
 import { ProtocolError } from "../src/protocol-error.ts";
@@ -332,8 +332,8 @@ describe("arbitrary records", () => {
   });
   const anyRecords = fc.array(anyRecord, { minLength: 1, maxLength: 80 });
 
-  test("B62 any valid batch is accepted unchanged", () => {
-    fc.assert(
+  test("B62 any valid batch is accepted unchanged", async () => {
+    await fc.assert(
       fc.property(anyRecords, fc.constantFrom(...COMPRESSIONS), (records, compression) => {
         const sent = buildBatch(records, { compression });
         expect(accepted(sent).bytes).toBe(sent);
@@ -342,8 +342,8 @@ describe("arbitrary records", () => {
     );
   });
 
-  test("B61 B62 a batch with one changed byte is rejected, or is stored with a consistent header", () => {
-    fc.assert(
+  test("B61 B62 a batch with one changed byte is rejected, or is stored with a consistent header", async () => {
+    await fc.assert(
       fc.property(anyRecords, fc.nat(), fc.integer({ min: 1, max: 255 }), (records, position, change) => {
         const sent = buildBatch(records);
         sent[BATCH_AT.attributes + (position % (sent.length - BATCH_AT.attributes))]! ^= change;

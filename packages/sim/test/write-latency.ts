@@ -51,7 +51,9 @@ export function measureWrites({ writesPerSecond, commitMs, partitions = PARTITIO
       skewed: false,
       compacts: false,
       bugs: new Set(),
-      onTurn: () => void turns++,
+      onTurn: () => {
+        turns++;
+      },
       onFatal: ({ id }, reason) => invariant(false, `broker ${id} stopped: ${reason}`),
       trace: () => {},
     },

@@ -61,7 +61,9 @@ export class ClientHold implements HttpClientHold {
         this.#waiters.delete(check);
         resolve(isReleased);
       };
-      const check = () => void (isBlocked() || end(true));
+      const check = () => {
+        if (!isBlocked()) end(true);
+      };
       const timer = setTimeout(end, Math.min(withinMs, WAIT_MAX_MS), false).unref();
       this.#waiters.add(check);
       check();

@@ -42,7 +42,9 @@ export async function startConsoleServer(): Promise<ConsoleServer> {
     // Proxy errors are expected during a restart, and the console shows them.
     customLogger: {
       ...logger,
-      error: (text, options) => void (/proxy.* error/.test(text) || logger.error(text, options)),
+      error: (text, options) => {
+        if (!/proxy.* error/.test(text)) logger.error(text, options);
+      },
     },
     plugins: [
       {

@@ -87,6 +87,8 @@ export async function installUnderWine(packageDir: string, prefix: string): Prom
       const [code] = await once(child, "exit");
       if (code !== 0) throw new Error(`vitrine ${args[0]} exited with ${code}:\n${readFileSync(logFile, "utf8")}`);
     },
-    [Symbol.asyncDispose]: async () => void (await runCommand("wineserver", ["--kill"], { env: variablesFor(prefix) })),
+    [Symbol.asyncDispose]: async () => {
+      await runCommand("wineserver", ["--kill"], { env: variablesFor(prefix) });
+    },
   };
 }

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { preflight } from "./preflight.ts";
 import type { PreflightInput, PreflightNode, PreflightPartition, PreflightTopic } from "./preflight.ts";
@@ -163,8 +163,8 @@ const anyPartition = fc
     return partition({ replicas, isr, leader: isr[0]!, leaderEpoch: epoch });
   });
 
-test("a new leader is always another live replica that has all committed records", () => {
-  fc.assert(
+test("a new leader is always another live replica that has all committed records", async () => {
+  await fc.assert(
     fc.property(
       fc.array(anyPartition, { maxLength: 8 }),
       fc.uniqueArray(fc.integer({ min: 1, max: 5 }), { maxLength: 3 }),

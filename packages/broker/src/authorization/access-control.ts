@@ -79,7 +79,10 @@ export class AccessControl {
     if (!/^10*$/.test(String(denial.count))) return;
     const nowMs = this.#runtime.clock.nowMs();
     if (nowMs >= this.#logWindow.endMs) this.#logWindow = { endMs: nowMs + LOG_WINDOW_MS, lines: 0 };
-    if (++this.#logWindow.lines > LINES_PER_WINDOW_MAX) return void this.#suppressedLines++;
+    if (++this.#logWindow.lines > LINES_PER_WINDOW_MAX) {
+      this.#suppressedLines++;
+      return;
+    }
     const suppressed = this.#suppressedLines;
     this.#suppressedLines = 0;
     const { principal, operation, resourceType, resourceName, host, count, acl, reason } = denial;

@@ -12,7 +12,12 @@ function changed(count: number, ledFrom = Infinity, createsLogs = false) {
   const taken: LogKey[] = [];
   const commits: (() => void)[] = [];
   let turnsRequested = 0;
-  const turn = { afterThisTurn: (run: () => void) => void commits.push(run), enqueue: () => void turnsRequested++ };
+  const turn = {
+    afterThisTurn: (run: () => void) => void commits.push(run),
+    enqueue: () => {
+      turnsRequested++;
+    },
+  };
   const change = (key: LogKey) => {
     taken.push(key);
     return createsLogs;

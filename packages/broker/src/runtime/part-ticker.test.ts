@@ -3,8 +3,17 @@ import { PartTicker } from "./part-ticker.ts";
 
 function tickerWithDeadline(deadlineMs: number) {
   const calls = { control: 0, data: 0 };
-  const control = { tick: () => void calls.control++, nextDeadlineMs: () => deadlineMs };
-  const data = { tick: () => void calls.data++ };
+  const control = {
+    tick: () => {
+      calls.control++;
+    },
+    nextDeadlineMs: () => deadlineMs,
+  };
+  const data = {
+    tick: () => {
+      calls.data++;
+    },
+  };
   const quorum = { revision: 0 };
   const ticker = new PartTicker([control, data], [data], quorum);
   const turn = (nowMs: number, isDataOnly: boolean) => {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { Purgatory, type Parked } from "./purgatory.ts";
 
@@ -68,8 +68,8 @@ test("completed requests are freed, even while another request waits for a long 
   expect(purgatory.heldCount).toBeLessThan(200);
 });
 
-test("B1 whatever the order of deadlines and touches, every parked request ends exactly once", () => {
-  fc.assert(
+test("B1 whatever the order of deadlines and touches, every parked request ends exactly once", async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.record({ deadlineMs: fc.integer({ min: 1, max: 100 }), key: fc.constantFrom("a", "b", "c") }), {
         maxLength: 50,

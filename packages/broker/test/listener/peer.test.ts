@@ -5,7 +5,7 @@ import { createServer, type AddressInfo } from "node:net";
 import { afterEach, describe, expect, test } from "vitest";
 import { ApiKey, CLIENT_ADVERTISED, newFetchRequest, newProduceRequest } from "@vitrine/protocol";
 import { ClientConnection, TcpPeerNetwork } from "@vitrine/kafka-connections";
-import { clusterRequest, requestFrame, callPeer, cluster, Events, Inbox, Opened } from "./support.ts";
+import { requestFrame, callPeer, cluster, Events, Inbox, Opened } from "./support.ts";
 
 const secret = "open sesame";
 let opened = new Opened();
@@ -308,5 +308,4 @@ test("connecting to a closed port fails with a message", async () => {
   const { listener, port } = await peer();
   await listener.close();
   await expect(ClientConnection.open({ host: "127.0.0.1", port })).rejects.toThrow("refused");
-  void clusterRequest;
 });

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ReceivingMemory, type Receiver } from "../../src/listener/receiving-memory.ts";
 
@@ -87,9 +87,9 @@ test("B70 smaller requests overtake a waiting larger one, up to the size of the 
   expect(large.hasMemory).toBe(true);
 });
 
-test("B70 B71 with random arrivals and stalls, the limit holds and every active sender completes", () => {
+test("B70 B71 with random arrivals and stalls, the limit holds and every active sender completes", async () => {
   const request = fc.record({ sizeBytes: fc.integer({ min: 1, max: 100 }), stalls: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(request, { minLength: 1, maxLength: 30 }), (requests) => {
       const memory = new ReceivingMemory(100);
       const all = requests.map(({ sizeBytes, stalls }, i) => ({

@@ -1,7 +1,7 @@
 import { saltPassword, scramKeys, type StoredPassword } from "@vitrine/security/authentication";
 import { ApiKey, encodeRequest, newApiVersionsRequest, newApiVersionsResponse } from "@vitrine/protocol";
 import { LoginLimiter, SASL_SERVER_MECHANISMS } from "@vitrine/security";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, expect, test } from "vitest";
 import { clientSecurity, type ListenerOptions, userAuthenticator } from "../../src/listener/index.ts";
 import { VerificationQueue } from "../../src/listener/security/verification-queue.ts";
@@ -250,7 +250,7 @@ test("damaged frames before authentication reach neither the handler nor the log
     maxLength: 4,
   });
   await fc.assert(
-    fc.asyncProperty(fc.constantFrom(...streams), changes, async (frames, bytes) => {
+    fc.property(fc.constantFrom(...streams), changes, async (frames, bytes) => {
       const stream = Buffer.concat(frames);
       for (const [at, value] of bytes) stream[at % stream.length] = value;
       const client = peer();

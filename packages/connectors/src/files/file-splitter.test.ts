@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { type FileSplitter, csvSplitter, lineSplitter } from "./file-splitter.ts";
 
@@ -26,9 +26,9 @@ test("IO10 lines end with LF or CRLF, and have the position of the next line", (
   ]);
 });
 
-test("IO10 records do not depend on chunk boundaries", () => {
+test("IO10 records do not depend on chunk boundaries", async () => {
   const text = fc.array(fc.constantFrom("a", "ü", "\n", "\r\n", "\r", '"', ",", '""')).map((parts) => parts.join(""));
-  fc.assert(
+  await fc.assert(
     fc.property(text, fc.array(fc.integer({ min: 0, max: 5 })), (whole, sizes) => {
       const bytes = Buffer.from(whole);
       expect(split(lineSplitter(0), chunked(bytes, sizes))).toEqual(split(lineSplitter(0), [bytes]));

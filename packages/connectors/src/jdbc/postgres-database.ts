@@ -138,7 +138,9 @@ class PostgresDatabase implements Database {
     return {
       columns: fields.map(({ name }, index) => ({ ...types[index]!, name })),
       fetch: (count) => this.query(`FETCH ${count} FROM polled`),
-      close: async () => void (await this.execute("COMMIT")),
+      close: async () => {
+        await this.execute("COMMIT");
+      },
     };
   }
 

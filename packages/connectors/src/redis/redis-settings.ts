@@ -99,7 +99,9 @@ export async function openRedis(config: RedisConfig) {
   });
   // The next command reports it.
   client.on("error", () => undefined);
-  const close = () => void (client.isOpen && client.destroy());
+  const close = () => {
+    if (client.isOpen) client.destroy();
+  };
   try {
     await client.connect();
   } catch (error) {

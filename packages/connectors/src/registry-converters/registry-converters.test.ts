@@ -1,5 +1,5 @@
 import { checked, type ConnectValue, type Converter, type Schema, TIMESTAMP } from "@vitrine/connect/plugin";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { anyRecord } from "../../test/any-record.ts";
 import { type RegistryServer, serveRegistry } from "../../test/registry-server.ts";
@@ -27,7 +27,7 @@ test.each(["Avro", "JsonSchema"])("IO93 %s: values round-trip with their schemas
   const converter = open(name);
   let topics = 0;
   await fc.assert(
-    fc.asyncProperty(anyRecord, async (given) => {
+    fc.property(anyRecord, async (given) => {
       const topic = `${name}-${topics++}`;
       const read = await converter.toConnect(topic, await converter.fromConnect(topic, given));
       // JSON has the shortest digits of a float32, which is the form that `checked` gives it.

@@ -3,7 +3,7 @@ import { crc32, gunzipSync, zstdDecompressSync } from "node:zlib";
 import { parseSettings } from "@vitrine/connect";
 import { type ConnectValue, DECIMAL, parseJson } from "@vitrine/connect/plugin";
 import { startSink } from "@vitrine/connect/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parquetReadObjects, snappyUncompress } from "hyparquet";
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { documented } from "../../test/documented.ts";
@@ -167,29 +167,25 @@ test("IO84 buffered records are written when their topic is deleted", async () =
 
 test("IO84 each record is stored once, wherever runs crash and cut their batches", async () => {
   const crashes = fc.array(fc.record({ size: fc.integer({ min: 1, max: 5 }), writes: fc.nat(5) }), { maxLength: 3 });
-  const property = fc.asyncProperty(
-    fc.array(fc.nat(1), { minLength: 1, maxLength: 8 }),
-    crashes,
-    async (kinds, runs) => {
-      server.objects.clear();
-      const records = ofTopic("id", ...kinds.map((kind, n) => ({ kind, n })));
-      const byKind = { ...lines, "partitioner.class": "FieldPartitioner", "partition.field.name": "kind" };
-      for (const { size, writes } of [...runs, { size: 3, writes: Infinity }]) {
-        let left = writes;
-        server.fail = (method) => (method === "PUT" && left-- <= 0 ? 400 : undefined);
-        const sink = await start({ ...byKind, "flush.size": String(size) });
-        await sink
-          .put(records)
-          .then(() => sink.deleteTopic("orders"))
-          .catch(() => undefined);
-        await sink.stop();
-      }
-      const stored = bodies()
-        .join("")
-        .match(/(?<="n":)\d+/g)!;
-      expect(stored.map(Number).toSorted((a, b) => a - b)).toEqual([...kinds.keys()]);
-    },
-  );
+  const property = fc.property(fc.array(fc.nat(1), { minLength: 1, maxLength: 8 }), crashes, async (kinds, runs) => {
+    server.objects.clear();
+    const records = ofTopic("id", ...kinds.map((kind, n) => ({ kind, n })));
+    const byKind = { ...lines, "partitioner.class": "FieldPartitioner", "partition.field.name": "kind" };
+    for (const { size, writes } of [...runs, { size: 3, writes: Infinity }]) {
+      let left = writes;
+      server.fail = (method) => (method === "PUT" && left-- <= 0 ? 400 : undefined);
+      const sink = await start({ ...byKind, "flush.size": String(size) });
+      await sink
+        .put(records)
+        .then(() => sink.deleteTopic("orders"))
+        .catch(() => undefined);
+      await sink.stop();
+    }
+    const stored = bodies()
+      .join("")
+      .match(/(?<="n":)\d+/g)!;
+    expect(stored.map(Number).toSorted((a, b) => a - b)).toEqual([...kinds.keys()]);
+  });
   await fc.assert(property, { numRuns: 12 });
 });
 

@@ -45,8 +45,8 @@ describe("GC73", () => {
   test.each([
     ["uniform", assignUniformly],
     ["range", assignRanges],
-  ] as const)("GC73 %s assigns every subscribed partition to one of its subscribers", (_name, assign) => {
-    fc.assert(
+  ] as const)("GC73 %s assigns every subscribed partition to one of its subscribers", async (_name, assign) => {
+    await fc.assert(
       fc.property(fc.array(topics, { minLength: 1, maxLength: 9 }), (reads) => {
         const owners = ownersOf(assign({ members: members(reads), isHomogeneous: false, partitionCounts, racksOf }));
         for (const [name, count] of Object.entries(sizes))

@@ -31,9 +31,9 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ do: fc.constantFrom("failOver" as const, "settle" as const) }) },
 );
 
-test("GC89 no partition has two owners, all have one in a stable group, and epochs never decrease", () => {
+test("GC89 no partition has two owners, all have one in a stable group, and epochs never decrease", async () => {
   const seen = { both: 0, shared: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 5, maxLength: 60 }), fc.nat(3), (steps, classicCount) => {
       const run = new Run(classicCount);
       run.step({ do: "settle" });

@@ -45,10 +45,10 @@ const ENTERED_FROM: Readonly<Record<string, readonly string[]>> = {
   Dead: ["Empty", "PreparingRebalance", "CompletingRebalance", "Stable", "Dead"],
 };
 
-test("GC1 GC2 GC61 one generation at a time, the leader is a member, one response per request, no lost commit", () => {
+test("GC1 GC2 GC61 one generation at a time, the leader is a member, one response per request, no lost commit", async () => {
   let acknowledged = 0;
   let changes = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 5, maxLength: 120 }), (steps) => {
       const run = new Run();
       run.step({ do: "settle" });

@@ -106,7 +106,7 @@ describe("offsets in transactions", () => {
     expect(group.coordinator.newest(record!)).toMatchObject({ value: { offset: 5, topicId: ZERO_UUID } });
   });
 
-  test("GC55 GC57 GC61 random histories agree with a plain list", () => {
+  test("GC55 GC57 GC61 random histories agree with a plain list", async () => {
     const producer = fc.nat(2);
     const step = fc.oneof(
       fc.record({ do: fc.constant("commit" as const) }),
@@ -114,7 +114,7 @@ describe("offsets in transactions", () => {
       fc.record({ do: fc.constant("end" as const), producer, commits: fc.boolean() }),
       fc.record({ do: fc.constant("failOver" as const) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         const group = new TestGroup();
         const open = new Map<number, number>();

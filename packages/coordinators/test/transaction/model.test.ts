@@ -57,10 +57,10 @@ test.each([
   ["in v2", 2, 0],
   ["before v2, near the last epoch", 0, 32_763],
   ["in v2, near the last epoch", 2, 32_763],
-])("TC1 TC4 TC61 a transaction commits in all partitions or in none, %s", (_name, version, epoch) => {
+])("TC1 TC4 TC61 a transaction commits in all partitions or in none, %s", async (_name, version, epoch) => {
   let committed = 0;
   let aborted = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 5, maxLength: 150 }), (steps) => {
       const run = new Run(version, epoch);
       for (const each of steps) run.step(each);

@@ -1,5 +1,5 @@
 import avsc from "avsc";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { formatExact } from "../json/stringify.ts";
 import { type AvroSchema, parseAvroSchema } from "./avro-schema.ts";
@@ -130,8 +130,8 @@ const typed: fc.Arbitrary<{ schema: unknown; value: fc.Arbitrary<unknown> }> = f
   ),
 })).typed;
 
-test("SR33 values round-trip through another Avro implementation", () => {
-  fc.assert(
+test("SR33 values round-trip through another Avro implementation", async () => {
+  await fc.assert(
     fc.property(typed, fc.gen(), ({ schema, value }, draw) => {
       const ours = parse(schema);
       const theirs = avsc.Type.forSchema(schema as never);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { twosComplement, unscaledOf } from "../decimal/bytes.ts";
 import { formatEditable } from "../json/stringify.ts";
@@ -73,8 +73,8 @@ test("SR34 bytes that would be shown as another value are rejected", () => {
   expect(() => read("int", "8080808010")).toThrow("2147483648 is not an int");
 });
 
-test("SR35 two's complement is the shortest form of every integer", () => {
-  fc.assert(
+test("SR35 two's complement is the shortest form of every integer", async () => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: 0, max: 130 }),
       fc.bigInt({ min: -2n, max: 2n }),

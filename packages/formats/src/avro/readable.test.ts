@@ -2,7 +2,7 @@
  * Checks the compatibility rules against an independent Avro library: it must read compatible data and reject the rest.
  */
 import avsc from "avsc";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { type AvroSchema, parseAvroSchema } from "./avro-schema.ts";
 import { type Json, PRIMITIVES } from "./types.ts";
@@ -107,9 +107,9 @@ function recordAt(path: string, depth: number): fc.Arbitrary<Typed> {
     });
 }
 
-test("SR32 another implementation reads exactly the schemas that are compatible", () => {
+test("SR32 another implementation reads exactly the schemas that are compatible", async () => {
   let readable = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(recordAt("", 2), recordAt("", 2), fc.gen(), (reader, writer, draw) => {
       const theirs = avsc.Type.forSchema(reader.schema as never);
       const resolverOf = () => theirs.createResolver(avsc.Type.forSchema(writer.schema as never));

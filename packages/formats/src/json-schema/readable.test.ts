@@ -1,6 +1,6 @@
 /** Checks with Ajv that a compatible reader schema accepts every value that the writer schema accepts. */
 import { Ajv } from "ajv";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { type JsonSchemaText, parseJsonSchema } from "./json-schema.ts";
 
@@ -113,9 +113,9 @@ const VALUES: readonly unknown[] = [
   ),
 ];
 
-test("SR41 a compatible reader accepts every value of the writer", () => {
+test("SR41 a compatible reader accepts every value of the writer", async () => {
   let [readable, written] = [0, 0];
-  fc.assert(
+  await fc.assert(
     fc.property(versions, ({ reader, writer }) => {
       if (!isReadable(reader, writer)) return;
       readable++;
@@ -132,8 +132,8 @@ test("SR41 a compatible reader accepts every value of the writer", () => {
   expect(written).toBeGreaterThan(300);
 });
 
-test("SR41 every schema is compatible with itself", () => {
-  fc.assert(
+test("SR41 every schema is compatible with itself", async () => {
+  await fc.assert(
     fc.property(schemas, (schema) => {
       expect(isReadable(schema, schema)).toBe(true);
     }),

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { InvalidValue } from "../schema.ts";
 import { parseJsonSchema } from "./json-schema.ts";
@@ -132,14 +132,14 @@ test("SR44 ambiguous JSON is not stored, and invalid UTF-8 is not decoded", () =
   expect(parse({}).decodeText(Uint8Array.of(0x22, 0xff, 0x22))).toBeInstanceOf(InvalidValue);
 });
 
-test("SR45 a pattern matches what JavaScript's own engine matches", () => {
+test("SR45 a pattern matches what JavaScript's own engine matches", async () => {
   const atoms = String.raw`a . \s \S \d \w \W \b ^ $ \u00e9 \u{1F600} \uD83D\uDE00 😀 \p{L} \p{Letter} \cJ \0 \. \/ \x41
     [^a] [^] [] [\s] [^\s] [\S] [.] [[] [\]] [\b] [a\-z] [+--] [^\W] [\u0020-\u007e] (a|\n) (?=a) (?<!a) (.)\1`.split(
     /\s+/,
   );
   const piece = fc.tuple(fc.constantFrom(...atoms), fc.constantFrom("", "", "*", "+?", "{2}", "{1,1001}"));
   const unit = fc.constantFrom(...Array.from("aAz1_ .-,[]/é😀\n\r\v\b\0\u00a0\u2028\ufeff"));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(piece, { maxLength: 3 }), fc.array(fc.string({ unit, maxLength: 3 })), (pieces, texts) => {
       const source = pieces.map(([atom, repeat]) => `(?:${atom})${repeat}`).join("");
       const [ours, native] = [compilePattern(source)!, new RegExp(source, "u")];

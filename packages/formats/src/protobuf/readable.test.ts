@@ -1,7 +1,7 @@
 /**
  * Checks that a compatible reader decodes the writer's bytes without error, and that shared fields keep their values.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { parseProtobufSchema, type ProtobufSchema } from "./protobuf-schema.ts";
 
@@ -79,9 +79,9 @@ function valueOf(all: readonly Field[], pick: number): Record<string, unknown> {
   );
 }
 
-test("SR51 a compatible reader decodes the bytes, and shared fields keep their values", () => {
+test("SR51 a compatible reader decodes the bytes, and shared fields keep their values", async () => {
   let [readable, kept] = [0, 0];
-  fc.assert(
+  await fc.assert(
     fc.property(versions, fc.nat({ max: 3 }), ({ known, written }, pick) => {
       const [reader, writer] = [schemaOf(known), schemaOf(written)];
       if (reader.differencesFrom(writer).length > 0) return;

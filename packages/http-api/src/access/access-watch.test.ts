@@ -7,7 +7,12 @@ test("HA23 a check of many streams yields, and skips those that close meanwhile"
   vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
   onTestFinished(() => void vi.useRealTimers());
   let ended = 0;
-  const listener = { onInvalid: () => void ended++, onPermissionsChanged() {} };
+  const listener = {
+    onInvalid: () => {
+      ended++;
+    },
+    onPermissionsChanged() {},
+  };
   const stops = Array.from({ length: 10_000 }, () => watchAccess({ ...UNSECURED, isValid: () => false }, listener));
   vi.advanceTimersByTime(2_000);
   expect(ended).toBe(500);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
   JSON_DEPTH_MAX,
@@ -27,8 +27,8 @@ function parses(text: string): boolean {
   }
 }
 
-test("agrees with JSON.parse on near-JSON of every kind", () => {
-  fc.assert(
+test("agrees with JSON.parse on near-JSON of every kind", async () => {
+  await fc.assert(
     fc.property(jsonish, (text) => {
       expect(isJson(bytes(text))).toBe(parses(text));
     }),
@@ -36,8 +36,8 @@ test("agrees with JSON.parse on near-JSON of every kind", () => {
   );
 });
 
-test("agrees with JSON.parse on JSON with one character changed", () => {
-  fc.assert(
+test("agrees with JSON.parse on JSON with one character changed", async () => {
+  await fc.assert(
     fc.property(
       fc.json({ maxDepth: 4 }),
       fc.nat(),
@@ -51,8 +51,8 @@ test("agrees with JSON.parse on JSON with one character changed", () => {
   );
 });
 
-test("accepts any JSON text, and returns its span without surrounding whitespace", () => {
-  fc.assert(
+test("accepts any JSON text, and returns its span without surrounding whitespace", async () => {
+  await fc.assert(
     fc.property(fc.json({ maxDepth: 6 }), fc.constantFrom("", " ", "\r\n\t"), (json, space) => {
       const text = bytes(space + json + space);
       const span = scanText(text);
@@ -61,8 +61,8 @@ test("accepts any JSON text, and returns its span without surrounding whitespace
   );
 });
 
-test("property and element spans parse to the same values as the whole document", () => {
-  fc.assert(
+test("property and element spans parse to the same values as the whole document", async () => {
+  await fc.assert(
     fc.property(fc.dictionary(fc.string(), fc.jsonValue({ maxDepth: 3 })), (object) => {
       const names = Object.keys(object).filter((name) => name !== "__proto__");
       const text = bytes(JSON.stringify(object, names.length === Object.keys(object).length ? undefined : names));
@@ -73,7 +73,7 @@ test("property and element spans parse to the same values as the whole document"
       expect(found).toEqual(Object.entries(JSON.parse(text.toString()) as object));
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.jsonValue({ maxDepth: 3 })), (list) => {
       const text = bytes(JSON.stringify(list, null, 1));
       const found: unknown[] = [];
@@ -132,9 +132,9 @@ test("line and column count from one", () => {
   expect(lineAndColumn(bytes("ab"), 1)).toEqual({ line: 1, column: 2 });
 });
 
-test("cached property names match JSON.parse, whatever names preceded them", () => {
+test("cached property names match JSON.parse, whatever names preceded them", async () => {
   const name = fc.oneof(fc.string({ unit: fc.constantFrom("a", "b", "é", '"', "\\"), maxLength: 3 }), fc.string());
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uniqueArray(name, { maxLength: 8 }), (names) => {
       const text = bytes(`{${names.map((one) => `${JSON.stringify(one)}:0`).join(",")}}`);
       const walked: string[] = [];

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { LineBodySplitter } from "./line-body-splitter.ts";
 import type { LineBodyOptions } from "./line-body-splitter.ts";
@@ -24,9 +24,9 @@ test("split=lines preserves a CR before LF, and split=newlines strips all line e
     expect(cut({ ...TEXT, ends: "any" }, chunks)).toEqual(["a", "", "b", "c", "d"]);
 });
 
-test("split=newlines yields the lines that an editor shows, regardless of chunk boundaries", () => {
+test("split=newlines yields the lines that an editor shows, regardless of chunk boundaries", async () => {
   const part = fc.constantFrom("a", "é", "\r", "\n", "\r\n");
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(part, { maxLength: 12 }), fc.nat(), (parts, position) => {
       const bytes = Buffer.from(parts.join(""));
       const at = position % (bytes.length + 1);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ProblemError } from "@vitrine/operations";
 import { Utf8Converter, toUtf8 } from "./text-encoding.ts";
@@ -23,9 +23,9 @@ const SAVED: readonly [string, (text: string) => Buffer, string | null][] = [
   ["ASCII is part of UTF-8", (text) => Buffer.from(text), "us-ascii"],
 ];
 
-test.each(SAVED)("%s is converted to UTF-8, regardless of chunk boundaries", (_name, save, charset) => {
+test.each(SAVED)("%s is converted to UTF-8, regardless of chunk boundaries", async (_name, save, charset) => {
   const characters = fc.constantFrom("a", "7", "{", "\n", "\r", "ë", "€", "漢", "😀", "\ufeff");
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: characters, maxLength: 12 }), fc.array(fc.nat()), (text, positions) => {
       fc.pre(!text.startsWith("\ufeff"));
       expect(convert(save(text), positions, charset)).toBe(text);

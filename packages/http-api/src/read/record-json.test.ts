@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { JsonBytes } from "./json-bytes.ts";
 import { readRecord, wireLines, wireRecord } from "./record-json.ts";
@@ -24,8 +24,8 @@ function keyOf(key: string | null | undefined, base64: string | undefined): Uint
   return key === null || key === undefined ? null : new Uint8Array(Buffer.from(key));
 }
 
-test("a record with arbitrary bytes round-trips through JSON", () => {
-  fc.assert(
+test("a record with arbitrary bytes round-trips through JSON", async () => {
+  await fc.assert(
     fc.property(record, fc.nat(9_999), (given, partition) => {
       const short = JSON.parse(wireRecord(given, { format: "base64", partition })) as Record<string, never>;
       expect(short).toMatchObject({ p: partition, o: given.offset, ts: given.timestampMs });
@@ -41,8 +41,8 @@ test("a record with arbitrary bytes round-trips through JSON", () => {
   );
 });
 
-test("each record is one line, identical to its individual encoding", () => {
-  fc.assert(
+test("each record is one line, identical to its individual encoding", async () => {
+  await fc.assert(
     fc.property(fc.array(record, { maxLength: 8 }), (records) => {
       const lines = records.map((one) => `${wireRecord(one, { format: "auto" })}\n`);
       expect(wireLines(records, { format: "auto" }).toString()).toBe(lines.join(""));
@@ -51,7 +51,7 @@ test("each record is one line, identical to its individual encoding", () => {
   );
 });
 
-test("integers are formatted as in JSON", () => {
+test("integers are formatted as in JSON", async () => {
   const edges = [
     0,
     9,
@@ -71,7 +71,7 @@ test("integers are formatted as in JSON", () => {
   };
   for (const value of edges)
     for (const signed of [value, 0 - value]) expect(written(signed)).toBe(JSON.stringify(signed));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.maxSafeInteger(), (value) => {
       expect(written(value)).toBe(JSON.stringify(value));
     }),

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { VALUE_FORMATS, valueText } from "./format.ts";
 import { valueNdjson } from "./value-ndjson.ts";
@@ -13,8 +13,8 @@ const value = fc.oneof(
     .map((text) => Buffer.from(text)),
 );
 
-test("each value is one line, identical to its individual encoding", () => {
-  fc.assert(
+test("each value is one line, identical to its individual encoding", async () => {
+  await fc.assert(
     fc.property(fc.array(value, { maxLength: 12 }), fc.constantFrom(...VALUE_FORMATS), (values, format) => {
       // The values share a buffer, as in a fetch response.
       const all = Buffer.concat(values.map((one) => one ?? Buffer.alloc(0)));

@@ -14,7 +14,10 @@ export function failureLog(logger: Logger): FailureLog {
   return (reason, address) => {
     const now = Math.floor(performance.now() / 1_000);
     if (now !== second) [second, lines] = [now, 0];
-    if (++lines > LINES_PER_SECOND_MAX) return void suppressed++;
+    if (++lines > LINES_PER_SECOND_MAX) {
+      suppressed++;
+      return;
+    }
     const fields = { address, reason: reason.slice(0, REASON_CHARACTERS_MAX), ...(suppressed > 0 && { suppressed }) };
     logger("info", "HTTP authentication failed", fields);
     suppressed = 0;

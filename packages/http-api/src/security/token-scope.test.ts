@@ -1,6 +1,6 @@
 import type { Grant } from "@vitrine/core";
 import { Authorizer, isInScope } from "@vitrine/security";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { test } from "vitest";
 import { affectsScope, intersectScopes } from "./token-scope.ts";
 
@@ -20,8 +20,8 @@ const REQUESTS = OPERATIONS.flatMap((operation) =>
   TYPES.flatMap((type) => NAMES.map((name) => [operation, type, name] as const)),
 );
 
-test("HA11: an intersection allows nothing that either scope excludes, and loses no READ or WRITE on a topic", () => {
-  fc.assert(
+test("HA11: an intersection allows nothing that either scope excludes, and loses no READ or WRITE on a topic", async () => {
+  await fc.assert(
     fc.property(grants, grants, (first, second) => {
       const both = intersectScopes(first, second);
       return REQUESTS.every((request) => {
@@ -34,9 +34,9 @@ test("HA11: an intersection allows nothing that either scope excludes, and loses
   );
 });
 
-test("the ACLs that affect a scope give the same decisions within it as all ACLs", () => {
+test("the ACLs that affect a scope give the same decisions within it as all ACLs", async () => {
   const settings = { superUsers: new Set<string>(), allowIfNoAcl: false };
-  fc.assert(
+  await fc.assert(
     fc.property(grants, grants, grants, (allowed, denied, scope) => {
       const acls = [
         ...allowed.map((grant) => ({ ...grant, permission: "ALLOW" as const })),

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ModelRun } from "./run.ts";
 import { startSite } from "./site.ts";

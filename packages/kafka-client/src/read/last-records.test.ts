@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { LastRecords } from "./last-records.ts";
 
@@ -35,8 +35,8 @@ const logs = fc
     return { offsets, logStart, end: at + 1 + tail };
   });
 
-test("the search finds the last N records, or all if there are fewer, regardless of gaps", () => {
-  fc.assert(
+test("the search finds the last N records, or all if there are fewer, regardless of gaps", async () => {
+  await fc.assert(
     fc.property(logs, fc.nat({ max: 100 }), (log, count) => {
       expect(search(log, count).records).toEqual(count === 0 ? [] : log.offsets.slice(-count));
     }),

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
   assignCooperativeSticky,
@@ -30,8 +30,8 @@ describe.each([
   ["sticky", assignSticky],
   ["cooperative-sticky", assignCooperativeSticky],
 ] as const)("%s", (name, assign) => {
-  test("GM22 whatever members claim, no partition goes to two of them, or to one that does not subscribe", () => {
-    fc.assert(
+  test("GM22 whatever members claim, no partition goes to two of them, or to one that does not subscribe", async () => {
+    await fc.assert(
       fc.property(group, ({ counts, members }) => {
         const input = members.map((member, i): AssignorMember => ({ ...member, memberId: `m${i}` }));
         const assigned = assign(input, counts);
@@ -48,8 +48,8 @@ describe.each([
   });
 });
 
-test("GM23 cooperative: a claimed partition goes to its claimant or stays unassigned", () => {
-  fc.assert(
+test("GM23 cooperative: a claimed partition goes to its claimant or stays unassigned", async () => {
+  await fc.assert(
     fc.property(group, ({ counts, members }) => {
       const input = members.map((member, i): AssignorMember => ({ ...member, memberId: `m${i}` }));
       for (const [id, partitions] of assignCooperativeSticky(input, counts)) {

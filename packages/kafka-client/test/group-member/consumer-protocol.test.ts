@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { readAssignment, readSubscription, writeAssignment, writeSubscription } from "../../src/group-member/index.ts";
 
@@ -53,8 +53,8 @@ test("GM36 a subscription that claims version 1 and ends like version 0 is read"
   });
 });
 
-test("GM35 arbitrary bytes never make decoding throw", () => {
-  fc.assert(
+test("GM35 arbitrary bytes never make decoding throw", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
       readSubscription(bytes);
       readAssignment(bytes);

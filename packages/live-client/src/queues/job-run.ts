@@ -136,7 +136,9 @@ export class JobRun<Value> {
     clearTimeout(this.#lockTimer);
     if (action !== null)
       this.#acknowledged = this.#acknowledge(action).then(
-        () => void (action.action === "accept" && this.#host.onAccepted(this.#job)),
+        () => {
+          if (action.action === "accept") this.#host.onAccepted(this.#job);
+        },
         (error: unknown) => this.#host.onError(errorOf(error), this.#job),
       );
     return true;

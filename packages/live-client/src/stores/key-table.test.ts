@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { ConsumerRecord } from "../browser-types.ts";
 import { KeyTable } from "./key-table.ts";
@@ -7,7 +7,7 @@ const recordOf = (key: number, value: number | null, partition = 0, timestampMs 
   ({ key: `${key}`, value, text: value?.toString() ?? null, partition, timestampMs }) as ConsumerRecord<number>;
 const range = (length: number) => Array.from({ length }, (_, at) => at);
 
-test("CS2 CS8 every snapshot stays equal to a copy of a Map that got the same changes", () => {
+test("CS2 CS8 every snapshot stays equal to a copy of a Map that got the same changes", async () => {
   const step = fc.record({ first: fc.nat(300), count: fc.nat(900), value: fc.option(fc.nat(9), { freq: 2 }) });
   const read = (map: ReadonlyMap<string, number>) =>
     JSON.stringify([map.size, [...map], range(1_200).map((key) => [map.has(`${key}`), map.get(`${key}`)])]);
@@ -23,7 +23,7 @@ test("CS2 CS8 every snapshot stays equal to a copy of a Map that got the same ch
     });
     for (const [values, expected] of snapshots) expect(read(values)).toBe(expected);
   });
-  fc.assert(property, { numRuns: 20 });
+  await fc.assert(property, { numRuns: 20 });
 });
 
 test("CS8 an update of a large table reads no other record, and gives a new Map", () => {

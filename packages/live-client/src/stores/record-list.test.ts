@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { ConsumerRecord } from "../browser-types.ts";
 import { RecordList } from "./record-list.ts";
@@ -14,13 +14,13 @@ test("PC12 partitions that arrive one after another are merged by time", () => {
   expect([list.records.map(({ value }) => value), list.beginLoading()]).toEqual([[5, 6, 7, 8], [["t", "0:2,1:2,2:1"]]]);
 });
 
-test("PC12 with any timestamps, each partition is a gapless run that starts where earlier records end", () => {
+test("PC12 with any timestamps, each partition is a gapless run that starts where earlier records end", async () => {
   const step = fc.record({
     partition: fc.nat(2),
     timestampMs: fc.nat(20),
     action: fc.constantFrom("add", "add", "load"),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60, size: "max" }), fc.integer({ min: 1, max: 5 }), (steps, keep) => {
       const logs: ConsumerRecord<number>[][] = [[], [], []];
       const list = new RecordList<number>(keep);

@@ -1,5 +1,5 @@
 import { seededRandom } from "@vitrine/core";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { PlacementBroker } from "./placement.ts";
 import { placeReplicas } from "./placement.ts";
@@ -20,8 +20,8 @@ function counts(ids: readonly number[]): number[] {
   return [...byId.values()];
 }
 
-test("M45 replicas are distinct, leaders and replicas are balanced, and the same seed gives the same placement", () => {
-  fc.assert(
+test("M45 replicas are distinct, leaders and replicas are balanced, and the same seed gives the same placement", async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 7 }), fc.nat(40), fc.nat(6), fc.nat(), (count, partitions, factor, seed) => {
       const replicationFactor = 1 + (factor % count);
       const placed = place(brokers(count), partitions, replicationFactor, seed);

@@ -11,7 +11,7 @@ import {
   type SnapFrame,
   topicColumns,
 } from "@vitrine/api";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { EventRing } from "./events/event-ring.ts";
 import { LiveCluster } from "./live-cluster.ts";
@@ -217,8 +217,8 @@ describe("live views", () => {
     expect([...world.watchers[VIEWS.indexOf("topics")]!.view.rows.keys()]).toEqual(["a"]);
   });
 
-  test("applying snap, delta and event frames equals a fresh snapshot, despite pauses and backpressure", () => {
-    fc.assert(
+  test("applying snap, delta and event frames equals a fresh snapshot, despite pauses and backpressure", async () => {
+    await fc.assert(
       fc.property(fc.array(op, { maxLength: 60 }), (steps) => {
         const world = newWorld();
         for (const step of steps) apply(world, step);
@@ -251,8 +251,8 @@ describe("live views", () => {
     );
   });
 
-  test("a broker has rows only for its led partitions until a view other than `node` is watched", () => {
-    fc.assert(
+  test("a broker has rows only for its led partitions until a view other than `node` is watched", async () => {
+    await fc.assert(
       fc.property(fc.array(op, { maxLength: 60 }), (steps) => {
         const [whole, resting] = [newWorld(), newWorld(1)];
         for (const world of [whole, resting]) for (const step of steps) apply(world, step);
@@ -297,8 +297,8 @@ describe("live views", () => {
     world.hub.close();
   });
 
-  test("a reader that resumes from its cursor gets every event once, and then a snapshot", () => {
-    fc.assert(
+  test("a reader that resumes from its cursor gets every event once, and then a snapshot", async () => {
+    await fc.assert(
       fc.property(fc.array(op, { maxLength: 30 }), fc.array(op, { maxLength: 30 }), (before, after) => {
         const world = newWorld();
         const steady = new Watcher(world.hub, "events");

@@ -211,7 +211,7 @@ export class FaultRules {
       if (this.#olderBrokers.has(node))
         yield (
           `broker ${node} runs 0.3.0, which evicts no member, and ignores outages and rules without a type or for ` +
-            "administrative, ApiVersions or SASL requests; upgrade it"
+          "administrative, ApiVersions or SASL requests; upgrade it"
         );
       if (failure === "unsupported") yield `broker ${node} runs a release without fault rules; upgrade it`;
       if (failure === "no-response") yield `broker ${node} does not respond to the gateway, and may not apply the rule`;

@@ -101,7 +101,8 @@ export class OrderWorker {
       case "at-most-once":
         return;
       case "at-least-once":
-        return void (await this.#consumer.commit());
+        await this.#consumer.commit();
+        return;
       case "exactly-once":
         await this.#producer.sendOffsets([{ topic, partition: 0, offset }], this.#consumer.groupMetadata());
         return this.#producer.commitTransaction();

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { isGapless, OffsetMap } from "./offset-map.ts";
 
@@ -12,8 +12,8 @@ function mapOf(offsets: readonly number[], map = new OffsetMap([{ source: 0, cop
   return map;
 }
 
-test("a complete map translates every offset to the first record at or after it", () => {
-  fc.assert(
+test("a complete map translates every offset to the first record at or after it", async () => {
+  await fc.assert(
     fc.property(SOURCE, fc.nat(130), (source, offset) => {
       const map = mapOf(source);
       expect(map.end.copy).toBe(source.length);
@@ -26,8 +26,8 @@ test("a complete map translates every offset to the first record at or after it"
   );
 });
 
-test("a map continued from a summary returns the exact offset, or a window with exact ends around it", () => {
-  fc.assert(
+test("a map continued from a summary returns the exact offset, or a window with exact ends around it", async () => {
+  await fc.assert(
     fc.property(SOURCE, fc.nat(80), fc.integer({ min: 8, max: 90 }), fc.nat(130), (source, stop, pairsMax, offset) => {
       const first = mapOf(source.slice(0, stop));
       const summary = first.summary(pairsMax);

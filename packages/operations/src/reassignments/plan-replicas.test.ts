@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { planReplicas } from "./plan-replicas.ts";
 import type { PlanBroker, PlanPartition, ReplicaGoal } from "./plan-replicas.ts";
@@ -35,8 +35,8 @@ function plan(input: Omit<Parameters<typeof planReplicas>[0], "others">): readon
 const racksOf = (brokers: readonly PlanBroker[], ids: readonly number[]) =>
   new Set(ids.map((id) => brokers[id - 1]!.rack)).size;
 
-test("a plan has the requested number of distinct replicas, avoids drained brokers and makes minimal moves", () => {
-  fc.assert(
+test("a plan has the requested number of distinct replicas, avoids drained brokers and makes minimal moves", async () => {
+  await fc.assert(
     fc.property(clusters, fc.boolean(), ({ brokers, partitions, empty, replication }, fewerReplicas) => {
       const goal = { ...NOTHING, empty: new Set(empty), replication, fewerReplicas };
       const left = brokers.length - empty.length;
@@ -62,8 +62,8 @@ test("a plan has the requested number of distinct replicas, avoids drained broke
   );
 });
 
-test("spread: replica counts are balanced with minimal moves", () => {
-  fc.assert(
+test("spread: replica counts are balanced with minimal moves", async () => {
+  await fc.assert(
     fc.property(clusters, ({ brokers: racked, partitions }) => {
       const brokers = racked.map((broker) => ({ ...broker, rack: null }));
       const after = plan({ brokers, partitions, goal: { ...NOTHING, spread: true } });
@@ -81,8 +81,8 @@ test("spread: replica counts are balanced with minimal moves", () => {
   );
 });
 
-test("spread: every partition spans as many racks as possible", () => {
-  fc.assert(
+test("spread: every partition spans as many racks as possible", async () => {
+  await fc.assert(
     fc.property(clusters, ({ brokers, partitions }) => {
       const after = plan({ brokers, partitions, goal: { ...NOTHING, spread: true } });
       const all = racksOf(

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { highWatermark } from "./high-watermark.ts";
 
@@ -25,9 +25,9 @@ test.each([
   expect(highWatermark(input)).toBe(expected);
 });
 
-test("P8 the high watermark never decreases or passes the leader's durable or log end offset", () => {
+test("P8 the high watermark never decreases or passes the leader's durable or log end offset", async () => {
   const offset = fc.nat(100);
-  fc.assert(
+  await fc.assert(
     fc.property(
       offset,
       offset,

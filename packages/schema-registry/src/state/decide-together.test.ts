@@ -1,5 +1,5 @@
 import { UNSECURED } from "@vitrine/http-server";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { MemoryRegistry } from "../../test/memory-registry.ts";
 import { RegistryError } from "../registry-error.ts";
@@ -70,7 +70,7 @@ const schemasOf = (registry: MemoryRegistry) =>
 test("SR26 changes that are written together have the outcomes that they have one by one", async () => {
   let together = 0;
   await fc.assert(
-    fc.asyncProperty(changes, async (all) => {
+    fc.property(changes, async (all) => {
       const oneByOne = new MemoryRegistry();
       const expected: unknown[] = [];
       for (const decide of all) expected.push(shown(await oneByOne.change(decide)));

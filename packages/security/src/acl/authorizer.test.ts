@@ -1,5 +1,5 @@
 import { type Acl, type AclOperation, type Grant, NODE_PRINCIPAL, type Principal } from "@vitrine/core";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { aclError, aclMistake, matchesFilter } from "./acl-filter.ts";
 import { Authorizer } from "./authorizer.ts";
@@ -140,9 +140,9 @@ const anyAcl = fc.record<Acl>({
   permission: fc.constantFrom("ALLOW", "ALLOW", "DENY"),
 });
 
-test("AC12 exported rules decide alike, and allowsAll never claims too much", () => {
+test("AC12 exported rules decide alike, and allowsAll never claims too much", async () => {
   const anyScope = fc.option(fc.array(fc.record<Grant>(grantFields), { maxLength: 3 }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(anyAcl, { maxLength: 8 }), fc.boolean(), anyScope, (acls, allowIfNoAcl, scope) => {
       const principal = scope === null ? alice : { ...alice, scope };
       const reserved = [{ resourceType: "TOPIC", resourceName: "ab" }] as const;

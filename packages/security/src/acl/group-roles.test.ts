@@ -1,5 +1,5 @@
 import { type Acl, type Principal, principalKey } from "@vitrine/core";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { Authorizer } from "./authorizer.ts";
 import { groupRolesIn, groupsIn } from "./group-roles.ts";
@@ -19,7 +19,7 @@ const anyAcl: fc.Arbitrary<Acl> = fc.record({
   host: fc.constant("*"),
 });
 
-test("AC12, AC17, AC18 groups and a former name decide like the same ACLs of the user, also in exported rules", () => {
+test("AC12, AC17, AC18 groups and a former name decide like the same ACLs of the user, also in exported rules", async () => {
   const inputs = fc.tuple(fc.array(anyAcl), fc.subarray([...ROLES]), fc.boolean(), anyAcl);
   const property = fc.property(inputs, ([acls, roles, allowIfNoAcl, { operation, resourceType, resourceName }]) => {
     const decisions = (authorizer: Authorizer, principal: Principal) => [
@@ -37,7 +37,7 @@ test("AC12, AC17, AC18 groups and a former name decide like the same ACLs of the
     expect(decisions(authorizer, member)).toEqual(expected);
     expect(decisions(authorizerOfRules(dana, authorizer.rulesFor(member)), dana)).toEqual(expected);
   });
-  fc.assert(property, { numRuns: 500 });
+  await fc.assert(property, { numRuns: 500 });
 });
 
 test("AC17 a lower group does not restrict an assigned administrator, and groups do not share cached state", () => {

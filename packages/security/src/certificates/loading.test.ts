@@ -2,7 +2,7 @@ import { createPrivateKey, X509Certificate } from "node:crypto";
 import { mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { DerError } from "./der.ts";
 import { commonNameOf, ReloadingTls, subjectOf } from "./index.ts";
@@ -125,11 +125,11 @@ test("a CN cannot be smuggled in through another attribute", () => {
     expect(commonNameOf(name), name).toBeNull();
 });
 
-test("a damaged certificate yields a bounded name or a DerError", () => {
+test("a damaged certificate yields a bounded name or a DerError", async () => {
   const { raw } = new X509Certificate(first.certificate);
   expect(subjectOf(raw)).toBe("CN=first");
   const changes = fc.array(fc.tuple(fc.nat(140), fc.nat(255)), { maxLength: 4 });
-  fc.assert(
+  await fc.assert(
     fc.property(changes, (bytes) => {
       const damaged = Buffer.from(raw);
       for (const [at, value] of bytes) damaged[at] = value;

@@ -1,5 +1,5 @@
 import { createHash, createHmac, pbkdf2Sync } from "node:crypto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { OAuthBearerServer, parsePrincipalMapping, PLAIN_SERVER, SaslSession, ScramServer } from "./index.ts";
 import type { SaslVerification, ScramPorts, ServerMechanism } from "./index.ts";
@@ -106,7 +106,7 @@ describe("mechanisms", () => {
     expect(server.receive(BEARER)).toMatchObject({ type: "failed", message: "invalid token" });
   });
 
-  test("no mutation of a message throws, succeeds without verification, or is a correct proof", () => {
+  test("no mutation of a message throws, succeeds without verification, or is a correct proof", async () => {
     const insert = fc.string({ unit: fc.constantFrom(...",=\0\u0001 anrp2C\n\ud800".split("")), maxLength: 6 });
     const targets: [string, () => ServerMechanism][] = [
       ["\0user\0pencil", () => PLAIN_SERVER],
@@ -121,7 +121,7 @@ describe("mechanisms", () => {
       insert,
       fc.constantFrom(1, 1, 1, 50_000),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(mutation, ([[valid, start], position, removed, text, repeats]) => {
         const at = position % valid.length;
         const message = valid.slice(0, at) + text.repeat(repeats) + valid.slice(at + removed);

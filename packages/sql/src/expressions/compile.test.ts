@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { Accumulator, ScalarFunction } from "../functions/definition.ts";
 import { allFunctions } from "../functions/registry.ts";
@@ -203,7 +203,7 @@ describe("expressions", () => {
       A < A ==> rejected: ARRAY<INTEGER> values have no order`);
   });
 
-  test("XE14: LIKE", () => {
+  test("XE14: LIKE", async () => {
     check(`
       '50%' LIKE '50!%' ESCAPE '!' AND '50x' NOT LIKE '50!%' ESCAPE '!' AND 'a!' LIKE 'a!!' ESCAPE '!' ==> true
       I LIKE '7' ==> rejected: the operand of LIKE must be STRING`);
@@ -215,7 +215,7 @@ describe("expressions", () => {
       const source = pattern.replaceAll(".", "[.]").replaceAll("_", ".").replaceAll("%", ".*");
       return evaluate([text, pattern]) === new RegExp(`^${source}$`, "su").test(text);
     });
-    fc.assert(property, { seed: 31, numRuns: 2_000 });
+    await fc.assert(property, { seed: 31, numRuns: 2_000 });
     expect(evaluate(["a".repeat(10_000), `${"%a".repeat(100)}%b%`])).toBe(false);
   });
 
@@ -381,7 +381,7 @@ describe("aggregates", () => {
     check(lines, runAggregate);
   });
 
-  test.each(examples.map(([sql]) => sql))("XE22: %s merges and subtracts", (sql) => {
+  test.each(examples.map(([sql]) => sql))("XE22: %s merges and subtracts", async (sql) => {
     const { accumulator, add, subtract, show } = aggregate(sql, "DOUBLE");
     const values = fc.array(fc.constantFrom(null, 0.1, 3, -7e-9, 1e17, 1e300, Infinity, Number.NaN), { maxLength: 6 });
     const property = fc.property(values, values, (first, second) => {
@@ -389,7 +389,7 @@ describe("aggregates", () => {
       expect(show(accumulator.merge(add(first), add(second, first.length)))).toBe(show(add(all)));
       if ("subtract" in accumulator) expect(show(subtract(add(all), second))).toBe(show(add(first)));
     });
-    fc.assert(property, { seed: 31, numRuns: 40 });
+    await fc.assert(property, { seed: 31, numRuns: 40 });
   });
 
   test("XE22: merged sessions select by offset, not by time", () => {

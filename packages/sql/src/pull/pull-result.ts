@@ -111,8 +111,9 @@ export class PullResult implements QueryResult, SlotHolder {
 
   #execute(plan: PullPlan): Execution {
     const { inputs, scheduler } = this.#options;
-    const onTypeMismatch: Inputs["onTypeMismatch"] = (...args) =>
-      void (this.#mayWiden && inputs.onTypeMismatch(...args));
+    const onTypeMismatch: Inputs["onTypeMismatch"] = (...args) => {
+      if (this.#mayWiden) inputs.onTypeMismatch(...args);
+    };
     return new Execution(plan, { ...inputs, onTypeMismatch }, scheduler);
   }
 

@@ -95,7 +95,9 @@ export class Scratch {
         return stored && { key: stored[0], id: stored[1], row: serde.fromBinaryString(stored[2]) };
       },
       // A full database rolls the transaction back, and the table with it.
-      drop: () => void (database.inTransaction && database.exec(`DROP TABLE ${name}`)),
+      drop: () => {
+        if (database.inTransaction) database.exec(`DROP TABLE ${name}`);
+      },
     };
   }
 

@@ -1,12 +1,12 @@
 import { Big } from "big.js";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { test } from "vitest";
 import { parseType } from "../language/parse.ts";
 import { comparatorFor } from "../values/compare.ts";
 import type { Value } from "../values/value.ts";
 import { orderKeyFor, sortKeyFor } from "./sort-key.ts";
 
-test("XV1 sort keys order and identify values as expressions do", () => {
+test("XV1 sort keys order and identify values as expressions do", async () => {
   const text = fc.string({ unit: fc.constantFrom("", "\0", "\x02", " ", "a", "}", "~", "\uFFFF", "😀"), maxLength: 3 });
   const long = fc.oneof(
     fc.integer({ min: -11, max: 11 }),
@@ -35,6 +35,6 @@ test("XV1 sort keys order and identify values as expressions do", () => {
       const isDecided = expected === 0 || order(`${up(a)}~`, up(b)) === expected;
       return isDecided && order(up(a), up(b)) === expected && order(down(b), down(a)) === expected;
     };
-    fc.assert(fc.property(fc.option(values), fc.option(values), holds), { numRuns: 200 });
+    await fc.assert(fc.property(fc.option(values), fc.option(values), holds), { numRuns: 200 });
   }
 });

@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { Offset, ZERO_UUID } from "@vitrine/core";
 import { type Batch, type LogDisk, QueuedStore } from "@vitrine/storage/log";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { makeBatch } from "../../test/sqlite/batches.ts";
 import { editRootPage } from "../../test/sqlite/damaged-directory.ts";
@@ -281,10 +281,10 @@ test.each(["blocks", "packed_state", "packed_epochs", "partitions", "segments", 
   },
 );
 
-test("L130 packed state agrees with a list of batches after truncation, compaction, moves and copying forward", () => {
+test("L130 packed state agrees with a list of batches after truncation, compaction, moves and copying forward", async () => {
   const actions = fc.constantFrom("age", "age", "start", "truncate", "compact", "move", "empty", "restart");
   const steps = fc.array(fc.tuple(actions, fc.nat(99)), { minLength: 20, maxLength: 20 });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (sequence) => {
       end();
       begin();

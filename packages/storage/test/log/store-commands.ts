@@ -1,5 +1,5 @@
 /** The commands that fast-check generates and shrinks to drive a store through a random history. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { descriptorOf } from "./store-driver.ts";
 
 export const DESCRIPTORS = [descriptorOf(0), descriptorOf(1), descriptorOf(2, "compact:-1:-1")];

@@ -1,5 +1,5 @@
 import { Offset, Uuid } from "@vitrine/core";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect } from "vitest";
 import type { LogKey, PartitionLog, QuorumStateRecord } from "../../src/log/partition-log.ts";
 import type { Batch } from "../../src/log/types.ts";
@@ -21,7 +21,7 @@ interface Snapshot {
  */
 export async function checkAgainstModel(openStore: OpenStore, runs: number): Promise<void> {
   await fc.assert(
-    fc.asyncProperty(commands, async (history) => {
+    fc.property(commands, async (history) => {
       const driver = await StoreDriver.open(openStore, 300);
       try {
         const model = new StoreModel(driver);

@@ -1,6 +1,6 @@
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import type { CustomMember } from "@vitrine/kafka-client/group-member";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { TopologyPlan } from "../core/plan.ts";
 import { graphOf } from "../core/topology-registry.ts";
@@ -94,7 +94,7 @@ describe("leader", () => {
   const json = (value: unknown) => new TextEncoder().encode(JSON.stringify(value));
   const both = ["a", "b"].map((topic) => ({ topic, partition: 0 }));
 
-  test("SG20, SG21 an incompatible member gets the reason, and the others are assigned", () => {
+  test("SG20, SG21 an incompatible member gets the reason, and the others are assigned", async () => {
     const errorFor = (userData: Uint8Array | null) => {
       const { assignments, warnings } = assign(member("bad", { userData }), member("good"));
       expect(assignments.get("good")!.partitions).toEqual(both);
@@ -110,7 +110,7 @@ describe("leader", () => {
       fc.jsonValue().map(json),
       fc.jsonValue().map((value) => json({ ...data, version: 1, positions: [value] })),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(garbage, (bytes) => {
         expect(errorFor(bytes)).toHaveProperty("error");
       }),

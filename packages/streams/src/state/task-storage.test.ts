@@ -2,7 +2,7 @@ import { copyFileSync, existsSync, mkdtempSync, readFileSync, rmSync, truncateSy
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import Database from "better-sqlite3";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
 import { StreamsError } from "../api/errors.ts";
 import type { ByteTable, Row } from "../core/state.ts";
@@ -35,7 +35,7 @@ describe.each([
   ["MemoryStorage", () => new MemoryStorage()],
   ["TaskDatabase", () => open()],
 ])("%s", (_name, create) => {
-  test("SS1 a table is a sorted map of any bytes", () => {
+  test("SS1 a table is a sorted map of any bytes", async () => {
     const storage = create();
     const bytes = fc.string({ unit: fc.constantFrom("\0", "1", "a", "\x7f", "\x80", "\xff"), maxLength: 3 });
     const step = fc.record({
@@ -70,7 +70,7 @@ describe.each([
       }
       expect(all(table)).toEqual(between("", null));
     });
-    fc.assert(property, { numRuns: 30 });
+    await fc.assert(property, { numRuns: 30 });
   });
 
   test("stores whose names differ in case have separate tables", () => {

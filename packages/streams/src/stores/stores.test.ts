@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { Serde } from "../api/serde.ts";
 import type { CacheBudget, StoreDefinition, StoreHost } from "../core/state.ts";
@@ -84,7 +84,7 @@ interface Step {
   readonly next: string;
 }
 
-function check(run: (steps: Step[]) => void): void {
+async function check(run: (steps: Step[]) => void): Promise<void> {
   const property = fc.property(fc.array(anyStep, { minLength: 80, maxLength: 80 }), (steps) =>
     run(
       steps.map((step, index) => ({
@@ -94,7 +94,7 @@ function check(run: (steps: Step[]) => void): void {
       })),
     ),
   );
-  fc.assert(property, { numRuns: 6 });
+  await fc.assert(property, { numRuns: 6 });
 }
 
 function finish(subject: { store: { flush(): boolean }; restart(): void }, { next }: Step): void {
@@ -112,8 +112,8 @@ describe.each([
   const retentionMs = maxBytes > 0 ? 100 * RETENTION_MS : RETENTION_MS;
   const segmentOf = (timeMs: number) => Math.floor(timeMs / (retentionMs / 2));
 
-  test("SS1 SS3 SS7 a key-value store matches its model", () => {
-    check((steps) => {
+  test("SS1 SS3 SS7 a key-value store matches its model", async () => {
+    await check((steps) => {
       const subject = setUp(defineKeyValueStore("store", { ...SERDES, caching }), budgetOf(maxBytes));
       const model = new Map<string, string>();
       const entries = () => sortedBy([...model], ([key]) => [key]);
@@ -139,50 +139,53 @@ describe.each([
     });
   });
 
-  test.each([false, true])("SS1 SS7 SS8 SS10 a window store matches its model (duplicates: %s)", (retainDuplicates) => {
-    check((steps) => {
-      const spec = { ...SERDES, caching, retentionMs, windowSizeMs: 10, retainDuplicates, isTimeOrdered: true };
-      const subject = setUp(defineWindowStore("store", spec), budgetOf(maxBytes));
-      let model: { key: string; startMs: number; value: string }[] = [];
-      let observedMs = -1;
-      const entries = (rows: typeof model) =>
-        rows.map(({ key, startMs, value }) => [{ key, window: { startMs, endMs: startMs + 10 } }, value]);
-      const inStoreOrder = () => sortedBy(model, ({ key, startMs }) => [segmentOf(startMs), key, startMs]);
-      for (const step of steps) {
-        const { key, other, value, timeMs, spanMs } = step;
-        const { api } = subject;
-        api.put(key, value, timeMs);
-        if (!retainDuplicates) model = model.filter((row) => row.key !== key || row.startMs !== timeMs);
-        if (value !== null) model.push({ key, startMs: timeMs, value });
-        if (value !== null || !retainDuplicates) observedMs = Math.max(observedMs, timeMs);
-        model = model.filter(({ startMs }) => startMs >= observedMs - retentionMs);
-        const inTime = inStoreOrder().filter(({ startMs }) => startMs >= timeMs - spanMs && startMs <= timeMs);
-        const ofKey = inTime.filter((row) => row.key === other).map((row) => [row.startMs, row.value] as const);
-        expect([
-          api.get(other, timeMs),
-          [...api.fetch(other, timeMs - spanMs, timeMs)],
-          [...api.backwardFetch(other, timeMs - spanMs, timeMs)],
-          [...api.fetchRange(key, other, timeMs - spanMs, timeMs)],
-        ]).toEqual([
-          ofKey.findLast(([startMs]) => startMs === timeMs)?.[1] ?? null,
-          ofKey,
-          ofKey.toReversed(),
-          entries(inTime.filter((row) => row.key >= key && row.key <= other)),
-        ]);
-        finish(subject, step);
-      }
-      if (!retainDuplicates)
-        expect([...subject.api.fetchByTime(0, Infinity)]).toEqual(
-          entries(sortedBy(model, ({ key, startMs }) => [startMs, `${key}\0\0\0\0`])),
-        );
-      subject.store.flush();
-      expect([...subject.api.all()]).toEqual(entries(inStoreOrder()));
-      expect([...subject.restored().all()]).toEqual(entries(inStoreOrder()));
-    });
-  });
+  test.each([false, true])(
+    "SS1 SS7 SS8 SS10 a window store matches its model (duplicates: %s)",
+    async (retainDuplicates) => {
+      await check((steps) => {
+        const spec = { ...SERDES, caching, retentionMs, windowSizeMs: 10, retainDuplicates, isTimeOrdered: true };
+        const subject = setUp(defineWindowStore("store", spec), budgetOf(maxBytes));
+        let model: { key: string; startMs: number; value: string }[] = [];
+        let observedMs = -1;
+        const entries = (rows: typeof model) =>
+          rows.map(({ key, startMs, value }) => [{ key, window: { startMs, endMs: startMs + 10 } }, value]);
+        const inStoreOrder = () => sortedBy(model, ({ key, startMs }) => [segmentOf(startMs), key, startMs]);
+        for (const step of steps) {
+          const { key, other, value, timeMs, spanMs } = step;
+          const { api } = subject;
+          api.put(key, value, timeMs);
+          if (!retainDuplicates) model = model.filter((row) => row.key !== key || row.startMs !== timeMs);
+          if (value !== null) model.push({ key, startMs: timeMs, value });
+          if (value !== null || !retainDuplicates) observedMs = Math.max(observedMs, timeMs);
+          model = model.filter(({ startMs }) => startMs >= observedMs - retentionMs);
+          const inTime = inStoreOrder().filter(({ startMs }) => startMs >= timeMs - spanMs && startMs <= timeMs);
+          const ofKey = inTime.filter((row) => row.key === other).map((row) => [row.startMs, row.value] as const);
+          expect([
+            api.get(other, timeMs),
+            [...api.fetch(other, timeMs - spanMs, timeMs)],
+            [...api.backwardFetch(other, timeMs - spanMs, timeMs)],
+            [...api.fetchRange(key, other, timeMs - spanMs, timeMs)],
+          ]).toEqual([
+            ofKey.findLast(([startMs]) => startMs === timeMs)?.[1] ?? null,
+            ofKey,
+            ofKey.toReversed(),
+            entries(inTime.filter((row) => row.key >= key && row.key <= other)),
+          ]);
+          finish(subject, step);
+        }
+        if (!retainDuplicates)
+          expect([...subject.api.fetchByTime(0, Infinity)]).toEqual(
+            entries(sortedBy(model, ({ key, startMs }) => [startMs, `${key}\0\0\0\0`])),
+          );
+        subject.store.flush();
+        expect([...subject.api.all()]).toEqual(entries(inStoreOrder()));
+        expect([...subject.restored().all()]).toEqual(entries(inStoreOrder()));
+      });
+    },
+  );
 
-  test("SS1 SS7 SS8 a session store matches its model", () => {
-    check((steps) => {
+  test("SS1 SS7 SS8 a session store matches its model", async () => {
+    await check((steps) => {
       const definition = defineSessionStore("store", { ...SERDES, caching, retentionMs, isTimeOrdered: true });
       const subject = setUp(definition, budgetOf(maxBytes));
       let model: [{ key: string; window: { startMs: number; endMs: number } }, string][] = [];
@@ -216,8 +219,8 @@ describe.each([
   });
 });
 
-test("SS7 SS11 SS12 a versioned store matches its model", () => {
-  check((steps) => {
+test("SS7 SS11 SS12 a versioned store matches its model", async () => {
+  await check((steps) => {
     const subject = setUp(defineVersionedStore("store", { ...SERDES, historyRetentionMs: RETENTION_MS }));
     let model: { key: string; timestampMs: number; value: string | null }[] = [];
     let observedMs = -1;

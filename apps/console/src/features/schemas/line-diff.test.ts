@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { lineDiff } from "./line-diff.ts";
 
@@ -12,9 +12,9 @@ test("removed lines are beside their replacements, and unchanged lines on both s
   ]);
 });
 
-test("each side is its whole text, in order", () => {
+test("each side is its whole text, in order", async () => {
   const text = fc.array(fc.constantFrom("a", "b", "c"), { minLength: 1 }).map((lines) => lines.join("\n"));
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, (before, after) => {
       const rows = lineDiff(before, after);
       const side = (lines: readonly (string | null)[]) => lines.filter((line) => line !== null).join("\n");

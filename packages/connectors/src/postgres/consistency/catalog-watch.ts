@@ -186,7 +186,10 @@ export class CatalogWatch {
     const exact = this.overlap.exactAmong(planned.oids);
     watch.cut = exact.length > 0 && this.overlap.isPrimary ? await currentCut(client, exact) : null;
     if (watch !== this.#watch) return;
-    if (!this.overlap.startRead(planned.oids, watch.cut)) return void (await client.query("ROLLBACK"));
+    if (!this.overlap.startRead(planned.oids, watch.cut)) {
+      await client.query("ROLLBACK");
+      return;
+    }
     const rules = { ...this.#rules, isInSnapshot: ({ oid }: TableName) => planned.oids.has(oid) };
     const publication = this.#context.config["publication.name"];
     watch.rows = readSnapshot(client, { rules, context: this.#context, publication, position });

@@ -1,12 +1,12 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { moneyKind, numericKind } from "./decimal-kinds.ts";
 import { timestampKind, zonedTimestampKind } from "./time-kinds.ts";
 import { UnrepresentableValue } from "./value-kind.ts";
 
-test("IO54 a decimal is its unscaled value in the fewest bytes", () => {
+test("IO54 a decimal is its unscaled value in the fewest bytes", async () => {
   const kind = numericKind(-1, "precise");
-  fc.assert(
+  await fc.assert(
     fc.property(fc.bigInt(), fc.integer({ min: 1, max: 30 }), (unscaled, scale) => {
       const digits = (unscaled < 0n ? -unscaled : unscaled).toString().padStart(scale + 1, "0");
       const text = `${unscaled < 0n ? "-" : ""}${digits.slice(0, -scale)}.${digits.slice(-scale)}`;
@@ -31,8 +31,8 @@ test("IO55 money is not rounded to money.fraction.digits", () => {
   expect(() => moneyKind(3, 2, "precise").read("1.234")).toThrow(UnrepresentableValue);
 });
 
-test("IO54 timestamps agree with Date in every era", () => {
-  fc.assert(
+test("IO54 timestamps agree with Date in every era", async () => {
+  await fc.assert(
     fc.property(fc.date({ noInvalidDate: true }), (date) => {
       const year = date.getUTCFullYear();
       const rest = date.toISOString().slice(-20, -1).replace("T", " ");

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ProblemError } from "@vitrine/operations";
 import { CsvBodySplitter } from "./csv-body-splitter.ts";
@@ -66,7 +66,7 @@ test.each([
 test("any cells in RFC 4180 format round-trip", async () => {
   const cell = fc.string({ unit: fc.constantFrom("a", "7", '"', ",", ";", "\n", "\r", "é", " ", "\\"), maxLength: 6 });
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.tuple(cell, cell), { maxLength: 6 }), fc.nat(), async (rows, position) => {
+    fc.property(fc.array(fc.tuple(cell, cell), { maxLength: 6 }), fc.nat(), async (rows, position) => {
       const quoted = (text: string) => `"${text.replaceAll('"', '""')}"`;
       const bytes = Buffer.from(["a,b", ...rows.map((row) => row.map(quoted).join(","))].join("\r\n"));
       const at = position % (bytes.length + 1);

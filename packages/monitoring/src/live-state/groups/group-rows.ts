@@ -116,7 +116,9 @@ export class GroupRows {
   watch(view: ViewSpec, nowMs: number): () => void {
     if (view.kind === "groups" || view.kind === "topics") {
       this.#listWatchers++;
-      return () => void this.#listWatchers--;
+      return () => {
+        this.#listWatchers--;
+      };
     }
     if (view.kind !== "group") return () => {};
     const { group } = view;

@@ -1,6 +1,6 @@
 import { partitionKey } from "@vitrine/core";
 import { clusterHealth, deadNodes, LiveTables, partitionColumns, worstLag } from "@vitrine/api";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { NodeTracker } from "../nodes/node-tracker.ts";
 import { PartitionSums } from "./partition-sums.ts";
@@ -38,8 +38,8 @@ const change = fc.record({
   isRead: fc.boolean(),
 });
 
-test("incremental sums equal a full recomputation, whichever nodes are down", () => {
-  fc.assert(
+test("incremental sums equal a full recomputation, whichever nodes are down", async () => {
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 80 }), fc.constantFrom("running", "exited"), (changes, state) => {
       // So few tombstones that some reads need a snapshot.
       const tables = new LiveTables({ tombstonesMax: 2 });

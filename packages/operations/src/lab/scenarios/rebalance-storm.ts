@@ -33,7 +33,9 @@ class Group {
     this.#join = plan.join;
     this.#name = plan.name;
     this.#about = plan.about;
-    context.atEnd(async () => void (await Promise.all(this.#members.map((member) => member.leave()))));
+    context.atEnd(async () => {
+      await Promise.all(this.#members.map((member) => member.leave()));
+    });
   }
 
   get client() {

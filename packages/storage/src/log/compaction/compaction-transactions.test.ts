@@ -1,5 +1,5 @@
 import { Offset } from "@vitrine/core";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { puts, RETENTION_MS, TestLog, valuesOf } from "../../../test/log/compacted-log.ts";
 import { horizonOf, type KeyedBatch, keyedBatch, recordsOf, type TestRecord } from "../../../test/log/keyed-batches.ts";
@@ -104,7 +104,7 @@ test("L78 nothing is compacted beyond the last stable offset", () => {
   expect(log.shown()).toEqual(["a=2@1", "a=3@2", "a=4@3"]);
 });
 
-test("L76 L77 repeated compaction of any transaction history preserves the committed values", () => {
+test("L76 L77 repeated compaction of any transaction history preserves the committed values", async () => {
   const record = fc.record({
     key: fc.constantFrom("a", "b", "c"),
     value: fc.option(fc.constantFrom("1", "2"), { freq: 4 }),
@@ -117,7 +117,7 @@ test("L76 L77 repeated compaction of any transaction history preserves the commi
     keysMax: fc.integer({ min: 1, max: 8 }),
     laterMs: fc.nat(RETENTION_MS * 2),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
       const log = new TestLog();
       const written: { readonly batch: KeyedBatch; fate: "open" | "committed" | "aborted" }[] = [];

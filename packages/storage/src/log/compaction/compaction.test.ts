@@ -1,5 +1,5 @@
 import { Offset } from "@vitrine/core";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { puts, RETENTION_MS, TestLog, valuesOf } from "../../../test/log/compacted-log.ts";
 import { horizonOf, jsonFormat, keyedBatch, type TestRecord } from "../../../test/log/keyed-batches.ts";
@@ -122,7 +122,7 @@ test("L59 the log's max timestamp reflects only the remaining records", () => {
   expect(test.log.maxTimestampMs).toBe(5000);
 });
 
-test("L50 repeated and interrupted compaction of any history preserves the newest values", () => {
+test("L50 repeated and interrupted compaction of any history preserves the newest values", async () => {
   const key = fc.constantFrom("a", "b", "c", "d");
   const value = fc.option(fc.constantFrom("1", "2", "3"), { freq: 4 });
   const batch = fc.record({
@@ -135,7 +135,7 @@ test("L50 repeated and interrupted compaction of any history preserves the newes
     share: fc.double({ min: 0, max: 1, noNaN: true }),
     laterMs: fc.nat(2 * RETENTION_MS),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(batch, { maxLength: 12 }), fc.array(cleaning, { maxLength: 6 }), (batches, cleanings) => {
       const test = new TestLog();
       const sequences = new Map<number, number>();

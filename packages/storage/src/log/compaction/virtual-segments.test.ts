@@ -1,5 +1,5 @@
 import { Offset } from "@vitrine/core";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { cleanableOf } from "./cleanable.ts";
 import { type BatchSummary, SegmentSplitter, type VirtualSegment } from "./virtual-segments.ts";
@@ -31,9 +31,9 @@ test("L60 a segment ends before the batch that comes more than segment.ms after 
   expect(bases(cut([at(0, 1, 5), at(1, 1, 60_005), at(2, 1, 60_006), at(3, 1, 7)]))).toEqual([0, 2]);
 });
 
-test("L60 surveying in pieces gives the same segments as a single survey", () => {
+test("L60 surveying in pieces gives the same segments as a single survey", async () => {
   const batch = fc.record({ sizeBytes: fc.integer({ min: 1, max: 700 }), maxTimestampMs: fc.nat(200_000) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(batch, { maxLength: 60 }), fc.nat(60), (sizes, split) => {
       const batches = sizes.map((it, baseOffset) => at(baseOffset, it.sizeBytes, it.maxTimestampMs));
       const before = cut(batches.slice(0, split));

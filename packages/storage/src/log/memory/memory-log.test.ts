@@ -15,10 +15,11 @@ function harnessOf(from: Uuid | DurableState, options: { tailBytesMax: number },
   let steps = 0;
   return {
     store,
-    step: async () =>
-      void (steps++ % 2 === 0
-        ? store.disk.completeRead() || store.disk.commitNext()
-        : store.disk.commitNext() || store.disk.completeRead()),
+    step: async () => {
+      if (steps++ % 2 === 0)
+        if (!store.disk.completeRead()) store.disk.commitNext();
+        else if (!store.disk.commitNext()) store.disk.completeRead();
+    },
     crash: async () =>
       harnessOf(store.disk.crash(incarnation % (store.disk.pendingTickets.length + 1)), options, incarnation + 1),
     reopen: async () => harnessOf(store.disk.crash(), options, incarnation),
@@ -31,7 +32,9 @@ function lateReads(from: Uuid | DurableState, options: { tailBytesMax: number })
   const store = new MemoryLogStore(from, options);
   return {
     store,
-    step: async () => void (store.disk.commitNext() || store.disk.completeRead()),
+    step: async () => {
+      if (!store.disk.commitNext()) store.disk.completeRead();
+    },
     crash: async () => lateReads(store.disk.crash(store.disk.pendingTickets.length), options),
     reopen: async () => lateReads(store.disk.crash(), options),
     dispose: async () => {},

@@ -1,5 +1,5 @@
 import { Offset, ZERO_UUID } from "@vitrine/core";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { testBatch } from "../../../test/log/batches.ts";
 import { applyLogOp, emptyStoredLog } from "../memory/stored-log.ts";
@@ -36,10 +36,10 @@ function budgeted(budget: ProducerBudget) {
 
 const storedBytes = ({ blocks }: ProducerState) => blocks.reduce((sum, { bytes }) => sum + bytes.length, 0);
 
-test("columns return every value exactly", () => {
+test("columns return every value exactly", async () => {
   const values = [fc.nat(300), fc.integer(), fc.integer({ min: -1, max: 2 ** 48 }), fc.maxSafeInteger()];
   const column = fc.oneof(...[...values, fc.constantFrom(2 ** 63, -1, 0.5)].map((value) => fc.array(value)));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(column), (columns) => {
       const packed = new PackedColumns(packColumns(columns));
       const read = (at: number) => Array.from({ length: packed.length(at) }, (_, row) => packed.get(at, row));
@@ -48,11 +48,11 @@ test("columns return every value exactly", () => {
   );
 });
 
-test("L39 packing and restarts do not change what is known of any producer", () => {
+test("L39 packing and restarts do not change what is known of any producer", async () => {
   const actions = ["write", "write", "write", "begin", "end", "pack", "truncate", "expire", "restart"] as const;
   const steps = fc.array(fc.tuple(fc.constantFrom(...actions), fc.nat(11)), { minLength: 100, maxLength: 200 });
   const key = "log" as LogKey;
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (sequence) => {
       const disk = emptyStoredLog({ key, topicId: ZERO_UUID, partition: 0, topicName: "t", retentionClass: "" });
       const plain = new ProducerState();

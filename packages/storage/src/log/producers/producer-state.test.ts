@@ -1,5 +1,5 @@
 import { Offset } from "@vitrine/core";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { testBatch } from "../../../test/log/batches.ts";
 import { nextSequence, ProducerState } from "./producer-state.ts";
@@ -87,10 +87,10 @@ describe("producer state", () => {
     expect(producers.check(meta(4, 0, { producerEpoch: 2 }))).toEqual(OK);
   });
 
-  test("L35 a truncation at or above the high watermark restores the earlier state exactly", () => {
+  test("L35 a truncation at or above the high watermark restores the earlier state exactly", async () => {
     const kinds = fc.constantFrom("plain", "transactional", "commit", "abort", "new epoch");
     const steps = fc.array(fc.record({ producerId: fc.nat(2), kind: kinds }), { maxLength: 40 });
-    fc.assert(
+    await fc.assert(
       fc.property(steps, fc.nat(40), fc.nat(40), (batches, cut, mark) => {
         const cutAt = Math.min(cut, batches.length);
         const highWatermark = Math.min(mark, cutAt);

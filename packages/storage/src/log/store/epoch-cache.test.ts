@@ -1,5 +1,5 @@
 import { Offset } from "@vitrine/core";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { EpochCache, type EpochEntry } from "./epoch-cache.ts";
 
@@ -60,13 +60,13 @@ describe("epoch cache", () => {
     expect(epochs.entries).toEqual(entries([1, 10]));
   });
 
-  test("L20 after any operations, entries strictly increase in epoch and offset, and every change is reported", () => {
+  test("L20 after any operations, entries strictly increase in epoch and offset, and every change is reported", async () => {
     const step = fc.oneof(
       fc.record({ do: fc.constant("assign" as const), epoch: fc.nat(20), offset: fc.nat(50) }),
       fc.record({ do: fc.constant("end" as const), offset: fc.nat(50) }),
       fc.record({ do: fc.constant("start" as const), offset: fc.nat(50) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step), (steps) => {
         let changes = 0;
         const epochs = new EpochCache([], () => changes++);
@@ -86,7 +86,7 @@ describe("epoch cache", () => {
     );
   });
 
-  test("L21 two logs find the end of their common prefix through epoch lookups", () => {
+  test("L21 two logs find the end of their common prefix through epoch lookups", async () => {
     const growth = fc.array(
       fc.record({ epochStep: fc.integer({ min: 1, max: 3 }), length: fc.integer({ min: 1, max: 5 }) }),
       {
@@ -94,7 +94,7 @@ describe("epoch cache", () => {
         maxLength: 6,
       },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(growth, growth, growth, (shared, ours, theirs) => {
         const build = (parts: typeof shared, startEpoch: number, parity: number) => {
           const epochs = new EpochCache();

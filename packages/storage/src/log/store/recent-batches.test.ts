@@ -1,12 +1,12 @@
 import { Offset } from "@vitrine/core";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { testBatch } from "../../../test/log/batches.ts";
 import type { Batch } from "../types.ts";
 import { ROW_BYTES } from "./batch-rows.ts";
 import { RecentBatches } from "./recent-batches.ts";
 
-test("L42 the tail's reads and memory accounting match an array model", () => {
+test("L42 the tail's reads and memory accounting match an array model", async () => {
   const step = fc.oneof(
     { weight: 6, arbitrary: fc.record({ do: fc.constant("push" as const), by: fc.integer({ min: 1, max: 4 }) }) },
     {
@@ -18,7 +18,7 @@ test("L42 the tail's reads and memory accounting match an array model", () => {
     },
     { weight: 2, arbitrary: fc.record({ do: fc.constant("read" as const), by: fc.nat(400) }) },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 600, size: "max" }), (steps) => {
       const recent = new RecentBatches(Offset(0));
       let model: Batch[] = [];

@@ -31,7 +31,9 @@ test.each([dataFile(1), "metadata.db"])("DF17 a start fails if %s stays locked, 
 test("DF17 a start names the locked file, and continues when it is released", async () => {
   const shell = lock(dataFile(1));
   const messages: string[] = [];
-  const logger = (_level: string, message: string) => void (messages.push(message) && shell.close());
+  const logger = (_level: string, message: string) => {
+    if (messages.push(message)) shell.close();
+  };
   const disk = await openSqliteDisk({ dir, durability: "fsync", ephemeral: true, lockWaitMs: 3_000, logger });
   await disk.abandon();
   expect(messages).toContainEqual(expect.stringMatching(/000001\.db is locked .* waits up to 3 s/));

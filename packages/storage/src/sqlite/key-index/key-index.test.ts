@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { Offset } from "@vitrine/core";
 import type { Batch, KeyMatches, OffsetRange } from "@vitrine/storage/log";
 import { buildBatch, hashOfKeyText, readRecords } from "@vitrine/protocol";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test, vi } from "vitest";
 import { findKey, PROBE_BYTES, SCANNED_BYTES_MAX } from "./find-key.ts";
 import { KeyIndex, KeyIndexWriter } from "./key-index.ts";
@@ -134,7 +134,7 @@ const steps = fc.array(
 
 test("L80 key lookups match a full read across appends, truncation, compaction, retention and crashes", async () => {
   await fc.assert(
-    fc.asyncProperty(steps, async (history) => {
+    fc.property(steps, async (history) => {
       const at = freshDir();
       const options = { segmentBytes: 100_000, maintenanceIntervalMs: 2 };
       let store = await TestStore.open(at, options);

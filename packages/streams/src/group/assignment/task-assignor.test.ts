@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { type AssignorSettings, assignTasks, type InstanceTasks, type StatePosition } from "./task-assignor.ts";
 
@@ -90,7 +90,7 @@ class Group {
   }
 }
 
-test("SG10 to SG16 any sequence of joins, failures and restarts converges to a balanced and stable assignment", () => {
+test("SG10 to SG16 any sequence of joins, failures and restarts converges to a balanced and stable assignment", async () => {
   const step = fc.record({
     id: fc.constantFrom("a", "b", "c", "d", "e"),
     keepsState: fc.boolean(),
@@ -98,7 +98,7 @@ test("SG10 to SG16 any sequence of joins, failures and restarts converges to a b
   });
   const settings = fc.record({ numStandbyReplicas: fc.nat(2), maxWarmupReplicas: fc.integer({ min: 1, max: 3 }) });
   const counts = fc.array(fc.integer({ min: 1, max: 7 }), { minLength: 1, maxLength: 4 });
-  fc.assert(
+  await fc.assert(
     fc.property(counts, settings, fc.array(step, { maxLength: 10 }), (taskCounts, chosen, steps) => {
       const group = new Group(taskCounts, chosen).join("a").settle();
       const disks = new Map<string, Member["positions"]>();
