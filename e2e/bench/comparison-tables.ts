@@ -7,11 +7,10 @@ type Figures = BenchRow["figures"];
 /** The rows that kafka.ts records for a workload that ran against both. */
 interface Workload {
   readonly title: string;
-  readonly isVoid: boolean;
   readonly vitrine: Figures;
   readonly kafka: Figures;
   readonly ratio: Figures;
-  /** Only open loops also run against Kafka with fsync. */
+  /** Null for consumers. */
   readonly kafkaWithFsync: Figures | null;
 }
 
@@ -25,21 +24,21 @@ export function comparedWorkloads(rows: readonly BenchRow[]): Workload[] {
     const title = /^(.+): ratio/.exec(shape)?.[1];
     if (title === undefined) return [];
     const [vitrine, kafka] = [rows[at - 2]!, rows[at - 1]!];
-    const isVoid = [vitrine, kafka].some((row) => row.shape.includes("(void"));
     const next = rows[at + 1];
     const kafkaWithFsync = next?.shape.startsWith(`${title}: `) ? next.figures : null;
-    return [{ title, isVoid, vitrine: vitrine.figures, kafka: kafka.figures, ratio, kafkaWithFsync }];
+    return [{ title, vitrine: vitrine.figures, kafka: kafka.figures, ratio, kafkaWithFsync }];
   });
 }
 
 export function comparisonTable(workloads: readonly Workload[]): string {
   const both = ({ vitrine, kafka }: Workload, figure: string) =>
     figure in vitrine ? `${cell(vitrine[figure])} / ${cell(kafka[figure])}` : "";
-  const latency = (workload: Workload, figure: string) =>
-    both(workload, figure) + (workload.kafkaWithFsync ? ` (with fsync ${cell(workload.kafkaWithFsync[figure])})` : "");
+  const withFsync = ({ kafkaWithFsync }: Workload, figure: string) =>
+    kafkaWithFsync && figure in kafkaWithFsync ? ` (with fsync ${cell(kafkaWithFsync[figure])})` : "";
+  const latency = (workload: Workload, figure: string) => both(workload, figure) + withFsync(workload, figure);
   const all: [string, (workload: Workload) => string][] = [
     ["Vitrine records/s", ({ vitrine }) => cell(vitrine["records/s"])],
-    ["Kafka records/s", ({ kafka }) => cell(kafka["records/s"])],
+    ["Kafka records/s", (workload) => cell(workload.kafka["records/s"]) + withFsync(workload, "records/s")],
     ["ratio", ({ ratio }) => cell(ratio["records/s"])],
     ["ratio per CPU-s", ({ ratio }) => cell(ratio["records per broker CPU-s"])],
     ["p50 ms, Vitrine / Kafka", (workload) => latency(workload, "p50 ms")],
@@ -50,9 +49,6 @@ export function comparisonTable(workloads: readonly Workload[]): string {
     ["failed", ({ vitrine }) => (vitrine["failed"] === 0 ? "" : cell(vitrine["failed"]))],
   ];
   const columns = all.filter(([, valueOf]) => workloads.some((workload) => valueOf(workload) !== ""));
-  const rows = workloads.map((workload) => [
-    `${workload.title}${workload.isVoid ? " (void)" : ""}`,
-    ...columns.map(([, valueOf]) => valueOf(workload)),
-  ]);
+  const rows = workloads.map((workload) => [workload.title, ...columns.map(([, valueOf]) => valueOf(workload))]);
   return markdownTable(["", ...columns.map(([name]) => name)], rows, 1);
 }

@@ -1,7 +1,7 @@
 /**
  * Runs librdkafka's `rdkafka_performance` against Vitrine and, with `--peer kafka`, alternately against Apache Kafka on
  * the same machine. Also measures the client against its built-in mock broker, which shows the client's own limit.
- * Open loops use the paced producer instead, and also run against Kafka with fsync.
+ * Open loops use the paced producer instead. All producers also run against Kafka with fsync.
  */
 import { proportionalMemoryBytes } from "../fixtures/system/process-memory.ts";
 import { pacedProducerTool, performanceTool } from "../references/native/performance-tool.ts";
@@ -110,14 +110,14 @@ function method(version: string, options: BenchOptions): string {
     `librdkafka ${version}, records of ${RECORD_BYTES} bytes, medians of ${rounds} rounds. Producers write to 6 ` +
     "partitions; those with a fixed rate are idempotent and have `linger.ms=1`.";
   if (options.peer === null) return load;
-  return `${load} Apache Kafka ${options.peer === "kafka" ? "does not fsync" : "fsyncs every batch"}.`;
+  return `${load} Apache Kafka ${options.peer === "kafka" ? "fsyncs only where stated, with `flush.messages=1`" : "fsyncs every batch"}.`;
 }
 
 async function measure(context: Context, shape: Shape, targets: readonly Target[], spent: Spent): Promise<BenchRow[]> {
   const { clients, options } = context;
   const alone = shape.kind === "produce" ? await produceToMock(clients.tool, shape) : null;
   const peer = targets[1];
-  const variants = peer && options.peer === "kafka" && shape.kind === "latency" ? [withFsync(peer)] : [];
+  const variants = peer && options.peer === "kafka" && shape.kind !== "consume" ? [withFsync(peer)] : [];
   const rounds = await runRounds(context, shape, targets, variants);
   const threadLoad: ThreadLoad = { records: 0, seconds: new Map() };
   spent.threads.set(shape.name, threadLoad);

@@ -15,7 +15,7 @@ import { consoleCost } from "./console.ts";
 import { failover } from "./failover.ts";
 import { kafkaReplicated } from "./kafka.ts";
 import { describeOtherWork, thisMachine } from "./machine.ts";
-import { keepResults } from "./page.ts";
+import { keepResults, reasonNotToKeep } from "./page.ts";
 import { partitions } from "./partitions.ts";
 import { produceHttp } from "./produce-http.ts";
 import { pytest } from "./pytest.ts";
@@ -148,10 +148,10 @@ for (const bench of BENCHES.filter(({ name }) => positionals.length === 0 || pos
   const result: BenchResult = { name: bench.name, command, commit, startedAt, tookSeconds, machine, ...measured };
   results.push(result);
   console.log(values.json ? JSON.stringify(result) : JSON.stringify(result, null, 2));
-  // A benchmark that lacks a prerequisite has no rows, and must not erase the stored ones.
-  if (values.write && result.rows.length > 0) keepResults([result]);
+  if (values.write && reasonNotToKeep(result) === null) keepResults([result]);
 }
-const unwritten = values.write ? results.filter(({ rows }) => rows.length === 0) : [];
-for (const { name, method } of unwritten) console.error(`The stored results of ${name} are unchanged. ${method}`);
+const unwritten = values.write ? results.filter((result) => reasonNotToKeep(result) !== null) : [];
+for (const result of unwritten)
+  console.error(`The stored results of ${result.name} are unchanged. ${reasonNotToKeep(result)}`);
 if (results.some((result) => result.rows.some((row) => Number(row.figures["wrong"] ?? 0) > 0))) process.exit(1);
 process.exit(unwritten.length > 0 ? 3 : 0);

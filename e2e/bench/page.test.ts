@@ -1,11 +1,11 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { REPLICATED, REPLICATED_BENCH } from "./kafka-shapes.ts";
-import { PAGE_FILE, readResults, renderPage } from "./page.ts";
+import { PAGE_FILES, readResults, reasonNotToKeep, renderPage } from "./page.ts";
 import type { BenchResult } from "./result.ts";
 import { summaryTable } from "./summary-table.ts";
 
-const page = readFileSync(PAGE_FILE, "utf8");
+const page = readFileSync(PAGE_FILES[0]!, "utf8");
 const { title } = REPLICATED.find(({ name }) => name === "produce-rf3-1m")!;
 
 function resultWith(kafkaMax: number, isKafkaLevel: boolean): BenchResult {
@@ -35,4 +35,18 @@ test("the summary shows a lead only if both rates levelled off and their rounds 
 test("a result whose command runs another benchmark is rejected", () => {
   const result = { ...resultWith(72, true), command: "pnpm bench kafka --peer kafka" };
   expect(() => renderPage(page, [result])).toThrow("runs another benchmark");
+});
+
+test("the summary has a column for Kafka with fsync, which a lead must also beat", () => {
+  const result = resultWith(72, true);
+  const rows = [...result.rows, { shape: `${title}: Kafka, fsync`, figures: { "records/s": 78 } }];
+  expect(summaryTable([{ ...result, rows }])).toContain("| 80 records/s | 70 records/s | 78 records/s |");
+});
+
+test("a result without rows, or with a void row, does not replace the stored one", () => {
+  const result = resultWith(72, true);
+  const rows = [...result.rows, { shape: "200 records/s (void: missed its rate)", figures: {} }];
+  expect(reasonNotToKeep(result)).toBeNull();
+  expect(reasonNotToKeep({ ...result, rows })).toContain("200 records/s");
+  expect(reasonNotToKeep({ ...result, rows: [], method: "Java is missing" })).toBe("Java is missing");
 });

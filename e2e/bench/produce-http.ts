@@ -20,8 +20,11 @@ const PARTITIONS = 6;
 const SECONDS = 4;
 const WARM_UP_SECONDS = 3;
 const REPEATS = 3;
-/** Share of the measured closed-loop rate at which latency is measured. */
-const OPEN_LOOP_SHARE = 0.6;
+/**
+ * Share of the measured closed-loop rate at which latency is measured. The open loop's client needs more CPU time per
+ * request than the closed loop's, so a share above a half can saturate two cores.
+ */
+const OPEN_LOOP_SHARE = 0.3;
 const OUTSTANDING_MAX = 1_000;
 
 interface Shape {

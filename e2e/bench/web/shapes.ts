@@ -15,7 +15,7 @@ export interface Workload extends Audience {
 
 export const HEADLINE: Workload = { subscribers: 2_000, recordsPerSecond: 5, isKeyed: false };
 
-export function titleOf({ subscribers, recordsPerSecond: rate, isKeyed }: Workload): string {
+function titleOf({ subscribers, recordsPerSecond: rate, isKeyed }: Workload): string {
   return `${cell(subscribers)} subscribers${isKeyed ? ", one key each" : ""}, ${rate} record${rate === 1 ? "" : "s"}/s`;
 }
 

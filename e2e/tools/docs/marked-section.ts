@@ -4,6 +4,8 @@
  */
 const mark = (edge: "begin" | "end", name: string) => `[${edge}-${name}]: # "generated"`;
 
+export const hasSection = (page: string, name: string): boolean => page.includes(mark("begin", name));
+
 /** Returns the page with the named section replaced. Throws if the page lacks the section's markers. */
 export function replaceSection(page: string, name: string, content: string): string {
   const from = page.indexOf(mark("begin", name));
