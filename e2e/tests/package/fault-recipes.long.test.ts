@@ -1,4 +1,4 @@
-/** The examples of "Breaking single requests", as printed, in a project whose `vitrine` is this checkout's bundle. */
+/** The fault examples of the manual and the README, as printed, in a project whose `vitrine` is this checkout's bundle. */
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -18,6 +18,7 @@ beforeAll(async () => {
   writeFileSync(inModules("vitrine/index.js"), `export * from ${JSON.stringify(join(dirname(entry), "index.js"))};`);
   writeFileSync(inModules(".bin/vitrine"), `#!/bin/sh\nexec node "${entry}" "$@"\n`, { mode: 0o755 });
   symlinkSync(join(ROOT, "node_modules/vitest"), inModules("vitest"));
+  symlinkSync(join(ROOT, "e2e/node_modules/kafkajs"), inModules("kafkajs"));
   symlinkSync(join(ROOT, "e2e/node_modules/@platformatic/kafka"), inModules("@platformatic/kafka"));
 });
 afterAll(() => rmSync(project, { recursive: true, force: true }));
@@ -34,8 +35,8 @@ test("the five recipes pass", { timeout: 300_000 }, async () => {
   expect(await outputOf("vitest", ["run", "--root", project])).toContain("5 passed");
 });
 
-test("the command fails the first write only", async () => {
-  const output = await outputOf("sh", ["-c", printedCommands("faults.md", "faults add")]);
+test.each(["faults.md", "README.md"])("the command in %s fails the first write only", async (page) => {
+  const output = await outputOf("sh", ["-c", printedCommands(page, "faults add")]);
   expect(output).toMatch(/"status":503.*NOT_ENOUGH_REPLICAS.*\n.*"first_offset":0/);
 });
 
@@ -47,4 +48,10 @@ test("exec passes the token that the HTTP example needs", async () => {
 test("the outage fails the second write only", async () => {
   const output = await outputOf("sh", ["-c", printedCommands("outages.md", "faults outage")]);
   expect(output).toMatch(/"first_offset":0.*"status":503.*"first_offset":1/s);
+});
+
+test("the README's outage test passes", async () => {
+  const { code } = codeBlocks("README.md").find(({ language }) => language === "js")!;
+  writeFileSync(join(project, "readme-outage.mjs"), code);
+  expect(await outputOf("node", ["--test", "readme-outage.mjs"])).toContain("pass 1");
 });

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import Database from "better-sqlite3";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { PAGE_FILE as BENCHMARKS, README_FILE, readResults, renderPage, renderReadme } from "../../bench/page.ts";
+import { PAGE_FILES as BENCHMARKS, README_FILE, readResults, renderPage, renderReadme } from "../../bench/page.ts";
 import { FINDINGS } from "../../references/conformance/findings.ts";
 import { conformancePage, PAGE_FILE as CONFORMANCE, recorded, unexplained } from "../../references/conformance/page.ts";
 import { compatibilityPage, PAGE_FILE as COMPATIBILITY } from "../../tools/docs/compatibility.ts";
@@ -23,11 +23,11 @@ test("sql-functions.md lists the functions of the code (node e2e/tools/docs/sql-
   expect(page).toBe(sqlFunctionsPage(page));
 });
 
-test("the figures of benchmarks.md match e2e/bench/results.ndjson (pnpm bench --write writes both)", () => {
-  const page = readFileSync(BENCHMARKS, "utf8");
+test("the published figures match e2e/bench/results.ndjson (pnpm bench --write writes both)", () => {
+  const page = BENCHMARKS.map((file) => readFileSync(file, "utf8")).join("\n");
   const shown = Array.from(page.matchAll(/^\[begin-([\w-]+)\]: # "generated"\n\n\S/gm), ([, name = ""]) => name);
   expect(shown.length).toBeGreaterThan(5);
-  expect(new Set(["summary", "runs", ...readResults().map((result) => result.name)])).toEqual(new Set(shown));
+  expect(new Set(["runs", ...readResults().map((result) => result.name)])).toEqual(new Set(shown));
   expect(page).toBe(renderPage(page, readResults()));
   const readme = readFileSync(README_FILE, "utf8");
   expect(readme).toBe(renderReadme(readme, readResults()));
@@ -92,9 +92,8 @@ describe("with a running cluster", () => {
   test("every anchor that the manual and the README link to exists", async () => {
     const served = new Map<string, string>();
     for (const name of PAGE_NAMES) served.set(name, await (await cluster.fetch(`/docs/${name}`)).text());
-    const textOf = (name: string) => (name === "README.md" ? readFileSync(README_FILE, "utf8") : pageText(name));
     const links = [...PAGE_NAMES, "README.md"].flatMap((name) =>
-      Array.from(textOf(name).matchAll(/\]\((?:[\w.]+\/)*([a-z0-9-]+\.md)?#([^)]+)\)/g), ([, page, anchor]) => ({
+      Array.from(pageText(name).matchAll(/\]\((?:[\w.]+\/)*([a-z0-9-]+\.md)?#([^)]+)\)/g), ([, page, anchor]) => ({
         from: name,
         page: page ?? name,
         anchor,
