@@ -50,7 +50,7 @@ export const FINDINGS: readonly Finding[] = [
   },
   {
     tests: SHARE_GROUPS,
-    reason: "Share groups need Kafka 4.2. The skips are from runs in which the suite was told 4.1.",
+    reason: "Skipped in runs configured for Kafka 4.1; share groups need 4.2.",
   },
   {
     tests: ["0173_share_consumer_commit_async", "0174_share_consumer_concurrency"],

@@ -11,7 +11,8 @@ export const PAGE_FILE = join(ROOT, "apps/docs/reference/sql-functions.md");
 const KIND_HEADINGS = { aggregate: "Aggregate functions", table: "Table functions" };
 
 export function sqlFunctionsPage(page: string): string {
-  const groups = Map.groupBy(allFunctions(), (f) => (f.kind === "scalar" ? f.category : KIND_HEADINGS[f.kind]));
+  const originals = allFunctions().filter((f) => aliasTarget(f) === undefined);
+  const groups = Map.groupBy(originals, (f) => (f.kind === "scalar" ? f.category : KIND_HEADINGS[f.kind]));
   const sections = [...groups.keys()].toSorted().map((heading) => {
     const rows = groups.get(heading)!.map(rowOf);
     return `## ${heading}\n\n${markdownTable(["Function", "Description", "Example"], rows)}`;
@@ -19,10 +20,18 @@ export function sqlFunctionsPage(page: string): string {
   return replaceSection(page, "functions", sections.join("\n\n"));
 }
 
+function aliasTarget({ description }: RegisteredFunction): string | undefined {
+  return /^Another name for (\w+)\.$/.exec(description)?.[1];
+}
+
 function rowOf(definition: RegisteredFunction): string[] {
   const [sql, result] = definition.example;
+  const signatures = signaturesOf(definition).map(code).join(", ");
+  const aliases = allFunctions()
+    .filter((f) => aliasTarget(f) === definition.name)
+    .map((f) => code(f.name));
   const cells = [
-    signaturesOf(definition).map(code).join(", "),
+    aliases.length === 0 ? signatures : `${signatures}; also named ${aliases.join(", ")}`,
     definition.description.replaceAll(/`[^`]*`|[*<]/g, (text) => (text.length === 1 ? `\\${text}` : text)),
     `${code(sql)} is ${code(result)}`,
   ];
