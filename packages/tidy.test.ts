@@ -325,6 +325,14 @@ describe("tidy", () => {
     expect(wide).toEqual([]);
   });
 
+  test("a comment that cites a rule also gives the reason", () => {
+    const onlyRules = /(?:\/\/|\/\*\*?)[ (]*(?:[A-Z]{1,2}\d{1,2}[ ,.;:)]*)+(?:\*\/|$)/gm;
+    const bare = sources
+      .filter((path) => !isGenerated(path))
+      .flatMap((path) => (text(path).match(onlyRules) ?? []).map((comment) => `${path}: ${comment}`));
+    expect(bare).toEqual([]);
+  });
+
   test("no notes to self are left", () => {
     const marks = new RegExp(
       ["TO" + "DO", "FIX" + "ME", "XX" + "X:", "HA" + "CK"].map((word) => `\\b${word}\\b`).join("|"),

@@ -38,7 +38,7 @@ export function startVote(core: RaftCore, nowMs: number): void {
  */
 function isIneligibleCandidate(core: RaftCore, nowMs: number): boolean {
   if (nowMs < core.ineligibleUntilMs) return true;
-  if (core.disk.fault === "stalled") return true; // R52
+  if (core.disk.fault === "stalled") return true; // As leader, it could not write to its log (R52).
   return core.abstainsUntil !== null && !core.isEmpty() && core.recovery === null && !core.hasOutrankedCandidate;
 }
 

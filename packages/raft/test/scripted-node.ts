@@ -67,7 +67,7 @@ export class ScriptedNode {
   lead(): this {
     this.tick();
     this.respond(2, vote({ granted: true, epoch: this.view.epoch }));
-    // R66
+    // A voter with an empty log waits for the pre-vote of every voter (R66).
     if (this.view.role === "prospective") this.respond(3, vote({ granted: true, epoch: this.view.epoch }));
     this.commit();
     this.respond(2, vote({ granted: true, epoch: this.view.epoch }));

@@ -29,7 +29,7 @@ export class Invariants {
     this.#minIsr = minIsr;
   }
 
-  /** S21, S35. */
+  /** An epoch has at most one leader, which must have every committed record (S21, S35). */
   onLeader(node: TestNode, leaderEpoch: number): void {
     const known = this.#leaderOfEpoch.get(leaderEpoch) ?? node.id;
     if (known !== node.id) throw new Error(`S35 epoch ${leaderEpoch} has two leaders, ${known} and ${node.id}`);

@@ -368,7 +368,7 @@ test("XC14 XC15 XC16 statements and queries have their user's permissions", asyn
     [alice, "DROP STREAM a_in CASCADE", /^forbidden: .*cannot drop A_IN/],
     [alice, "ALTER SYSTEM 'auto.offset.reset' = 'earliest'", /ALTER_CONFIGS/],
     [bob, "SELECT * FROM a_in", /not authorized to READ topic a_in/],
-    // XQ9.
+    // Every source that a statement names is authorized, however deeply it is nested (XQ9).
     [bob, "SELECT * FROM (WITH a_in AS (SELECT * FROM a_in) SELECT * FROM a_in)", /to READ topic a_in/],
     [bob, "SELECT * FROM a_out WHERE v IN (SELECT v FROM `a_in`)", /to READ topic a_in/],
     [bob, "SELECT * FROM a_out ORDER BY (SELECT 1 WHERE EXISTS (SELECT 1 FROM a_in))", /to READ topic a_in/],

@@ -74,7 +74,7 @@ export async function writeBundleBackup(request: BackupRequest): Promise<BackupR
   }
 }
 
-/** BK2 */
+/** Without a majority of the voters and every partition's leader, a backup could lack committed data (BK2). */
 async function checkCoverage({ bundle }: BundleDirectory, hosts: readonly RemoteHost[], absences: readonly string[]) {
   const ids = hosts.map(({ host }) => host.id);
   const fail = (reason: string) => new Error([...absences, reason].join("; "));

@@ -38,7 +38,7 @@ export async function applyDeclared(state: DeclaredState, target: InitTarget): P
   const schemaIds = new Map<string, number>();
   const context = { api, dataDir: target.dataDir, schemaIds };
   try {
-    // IN2
+    // Topics come first, because seed records, SQL, queues and connectors depend on them (IN2).
     const created = new Set<DeclaredTopic>();
     for (const topic of state.topics)
       if (await located(topic.at, () => retrying(() => ensureTopic(api, topic, progress)))) created.add(topic);
@@ -126,7 +126,7 @@ async function ensureQueue(api: ClusterApi, queue: DeclaredQueue, progress: Repo
     progress.warn(`${at}: queue ${name} exists and differs in ${differing.join(", ")}. It was left unchanged.`);
 }
 
-/** IN9. */
+/** Leaves a user that has a password as it is, so that a restart does not undo later changes (IN9). */
 async function ensureUser(api: ClusterApi, { name, password, role }: DeclaredUser, progress: Reporter): Promise<void> {
   const path = `/users/${pathSegment(name, "user")}`;
   // A name that only has ACLs is listed too.

@@ -63,7 +63,7 @@ export class SqlRun {
       this.#progress.line(`Inserted ${counted(count, "row")} into ${name}`);
   }
 
-  /** IN15 */
+  /** Whether a rejected statement only warns, because its remedy is a DROP, which needs a running cluster (IN15). */
   #skips(step: SqlStep, error: CommandError): boolean {
     if (!("name" in step) || (error instanceof ApiError && !hasStatus(error, 400, 404))) return false;
     const cause = tokenize(step.text).find(({ kind, value }) => kind !== "string" && this.#outdated.has(value));
@@ -113,7 +113,7 @@ export class SqlRun {
     }
   }
 
-  /** IN14 */
+  /** Starts no query beside an earlier version of itself, which would write the same records again (IN14). */
   async #ensureQuery(step: StepOf<"query">): Promise<void> {
     const { key } = await this.#targetOf(step);
     const hasRun = this.#log?.stateOf(key) === "done";

@@ -10,7 +10,7 @@ export interface Hold {
   readonly only: HeldTopics | null;
 }
 
-/** IN18 */
+/** With existing data, only requests for topics that are not yet initialized have to wait (IN18). */
 interface HeldTopics {
   /** Requests that name one of these wait while it is missing. null: any topic. */
   readonly missing: readonly string[] | null;

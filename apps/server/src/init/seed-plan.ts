@@ -45,12 +45,12 @@ export function startingPoint(
     const isUnused = isNew || ends.every((end) => end === 0);
     return isUnused ? { partitions: ends.length, partition: 0, written: 0, sending: 0, endBefore: 0 } : null;
   }
-  // IN6
+  // After a crash, only the partition's end offset shows whether the batch in flight was written (IN6).
   const wasWritten = (ends[stored.partition] ?? 0) >= stored.endBefore + stored.sending;
   return { ...stored, written: stored.written + (wasWritten ? stored.sending : 0), sending: 0 };
 }
 
-/** IN5 */
+/** In partition order, then file order, so that the stored progress identifies what remains (IN5). */
 export function* remainingBatches(
   seeds: readonly EncodedSeed[],
   start: SeedProgress,

@@ -150,8 +150,8 @@ export class Pipeline {
     try {
       return await health.retrying(operation, stopping, this.#policy.retryTimeoutMs);
     } catch (error) {
-      // The task is stopping or out of time. The record is not at fault, and is delivered again after the next start
-      // (CN33).
+      // The task is stopping or out of time. The record is not at fault, and is delivered again after the
+      // next start (CN33).
       if (isRetriable(error))
         throw new Error(`${serializeError(error).message} (${STAGE_LABELS[this.#stage]}); see errors.retry.timeout`, {
           cause: error,

@@ -51,7 +51,7 @@ export class ProtobufSchema implements ParsedSchema {
     return printProto(this.#normal(), this.#compiled, this.#spellsEntries);
   }
 
-  /** SR57 */
+  /** Ignores differences in spelling, including how earlier releases printed the schema (SR57). */
   matches(stored: ParsedSchema, { isNormal, isLookup }: SchemaMatch): boolean {
     if (!(stored instanceof ProtobufSchema)) return false;
     const own = isNormal ? this.#normal() : this.#proto;
@@ -143,7 +143,7 @@ export class ProtobufSchema implements ParsedSchema {
     return new Map(entries?.map(({ key, item }) => [textOf(key), textOf(item)]));
   }
 
-  /** SR55 */
+  /** Clients disagree on whether message indexes count map entries, so both readings are tried (SR55). */
   #decodeFields(bytes: Uint8Array): Fields {
     const { types, payload } = readIndexes(this.#compiled.file, bytes);
     const decode = (type: DescMessage) => decodeFields(type, payload, this.#compiled.types);
@@ -154,7 +154,7 @@ export class ProtobufSchema implements ParsedSchema {
     return fitting.find((read): read is Fields => "unknown" in read && read.unknown.length === 0) ?? decode(types[0]);
   }
 
-  /** SR54 */
+  /** In a text with `map<>`, map entries go last, so that clients agree on message indexes (SR54). */
   #normal(): FileDescriptorProto {
     return sorted(this.#countsEntries ? this.#proto : withMapEntries(this.#proto, "last"));
   }

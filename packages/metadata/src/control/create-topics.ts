@@ -223,7 +223,7 @@ function errorResult(name: string, rejection: Rejection): CreateTopicsResponseCr
   };
 }
 
-/** M40. */
+/** Rises with the number of registered brokers, up to the configured maximum (M40). */
 function defaultReplicationFactor({ settings }: Control, image: MetadataImage): number {
   const max = Number(settings.staticConfigs.get("vitrine.default.replication.factor.max") ?? 1);
   return Math.max(settings.defaultReplicationFactor, Math.min(max, uncordonedBrokers(image).length));

@@ -79,7 +79,7 @@ class GraphBuilder {
     return { nodes: this.#nodes, edges, owners: this.#owners };
   }
 
-  /** FW8. */
+  /** An internal topic appears only on request, or if another node reads it (FW8). */
   #addTopics(): void {
     const { topics, rates, groups, coverage } = this.#input;
     const { internal = false, focus } = this.#options;
@@ -134,7 +134,7 @@ class GraphBuilder {
         read(this.#node("subscribers", topic, counted(count, "subscriber")).id, topic, { rate, lag: null });
   }
 
-  /** FW7. */
+  /** Attributes each write to the stages that use its client id, or else to a producer (FW7). */
   #addWriters(): void {
     const stagesWriting = this.#writerOwners();
     const unmeasured = new Set<FlowEdge>();
@@ -182,7 +182,7 @@ class GraphBuilder {
     return Object.assign(this.#node("producer", name, "Kafka client"), { client_id: clientId });
   }
 
-  /** FW9. */
+  /** Gives each node the worst severity among its own problems and those of its folded resources (FW9). */
   #markProblems(): void {
     const rank = (status: FlowNode["status"]) => SEVERITIES.indexOf(status);
     const { problems } = this.#input;

@@ -37,7 +37,7 @@ export class SubjectAccess {
     return this.require(operation, subject) ?? this.require(operation, registry.resolveAlias(subject));
   }
 
-  /** SR71. */
+  /** For changes that reach beyond one subject: the defaults, a context, and IMPORT mode (SR71). */
   requireAllSubjects(action: string): RegistryError | null {
     const { principal, permissions } = this.#identity;
     if (isAdministrator(permissions) || permissions.allowsAll("ALTER_CONFIGS", "SUBJECT")) return null;

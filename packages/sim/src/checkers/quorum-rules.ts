@@ -97,8 +97,8 @@ export class QuorumRules {
         ends[at]! >= end ||
         this.#world.hasNewDisk(id) ||
         options.disk.losses.has("metadata") ||
-        // A recovering voter may have discarded its corrupt log after the acknowledgement, and then does not vote
-        // (R64).
+        // A recovering voter may have discarded its corrupt log after the acknowledgement, and then does
+        // not vote (R64).
         broker?.safeguards().isRecoveringMetadata === true,
     ).length;
     invariant(

@@ -70,7 +70,7 @@ function decimalResultType(operator: ArithmeticOperator, a: DecimalType, b: Deci
   return boundedDecimalType(digits, Math.max(a.scale, b.scale));
 }
 
-/** XE32. */
+/** Reports a subtraction that appears to mix epoch seconds with milliseconds (XE32). */
 function checked<T extends Long>(operations: Operations<T>, operator: ArithmeticOperator): (a: T, b: T) => T {
   return operator === "-" ? checkingEpochUnits(operations[operator], "difference") : operations[operator];
 }

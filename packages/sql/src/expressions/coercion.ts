@@ -35,7 +35,7 @@ export function cast(operand: Compiled, type: SqlType, at?: Position): Compiled 
   throw new SqlError(`${reason}; ${castAlternative(operand.type, type)}`, at);
 }
 
-/** XE31. */
+/** Parses a STRING as time text, so that it can be passed where a TIMESTAMP is expected (XE31). */
 export function asTimestamp(operand: Compiled): Compiled {
   return operand.type.kind === "STRING" ? deriveUnary(TIMESTAMP, operand, parseTimeText) : cast(operand, TIMESTAMP);
 }

@@ -180,7 +180,7 @@ function copartition(id: string, left: Side, right: Side): [Stage, Stage] {
   return [align(left, "left"), align(right, "right")];
 }
 
-/** XP14. */
+/** The key is an operand that is a column. A FULL join, where either may be NULL, gets a synthetic key (XP14). */
 function joinedKey({ type }: Join, left: KeyPart, right: KeyPart, leftOn: Expression, rightOn: Expression): KeyPart {
   const either: Expression = {
     kind: "case",

@@ -138,7 +138,7 @@ function resolveKey(list: readonly Expression[], scope: Scope, clause: string): 
   });
 }
 
-/** XP8. */
+/** Sets a stream's key, or removes it for `PARTITION BY NULL`. A windowed key keeps its window (XP8). */
 function planPartitionBy(query: Query, input: Stage, expressions: readonly Expression[]): Stage {
   if (input.produces === "TABLE")
     throw new SqlError(
@@ -150,7 +150,7 @@ function planPartitionBy(query: Query, input: Stage, expressions: readonly Expre
   return rekeyStage("partition-by", input, { key, expressions, partitions: null });
 }
 
-/** XP20. */
+/** Table functions run after WHERE, and their results become columns for the select list (XP20). */
 function planTableFunctions(scope: Scope, input: Stage, list: Expression[]): { stage: Stage; selected: Expression[] } {
   const columns = new CallColumns(scope.columns.length);
   const selected = list.map((expression) =>

@@ -145,7 +145,7 @@ export interface ScanBounds {
   readonly timesMs: Bounds;
 }
 
-/** XQ3. */
+/** The condition's constant bounds on partition, offset and time, which let a scan skip records (XQ3). */
 export function scanBoundsOf(condition: Expression | null, slotOf: (name: PseudoColumn) => number): ScanBounds {
   return {
     partitions: boundsOf(condition, slotOf("ROWPARTITION")),

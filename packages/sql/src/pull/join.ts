@@ -73,7 +73,7 @@ function* lookupJoin(left: Rows, right: TableInput, step: Join, context: Context
   }
 }
 
-/** XQ11. */
+/** Joins each record with its key's version as of its timestamp, or the earliest if all are later (XQ11). */
 function* asOfJoin(left: Rows, changes: Rows, step: Join, context: Context): Rows {
   const matches = conditionOf(step.condition, context);
   const [leftKeyOf, rightKeyOf] = [keyFunction(step.keys, "left", context), keyFunction(step.keys, "right", context)];

@@ -25,9 +25,9 @@ export interface BuildContext extends BuildOptions {
   readonly builder: StreamsBuilder;
   /** One task reads all partitions, so nothing is repartitioned (XT12). */
   readonly isSingleTask: boolean;
-  /** XT21. */
+  /** Whether a record that is older than all rows of its key joins the first. Older plans lack this (XT21). */
   readonly readsTablesFirst: boolean;
-  /** XT22. */
+  /** Whether an ignored tombstone advances no time in a stream with a TIMESTAMP column (XT22). */
   readonly ignoresTombstoneTimes: boolean;
   /** The rows of streams may be null (XT17). */
   readonly forwardsTombstones?: boolean;
@@ -46,7 +46,7 @@ export function columnsOfKey(key: RowKey): Row {
   return isWindowed(key) ? key.key : key;
 }
 
-/** XT2. */
+/** A key with several columns is never null, even if all of them are NULL (XT2). */
 export function isNullKey(columns: Row): boolean {
   return columns.length === 0 || (columns.length === 1 && columns[0] === null);
 }

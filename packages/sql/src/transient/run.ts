@@ -60,7 +60,7 @@ export async function runTransient(plan: TransientPlan, options: TransientOption
   const isStateful = stepsOf(plan.root).some(({ kind }) => kind === "join" || kind === "aggregate");
   const requests = sources.map(({ topic, kind }) => ({
     topic,
-    // XT10.
+    // A join or an aggregate needs all of a table's rows, whatever `auto.offset.reset` is (XT10).
     from: kind === "TABLE" && isStateful ? "earliest" : options.from,
   }));
   await awaitRegistryStart(options.registry, sources);

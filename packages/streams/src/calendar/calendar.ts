@@ -59,7 +59,7 @@ export class Calendar {
     this.#zone = zone;
   }
 
-  /** SK1. */
+  /** The period that contains the instant. It starts with its first local day, not always at midnight (SK1). */
   periodOf(instantMs: number): Window {
     if (Math.abs(instantMs) > DATE_MAX_MS) {
       const shiftMs = (Math.trunc(instantMs / CYCLE_MS) - Math.sign(instantMs)) * CYCLE_MS;

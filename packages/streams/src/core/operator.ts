@@ -28,7 +28,7 @@ export class Operator<K = unknown, V = unknown> implements ProcessorContext<K, V
   readonly dropped: OperatorCounters["dropped"] = new Map();
   processed = 0;
   forwarded = 0;
-  /** SM20. */
+  /** The records that a stream-table join matched with a row that is newer than they are (SM20). */
   newerRowJoins = 0;
   /** Whether a burst may be interrupted at its output (SB3). */
   isInterruptible = false;

@@ -25,9 +25,9 @@ export type PartitionChoice = (partitionCount: number) => readonly number[] | nu
 /** A task's part in watermarks. */
 export interface TaskTiming {
   readonly reader: ReaderPlan | null;
-  /** SM9. */
+  /** The subtopologies that feed the same reader. A task pauses when it is too far ahead of theirs (SM9). */
   readonly peers: readonly Subtopology[];
-  /** SM17. */
+  /** Set if an operator depends on the order of records that several tasks write (SM17). */
   readonly order?: OrderPlan;
   /** Whether other tasks may follow the time that this one has written to the topic (SM2). */
   isFollowed(topic: string): boolean;

@@ -274,7 +274,7 @@ export class Task {
     return mustWait || this.watermark?.mustWait(next, timeMs) === true;
   }
 
-  /** ST8. */
+  /** Advances stream time with the clock while all inputs are idle, so that windows still close (ST8). */
   #advanceIdleTime(nowMs: number): boolean {
     const state = this.#state;
     const { idleTimeoutMs } = state.host.config;

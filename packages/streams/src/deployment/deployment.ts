@@ -129,7 +129,7 @@ export class Deployment {
     return lostOffsets({ ...start, committed }, replayed);
   }
 
-  /** SY2. */
+  /** The internal topics of earlier topologies, whose records this start could abandon (SY2). */
   async #earlierTopics({ plan, previous, next, committed }: Start): Promise<string[]> {
     const { engine } = this.#host;
     if (previous !== null) return internalTopicsOf(previous);

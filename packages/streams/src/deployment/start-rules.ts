@@ -52,7 +52,7 @@ export function orphanedTopics(start: Start, earlier: readonly string[]): Hazard
   });
 }
 
-/** SY3. */
+/** The stores whose records would be misread, because their layout, operator or inputs have changed (SY3). */
 export function changedStores(start: Start): Hazard[] {
   const layoutOf = ({ kind, windowSizeMs }: StoreIdentity) =>
     `a ${kind} store${windowSizeMs === null ? "" : ` with windows of ${windowSizeMs} ms`}`;
@@ -108,7 +108,7 @@ export function lostOffsets(start: Start, replayed: ReadonlySet<string>): Hazard
   });
 }
 
-/** SY6. */
+/** Warns of new stores whose input was already consumed, because they will lack those records (SY6). */
 export function incompleteStores({ next, committed, partitionsOf }: Start): string[] {
   return next.stores.flatMap(({ name, topic, inputs }) => {
     const input = committed.find((row) => row.metadata !== "" && row.offset > 0 && inputs.includes(row.topic));

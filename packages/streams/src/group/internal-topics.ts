@@ -129,7 +129,7 @@ async function requireTopics(admin: Admin, topics: readonly string[], allowAutoC
   );
 }
 
-/** SG6, SG7. */
+/** Another instance may create the topic first, so an existing one is accepted if it is compatible (SG6, SG7). */
 async function ensureInternalTopic(admin: Admin, spec: TopicSpec, applicationId: string): Promise<void> {
   const { name } = spec;
   const count = (await admin.ensureTopic(spec)).partitions.length;

@@ -209,7 +209,7 @@ export class Instance {
     revocation.done();
   }
 
-  /** SU7. */
+  /** Aborts and restarts all active tasks, so that changelogs and offsets decide what was committed (SU7). */
   async #recover(cause: unknown): Promise<void> {
     const { log, stopped, settings } = this.#context;
     const ageMs = Math.round(this.#committer.transactionAgeMs);

@@ -62,7 +62,7 @@ export class TaskSet {
     }
   }
 
-  /** SU16. */
+  /** Reads partitions that were added to a global store's topic. A reload would restart the active tasks (SU16). */
   followGlobalPartitions(): void {
     for (const local of this.#globals) {
       const topic = this.#context.stateTopic(local.logs[0]!.topic.name);

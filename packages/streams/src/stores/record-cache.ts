@@ -215,7 +215,7 @@ export class RecordCache implements Rows {
     this.#listener(key, value, this.#sendsOldValues ? oldValue : null);
   }
 
-  /** SS5. */
+  /** Evicts least recently used entries to meet the budget that all caches of the instance share (SS5). */
   #evict(): void {
     const budget = this.#budget;
     if (this.#isFlushing) return;

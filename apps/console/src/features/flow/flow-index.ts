@@ -31,7 +31,7 @@ export function reach(flow: FlowIndex, starts: Iterable<FlowNode>, direction: Di
   return found;
 }
 
-/** GV5. */
+/** The matches with everything upstream and downstream of them, but not their siblings (GV5). */
 export function around(flow: FlowIndex, matches: ReadonlySet<FlowNode>): FlowIndex {
   const [before, after] = [reach(flow, matches, "upstream"), reach(flow, matches, "downstream")];
   const nodes = [...flow.nodes.values()].filter((node) => before.has(node) || after.has(node));

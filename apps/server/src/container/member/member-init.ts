@@ -47,7 +47,7 @@ export async function initialiseCluster(
   const error = await (isExclusive ? withInitLock(api, identity.nodeId, progress, create) : create()).catch(
     (thrown: unknown) => `Cannot create the declared state: ${errorMessageOf(thrown)}`,
   );
-  // CM10
+  // After the first ready start, failed declarations only warn: an exit could cost the cluster its quorum (CM10).
   const marker = markerOf(dataDir);
   if (!existsSync(marker)) {
     if (error !== null) return error;

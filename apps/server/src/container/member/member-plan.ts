@@ -89,7 +89,7 @@ function checkedPlan(request: MemberRequest, quorum: QuorumPlan): Outcome<Member
   }
 }
 
-/** CM2. */
+/** A volume starts only with the identity that it recorded, because its logs and votes belong to that node (CM2). */
 function volumeProblem({ volume, dataDir }: MemberRequest, identity: MemberIdentity): string | null {
   if (volume === "empty") return null;
   if (volume === "single") {
@@ -182,7 +182,7 @@ function withControllerName(properties: Properties): Map<string, string> {
   return new Map([...(isUsed ? [["controller.listener.names", "CONTROLLER"] as const] : []), ...properties]);
 }
 
-/** CM7. */
+/** Replicates to every broker, up to three. A node with both roles assumes that every voter is a broker (CM7). */
 function defaultsFor(given: Properties, { roles, voters }: QuorumPlan): Settings {
   const brokers = roles.length === 2 ? voters.length : Number(given.get(OFFSETS_REPLICAS) ?? 1);
   const { [DEFAULT_REPLICAS]: replicas, ...profile } = upProfile(Number(given.get(DEFAULT_REPLICAS) ?? brokers));

@@ -36,7 +36,7 @@ export function applyBitnamiDefaults(translation: Translation): void {
     translation.setDefault("controller.listener.names", "CONTROLLER", DEFAULT);
 }
 
-/** CV4, CV5. */
+/** Applies, rejects or reports each of Bitnami's security variables, so that none is dropped silently (CV4, CV5). */
 export function applyBitnamiSecurity(translation: Translation, hasJaasFile: boolean): void {
   const allowsPlaintext = translation.facts.env["ALLOW_PLAINTEXT_LISTENER"]?.trim() ?? "";
   if (/^(?:no|false|0)$/i.test(allowsPlaintext)) {

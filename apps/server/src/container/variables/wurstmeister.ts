@@ -3,7 +3,7 @@ import { ownValue } from "@vitrine/core";
 import { parseTopicFlag } from "../../init/topic-flag.ts";
 import { type Translation, VariableError } from "./translation.ts";
 
-/** CV3. */
+/** The legacy host and port settings describe the PLAINTEXT listener, unless a listener setting does (CV3). */
 export function applyHostAndPort(translation: Translation, advertisedHost: string | undefined): void {
   rejectCommands(translation);
   if (translation.settings.has("advertised.listeners")) return;
@@ -46,7 +46,7 @@ function rejectCommands({ settings, facts, warnings }: Translation): void {
   }
 }
 
-/** CV6. */
+/** Declares the topics of `KAFKA_CREATE_TOPICS`. Init files and `--topic` take precedence (CV6). */
 export function applyCreateTopics(translation: Translation): void {
   const list = translation.take("create.topics");
   if (list === undefined) return;

@@ -53,7 +53,7 @@ function codecsOf({ left, right, subscriptionTopic, responseTopic }: ForeignKeyJ
   };
 }
 
-/** SJ17. */
+/** A cache never emits a row that is inserted and deleted between flushes, though the join may have read it (SJ17). */
 function flushCaches({ view }: JoinedTable, { task }: Operator): void {
   for (const name of view.stores) task.stores.get(name)?.flush();
 }

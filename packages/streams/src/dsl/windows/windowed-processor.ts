@@ -104,7 +104,7 @@ export abstract class WindowedProcessor<
     this.emit(key, newValue, oldValue, this.timestampOf(key, stored), this.operator.task.cursor.headers);
   }
 
-  /** SW5. */
+  /** Emits each window that has closed. Precedes the record's own writes, which may expire the window (SW5). */
   #emitClosed(previousMs: number): void {
     const { store, openFromMs } = this;
     if (openFromMs <= this.#earliestOpenMs) return;
