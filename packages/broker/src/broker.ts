@@ -3,69 +3,38 @@
  * in arrival order, sends its writes to the storage thread as one message, and releases the responses that no longer
  * wait for the disk or for replication (T1 to T12).
  *
- * The node's roles determine its components. Every node follows the metadata log. A controller votes and may lead that
- * log. A broker registers, hosts partitions and serves clients. A node without roles (the gateway) only follows.
+ * This is the interface that the host process uses: requests, status and shutdown. `NodeAssembly` has the components.
  */
 import {
   ANONYMOUS,
-  ContainedErrors,
+  type ContainedErrors,
   type FaultPoint,
-  invariant,
   type NodeId,
   type Principal,
   type CompactionReport,
   type PushingClient,
 } from "@vitrine/core";
-import { effectiveBrokerValue, type MetadataDelta, type MetadataImage } from "@vitrine/metadata";
+import type { MetadataDelta, MetadataImage } from "@vitrine/metadata";
 import { ApiKey } from "@vitrine/protocol";
-import { AccessControl } from "./authorization/access-control.ts";
-import { ActiveController } from "./controller/active-controller.ts";
 import type { BrokerOptions } from "./broker-options.ts";
-import type { BrokerPart } from "./runtime/broker-part.ts";
-import { brokerRuntime } from "./runtime/broker-runtime.ts";
-import { ColdReads } from "./log/cold-reads.ts";
 import type { BrokerConfig } from "./config/config.ts";
-import { type Requester, ControllerChannel, type ChannelResult } from "./controller/controller-channel.ts";
-import { DeadBrokers } from "./controller/dead-brokers.ts";
-import { DiskHealth } from "./disk-health/disk-health.ts";
-import { FaultGate } from "./faults/fault-gate.ts";
-import { NodeFaults } from "./faults/node-faults.ts";
+import type { Requester, ChannelResult } from "./controller/controller-channel.ts";
+import type { DiskHealth } from "./disk-health/disk-health.ts";
 import { isEncodable } from "./requests/encodable.ts";
 import type { GroupObserver } from "./groups/groups.ts";
-import { TOPICS_KEY } from "./handlers/03-metadata.ts";
-import { recheckFetches } from "./handlers/fetch-access.ts";
 import { DESCRIBES_TOPICS } from "./handlers/index.ts";
-import { IsrChannel } from "./replicas/isr-channel.ts";
-import { Lifecycle } from "./controller/lifecycle.ts";
-import { type CleanerReport, LogCleaner } from "./log/log-cleaner.ts";
+import type { CleanerReport } from "./log/log-cleaner.ts";
 import type { MetadataHistory } from "./quorum/metadata-history.ts";
-import { LineageGuard } from "./quorum/lineage-guard.ts";
-import { MetadataLog } from "./quorum/metadata-log.ts";
-import { MetadataRepair } from "./quorum/metadata-repair.ts";
-import { EventListeners } from "./runtime/event-listeners.ts";
-import { Observer } from "./observability/observer.ts";
-import { PartTicker } from "./runtime/part-ticker.ts";
-import { PartitionEffects } from "./replicas/partition-effects.ts";
-import { partitionLogKey, Partitions } from "./replicas/partitions.ts";
-import { peerEndpoints } from "./config/peer-endpoints.ts";
-import type { ApiRequest, PeerEvent, Reply, RequestContext } from "./ports.ts";
-import { Quorum } from "./quorum/quorum.ts";
+import type { Observer } from "./observability/observer.ts";
+import type { ApiRequest, Reply, RequestContext } from "./ports.ts";
 import type { QuotaName } from "./quotas/client-limits.ts";
-import { ConnectionQuotas } from "./quotas/connection-quotas.ts";
+import type { ConnectionQuotas } from "./quotas/connection-quotas.ts";
 import { quotaUser } from "./quotas/request-meter.ts";
-import { ReplicaReporter } from "./repair/replica-reporter.ts";
-import { ReplicaFetcher } from "./replicas/replica-fetcher.ts";
 import type { BrokerParts } from "./requests/request.ts";
-import { routeLogEvent } from "./log/route-log-event.ts";
-import { Retention } from "./log/retention.ts";
-import type { Runtime } from "./runtime/runtime.ts";
-import { servingParts } from "./serving-parts.ts";
-import { readSettings, type BrokerSettings, settingWarnings } from "./config/settings.ts";
-import { StartupGate } from "./requests/startup-gate.ts";
-import { Traffic } from "./observability/traffic.ts";
-import { TurnLoop } from "./runtime/turn.ts";
-import { RecordTraces } from "./write-stages/record-traces.ts";
-import { WriteStages } from "./write-stages/write-stages.ts";
+import type { BrokerSettings } from "./config/settings.ts";
+import type { Traffic } from "./observability/traffic.ts";
+import type { WriteStages } from "./write-stages/write-stages.ts";
+import { NodeAssembly } from "./node-assembly.ts";
 
 /**
  * Maximum number of queued inputs. At the limit, new client requests close their connection; peer and disk inputs are
@@ -76,7 +45,7 @@ const INBOX_MAX = 200_000;
 export class Broker {
   readonly config: BrokerConfig;
   readonly settings: BrokerSettings;
-  readonly traffic = new Traffic();
+  readonly traffic: Traffic;
   /** Write latency by stage. */
   readonly writeStages: WriteStages;
   /** Errors in code that only reports state. The views of this node record theirs here too (B54). */
@@ -89,215 +58,85 @@ export class Broker {
   /** The fault rules in force on this node, which also apply to the HTTP API in its process. */
   readonly faults: FaultPoint;
   readonly #options: BrokerOptions;
-  readonly #traces: RecordTraces;
-  readonly #runtime: Runtime;
-  readonly #loop: TurnLoop;
-  readonly #reads = new ColdReads((log) => this.#options.store.logs.has(log.descriptor.key));
-  readonly #metadata: MetadataLog;
-  readonly #quorum: Quorum;
-  readonly #metadataRepair: MetadataRepair;
-  readonly #active: ActiveController | null;
-  readonly #channel: ControllerChannel;
-  readonly #partitions: Partitions;
-  readonly #lifecycle: Lifecycle | null;
-  readonly #isr: IsrChannel;
-  readonly #effects: PartitionEffects;
-  readonly #retention: Retention;
-  readonly #cleaner: LogCleaner;
-  readonly #parts: BrokerParts;
-  readonly #startup: StartupGate;
-  readonly #faultGate: FaultGate;
-  /** In the order in which they receive ticks and metadata changes. */
-  readonly #partList: readonly BrokerPart[];
-  readonly #ticker: PartTicker;
-  readonly #changes: EventListeners<MetadataDelta>;
-  readonly #leaders: EventListeners<void>;
-  readonly #deadBrokers: DeadBrokers;
-  #started = false;
-  #onStopped: (() => void) | null = null;
+  readonly #node: NodeAssembly;
 
   constructor(options: BrokerOptions) {
     this.#options = options;
-    this.config = options.config;
-    this.settings = readSettings(options.config);
-    this.#traces = new RecordTraces(() => options.clock.nowMs());
-    this.writeStages = new WriteStages(() => options.clock.nowMs(), this.#traces);
-    this.errors = new ContainedErrors({
-      nowMs: () => options.clock.nowMs(),
-      logger: (level, message, fields) => options.logger?.(level, message, fields),
-    });
-    this.#changes = new EventListeners("metadata", this.errors);
-    this.#leaders = new EventListeners("quorum", this.errors);
-    this.#loop = new TurnLoop(options, {
-      run: (isDataOnly) => this.#run(isDataOnly),
-      nextDeadlineMs: () => (this.#started ? this.#ticker.nextDeadlineMs() : Infinity),
-      onBroken: (reason) => this.#die(reason),
-    });
-    const runtime = brokerRuntime(options, {
-      settings: this.settings,
-      loop: this.#loop,
-      reads: this.#reads,
-      errors: this.errors,
-      touch: (key, isProgress) => this.#touch(key, isProgress),
-    });
-    this.#runtime = runtime;
-    const { roles } = this.config;
-    this.#metadata = new MetadataLog(runtime, {
-      onDelta: (delta) => this.#onDelta(delta),
-      onAdvanced: () => this.#active?.onApplied(),
-      onUnreadable: (offset) => this.#metadataRepair.onUnreadable(offset),
-      recordsPerTurn: options.metadataRecordsPerTurn,
-    });
-    const guard = new LineageGuard(runtime, this.#metadata, (reason) => this.#die(reason));
-    this.#quorum = new Quorum(runtime, guard, options.raftLimits ?? {}, {
-      onLeaderChanged: (leaderId, epoch) => this.#onLeaderChanged(leaderId, epoch),
-      onLeaderReady: (epoch, epochStartOffset) => this.#active?.onLeaderReady(epoch, epochStartOffset),
-      onLostLeadership: () => this.#active?.onLostLeadership(),
-      onHighWatermark: (offset) => this.#metadata.advance(offset),
-      onSnapshotInstalled: () => this.#metadata.loadSnapshot(),
-    });
-    this.#metadataRepair = new MetadataRepair(runtime, this.#quorum, this.#metadata);
-    const image = () => this.#metadata.image;
-    this.disk = new DiskHealth(runtime, { reads: this.#reads, quorum: this.#quorum, loop: this.#loop, image });
-    this.#active = roles.controller
-      ? new ActiveController(runtime, this.#quorum, this.#metadata, (nodes) => this.#deadBrokers.probe(nodes))
-      : null;
-    this.#deadBrokers = new DeadBrokers(runtime, image, () => this.#active);
-    const access = new AccessControl(runtime, image);
-    const security = { access, scramKeys: options.scramKeys ?? null };
-    this.#channel = new ControllerChannel(runtime, this.#active, () => this.quorumLeader.leaderId, security);
-    const brokerEpoch = () => this.brokerEpoch;
-    this.#partitions = new Partitions(runtime, brokerEpoch, options.changesPerTurn);
-    const metadata = { image, isCurrent: () => this.#isCurrent(), appliedOffset: () => this.#partitions.appliedOffset };
-    this.#lifecycle = roles.broker
-      ? new Lifecycle(runtime, this.#channel, metadata, this.disk, () => this.#onDrained())
-      : null;
-    this.#isr = new IsrChannel(runtime, this.#channel, brokerEpoch);
-    this.#retention = new Retention(runtime, this.#partitions, () => this.#parts.shares.retention);
-    const { parts, coordinators, list } = servingParts(
-      {
-        runtime,
-        access,
-        quorum: this.#quorum,
-        channel: this.#channel,
-        partitions: this.#partitions,
-        purgatory: this.#loop.purgatory,
-        lifecycle: this.#lifecycle,
-        disk: this.disk,
-        traffic: this.traffic,
-        writeStages: this.writeStages,
-        traces: this.#traces,
-        image,
-        brokerEpoch,
-      },
-      options,
-    );
-    this.#parts = parts;
-    this.#cleaner = new LogCleaner(runtime, this.#partitions, parts.purgeLimits);
-    const reporter = new ReplicaReporter({ ...parts, image, brokerEpoch });
-    this.#effects = new PartitionEffects(runtime, {
-      reporter,
-      partitions: this.#partitions,
-      coordinators,
-      isr: this.#isr,
-      fetcher: new ReplicaFetcher(runtime, this.#partitions, brokerEpoch, this.writeStages),
-    });
-    const node = { brokerId: this.config.nodeId, staticConfigs: this.config.properties };
-    this.connections = new ConnectionQuotas(this.settings.quotas.windows, (name) =>
-      effectiveBrokerValue(image(), name, node),
-    );
-    this.connections.update(image().clientQuotas);
-    this.#startup = new StartupGate(parts, () => {
-      this.#active?.onCaughtUp();
-      parts.producerLimits.onCaughtUp();
-      this.#leaders.emit();
-    });
-    this.#faultGate = new FaultGate(parts, new NodeFaults(runtime, this.#loop.purgatory), this.#startup);
-    this.faults = this.#faultGate.faults.point();
-    this.#partList = [
-      this.#quorum,
-      this.#active,
-      this.#lifecycle,
-      roles.broker ? this.#partitions : null,
-      ...list,
-      parts.shares,
-      parts.repairs,
-      reporter,
-      this.#retention,
-      this.#cleaner,
-      this.#metadata,
-      this.#metadataRepair,
-      this.#startup,
-      this.#faultGate.faults,
-      this.disk,
-      { tick: () => this.#tickMetadata() },
-    ].filter((part) => part !== null);
-    this.#ticker = new PartTicker(this.#partList, roles.broker ? [this.#partitions, ...list] : list, this.#quorum);
-    this.observer = new Observer(this.#parts, () => options.clock.nowMs());
+    const node = new NodeAssembly(options);
+    this.#node = node;
+    this.config = node.config;
+    this.settings = node.settings;
+    this.traffic = node.traffic;
+    this.writeStages = node.writeStages;
+    this.errors = node.errors;
+    this.connections = node.connections;
+    this.observer = node.observer;
+    this.disk = node.disk;
+    this.faults = node.faults;
   }
 
   get image(): MetadataImage {
-    return this.#metadata.image;
+    return this.#node.metadata.image;
   }
 
   /** The authorizer and the recent denials. */
   get access(): BrokerParts["access"] {
-    return this.#parts.access;
+    return this.#node.parts.access;
   }
 
   /** The cluster's earlier states. */
   get history(): MetadataHistory {
-    return this.#metadata.history;
+    return this.#node.metadata.history;
   }
 
   /** The groups that this node coordinates. */
   get groups(): GroupObserver {
-    return this.#parts.groups;
+    return this.#node.parts.groups;
   }
 
   /** This broker's damaged replicas. */
   get repairs(): BrokerParts["repairs"] {
-    return this.#parts.repairs;
+    return this.#node.parts.repairs;
   }
 
   /** Compaction progress. */
   cleanerReport(): CleanerReport {
-    return this.#cleaner.report(this.#options.clock.nowMs());
+    return this.#node.cleaner.report(this.#options.clock.nowMs());
   }
 
   /** The status of the safeguards against data loss. */
   safeguards() {
     return {
-      ...this.#partitions.strays.report(),
-      producers: this.#parts.producerLimits.report(),
-      isRecoveringMetadata: this.#quorum.raft.isRecovering,
-      metadataRepairs: this.#metadataRepair.repairs,
-      clockJumpMs: this.#runtime.clockGuard.read().clockJumpMs,
+      ...this.#node.partitions.strays.report(),
+      producers: this.#node.parts.producerLimits.report(),
+      isRecoveringMetadata: this.#node.quorum.raft.isRecovering,
+      metadataRepairs: this.#node.metadataRepair.repairs,
+      clockJumpMs: this.#node.runtime.clockGuard.read().clockJumpMs,
     };
   }
 
   /** The compaction backlog and results of the partitions that this broker leads. */
   compactions(): readonly CompactionReport[] {
-    return this.#cleaner.byTopic();
+    return this.#node.cleaner.byTopic();
   }
 
   /** The clients that push metrics to this broker, with their latest reports. */
   clientMetrics(): readonly PushingClient[] {
-    return this.#parts.telemetry.pushed.clients(this.#options.clock.nowMs());
+    return this.#node.parts.telemetry.pushed.clients(this.#options.clock.nowMs());
   }
 
   get isActiveController(): boolean {
-    return this.#active?.isActive ?? false;
+    return this.#node.active?.isActive ?? false;
   }
 
   /** Epoch of this broker's registration; -1 before registration and on nodes without the broker role. */
   get brokerEpoch(): number {
-    return this.#lifecycle?.brokerEpoch ?? -1;
+    return this.#node.brokerEpoch;
   }
 
   /** Whether it has caught up with the cluster metadata since it started, and so serves clients (B101). */
   get hasCaughtUp(): boolean {
-    return this.#startup.isOpen;
+    return this.#node.startup.isOpen;
   }
 
   /**
@@ -306,8 +145,10 @@ export class Broker {
    */
   get isReady(): boolean {
     if (!this.hasCaughtUp) return false;
-    if (this.#lifecycle)
-      return this.#lifecycle.state === "running" && this.#lifecycle.isSessionAlive(this.#options.clock.nowMs());
+    if (this.#node.lifecycle)
+      return (
+        this.#node.lifecycle.state === "running" && this.#node.lifecycle.isSessionAlive(this.#options.clock.nowMs())
+      );
     return this.quorumLeader.leaderId >= 0;
   }
 
@@ -318,70 +159,54 @@ export class Broker {
   get isOverloaded(): boolean {
     const { uncommittedBytes, uncommittedBytesMax } = this.#options.store.health;
     const awaitsDisk = uncommittedBytes >= uncommittedBytesMax && !this.disk.isStallConfirmed;
-    return awaitsDisk || this.#parts.arriving.isFull || this.#loop.inboxSize >= INBOX_MAX;
+    return awaitsDisk || this.#node.parts.arriving.isFull || this.#node.loop.inboxSize >= INBOX_MAX;
   }
 
   start(): void {
-    invariant(!this.#started, "a broker can be started only once");
-    this.#started = true;
-    const { store, network } = this.#options;
-    for (const warning of settingWarnings(this.config, this.settings)) this.#runtime.logger("warn", warning);
-    this.access.warnAboutSettings();
-    const onFatal = (reason: string) => this.#die(reason);
-    const receivers = { ...this.#parts, reads: this.#reads, metadataRepair: this.#metadataRepair, onFatal };
-    store.onEvent((event) => {
-      if (event.type === "committed") this.#loop.enqueueData(() => routeLogEvent(event, receivers));
-      else this.#loop.enqueue(() => routeLogEvent(event, receivers));
-    });
-    network.onPeerEvent((event) => this.#runtime.enqueue(() => this.#onPeerEvent(event)));
-    network.setEndpoints(peerEndpoints(this.#metadata.image, this.config));
-    this.#runtime.enqueue(() => {
-      this.#metadata.loadSnapshot();
-      this.#quorum.step({ type: "tick" });
-      this.#metadata.advance(this.#quorum.raft.view().highWatermark);
-    });
+    this.#node.start();
   }
 
   /** The quota of a client, in its unit per second; null: none. */
   clientQuota(name: QuotaName, clientId: string, principal: Principal = ANONYMOUS): number | null {
-    return this.#parts.quotas.boundOf(name, { user: quotaUser(principal), clientId });
+    return this.#node.parts.quotas.boundOf(name, { user: quotaUser(principal), clientId });
   }
 
   /** Submits a request from a client, a peer or this process. The reply is called once, never within this call. */
   submit(request: ApiRequest, from: RequestContext, reply: Reply): void {
-    if (this.#loop.hasEnded || (from.listener === "client" && this.#loop.inboxSize >= INBOX_MAX)) {
+    if (this.#node.loop.hasEnded || (from.listener === "client" && this.#node.loop.inboxSize >= INBOX_MAX)) {
       this.#options.scheduler.soon(() => reply("close"));
       return;
     }
-    const serve = () => this.#faultGate.serve(request, from, reply);
-    if (DESCRIBES_TOPICS.has(request.apiKey)) return this.#runtime.enqueue(() => this.#metadata.afterReplay(serve));
+    const serve = () => this.#node.faultGate.serve(request, from, reply);
+    if (DESCRIBES_TOPICS.has(request.apiKey))
+      return this.#node.runtime.enqueue(() => this.#node.metadata.afterReplay(serve));
     const isProduce = request.apiKey === ApiKey.Produce;
     // A fetch of the metadata log steps the quorum, and that ends the data-only turn.
-    const isData = (isProduce || request.apiKey === ApiKey.Fetch) && this.#startup.isOpen;
+    const isData = (isProduce || request.apiKey === ApiKey.Fetch) && this.#node.startup.isOpen;
     const receivedMs = isProduce ? this.#options.clock.nowMs() : 0;
     const input = isProduce ? () => this.writeStages.handle(receivedMs, serve) : serve;
-    if (isData) this.#loop.enqueueData(input);
-    else this.#loop.enqueue(input);
+    if (isData) this.#node.loop.enqueueData(input);
+    else this.#node.loop.enqueue(input);
   }
 
   /** Calls the listener with every metadata change, in the turn that applied it. Returns an unsubscribe function. */
   onDelta(listener: (delta: MetadataDelta) => void): () => void {
-    return this.#changes.listen(listener);
+    return this.#node.changes.listen(listener);
   }
 
   /** Like `onDelta`, for when the quorum leader changes or is lost, and when this node has caught up. */
   onQuorumChange(listener: () => void): () => void {
-    return this.#leaders.listen(listener);
+    return this.#node.leaders.listen(listener);
   }
 
   /** The leader of the metadata quorum as this node knows it, and its epoch. The id is -1 if there is none. */
   get quorumLeader(): { readonly leaderId: NodeId; readonly epoch: number } {
-    return this.#quorum.raft.view();
+    return this.#node.quorum.raft.view();
   }
 
   /** Whether a majority of the controllers is reachable, as far as this node knows. */
   hasQuorum(): boolean {
-    return this.#quorum.raft.hasQuorum(this.#options.clock.nowMs());
+    return this.#node.hasQuorum();
   }
 
   /**
@@ -396,9 +221,9 @@ export class Broker {
     { principal = this.access.ownPrincipal, actor = null }: Partial<Pick<Requester, "principal" | "actor">> = {},
   ): void {
     const request = { apiKey, apiVersion: -1, clientId: null, body };
-    this.#runtime.enqueue(() => {
-      if (isEncodable(request, this.#runtime.logger))
-        this.#channel.call(apiKey, body, timeoutMs, onResult, { principal, actor });
+    this.#node.runtime.enqueue(() => {
+      if (isEncodable(request, this.#node.runtime.logger))
+        this.#node.channel.call(apiKey, body, timeoutMs, onResult, { principal, actor });
       else onResult({ ok: false, reason: "not-sent" });
     });
   }
@@ -408,7 +233,7 @@ export class Broker {
    * controller then fences no more brokers, which would move every leadership now and move it back at the next start.
    */
   retire(): void {
-    this.#runtime.enqueue(() => this.#active?.retire());
+    this.#node.runtime.enqueue(() => this.#node.active?.retire());
   }
 
   /**
@@ -416,84 +241,6 @@ export class Broker {
    * `timeoutMs`.
    */
   stop(timeoutMs: number, onStopped: () => void): void {
-    this.#runtime.enqueue(() => {
-      this.#onStopped = onStopped;
-      if (this.#lifecycle && this.settings.controlledShutdown) this.#lifecycle.drain(this.#loop.nowMs + timeoutMs);
-      else this.#onDrained();
-    });
-  }
-
-  #onDrained(): void {
-    this.#quorum.raft.resign(this.#loop.nowMs);
-    this.#quorum.drain();
-    const onStopped = this.#onStopped;
-    this.#onStopped = null;
-    if (onStopped) this.#loop.afterThisTurn(onStopped);
-  }
-
-  #run(isDataOnly: boolean): void {
-    if (this.#started) this.#ticker.tick(this.#loop.nowMs, isDataOnly);
-    this.#effects.drain();
-  }
-
-  #tickMetadata(): void {
-    this.history.recordQuorum(this.hasQuorum(), () => this.#quorum.raft.view().epoch, this.#options.clock);
-    const snapshot = this.#metadata.takeSnapshot();
-    if (snapshot) {
-      this.#options.store.saveSnapshot(snapshot);
-      this.#quorum.raft.snapshotTaken(snapshot);
-      this.#quorum.drain();
-    }
-  }
-
-  /** Whether there is a controller, and all metadata that this disk recorded as committed is applied. */
-  #isCurrent(): boolean {
-    const { leaderId, highWatermark } = this.#quorum.raft.view();
-    return leaderId >= 0 && this.#metadata.position >= highWatermark;
-  }
-
-  #touch(key: string, isProgress: boolean): void {
-    this.#loop.purgatory.touch(key);
-    this.#parts.sessions.touch(key, isProgress);
-    this.observer.mark(key);
-    this.#traces.touched();
-  }
-
-  #onPeerEvent(event: PeerEvent): void {
-    this.#quorum.onPeerEvent(event);
-    this.#deadBrokers.onPeerEvent(event);
-  }
-
-  #onLeaderChanged(leaderId: NodeId, epoch: number): void {
-    this.#active?.onLeaderChanged(leaderId);
-    if (leaderId >= 0) this.#runtime.logger("debug", `node ${leaderId} leads the metadata quorum in epoch ${epoch}`);
-    this.#lifecycle?.onLeaderChanged();
-    this.#isr.onLeaderChanged();
-    this.#leaders.emit();
-  }
-
-  #onDelta(delta: MetadataDelta): void {
-    if (delta.brokers.length > 0) {
-      this.#options.network.setEndpoints(peerEndpoints(this.#metadata.image, this.config));
-      if (this.#active?.isActive)
-        this.#deadBrokers.probe(delta.brokers.flatMap(({ after }) => (after ? [after.id] : [])));
-    }
-    for (const part of this.#partList) part.applyDelta?.(delta);
-    if (delta.clientQuotasChanged || delta.configs.some(({ resourceType }) => resourceType === "broker"))
-      this.errors.run("news", "the connection quota update", () => this.connections.update(delta.after.clientQuotas));
-    for (const topic of delta.topicsDeleted) {
-      for (const index of topic.partitions.keys()) this.traffic.forget(partitionLogKey(topic.id, index));
-      this.traffic.writers.forget(topic.name);
-    }
-    if (delta.before.acls !== delta.after.acls) recheckFetches(this.#parts);
-    this.#loop.purgatory.touch(TOPICS_KEY);
-    this.#changes.emit(delta);
-  }
-
-  #die(reason: string): void {
-    if (this.#loop.hasEnded) return;
-    this.#loop.end();
-    this.#runtime.logger("error", `the broker is stopping: ${reason}`);
-    this.#options.onFatal?.(reason);
+    this.#node.stop(timeoutMs, onStopped);
   }
 }
