@@ -290,7 +290,7 @@ describe("sorting groups by health", () => {
       { level: "ok", lag_s: 0, lag: 10 },
       { level: "ok", lag_s: null, lag: null },
     ] as const;
-    expect(order.toSorted((a, b) => severityRank(b) - severityRank(a))).toEqual(order);
+    expect(order.toReversed().toSorted((a, b) => severityRank(b) - severityRank(a))).toEqual(order);
   });
 });
 
