@@ -34,12 +34,13 @@ export interface JoinKey {
 
 /** The slots of the right table start at `firstRightSlot`. */
 export function joinKeysOf(condition: Expression, firstRightSlot: number): JoinKey[] {
-  const isOnSide = (node: Expression, isRight: boolean) =>
-    !isVolatile(node) && slotsIn(node).every(({ index }) => index >= firstRightSlot === isRight);
+  const readsOnlyLeft = (node: Expression) => slotsIn(node).every(({ index }) => index < firstRightSlot);
+  const readsOnlyRight = (node: Expression) => slotsIn(node).every(({ index }) => index >= firstRightSlot);
   return conjunctsOf(condition).flatMap((node) => {
     if (node.kind !== "binary" || node.operator !== "=") return [];
-    const [left, right] = isOnSide(node.left, false) ? [node.left, node.right] : [node.right, node.left];
-    if (!isOnSide(left, false) || !isOnSide(right, true) || isConstant(left) || isConstant(right)) return [];
+    const [left, right] = readsOnlyLeft(node.left) ? [node.left, node.right] : [node.right, node.left];
+    if (!readsOnlyLeft(left) || !readsOnlyRight(right)) return [];
+    if ([left, right].some((side) => isVolatile(side) || isConstant(side))) return [];
     const type = comparedType(compileExpression(left).type, compileExpression(right).type);
     return type === null ? [] : { left, right, type, isTimeText: comparesTimeText(type, node) };
   });

@@ -49,27 +49,31 @@ export class RowWriter {
       await database.executeRows(statement, rows);
   }
 
-  /** false: values are unavailable, and no row has them. */
+  /** Returns false if the record lacks values and no existing row can supply them. */
   async #writeOne(step: RowStep): Promise<boolean> {
     const { type, table, kept, otherKey } = step;
     if (type === "truncate") await this.#database.execute(`DELETE FROM ${table.sqlName}`);
     else if (type === "delete") await this.#deleteOldKey(step, otherKey!);
     else if (type === "update") await this.#update(step, keyOf(step));
     else if (kept.length === 0) await this.#writeBatch([step]);
-    else {
-      const old = otherKey && this.#moved.get(rowId(table, [...otherKey, ...keyOf(step)]));
-      if (old && kept.every(({ name }) => old.has(name))) {
-        const values = [...step.values, ...kept.map(({ name }) => old.get(name)!)];
-        await this.#writeBatch([{ ...step, columns: [...step.columns, ...kept], values }]);
-        return true;
-      }
-      if (type === "insert") throw unavailableError(step);
-      // An upsert would violate the NOT NULL of a kept column even if the row exists.
-      if (await this.#update(step, keyOf(step))) return true;
-      // The two halves of a key change are in different partitions, and this one arrived first.
-      return otherKey !== null && this.#update(step, otherKey);
-    }
+    else return this.#writeIncomplete(step);
     return true;
+  }
+
+  /** Takes the values that the record lacks from the row that a key change deleted, or leaves them in the table. */
+  async #writeIncomplete(step: RowStep): Promise<boolean> {
+    const { type, table, kept, otherKey } = step;
+    const old = otherKey === null ? undefined : this.#moved.get(rowId(table, [...otherKey, ...keyOf(step)]));
+    if (old && kept.every(({ name }) => old.has(name))) {
+      const values = [...step.values, ...kept.map(({ name }) => old.get(name)!)];
+      await this.#writeBatch([{ ...step, columns: [...step.columns, ...kept], values }]);
+      return true;
+    }
+    if (type === "insert") throw unavailableError(step);
+    // An upsert would violate the NOT NULL of a kept column even if the row exists.
+    if (await this.#update(step, keyOf(step))) return true;
+    // The two halves of a key change are in different partitions, and this one arrived first.
+    return otherKey !== null && this.#update(step, otherKey);
   }
 
   /** The first half of a key change. */
