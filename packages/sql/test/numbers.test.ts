@@ -1,6 +1,6 @@
 /** Numbers that arrive as text, in a database's encoding, or in amounts that overflow their type. */
 import { Admin, Producer } from "@vitrine/kafka-client";
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { type OneBroker, startBroker } from "../../connect/test/one-broker.ts";
 import { jsonWriterFor } from "../src/values/json-text.ts";
 import { type Client, startService, until } from "./service-harness.ts";
@@ -169,6 +169,13 @@ test("XC24 results with the times of a column are retained by arrival, or the st
   expect(await create("GRANDCHILD", "AS SELECT * FROM child")).toEqual([true]);
   expect((await client.run("INSERT INTO copied SELECT * FROM child")).warnings).toEqual([
     expect.stringContaining("set vitrine.retention.arrival.enable=true"),
+  ]);
+
+  const describeConfigs = vi.spyOn(Admin.prototype, "describeConfigs").mockRejectedValue(new Error("timed out"));
+  onTestFinished(() => describeConfigs.mockRestore());
+  expect(await create("UNCHECKED", "AS SELECT * FROM child")).toEqual([
+    false,
+    expect.stringContaining("topic CHILD could not be read (timed out)"),
   ]);
 });
 

@@ -5,24 +5,36 @@ import type { Draft, StatementContext } from "./statement-context.ts";
 
 const BY_ARRIVAL = "vitrine.retention.arrival.enable";
 
-/** Empty if the topic is only planned, or the service's user may not read its configs. */
-async function configsOf({ admin }: StatementContext, name: string): Promise<ReadonlyMap<string, string | null>> {
+/** Empty if the topic is only planned, or if its configs cannot be read, which adds to `warnings`. */
+async function configsOf(
+  { admin }: StatementContext,
+  name: string,
+  warnings: string[],
+): Promise<ReadonlyMap<string, string | null>> {
   if (admin.engine.topic(name) === undefined) return new Map();
-  const configs = await admin.describeConfigs({ type: "topic", name }).catch(() => []);
+  const configs = await admin.describeConfigs({ type: "topic", name }).catch((error: unknown) => {
+    const reason = error instanceof Error ? error.message : String(error);
+    warnings.push(
+      `The settings of topic ${name} could not be read (${reason}), so retention was not checked. ` +
+        `If the results have old timestamps, set ${BY_ARRIVAL}=true or retention.ms=-1 on their topic.`,
+    );
+    return [];
+  });
   return new Map(configs.map((config) => [config.name, config.value]));
 }
 
 export async function retainingOldResults(draft: Draft, context: StatementContext): Promise<Draft> {
-  const { change, newTopic, warnings = [] } = draft;
+  const { change, newTopic } = draft;
   if (change.kind !== "query" || draft.creator !== undefined) return draft;
   const { root, sink } = change.query.plan;
-  const own = newTopic ? new Map(Object.entries(newTopic.configs)) : await configsOf(context, sink.topic);
+  const warnings = [...(draft.warnings ?? [])];
+  const own = newTopic ? new Map(Object.entries(newTopic.configs)) : await configsOf(context, sink.topic, warnings);
   const expires = own.get("cleanup.policy")?.includes("delete") === true && own.get("retention.ms") !== "-1";
-  if (!expires || own.get(BY_ARRIVAL) === "true") return draft;
+  if (!expires || own.get(BY_ARRIVAL) === "true") return { ...draft, warnings };
   const sources = sourcesOf(root);
   if ([sink, ...sources].every(({ timestamp }) => timestamp === null)) {
-    const inputs = await Promise.all(sources.map(({ topic }) => configsOf(context, topic)));
-    if (inputs.every((configs) => configs.get(BY_ARRIVAL) !== "true")) return draft;
+    const inputs = await Promise.all(sources.map(({ topic }) => configsOf(context, topic, warnings)));
+    if (inputs.every((configs) => configs.get(BY_ARRIVAL) !== "true")) return { ...draft, warnings };
   }
   if (newTopic !== undefined) {
     const retained = { ...newTopic, configs: { ...newTopic.configs, [BY_ARRIVAL]: "true" } };
@@ -31,7 +43,7 @@ export async function retainingOldResults(draft: Draft, context: StatementContex
       () => true,
       (error: unknown) => !(error instanceof KafkaError && error.failure.error === "INVALID_CONFIG"),
     );
-    if (isSupported) return { ...draft, newTopic: retained };
+    if (isSupported) return { ...draft, newTopic: retained, warnings };
   }
   const fix = own.has(BY_ARRIVAL) ? `${BY_ARRIVAL}=true` : "retention.ms=-1";
   const warning =
