@@ -39,7 +39,6 @@ const GIT_URL = "the git URL, on Node 20 with npm 10";
 const PNPM = "dist/vitrine.git, with pnpm";
 /** Without npx, so that signals go to the command itself. */
 const VITRINE = "node_modules/.bin/vitrine";
-const NOTICE = /^vitrine: Node 20\S+ is too old; using Node 24\S+ from npm \(opt out: VITRINE_NODE=off\)\.\n$/;
 /** Prints the cluster's addresses and keeps running, as a test runner would. */
 const PROGRAM = `
 import { startVitrine } from "vitrine";
@@ -132,7 +131,7 @@ test.each([TARBALL, GIT_URL, PNPM])(
     expect(await (await fetch(`${url}/docs/getting-started`)).text()).toContain("Kill a broker");
     program.child.kill("SIGKILL");
     await Promise.all([untilStopped(url), program.closed]);
-    expect(program.stderr()).toMatch(source === GIT_URL ? NOTICE : /^$/);
+    expect(program.stderr()).toBe("");
     expect(existsSync(join(project.dir, ".cache/vitrine"))).toBe(source === GIT_URL);
   },
 );
@@ -289,19 +288,23 @@ describe("the command on Node 20", () => {
     return { shell, url: /http:\/\/[\d.:]+/.exec(shell.stdout())![0] };
   }
 
-  test("downloads Node 24 once, and prints one line", async () => {
-    expect(firstRunOnNode20).toMatch(/^vitrine: Node 20\S+ is too old; using Node 24.* downloading it once to .*\n$/);
+  test("announces the download of Node 24, and prints nothing about it afterwards", async () => {
+    expect(firstRunOnNode20).toMatch(/^vitrine: downloading Node 24\S+ from npm once, to .*VITRINE_NODE=off\)\.\n$/);
     const offline = await user().run(`npm_config_offline=true npm_config_cache=.cache/empty ${VITRINE} --version`);
     const { version } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8")) as { version: string };
-    expect(offline).toEqual({ stdout: `${version}\n`, stderr: expect.stringMatching(NOTICE) });
+    expect(offline).toEqual({ stdout: `${version}\n`, stderr: "" });
   });
 
   test.each([
     ["VITRINE_NODE=off", 1, /VITRINE_NODE disables the download.*Install Node 22/],
     ["VITRINE_NODE=./missing", 1, /VITRINE_NODE=\.\/missing cannot be run/],
     ["VITRINE_NODE=node", 1, /VITRINE_NODE=node reports version 20/],
-    [`VITRINE_NODE=${process.execPath}`, 0, /using Node \S+ from VITRINE_NODE/],
-    ["npm_config_offline=true npm_config_cache=$PWD/.cache/empty", 1, /downloading Node \S+ failed.*set VITRINE_NODE/s],
+    [`VITRINE_NODE=${process.execPath}`, 0, /^$/],
+    [
+      "npm_config_offline=true npm_config_cache=$PWD/.cache/empty",
+      1,
+      /too old, and downloading Node \S+ failed.*set VITRINE_NODE/s,
+    ],
   ])("with %s and no cached Node", async (variables, exitCode, message) => {
     const script = `XDG_CACHE_HOME=$PWD/.cache/other ${variables} ${VITRINE} --version`;
     expect((await user().run(script, exitCode)).stderr).toMatch(message);
@@ -320,7 +323,7 @@ describe("the command on Node 20", () => {
   test("exec passes on standard input and the exit code, and its command keeps Node 20", async () => {
     const { stdout, stderr } = await user().run(`echo piped | ${VITRINE} exec -- sh -c 'cat; node -v; exit 7'`, 7);
     expect(stdout).toBe(`piped\nv${NODE_20_VERSION}\n`);
-    expect(stderr).toMatch(NOTICE);
+    expect(stderr).toBe("");
   });
 
   test.each(["SIGINT", "SIGTERM"] as const)("%s stops the cluster cleanly", async (signal) => {

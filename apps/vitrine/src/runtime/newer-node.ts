@@ -10,7 +10,7 @@ const HOW_TO_FIX =
   `Install Node ${OLDEST_NODES.map((version) => `${version}+`).join(" or ")} (https://nodejs.org), ` +
   "or set VITRINE_NODE to the path of one.";
 
-/** Resolves with the path of the Node to use. Unless the current one is supported, reports why on standard error. */
+/** Resolves with the path of the Node to use. Prints only before a download, or if no supported Node is found. */
 export async function findNodeForCluster(): Promise<string> {
   try {
     return await findSupportedNode();
@@ -46,20 +46,18 @@ async function configuredNode(path: string): Promise<string> {
   if (!canRunCluster(version)) throw new Error(`VITRINE_NODE=${path} reports version ${version}. ${HOW_TO_FIX}`);
   // The relaunched command gets here again if the configured Node is also old.
   if (version === process.versions.node) throw new Error(`${TOO_OLD}. ${HOW_TO_FIX}`);
-  process.stderr.write(`vitrine: ${TOO_OLD}; using Node ${version} from VITRINE_NODE.\n`);
   return path;
 }
 
 async function downloadedNode(): Promise<string> {
   const path = cachedNodePath();
-  const isCached = existsSync(path);
-  const download = isCached ? "" : `, downloading it once to ${dirname(path)}`;
+  if (existsSync(path)) return path;
   process.stderr.write(
-    `vitrine: ${TOO_OLD}; using Node ${DOWNLOADED_VERSION} from npm${download} (opt out: VITRINE_NODE=off).\n`,
+    `vitrine: downloading Node ${DOWNLOADED_VERSION} from npm once, to ${dirname(path)} (opt out: VITRINE_NODE=off).\n`,
   );
-  if (isCached) return path;
   await downloadNode(path).catch((error: unknown) => {
-    throw new Error(`downloading Node ${DOWNLOADED_VERSION} failed: ${errorMessageOf(error).trim()}\n${HOW_TO_FIX}`);
+    const reason = errorMessageOf(error).trim();
+    throw new Error(`${TOO_OLD}, and downloading Node ${DOWNLOADED_VERSION} failed: ${reason}\n${HOW_TO_FIX}`);
   });
   return path;
 }
