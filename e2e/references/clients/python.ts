@@ -11,7 +11,7 @@ export type Python = { readonly ok: true; readonly program: string } | { readonl
 
 const found = new Map<string, Python>();
 
-/** The environment is moved after installation, so run its tools as modules (`-m pytest`), not as scripts. */
+/** The environment is moved after installation, so run its tools as modules (`-m mypy`), not as scripts. */
 export function findPython(requirements = REQUIREMENTS): Python {
   if (!found.has(requirements)) found.set(requirements, install(requirements));
   return found.get(requirements)!;
