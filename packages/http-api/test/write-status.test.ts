@@ -28,8 +28,9 @@ const parsed = (lines: string) =>
     .split("\n")
     .map((line): unknown => JSON.parse(line));
 
-function openUpload(topic: string) {
-  const body = request(`${h.app.listeningOrigin}/topics/${topic}/records`, { method: "POST", headers: NDJSON });
+function openUpload(topic: string, extraHeaders = {}) {
+  const headers = { ...NDJSON, ...extraHeaders };
+  const body = request(`${h.app.listeningOrigin}/topics/${topic}/records`, { method: "POST", headers });
   return { body, response: once(body, "response").then(([response]) => response as IncomingMessage) };
 }
 
@@ -111,6 +112,21 @@ test("UP5 UP6 an endless upload gets live receipts, and outlasts a later failure
   body.end(linesTo(0));
   await once(reply, "end");
   expect(parsed(received)).toMatchObject([{ offset: 0 }, { error: { status: 503 } }, { offset: 1 }]);
+});
+
+test("UP8 a sender that waits for the response's headers gets them, unless it sent Expect", async () => {
+  const topic = degradedTopic();
+  const expecting = openUpload(topic, { expect: "100-continue" });
+  await once(expecting.body, "continue");
+  for (const offset of [0, 1]) {
+    const { body, response } = openUpload(topic);
+    body.flushHeaders();
+    const reply = await response;
+    body.end(linesTo(0));
+    expect([reply.statusCode, parsed(await text(reply))]).toMatchObject([200, [{ offset }]]);
+  }
+  expecting.body.end(linesTo(1));
+  expect((await expecting.response).resume().statusCode).toBe(503);
 });
 
 test("split=array stores each element's bytes, in as many batches as they need", async () => {

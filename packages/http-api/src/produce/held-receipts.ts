@@ -15,7 +15,7 @@ interface Output extends StreamReceipts {
 }
 
 export class HeldReceipts implements StreamReceipts {
-  readonly status = new UploadStatus();
+  readonly status: UploadStatus;
   /** The receipts for an error response. */
   readonly summary = new ReceiptSummary();
   state: "held" | "live" | "stopped" = "held";
@@ -23,6 +23,8 @@ export class HeldReceipts implements StreamReceipts {
   readonly #output: Output;
 
   constructor(request: FastifyRequest, output: Output) {
+    // A sender with `Expect`, such as curl, starts its body after the 100 Continue.
+    this.status = new UploadStatus(output.start !== undefined && request.headers.expect === undefined);
     this.#request = request;
     this.#output = output;
   }

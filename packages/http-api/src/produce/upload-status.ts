@@ -24,6 +24,12 @@ export class UploadStatus {
   #bytes = 0;
   /** How many records decide the status of an endless upload; 0 until it counts as one. */
   #deciding = 0;
+  readonly #mayAwaitHeaders: boolean;
+
+  /** `mayAwaitHeaders`: the sender might not start its body before it has the response's headers. */
+  constructor(mayAwaitHeaders = false) {
+    this.#mayAwaitHeaders = mayAwaitHeaders;
+  }
 
   rejected(problem: Problem): void {
     this.#failed += 1;
@@ -36,6 +42,7 @@ export class UploadStatus {
   tick({ records, bytes, isWaitingForSender }: UploadProgress, hasLength: boolean): boolean {
     if (isWaitingForSender) this.#waitedMs += bytes - this.#bytes < BUSY_BYTES ? TICK_MS : TICK_MS / 10;
     this.#bytes = bytes;
+    if (bytes === 0 && this.#mayAwaitHeaders) return this.#waitedMs >= WAIT_MS[hasLength ? "withLength" : "chunked"];
     const kind = hasLength ? "withLength" : this.#failed === records ? "allRejected" : "chunked";
     if (this.#waitedMs < WAIT_MS[kind]) return false;
     this.#deciding ||= records;
