@@ -63,3 +63,16 @@ test("the search form and its results keep the path prefix", async () => {
   expect(await get("/kafka/docs")).toContain('action="/kafka/docs"');
   expect(await results("insync")).toEqual(["/kafka/docs/topics#durability"]);
 });
+
+test("a picture has an image for each theme, and one with any other markup stays text", async () => {
+  const { docsDir, get } = await serveManual("/kafka");
+  const picture = `<picture>
+  <source media="(prefers-color-scheme: dark)" srcset="../images/log-dark.png">
+  <img alt="A <log>" src="../images/log-light.png">
+</picture>`;
+  writeFileSync(join(docsDir, "topics.md"), `${picture}\n\n${picture.replace("<img", '<img onload="x()"')}\n`);
+  expect((await get("/kafka/docs/topics")).match(/<img[^>]*>/g)).toEqual([
+    '<img src="/kafka/docs/log-light.png" alt="A &#60;log&#62;" class="light">',
+    '<img src="/kafka/docs/log-dark.png" alt="A &#60;log&#62;" class="dark">',
+  ]);
+});

@@ -41,6 +41,7 @@ th,td{border:1px solid var(--line);padding:.3rem .6rem;vertical-align:top}th:not
 h1,h2,h3{line-height:1.25}h2{margin-top:2rem;border-bottom:1px solid var(--line)}.soft{color:var(--soft)}
 details{border:1px solid var(--line);border-radius:6px;margin:.5rem 0;padding:.3rem .8rem}summary{cursor:pointer}
 .method{display:inline-block;min-width:4.5rem;font-weight:600}img{max-width:100%}
+img.dark{display:none}@media(prefers-color-scheme:dark){img.dark{display:inline}img.light{display:none}}
 mark{background:var(--mark);color:var(--fg)}.results{list-style:none;padding:0}.results p{margin:0 0 1rem}`;
 
 export interface PageParts {

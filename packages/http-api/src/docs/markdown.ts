@@ -1,4 +1,7 @@
-/** Renders a manual page. Raw HTML is shown as text, and links lead only to other pages or to http(s) URLs. */
+/**
+ * Renders a manual page. Raw HTML is shown as text, except for a picture with two themes, and links lead only to other
+ * pages or to http(s) URLs.
+ */
 import { Marked } from "marked";
 import { escapeHtml } from "./html.ts";
 
@@ -20,7 +23,7 @@ export function renderMarkdown(markdown: string): RenderedPage {
   const marked = new Marked({
     gfm: true,
     renderer: {
-      html: ({ text }) => escapeHtml(text),
+      html: ({ text }) => themedPicture(text) ?? escapeHtml(text),
       heading({ tokens, depth }) {
         const html = this.parser.parseInline(tokens);
         return `<h${depth} id="${uniqueAnchor(plainText(html), used)}">${html}</h${depth}>\n`;
@@ -43,6 +46,22 @@ export function renderMarkdown(markdown: string): RenderedPage {
     }),
   );
   return { html, sections };
+}
+
+/** The markup with which GitHub selects an image by theme. */
+const THEMED_PICTURE = new RegExp(
+  String.raw`^<picture>\s*<source media="\(prefers-color-scheme: dark\)" srcset="([^"]+)">` +
+    String.raw`\s*<img\s+alt="([^"]+)"\s+src="([^"]+)">\s*</picture>\s*$`,
+);
+
+/** The stylesheet hides one of the two images. A path prefix is added to `src`, but would not be added to `srcset`. */
+function themedPicture(html: string): string | null {
+  const match = THEMED_PICTURE.exec(html);
+  if (match === null) return null;
+  const [, dark = "", alt = "", light = ""] = match;
+  const image = (href: string, theme: string) =>
+    `<img src="${escapeHtml(safeLink(href))}" alt="${escapeHtml(alt)}" class="${theme}">`;
+  return `<p>${image(light, "light")}${image(dark, "dark")}</p>\n`;
 }
 
 /** Maps `../a/b.md` to /docs/b. Anything but a page, an image, an anchor or http(s) becomes an empty link. */
