@@ -1,11 +1,13 @@
 import { writeFileSync } from "node:fs";
-import type { Browser, Page } from "@playwright/test";
+import type { Browser, Locator, Page } from "@playwright/test";
 import { type RunningCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
 import { toIndexedPng } from "./palette.ts";
 
 const SIZE = { width: 1360, height: 850 } as const;
 /** Time for a page's requests to finish and its rates to settle. */
 const SETTLE_MS = 2_500;
+const BUILD_TIMEOUT_MS = 120_000;
+const CROP_MARGIN_PX = 8;
 
 /** A browser page that is signed in through the link printed at startup. */
 export class Camera {
@@ -21,12 +23,16 @@ export class Camera {
   static async enter(from: Browser, cluster: RunningCluster): Promise<Camera> {
     // A checkout builds the console when its sources have changed.
     const fetchConsole = () => cluster.fetch("/", { headers: { accept: "text/html" } });
-    await waitFor(async () => (await fetchConsole()).ok, { what: "the console to be built", timeoutMs: 120_000 });
+    await waitFor(async () => (await fetchConsole()).ok, {
+      what: "the console to be built",
+      timeoutMs: BUILD_TIMEOUT_MS,
+    });
     const printed = /https?:\/\/\S+\?ticket=[\w-]+/.exec(cluster.output)?.[0];
     if (printed === undefined) throw new Error(`the start printed no address with a ticket:\n${cluster.output}`);
     const page = await from.newPage({ locale: "en-US", viewport: SIZE });
     await page.goto(printed);
-    await page.waitForURL(/\/c\/[^/?]+/, { waitUntil: "commit" });
+    // During the first build, a placeholder page reloads until the console is there.
+    await page.waitForURL(/\/c\/[^/?]+/, { waitUntil: "commit", timeout: BUILD_TIMEOUT_MS });
     return new Camera(page, /^.*?\/c\/[^/?]+/.exec(page.url())![0]);
   }
 
@@ -36,13 +42,29 @@ export class Camera {
     await this.page.waitForTimeout(SETTLE_MS);
   }
 
-  async take(file: string, colorScheme: "light" | "dark"): Promise<void> {
+  /** Crops the picture to `subjects`, if there are any. */
+  async take(file: string, colorScheme: "light" | "dark", subjects: readonly Locator[] = []): Promise<void> {
     await this.page.emulateMedia({ colorScheme });
     // Charts resize asynchronously after the window.
     await waitFor(() => this.page.evaluate<boolean>(chartsFitTheirBoxes), { what: "the charts to fit their boxes" });
-    writeFileSync(file, toIndexedPng(await this.page.screenshot({ animations: "disabled" })));
+    const crop = subjects.length === 0 ? {} : { clip: await boxAround(subjects) };
+    writeFileSync(file, toIndexedPng(await this.page.screenshot({ animations: "disabled", ...crop })));
     console.log(file);
   }
+}
+
+async function boxAround(subjects: readonly Locator[]): Promise<Record<"x" | "y" | "width" | "height", number>> {
+  const boxes = [];
+  for (const subject of subjects) {
+    const box = await subject.boundingBox();
+    if (box === null) throw new Error("a subject of the picture is not visible");
+    boxes.push(box);
+  }
+  const x = Math.min(...boxes.map((box) => box.x)) - CROP_MARGIN_PX;
+  const y = Math.min(...boxes.map((box) => box.y)) - CROP_MARGIN_PX;
+  const right = Math.max(...boxes.map((box) => box.x + box.width)) + CROP_MARGIN_PX;
+  const bottom = Math.max(...boxes.map((box) => box.y + box.height)) + CROP_MARGIN_PX;
+  return { x, y, width: right - x, height: bottom - y };
 }
 
 const chartsFitTheirBoxes = `[...document.querySelectorAll(".recharts-responsive-container")].every((box) => {

@@ -6,16 +6,19 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { chromium } from "@playwright/test";
+import { chromium, type Locator } from "@playwright/test";
 import { findChromium } from "../chromium.ts";
 import { type RunningCluster, startCluster } from "../../fixtures/cluster/cluster.ts";
 import { ROOT } from "../run-command.ts";
 import { recordGif } from "./animation.ts";
 import { Camera } from "./camera.ts";
 import { withSystemFonts } from "./fonts.ts";
+import { writeSampleLog } from "./sample-log.ts";
 import { Scene } from "./scene.ts";
 
 const IMAGES = join(ROOT, "apps/docs/images");
+/** Allows for a busy machine. */
+const CLUSTER = { readyTimeoutMs: 180_000 };
 const WIDTHS = [1440, 900, 390, 320] as const;
 const THEMES = ["light", "dark"] as const;
 const PAGES: readonly (readonly [name: string, path: string])[] = [
@@ -62,15 +65,18 @@ const RUN_IN_MS = 90_000;
 /** Time for the killed broker's replicas to fall visibly behind. */
 const FALL_BEHIND_MS = 15_000;
 const FLOW_SIZE = { width: 1360, height: 680 };
+/** Makes a panel about as wide as the manual's text, so that its picture stays legible. */
+const PANEL_SIZE = { width: 1100, height: 1000 };
 const ANIMATION_SIZE = { width: 1340, height: 760 };
 const ANIMATION_MAX_BYTES = 1_500_000;
 
-const USAGE = `Usage: pnpm pictures [--demo | --kill | --pages | --all DIR [--only PAGE,PAGE]]
+const USAGE = `Usage: pnpm pictures [--demo | --kill | --lab | --pages | --all DIR [--only PAGE,PAGE]]
 
 Retakes the manual's screenshots of the console, on a temporary cluster with traffic.
 
   --demo              retake only the data flow of the demo pipeline
   --kill              retake only the animation of a kill
+  --lab               retake only the lab's result and the sample log
   --pages             retake only the other screenshots
   --all DIR           save every page to DIR instead: both themes, ${WIDTHS.join(", ")} px wide, healthy and with a failed broker
   --only PAGE,PAGE    only these pages: ${PAGES.map(([name]) => name).join(", ")}
@@ -80,6 +86,7 @@ const { values } = parseArgs({
   options: {
     demo: { type: "boolean" },
     kill: { type: "boolean" },
+    lab: { type: "boolean" },
     pages: { type: "boolean" },
     all: { type: "string" },
     only: { type: "string" },
@@ -98,9 +105,10 @@ const browser = await chromium.launch({
   env: { ...(process.env as Record<string, string>), ...withSystemFonts(scratch) },
 });
 try {
-  const takesEverything = !values.demo && !values.kill && !values.pages && values.all === undefined;
+  const takesEverything = !values.demo && !values.kill && !values.lab && !values.pages && values.all === undefined;
   if (takesEverything || values.demo) await takeDemoPipeline();
   if (takesEverything || values.kill) await takeKill();
+  if (takesEverything || values.lab) await takeLabAndLog();
   if (takesEverything || values.pages || values.all !== undefined) await takeScene();
 } finally {
   await browser.close();
@@ -111,7 +119,7 @@ process.exit(0);
 
 /** The README's animation. The pauses give the reader time to look. */
 async function takeKill(): Promise<void> {
-  await using cluster = await startCluster();
+  await using cluster = await startCluster(CLUSTER);
   const scene = new Scene(cluster, ["clicks", "orders", "payments"]);
   try {
     await scene.play();
@@ -142,7 +150,7 @@ async function takeKill(): Promise<void> {
 }
 
 async function takeDemoPipeline(): Promise<void> {
-  await using cluster = await startCluster();
+  await using cluster = await startCluster(CLUSTER);
   const camera = await Camera.enter(browser, cluster);
   await using page = camera.page;
   await page.setViewportSize(FLOW_SIZE);
@@ -150,11 +158,33 @@ async function takeDemoPipeline(): Promise<void> {
   await page.getByTestId("demo-start").click();
   await page.waitForURL(/\/flow$/, { timeout: 120_000 });
   await page.waitForTimeout(RUN_IN_MS);
-  for (const theme of THEMES) await camera.take(join(IMAGES, `data-flow-${theme}.png`), theme);
+  await takeBothThemes(camera, "data-flow");
+}
+
+async function takeLabAndLog(): Promise<void> {
+  await using cluster = await startCluster(CLUSTER);
+  const camera = await Camera.enter(browser, cluster);
+  await using page = camera.page;
+  await page.setViewportSize(PANEL_SIZE);
+  await camera.open("/lab?scenario=delivery-semantics");
+  await page.getByTestId("lab-play").click();
+  const output = page.getByTestId("lab-output");
+  await output.waitFor({ timeout: 120_000 });
+  await output.scrollIntoViewIfNeeded();
+  await takeBothThemes(camera, "lab", output);
+
+  await using _log = await writeSampleLog(cluster, "accounts");
+  await camera.open("/topics/accounts");
+  await page.getByTestId("log-group-audit").waitFor();
+  await takeBothThemes(camera, "log", page.getByTestId("log"));
+}
+
+async function takeBothThemes(camera: Camera, name: string, ...subjects: Locator[]): Promise<void> {
+  for (const theme of THEMES) await camera.take(join(IMAGES, `${name}-${theme}.png`), theme, subjects);
 }
 
 async function takeScene(): Promise<void> {
-  await using cluster = await startCluster();
+  await using cluster = await startCluster(CLUSTER);
   const scene = new Scene(cluster);
   try {
     await scene.play();
@@ -175,28 +205,25 @@ async function takeForManual(cluster: RunningCluster, scene: Scene, camera: Came
   const { page } = camera;
   await camera.open("");
   await page.waitForTimeout(RUN_IN_MS);
-  await camera.take(join(IMAGES, "console-light.png"), "light");
-  await camera.open("/topics/payments");
-  await camera.take(join(IMAGES, "topic-dark.png"), "dark");
+  await takeBothThemes(camera, "console");
 
+  await page.setViewportSize(PANEL_SIZE);
   await camera.open("/groups/billing");
   await scene.join({ group: "billing", topic: "payments", clientId: "billing-c" });
   await page.locator("[data-slides][data-member='3']").first().waitFor();
-  await camera.take(join(IMAGES, "group-light.png"), "light");
+  await takeBothThemes(camera, "group", page.locator(".panel", { has: page.getByTestId("group-member-count") }));
 
   await camera.open("/brokers");
   await page.getByTestId("broker-2-kill").click();
   await page.getByTestId("preflight").waitFor();
-  await camera.take(join(IMAGES, "preflight-light.png"), "light");
+  await takeBothThemes(camera, "preflight", page.getByTestId("preflight"));
 
   // The map measures lost records only if it is open during the kill.
   await camera.open("?view=map");
   await killBroker(cluster);
   await page.locator("[data-testid=live-map-departure] [data-lost='0']").waitFor();
   await page.waitForTimeout(FALL_BEHIND_MS);
-  await camera.take(join(IMAGES, "live-map-kill-light.png"), "light");
-  await camera.open("/topics/payments");
-  await camera.take(join(IMAGES, "broken-light.png"), "light");
+  await takeBothThemes(camera, "live-map-kill", page.getByTestId("live-map-departure"), page.getByTestId("live-map"));
 }
 
 async function takeAll(cluster: RunningCluster, camera: Camera, dir: string): Promise<void> {
