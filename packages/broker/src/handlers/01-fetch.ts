@@ -403,8 +403,8 @@ class FetchInProgress {
     // response would suggest that no records exist.
     if (this.#isReading()) return false;
     if (this.#parts.runtime.settings.readsFromNearest && this.#isHighWatermarkDue()) return true;
-    // Never wait for more bytes than a response can hold.
     if (this.#isFull) return true;
+    // Never wait for more bytes than a response can hold.
     const minBytes = Math.min(this.#request.minBytes, this.#maxBytes);
     return bytes >= minBytes && (bytes > 0 || minBytes <= 0);
   }

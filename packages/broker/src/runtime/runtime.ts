@@ -94,6 +94,6 @@ export interface Runtime {
   clean(log: PartitionLog, request: CleanRequest, onStep: (result: CleanResult) => void): void;
   /** Wakes parked requests that watch the key. */
   touch(key: string): void;
-  /** The same if only a partition's high watermark or a replica's position changed; followers are not woken (F20). */
+  /** The same for a new high watermark or replica position. It wakes only followers that serve consumers (F20). */
   touchProgress(key: string): void;
 }
