@@ -31,8 +31,8 @@ catalogs:
       specifier: 6.44.5
       version: 6.44.5
     '@confluentinc/kafka-javascript':
-      specifier: 1.11.1
-      version: 1.11.1
+      specifier: 1.10.1
+      version: 1.10.1
     '@confluentinc/schemaregistry':
       specifier: 1.10.1
       version: 1.10.1
@@ -73,8 +73,8 @@ catalogs:
       specifier: 3.1.0
       version: 3.1.0
     '@platformatic/kafka':
-      specifier: 2.15.0
-      version: 2.15.0
+      specifier: 2.12.1
+      version: 2.12.1
     '@playwright/test':
       specifier: 1.64.1
       version: 1.64.1
@@ -617,7 +617,7 @@ importers:
         version: 4.1.0
       '@platformatic/kafka':
         specifier: 'catalog:'
-        version: 2.15.0
+        version: 2.12.1
       '@playwright/test':
         specifier: 'catalog:'
         version: 1.64.1
@@ -711,7 +711,7 @@ importers:
     devDependencies:
       '@confluentinc/kafka-javascript':
         specifier: 'catalog:'
-        version: 1.11.1
+        version: 1.10.1
       '@types/better-sqlite3':
         specifier: 'catalog:'
         version: 9.6.0
@@ -1589,8 +1589,8 @@ packages:
   '@codemirror/view@6.44.5':
     resolution: {integrity: sha512-mFVeR1A4126S6l/N6kaCLENrbXu3JhLRC1ClR62l1vG8YtS8ACL5YM3WGvIM7SBezmFcrNvBVB+rnThHNM5iJQ==}
 
-  '@confluentinc/kafka-javascript@1.11.1':
-    resolution: {integrity: sha512-jx2428jbVRA4IbRdRyypyn85BLuRGE07FeCnhnGn4AlW/UM8RShCs8EtK9/nr3qbDhxv3g/5+5qgufH2ilQ0Hw==}
+  '@confluentinc/kafka-javascript@1.10.1':
+    resolution: {integrity: sha512-KVePUBn21EqCVP9mfxzEuM3SYJHHEF7X+iiC2e43QQgDSyEaksInmCGooT3w5q+cNAdkSCrK71j0ICfqoSqZLw==}
     engines: {node: '>=18.0.0'}
 
   '@confluentinc/schemaregistry@1.10.1':
@@ -2659,20 +2659,20 @@ packages:
   '@pinojs/redact@0.4.0':
     resolution: {integrity: sha512-k2ENnmBugE/rzQfEcdWHcCY+/FM3VLzH9cYEsbdsoqrvzAKRhUZeRNhAZvB8OitQJ1TBed3yqWtdjzS6wJKBwg==}
 
-  '@platformatic/dynamic-buffer@0.4.0':
-    resolution: {integrity: sha512-eCL++LyBjSsqalm4I67dl+gVqLSKd6gPYCieD72S5KqqAkmSAgAYNHt+lL+iVXssWPSfbuIJ5PEwpn5JVD73Xw==}
+  '@platformatic/dynamic-buffer@0.3.1':
+    resolution: {integrity: sha512-xQD5JSkQc4D15suOk7FezGDmh6Vb5e4phDoFZ/ASpa3Ft+3fOVwFOENmHtC1561zm/xHnKwI91NbMF8inpbk0Q==}
     engines: {node: '>= 22.19.0'}
 
   '@platformatic/dynamic-buffer@0.6.0':
     resolution: {integrity: sha512-EhSFuWB7UJ5rRu0BWHo7p/fkiNbPAR4WMTtxoLLy24LsjT4Zae3Z6q/rY+TT0sqhr8OKaveTbEwsceJobD2FOQ==}
     engines: {node: '>= 22.19.0'}
 
-  '@platformatic/kafka@2.15.0':
-    resolution: {integrity: sha512-ROhJgOSxJxL9sTOAxDB0cn+VVxQ2LcN3scYR2Eh6Mnhp459a3xeXNHzycARDzvNWKgzHmEhwTga0oAM2v9NYIA==}
+  '@platformatic/kafka@2.12.1':
+    resolution: {integrity: sha512-lQ511Fkb2dmexyZmOlakGcmp/3dxaiBSWUMs6QdnNoWRnfTdZHxUI6oY4uTcmjbStSl2DbbA7COiJrCrIy6bsw==}
     engines: {node: '>= 22.22.0 || >= 24.6.0'}
 
-  '@platformatic/wasm-utils@0.3.0':
-    resolution: {integrity: sha512-tK7M2HMtVQrHBuQ/TSaDIk3YCEV6+EUQcConDrIH1kbQ7ZQiCWGrp7Jn+vd0FxoAsq2O8ZXGhANxwNpkPR8Maw==}
+  '@platformatic/wasm-utils@0.2.1':
+    resolution: {integrity: sha512-5rNl4h5n+hZG4LjiItQ7bVfHBqTypjldP46NXrOYW64cZr87ahngK1s9nEtCpByWg7WWjRLSxyCytgJK5gNdwQ==}
     engines: {node: '>= 22.19.0'}
 
   '@playwright/test@1.64.1':
@@ -6024,7 +6024,7 @@ snapshots:
       style-mod: 4.1.5
       w3c-keyname: 2.2.8
 
-  '@confluentinc/kafka-javascript@1.11.1':
+  '@confluentinc/kafka-javascript@1.10.1':
     dependencies:
       '@mapbox/node-pre-gyp': 2.0.3
       bindings: 1.5.0
@@ -6803,18 +6803,18 @@ snapshots:
 
   '@pinojs/redact@0.4.0': {}
 
-  '@platformatic/dynamic-buffer@0.4.0': {}
+  '@platformatic/dynamic-buffer@0.3.1': {}
 
   '@platformatic/dynamic-buffer@0.6.0':
     dependencies:
       buffer: 6.0.3
 
-  '@platformatic/kafka@2.15.0':
+  '@platformatic/kafka@2.12.1':
     dependencies:
-      '@platformatic/dynamic-buffer': 0.4.0
-      '@platformatic/wasm-utils': 0.3.0
-      ajv: 8.20.0
-      ajv-draft-04: 1.0.0(ajv@8.20.0)
+      '@platformatic/dynamic-buffer': 0.3.1
+      '@platformatic/wasm-utils': 0.2.1
+      ajv: 8.21.0
+      ajv-draft-04: 1.0.0(ajv@8.21.0)
       avsc: 5.7.9
       debug: 4.4.3
       fastq: 1.20.3
@@ -6826,9 +6826,9 @@ snapshots:
     transitivePeerDependencies:
       - supports-color
 
-  '@platformatic/wasm-utils@0.3.0':
+  '@platformatic/wasm-utils@0.2.1':
     dependencies:
-      '@platformatic/dynamic-buffer': 0.4.0
+      '@platformatic/dynamic-buffer': 0.3.1
 
   '@playwright/test@1.64.1':
     dependencies:
@@ -8159,10 +8159,6 @@ snapshots:
       - supports-color
 
   agent-base@7.1.4: {}
-
-  ajv-draft-04@1.0.0(ajv@8.20.0):
-    optionalDependencies:
-      ajv: 8.20.0
 
   ajv-draft-04@1.0.0(ajv@8.21.0):
     optionalDependencies:
