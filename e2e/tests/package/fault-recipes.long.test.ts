@@ -1,4 +1,4 @@
-/** The fault examples of the manual and the README, as printed, in a project whose `vitrine` is this checkout's bundle. */
+/** The documented fault examples, as printed, in a project whose `vitrine` is this checkout's bundle. */
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
