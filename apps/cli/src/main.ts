@@ -14,6 +14,7 @@ import { defineKafkaToolCommand, shieldToolArguments } from "./definitions/kafka
 import { defineOperationCommands } from "./definitions/operations.ts";
 import { defineSecurityCommands } from "./definitions/security.ts";
 import { defineSqlCommands } from "./definitions/sql.ts";
+import { bypassProxyForLoopback } from "./loopback-proxy.ts";
 
 // Must run before a command imports its implementation, which is the code worth caching.
 enableCompileCache(INSTALLATION.compileCacheDir);
@@ -38,6 +39,11 @@ program.commandsGroup("Help:").helpCommand("help [command]", "print help for a c
 // One line only: the full help would push the error off the screen.
 program.showHelpAfterError(`Run \`${commandFor("--help", "data")}\` for usage.`);
 for (const command of program.commands) pointToHelp(command, command.name());
+
+// `exec` sends no requests, and its command must get the user's proxy settings unchanged.
+program.hook("preAction", (_program, command) => {
+  if (command.name() !== "exec") bypassProxyForLoopback();
+});
 
 await program.parseAsync(shieldToolArguments(process.argv));
 

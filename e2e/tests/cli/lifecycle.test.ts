@@ -2,11 +2,13 @@
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { OUTPUT_BYTES_MAX } from "../../../apps/server/src/supervisor/output-rotation.ts";
 import { type ReadyFile, waitFor } from "../../fixtures/cluster/cluster.ts";
+import { startProgram } from "../../fixtures/cluster/command-line.ts";
 import { vitrineEntry } from "../../fixtures/cluster/vitrine-entry.ts";
 
 const ENTRY = await vitrineEntry();
@@ -65,6 +67,23 @@ test("exec runs a command with its own cluster, returns its exit code, and clean
   expect([sent, bootstrapServers]).toEqual([201, expect.stringMatching(/^127\.0\.0\.1:\d+$/)]);
   expect(() => process.kill(pid, 0)).toThrow("ESRCH");
   expect(vitrine("exec", "--", "no-such-program").status).toBe(127);
+});
+
+test("loopback requests bypass the proxy, and the command of exec keeps the user's proxy settings", async () => {
+  let proxied = 0;
+  await using proxy = createServer((socket) => {
+    proxied += 1;
+    socket.destroy();
+  });
+  await once(proxy.listen(0, "127.0.0.1"), "listening");
+  const http_proxy = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+  const env = { NODE_USE_ENV_PROXY: "1", http_proxy, no_proxy: "example.org" };
+  const script = `echo "$no_proxy" && echo seven | "$0" "$1" produce orders && "$0" "$1" sql "SHOW TOPICS;"`;
+  const args = [ENTRY, "exec", "--topic", "orders", "--", "sh", "-c", script, process.execPath, ENTRY];
+  const run = startProgram(process.execPath, args, { env });
+  run.child.stdin.end();
+  const { code, stdout, stderr } = await run.finished;
+  expect([code, proxied, stdout], stderr).toEqual([0, 0, expect.stringMatching(/^example\.org\n.*orders/s)]);
 });
 
 test.each([
