@@ -18,6 +18,17 @@ test.each([
   status.taken = sender.taken;
   if (sender.isInvalid) status.rejected(kafkaProblem("INVALID_RECORD", "no key"));
   const ticks = Array.from({ length: 1_000 }, (_, index) => index + 1);
-  const due = ticks.find((tick) => status.tick({ ...sender, bytes: tick * sender.tickBytes }, sender.hasLength));
+  const due = ticks.find((tick) => status.tick({ ...sender, bytes: 10 + tick * sender.tickBytes }, sender.hasLength));
+  expect(due === undefined ? null : due * TICK_MS).toBe(expectedMs);
+});
+
+test.each([
+  ["nothing", () => 0, 1_000],
+  ["only a CSV header", () => 10, TICK_MS + 5_000],
+  ["its first record slowly", (tick: number) => Math.ceil(tick / 20), null],
+])("UP8 the status for a sender that may await headers and sends %s", (_, bytesAt, expectedMs) => {
+  const status = new UploadStatus(true);
+  const ticks = Array.from({ length: 1_000 }, (_tick, index) => index + 1);
+  const due = ticks.find((tick) => status.tick({ records: 0, bytes: bytesAt(tick), isWaitingForSender: true }, false));
   expect(due === undefined ? null : due * TICK_MS).toBe(expectedMs);
 });

@@ -2,7 +2,8 @@
 import type { Problem } from "@vitrine/api";
 
 export const TICK_MS = 100;
-const WAIT_MS = { chunked: 1_000, allRejected: 5_000, withLength: 30_000 };
+/** A body is unproductive if it has begun, but has no record so far, or only rejected ones. */
+const WAIT_MS = { chunked: 1_000, unproductive: 5_000, withLength: 30_000 };
 /** A sender that delivers this much in a tick is probably limited by its network, not by its source. */
 const BUSY_BYTES = 4_000;
 
@@ -21,12 +22,14 @@ export class UploadStatus {
   #firstFailure: Problem | null = null;
   #sideEffects: Problem["side_effects"] = "none";
   #waitedMs = 0;
+  /** How long the sender has sent nothing. */
+  #silentMs = 0;
   #bytes = 0;
   /** How many records decide the status of an endless upload; 0 until it counts as one. */
   #deciding = 0;
   readonly #mayAwaitHeaders: boolean;
 
-  /** `mayAwaitHeaders`: the sender might not start its body before it has the response's headers. */
+  /** `mayAwaitHeaders`: the sender might not send a record before it has the response's headers. */
   constructor(mayAwaitHeaders = false) {
     this.#mayAwaitHeaders = mayAwaitHeaders;
   }
@@ -41,12 +44,14 @@ export class UploadStatus {
   /** UP5. Call it every TICK_MS while the body is arriving. Returns whether the status is due. */
   tick({ records, bytes, isWaitingForSender }: UploadProgress, hasLength: boolean): boolean {
     if (isWaitingForSender) this.#waitedMs += bytes - this.#bytes < BUSY_BYTES ? TICK_MS : TICK_MS / 10;
+    this.#silentMs = isWaitingForSender && bytes === this.#bytes ? this.#silentMs + TICK_MS : 0;
     this.#bytes = bytes;
-    if (bytes === 0 && this.#mayAwaitHeaders) return this.#waitedMs >= WAIT_MS[hasLength ? "withLength" : "chunked"];
-    const kind = hasLength ? "withLength" : this.#failed === records ? "allRejected" : "chunked";
+    const isUnproductive = bytes > 0 && this.#failed === records;
+    const kind = hasLength ? "withLength" : isUnproductive ? "unproductive" : "chunked";
+    if (records === 0) return this.#mayAwaitHeaders && this.#silentMs >= WAIT_MS[kind];
     if (this.#waitedMs < WAIT_MS[kind]) return false;
     this.#deciding ||= records;
-    return this.#deciding > 0 && this.taken + this.#failed >= this.#deciding;
+    return this.taken + this.#failed >= this.#deciding;
   }
 
   /** UP2 to UP4. Null stands for 200. */
