@@ -305,6 +305,7 @@ describe("the command on Node 20", () => {
       1,
       /too old, and downloading Node \S+ failed.*set VITRINE_NODE/s,
     ],
+    ["XDG_CACHE_HOME=/dev/null", 1, /no place to store a newer one.*Set HOME or XDG_CACHE_HOME/s],
   ])("with %s and no cached Node", async (variables, exitCode, message) => {
     const script = `XDG_CACHE_HOME=$PWD/.cache/other ${variables} ${VITRINE} --version`;
     expect((await user().run(script, exitCode)).stderr).toMatch(message);

@@ -1,5 +1,5 @@
 /** Finds the Node that runs the cluster when the current one is too old. */
-import { existsSync } from "node:fs";
+import { accessSync, constants, existsSync, mkdirSync } from "node:fs";
 import { dirname } from "node:path";
 import { errorMessageOf } from "../../../../packages/core/src/error-message.ts";
 import { canRunCluster, chooseNode, OLDEST_NODES } from "./choose-node.ts";
@@ -50,8 +50,19 @@ async function configuredNode(path: string): Promise<string> {
 }
 
 async function downloadedNode(): Promise<string> {
-  const path = cachedNodePath();
-  if (existsSync(path)) return path;
+  let path: string;
+  try {
+    path = cachedNodePath();
+    if (existsSync(path)) return path;
+    mkdirSync(dirname(path), { recursive: true });
+    accessSync(dirname(path), constants.W_OK);
+  } catch (error) {
+    throw new Error(
+      `${TOO_OLD}, and there is no place to store a newer one: ${errorMessageOf(error)}\n` +
+        "Set HOME or XDG_CACHE_HOME to a writable directory, or VITRINE_NODE to the path of a newer Node.",
+      { cause: error },
+    );
+  }
   process.stderr.write(
     `vitrine: downloading Node ${DOWNLOADED_VERSION} from npm once, to ${dirname(path)} (opt out: VITRINE_NODE=off).\n`,
   );
