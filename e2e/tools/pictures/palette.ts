@@ -40,12 +40,14 @@ function channelsOf(colour: number): number[] {
 const PNG_SIGNATURE_BYTES = 8;
 const BIT_DEPTH = 8;
 const INDEXED_COLOUR = 3;
+/** More colours would only refine the edges of letters, and take the installed package past its size limit. */
+const PALETTE_SIZE = 80;
 
-/** Encodes a PNG again with 256 colours, which pngjs cannot write. */
+/** Encodes a PNG again with a palette, which pngjs cannot write. */
 export function toIndexedPng(png: Buffer): Buffer {
   const image = decodePng(png);
   const { width, height, colours } = image;
-  const { palette, indexOf } = paletteOf([image], 2 ** BIT_DEPTH);
+  const { palette, indexOf } = paletteOf([image], PALETTE_SIZE);
   // Each row starts with its filter type, which stays 0 for none.
   const rows = Buffer.alloc((width + 1) * height);
   for (const [pixel, colour] of colours.entries()) rows[pixel + Math.floor(pixel / width) + 1] = indexOf(colour);
