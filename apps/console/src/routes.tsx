@@ -6,7 +6,6 @@ import {
   redirect,
   type RouteComponent,
 } from "@tanstack/react-router";
-import { BrokersPage } from "./features/brokers/brokers-page.tsx";
 import { GroupsPage } from "./features/groups/groups-page.tsx";
 import { OverviewPage } from "./features/overview/overview-page.tsx";
 import { ClusterRedirect } from "./features/start/cluster-redirect.tsx";
@@ -32,6 +31,7 @@ const ConnectorsPage = lazyPage(() => import("./features/connect/connectors-page
 const StreamsPage = lazyPage(() => import("./features/streams/streams-page.tsx"), "StreamsPage");
 const ApplicationPage = lazyPage(() => import("./features/streams/application-page.tsx"), "ApplicationPage");
 const SqlPage = lazyPage(() => import("./features/sql/sql-page.tsx"), "SqlPage");
+const BrokersPage = lazyPage(() => import("./features/brokers/brokers-page.tsx"), "BrokersPage");
 const ReassignPage = lazyPage(() => import("./features/reassign/reassign-page.tsx"), "ReassignPage");
 const ClientsPage = lazyPage(() => import("./features/clients/clients-page.tsx"), "ClientsPage");
 const QuorumPage = lazyPage(() => import("./features/quorum/quorum-page.tsx"), "QuorumPage");

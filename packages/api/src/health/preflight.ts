@@ -310,3 +310,8 @@ function listed<Item>(items: readonly Item[], name: (item: Item) => string): str
   const named = items.slice(0, NAMED_MAX).map(name).join(", ");
   return items.length > NAMED_MAX ? `${named} and ${items.length - NAMED_MAX} more` : named;
 }
+
+/** Shown when a broker is removed whose directory stays on its host. */
+export const CREDENTIALS_WARNING =
+  "Removal revokes nothing: the cluster secret, certificates and admin password on the broker's host still give full " +
+  'access. Erase its directory. If you cannot, follow "Replace the credentials" in operate/hosts.md of the manual.';

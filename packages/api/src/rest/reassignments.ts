@@ -180,7 +180,3 @@ export const ElectionReply = Type.Object({
   }),
 });
 export type ElectionReply = Static<typeof ElectionReply>;
-
-export const CREDENTIALS_WARNING =
-  "Removal revokes nothing: the cluster secret, certificates and admin password on the broker's host still give full " +
-  'access. Erase its directory. If you cannot, follow "Replace the credentials" in operate/hosts.md of the manual.';
