@@ -49,11 +49,14 @@ for (const major of POSTGRES_VERSIONS)
       const [client, copyClient, random] = [await clientOf(db), await clientOf(copy), seededRandom(SEED)];
       const topic: SourceRecord[] = [];
       let [applied, marks] = [0, 0];
-      const catchUp = async (task: TestedSource) => {
+      // The task is polled during the writes, because a TRUNCATE among them waits until a snapshot has ended.
+      const catchUp = async (task: TestedSource, writing = Promise.resolve()) => {
         const mark = String((marks += 1));
-        await client.query(`INSERT INTO t VALUES (${mark})`);
         const isMark = ({ value }: SourceRecord) => JSON.stringify(value).includes(`"after":{"id":"${mark}"}`);
-        for (let batch: SourceRecord[] = []; !batch.some(isMark); topic.push(...batch)) batch = await task.next(1);
+        const readToMark = async () => {
+          for (let batch: SourceRecord[] = []; !batch.some(isMark); topic.push(...batch)) batch = await task.next(1);
+        };
+        await Promise.all([writing.then(() => client.query(`INSERT INTO t VALUES (${mark})`)), readToMark()]);
       };
       const deliver = async () => {
         await apply(urlOf(copy), topic, randomBelow(random, applied + 1));
@@ -79,10 +82,10 @@ for (const major of POSTGRES_VERSIONS)
         if (round < 2) topic.push(...(await task.next(60)));
         else await catchUp(task);
         offsets = new Map(task.offsets);
-        await writing;
         // The task crashes before it stores the offsets of these records.
-        if (round > 0) await catchUp(task);
+        if (round > 0) await catchUp(task, writing);
         await db.stop(task);
+        await writing;
         await deliver();
       }
       const task = await db.start(REPLICA, offsets);
