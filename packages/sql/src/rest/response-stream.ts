@@ -58,7 +58,11 @@ export class ResponseStream {
       for (const message of messages) await this.#writeFrame(message);
     } else {
       this.#flush();
+      // Node 24.24 combines a tick's writes into one chunk, unless the socket is already corked.
+      const { socket } = this.#raw;
+      socket?.cork();
       for (const message of messages) this.#write(message);
+      socket?.uncork();
     }
     while (this.#isFull && !this.#signal.aborted) await new Promise<void>((resolve) => (this.#wake = resolve));
   }
