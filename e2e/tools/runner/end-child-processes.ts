@@ -11,10 +11,15 @@ function track(message: unknown): void {
   child.once("exit", () => running.delete(child));
 }
 
-subscribe("child_process", track);
-
-// Registered first, so it runs after the file's own hooks. Brokers exit when their supervisor dies.
-afterAll(() => {
+/** Brokers exit when their supervisor dies. */
+function endAll(): void {
   unsubscribe("child_process", track);
+  process.off("disconnect", endAll);
   for (const child of running) if (child.pid !== undefined) child.kill("SIGKILL");
-});
+}
+
+subscribe("child_process", track);
+// The worker is disconnected if vitest is killed, and then runs no hooks.
+process.prependListener("disconnect", endAll);
+// Registered first, so it runs after the file's own hooks.
+afterAll(endAll);

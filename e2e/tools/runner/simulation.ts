@@ -1,18 +1,17 @@
 import { PROFILES } from "../../../packages/sim/src/faults/profiles.ts";
 import { runCommand } from "../run-command.ts";
+import { SUITE_TIMEOUT_MS } from "./results-file.ts";
 import { type TestResult, withExitStatus } from "./test-result.ts";
 
 interface SimulatorReport {
   readonly failures: readonly { readonly seed: number; readonly profile: string; readonly failure: string }[];
 }
 
-const SIMULATION_TIMEOUT_MS = 60 * 60_000;
-
 /** Runs a fixed range of seeds, which the simulator spreads over its profiles. Each profile counts as one test. */
 export async function simulate(firstSeed: number, lastSeed: number): Promise<readonly TestResult[]> {
   const seeds = `${firstSeed}..${lastSeed}`;
   // Virtual time has no deadlines to miss, so tests that run at the same time get the CPU first.
-  const options = { timeoutMs: SIMULATION_TIMEOUT_MS, niceness: 19 };
+  const options = { timeoutMs: SUITE_TIMEOUT_MS, niceness: 19 };
   const run = await runCommand("node", ["packages/sim/src/main.ts", "--seeds", seeds, "--json"], options);
   const reportLine = run.output.split("\n").findLast((line) => line.startsWith('{"passed"'));
   if (reportLine === undefined) return withExitStatus([], "simulator", run);

@@ -12,6 +12,8 @@ export default class ResultsReporter implements Reporter {
   #progress: Progress | undefined;
   /** The end of what each test, suite and file has logged. It is printed only if the file fails. */
   readonly #logs = new Map<string | undefined, string>();
+  /** The ids of the files whose results are written. A file whose worker crashed ends only with the run. */
+  readonly #reported = new Set<string>();
 
   onTestRunStart(files: readonly unknown[]): void {
     this.#progress = new Progress(files.length, "files");
@@ -26,7 +28,7 @@ export default class ResultsReporter implements Reporter {
   }
 
   onTestModuleEnd(module: TestModule): void {
-    this.#progress?.finished(module.relativeModuleId, resultsOf(module));
+    this.#report(module);
     if (module.ok()) return;
     for (const { id } of [module, ...module.children.allSuites(), ...module.children.allTests("failed")])
       process.stdout.write(this.#logs.get(id) ?? "");
@@ -34,7 +36,15 @@ export default class ResultsReporter implements Reporter {
 
   onTestRunEnd(modules: readonly TestModule[], unhandledErrors: Errors): void {
     this.#progress?.stop();
-    writeResults([...modules.flatMap(resultsOf), ...failureOf("unhandled errors", unhandledErrors)]);
+    for (const module of modules) if (!this.#reported.has(module.id)) this.#report(module);
+    writeResults(failureOf("unhandled errors", unhandledErrors));
+  }
+
+  #report(module: TestModule): void {
+    const results = resultsOf(module);
+    this.#reported.add(module.id);
+    this.#progress?.finished(module.relativeModuleId, results);
+    writeResults(results);
   }
 }
 
