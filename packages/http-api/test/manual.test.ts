@@ -58,6 +58,11 @@ test("search follows edited and deleted pages", async () => {
   expect(await results("quota")).toEqual([]);
 });
 
+test("the manual's address may end in a slash", async () => {
+  const { get } = await serveManual("/kafka");
+  expect(await get("/kafka/docs/")).toBe(await get("/kafka/docs"));
+});
+
 test("the search form and its results keep the path prefix", async () => {
   const { get, results } = await serveManual("/kafka");
   expect(await get("/kafka/docs")).toContain('action="/kafka/docs"');

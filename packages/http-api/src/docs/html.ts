@@ -35,8 +35,8 @@ overflow-wrap:break-word}
 .with-contents main{margin:0}
 .contents{order:-1;position:sticky;top:3.3rem;max-height:calc(100vh - 3.3rem);overflow:auto}}
 code,pre{font:14px/1.5 ui-monospace,monospace;background:var(--code);border-radius:4px}code{padding:.1em .3em}
-pre{padding:.8rem;overflow:auto}pre code{padding:0;background:none}
-table{border-collapse:collapse;display:block;overflow:auto}
+pre{padding:.8rem;overflow:auto}pre code{font-size:13px;padding:0;background:none}
+table{border-collapse:collapse;display:block;overflow:auto;margin:1rem 0}
 th,td{border:1px solid var(--line);padding:.3rem .6rem;vertical-align:top}th:not([align]){text-align:left}
 h1,h2,h3{line-height:1.25}h2{margin-top:2rem;border-bottom:1px solid var(--line)}.soft{color:var(--soft)}
 details{border:1px solid var(--line);border-radius:6px;margin:.5rem 0;padding:.3rem .8rem}summary{cursor:pointer}

@@ -85,6 +85,7 @@ function manualRoutes(app: FastifyInstance, docsDir: string): void {
     { config: PUBLIC, schema: { hide: true, params: Type.Object({ page: Type.String({ maxLength: 100 }) }) } },
     async (request, reply) => {
       const name = request.params.page.replace(/\.md$/, "");
+      if (name === "") return sendPage(reply, await (await manual()).home());
       if (!IMAGE.test(name)) return sendPage(reply, (await (await manual()).page(name)) ?? noPage(name));
       const bytes = await readFile(join(docsDir, "images", name)).catch(() => noPage(name));
       return reply
