@@ -168,8 +168,8 @@ class Run {
   #until<T>(what: string, condition: () => T | Promise<T>): Promise<NonNullable<T>> {
     const describe = () => `${what}\n${this.#instances.map(({ description }) => description).join("\n")}`;
     return waitFor(condition, { what: describe, timeoutMs: WAIT_MS, everyMs: 100 }, () => {
-      if (this.#instances.some(({ failure, report }) => failure !== null || report?.state === "ERROR"))
-        throw new Error(`an instance failed while waiting for ${describe()}`);
+      const failed = this.#instances.find(({ failure, report }) => failure !== null || report?.state === "ERROR");
+      if (failed !== undefined) throw new Error(`an instance failed while waiting for ${what}\n${failed.description}`);
     });
   }
 
