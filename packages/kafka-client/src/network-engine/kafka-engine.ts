@@ -104,6 +104,8 @@ class AttachedEngine implements KafkaEngine {
   readonly #attached = Promise.withResolvers<void>();
   /** When the current outage began; null if a broker responds. */
   #outageSinceMs: number | null = Date.now();
+  /** False from the start of an outage until the next response. A refresh may succeed with earlier ones. */
+  #hasResponded = false;
   /** The last connection error, for the outage message. */
   #lastError = "";
   #isClosed = false;
@@ -144,7 +146,7 @@ class AttachedEngine implements KafkaEngine {
     });
     this.#network.onPeerEvent(({ type, nodeId }) => {
       const hasChanged = type !== "lost" && this.#metadata.cache.setReachable(nodeId, type === "connected");
-      if (hasChanged && this.#liveBrokers().length === 0) this.#outageSinceMs ??= Date.now();
+      if (hasChanged && this.#liveBrokers().length === 0) this.#beginOutage();
       if (type !== "connected") {
         versions.forget(nodeId);
         this.refreshMetadata(null, hasChanged ? "first" : "retry");
@@ -311,6 +313,7 @@ class AttachedEngine implements KafkaEngine {
       const result = await this.#requests.send<ResponseOf<K>>(node, apiKey, body, options);
       if (result.ok && isBlankMetadata(apiKey, result.body)) continue;
       if (result.ok) {
+        this.#hasResponded = true;
         if (apiKey !== ApiKey.DescribeQuorum) this.#lastSourceId = node;
         return { body: result.body, elapsedMs: performance.now() - startedMs };
       }
@@ -330,12 +333,18 @@ class AttachedEngine implements KafkaEngine {
     for (const { nodeId } of brokers) this.#network.probe(nodeId);
   }
 
+  #beginOutage(): void {
+    if (this.#outageSinceMs !== null) return;
+    this.#outageSinceMs = Date.now();
+    this.#hasResponded = false;
+  }
+
   #onRefreshed(succeeded: boolean): void {
-    if (succeeded) {
+    if (succeeded && this.#hasResponded) {
       this.#outageSinceMs = null;
       this.#lastError = "";
       this.#attached.resolve();
-    } else this.#outageSinceMs ??= Date.now();
+    } else this.#beginOutage();
   }
 
   #notify(): void {

@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { type AddressInfo, createServer } from "node:net";
+import { type AddressInfo, createServer, type Socket } from "node:net";
 import { decodeRequest, encodeResponse } from "@vitrine/protocol";
 import {
   ApiKey,
@@ -18,10 +18,21 @@ import { expect, onTestFinished, test } from "vitest";
 import { openKafkaEngine } from "../../src/network-engine/index.ts";
 
 const NEVER_MS = 600_000;
+const apiKeys = Array.from(GATEWAY_VERSIONS, ([apiKey, { min, max }]) => ({
+  apiKey,
+  minVersion: min,
+  maxVersion: max,
+}));
 
 /** Like Apache Kafka, it serves one request of a connection at a time. One without a response blocks the rest. */
-async function listen(respond: (apiKey: number) => unknown) {
+async function listen(respond: (apiKey: number, die: () => void) => unknown) {
+  const sockets: Socket[] = [];
+  const die = () => {
+    server.close();
+    for (const socket of sockets) socket.destroy();
+  };
   const server = createServer((socket) => {
+    sockets.push(socket);
     let input = Buffer.alloc(0);
     let isBlocked = false;
     socket.on("error", () => {});
@@ -31,7 +42,7 @@ async function listen(respond: (apiKey: number) => unknown) {
         const end = 4 + input.readInt32BE(0);
         const { apiKey, apiVersion, correlationId } = decodeRequest(input.subarray(4, end)).header;
         input = input.subarray(end);
-        const body = respond(apiKey);
+        const body = respond(apiKey, die);
         if (body === undefined) isBlocked = true;
         else socket.write(encodeResponse(apiKey, apiVersion, correlationId, body));
       }
@@ -43,11 +54,6 @@ async function listen(respond: (apiKey: number) => unknown) {
 }
 
 test("MD13, MD14, MD15: requests that wait for a frozen controller delay neither heartbeats nor its removal", async () => {
-  const apiKeys = Array.from(GATEWAY_VERSIONS, ([apiKey, { min, max }]) => ({
-    apiKey,
-    minVersion: min,
-    maxVersion: max,
-  }));
   const partitions = [newDescribeQuorumResponsePartitionData({ leaderId: 2 })];
   const responses = new Map<number, unknown>([
     [ApiKey.ApiVersions, newApiVersionsResponse({ apiKeys })],
@@ -81,4 +87,24 @@ test("MD13, MD14, MD15: requests that wait for a frozen controller delay neither
   engine.refreshMetadata!(null, "first");
   expect(await join).toMatchObject({ ok: false });
   await expect.poll(() => engine.brokers().map(({ id }) => id), { timeout: 30_000 }).toEqual([1]);
+}, 60_000);
+
+test("a refresh whose metadata predates the last broker's death does not end the outage", async () => {
+  let isDying = false;
+  const partitions = [newDescribeQuorumResponsePartitionData({ leaderId: 1 })];
+  const quorum = newDescribeQuorumResponse({ topics: [{ topicName: "__cluster_metadata", partitions }] });
+  const broker = await listen((apiKey, die): unknown => {
+    if (apiKey === ApiKey.ApiVersions) return newApiVersionsResponse({ apiKeys });
+    if (apiKey === ApiKey.DescribeCluster) return newDescribeClusterResponse();
+    if (apiKey === ApiKey.DescribeQuorum) return isDying ? die() : quorum;
+    return newMetadataResponse({ brokers: [{ nodeId: 1, ...broker }], clusterId: "cluster", controllerId: 1 });
+  });
+  // The refresh then waits for this server, and so ends after the refused reconnect.
+  const frozen = await listen(() => undefined);
+  const engine = await openKafkaEngine({ bootstrap: [broker, frozen], tracksCluster: true });
+  onTestFinished(() => engine.close());
+
+  isDying = true;
+  while (!engine.brokers()[0]!.fenced) await engine.reloadMetadata!(null);
+  expect(engine.outage()).toMatchObject({ reason: expect.stringContaining("no broker is reachable") });
 }, 60_000);
