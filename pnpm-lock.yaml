@@ -73,8 +73,8 @@ catalogs:
       specifier: 3.1.0
       version: 3.1.0
     '@platformatic/kafka':
-      specifier: 2.12.1
-      version: 2.12.1
+      specifier: 2.15.0
+      version: 2.15.0
     '@playwright/test':
       specifier: 1.64.1
       version: 1.64.1
@@ -617,7 +617,7 @@ importers:
         version: 4.1.0
       '@platformatic/kafka':
         specifier: 'catalog:'
-        version: 2.12.1
+        version: 2.15.0
       '@playwright/test':
         specifier: 'catalog:'
         version: 1.64.1
@@ -2659,20 +2659,20 @@ packages:
   '@pinojs/redact@0.4.0':
     resolution: {integrity: sha512-k2ENnmBugE/rzQfEcdWHcCY+/FM3VLzH9cYEsbdsoqrvzAKRhUZeRNhAZvB8OitQJ1TBed3yqWtdjzS6wJKBwg==}
 
-  '@platformatic/dynamic-buffer@0.3.1':
-    resolution: {integrity: sha512-xQD5JSkQc4D15suOk7FezGDmh6Vb5e4phDoFZ/ASpa3Ft+3fOVwFOENmHtC1561zm/xHnKwI91NbMF8inpbk0Q==}
+  '@platformatic/dynamic-buffer@0.4.0':
+    resolution: {integrity: sha512-eCL++LyBjSsqalm4I67dl+gVqLSKd6gPYCieD72S5KqqAkmSAgAYNHt+lL+iVXssWPSfbuIJ5PEwpn5JVD73Xw==}
     engines: {node: '>= 22.19.0'}
 
   '@platformatic/dynamic-buffer@0.6.0':
     resolution: {integrity: sha512-EhSFuWB7UJ5rRu0BWHo7p/fkiNbPAR4WMTtxoLLy24LsjT4Zae3Z6q/rY+TT0sqhr8OKaveTbEwsceJobD2FOQ==}
     engines: {node: '>= 22.19.0'}
 
-  '@platformatic/kafka@2.12.1':
-    resolution: {integrity: sha512-lQ511Fkb2dmexyZmOlakGcmp/3dxaiBSWUMs6QdnNoWRnfTdZHxUI6oY4uTcmjbStSl2DbbA7COiJrCrIy6bsw==}
+  '@platformatic/kafka@2.15.0':
+    resolution: {integrity: sha512-ROhJgOSxJxL9sTOAxDB0cn+VVxQ2LcN3scYR2Eh6Mnhp459a3xeXNHzycARDzvNWKgzHmEhwTga0oAM2v9NYIA==}
     engines: {node: '>= 22.22.0 || >= 24.6.0'}
 
-  '@platformatic/wasm-utils@0.2.1':
-    resolution: {integrity: sha512-5rNl4h5n+hZG4LjiItQ7bVfHBqTypjldP46NXrOYW64cZr87ahngK1s9nEtCpByWg7WWjRLSxyCytgJK5gNdwQ==}
+  '@platformatic/wasm-utils@0.3.0':
+    resolution: {integrity: sha512-tK7M2HMtVQrHBuQ/TSaDIk3YCEV6+EUQcConDrIH1kbQ7ZQiCWGrp7Jn+vd0FxoAsq2O8ZXGhANxwNpkPR8Maw==}
     engines: {node: '>= 22.19.0'}
 
   '@playwright/test@1.64.1':
@@ -6803,16 +6803,16 @@ snapshots:
 
   '@pinojs/redact@0.4.0': {}
 
-  '@platformatic/dynamic-buffer@0.3.1': {}
+  '@platformatic/dynamic-buffer@0.4.0': {}
 
   '@platformatic/dynamic-buffer@0.6.0':
     dependencies:
       buffer: 6.0.3
 
-  '@platformatic/kafka@2.12.1':
+  '@platformatic/kafka@2.15.0':
     dependencies:
-      '@platformatic/dynamic-buffer': 0.3.1
-      '@platformatic/wasm-utils': 0.2.1
+      '@platformatic/dynamic-buffer': 0.4.0
+      '@platformatic/wasm-utils': 0.3.0
       ajv: 8.21.0
       ajv-draft-04: 1.0.0(ajv@8.21.0)
       avsc: 5.7.9
@@ -6826,9 +6826,9 @@ snapshots:
     transitivePeerDependencies:
       - supports-color
 
-  '@platformatic/wasm-utils@0.2.1':
+  '@platformatic/wasm-utils@0.3.0':
     dependencies:
-      '@platformatic/dynamic-buffer': 0.3.1
+      '@platformatic/dynamic-buffer': 0.4.0
 
   '@playwright/test@1.64.1':
     dependencies:

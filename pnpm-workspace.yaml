@@ -10,6 +10,7 @@ catalog:
   "@codemirror/lint": 6.9.8
   "@codemirror/state": 6.7.6
   "@codemirror/view": 6.44.5
+  # 1.11 brings another librdkafka test suite, so `pnpm conformance` must first record it on both targets.
   "@confluentinc/kafka-javascript": 1.10.1
   "@confluentinc/schemaregistry": 1.10.1
   "@dagrejs/dagre": 3.1.5
@@ -24,7 +25,7 @@ catalog:
   "@node-rs/crc32": 1.10.8
   "@node-rs/xxhash": 1.7.8
   "@peculiar/x509": 3.1.0
-  "@platformatic/kafka": 2.12.1
+  "@platformatic/kafka": 2.15.0
   # 1.65 and 1.66 cannot open a page in Firefox ESR 153, which lacks the command `emulation.setMediaFeaturesOverride`.
   "@playwright/test": 1.64.1
   "@redis/client": 6.4.0
