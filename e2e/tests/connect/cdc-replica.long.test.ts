@@ -18,6 +18,14 @@ const TABLE = "CREATE TABLE t (id int PRIMARY KEY)";
 const LOG = "CREATE TABLE log (n int); INSERT INTO log VALUES (0), (0), (0)";
 const full = (table: string) => `ALTER TABLE ${table} REPLICA IDENTITY FULL`;
 
+/** A TRUNCATE that coincides with the start of a snapshot makes the task ask its worker to poll again. */
+async function nextBatch(task: TestedSource): Promise<SourceRecord[]> {
+  return task.next(1).catch((error: Error & { readonly retriable?: boolean }) => {
+    if (error.retriable === true && error.message.includes("rewritten while the snapshot started")) return [];
+    throw error;
+  });
+}
+
 for (const major of POSTGRES_VERSIONS)
   describeWith(findPostgres(major), `PostgreSQL ${major}`, ({ path }) => {
     let server: OtherServer;
@@ -54,7 +62,7 @@ for (const major of POSTGRES_VERSIONS)
         const mark = String((marks += 1));
         const isMark = ({ value }: SourceRecord) => JSON.stringify(value).includes(`"after":{"id":"${mark}"}`);
         const readToMark = async () => {
-          for (let batch: SourceRecord[] = []; !batch.some(isMark); topic.push(...batch)) batch = await task.next(1);
+          for (let batch: SourceRecord[] = []; !batch.some(isMark); topic.push(...batch)) batch = await nextBatch(task);
         };
         await Promise.all([writing.then(() => client.query(`INSERT INTO t VALUES (${mark})`)), readToMark()]);
       };
@@ -79,7 +87,8 @@ for (const major of POSTGRES_VERSIONS)
         if (migration === partition) await db.execute("INSERT INTO visits VALUES (9)", "UPDATE visits SET amount = 2");
         const writing = changeRows(await clientOf(db), random, 40);
         // The first snapshots are interrupted.
-        if (round < 2) topic.push(...(await task.next(60)));
+        const interruptAt = topic.length + 60;
+        if (round < 2) while (topic.length < interruptAt) topic.push(...(await nextBatch(task)));
         else await catchUp(task);
         offsets = new Map(task.offsets);
         // The task crashes before it stores the offsets of these records.
