@@ -9,7 +9,7 @@ type ProxyAgent = Agent & { readonly options: AgentOptions & { readonly proxyEnv
 
 /** `node:http` matches an IPv6 address without brackets, and `fetch` with them. */
 const LOOPBACK_HOSTS = ["localhost", "127.0.0.1", "::1", "[::1]"];
-const PROXY_VARIABLES = ["http_proxy", "HTTP_PROXY", "https_proxy", "HTTPS_PROXY"];
+const PROXY_VARIABLES = ["http_proxy", "HTTP_PROXY", "https_proxy", "HTTPS_PROXY"] as const;
 
 /** Applies to this process, and to the processes and threads that it starts. */
 export function bypassProxyForLoopback(): void {
