@@ -14,12 +14,12 @@ function track(message: unknown): void {
 /** Brokers exit when their supervisor dies. */
 function endAll(): void {
   unsubscribe("child_process", track);
-  process.off("disconnect", endAll);
+  process.off("exit", endAll);
   for (const child of running) if (child.pid !== undefined) child.kill("SIGKILL");
 }
 
 subscribe("child_process", track);
-// The worker is disconnected if vitest is killed, and then runs no hooks.
-process.prependListener("disconnect", endAll);
+// If vitest is killed, its workers exit without running any hooks.
+process.on("exit", endAll);
 // Registered first, so it runs after the file's own hooks.
 afterAll(endAll);
