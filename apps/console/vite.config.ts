@@ -2,7 +2,7 @@ import tailwindcss from "@tailwindcss/vite";
 import react from "@vitejs/plugin-react";
 import { defineConfig, type Plugin } from "vite";
 
-/** Importing one constant from a file of schemas adds all of TypeBox, about 30 kB compressed, to the first visit. */
+/** Importing one constant from a file of schemas adds all of TypeBox to the first visit. */
 const withoutTypeBox: Plugin = {
   name: "first visit without TypeBox",
   renderChunk(_code, { isEntry, modules }) {
