@@ -180,11 +180,14 @@ export function groupPartitionKey(topic: string, partition: number, group: strin
   return `${topic}/${partition}/${group}`;
 }
 
+/** The group id in a `groupPartitionKey`. Unlike a topic name, it may contain slashes. */
+export function groupOfPartitionKey(key: string): string {
+  return key.slice(key.indexOf("/", key.indexOf("/") + 1) + 1);
+}
+
 /** Converts a `groupPartitionKey` to its key in `group:ID`. Returns null if it belongs to another group. */
 export function partitionOfGroup(key: string, group: string): string | null {
-  const topicEnd = key.indexOf("/");
-  const end = key.indexOf("/", topicEnd + 1);
-  return key.slice(end + 1) === group ? key.slice(0, end) : null;
+  return groupOfPartitionKey(key) === group ? key.slice(0, -group.length - 1) : null;
 }
 
 function nodeViewKey(row: Row): string {

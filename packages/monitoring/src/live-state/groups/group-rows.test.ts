@@ -1,6 +1,7 @@
 import {
   commitColumns,
   coordinatedColumns,
+  coordinatorColumns,
   groupColumns,
   groupPartitionColumns,
   type GroupViewInfo,
@@ -28,6 +29,7 @@ function publish(
   { live }: ReturnType<typeof cluster>,
   offsets: readonly number[],
   assigned: Record<string, number[]> = {},
+  coordinatorEpoch = 3,
 ) {
   const members =
     Object.keys(assigned).length === 0
@@ -39,7 +41,7 @@ function publish(
     coordinatedColumns.row({
       group: "billing",
       coordinator_partition: 7,
-      coordinator_epoch: 3,
+      coordinator_epoch: coordinatorEpoch,
       state: members.length > 0 ? "Stable" : "Empty",
       state_since: null,
       type: "classic",
@@ -56,7 +58,7 @@ function publish(
     commitColumns.row({
       group: "billing",
       topic: "orders",
-      coordinator_epoch: 3,
+      coordinator_epoch: coordinatorEpoch,
       partitions: offsets.map((_, partition) => partition),
       offsets,
       commit_ts: offsets.map(() => 999_000),
@@ -96,6 +98,26 @@ test("lag is the end minus the committed or start offset, and the worst partitio
   });
   // The times of the records cannot be read here, so the seconds are unknown and not zero.
   expect(row.lag_s).toBeNull();
+});
+
+test.each([
+  ["deleted", "stopped", true],
+  ["deleted unseen", "stopped", false],
+  ["moved", "rewound", true],
+])("a group that was %s and returns with lower offsets is %s", (event, verdict, isSeenMissing) => {
+  const at = cluster();
+  const coordinate = (epoch: number) =>
+    at.live.groups.take(1, "coordinators", coordinatorColumns.row({ partition: 7, epoch }));
+  coordinate(3);
+  position(at, 0, 0, 10);
+  publish(at, [8]);
+  at.pass(5_000);
+  if (event === "moved") coordinate(4);
+  else at.live.groups.gone(1, "coordinated", "billing");
+  if (isSeenMissing) at.live.refresh();
+  publish(at, [0], {}, event === "moved" ? 4 : 3);
+  at.pass(5_000);
+  expect(groupColumns.fields(at.live.tables.get("groups", "billing")!)).toMatchObject({ lag: 10, verdict });
 });
 
 test("deleted records do not count towards lag, time lag or health", () => {

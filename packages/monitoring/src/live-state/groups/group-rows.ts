@@ -143,6 +143,10 @@ export class GroupRows {
 
   /** Updates the groups that have changed. */
   refresh(nowMs: number): void {
+    // A new group with a deleted group's id would otherwise seem to have been rewound.
+    const deleted = this.#parts.tracker.takeDeleted();
+    if (deleted.size > 0) this.#samples.forgetGroups(deleted);
+    for (const id of deleted) this.#forget(id);
     for (const id of this.#parts.tracker.takeChanged()) this.#contained(id, () => this.#showOne(id, nowMs));
   }
 
@@ -230,9 +234,7 @@ export class GroupRows {
     const group = this.#parts.tracker.get(id);
     if (group === undefined) {
       this.#parts.tables.remove("groups", id);
-      this.#history.delete(id);
-      this.#activeMs.delete(id);
-      this.#reads.delete(id);
+      this.#forget(id);
       this.#hasNewReads = true;
       this.#clearPartitions(id, new Set());
       if (this.#watched.has(id)) this.#parts.tables.setInfo(`group:${id}`, noGroup(id));
@@ -241,6 +243,10 @@ export class GroupRows {
     const progress = this.#groupProgress(group, nowMs);
     const fields = this.#showGroup(group, progress, nowMs);
     if (this.#watched.has(id)) this.#showPartitions(group, progress, fields);
+  }
+
+  #forget(id: string): void {
+    for (const byGroup of [this.#history, this.#activeMs, this.#reads]) byGroup.delete(id);
   }
 
   #hide(id: string): void {

@@ -51,6 +51,7 @@ export class GroupTracker {
   readonly #groups = new Map<string, TrackedGroup>();
   readonly #coordinators = new Map<number, Coordinator>();
   readonly #changed = new Set<string>();
+  readonly #deleted = new Set<string>();
   readonly #listeners: ((group: TrackedGroup) => void)[] = [];
   readonly #assignedMs = new WeakMap<GroupMemberInfo, number | null>();
   #isPaused = false;
@@ -82,6 +83,13 @@ export class GroupTracker {
     const changed = new Set(this.#changed);
     this.#changed.clear();
     return changed;
+  }
+
+  /** Ids of the groups deleted since the last call, even if they exist again. A coordinator change deletes none. */
+  takeDeleted(): ReadonlySet<string> {
+    const deleted = new Set(this.#deleted);
+    this.#deleted.clear();
+    return deleted;
   }
 
   /** For a change that is not in the coordinator's report. */
@@ -116,7 +124,7 @@ export class GroupTracker {
       if (this.#coordinators.get(partition)?.node === node) this.#coordinators.delete(partition);
     } else if (table === "coordinated") {
       const group = this.#groups.get(key);
-      if (group !== undefined && this.#isCoordinatedBy(group, node)) this.#drop(group);
+      if (group !== undefined && this.#isCoordinatedBy(group, node)) this.#delete(group);
     } else if (table === "commits") {
       const slash = key.indexOf("/");
       const group = this.#groups.get(key.slice(slash + 1));
@@ -129,7 +137,7 @@ export class GroupTracker {
   /** After a broker's snapshot, removes the groups of its partitions that the snapshot did not include. */
   applySnapshot(node: NodeId, named: ReadonlySet<string>): void {
     for (const group of this.#groups.values()) {
-      if (!named.has(group.id) && this.#isCoordinatedBy(group, node)) this.#drop(group);
+      if (!named.has(group.id) && this.#isCoordinatedBy(group, node)) this.#delete(group);
     }
   }
 
@@ -181,6 +189,11 @@ export class GroupTracker {
     );
     group.commits.set(fields.topic, commits);
     this.#noteChange(group);
+  }
+
+  #delete(group: TrackedGroup): void {
+    this.#deleted.add(group.id);
+    this.#drop(group);
   }
 
   #drop(group: TrackedGroup): void {

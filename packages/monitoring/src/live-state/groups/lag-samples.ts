@@ -1,5 +1,6 @@
 import {
   evaluatePartition,
+  groupOfPartitionKey,
   type LagSample,
   type PartitionHealth,
   type PartitionReader,
@@ -36,6 +37,10 @@ export class LagSamples {
   /** Gives an unsampled partition the offset from which it was rewound. */
   startAt(key: string, sample: LagSample): void {
     if (!this.#byKey.has(key) && this.#byKey.size < PARTITIONS_MAX) this.#byKey.set(key, [sample]);
+  }
+
+  forgetGroups(ids: ReadonlySet<string>): void {
+    for (const key of this.#byKey.keys()) if (ids.has(groupOfPartitionKey(key))) this.#byKey.delete(key);
   }
 
   retainOnly(keys: ReadonlySet<string>): void {
