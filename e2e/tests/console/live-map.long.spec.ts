@@ -1,9 +1,7 @@
 import { expect, test, untilIsr } from "../../fixtures/browser/browser-cluster.ts";
 import { createTopic, describeTopic, json, produce } from "../../fixtures/cluster/topics.ts";
 
-test("the live map shows leader changes after a kill, with their count, duration and high watermark check", async ({
-  ui,
-}) => {
+test("the live map shows leader changes after a kill, with their count, duration and loss report", async ({ ui }) => {
   const { page, cluster } = ui;
   await createTopic(cluster, "mapped", { partitions: 12 });
   await untilIsr(cluster, "mapped", 3);
@@ -25,7 +23,7 @@ test("the live map shows leader changes after a kill, with their count, duration
 
   await ui.runProcessAction(`broker-${victim}`, "kill");
   await expect(page.getByTestId(`map-broker-${victim}-leads`)).toHaveText("0");
-  const summary = new RegExp(`: ${moved} leaders? moved (in [\\d,.]+ m?s|immediately), high watermarks held; acks=1`);
+  const summary = new RegExp(`: ${moved} leaders? moved( in about [\\d.]+ m?s)?\\.No loss was detected`);
   await expect(page.getByTestId("live-map-departure")).toHaveText(summary);
   const after = await leaders();
   for (const broker of [1, 2, 3])

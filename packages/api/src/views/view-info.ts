@@ -2,6 +2,7 @@ import type { ProducerFields } from "./client-rows.ts";
 import type { ReplicaDamage } from "../rest/damage.ts";
 import type { Compaction } from "../rest/topics.ts";
 import type { HealthStatus } from "../health/cluster-health.ts";
+import type { NodeState } from "./views.ts";
 
 /** `info` of the views `cluster`, `quorum` and `events`. */
 export interface ClusterInfo {
@@ -37,6 +38,29 @@ export interface ClusterInfo {
   readonly process_control: boolean;
   /** The part of each node's counts that is in hidden topics. */
   readonly internal_load?: readonly Readonly<Record<"id" | "leaders" | "replicas" | "urp", number>>[];
+  /** The latest since this process started. Null on an attached cluster, and without DESCRIBE on the cluster. */
+  readonly failover?: Failover | null;
+}
+
+/** A broker's failure or shutdown, and what became of the partitions that it led. */
+export interface Failover {
+  readonly broker: number;
+  readonly state: Exclude<NodeState, "online" | "starting">;
+  readonly since: number;
+  /** The broker is online again, or was removed. */
+  readonly ended: boolean;
+  /** Without the partitions of hidden topics. */
+  readonly user: FailoverLeaders;
+  readonly all: FailoverLeaders;
+  /** The number of topics for which the controller has recorded a certain or possible loss since then. */
+  readonly loss_topics: number;
+}
+
+export interface FailoverLeaders {
+  readonly moved: number;
+  readonly not_moved: number;
+  /** From the supervisor's report until this process learned of the last move. Null if the moves were known first. */
+  readonly took_ms: number | null;
 }
 
 /** `info` of `topic:NAME`. */

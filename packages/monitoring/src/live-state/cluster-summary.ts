@@ -16,6 +16,7 @@ import {
 import { CLUSTER_COLOUR, CLUSTER_NAME, isHiddenGroup } from "@vitrine/core";
 import type { NodeId } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
+import type { FailoverTracker } from "./events/failover-tracker.ts";
 import { controllerEpochOf } from "./metadata-rows.ts";
 import type { NodeTracker } from "./nodes/node-tracker.ts";
 import type { PartitionSums } from "./topics/partition-sums.ts";
@@ -27,6 +28,7 @@ export interface SummaryParts {
   readonly tables: LiveTables;
   readonly sums: PartitionSums;
   readonly nodes: NodeTracker;
+  readonly failovers: FailoverTracker;
   readonly voters: () => readonly NodeId[];
   readonly hasQuorum: (nowMs: number) => boolean;
   readonly isQuorumUnknown?: boolean;
@@ -84,6 +86,7 @@ export class ClusterSummary {
       internal_load: Array.from(nodes.ids(), (id) => ({ id, ...hidden.loadOf(id) })),
       ...(this.#parts.isQuorumUnknown === true && { health_unknown: true }),
       process_control: this.#parts.processControl === true,
+      failover: this.#parts.failovers.latest(),
     };
     tables.setInfo("cluster", info);
     tables.set("clusters", engine.clusterId, this.#clusterRow(status, counts));

@@ -16,6 +16,7 @@ import { topicCompaction } from "./topics/compaction-rows.ts";
 import { topicDamage } from "./topics/damage-rows.ts";
 import { lastWriteOf } from "./topics/last-writes.ts";
 import { EventRing, type RingEntry } from "./events/event-ring.ts";
+import { FailoverTracker } from "./events/failover-tracker.ts";
 import { GroupTracker } from "./groups/group-tracker.ts";
 import { GroupEnds } from "./groups/group-ends.ts";
 import type { GroupRead } from "./groups/group-reads.ts";
@@ -123,6 +124,7 @@ export class LiveCluster implements LiveSource {
   readonly #groupRows: GroupRows;
   readonly #transactionRows: TransactionRows;
   readonly #summary: ClusterSummary;
+  readonly #failovers: FailoverTracker;
   readonly #processes = new ProcessStates();
   readonly #processLog: { readonly atMs: number; readonly rows: readonly ProcessRow[] }[] = [];
   readonly #quorumWatch = new QuorumWatch();
@@ -175,7 +177,16 @@ export class LiveCluster implements LiveSource {
     this.#transactionRows = new TransactionRows({ engine, tables, errors: this.errors });
     const sums = this.#sums;
     this.#topicRows = new TopicRows(tables, sums, (topic) => this.#groupRows.topicGroups(topic));
-    this.#summary = new ClusterSummary({ ...options, tables, sums, nodes, voters, hasQuorum });
+    this.#failovers = new FailoverTracker(engine, (id) => nodes.stateOf(id));
+    this.#summary = new ClusterSummary({
+      ...options,
+      tables,
+      sums,
+      nodes,
+      voters,
+      hasQuorum,
+      failovers: this.#failovers,
+    });
     for (const node of options.nodes ?? []) this.nodes.setKnown(node, this.#nowMs());
     this.applyMetadata();
   }
@@ -284,6 +295,7 @@ export class LiveCluster implements LiveSource {
     this.nodes.setController(this.engine.controllerId(), nowMs);
     this.#updateTopics(topics);
     this.markSummary();
+    this.#failovers.take(wasCaughtUp ? events : [], nowMs);
     if (!wasCaughtUp) this.events.restartAt(this.engine.metadataPosition());
     else {
       this.events.advance(this.engine.metadataPosition());
@@ -323,6 +335,7 @@ export class LiveCluster implements LiveSource {
       if (event !== null) events.push(event);
     }
     this.nodes.retainProcesses(rows, nowMs);
+    this.#failovers.take(events, nowMs);
     this.#summaryDirty = true;
     this.#push(events, nowMs);
     // The change may have cost the quorum.

@@ -4,16 +4,15 @@ import { type ReactNode, useMemo, useRef } from "react";
 import { plural } from "../../format/numbers.ts";
 import { useDataState } from "../../live/data-state.ts";
 import { usePointInTime } from "../../live/point-in-time.ts";
-import { useEvents, useLiveView } from "../../live/selectors.ts";
+import { useClusterInfo, useLiveView } from "../../live/selectors.ts";
 import { useBrokerIds } from "../../nodes/broker-ids.ts";
 import { useOfflineNodes } from "../../nodes/offline-nodes.ts";
 import type { Polled } from "../../rest/use-polled.ts";
 import { classNames } from "../../ui/class-names.ts";
 import { useWidth } from "../../ui/use-width.ts";
 import { useFlow } from "../flow/use-flow.ts";
-import { describeOutage, lastOutage } from "../live-map/leader-moves.ts";
+import { describeFailover } from "../live-map/failover-text.ts";
 import { AddBrokerButton } from "../scaling/scaling-controls.tsx";
-import { isHidden } from "../topics/hidden-topics.ts";
 import { BrokerGrid, topicPort } from "./broker-grid.tsx";
 import { ClientCards, clientPort } from "./client-cards.tsx";
 import { ClusterFigures } from "./cluster-figures.tsx";
@@ -106,7 +105,7 @@ function WithClients({ brokers }: { brokers: readonly number[] }) {
         />
       </div>
       <div className="mt-2 flex min-h-6 flex-wrap items-center gap-x-4 text-xs text-ink-3">
-        <CurrentOutage />
+        <CurrentFailover />
         <span className="ml-auto">
           {flow.isStale && flow.last !== null
             ? "Producers and consumers are out of date"
@@ -150,14 +149,12 @@ function totalWires({ last }: Polled<FlowGraph>): Wire[] {
 }
 
 /** What happened to the leaders of the broker that failed last, while it is unavailable. */
-function CurrentOutage() {
-  const events = useEvents();
-  const offline = useOfflineNodes();
-  const outage = useMemo(() => lastOutage(events, (topic) => !isHidden(topic)), [events]);
-  if (outage === null || !offline.has(outage.node)) return null;
+function CurrentFailover() {
+  const failover = useClusterInfo()?.failover;
+  if (!failover || failover.ended) return null;
   return (
     <span className="font-medium text-ink" data-testid="picture-outage">
-      {describeOutage(outage, null)}
+      {describeFailover(failover, "user")}
     </span>
   );
 }

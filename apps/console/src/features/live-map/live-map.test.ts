@@ -1,14 +1,12 @@
-import { groupPartitionColumns, maskOf, newClusterView, partitionColumns } from "@vitrine/api";
-import type { LeaderEpochs, LeaderEvent, LiveEvent, PartitionFields, Row, ViewEvent } from "@vitrine/api";
+import { groupPartitionColumns, maskOf, partitionColumns } from "@vitrine/api";
+import type { Failover, PartitionFields, Row } from "@vitrine/api";
 import { describe, expect, test } from "vitest";
 import { offsetFraction } from "../../replicas/offset-window.ts";
 import { groupMark } from "./group-marks.ts";
 import { RowTween } from "./row-tween.ts";
 import { mapRowOf } from "./row-positions.ts";
-import { describeOutage, lastOutage } from "./leader-moves.ts";
-import { lostRecords, startOfEpoch } from "./lost-records.ts";
+import { describeFailover } from "./failover-text.ts";
 import { rowHeight, visibleRows, mapColumns } from "./map-columns.ts";
-import { HighWatermarkTracker } from "./high-watermark-tracker.ts";
 import { emptyWindow, topicWindows } from "./topic-windows.ts";
 
 function partitionRow(fields: Partial<PartitionFields>): Row {
@@ -156,95 +154,30 @@ describe("between two frames", () => {
   });
 });
 
-const eventAt = (ts: number, e: LiveEvent): ViewEvent => ({ seq: 0, ts, next: "", e });
-const processEvent = (ts: number, state: "down" | "online" | "stopping" | "stopped", since = ts) =>
-  eventAt(ts, { type: "process", node: 2, state, since, from: null, pid: null, reason: null });
-const move = (p: number, leader = 3, from = 2): LeaderEvent => ({
-  type: "leader",
-  topic: "orders",
-  p,
-  leader,
-  from,
-  epoch: 5,
-  partition_epoch: 9,
-  isr: [3],
-  replicas: [2, 3],
-});
-
-describe("when a broker goes offline", () => {
-  test("the summary counts the moved leaders and the time until the last move", () => {
-    const events = [
-      eventAt(500, move(7)),
-      processEvent(4_000, "down", 3_990),
-      eventAt(4_060, move(0)),
-      eventAt(4_130, move(1)),
-      eventAt(4_130, move(2, 1, 3)),
-    ];
-    const outage = lastOutage(events)!;
-    expect(describeOutage(outage, null)).toBe("Broker 2 went down: 2 leaders moved in 140 ms");
-    expect(describeOutage(outage, 0)).toBe(
-      "Broker 2 went down: 2 leaders moved in 140 ms, high watermarks held; acks=1 writes above them may be lost",
+test("a failover's summary states only what the server measured", () => {
+  const leaders = (moved: number, notMoved = 0, tookMs: number | null = null) => ({
+    moved,
+    not_moved: notMoved,
+    took_ms: tookMs,
+  });
+  const text = (change: Partial<Failover>, scope: "user" | "all" = "user") =>
+    describeFailover(
+      {
+        broker: 2,
+        state: "down",
+        since: 0,
+        ended: false,
+        loss_topics: 0,
+        user: leaders(0),
+        all: leaders(0),
+        ...change,
+      },
+      scope,
     );
-    expect(describeOutage(outage, 3)).toContain("at least 3 records lost");
-    expect(lastOutage([])).toBeNull();
-  });
-
-  test("a shutdown is timed from its start, and earlier failures are ignored", () => {
-    const earlier = [processEvent(1_000, "down"), eventAt(1_010, move(5)), processEvent(3_000, "online")];
-    const events = [
-      ...earlier,
-      processEvent(9_000, "stopping"),
-      eventAt(9_040, move(0)),
-      processEvent(9_400, "stopped"),
-    ];
-    expect(describeOutage(lastOutage(events)!, null)).toBe("Broker 2 stopped: 1 leader moved in 40 ms");
-  });
-
-  test("the summary includes moves before the failure was reported, and leaderless partitions", () => {
-    const events = [eventAt(3_995, move(0)), eventAt(3_995, move(1, -1)), processEvent(4_000, "down")];
-    expect(describeOutage(lastOutage(events)!, null)).toBe(
-      "Broker 2 went down: 1 leader moved immediately, 1 partition without a leader",
-    );
-    expect(describeOutage(lastOutage([processEvent(4_000, "down")])!, null)).toBe(
-      "Broker 2 went down: no leaders moved",
-    );
-  });
-
-  test("records between the new epoch's start offset and the old high watermark count as lost", () => {
-    const epochs = (...starts: [epoch: number, start: number | null, end: number][]): LeaderEpochs => ({
-      partition: 0,
-      leader: 3,
-      leader_epoch: 5,
-      epochs: starts.map(([epoch, start_offset, end_offset]) => ({ epoch, start_offset, end_offset })),
-    });
-    expect(startOfEpoch(epochs([5, 100, 130], [4, 20, 100]), 5)).toBe(100);
-    expect(startOfEpoch(epochs([4, 20, 100]), 5), "nothing was written since").toBe(100);
-    expect(startOfEpoch(epochs([7, 140, 150]), 5), "too far back").toBeNull();
-    const count = (readable: number | null, row: LeaderEpochs | undefined) =>
-      lostRecords([move(0)], { highWatermarkBefore: () => readable, epochsOf: () => row });
-    expect(count(100, epochs([5, 100, 130], [4, 20, 100]))).toBe(0);
-    expect(count(112, epochs([5, 100, 130], [4, 20, 100]))).toBe(12);
-    expect(count(0, undefined), "there was nothing to lose").toBe(0);
-    expect(count(null, epochs([5, 100, 130]))).toBeNull();
-    expect(count(5, { ...epochs(), epochs: null })).toBeNull();
-  });
-
-  test("high watermarks are tracked across leader epochs", () => {
-    const view = newClusterView("topic:*")!;
-    const ends = new HighWatermarkTracker();
-    const update = (fields: Partial<PartitionFields>) => {
-      view.version += 1;
-      view.rows.set("orders/0", { row: partitionRow(fields), version: view.version });
-      ends.update(view);
-    };
-    update({ hw: 90 });
-    update({ hw: 96 });
-    expect([ends.before("orders/0", 5), ends.before("orders/0", 4), ends.before("orders/1", 5)]).toEqual([
-      96,
-      null,
-      null,
-    ]);
-    update({ hw: 80, epoch: 5 });
-    expect([ends.before("orders/0", 5), ends.before("orders/0", 6)]).toEqual([96, 96]);
-  });
+  expect(text({ user: leaders(2, 0, 140) })).toBe("Broker 2 went down: 2 leaders moved in about 140 ms");
+  expect(text({ all: leaders(19, 0, 1_120) }, "all")).toBe("Broker 2 went down: 19 leaders moved in about 1.1 s");
+  expect(text({ user: leaders(1, 1) })).toBe("Broker 2 went down: 1 leader moved, 1 partition without a new leader");
+  expect(text({ user: leaders(0, 2), ended: true })).toBe("Broker 2 went down: 2 partitions waited for its return");
+  expect(text({ all: leaders(17) })).toBe("Broker 2 went down: it led only internal partitions");
+  expect(text({ state: "stopped" })).toBe("Broker 2 stopped: it led no partitions");
 });

@@ -14,7 +14,7 @@ import { ProcessDialog } from "../brokers/process-dialog.tsx";
 import type { ProcessRequest } from "../brokers/process-dialog.tsx";
 import { QueueLinks } from "../queues/queue-links.tsx";
 import { partitionTableColumns, type PartitionRow } from "../topic/partitions/partition-columns.tsx";
-import { OutageSummary } from "./outage-summary.tsx";
+import { FailoverSummary } from "./failover-summary.tsx";
 import { QuorumNotice } from "./quorum-notice.tsx";
 import { MapCanvas } from "./map-canvas.tsx";
 import type { MapScene } from "./map-animation.ts";
@@ -26,7 +26,6 @@ import {
   MAP_VIEW,
   usePartitionKeys,
   useLeads,
-  useHighWatermarks,
   useReadingGroups,
   useAvailableSize,
 } from "./use-map.ts";
@@ -45,7 +44,6 @@ export default function LiveMap() {
   const brokers = useMemo(() => brokerIds.map(Number), [brokerIds]);
   const offline = useOfflineNodes();
   const leads = useLeads(keys, brokers);
-  const readable = useHighWatermarks();
   const reading = useReadingGroups(topics, internal);
   const columns = useMemo(
     () => mapColumns({ width: size.width, brokers: brokers.length, groups: reading.length }),
@@ -81,10 +79,7 @@ export default function LiveMap() {
         <TableSwitch testId="live-map-as-table" />
       </FilterBar>
       <QuorumNotice />
-      <OutageSummary
-        showsInternal={internal}
-        highWatermarkBefore={(move) => readable.before(`${move.topic}/${move.p}`, move.epoch)}
-      />
+      <FailoverSummary showsInternal={internal} />
       <Panel flush testId="live-map">
         <div ref={boxRef} className="overflow-x-auto">
           <div

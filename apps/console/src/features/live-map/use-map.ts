@@ -1,13 +1,12 @@
 import { isHiddenGroup } from "@vitrine/core";
 import { groupColumns, partitionColumns } from "@vitrine/api";
-import { useEffect, useLayoutEffect, useMemo, useState } from "react";
+import { useLayoutEffect, useMemo, useState } from "react";
 import { useStore } from "zustand";
 import { useShallow } from "zustand/react/shallow";
 import { useRowKeys, useRows } from "../../live/selectors.ts";
 import { liveStore } from "../../live/store.ts";
 import { severityRank } from "../groups/use-group-order.ts";
 import { isHidden } from "../topics/hidden-topics.ts";
-import { HighWatermarkTracker } from "./high-watermark-tracker.ts";
 
 export const MAP_VIEW = "topic:*";
 
@@ -69,20 +68,6 @@ export function useLeads(keys: readonly string[], brokers: readonly number[]): r
       return [...byBroker.values()];
     }),
   );
-}
-
-/** Tracks high watermarks while the map is mounted. */
-export function useHighWatermarks(): HighWatermarkTracker {
-  const ends = useMemo(() => new HighWatermarkTracker(), []);
-  useEffect(() => {
-    const update = () => {
-      const state = liveStore.getState().views.get(MAP_VIEW);
-      if (state !== undefined) ends.update(state);
-    };
-    update();
-    return liveStore.subscribe(update);
-  }, [ends]);
-  return ends;
 }
 
 const aroundPx = 384; // page content above and below the rows

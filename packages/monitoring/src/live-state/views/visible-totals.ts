@@ -55,7 +55,7 @@ export function visibleClusterInfo(visibility: Visibility, tables: LiveTables, i
       ? info.verdict
       : evaluateCluster({ nodes, health, internal, quorum: info.quorum, losses, nowMs: Date.now() });
     const load = (info.internal_load ?? []).map(({ id }) => ({ id, ...hidden.loadOf(id) }));
-    return { ...info, verdict: status, internal_load: load, counts: countsOf(nodes, health, topics) };
+    return { ...info, verdict: status, internal_load: load, failover: null, counts: countsOf(nodes, health, topics) };
   }
   // A cause that affects a single partition links to its topic.
   const causes = info.verdict.causes.map((cause) => {

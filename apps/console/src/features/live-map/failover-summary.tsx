@@ -1,0 +1,39 @@
+import { Link } from "@tanstack/react-router";
+import { ADMINISTRATOR } from "../../access/permission.ts";
+import { useDenial } from "../../access/use-access.ts";
+import { plural } from "../../format/numbers.ts";
+import { formatTime } from "../../format/time.ts";
+import { useClusterInfo } from "../../live/selectors.ts";
+import { usePreference } from "../../prefs/preferences.ts";
+import { describeFailover } from "./failover-text.ts";
+
+/** The server's summary of the latest broker failure or shutdown. */
+export function FailoverSummary({ showsInternal }: { showsInternal: boolean }) {
+  const { failover, process_control: hasControls } = useClusterInfo() ?? {};
+  const zone = usePreference("zone");
+  const isAdministrator = useDenial(ADMINISTRATOR) === null;
+  return (
+    <p role="status" className="flex min-h-6 flex-wrap items-baseline gap-x-2 text-sm" data-testid="live-map-departure">
+      {failover ? (
+        <>
+          <span className="text-xs text-ink-3 num">{formatTime(failover.since, zone)}</span>
+          <span className="font-medium">{describeFailover(failover, showsInternal ? "all" : "user")}.</span>
+          {failover.loss_topics > 0 ? (
+            <Link from="/c/$id" to="/c/$id/events" search={{ type: "problem" }} className="text-bad underline">
+              Since then, {plural(failover.loss_topics, "topic")} lost or may have lost records.
+            </Link>
+          ) : (
+            <span className="text-ink-3">No loss was detected among writes with acks=all.</span>
+          )}
+        </>
+      ) : (
+        isAdministrator &&
+        hasControls && (
+          <span className="text-ink-3">
+            Use the buttons above a column to kill, freeze or restart a broker, and watch partition leadership move.
+          </span>
+        )
+      )}
+    </p>
+  );
+}
