@@ -23,7 +23,11 @@ const TRAILS: Record<(typeof PIPELINE_FAULTS)[number]["kind"], Trail> = {
   "jobs-failing": { clicks: ["problem-link", "dead-row"], target: "dead-drawer", text: "rejected the login" },
   "queue-stalled": { clicks: ["problem-link"], target: "queue-stalled", text: "Start its workers" },
   "transaction-blocking": { clicks: ["problem-link"], target: "held-invoices-0-by", text: "backfill" },
-  "records-lost": { clicks: ["problem-link"], target: "group-verdict", text: /lost \d+ unread records of invoices/ },
+  "records-lost": {
+    clicks: ["problem-link"],
+    target: "group-verdict",
+    text: /lost up to \d+ unread records of invoices/,
+  },
   "query-failed": { clicks: ["problem-link"], target: "sql-query", text: "topic invoices no longer exists" },
   "service-down": { clicks: [], target: "problem-title", text: /SQL.* is not responding/ },
   "node-unavailable": { clicks: ["problem-link"], target: "broker-2-state", text: "down" },

@@ -188,24 +188,24 @@ test("the reset dialog rejects an active group and applies exactly its dry run, 
   for (const [p, text] of ["4", "10", "4"].entries())
     await expect(page.getByTestId(`group-partition-again-${p}-committed`)).toHaveText(text);
   // The problem list has nothing against a group that it never saw running, and the group's page is neutral.
-  await expect(page.getByTestId("group-verdict")).toContainText("lag of 12 records on 2 partitions");
+  await expect(page.getByTestId("group-verdict")).toContainText("lag of 12 offsets on 2 partitions");
   await expect(page.getByTestId("group-verdict")).toHaveAttribute("data-level", "unknown");
   await page.getByTestId("nav-overview").click();
   const card = page.getByTestId("picture-consumers-group:rereader");
-  await expect(card).toHaveAttribute("title", /lag of 12 records on 2 partitions/);
+  await expect(card).toHaveAttribute("title", /lag of 12 offsets on 2 partitions/);
   await expect(card.getByTestId("picture-lag")).toHaveText("12");
   await card.getByRole("link").click();
   await expect(page).toHaveURL(/groups\/rereader/);
   await page.getByTestId("nav-groups").click();
   await expect(page.getByTestId("group-rereader-verdict")).toHaveAttribute(
     "title",
-    /lag of 12 records on 2 partitions/,
+    /lag of 12 offsets on 2 partitions/,
   );
 
   // Deleting the unread records leaves no lag, but the group must not look healthy.
   expect((await ui.cluster.fetch("/topics/again/records", { method: "DELETE" })).ok).toBe(true);
   await expect(page.getByTestId("group-rereader-lag")).toHaveText("0");
-  await expect(page.getByTestId("group-rereader-verdict")).toContainText("lost 12 unread records");
+  await expect(page.getByTestId("group-rereader-verdict")).toContainText("lost up to 12 unread records");
   expect(await (await ui.cluster.fetch("/metrics")).text()).toContain(
     'vitrine_consumer_lost_records{group="rereader",topic="again"} 12',
   );

@@ -72,7 +72,7 @@ test("records that a group lost are in its lag report, and stay listed after a r
   expect(JSON.parse(await text("/groups/billing/lag"))).toMatchObject({ lag: 0, lost: 87, partitions: [{ lost: 87 }] });
   await expect
     .poll(() => problemsOf("billing"), POLL)
-    .toMatchObject([{ title: "Group billing lost 87 unread records of orders" }]);
+    .toMatchObject([{ title: "Group billing lost up to 87 unread records of orders" }]);
 
   await send("PUT", "/groups/billing/offsets", { orders: { 0: 100 } });
   const path = `/cluster/problems/${(await problemsOf("billing"))[0]!.id}`;

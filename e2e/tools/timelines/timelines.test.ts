@@ -34,7 +34,7 @@ const FAULTY: readonly Faulty[] = [
   ["librdkafka-missing-topic", "topic-missing", 75, /A client waits for misspelled/],
   ["java-missing-topic", "topic-missing", 75, /Group java-missing-topic waits for mistyped/],
   ["librdkafka-oversized-records", "records-rejected", 20, /MESSAGE_TOO_LARGE/],
-  ["librdkafka-loses-records", "records-lost", 90, /lost \d+ unread records/],
+  ["librdkafka-loses-records", "records-lost", 90, /lost up to \d+ unread records/],
 ];
 
 /** No problem is ever listed. The text is the group's at the end. */

@@ -86,7 +86,7 @@ test("the worst partition determines the status, and the message names it", () =
   expect(evaluateGroup({ ...input, partitions, lag: 7 })).toEqual({
     verdict: "stalled",
     level: "critical",
-    text: "Stalled: lag of 7 records on orders-1, and no offsets are being committed there",
+    text: "Stalled: lag of 7 offsets on orders-1, and no offsets are being committed there",
     drainS: null,
   });
 });
@@ -103,7 +103,7 @@ test("V10 a group that has never committed is not reported as stalled", () => {
 test("a draining group has an estimated time to zero lag", () => {
   const partitions = [partition("orders/0", 200, [0, 400], [100, 300], [200, 200])];
   const health = evaluateGroup({ ...input, partitions, lag: 200 });
-  expect(health.text).toBe("Draining: lag of 200 records on orders-0, about 20 s remaining");
+  expect(health.text).toBe("Draining: lag of 200 offsets on orders-0, about 20 s remaining");
   expect(health.drainS).toBe(20);
 });
 
@@ -130,14 +130,14 @@ test("V11 the problem list determines the level, and which partitions are stalle
   expect(evaluate([])).toMatchObject({ verdict: "draining", level: "ok", drainS: 60 });
   expect(evaluate([{ status: "stalled", level: "critical", topic: "orders", partitions: [1] }])).toMatchObject({
     level: "critical",
-    text: expect.stringContaining("Stalled: lag of 500 records on orders-1"),
+    text: expect.stringContaining("Stalled: lag of 500 offsets on orders-1"),
   });
 });
 
 test("a stopped group reports the age of its last commit", () => {
   const stopped = { name: "orders/0", lag: 1, ...evaluatePartition(samples([5, 1], [5, 1]), "unassigned") };
   const health = evaluateGroup({ ...input, state: "Empty", members: 0, partitions: [stopped], lag: 1 });
-  expect(health.text).toBe("Stopped: lag of 1 record on orders-0, and the group has no members; last commit 5 min ago");
+  expect(health.text).toBe("Stopped: lag of 1 offset on orders-0, and the group has no members; last commit 5 min ago");
 });
 
 test("an unassigned partition in a group with members is a warning, and ranks below a stalled one", () => {
@@ -146,7 +146,7 @@ test("an unassigned partition in a group with members is a warning, and ranks be
   expect(evaluateGroup({ ...input, partitions, lag: 6 })).toMatchObject({
     verdict: "stopped",
     level: "warning",
-    text: "Stopped: lag of 6 records on 2 partitions, and no member is assigned to them; last commit 5 min ago",
+    text: "Stopped: lag of 6 offsets on 2 partitions, and no member is assigned to them; last commit 5 min ago",
   });
   expect(evaluateGroup({ ...input, partitions: [...partitions, stalled("orders/2", 7)], lag: 13 })).toMatchObject({
     verdict: "stalled",

@@ -137,7 +137,7 @@ export function evaluateGroup(group: GroupHealthInput): GroupHealth {
   const alarms = group.alarms?.filter(({ status }) => status !== "busy" || partitions.length > 0);
   const health = withPastEnd(subscribedHealth({ ...group, lag, partitions, alarms }), group);
   if (leftOverLag === 0) return health;
-  const note = `offsets left over from an earlier subscription add a lag of ${records(leftOverLag)}`;
+  const note = `offsets left over from an earlier subscription add a lag of ${offsets(leftOverLag)}`;
   return { ...health, text: `${health.text}; ${note}` };
 }
 
@@ -215,7 +215,7 @@ function statusMessage(kind: GroupStatus, group: GroupHealthInput, drainS: numbe
   const affected = group.partitions.filter((partition) => partition.verdict === kind);
   const where = partitionsText(affected);
   const count = affected.reduce((sum, partition) => sum + (partition.lag ?? 0), 0);
-  const waiting = `lag of ${records(count)} on ${where}`;
+  const waiting = `lag of ${offsets(count)} on ${where}`;
   switch (kind) {
     case "stopped": {
       if (affected.length === 0) return "Stopped: its consumer ended before its first commit";
@@ -242,7 +242,7 @@ function statusMessage(kind: GroupStatus, group: GroupHealthInput, drainS: numbe
       return `Draining: ${waiting}${note}${drainS === null ? "" : `, about ${durationText(drainS * 1_000)} remaining`}`;
     }
     case "caught_up":
-      return group.lag === 0 ? "Caught up: no lag" : `Keeping up: lag of ${records(group.lag ?? 0)}`;
+      return group.lag === 0 ? "Caught up: no lag" : `Keeping up: lag of ${offsets(group.lag ?? 0)}`;
     case "idle":
       return "Idle: no consumers and no lag";
     case "unknown":
@@ -277,6 +277,6 @@ function drainOf({ partitions }: GroupHealthInput): number | null {
   return Math.ceil(Math.max(totalLag / totalRate, ...slowest));
 }
 
-function records(count: number): string {
-  return count === 1 ? "1 record" : `${count.toLocaleString("en-US")} records`;
+function offsets(count: number): string {
+  return count === 1 ? "1 offset" : `${count.toLocaleString("en-US")} offsets`;
 }

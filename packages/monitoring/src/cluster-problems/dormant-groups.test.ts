@@ -94,7 +94,7 @@ test.each(["dismissed", "deleted"])("PB37: a dormant group's loss is listed unti
   setLog("orders", 30, 30);
   pass(5);
   expect(visitsIn(60)).toEqual([50, 50]);
-  expect(problems()).toMatchObject([{ title: "Group billing lost 20 unread records of orders" }]);
+  expect(problems()).toMatchObject([{ title: "Group billing lost up to 20 unread records of orders" }]);
   if (end === "dismissed") monitor.dismiss(monitor.find(problems()[0]!.id, undefined)!);
   else live.groups.gone(1, "coordinated", "billing");
   pass(5);

@@ -365,8 +365,8 @@ test("the lag bar is empty for a caught-up partition", () => {
 });
 
 test.each([
-  ["Stopped: lag of 1,530 records on 3 partitions, and the group has no members", "Stopped"],
-  ["Behind: lag of 5 records on orders-0", "Behind"],
+  ["Stopped: lag of 1,530 offsets on 3 partitions, and the group has no members", "Stopped"],
+  ["Behind: lag of 5 offsets on orders-0", "Behind"],
   ["No members and no committed offsets", "No members and no committed offsets"],
 ])("lists show the first clause of a health status: %s", (text, word) => {
   expect(shortHealthText(text)).toBe(word);

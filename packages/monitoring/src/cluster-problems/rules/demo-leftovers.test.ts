@@ -3,6 +3,7 @@ import { isDemoLeftover } from "./demo-leftovers.ts";
 
 test.each([
   ["group-stopped", "demo-slow", "demo-orders", 0, true],
+  ["group-stopped", "demo-shop-billing", "demo-large-orders", 0, true],
   ["group-stalled", "demo-billing-0a1b2c", "demo-large-0a1b2c", 1, true],
   ["group-falling-behind", "demo-slow", "demo-orders", 0, true],
   ["group-falling-behind", "demo-slow", "demo-orders", 1, false],

@@ -1,9 +1,10 @@
 /** The consumers of the console's demos end with their browser tab, which cannot clean up after a crash (PB50). */
 import type { Finding } from "./finding.ts";
 
-const DEMO_QUEUE = /^demo-packing-[\da-f]{6}$/;
-const DEMO_GROUP = /^demo-(?:fast|slow|billing-[\da-f]{6})$/;
-const DEMO_TOPIC = /^demo-(?:orders|large-[\da-f]{6})$/;
+// The names with a suffix are those of release 0.4.0.
+const DEMO_QUEUE = /^demo-(?:shop-packing|packing-[\da-f]{6})$/;
+const DEMO_GROUP = /^demo-(?:fast|slow|shop-billing|billing-[\da-f]{6})$/;
+const DEMO_TOPIC = /^demo-(?:orders|large-orders|large-[\da-f]{6})$/;
 
 interface Groups {
   get(id: string): { readonly members: readonly unknown[]; readonly commits: ReadonlyMap<string, unknown> } | undefined;

@@ -246,8 +246,8 @@ test("PB28: a hot partition is named", () => {
   const scene = caughtUp({ other: { committed: 0, end: 0 } });
   scene.run(180, { commitEveryS: 5, step: 5 });
   expect(scene.problems[0]!.evidence).toEqual([
-    "Records arrive at 10/s and are committed at 1/s",
-    "The lag is 1,620 records",
+    "Offsets are written at 10/s and committed at 1/s",
+    "The lag is 1,620 offsets",
     "orders-0 receives 100 % of the records",
   ]);
 });
@@ -273,7 +273,7 @@ test("PB14: a loss outlasts the consumer's reset, until it is dismissed", () => 
   scene.run(10);
   Object.assign(scene, { logStart: 100, committed: 100, members: 1 });
   scene.run(60, { commitEveryS: 1 });
-  expect(scene.problems).toMatchObject([{ title: "Group billing lost 87 unread records of orders" }]);
+  expect(scene.problems).toMatchObject([{ title: "Group billing lost up to 87 unread records of orders" }]);
   scene.dismiss();
   expect(scene.run(10, { commitEveryS: 1 })).toEqual([]);
 });

@@ -266,7 +266,7 @@ function* stuck(context: Context, topic: string, all: readonly Wait[]): Generato
       ...(blocked || state === "looping" ? [] : memberEvidence(context, first)),
       ...waits.map(
         ({ at }) =>
-          `${topic}-${at.partition} stays at offset ${at.committed}, with a lag of ${amount(lagAt(at), "record")}`,
+          `${topic}-${at.partition} stays at offset ${at.committed}, with a lag of ${amount(lagAt(at), "offset")}`,
       ),
       ...(isUnconfirmed ? ["These offsets could not be read to confirm that they hold records"] : []),
     ],
@@ -354,7 +354,7 @@ function* failingToStart({ group, progress, subject, owner }: Context): Generato
       title: `${subject.label} keeps ${action} before its first commit in ${topic}`,
       evidence: partitions.map(
         ({ partition, logStart, end }) =>
-          `${topic}-${partition} has no commit, and ${amount(end - logStart, "record")} from offset ${logStart}`,
+          `${topic}-${partition} has no commit, and ${amount(end - logStart, "offset")} from offset ${logStart}`,
       ),
       record: { topic, partition: partitions[0].partition, offset: partitions[0].logStart },
       nextStep: `${advice} Dismiss this if they never commit.`,
@@ -390,8 +390,8 @@ function fallingBehind(context: Context, topic: string, waits: readonly Wait[], 
     ),
     title: `${subject.label} is falling behind on ${topic}`,
     evidence: [
-      `Records arrive at ${rate(growth.producedPerSecond)} and are committed at ${rate(growth.committedPerSecond)}`,
-      `The lag is ${amount(growth.lag, "record")}`,
+      `Offsets are written at ${rate(growth.producedPerSecond)} and committed at ${rate(growth.committedPerSecond)}`,
+      `The lag is ${amount(growth.lag, "offset")}`,
       ...(hot ? [`${topic}-${hot.partition} receives ${Math.round(100 * hot.share)} % of the records`] : []),
     ],
     nextStep: hot

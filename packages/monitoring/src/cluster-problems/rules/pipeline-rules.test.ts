@@ -171,7 +171,7 @@ test("PB21: waiting jobs are a problem only without progress, and lost jobs stay
 });
 
 test.each([
-  [["in"], "critical", "Queue mail lost 4 jobs"],
+  [["in"], "critical", "Queue mail lost up to 4 jobs"],
   [["latest"], "warning", "Queue mail may have lost up to 4 jobs"],
   [["recent"], "critical", "Queue mail may have lost up to 4 jobs"],
   [["in", "latest"], "critical", "Queue mail may have lost up to 4 jobs"],
@@ -222,7 +222,7 @@ test("PB31: lost jobs and dismissed skips are remembered until their owners are 
   after.restore(structuredClone(before.saved(0)));
   findingsOf(after, {});
   expect(after.saved(0)).toEqual(before.saved(0));
-  expect(findingsOf(after, failing).map(({ title }) => title)).toEqual(["Queue mail lost 4 jobs"]);
+  expect(findingsOf(after, failing).map(({ title }) => title)).toEqual(["Queue mail lost up to 4 jobs"]);
 
   const orphaned = new PipelineRules();
   orphaned.restore(before.saved(0));

@@ -96,7 +96,7 @@ export function* queueFindings(
     // Any progress makes it another finding, whose pending time starts again.
     part: `${completed}+${detail.delayed}`,
     title: `${label} is not being processed`,
-    evidence: [`${amount(waiting, "job")} waiting, and no worker is receiving any`],
+    evidence: [`Up to ${amount(waiting, "job")} waiting, and no worker is receiving any`],
     nextStep: "Start its workers, or pause the queue.",
     pendingMs: completed > 0 ? SUSTAINED_MS : PROLONGED_MS,
   };
@@ -112,7 +112,7 @@ function lossReport(
   if (!cleanupPolicies.some((policy) => policy.includes("compact")))
     return {
       severity: "critical",
-      title: `${label} lost ${amount(offsets, "job")}`,
+      title: `${label} lost up to ${amount(offsets, "job")}`,
       evidence: ["Retention or a record deletion removed them before they were processed"],
       nextStep: `Extend the topic's retention ${resend}`,
     };

@@ -29,7 +29,7 @@ export function* expiring(
         text: limits.flatMap(([name, limit]) => (limit < Infinity ? `${name} is ${limit}` : [])).join(", "),
         audience: (viewer) => viewer.canSee("topic-config", topic),
       },
-      ...waits.map(({ at }) => `${topic}-${at.partition} has a lag of ${amount(lagAt(at), "record")}`),
+      ...waits.map(({ at }) => `${topic}-${at.partition} has a lag of ${amount(lagAt(at), "offset")}`),
     ],
     nextStep: "Extend the topic's retention, or start or add consumers. Delete the group if it is no longer used.",
     record: nextRecord(waits[0]),
@@ -51,7 +51,7 @@ export function* losses({ group, progress, subject }: Context): Generator<Findin
       severity: "critical",
       sinceMs,
       lost: { group: group.id, topic, records: count },
-      title: `${subject.label} lost ${amount(count, "unread record")} of ${topic}`,
+      title: `${subject.label} lost up to ${amount(count, "unread record")} of ${topic}`,
       evidence: [`Retention or a record deletion removed ${amount(count, "offset")} that the group had not committed`],
       nextStep:
         "Extend the topic's retention and produce the records again if you need them, then dismiss this." +

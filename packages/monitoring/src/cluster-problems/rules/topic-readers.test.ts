@@ -188,7 +188,7 @@ test("PB36: the stop is raised once, and lasts through rebalances until the topi
 test("PB36: records that an abandoned topic loses are reported", () => {
   const scene = abandoned();
   scene.logStart = 700;
-  expect(scene.run([1, { a: ORDERS }])).toContain("Group billing lost 110 unread records of refunds");
+  expect(scene.run([1, { a: ORDERS }])).toContain("Group billing lost up to 110 unread records of refunds");
 });
 
 test("PB36: a dismissal drops the topic until it has a subscriber again, and silences nothing else", () => {

@@ -291,7 +291,7 @@ test("V13 offsets of a topic that the members no longer subscribe to count as la
     lag: 694,
     verdict: "idle",
     level: "ok",
-    verdict_text: expect.stringMatching(/; offsets left over from an earlier subscription add a lag of 694 records$/),
+    verdict_text: expect.stringMatching(/; offsets left over from an earlier subscription add a lag of 694 offsets$/),
   });
 });
 
@@ -305,7 +305,7 @@ test("V13 a topic without subscribers is not left over while the problem list re
   expect(groupColumns.fields(at.live.tables.get("groups", "billing")!)).toMatchObject({
     verdict: "stopped",
     level: "warning",
-    verdict_text: expect.stringMatching(/^Stopped: lag of 694 records on orders-0, and no member is assigned to it/),
+    verdict_text: expect.stringMatching(/^Stopped: lag of 694 offsets on orders-0, and no member is assigned to it/),
   });
 });
 
