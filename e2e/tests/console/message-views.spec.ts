@@ -38,7 +38,7 @@ test("latest per key shows what compaction keeps, and a search sees only those r
   await page.getByTestId("tail-latest").click();
   await expect(page).toHaveURL(/latest=1/);
   const status = page.getByTestId("search-status");
-  await expect(status).toHaveText("2 keys found (all 6 scanned); 1 key is in more than one partition");
+  await expect(status).toHaveText("2 keys found (all 6 offsets scanned); 1 key is in more than one partition");
   await expect(page.getByTestId("tail-start")).toHaveValue("earliest");
   expect(await axeViolations(page)).toEqual([]);
   await page.getByTestId("tail-partition").selectOption("0");
@@ -84,7 +84,7 @@ test("unread by group starts at the committed offsets, follows new records, and 
   await expect(rows).toHaveText([/job-new/]);
   await search(page, "job");
   await page.reload();
-  await expect(page.getByTestId("search-status")).toHaveText("1 record found (all 1 scanned)");
+  await expect(page.getByTestId("search-status")).toHaveText("1 record found (all 1 offset scanned)");
   await ui.open("/topics/jobs?tab=messages&from=group:absent");
   await expect(page.getByTestId("tail-problem")).toContainText("absent");
 });

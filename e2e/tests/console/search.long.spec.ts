@@ -18,12 +18,12 @@ test("a search scans the entire topic by text or condition, and is stored in the
   await expect(page.getByTestId("tail-empty")).toContainText("Search all");
   await page.keyboard.press("Enter");
   const status = page.getByTestId("search-status");
-  await expect(status).toHaveText("1 record found (all 20,000 scanned)");
+  await expect(status).toHaveText("1 record found (all 20,000 offsets scanned)");
   await page.getByTestId("tail-row").click();
   await expect(page.getByTestId("record-key")).toHaveText("k77");
   await page.getByTestId("record-same-key").click();
   await expect(page.getByTestId("tail-filter")).toHaveValue('key = "k77"');
-  await expect(status).toHaveText(/^1 record found \(all 20,000 scanned(?:, using the key index)?\)$/);
+  await expect(status).toHaveText(/^1 record found \(all 20,000 offsets scanned(?:, using the key index)?\)$/);
 
   await page.getByTestId("tail-filter").fill("value.n >");
   await page.keyboard.press("Enter");
@@ -36,7 +36,7 @@ test("a search scans the entire topic by text or condition, and is stored in the
   await page.getByTestId("tail-search").click();
   await expect(status).toContainText("500 records found");
   await page.getByTestId("search-more").click();
-  await expect(status).toHaveText("600 records found (all 20,000 scanned)");
+  await expect(status).toHaveText("600 records found (all 20,000 offsets scanned)");
   await page.reload();
   await expect(status).toContainText("500 records found");
   await page.getByTestId("search-close").click();

@@ -102,12 +102,34 @@ test("a preview truncates long values and reports their size", async () => {
   expect((await lines("preview=6"))[0]).toMatchObject({ p: 2, v: '{"n":0', enc: "text", size: 116 });
 });
 
-test.each(["oldest", "newest"])("%s: the margin past until ends after 2 MiB of large records", async (order) => {
-  const records = numbered(60, () => 0, "x".repeat(90_000));
-  const { search } = await topicWith(records.with(35, { ...records[35]!, timestamp: 1 }));
-  const { found, last } = await search(`order=${order}&until=20&partitions=0`);
-  expect(found.toSorted((a, b) => a - b)).toEqual([...Array(20).keys(), 35]);
-  expect(last).toMatchObject({ state: "done", total: 20 + 24 });
+test("searches and downloads by time find every late record, however far behind it was written", async () => {
+  const random = seededRandom(Number(process.env["VITRINE_TEST_SEED"] ?? 1));
+  const below = (limit: number) => random.nextUint32() % limit;
+  const records = numbered(15_000, () => (below(10) > 0 ? 0 : 1 + below(2))).map((record) =>
+    below(50) === 0 ? { ...record, timestamp: below(2_000) } : record,
+  );
+  const { search, lines } = await topicWith(records);
+  const [from, until] = [below(500), 1_000 + below(500)];
+  const wanted = records.filter(({ timestamp }) => timestamp >= from && timestamp < until);
+  for (const order of ["oldest", "newest"]) {
+    const range = `order=${order}&timestamp=${from}&until=${until}`;
+    const found: number[] = [];
+    for (let cursor: string | null = ""; cursor !== null;) {
+      const page = await search(`${range}&limit=400${cursor}`);
+      found.push(...page.found);
+      cursor = page.last.state === "done" ? null : `&cursor=${page.last.next}`;
+    }
+    expect(found.toSorted((a, b) => a - b)).toEqual(wanted.map(({ value }) => value.n));
+    const file = (await lines(`${range}&download=ndjson&keep_partition=1`)) as Written[];
+    expect(file.toSorted((a, b) => a.value.n - b.value.n)).toEqual(wanted);
+  }
+});
+
+test("skip_late ends a partition at its first record at or after until", async () => {
+  const { search, write } = await topicWith([]);
+  // The memory engine looks up times by batch.
+  for (const n of [10, 20, 99, 15]) await write([{ partition: 0, timestamp: n, value: { n } }]);
+  expect(await search("until=30&skip_late=1")).toMatchObject({ found: [20, 10], last: { state: "done", total: 2 } });
 });
 
 test.each(["oldest", "newest"])("%s: empty partitions cause no additional fetches", async (order) => {

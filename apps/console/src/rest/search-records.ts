@@ -44,6 +44,8 @@ export interface SearchRange {
   readonly fromMs?: number;
   /** Exclusive. */
   readonly untilMs?: number;
+  /** Each partition ends at its first record at or after `untilMs`. */
+  readonly skipsLate?: boolean;
   /** Default: committed. */
   readonly isolation?: Isolation;
 }
@@ -91,6 +93,7 @@ function queryOf({
   fromOffset,
   fromMs,
   untilMs,
+  skipsLate,
   isolation,
   isLatestPerKey,
   keepsPartition,
@@ -101,6 +104,7 @@ function queryOf({
     ...(fromOffset === undefined ? [] : [`start=${partition ?? 0}:${fromOffset}`]),
     ...(fromMs === undefined ? [] : [`timestamp=${new Date(fromMs).toISOString()}`]),
     ...(untilMs === undefined ? [] : [`until=${new Date(untilMs).toISOString()}`]),
+    ...(skipsLate === true ? ["skip_late=1"] : []),
     ...(isolation === "uncommitted" ? ["isolation=uncommitted"] : []),
     ...(isLatestPerKey === true ? ["latest_by_key=1"] : []),
     ...(keepsPartition === true ? ["keep_partition=1"] : []),

@@ -56,6 +56,9 @@ const SearchQuery = querySchema({
     maxLength: 40,
     description: "only records before this time: ISO 8601, milliseconds since 1970, or a duration before now",
   }),
+  skip_late: Type.Boolean({
+    description: "end each partition at its first record at or after `until`, which is faster but misses late records",
+  }),
   partitions,
   limit,
   cursor: Type.String({ maxLength: 400_000, description: "`next` from an earlier search, to continue it" }),

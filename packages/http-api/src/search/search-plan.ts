@@ -26,7 +26,6 @@ import { RecordDecoder } from "../schemas/decoded-records.ts";
 import { hasSerde } from "../serdes/decode-part.ts";
 import { keyLookup } from "../shared-tail/key-lookup.ts";
 import { isSelected, selectKeys } from "../shared-tail/state/key-index.ts";
-import { withLateMargins } from "./late-margin.ts";
 
 const START_MS = 5_000;
 
@@ -41,6 +40,7 @@ export interface SearchTerms {
   readonly since?: string;
   readonly timestamp?: string;
   readonly until?: string;
+  readonly skip_late?: boolean;
   readonly partitions?: string;
   readonly cursor?: string;
   readonly start?: string;
@@ -174,15 +174,17 @@ async function rangesOf(
   const [starts, latest, atTime] = await Promise.all([
     resolveStart(first),
     resolveStart({ from: "latest" }),
-    end.from === "timestamp" ? resolveStart(end) : null,
+    // Producers set the timestamps and a batch stores only its highest, so any later offset can be before `until`.
+    query.skip_late === true ? resolveStart(end) : null,
   ]);
-  const ranges = new Map(
+  return new Map(
     wanted.map((partition): [number, OffsetRange] => {
       const runs = recordRanges?.get(partition);
       const lowest = Math.max(runs?.[0]?.from ?? 0, lower?.get(partition)?.offset ?? 0);
       const from = Math.max(starts.get(partition)!.offset, lowest);
       const until = Math.min(
         latest.get(partition)!.offset,
+        atTime?.get(partition)?.offset ?? Infinity,
         runs?.at(-1)?.upTo ?? Infinity,
         // A partition that `end` does not name was added later.
         upper === null ? Infinity : (upper.get(partition)?.offset ?? 0),
@@ -194,7 +196,6 @@ async function rangesOf(
       return [partition, { from: Math.max(first.from === "earliest" ? lowest : from, at), until }];
     }),
   );
-  return atTime === null ? ranges : withLateMargins(engine, { topic, ranges, atTime, deadline });
 }
 
 function beginOf({ since: ago, timestamp: time }: SearchTerms): TailStart {

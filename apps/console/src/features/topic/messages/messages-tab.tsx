@@ -12,7 +12,7 @@ import { curl } from "../../../rest/curl.ts";
 import { groupCursor, type SearchRange } from "../../../rest/search-records.ts";
 import { Button } from "../../../ui/button.tsx";
 import { EmptyState } from "../../../ui/empty-state.tsx";
-import { Select } from "../../../ui/field.tsx";
+import { Checkbox, Select } from "../../../ui/field.tsx";
 import { Panel } from "../../../ui/panel.tsx";
 import { Status } from "../../../ui/status.tsx";
 import type { Tone } from "../../../ui/status.tsx";
@@ -43,6 +43,7 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
   const [search, change] = useViewState();
   const { from: fromText, until, find } = search;
   const isLatest = search["latest"] === "1";
+  const skipsLate = until !== undefined && search["late"] === "skip";
   const isolation = useIsolation();
   const start = useMemo((): Start => {
     const chosen = parseStart(fromText);
@@ -54,8 +55,8 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
   const fromGroup = groupStart.start;
   const hasStart = start.kind !== "group" || fromGroup !== null;
   const range = useMemo(
-    () => ({ ...rangeOf(start, until, partition), isolation, ...(fromGroup && { fromGroup }) }),
-    [start, until, partition, isolation, fromGroup],
+    () => ({ ...rangeOf(start, until, partition), skipsLate, isolation, ...(fromGroup && { fromGroup }) }),
+    [start, until, partition, skipsLate, isolation, fromGroup],
   );
   const from = cursorOf(start, partition, fromGroup ?? undefined);
   const form = useStartForm(start, range);
@@ -185,6 +186,14 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
       )}
       {fromGroup !== null && (
         <GroupStartNote topic={topic} group={fromGroup.group} partition={partition} state={groupStart} />
+      )}
+      {range.untilMs !== undefined && (
+        <Checkbox
+          label="Find late records: read each partition to its end, which takes longer"
+          value={!skipsLate}
+          onChange={(findsLate) => change({ late: findsLate ? undefined : "skip" })}
+          testId="tail-late"
+        />
       )}
       {isolation === "uncommitted" && (
         <p className="text-xs text-ink-2" data-testid="tail-uncommitted">

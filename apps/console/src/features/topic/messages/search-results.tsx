@@ -168,7 +168,7 @@ export function SearchResults({
               title={`No records in this ${scope === "" ? "topic" : "range"} ${condition}`}
               testId="search-none"
             >
-              Scanned {plural(total, "record")}.
+              Scanned {plural(total, "offset")}.
             </EmptyState>
           )
         )}

@@ -17,9 +17,11 @@ export function SearchStatus({ search, isLatest }: { search: TopicSearchState; i
       {keys !== null && keys.split > 0 && (
         <span className="text-warn">; {plural(keys.split, "key is", "keys are")} in more than one partition</span>
       )}
-      {skipped > 0 && <span className="text-warn">; {formatInteger(skipped)} skipped because of a corrupt batch</span>}
+      {skipped > 0 && (
+        <span className="text-warn">; {plural(skipped, "offset")} skipped because of a corrupt batch</span>
+      )}
       {undecoded > 0 && <span className="text-warn">; {plural(undecoded, "record")} could not be decoded in time</span>}
-      {deleted > 0 && <span className="text-warn">; {formatInteger(deleted)} deleted during the search</span>}
+      {deleted > 0 && <span className="text-warn">; {plural(deleted, "offset")} deleted during the search</span>}
     </p>
   );
 }
@@ -35,16 +37,16 @@ function keyCounts(records: readonly TailRecord[]): { all: number; split: number
 }
 
 function progressText({ state, looked, total, deleted, isIndexed, rate }: TopicSearchState): string {
-  const where = `(${formatInteger(Math.max(0, looked - deleted))} of ${formatInteger(total)} scanned, newest first)`;
+  const where = `(${formatInteger(Math.max(0, looked - deleted))} of ${plural(total, "offset")} scanned, newest first)`;
   switch (state) {
     case "looking": {
       const leftMs = rate > 0 ? ((total - looked) / rate) * 1_000 : null;
       const left = leftMs === null || leftMs < 1_000 ? "" : `, ${formatDuration(leftMs)} remaining`;
-      return `${where}; ${formatCompact(Math.round(rate))} records/s${left}`;
+      return `${where}; ${formatCompact(Math.round(rate))} offsets/s${left}`;
     }
     case "done":
       if (deleted > 0) return where;
-      return `(all ${formatInteger(total)} scanned${isIndexed ? ", using the key index" : ""})`;
+      return `(all ${plural(total, "offset")} scanned${isIndexed ? ", using the key index" : ""})`;
     case "limit":
       return `${where}; there may be more`;
     case "stopped":

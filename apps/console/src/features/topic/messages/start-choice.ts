@@ -86,7 +86,7 @@ export function rangeOf(start: Start, until: string | undefined, partition: numb
 
 /** Empty for the whole topic. */
 export function rangeText(
-  { partition, fromOffset, fromGroup, fromMs, untilMs }: SearchRange,
+  { partition, fromOffset, fromGroup, fromMs, untilMs, skipsLate }: SearchRange,
   zone: Parameters<typeof formatDateTime>[1],
 ): string {
   return [
@@ -94,6 +94,8 @@ export function rangeText(
     ...(fromOffset === undefined ? [] : [`from offset ${formatInteger(fromOffset)}`]),
     ...(fromGroup === undefined ? [] : [`from the committed offsets of ${fromGroup.group}`]),
     ...(fromMs === undefined ? [] : [`from ${formatDateTime(fromMs, zone)}`]),
-    ...(untilMs === undefined ? [] : [`until ${formatDateTime(untilMs, zone)}`]),
+    ...(untilMs === undefined
+      ? []
+      : [`until ${formatDateTime(untilMs, zone)}${skipsLate ? ", without late records" : ""}`]),
   ].join(" ");
 }
