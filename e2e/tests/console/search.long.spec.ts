@@ -143,3 +143,36 @@ test("a time range merges partitions by timestamp, and its search and replay hol
   await cluster.fetch("/topics/timed/records", json("POST", record(2_100)));
   await expect(count, "without an end, history continues live").toHaveText("11 records");
 });
+
+test("the typed filter sees whole records, and counts those that it cannot check", async ({ ui }) => {
+  const { page, cluster } = ui;
+  await createTopic(cluster, "large");
+  const write = (records: readonly object[]) => cluster.fetch("/topics/large/records", json("POST", records));
+  const ticket = (size: number, status: string) => ({ value: { notes: "n".repeat(size), status } });
+  const binary = Buffer.from("\xffrefused", "latin1").toString("base64");
+  await write([50_000, 1_500, 10].flatMap((size) => [ticket(size, "refused"), ticket(size, "paid")]));
+  await write([{ value_b64: binary }, { key_b64: binary, value: 1 }, { headers: [["h", binary, "base64"]], value: 1 }]);
+  await ui.open("/topics/large?tab=messages");
+  const [filter, count] = [page.getByTestId("tail-filter"), page.getByTestId("tail-count")];
+  for (const [text, matches] of [
+    ["refused", 6],
+    ["value.status = refused", 3],
+    ["not value.status = paid", 6],
+  ] as const) {
+    await filter.fill(text);
+    await expect(count).toHaveText(`${matches} records`);
+  }
+  await write([ticket(2_000, "paid"), ticket(2_000, "refused")]);
+  await expect(count).toHaveText("7 records");
+  await cluster.fetch("/topics/large/partitions/0/records?before=2", { method: "DELETE" });
+  await filter.fill("paid");
+  await expect(count).toHaveText("3 records; 2 could not be checked (deleted or unreadable)");
+});
+
+test("a page of large records loads completely with field columns", async ({ ui }) => {
+  await createTopic(ui.cluster, "wide");
+  const records = Array.from({ length: 40 }, (_, n) => ({ value: { n, notes: "n".repeat(17_000) } }));
+  for (let batch = 0; batch < 8; batch++) await ui.cluster.fetch("/topics/wide/records", json("POST", records));
+  await ui.open("/topics/wide?tab=messages&from=0&cols=value.n");
+  await expect(ui.page.getByTestId("tail-count")).toHaveText("320 records");
+});

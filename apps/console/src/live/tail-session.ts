@@ -235,6 +235,8 @@ export class TailSession {
     // A live tail replenishes its credit. History waits for the user to request the next page.
     if (reader.status === "live" || this.#beginsNearEnd) this.#grant(reader, records.length, bytes);
     else if (reader.granted <= 0) this.#status = "full";
+    // A page of long previews exceeds the byte credit.
+    else this.#grant(reader, 0, bytes);
     this.#schedule();
   }
 

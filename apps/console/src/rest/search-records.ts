@@ -190,21 +190,28 @@ export async function searchRecords(
   }
 }
 
+/** One page of matches. Throws if the page may lack some. */
+export async function findRecords(search: Search, page: SearchPage, signal: AbortSignal): Promise<TailRecord[]> {
+  const records: TailRecord[] = [];
+  let last: SearchProgress | undefined;
+  await searchRecords(
+    search,
+    page,
+    { found: (more) => records.push(...more), progress: (now) => (last = now) },
+    signal,
+  );
+  if (last?.undecoded !== undefined) throw new Error("Some records could not be decoded in time.");
+  if (last?.state === "done" || last?.state === "limit") return records;
+  throw last?.problem === undefined ? new Error("The response ended early.") : new ProblemError(last.problem);
+}
+
 /** The position and decoded key of the first match, without its full value; null if there is none. */
 export async function firstMatch(
   search: Search,
-  { order, cursor }: Omit<SearchPage, "previewBytes">,
+  page: Omit<SearchPage, "previewBytes">,
   signal: AbortSignal,
 ): Promise<TailRecord | null> {
-  const terms = `value_format=schema&order=${order}&preview=1&limit=1`;
-  let found: TailRecord | null = null;
-  let progress: SearchProgress | null = null;
-  for await (const lines of searchLines(search, { terms, cursor }, signal))
-    for (const line of lines)
-      if (line.startsWith('{"p":')) found = recordOf(line);
-      else progress = (JSON.parse(line) as { search: SearchProgress }).search;
-  if (found !== null || progress?.state === "done") return found;
-  throw progress?.problem === undefined ? new Error("The response ended early.") : new ProblemError(progress.problem);
+  return (await findRecords(search, { ...page, previewBytes: 1, limit: 1 }, signal))[0] ?? null;
 }
 
 /** Values stay text: a line is read as a batch of one. */

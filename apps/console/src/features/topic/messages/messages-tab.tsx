@@ -94,13 +94,12 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
   const typed = search["q"] ?? "";
   const filter = useDeferredValue(typed);
   const parsed = useMemo(() => parseRecordFilter(filter), [filter]);
-  const typedFilter = filter === "" ? null : parsed;
-  const shown = useFilteredRecords(topic, records, typedFilter);
+  const isSearch = find !== undefined || isLatest;
+  const { shown, caveat } = useFilteredRecords(topic, records, isSearch ? "" : filter);
   const openRecord =
     openKey === null
       ? null
       : (session?.record(openKey) ?? shown.find((record) => recordKey(record) === openKey) ?? null);
-  const isSearch = find !== undefined || isLatest;
   const line = curl({
     method: "GET",
     path: tailPath(topic, start, range),
@@ -224,7 +223,7 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
         <SearchResults
           topic={topic}
           filter={find ?? ""}
-          typedFilter={find === undefined ? typedFilter : null}
+          typedFilter={find === undefined ? filter : ""}
           isLatest={isLatest}
           range={range}
           openKey={openKey}
@@ -238,6 +237,7 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
             <span className="grow text-sm text-ink-2" data-testid="tail-count">
               {plural(shown.length, "record")}
               {state.dropped > 0 ? `, ${formatInteger(state.dropped)} older no longer shown` : ""}
+              {caveat}
             </span>
             {isWatched && !isListPaused && !isPaused && fresh > 0 && (
               <Button
@@ -271,7 +271,7 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
               icon={Inbox}
               title={
                 records.length > 0
-                  ? "No loaded records match this filter"
+                  ? `No ${caveat === "" ? "loaded" : "checked"} records match this filter`
                   : isUnreadable
                     ? "No leader to read from"
                     : emptyTitle(state.status, start, held.length > 0, omitted.length > 0)

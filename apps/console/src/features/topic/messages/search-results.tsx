@@ -18,7 +18,7 @@ import { SendRecordsDialog } from "../produce/send-records-dialog.tsx";
 import { SearchStatus } from "./search-status.tsx";
 import { rangeText } from "./start-choice.ts";
 import { TailTable } from "./tail-table.tsx";
-import { type TypedFilter, useFilteredRecords } from "./use-filtered-records.ts";
+import { useFilteredRecords } from "./use-filtered-records.ts";
 import { latestLimits, useTopicSearch } from "./use-topic-search.ts";
 
 const ignore = () => undefined;
@@ -38,7 +38,7 @@ export function SearchResults({
   /** Applied by the server. */
   filter: string;
   /** Applied to the loaded results. */
-  typedFilter: TypedFilter;
+  typedFilter: string;
   isLatest: boolean;
   /** Memoized. */
   range: SearchRange;
@@ -57,7 +57,7 @@ export function SearchResults({
   const [isSending, setSending] = useState(false);
   const { state, records, looked, total, end } = search;
   const matched = end === null ? null : { ...query, end };
-  const shown = useFilteredRecords(topic, records, typedFilter);
+  const { shown, caveat } = useFilteredRecords(topic, records, typedFilter);
   // The server ended below the limit because it cannot remember more keys.
   const hasTooManyKeys =
     isLatest && state === "limit" && records.length !== latestLimits.first && records.length !== latestLimits.max;
@@ -124,8 +124,8 @@ export function SearchResults({
           )}
           {shown.length < records.length && (
             <p className="w-full text-xs text-ink-2" data-testid="search-filtered">
-              The filter shows {formatInteger(shown.length)} of the loaded records. Press Enter to search all keys, and
-              to download or send the matches.
+              The filter shows {formatInteger(shown.length)} of the loaded records{caveat}. Press Enter to search all
+              keys, and to download or send the matches.
             </p>
           )}
           {scope !== "" && range.fromGroup === undefined && (
