@@ -41,7 +41,8 @@ export function TabBar<Id extends string>({
       role="tablist"
       aria-label={label}
       onKeyDown={onKeyDown}
-      className="flex overflow-x-auto sm:gap-1 border-b border-line"
+      // The line is a shadow, because tabs that overlap a border overflow, which adds a vertical scrollbar.
+      className="flex overflow-x-auto shadow-[inset_0_-1px_var(--line)] sm:gap-1"
     >
       {tabs.map(({ id, label: text }) => (
         <button
@@ -54,7 +55,7 @@ export function TabBar<Id extends string>({
           tabIndex={id === active ? 0 : -1}
           data-testid={`tab-${id}`}
           onClick={() => onSelect(id)}
-          className="-mb-px h-9 shrink-0 whitespace-nowrap border-b-2 border-transparent px-2 text-sm sm:px-3 text-ink-2 hover:text-ink aria-selected:border-accent aria-selected:font-medium aria-selected:text-accent"
+          className="h-9 shrink-0 whitespace-nowrap border-b-2 border-transparent px-2 text-sm sm:px-3 text-ink-2 hover:text-ink aria-selected:border-accent aria-selected:font-medium aria-selected:text-accent"
         >
           {text}
         </button>
