@@ -1,7 +1,7 @@
 import type { TopicFields } from "@vitrine/api";
 import { Link } from "@tanstack/react-router";
 import { memo, type ReactNode, useRef, useState } from "react";
-import { formatRate, plural } from "../../format/numbers.ts";
+import { formatBytes, formatRate, plural } from "../../format/numbers.ts";
 import { useRowKeys } from "../../live/selectors.ts";
 import { TopicLink } from "../../shell/links.tsx";
 import { classNames } from "../../ui/class-names.ts";
@@ -9,6 +9,7 @@ import { ShortName } from "../../ui/short-name.tsx";
 import { useSliding } from "../../ui/use-sliding.ts";
 import { useWidth } from "../../ui/use-width.ts";
 import { ProcessDialog, type ProcessRequest } from "../brokers/process-dialog.tsx";
+import { LastWritten } from "../topics/last-written.tsx";
 import { BrokerCard } from "./broker-card.tsx";
 import type { Placement } from "./placement.ts";
 import { ReplicaSets } from "./replica-sets.tsx";
@@ -18,7 +19,7 @@ const LABEL_PX = 132;
 const GAP_PX = 8;
 /** A narrower grid names the topics inside each card. */
 const LABELLED_MIN_PX = 480;
-const CARD_PX = { min: 84, spelledOut: 156 } as const;
+const CARD_PX = { min: 84, spelledOut: 156, alone: 216 } as const;
 
 export const topicPort = (topic: string) => `topic:${topic}`;
 
@@ -39,6 +40,8 @@ export const BrokerGrid = memo(function BrokerGrid({
   const { drawn, others } = topics;
   const hasLabels = widthPx >= LABELLED_MIN_PX && drawn.length > 0;
   const isCompact = (widthPx - (hasLabels ? LABEL_PX : 0)) / brokers.length - GAP_PX < CARD_PX.spelledOut;
+  // A single broker has no replication to show, so the topics get the width.
+  const hasDetails = hasLabels && brokers.length === 1;
   const cell = classNames(
     "flex min-w-0 flex-col gap-0.5 border-t border-line py-1.5",
     hasLabels && "justify-center",
@@ -53,7 +56,9 @@ export const BrokerGrid = memo(function BrokerGrid({
         className="relative grid overflow-x-auto pb-0.5"
         style={{
           columnGap: GAP_PX,
-          gridTemplateColumns: `${hasLabels ? `${LABEL_PX}px` : ""} repeat(${brokers.length}, minmax(${CARD_PX.min}px, 1fr))`,
+          gridTemplateColumns: hasDetails
+            ? `minmax(0, 1fr) ${CARD_PX.alone}px`
+            : `${hasLabels ? `${LABEL_PX}px` : ""} repeat(${brokers.length}, minmax(${CARD_PX.min}px, 1fr))`,
           gridTemplateRows: `repeat(${rows}, auto)`,
         }}
       >
@@ -61,7 +66,7 @@ export const BrokerGrid = memo(function BrokerGrid({
         {hasLabels &&
           drawn.map((topic, at) => (
             <TopicRow key={topic.name} name={topic.name} row={at + 2}>
-              <TopicSummary topic={topic} placement={placements[at] ?? null} />
+              <TopicSummary topic={topic} placement={placements[at] ?? null} hasDetails={hasDetails} />
             </TopicRow>
           ))}
         {hasLabels && others.length > 0 && (
@@ -118,7 +123,15 @@ function TopicRow({ name, row, children }: { name: string; row: number; children
 
 const figures = "live-value flex flex-wrap items-center justify-between gap-x-2 text-2xs text-ink-3 num";
 
-function TopicSummary({ topic, placement }: { topic: TopicFields; placement: Placement | null }) {
+function TopicSummary({
+  topic,
+  placement,
+  hasDetails,
+}: {
+  topic: TopicFields;
+  placement: Placement | null;
+  hasDetails: boolean;
+}) {
   return (
     <>
       <TopicLink
@@ -129,8 +142,19 @@ function TopicSummary({ topic, placement }: { topic: TopicFields; placement: Pla
         <ShortName name={topic.name} among={useRowKeys("topics")} />
       </TopicLink>
       <p className={figures}>
-        <span title="Records per second">{formatRate(topic.in_msgs)}/s</span>
-        {placement !== null && <Replication placement={placement} minIsr={topic.min_isr} />}
+        <span title="Records per second">
+          {formatRate(topic.in_msgs)}
+          {hasDetails && " records"}/s
+        </span>
+        {hasDetails && topic.size > 0 && (
+          <span>
+            {plural(topic.records, "offset")}, {formatBytes(topic.size)}, last written{" "}
+            <LastWritten ms={topic.write_ts} />
+          </span>
+        )}
+        {placement !== null && (!hasDetails || placement.leaderless > 0) && (
+          <Replication placement={placement} minIsr={topic.min_isr} />
+        )}
       </p>
     </>
   );
