@@ -78,3 +78,19 @@ test("the cluster's name and colour apply to all users, on every page and in the
   await expect(page).toHaveTitle("Settings \u00b7 Vitrine");
   await expect(page.getByTestId("cluster-name")).toHaveText("local");
 });
+
+test("a broker's configuration is listed with its sources, and tab bars do not scroll vertically", async ({ ui }) => {
+  const { page, cluster } = ui;
+  await ui.open("/brokers");
+  await page.getByTestId("broker-1").getByRole("link", { name: "Configuration" }).click();
+  await page.getByTestId("config-search").fill("log.dir");
+  await expect(page.getByTestId("config-log.dirs-value")).toContainText(cluster.dataDir);
+  await expect(page.getByTestId("config-log.dir-source")).toHaveText("default");
+  await page.getByTestId("config-own").click();
+  await expect(page.getByTestId("config-log.dir-source")).toBeHidden();
+  await expect(page.getByTestId("config-log.dirs-source")).toHaveText("static");
+
+  await createTopic(cluster, "tabbed");
+  await ui.open("/topics/tabbed");
+  expect(await page.getByRole("tablist").evaluate((bar) => bar.scrollHeight - bar.clientHeight)).toBe(0);
+});

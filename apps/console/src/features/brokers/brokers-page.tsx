@@ -14,8 +14,10 @@ import { EmptyState } from "../../ui/empty-state.tsx";
 import { HealthPending } from "../../ui/health-frame.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { Panel } from "../../ui/panel.tsx";
+import { useViewState } from "../../url/use-search.ts";
 import { ClusterLeaderImbalance } from "../reassign/leader-imbalance.tsx";
 import { AddBrokerButton } from "../scaling/scaling-controls.tsx";
+import { BrokerConfigPage } from "./broker-config-page.tsx";
 import { NodeCard } from "./node-card.tsx";
 import { ProcessDialog } from "./process-dialog.tsx";
 import type { ProcessRequest } from "./process-dialog.tsx";
@@ -30,6 +32,8 @@ export function BrokersPage() {
   const brokers = useBrokerIds();
   const seesCluster = useDenial(DESCRIBE_CLUSTER) === null;
   const isLive = usePointInTime() === null;
+  const [search] = useViewState();
+  if (broker !== undefined && search["tab"] === "config") return <BrokerConfigPage broker={Number(broker)} />;
   const controllers = keys.filter((key) => !brokers.includes(key)).toSorted((a, b) => Number(a) - Number(b));
   return (
     <Page

@@ -74,23 +74,28 @@ export const NodeCard = memo(function NodeCard({
           )}
         </span>
         <ChangedMark view="cluster" row={nodeKey} />
+        {isBroker && (
+          <Link
+            to="/c/$id/brokers/$broker"
+            params={{ id, broker: nodeKey }}
+            search={{ tab: "config" }}
+            className="link ml-auto text-xs font-medium"
+          >
+            Configuration
+          </Link>
+        )}
         {isBroker && node.replicas > 0 && (
           <Link
             to="/c/$id/reassignments"
             params={{ id }}
             search={{ goal: "empty", broker: nodeKey }}
-            className="link ml-auto text-xs font-medium"
+            className="link text-xs font-medium"
             data-testid={`${name}-empty`}
           >
             Drain broker
           </Link>
         )}
-        <NodeControls
-          node={node}
-          name={name}
-          onAction={onAction}
-          {...(node.replicas > 0 ? {} : { className: "ml-auto" })}
-        />
+        <NodeControls node={node} name={name} onAction={onAction} {...(isBroker ? {} : { className: "ml-auto" })} />
         <ScalingControls node={node} />
       </header>
       <div className="rounded-b-lg bg-surface px-4 pt-3 pb-2.5">

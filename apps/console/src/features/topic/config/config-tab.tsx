@@ -5,8 +5,6 @@ import { Pencil, RotateCcw, Settings2 } from "lucide-react";
 import { useMemo, useState } from "react";
 import { topicColumns } from "@vitrine/api";
 import { onTopic, type Requirement } from "../../../access/permission.ts";
-import { plural } from "../../../format/numbers.ts";
-import { readableSetting } from "../../../format/settings.ts";
 import { useRow } from "../../../live/selectors.ts";
 import { curl } from "../../../rest/curl.ts";
 import { http } from "../../../rest/http.ts";
@@ -14,10 +12,8 @@ import { explain } from "../../../rest/problem-error.ts";
 import { Button, ActionButton } from "../../../ui/button.tsx";
 import { type Column } from "../../../ui/table/data-table.tsx";
 import { EmptyState } from "../../../ui/empty-state.tsx";
-import { FilterBar, FilterSearch, FilterSwitch } from "../../../ui/filter-bar.tsx";
 import { Panel } from "../../../ui/panel.tsx";
-import { Tag } from "../../../ui/status.tsx";
-import { MapTable } from "../../../ui/table/map-table.tsx";
+import { ConfigTable } from "../../../ui/table/config-table.tsx";
 import { useViewState } from "../../../url/use-search.ts";
 import { EditConfigDialog } from "./edit-config-dialog.tsx";
 import { CommonSettings } from "./common-settings.tsx";
@@ -38,20 +34,8 @@ export function ConfigTab({ topic }: { topic: string }) {
   };
   /** A link can propose a change: `edit` names the setting and `to` its value. Without `to`, it proposes a reset. */
   const linked = entries.get(search["edit"] ?? "");
-  const text = (search["setting"] ?? "").toLowerCase();
-  const own = search["own"] === "1";
-  const shown = useMemo(
-    () =>
-      (config.data?.data ?? []).filter(
-        (entry) =>
-          (!own || entry.source === "topic") &&
-          (text === "" || entry.name.includes(text) || (entry.doc ?? "").toLowerCase().includes(text)),
-      ),
-    [config.data, text, own],
-  );
-  const byName = useMemo(() => new Map(shown.map((entry) => [entry.name, entry])), [shown]);
   const requires = useMemo(() => onTopic("ALTER_CONFIGS", topic), [topic]);
-  const columns = useMemo(() => columnsFor(requires, setEditing), [requires]);
+  const actions = useMemo(() => editColumn(requires, setEditing), [requires]);
   if (config.isError)
     return (
       <Panel>
@@ -67,7 +51,7 @@ export function ConfigTab({ topic }: { topic: string }) {
     );
   return (
     <div className="flex flex-col gap-3">
-      {entries.size > 0 && text === "" && !own && (
+      {entries.size > 0 && !search["setting"] && search["own"] !== "1" && (
         <CommonSettings
           entries={entries}
           topic={context}
@@ -75,35 +59,11 @@ export function ConfigTab({ topic }: { topic: string }) {
           onChange={(entry) => setEditing({ entry, reset: false })}
         />
       )}
-      <FilterBar>
-        <FilterSearch
-          label="Config name or description contains"
-          placeholder="Name or description"
-          param="setting"
-          testId="config-search"
-        />
-        <FilterSwitch label="Topic overrides only" param="own" testId="config-own" />
-        <span className="text-xs text-ink-3">{plural(byName.size, "setting")}</span>
+      <ConfigTable type="topic" name={topic} entries={config.data?.data} actions={actions}>
         <Link from="/c/$id" to="/c/$id/actions" search={{ name: topic }} className="link ml-auto text-sm">
           Change history
         </Link>
-      </FilterBar>
-      <Panel flush>
-        <MapTable
-          label={`Configuration of ${topic}`}
-          testId="config-table"
-          columns={columns}
-          rows={byName}
-          rowTestId={(name) => `config-${name}`}
-          empty={
-            config.isPending
-              ? "Loading the configuration."
-              : own
-                ? "This topic has no overrides; every value is a default."
-                : "No settings match this filter."
-          }
-        />
-      </Panel>
+      </ConfigTable>
       {editing && (
         <EditConfigDialog
           topic={topic}
@@ -127,92 +87,37 @@ export function ConfigTab({ topic }: { topic: string }) {
   );
 }
 
-function columnsFor(
+function editColumn(
   requires: Requirement,
   edit: (editing: { entry: ConfigEntry; reset: boolean }) => void,
-): readonly Column<ConfigEntry>[] {
-  return [
-    {
-      id: "name",
-      header: "Setting",
-      min: 150,
-      grow: 0.8,
-      cell: (entry) => <span className={`mono ${entry.source === "topic" ? "font-semibold" : ""}`}>{entry.name}</span>,
-    },
-    {
-      id: "value",
-      header: "Value",
-      min: 80,
-      grow: 0.7,
-      cell: (entry) => (
-        <span title={entry.value ?? ""}>
-          <span className="mono" data-testid={`config-${entry.name}-value`}>
-            {entry.sensitive ? (
-              "hidden"
-            ) : entry.value === null || entry.value === "" ? (
-              <span className="text-ink-3">none</span>
-            ) : (
-              entry.value
-            )}
-          </span>
-          <span className="ml-2 text-xs text-ink-3">
-            {entry.value === null ? "" : readableSetting(entry.name, entry.value)}
-          </span>
-        </span>
-      ),
-    },
-    {
-      id: "source",
-      header: "Source",
-      min: 70,
-      priority: 2,
-      cell: (entry) => (
-        <Tag tone={entry.source === "topic" ? "accent" : "quiet"} testId={`config-${entry.name}-source`}>
-          {entry.source}
-        </Tag>
-      ),
-    },
-    {
-      id: "doc",
-      header: "Description",
-      wraps: true,
-      min: 160,
-      grow: 3,
-      priority: 3,
-      cell: (entry) => (
-        <span className="text-ink-2" title={entry.doc ?? ""}>
-          {entry.doc ?? ""}
-        </span>
-      ),
-    },
-    {
-      id: "edit",
-      header: <span className="sr-only">Edit</span>,
-      min: 56,
-      align: "end",
-      cell: (entry) => (
-        <span className="inline-flex gap-1">
+): Column<ConfigEntry> {
+  return {
+    id: "edit",
+    header: <span className="sr-only">Edit</span>,
+    min: 56,
+    align: "end",
+    cell: (entry) => (
+      <span className="inline-flex gap-1">
+        <ActionButton
+          tone="ghost"
+          aria-label={`Edit ${entry.name}`}
+          icon={<Pencil aria-hidden size={13} />}
+          disabledReason={entry.read_only ? "This setting is read-only." : null}
+          onClick={() => edit({ entry, reset: false })}
+          requires={requires}
+          data-testid={`config-${entry.name}-edit`}
+        />
+        {entry.source === "topic" && (
           <ActionButton
             tone="ghost"
-            aria-label={`Edit ${entry.name}`}
-            icon={<Pencil aria-hidden size={13} />}
-            disabledReason={entry.read_only ? "This setting is read-only." : null}
-            onClick={() => edit({ entry, reset: false })}
+            aria-label={`Reset ${entry.name} to its default`}
+            icon={<RotateCcw aria-hidden size={13} />}
+            onClick={() => edit({ entry, reset: true })}
             requires={requires}
-            data-testid={`config-${entry.name}-edit`}
+            data-testid={`config-${entry.name}-reset`}
           />
-          {entry.source === "topic" && (
-            <ActionButton
-              tone="ghost"
-              aria-label={`Reset ${entry.name} to its default`}
-              icon={<RotateCcw aria-hidden size={13} />}
-              onClick={() => edit({ entry, reset: true })}
-              requires={requires}
-              data-testid={`config-${entry.name}-reset`}
-            />
-          )}
-        </span>
-      ),
-    },
-  ];
+        )}
+      </span>
+    ),
+  };
 }
