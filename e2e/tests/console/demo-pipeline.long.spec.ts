@@ -18,11 +18,9 @@ async function demoResources({ cluster }: Console): Promise<string[]> {
   return [...new Set(lists.match(/demo[-_][\w-]+/gi))].toSorted();
 }
 
-/** Opens the dialog from the onboarding, and returns the suffix of the demo's names. */
-async function openDemo(ui: Console): Promise<string> {
+async function openDemo(ui: Console): Promise<void> {
   await ui.open();
   await ui.page.getByTestId("demo-open").click();
-  return /demo-orders-(\w{6})/.exec(await ui.page.getByTestId("demo-step").first().innerText())![1]!;
 }
 
 test("the demo pipeline outlasts its tab without problems, and its removal spares only a user's query", async ({
@@ -32,11 +30,11 @@ test("the demo pipeline outlasts its tab without problems, and its removal spare
   // Fault rules must not apply to the console's consumers.
   for (const request of ["Produce", "Fetch", "JoinGroup", "OffsetCommit", "ShareFetch", "ShareAcknowledge"])
     await injectFault(cluster, { request, error: "UNKNOWN_SERVER_ERROR" });
-  const suffix = await openDemo(ui);
+  await openDemo(ui);
   await page.getByTestId("demo-start").click();
   await expect(page).toHaveURL(/\/flow$/, SLOW);
-  const accepted = async () => (await cluster.json<QueueDetail>(`/queues/demo-packing-${suffix}`)).accepted ?? 0;
-  const lag = () => cluster.json<Partial<GroupLagReply>>(`/groups/demo-billing-${suffix}/lag`);
+  const accepted = async () => (await cluster.json<QueueDetail>("/queues/demo-shop-packing")).accepted ?? 0;
+  const lag = () => cluster.json<Partial<GroupLagReply>>("/groups/demo-shop-billing/lag");
   await expect.poll(async () => (await lag()).partitions?.some(({ committed }) => (committed ?? 0) > 0)).toBe(true);
   await ui.open();
   await expect.poll(accepted).toBeGreaterThan((await accepted()) + 10);
@@ -45,7 +43,7 @@ test("the demo pipeline outlasts its tab without problems, and its removal spare
 
   // A user's queue loses its worker after the demo's does, but only the user's is reported.
   await page.goto("about:blank");
-  const large = `demo-large-${suffix}`;
+  const large = "demo-large-orders";
   await callJson(cluster, "PUT", "/queues/packing", { topic: large, dead_letter_topic: null });
   const jobs = worker("packing", () => {}, { url: cluster.url });
   await expect.poll(async () => (await cluster.json<QueueDetail>("/queues/packing")).accepted ?? 0).toBeGreaterThan(10);
@@ -56,7 +54,7 @@ test("the demo pipeline outlasts its tab without problems, and its removal spare
   await ui.open();
 
   const sql = async (body: string) => expect((await cluster.fetch("/sql", { method: "POST", body })).status).toBe(200);
-  await sql(`CREATE STREAM mine AS SELECT * FROM demo_large_${suffix};`);
+  await sql("CREATE STREAM mine AS SELECT * FROM demo_large_orders;");
   await page.getByTestId("demo-chip").click();
   await page.getByTestId("demo-remove").click();
   await expect(page.getByTestId("demo-error")).toContainText("MINE");
@@ -72,13 +70,15 @@ test("a start that finds one of its names in use fails, and the removal deletes 
   ui,
 }) => {
   const { page, cluster } = ui;
-  const suffix = await openDemo(ui);
-  const [topic, connector] = [`demo-large-${suffix}`, `demo-shop-${suffix}`];
-  await createTopic(cluster, topic);
-  await page.getByTestId("demo-start").click();
-  await expect(page.getByTestId("demo-error")).toContainText(`topic ${topic} already exists`);
-  await expect(page.getByTestId("demo-remove")).toBeHidden();
-  await callJson(cluster, "DELETE", `/topics/${topic}`);
+  await openDemo(ui);
+  const connector = "demo-shop";
+  for (const topic of ["demo-shop-orders", "demo-large-orders"]) {
+    await createTopic(cluster, topic);
+    await page.getByTestId("demo-start").click();
+    await expect(page.getByTestId("demo-error")).toContainText(`topic ${topic} already exists`);
+    await expect(page.getByTestId("demo-remove")).toBeHidden();
+    await callJson(cluster, "DELETE", `/topics/${topic}`);
+  }
 
   await createTopic(cluster, "demo-orders");
   const config = { "connector.class": "Datagen", "kafka.topic": "demo-orders", quickstart: "orders", iterations: "1" };
@@ -91,4 +91,21 @@ test("a start that finds one of its names in use fails, and the removal deletes 
   await page.getByTestId("demo-remove").click();
   await expect(page.getByTestId("demo-dialog")).toBeHidden(SLOW);
   await expect.poll(() => demoResources(ui)).toEqual(["demo-orders", connector]);
+});
+
+test("a demo of release 0.4.0 can be removed", async ({ ui }) => {
+  const { page, cluster } = ui;
+  const before = await demoResources(ui);
+  let hash = 0x811c9dc5;
+  for (const character of (await cluster.json<{ cluster_id: string }>("/cluster")).cluster_id)
+    hash = Math.imul(hash ^ character.charCodeAt(0), 0x01000193);
+  const suffix = (hash >>> 8).toString(16).padStart(6, "0");
+  for (const name of ["orders", "large"]) await createTopic(cluster, `demo-${name}-${suffix}`);
+  const queue = { topic: `demo-large-${suffix}`, dead_letter_topic: null };
+  await callJson(cluster, "PUT", `/queues/demo-packing-${suffix}`, queue);
+  await ui.open();
+  await page.getByTestId("demo-chip").click();
+  await page.getByTestId("demo-remove").click();
+  await expect(page.getByTestId("demo-dialog")).toBeHidden(SLOW);
+  await expect.poll(() => demoResources(ui)).toEqual(before);
 });

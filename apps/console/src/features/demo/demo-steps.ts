@@ -1,11 +1,11 @@
 /** Creates and removes the demo pipeline. Every step can be repeated, so both actions can resume after a failure. */
-import type { GroupLagReply, QueueDetail } from "@vitrine/api";
+import type { GroupLagReply, QueueDetail, TopicDetail } from "@vitrine/api";
 import { ProblemError } from "@vitrine/live-client";
 import { liveHttp } from "../../rest/http.ts";
 import { explain } from "../../rest/problem-error.ts";
 import type { SqlCatalog } from "../sql/catalog.ts";
 import { runStatement } from "../sql/sql-http.ts";
-import type { DemoNames } from "./demo-names.ts";
+import { type DemoNames, isDemoTopic } from "./demo-names.ts";
 import { type DemoAction, demoStore, setConsuming } from "./demo-store.ts";
 
 /** Bounds the disk use of a forgotten demo. */
@@ -36,9 +36,9 @@ export function stepsOf(action: DemoAction, names: DemoNames): readonly Step[] {
         { label: `Delete connector ${connector} and its offsets`, run: deleteConnector },
         { label: `Delete queue ${queue}`, run: deleteQueue },
         // Other tabs leave the group when this topic disappears.
-        { label: `Delete topic ${resultTopic}`, run: () => remove(`/topics/${resultTopic}`) },
+        { label: `Delete topic ${resultTopic}`, run: () => deleteTopic(resultTopic, names) },
         { label: `Delete group ${group}`, run: deleteGroup },
-        { label: `Delete topic ${sourceTopic}`, run: () => remove(`/topics/${sourceTopic}`) },
+        { label: `Delete topic ${sourceTopic}`, run: () => deleteTopic(sourceTopic, names) },
       ];
 }
 
@@ -57,7 +57,8 @@ export async function runDemo(action: DemoAction, names: DemoNames): Promise<boo
   }
 }
 
-async function createTopics({ sourceTopic, resultTopic, group, queue }: DemoNames): Promise<void> {
+async function createTopics(names: DemoNames): Promise<void> {
+  const { sourceTopic, resultTopic, group, queue, topicMark } = names;
   if ((await find(`/topics/${sourceTopic}`)) === null)
     for (const [type, name] of [
       ["topic", resultTopic],
@@ -65,8 +66,16 @@ async function createTopics({ sourceTopic, resultTopic, group, queue }: DemoName
       ["queue", queue],
     ] as const)
       if ((await find(`/${type}s/${name}`)) !== null) throw nameTaken(type, name);
-  for (const topic of [sourceTopic, resultTopic])
-    if ((await find(`/topics/${topic}`)) === null) await liveHttp.createTopic(topic, { partitions: 3 });
+  for (const topic of [sourceTopic, resultTopic]) {
+    const found = await find<TopicDetail>(`/topics/${topic}`);
+    if (found === null) await liveHttp.createTopic(topic, { partitions: 3, config: topicMark });
+    else if (!isDemoTopic(found, names)) throw nameTaken("topic", topic);
+  }
+}
+
+async function deleteTopic(topic: string, names: DemoNames): Promise<void> {
+  const found = await find<TopicDetail>(`/topics/${topic}`);
+  if (found !== null && isDemoTopic(found, names)) await remove(`/topics/${topic}`);
 }
 
 /** The existing streams with the demo's names, in the order in which they can be dropped. */
