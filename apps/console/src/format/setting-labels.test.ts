@@ -4,7 +4,7 @@ import { commonSetting, settingError, settingValue } from "./setting-labels.ts";
 const topic = { rf: 3, cleanup: "delete" };
 
 test.each([
-  ["retention.ms", "604800000", "Records are deleted 7 d after they were written."],
+  ["retention.ms", "604800000", "Records are deleted 7 d after their timestamp."],
   ["retention.ms", "-1", "Records are retained without a time limit."],
   ["retention.bytes", "1000000000", "Each partition retains its newest 1.0 GB; older records are deleted."],
   ["min.insync.replicas", "2", "Writes with acks=all are rejected unless at least 2 of 3 replicas are in sync."],

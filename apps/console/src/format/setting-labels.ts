@@ -32,7 +32,7 @@ export const commonSettings: readonly CommonSetting[] = [
         ? "Applies only if the cleanup policy includes delete."
         : Number(value) < 0
           ? "Records are retained without a time limit."
-          : `Records are deleted ${formatRetention(Number(value))} after they were written.`,
+          : `Records are deleted ${formatRetention(Number(value))} after their timestamp.`,
   },
   {
     name: "retention.bytes",
