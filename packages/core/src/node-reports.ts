@@ -24,6 +24,8 @@ export interface PartitionPositions {
   readonly maxTimestampMs?: number;
   /** Bytes appended here since the process began; rates are derived from it. */
   readonly bytesIn: number;
+  /** Likewise for records, without transaction markers. */
+  readonly recordsIn: number;
 }
 
 /** An idempotent producer's state in a partition. Fields are -1 if only a transaction marker is known. */

@@ -99,6 +99,7 @@ function brokerWith(id: number) {
           replicas: [1, 2, 3].map((replica) => ({ node: replica, logEnd: end, durableEnd: end })),
           sizeBytes: end,
           bytesIn: end,
+          recordsIn: end,
         },
       ];
     },

@@ -78,6 +78,8 @@ export class Partition {
   readonly key: PartitionKey;
   readonly localId: NodeId;
   readonly log: PartitionLog;
+  /** Records that this replica has appended as leader, without duplicates and transaction markers. */
+  appendedRecords = 0;
   /** The log is damaged, and another replica may have a good copy (DR6). The broker maintains this. */
   isRepairing: boolean;
   readonly #context: PartitionContext;
@@ -172,7 +174,9 @@ export class Partition {
       const message = `this broker does not lead partition ${this.label}${current.role === "leader" ? ` in epoch ${expected}` : ""}`;
       return { ok: false, error: "NOT_LEADER_OR_FOLLOWER", message };
     }
-    return current.append(request);
+    const result = current.append(request);
+    if (result.ok && !result.duplicate) this.appendedRecords += request.meta.recordCount;
+    return result;
   }
 
   /**

@@ -12,6 +12,7 @@ const FlowNode = Type.Object({
   name: Type.String({ description: "of a producer, its client id and any user; of subscribers, their topic" }),
   client_id: Type.Optional(Type.String({ description: "of a producer that is a Kafka client" })),
   rate: Type.Optional(Type.Number({ description: "of a topic: offsets appended per second, by all writers" })),
+  record_rate: Type.Optional(Type.Number({ description: "likewise in records; absent on an attached cluster" })),
   detail: Nullable(Type.String({ description: "a short description for display, such as 3 partitions" })),
   status: literals(["ok", "warning", "critical", "unknown"], {
     description: "the severity of its worst problem; unknown: its state cannot be read now",
@@ -26,8 +27,10 @@ const FlowEdge = Type.Object({
   from: Type.String({ description: "a node id; records move from here" }),
   to: Type.String(),
   kind: literals(["write", "read", "dead_letter"]),
-  rate: Nullable(Type.Number({ description: "records per second; null: not measured" })),
-  lag: Nullable(Type.Integer({ minimum: 0, description: "unread records of a read edge; null: not measured" })),
+  rate: Nullable(
+    Type.Number({ description: "records per second, or offsets that a group commits; null: not measured" }),
+  ),
+  lag: Nullable(Type.Integer({ minimum: 0, description: "unread offsets of a read edge; null: not measured" })),
 });
 export type FlowEdge = Static<typeof FlowEdge>;
 

@@ -1,16 +1,9 @@
 import type { ViewSpec } from "./views.ts";
 
 const OF_NODES: ReadonlySet<string> = new Set(["state_since", "disk_used", "disk_free"]);
-const OF_PARTITIONS: ReadonlySet<string> = new Set(["log_start", "hw", "lso", "size", "in_msgs", "in_bytes"]);
-const OF_TOPICS: ReadonlySet<string> = new Set([
-  "in_msgs",
-  "in_bytes",
-  "size",
-  "records",
-  "groups",
-  "group_lag",
-  "write_ts",
-]);
+const RATES = ["in_msgs", "in_offsets", "in_bytes"];
+const OF_PARTITIONS: ReadonlySet<string> = new Set([...RATES, "log_start", "hw", "lso", "size"]);
+const OF_TOPICS: ReadonlySet<string> = new Set([...RATES, "size", "records", "groups", "group_lag", "write_ts"]);
 
 /**
  * The columns that are null in a historical view, because the metadata log does not record them. Returns null if the

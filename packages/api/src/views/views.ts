@@ -226,7 +226,7 @@ export interface PartitionFields {
   readonly durable: readonly number[];
   /** Bytes on the leader's disk. */
   readonly size: number;
-  /** Records and bytes per second appended by the leader. */
+  /** Records and bytes per second appended by the leader. For an attached cluster, `in_msgs` counts offsets. */
   readonly in_msgs: number;
   readonly in_bytes: number;
   readonly replicas: readonly number[];
@@ -241,6 +241,8 @@ export interface PartitionFields {
   readonly topic: string;
   /** A bit mask of the replicas that a reassignment is adding. */
   readonly adding: number;
+  /** Offsets appended per second. Unlike `in_msgs`, it includes transaction markers. */
+  readonly in_offsets: number;
 }
 
 export const partitionColumns = columns<PartitionFields>()([
@@ -263,6 +265,7 @@ export const partitionColumns = columns<PartitionFields>()([
   "positions_epoch",
   "topic",
   "adding",
+  "in_offsets",
 ]);
 
 /** The number of columns in `topic:NAME` and `partition:NAME/N`. */
@@ -297,6 +300,7 @@ export interface TopicFields {
   readonly group_lag: number | null;
   /** When it was last written, to the second. Null if it is empty or the time is unknown. */
   readonly write_ts: number | null;
+  readonly in_offsets: number;
 }
 
 export const topicColumns = columns<TopicFields>()([
@@ -319,4 +323,5 @@ export const topicColumns = columns<TopicFields>()([
   "groups",
   "group_lag",
   "write_ts",
+  "in_offsets",
 ]);

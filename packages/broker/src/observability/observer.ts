@@ -159,6 +159,7 @@ export class Observer {
       })),
       sizeBytes: log.sizeBytes,
       maxTimestampMs: log.maxTimestampMs,
+      recordsIn: partition.appendedRecords,
       bytesIn: this.#parts.traffic.of(key)?.bytesIn ?? 0,
     };
   }

@@ -131,14 +131,16 @@ export class WaitingFetch {
     if (this.acquisition.sizeBytes > 0) this.#charge(this.acquisition.sizeBytes);
     for (const { share, ranges, batches } of this.acquisition.slots) {
       if (share === null || ranges.length === 0) continue;
-      let recordCount = 0;
+      let offsetCount = 0;
       for (const { firstOffset, lastOffset } of ranges) {
-        recordCount += lastOffset - firstOffset + 1;
+        offsetCount += lastOffset - firstOffset + 1;
         const offsets = { fromOffset: firstOffset, belowOffset: lastOffset + 1 };
         parts.traces.delivered(share.partition, offsets, { clientId: request.clientId, remote: from.remote });
       }
       const bytes = batches.reduce((sum, batch) => sum + batch.bytes.byteLength, 0);
-      parts.traffic.fetched(share.partition.log.descriptor.key, recordCount, bytes);
+      // The ranges may span transaction markers and compacted records.
+      const sentCount = batches.reduce((sum, { meta }) => sum + (meta.isControl ? 0 : meta.recordCount), 0);
+      parts.traffic.fetched(share.partition.log.descriptor.key, Math.min(offsetCount, sentCount), bytes);
     }
     return true;
   }

@@ -81,7 +81,7 @@ class GraphBuilder {
 
   /** An internal topic appears only on request, or if another node reads it (FW8). */
   #addTopics(): void {
-    const { topics, rates, groups, coverage } = this.#input;
+    const { topics, rates, recordRates, groups, coverage } = this.#input;
     const { internal = false, focus } = this.#options;
     const used = new Set([
       ...this.#stages.flatMap(({ inputs, outputs }) => [...inputs, ...outputs]),
@@ -93,6 +93,7 @@ class GraphBuilder {
       const node = this.#node("topic", name, counted(partitions, "partition"));
       const rate = rates.get(name);
       if (rate !== undefined && coverage !== "broker") node.rate = rate;
+      if (rate !== undefined && coverage === "cluster") node.record_rate = recordRates.get(name) ?? 0;
     }
   }
 

@@ -13,7 +13,7 @@ import {
   type HealthStatus,
   evaluateCluster,
 } from "@vitrine/api";
-import { CLUSTER_COLOUR, CLUSTER_NAME, isHiddenGroup } from "@vitrine/core";
+import { CLUSTER_COLOUR, CLUSTER_NAME, INTERNAL_TOPICS, isHiddenGroup } from "@vitrine/core";
 import type { NodeId } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import type { FailoverTracker } from "./events/failover-tracker.ts";
@@ -99,6 +99,8 @@ export class ClusterSummary {
     const key = String(ts);
     const { sums } = this.#parts;
     const { inMsgs, inBytes } = sums.all();
+    // Offset commits and transaction states are not records that a client produced.
+    const coordinatorMsgs = [...INTERNAL_TOPICS].reduce((sum, topic) => sum + sums.of(topic).inMsgs, 0);
     const health = this.#health();
     let [outMsgs, outBytes] = [0, 0];
     for (const row of tables.rows("nodes")) {
@@ -107,7 +109,7 @@ export class ClusterSummary {
     }
     const sample = metricsColumns.row({
       ts,
-      in_msgs: inMsgs,
+      in_msgs: tenths(inMsgs - coordinatorMsgs),
       out_msgs: tenths(outMsgs),
       in_bytes: inBytes,
       out_bytes: outBytes,

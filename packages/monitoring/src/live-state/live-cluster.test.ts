@@ -9,6 +9,8 @@ import {
   newClusterView,
   parseView,
   type SnapFrame,
+  metricsColumns,
+  nodeColumns,
   topicColumns,
 } from "@vitrine/api";
 import * as fc from "fast-check";
@@ -34,6 +36,7 @@ function positionsOf(topic: string, partition: number, end: number, epoch: numbe
     replicas: [1, 2, 3].map((node) => ({ node, logEnd: end - (node - 1), durableEnd: end - node })),
     sizeBytes: end * 100,
     bytesIn: end * 100,
+    recordsIn: end,
   };
 }
 
@@ -412,6 +415,24 @@ describe("a broker's own positions", () => {
     for (let count = 0; count < 10; count++) second();
     return { engine, cluster, reported, second };
   }
+
+  test("rates count records, and the totals omit those of coordinators, across leader epochs", () => {
+    const { engine, cluster, second } = idlePartition();
+    engine.create("__transaction_state", 1);
+    for (let n = 1; n <= 6; n++)
+      second(
+        { ...positionsOf("a", 0, 100 + 8 * n, 0), recordsIn: 100 + 4 * n },
+        positionsOf("__transaction_state", 0, 12 * n, 0),
+      );
+    const topic = (name: string) => topicColumns.fields(cluster.tables.get("topics", name)!);
+    const brokerRate = () => nodeColumns.get(cluster.tables.get("nodes", "1")!, "in_msgs");
+    expect(topic("a")).toMatchObject({ in_msgs: 4, in_offsets: 8 });
+    expect(topic("__transaction_state").in_msgs).toBe(12);
+    expect([brokerRate(), metricsColumns.get(cluster.tables.snapshot("metrics").at(-1)!, "in_msgs")]).toEqual([4, 4]);
+    // The replica was moved away and back, so it has a longer log and a new counter.
+    second({ ...positionsOf("a", 0, 9_000, 2), recordsIn: 0 }, { ...positionsOf("a", 0, 9_008, 2), recordsIn: 4 });
+    expect(brokerRate()).toBe(4);
+  });
 
   test("a partition that is deleted while idle is released", async () => {
     const { engine, cluster, reported, second } = idlePartition();

@@ -3,6 +3,7 @@ import type { NodeFields } from "@vitrine/api";
 import { Link } from "@tanstack/react-router";
 import { Crown } from "lucide-react";
 import { memo, useEffect, useRef } from "react";
+import { useWriteUnit } from "../../clusters/write-unit.tsx";
 import { DESCRIBE_CLUSTER } from "../../access/permission.ts";
 import { useDenial } from "../../access/use-access.ts";
 import { formatByteRate, formatBytes, formatInteger, formatRate, plural, unknown } from "../../format/numbers.ts";
@@ -34,6 +35,7 @@ export const NodeCard = memo(function NodeCard({
   focused: boolean;
   onAction: (request: ProcessRequest) => void;
 }) {
+  const writeUnit = useWriteUnit();
   const id = useClusterId();
   const row = useRow("cluster", nodeKey);
   const seesCluster = useDenial(DESCRIBE_CLUSTER) === null;
@@ -111,7 +113,7 @@ export const NodeCard = memo(function NodeCard({
               <Rate
                 node={node}
                 series="in_msgs"
-                label="Records in / s"
+                label={`${writeUnit} in / s`}
                 value={formatRate(node.in_msgs)}
                 testId={`${name}-in-msgs`}
               />

@@ -1,3 +1,4 @@
+import { useWriteUnit } from "../../clusters/write-unit.tsx";
 import { formatByteRate, formatRate } from "../../format/numbers.ts";
 import type { ChartSpec } from "../../ui/charts/time-chart.tsx";
 import { HistoryCharts } from "./history-charts.tsx";
@@ -19,6 +20,7 @@ const charts: readonly ChartSpec<"in_msgs" | "in_bytes">[] = [
     series: [{ name: "in_bytes", label: "in", colour: "var(--g-orange)" }],
   },
 ];
+const offsetCharts = charts.with(0, { ...charts[0]!, title: "Offsets per second" });
 
 /** A topic's incoming traffic over the last hour or day. */
 export default function TopicCharts({ topic }: { topic: string }) {
@@ -29,7 +31,7 @@ export default function TopicCharts({ topic }: { topic: string }) {
       <HistoryCharts
         path={`/topics/${encodeURIComponent(topic)}/metrics`}
         span={span === "24h" ? "24h" : "1h"}
-        charts={charts}
+        charts={useWriteUnit() === "Offsets" ? offsetCharts : charts}
         topic={topic}
       />
     </div>

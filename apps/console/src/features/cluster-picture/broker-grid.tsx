@@ -1,6 +1,7 @@
 import type { TopicFields } from "@vitrine/api";
 import { Link } from "@tanstack/react-router";
 import { memo, type ReactNode, useRef, useState } from "react";
+import { useWriteUnit } from "../../clusters/write-unit.tsx";
 import { formatBytes, formatRate, plural } from "../../format/numbers.ts";
 import { useRowKeys } from "../../live/selectors.ts";
 import { TopicLink } from "../../shell/links.tsx";
@@ -132,6 +133,7 @@ function TopicSummary({
   placement: Placement | null;
   hasDetails: boolean;
 }) {
+  const writeUnit = useWriteUnit();
   return (
     <>
       <TopicLink
@@ -142,7 +144,7 @@ function TopicSummary({
         <ShortName name={topic.name} among={useRowKeys("topics")} />
       </TopicLink>
       <p className={figures}>
-        <span title="Records per second">
+        <span title={`${writeUnit} per second`}>
           {formatRate(topic.in_msgs)}
           {hasDetails && " records"}/s
         </span>

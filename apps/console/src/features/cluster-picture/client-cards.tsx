@@ -1,5 +1,6 @@
 import { groupColumns } from "@vitrine/api";
 import { Link } from "@tanstack/react-router";
+import { useWriteUnit } from "../../clusters/write-unit.tsx";
 import { formatCompact, formatInteger, formatRate } from "../../format/numbers.ts";
 import { useRow } from "../../live/selectors.ts";
 import { ResourceLink } from "../../shell/resource-link.tsx";
@@ -72,6 +73,7 @@ const BARS = { ok: "bg-g-sky", unknown: "bg-g-muted", warning: "bg-g-orange", cr
 const FULL_BAR_MIN_RECORDS = 1_000;
 
 function ClientCard({ side, client, highestLag }: { side: Side; client: Client; highestLag: number }) {
+  const unit = useWriteUnit() === "Offsets" || client.countsOffsets ? "offsets" : "records";
   const { node, rate, lag } = client;
   const { icon: KindIcon, label } = KINDS[node.kind];
   const status = STATUSES[node.status];
@@ -117,7 +119,11 @@ function ClientCard({ side, client, highestLag }: { side: Side; client: Client; 
       </div>
       <p className="live-value flex flex-wrap justify-between gap-x-2 text-2xs text-ink-3 num">
         {lag === null ? (
-          rate !== null && <span>{formatRate(rate)} records/s</span>
+          rate !== null && (
+            <span>
+              {formatRate(rate)} {unit}/s
+            </span>
+          )
         ) : (
           <span>
             lag{" "}
@@ -129,7 +135,13 @@ function ClientCard({ side, client, highestLag }: { side: Side; client: Client; 
         {group !== null ? (
           <span>{group.verdict_text.startsWith("Busy") ? "busy" : healthLabels[group.verdict]}</span>
         ) : (
-          lag !== null && rate !== null && <span>{formatRate(rate)}/s</span>
+          lag !== null &&
+          rate !== null && (
+            <span>
+              {formatRate(rate)}
+              {client.countsOffsets && " offsets"}/s
+            </span>
+          )
         )}
       </p>
       {lag !== null && (

@@ -1,5 +1,6 @@
 /** Chooses what the picture draws. It has room for a few topics and clients, and counts the rest. */
 import type { FlowEdge, FlowGraph, FlowNode, TopicFields } from "@vitrine/api";
+import { isOffsetRate } from "../flow/flow-labels.tsx";
 import { compareText } from "@vitrine/core";
 
 export const TOPICS_DRAWN = 6;
@@ -77,6 +78,7 @@ export interface Client {
   /** Records per second by drawn topic. Null if not measured. */
   readonly rates: ReadonlyMap<string, number | null>;
   readonly rate: number | null;
+  readonly countsOffsets: boolean;
   readonly lag: number | null;
 }
 
@@ -109,7 +111,8 @@ export function chooseClients(
     const rates = new Map(
       own.filter((edge) => topics.includes(topicOf(edge))).map((edge) => [topicOf(edge), edge.rate]),
     );
-    return [{ node, peers, rates, rate: sumOf(own, "rate"), lag: sumOf(own, "lag") }];
+    const countsOffsets = own.some(isOffsetRate);
+    return [{ node, peers, rates, countsOffsets, rate: sumOf(own, "rate"), lag: sumOf(own, "lag") }];
   });
   const candidates = all.map(({ node, rates, rate, lag }) => ({
     rates,

@@ -103,7 +103,7 @@ function withUnnamedProducers(graph: FlowGraph): Pick<FlowGraph, "nodes" | "edge
     ({ kind, reason }) => kind === "producer" && (reason === "unsupported" || reason === "forbidden"),
   );
   if (areNamed) return graph;
-  const writes = graph.nodes.flatMap(({ id, kind, rate = 0 }) =>
+  const writes = graph.nodes.flatMap(({ id, kind, rate: offsetRate = 0, record_rate: rate = offsetRate }) =>
     kind === "topic" && rate > 0 ? [{ from: UNNAMED_PRODUCERS, to: id, kind: "write", rate, lag: null } as const] : [],
   );
   return {

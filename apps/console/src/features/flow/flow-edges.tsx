@@ -1,6 +1,7 @@
 import type { FlowEdge } from "@vitrine/api";
 import { formatCompact, formatRate } from "../../format/numbers.ts";
 import { classNames } from "../../ui/class-names.ts";
+import { isOffsetRate } from "./flow-labels.tsx";
 import type { FlowIndex } from "./flow-index.ts";
 import { type Box, type FlowLayout, pathWithin } from "./flow-layout.ts";
 import { contains, overlaps } from "./use-viewport.ts";
@@ -40,7 +41,7 @@ export function FlowEdges({ flow, layout, drawn, traced }: FlowEdgesProps) {
           return <Line key={name} line={line} path={path} arrowheads={[...new Set(tips)].join("")} />;
         })}
       </svg>
-      {visible.map(({ placed: { label }, edge: { from, to, rate, lag } }) => {
+      {visible.map(({ placed: { label }, edge: { from, to, kind, rate, lag } }) => {
         if (label === null || !contains(drawn, label)) return null;
         const isStuck = lag !== 0 && flow.nodes.get(to)!.problems.length > 0;
         return (
@@ -52,7 +53,8 @@ export function FlowEdges({ flow, layout, drawn, traced }: FlowEdgesProps) {
           >
             {rate !== null && (
               <span className={classNames("bottom-1", rate > 0 ? "font-semibold text-accent" : "text-ink-3")}>
-                {formatRate(rate)}/s
+                {formatRate(rate)}
+                {isOffsetRate({ kind, to }) && " offsets"}/s
               </span>
             )}
             {lag !== null && (
@@ -91,7 +93,7 @@ function Line({
 }
 
 const LEGEND = [
-  [LINES.active, "Records per second"],
+  [LINES.active, "Records, or committed offsets, per second"],
   [LINES.idle, "Idle or not measured"],
   [LINES.deadLetter, "Dead letters"],
 ] as const;

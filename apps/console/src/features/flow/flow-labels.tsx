@@ -52,11 +52,16 @@ export function briefProblemOf(node: FlowNode): string | undefined {
   return words?.filter((word, index) => index !== 1 || word !== node.name).join(" ");
 }
 
+/** Every reader but a queue or a subscriber is measured by its group's commits. */
+export function isOffsetRate({ kind, to }: Pick<FlowEdge, "kind" | "to">): boolean {
+  return kind === "read" && !/^(queue|subscribers):/.test(to);
+}
+
 /** "12.0 records/s, lag 40", without what was not measured. */
-export function edgeText({ kind, rate, lag }: FlowEdge): string {
+export function edgeText({ kind, to, rate, lag }: FlowEdge): string {
   return [
     kind === "dead_letter" && "dead letters",
-    rate !== null && `${formatRate(rate)} records/s`,
+    rate !== null && `${formatRate(rate)} ${isOffsetRate({ kind, to }) ? "offsets" : "records"}/s`,
     lag !== null && `lag ${formatInteger(lag)}`,
   ]
     .filter(Boolean)

@@ -6,7 +6,7 @@ import type { Column } from "../../ui/table/data-table.tsx";
 import { MapTable } from "../../ui/table/map-table.tsx";
 import { type SortableColumn, useSortedRows } from "../../ui/table/use-sorted-rows.ts";
 import type { FlowIndex } from "./flow-index.ts";
-import { briefProblemOf, nameOf, NodeName, STATUSES, worstFirst } from "./flow-labels.tsx";
+import { briefProblemOf, isOffsetRate, nameOf, NodeName, STATUSES, worstFirst } from "./flow-labels.tsx";
 
 /** An edge, or a node without edges. */
 interface Row {
@@ -16,6 +16,8 @@ interface Row {
   /** The end that the row opens: the one with the worse problem, or else the one that is not a topic. */
   readonly subject: FlowNode;
 }
+
+const rateOf = ({ edge, from }: Row) => (edge ? edge.rate : (from.record_rate ?? from.rate ?? null));
 
 const columns: readonly Column<Row>[] = [
   { id: "from", header: "From", min: 90, grow: 1, cell: ({ from }) => <NodeName node={from} /> },
@@ -33,11 +35,14 @@ const columns: readonly Column<Row>[] = [
   },
   {
     id: "rate",
-    header: "Records / s",
-    min: 88,
+    header: "Per second",
+    min: 112,
     align: "end",
     priority: 2,
-    cell: ({ edge, from }) => formatRate((edge ?? from).rate),
+    cell(row) {
+      const isOffsets = row.edge ? isOffsetRate(row.edge) : row.from.record_rate === undefined;
+      return formatRate(rateOf(row)) + (rateOf(row) === null ? "" : isOffsets ? " offsets" : " records");
+    },
   },
   { id: "lag", header: "Lag", min: 80, align: "end", priority: 1, cell: ({ edge }) => formatInteger(edge?.lag) },
   {
@@ -54,7 +59,7 @@ const columns: readonly Column<Row>[] = [
 const sortable: readonly SortableColumn<Row>[] = [
   { id: "from", value: ({ from }) => nameOf(from), text: true },
   { id: "to", value: ({ to }) => (to === undefined ? "" : nameOf(to)), text: true },
-  { id: "rate", value: ({ edge, from }) => (edge ?? from).rate ?? null },
+  { id: "rate", value: rateOf },
   { id: "lag", value: ({ edge }) => edge?.lag ?? null },
   { id: "problem", value: ({ subject }) => STATUSES[subject.status].severity },
 ];

@@ -68,7 +68,10 @@ export const NodeCard = memo(function NodeCard({
           <Icon aria-hidden size={13} className="shrink-0" />
           {label}
           {showsRate && node.rate !== undefined && (
-            <span className="live-value ml-auto font-normal text-ink-2">{formatRate(node.rate)}/s</span>
+            <span className="live-value ml-auto font-normal text-ink-2">
+              {formatRate(node.record_rate ?? node.rate)}
+              {node.record_rate === undefined && " offsets"}/s
+            </span>
           )}
         </span>
         <span className="text-xs leading-3.5 font-semibold wrap-anywhere">

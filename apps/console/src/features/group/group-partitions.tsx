@@ -186,7 +186,7 @@ const columns: readonly Column<PartitionCell>[] = [
     min: 70,
     grow: 0.3,
     align: "end",
-    hint: "Uncommitted records that are still in the log",
+    hint: "Uncommitted offsets that are still in the log",
     cell: (partition) => (
       <span className="font-medium" data-testid={`${idOf(partition)}-lag`} data-lag={partition.lag ?? ""}>
         {formatInteger(partition.lag)}
@@ -217,12 +217,12 @@ const columns: readonly Column<PartitionCell>[] = [
   },
   {
     id: "rate",
-    header: "Records / s",
+    header: "Offsets / s",
     min: 64,
     grow: 0.3,
     align: "end",
     priority: 6,
-    hint: "Records committed per second over the last minute",
+    hint: "Offsets committed per second over the last minute",
     cell: (partition) => formatRate(partition.rate),
   },
   {

@@ -1,5 +1,6 @@
 import { metricsColumns, type Row, type MetricsFields } from "@vitrine/api";
 import { useMemo } from "react";
+import { useWriteUnit } from "../../clusters/write-unit.tsx";
 import { formatByteRate, formatCompact, formatInteger, formatRate } from "../../format/numbers.ts";
 import { useEvents, useRows } from "../../live/selectors.ts";
 import { useBrokerIds } from "../../nodes/broker-ids.ts";
@@ -25,7 +26,7 @@ const consumerLag: Chart = {
   testId: "chart-consumer-lag",
   minutes,
   format: formatCompact,
-  series: [{ name: "consumer_lag", label: "records, all groups", colour: "var(--g-purple)" }],
+  series: [{ name: "consumer_lag", label: "offsets, all groups", colour: "var(--g-purple)" }],
 };
 
 const records: Chart = {
@@ -38,6 +39,9 @@ const records: Chart = {
     { name: "out_msgs", label: "out", colour: "var(--g-orange)", dash: "5 3" },
   ],
 };
+
+/** Apache Kafka does not report what consumers fetch. */
+const offsets: Chart = { ...records, title: "Offsets per second", series: records.series.slice(0, 1) };
 
 const bytes: Chart = {
   title: "Bytes per second",
@@ -69,19 +73,24 @@ const replication: readonly Chart[] = [
     minutes,
     format: formatInteger,
     hiddenBelow: NOTABLE_REPLICA_LAG,
-    series: [{ name: "worst_lag", label: "records", colour: "var(--g-purple)" }],
+    series: [{ name: "worst_lag", label: "offsets", colour: "var(--g-purple)" }],
   },
 ];
 
 /** Consumer lag and throughput over five minutes, an hour or a day, and replication if it had trouble. */
 export default function Charts() {
+  const writeUnit = useWriteUnit();
   const span = useSpan();
   const [search, change] = useViewState();
   const unit = search["unit"] === "bytes" ? "bytes" : "records";
   const byGroup = useGroupLag(span);
   const charts = useMemo(
-    () => [{ ...consumerLag, ...byGroup }, { records, bytes }[unit], ...replication],
-    [byGroup, unit],
+    () => [
+      { ...consumerLag, ...byGroup },
+      { records: writeUnit === "Offsets" ? offsets : records, bytes }[unit],
+      ...replication,
+    ],
+    [byGroup, unit, writeUnit],
   );
   return (
     <div className="flex flex-col gap-3">
@@ -93,7 +102,7 @@ export default function Charts() {
           name="unit"
           value={unit}
           options={[
-            ["records", "Records"],
+            ["records", writeUnit],
             ["bytes", "Bytes"],
           ]}
           onChange={(value) => change({ unit: value === "records" ? undefined : value })}

@@ -2,6 +2,7 @@ import { topicColumns } from "@vitrine/api";
 import { Link, useNavigate, useParams } from "@tanstack/react-router";
 import { Boxes, Eraser, FileUp, Plus, Shuffle, SquareTerminal, Trash2 } from "lucide-react";
 import { lazy, Suspense, useState } from "react";
+import { useWriteUnit } from "../../clusters/write-unit.tsx";
 import { ADMINISTRATOR, onTopic, onTopicOrCluster } from "../../access/permission.ts";
 import { Permitted } from "../../access/permitted.tsx";
 import { Breadcrumb } from "../../shell/breadcrumb.tsx";
@@ -64,6 +65,7 @@ type DialogName = "add-partitions" | "delete-records" | "delete-topic";
 
 /** A topic's page, with its summary, actions and tabs. */
 export function TopicPage() {
+  const writeUnit = useWriteUnit();
   const { topic } = useParams({ from: "/c/$id/topics/$topic" });
   const navigate = useNavigate({ from: "/c/$id" });
   const ready = useLiveView("topics");
@@ -190,7 +192,7 @@ export function TopicPage() {
           <Stat label="Size" testId="topic-size">
             {formatBytes(fields?.size)}
           </Stat>
-          <Stat label="Records / s" testId="topic-in-msgs">
+          <Stat label={`${writeUnit} / s`} testId="topic-in-msgs">
             {formatRate(fields?.in_msgs)}
           </Stat>
           <Stat label="Bytes in" testId="topic-in-bytes" isWide>

@@ -4,6 +4,7 @@ import { useNavigate } from "@tanstack/react-router";
 import { Boxes, Lock } from "lucide-react";
 import { isInternalTopic } from "@vitrine/core";
 import { lazy, Suspense, useDeferredValue, useMemo, useState } from "react";
+import { WriteRateHeader } from "../../clusters/write-unit.tsx";
 import { DESCRIBE_CLUSTER, onTopic } from "../../access/permission.ts";
 import { useCreateTopicRequirement, useDenial, useIsRestricted } from "../../access/use-access.ts";
 import { formatByteRate, formatBytes, formatInteger, formatRate, shownOf, unknown } from "../../format/numbers.ts";
@@ -158,7 +159,7 @@ const columns: readonly Column<TopicFields>[] = [
   },
   {
     id: "in_msgs",
-    header: "Records / s",
+    header: <WriteRateHeader />,
     min: 84,
     grow: 0.5,
     align: "end",

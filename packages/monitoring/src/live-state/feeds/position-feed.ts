@@ -1,5 +1,5 @@
 import { fetcherColumns, type Row, type TableName } from "@vitrine/api";
-import { partitionKey, type PartitionPositions } from "@vitrine/core";
+import { isInternalTopic, partitionKey, type PartitionPositions } from "@vitrine/core";
 import type { LiveCluster, PositionFeed } from "../live-cluster.ts";
 import { ClientMetricRows } from "../nodes/client-metric-rows.ts";
 import { ClientRows } from "../nodes/client-rows.ts";
@@ -22,8 +22,10 @@ interface Tracked {
   /** The values one second ago, for computing rates. */
   logEnd: number;
   bytesIn: number;
+  recordsIn: number;
   epoch: number;
   inMsgs: number;
+  inOffsets: number;
   inBytes: number;
   /** Null while it is idle. */
   rates: Rates | null;
@@ -31,11 +33,13 @@ interface Tracked {
 
 interface Rates {
   readonly records: SmoothedRate;
+  readonly offsets: SmoothedRate;
   readonly bytes: SmoothedRate;
 }
 
 const newRates = (wasIdle: boolean): Rates => ({
   records: new SmoothedRate({ wasIdle }),
+  offsets: new SmoothedRate({ wasIdle }),
   bytes: new SmoothedRate({ wasIdle }),
 });
 
@@ -122,8 +126,9 @@ export class BrokerPositionFeed implements PositionFeed {
     const tracked = this.#tracked.get(key);
     const topicId = this.#cluster.engine.topic(positions.topic)?.topicId;
     if (tracked === undefined || tracked.epoch !== positions.leaderEpoch || tracked.topicId !== topicId) {
-      const start = { logEnd: this.#ownEnd(positions), bytesIn: positions.bytesIn, epoch: positions.leaderEpoch };
-      this.#tracked.set(key, { topicId, positions, ...start, inMsgs: 0, inBytes: 0, rates: newRates(false) });
+      const { bytesIn, recordsIn, leaderEpoch: epoch } = positions;
+      const start = { logEnd: this.#ownEnd(positions), bytesIn, recordsIn, epoch, rates: newRates(false) };
+      this.#tracked.set(key, { topicId, positions, ...start, inMsgs: 0, inOffsets: 0, inBytes: 0 });
       // For writes before this leadership, only the records' timestamps are known.
       const { topic, maxTimestampMs = -1 } = positions;
       if (maxTimestampMs >= 0 && maxTimestampMs <= Date.now())
@@ -140,18 +145,20 @@ export class BrokerPositionFeed implements PositionFeed {
       return;
     }
     const logEnd = this.#ownEnd(tracked.positions);
-    const hadRate = tracked.inMsgs > 0 || tracked.inBytes > 0;
+    const hadRate = tracked.inOffsets > 0 || tracked.inBytes > 0;
     const hasGrown = logEnd > tracked.logEnd;
     const rates = (tracked.rates ??= newRates(true));
-    tracked.inMsgs = rates.records.add(logEnd - tracked.logEnd, elapsedMs);
+    const { topic, partition, recordsIn } = tracked.positions;
+    tracked.inMsgs = rates.records.add(recordsIn - tracked.recordsIn, elapsedMs);
+    tracked.inOffsets = rates.offsets.add(logEnd - tracked.logEnd, elapsedMs);
     tracked.inBytes = Math.round(rates.bytes.add(tracked.positions.bytesIn - tracked.bytesIn, elapsedMs));
     tracked.logEnd = logEnd;
     tracked.bytesIn = tracked.positions.bytesIn;
-    totals.inMsgs += tracked.inMsgs;
+    tracked.recordsIn = recordsIn;
+    if (!isInternalTopic(topic)) totals.inMsgs += tracked.inMsgs;
     totals.inBytes += tracked.inBytes;
-    const hasRate = tracked.inMsgs > 0 || tracked.inBytes > 0;
+    const hasRate = tracked.inOffsets > 0 || tracked.inBytes > 0;
     if (hadRate || hasRate) this.#show(key);
-    const { topic, partition } = tracked.positions;
     // A rate takes seconds to decay, in which the producers stay the same.
     if (hasGrown || !hasRate) this.#producers.refresh(topic, partition, tracked.epoch);
     if (hasGrown) this.#lastWrites.note(this.#selfId, topic, nowMs);
@@ -175,9 +182,9 @@ export class BrokerPositionFeed implements PositionFeed {
   #show(key: string): void {
     const tracked = this.#tracked.get(key);
     if (tracked === undefined) return;
-    const { positions, inMsgs, inBytes } = tracked;
-    const { topic, partition, bytesIn: _, maxTimestampMs: __, ...shown } = positions;
-    this.#cluster.partitions.setPositions(topic, partition, { ...shown, inMsgs, inBytes });
+    const { positions, inMsgs, inOffsets, inBytes } = tracked;
+    const { topic, partition, bytesIn: _, recordsIn: __, maxTimestampMs: ___, ...shown } = positions;
+    this.#cluster.partitions.setPositions(topic, partition, { ...shown, inMsgs, inOffsets, inBytes });
   }
 
   #showRequests(): void {

@@ -5,7 +5,7 @@ import type { TrackedCommit, TrackedGroup } from "./group-tracker.ts";
 export interface GroupRead {
   readonly topic: string;
   readonly lag: number | null;
-  /** Records committed per second over the last minute. */
+  /** Offsets committed per second over the last minute. */
   readonly rate: number | null;
   /** By partition. */
   readonly commits: ReadonlyMap<number, Pick<TrackedCommit, "offset">> | undefined;

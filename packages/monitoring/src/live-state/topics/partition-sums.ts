@@ -36,6 +36,7 @@ export class PartitionTally {
   inBytes = 0;
   sizeBytes = 0;
   records = 0;
+  inOffsetsTenths = 0;
   #inMsgsTenths = 0;
   #leaderless = 0;
   readonly #nodes = new Map<NodeId, NodeCounts>();
@@ -52,6 +53,7 @@ export class PartitionTally {
     if (partitionColumns.get(row, "replicas").length === 1) this.singleReplica += sign;
     if (isUnder) this.underReplicated += sign;
     this.#inMsgsTenths += sign * Math.round(10 * partitionColumns.get(row, "in_msgs"));
+    this.inOffsetsTenths += sign * Math.round(10 * partitionColumns.get(row, "in_offsets"));
     this.inBytes += sign * partitionColumns.get(row, "in_bytes");
     this.sizeBytes += sign * partitionColumns.get(row, "size");
     this.records += sign * (partitionColumns.get(row, "hw") - partitionColumns.get(row, "log_start"));

@@ -3,8 +3,13 @@ import { LiveTables, maskOf, partitionColumns, type Row } from "@vitrine/api";
 import type { PartitionInfo } from "@vitrine/kafka-client/engine";
 
 /** A leader's reported positions, with their rates. */
-export type ShownPositions = Omit<PartitionPositions, "topic" | "partition" | "bytesIn" | "maxTimestampMs"> & {
+export type ShownPositions = Omit<
+  PartitionPositions,
+  "topic" | "partition" | "bytesIn" | "recordsIn" | "maxTimestampMs"
+> & {
   readonly inMsgs: number;
+  /** Absent from Apache Kafka and release 0.4.0, whose `inMsgs` counts offsets. */
+  readonly inOffsets?: number;
   readonly inBytes: number;
 };
 
@@ -74,8 +79,8 @@ export class PartitionTracker {
   stopRates(topic: string, partition: number): void {
     const key = partitionKey(topic, partition);
     const entry = this.#entries.get(key);
-    if (entry?.positions == null || (entry.positions.inMsgs === 0 && entry.positions.inBytes === 0)) return;
-    entry.positions = { ...entry.positions, inMsgs: 0, inBytes: 0 };
+    if (entry?.positions == null) return;
+    entry.positions = { ...entry.positions, inMsgs: 0, inOffsets: 0, inBytes: 0 };
     this.#show(key);
   }
 
@@ -120,6 +125,7 @@ function rowOf({ topic, info, minIsr, positions }: Entry): Row {
     positions_epoch: positions?.leaderEpoch ?? -1,
     topic,
     adding: maskOf(info.adding ?? [], info.replicas),
+    in_offsets: positions?.inOffsets ?? positions?.inMsgs ?? 0,
   });
 }
 
@@ -139,6 +145,7 @@ export function positionsOfRow(row: Row): ShownPositions | null {
     })),
     sizeBytes: fields.size,
     inMsgs: fields.in_msgs,
+    inOffsets: fields.in_offsets,
     inBytes: fields.in_bytes,
   };
 }

@@ -91,6 +91,7 @@ export class TopicRows {
       below_min_isr: sums.belowMinIsr(NONE_DEAD),
       min_isr: topic.minInsyncReplicas,
       in_msgs: sums.inMsgs,
+      in_offsets: sums.inOffsetsTenths / 10,
       in_bytes: sums.inBytes,
       size: sums.sizeBytes,
       records: sums.records,

@@ -8,6 +8,7 @@ import type { LiveSource } from "../source.ts";
 export interface TopicTraffic {
   /** Offsets appended per second, by topic. */
   readonly rates: ReadonlyMap<string, number>;
+  readonly recordRates: ReadonlyMap<string, number>;
   /** Only for a viewer that may describe the cluster may these be shown by name. */
   readonly writers: readonly Pick<WriterFields, "topic" | "client_id" | "user" | "rate">[];
   readonly groups: readonly {
@@ -30,7 +31,8 @@ export function topicTraffic(source: LiveSource, visibility: Visibility | undefi
   const topics = tables.snapshot("topics", (_row, topic) => isVisible({ topic }));
   const ages = source.ages();
   return {
-    rates: new Map(topics.map((row) => [topicColumns.get(row, "name"), topicColumns.get(row, "in_msgs")])),
+    rates: new Map(topics.map((row) => [topicColumns.get(row, "name"), topicColumns.get(row, "in_offsets")])),
+    recordRates: new Map(topics.map((row) => [topicColumns.get(row, "name"), topicColumns.get(row, "in_msgs")])),
     writers: Array.from(tables.rows("writers"), (row) => writerColumns.fields(row)).filter(isVisible),
     groups: tables
       .snapshot("groups", (_row, id) => visibility?.canSee("group", id) !== false)

@@ -1,6 +1,7 @@
 import { isBelowMinIsr, partitionColumns, replicasOf } from "@vitrine/api";
 import type { PartitionFields, Row } from "@vitrine/api";
 import { Crown } from "lucide-react";
+import { WriteRateHeader } from "../../../clusters/write-unit.tsx";
 import { formatBytes, formatCompact, formatInteger, formatRate, known, plural } from "../../../format/numbers.ts";
 import { useOfflineNodes } from "../../../nodes/offline-nodes.ts";
 import { ReplicaChip } from "../../../replicas/replica-chip.tsx";
@@ -186,7 +187,7 @@ export const partitionTableColumns: readonly Column<PartitionRow>[] = [
   },
   {
     id: "rate",
-    header: "Records / s",
+    header: <WriteRateHeader />,
     min: 72,
     grow: 0.3,
     align: "end",

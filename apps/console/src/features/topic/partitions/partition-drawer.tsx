@@ -3,6 +3,7 @@ import type { PartitionFields, ProducerFields } from "@vitrine/api";
 import { Link } from "@tanstack/react-router";
 import { Microscope, Shuffle } from "lucide-react";
 import { useMemo } from "react";
+import { useWriteUnit } from "../../../clusters/write-unit.tsx";
 import { ADMINISTRATOR, onTopic } from "../../../access/permission.ts";
 import { useDenial } from "../../../access/use-access.ts";
 import { formatBytes, formatInteger, formatRate, known } from "../../../format/numbers.ts";
@@ -90,6 +91,7 @@ export function PartitionDrawer({
 }
 
 export function PartitionDetails({ fields }: { fields: PartitionFields }) {
+  const writeUnit = useWriteUnit();
   const details: readonly (readonly [label: string, value: string])[] = [
     ["Leader", fields.leader < 0 ? "none" : `broker ${fields.leader}`],
     ["Leader epoch", formatInteger(fields.epoch)],
@@ -98,7 +100,7 @@ export function PartitionDetails({ fields }: { fields: PartitionFields }) {
     ["Last stable offset", formatInteger(known(fields.lso))],
     ["Log end", formatInteger(known(fields.leo[fields.replicas.indexOf(fields.leader)] ?? -1))],
     ["Size", formatBytes(known(fields.size))],
-    ["Records / s", formatRate(fields.in_msgs)],
+    [`${writeUnit} / s`, formatRate(fields.in_msgs)],
   ];
   return (
     <div className="live-value">

@@ -30,7 +30,7 @@ export function TopicList({
         <thead className="sticky top-0 bg-raised text-xs text-ink-3">
           <tr>
             <th className="px-3 py-1.5 text-left font-medium">Topic</th>
-            <th className="px-3 py-1.5 text-right font-medium">Records</th>
+            <th className="px-3 py-1.5 text-right font-medium">Offsets</th>
             <th className="px-3 py-1.5 text-right font-medium max-sm:hidden">Size</th>
             <th className="px-3 py-1.5 text-left font-medium">{outcomes.size === 0 ? "In use" : "Result"}</th>
           </tr>
@@ -81,9 +81,9 @@ function Note({
   const reason = action && inapplicableReason(action, topic);
   if (reason) return <Status tone="warn">{reason}</Status>;
   if (loss && "message" in loss) return <Status tone="bad">{loss.message}</Status>;
-  if (loss && loss.records > 0) return <Status tone="warn">{`loses ${plural(loss.records, "record")}`}</Status>;
+  if (loss && loss.records > 0) return <Status tone="warn">{`loses up to ${plural(loss.records, "record")}`}</Status>;
   const uses = [
-    ...(topic.in_msgs > 0 ? [`receiving ${formatRate(topic.in_msgs)} records/s`] : []),
+    ...(topic.in_msgs > 0 ? [`receiving ${formatRate(topic.in_offsets)} offsets/s`] : []),
     ...(topic.groups > 0 ? [`consumed by ${plural(topic.groups, "group")}`] : []),
   ];
   return <span className="text-ink-2">{uses.length === 0 ? "no" : uses.join("; ")}</span>;
