@@ -215,7 +215,7 @@ export interface GroupState {
   readonly state: string;
   readonly members: number;
   readonly topics: readonly string[];
-  /** Total consumer lag in records, or null if unknown. */
+  /** Total consumer lag in offsets, or null if unknown. */
   readonly lag: number | null;
   /** The group's health status as a readable message. */
   readonly verdict: string;

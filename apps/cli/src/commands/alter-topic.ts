@@ -39,7 +39,7 @@ export async function alterTopic(api: ClusterApi, name: string, options: AlterOp
 
   const parts = Array.from(changes, ([key, value]) => (value === null ? `default ${key}` : `${key}=${value}`));
   if (options.partitions !== undefined) parts.unshift(counted(partitions, "partition"));
-  const deleted = loss ? ` Retention would delete ${counted(loss.records, "record")}.` : "";
+  const deleted = loss ? ` Retention would delete up to ${counted(loss.records, "record")}.` : "";
   const text = `Topic ${name} ${dryRun ? "would have" : "now has"} ${parts.join(", ")}.${deleted}`;
   await print(options, { name, partitions, config: json, dry_run: dryRun, would_delete: loss }, escapeText(text));
   if (partitions !== before && !options.json) warn("With more partitions, a key may map to another one than before.");

@@ -88,7 +88,7 @@ export const MemberRecordsReply = Type.Object({
   next: Type.Record(Type.String(), Type.Record(Type.String(), OffsetSchema), {
     description: "positions after these records; a commit with the body {} commits them",
   }),
-  lag: Type.Integer({ description: "records in the member's partitions that have not been delivered yet" }),
+  lag: Type.Integer({ description: "offsets in the member's partitions that have not been delivered yet" }),
   gaps: Type.Optional(
     Type.Array(
       Type.Object({

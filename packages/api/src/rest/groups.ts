@@ -61,7 +61,7 @@ export const GroupDetail = Type.Object({
   protocol: Nullable(Type.String()),
   coordinator: NodeIdSchema,
   members: Type.Array(GroupMember),
-  lag: Nullable(Type.Integer({ description: "total consumer lag in records; see /groups/{group}/lag" })),
+  lag: Nullable(Type.Integer({ description: "total consumer lag in offsets; see /groups/{group}/lag" })),
   queue: Type.Optional(Type.String({ description: "for a share group: the path that describes it as a queue" })),
 });
 export type GroupDetail = Static<typeof GroupDetail>;
@@ -74,7 +74,7 @@ export const PartitionLag = Type.Object({
   lag: Nullable(
     Type.Integer({
       description:
-        "consumer lag in records: from the committed offset, or the log start offset if later, to the end offset",
+        "consumer lag in offsets: from the committed offset, or the log start offset if later, to the end offset",
     }),
   ),
   lag_seconds: Nullable(

@@ -39,7 +39,7 @@ export interface GroupFields {
   readonly topics_count: number;
   /** Partitions of those topics that it has committed or is assigned. */
   readonly partitions: number;
-  /** Total lag in records. Null until an end offset is known. */
+  /** Total lag in offsets. Null until an end offset is known. */
   readonly lag: number | null;
   /** The largest lag of any partition, and that partition (`orders/3`). Null if there is no lag or it is unknown. */
   readonly worst_lag: number | null;
@@ -92,7 +92,7 @@ export interface GroupPartitionFields {
   /** The high watermark, or -1 if unknown. */
   readonly end: number;
   readonly log_start: number;
-  /** Lag in records: `end` minus the larger of `committed` and `log_start`. */
+  /** Lag in offsets: `end` minus the larger of `committed` and `log_start`. */
   readonly lag: number | null;
   /** The age in seconds of the oldest unconsumed record, or 0 without lag. */
   readonly lag_s: number | null;
@@ -157,7 +157,7 @@ export interface GroupViewInfo {
   /** At most MEMBERS_SHOWN, by client id and member id. */
   readonly members: readonly GroupMemberInfo[];
   readonly members_omitted: number;
-  /** Time, lag in records, lag in seconds: every LAG_SAMPLE_MS, oldest first, at most LAG_SAMPLES. */
+  /** Time, lag in offsets, lag in seconds: every LAG_SAMPLE_MS, oldest first, at most LAG_SAMPLES. */
   readonly history: readonly (readonly [ts: number, lag: number | null, lagS: number | null])[];
 }
 

@@ -37,7 +37,7 @@ export interface QuorumFields {
   readonly leo: number;
   readonly durable: number;
   readonly hw: number;
-  /** Lag in records according to the leader, or null if no leader has reported it. */
+  /** Lag in offsets according to the leader, or null if no leader has reported it. */
   readonly lag: number | null;
   /** Milliseconds since the leader received its last fetch. */
   readonly fetch_age: number | null;
@@ -70,12 +70,12 @@ export interface MetricsFields {
   readonly out_msgs: number;
   readonly in_bytes: number;
   readonly out_bytes: number;
-  /** The largest replica lag, in records. */
+  /** The largest replica lag, in offsets. */
   readonly worst_lag: number;
   readonly urp: number;
   readonly offline: number;
   readonly below_min_isr: number;
-  /** The known lag of all consumer groups except internal ones, in records. */
+  /** The known lag of all consumer groups except internal ones, in offsets. */
   readonly consumer_lag: number;
 }
 
@@ -304,7 +304,7 @@ export function isBelowMinIsr(row: Row): boolean {
   return !isOffline(row) && isrCount(row) < partitionColumns.get(row, "min_isr");
 }
 
-/** The largest replica lag, in records. */
+/** The largest replica lag, in offsets. */
 export function worstLag(row: Row): number {
   const leo = partitionColumns.get(row, "leo");
   const leader = partitionColumns.get(row, "replicas").indexOf(partitionColumns.get(row, "leader"));

@@ -20,7 +20,7 @@ export interface LedPartition {
   readonly isr: number;
   readonly replicas: number;
   readonly minIsr: number;
-  /** Lag in records by follower. Followers that have not fetched in this leader epoch are omitted. */
+  /** Lag in offsets by follower. Followers that have not fetched in this leader epoch are omitted. */
   readonly lag: ReadonlyMap<number, number>;
 }
 
@@ -298,9 +298,9 @@ function partitionFamilies(registry: Metrics): Update {
   const lagMax = gauge(
     registry,
     "vitrine_replication_lag_records_max",
-    "Maximum replication lag of any follower, in records",
+    "Maximum replication lag of any follower, in offsets",
   );
-  const lagHelp = "Maximum replication lag per follower, in records";
+  const lagHelp = "Maximum replication lag per follower, in offsets";
   const lag = gauge(registry, "vitrine_replication_lag_records", lagHelp, ["follower"]);
   return ({ led }) => {
     leaders.set(led.length);

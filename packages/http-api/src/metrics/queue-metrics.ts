@@ -12,7 +12,7 @@ const COUNTS = [
   ["gauge", "waiting", "Jobs that can be received, counted in offsets"],
   ["gauge", "in_flight", "Jobs that a worker has locked"],
   ["gauge", "delayed", "Released jobs whose delay has not ended"],
-  ["gauge", "lag", "Jobs that are not complete"],
+  ["gauge", "lag", "Jobs that are not complete, counted in offsets"],
   ["counter", "accepted", "Accepted jobs"],
   ["counter", "failed", "Jobs that were rejected or reached the delivery limit"],
   ["counter", "lost", "Offsets that were deleted before they were processed"],

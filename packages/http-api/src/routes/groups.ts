@@ -112,7 +112,7 @@ export function groupRoutes(app: FastifyInstance, context: HttpContext): void {
     tags: ["groups"],
     operationId: "groupLag",
     permission: onGroup("DESCRIBE"),
-    summary: "Get consumer lag per partition, in records and seconds",
+    summary: "Get consumer lag per partition, in offsets and seconds",
     params: GroupParams,
     response: replies({ 200: GroupLagReply }, [404, 409, 422, 503]),
     handler: async ({ admin, params, services }) =>

@@ -1,4 +1,4 @@
-/** Computes consumer lag in records, and in seconds from the timestamp of the record at the committed offset. */
+/** Computes consumer lag in offsets, and in seconds from the timestamp of the record at the committed offset. */
 import { awaitsWholeTopics, compareText, type Ends, lagOf, nextUnreadOffset } from "@vitrine/core";
 import type { GroupLagReply, PartitionLag } from "@vitrine/api";
 import type { Admin, GroupDescription } from "@vitrine/kafka-client";

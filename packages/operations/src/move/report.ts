@@ -28,7 +28,7 @@ export class TopicProgress {
     const [topic, records, total] = [this.#topic, this.copied, this.#total];
     const perSecond = Math.round((records * 1_000) / (nowMs - this.#startedMs));
     const left = perSecond === 0 ? "" : `, ${Math.ceil((total - records) / perSecond)} s left`;
-    const text = `  ${topic}: ${records} of ${total} records, ${perSecond}/s${left}`;
+    const text = `  ${topic}: ${records} of up to ${total} records, ${perSecond}/s${left}`;
     this.#report("progress", text, { topic, records, total });
   }
 }

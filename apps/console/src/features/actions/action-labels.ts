@@ -44,7 +44,7 @@ export function actionSummary({ action, changes, more }: Pick<ActionRow, "action
   const others = names.length - 1;
   if (action === "delete-records" && others === 0) {
     const sum = changes.reduce((total, { before, after }) => total + (Number(after) - Number(before) || 0), 0);
-    return `${first.name}: ${plural(sum, "record")} in ${plural(changes.length + more, "partition")}`;
+    return `${first.name}: ${plural(sum, "offset")} in ${plural(changes.length + more, "partition")}`;
   }
   if (others === 0 && (action === "create-topics" || action === "delete-topics"))
     return `${first.name}, ${plural(Number(first.after ?? first.before), "partition")}`;

@@ -20,7 +20,7 @@ export function BlockedNote({ rows }: { rows: readonly Row[] }) {
   const where = held.length === 1 ? `${first.topic}-${first.p}` : plural(held.length, "partition");
   return (
     <p className="mt-1.5 text-sm break-words" data-testid="group-held-back">
-      {`An open transaction blocks ${plural(records, "record")} on ${where} until it commits or aborts. `}
+      {`An open transaction blocks ${plural(records, "offset")} on ${where} until it commits or aborts. `}
       <Link
         from="/c/$id"
         to="/c/$id/transactions"

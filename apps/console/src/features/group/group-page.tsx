@@ -186,7 +186,7 @@ function GroupStats({ summary, coordinatorPartition }: { summary: GroupFields; c
             type {summary.type}
           </span>
         </Stat>
-        <Stat label="Lag" testId="group-lag" hint="Consumer lag in records, summed over all partitions">
+        <Stat label="Lag" testId="group-lag" hint="Consumer lag in offsets, summed over all partitions">
           {formatInteger(summary.lag)}
         </Stat>
         <Stat label="Time lag" testId="group-lag-seconds" hint="Age of the oldest uncommitted record">

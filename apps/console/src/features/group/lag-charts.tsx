@@ -14,7 +14,7 @@ const charts: readonly ChartSpec<"lag" | "lag_s">[] = [
     testId: "chart-group-lag",
     minutes,
     format: formatInteger,
-    series: [{ name: "lag", label: "all partitions", colour: "var(--g-purple)" }],
+    series: [{ name: "lag", label: "offsets, all partitions", colour: "var(--g-purple)" }],
   },
   {
     title: "Time lag",

@@ -30,7 +30,7 @@ const targetLabels: Record<ResetTarget, { readonly option: string; readonly labe
     offset: { option: "Offset", label: "Next offset to consume", example: "1200" },
     time: { option: "Timestamp", label: "First record at or after", example: "yesterday 9:00" },
     back: { option: "Duration", label: "Time before now", example: "15m" },
-    shift: { option: "Shift by", label: "Records (negative shifts back)", example: "-100" },
+    shift: { option: "Shift by", label: "Offsets (negative shifts back)", example: "-100" },
   };
 
 /** The server's dry-run result for the request identified by `key`. */
@@ -224,8 +224,8 @@ function effectOf({ before, after }: ResetOffset): string {
   if (before === null) return "first commit";
   if (before === after) return "unchanged";
   return before > after
-    ? `${plural(before - after, "record")} reprocessed`
-    : `${plural(after - before, "record")} skipped`;
+    ? `${plural(before - after, "offset")} reprocessed`
+    : `${plural(after - before, "offset")} skipped`;
 }
 
 const previewColumns: readonly Column<ResetOffset>[] = [

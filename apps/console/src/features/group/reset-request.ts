@@ -56,7 +56,7 @@ function valueError({ target, value, at }: ResetForm): string | null {
     case "back":
       return durationOf(value) === null ? durationError(value) : null;
     case "shift":
-      return shiftOf(value) === null ? "Enter the number of records to shift by, such as 100 or -100." : null;
+      return shiftOf(value) === null ? "Enter the number of offsets to shift by, such as 100 or -100." : null;
   }
 }
 

@@ -118,7 +118,7 @@ export const groupTableColumns: readonly Column<GroupFields>[] = [
     grow: 0.2,
     align: "end",
     priority: 1,
-    hint: "Consumer lag in records, summed over all partitions",
+    hint: "Consumer lag in offsets, summed over all partitions",
     cell: (group) => (
       <span data-testid={`group-${group.id}-lag`} className="font-medium">
         {formatInteger(group.lag)}
@@ -167,7 +167,7 @@ export const groupTableColumns: readonly Column<GroupFields>[] = [
     header: "Trend",
     min: 60,
     priority: 7,
-    hint: "Lag in records over the last five minutes",
+    hint: "Lag in offsets over the last five minutes",
     cell: (group) => <LagSparkline group={group.id} />,
   },
   {

@@ -11,7 +11,7 @@ import { groupHealth, type GroupProblems, useGroupProblems } from "./group-healt
 
 const get = (name: Exclude<keyof GroupFields, "topics">) => (row: Row) => groupColumns.get(row, name);
 
-/** Sort key for a group's health: severity, then time lag, then lag in records. */
+/** Sort key for a group's health: severity, then time lag, then lag in offsets. */
 export function severityRank(group: Pick<GroupFields, "lag_s" | "lag"> & { readonly level: Level }): number {
   const waited = Math.min(group.lag_s ?? 0, 1e8);
   return levelRanks[group.level] * 1e9 + waited + Math.min(group.lag ?? 0, 1e15) / 1e16;

@@ -18,7 +18,7 @@ export function StripReplicas({ topic, partition }: { topic: string; partition: 
   const lagging = replicas.flatMap(({ node, inIsr, lag }) => {
     if (offline.has(node)) return `Broker ${node} is offline`;
     if (inIsr && (lag ?? 0) < NOTABLE_LAG) return [];
-    return `Broker ${node} is ${lag ? `${plural(lag, "record")} behind` : "out of sync"}`;
+    return `Broker ${node} is ${lag ? `${plural(lag, "offset")} behind` : "out of sync"}`;
   });
   const tone = leader === undefined || isBelowMinIsr(row) ? "text-bad" : "text-warn";
   return (

@@ -13,7 +13,7 @@ export const JOB_COUNTS = {
     hint: "Offsets that retention, compaction or a record deletion removed before they were processed",
   },
   oldest_age_ms: { label: "Oldest", hint: "Age of the oldest waiting job, by its timestamp" },
-  lag: { label: "Lag", hint: "Jobs that are not complete: waiting, in flight or delayed" },
+  lag: { label: "Lag", hint: "Jobs that are not complete: waiting, in flight or delayed, counted in offsets" },
   accepted: { label: "Accepted", hint: "Jobs accepted so far" },
   failed: { label: "Failed", hint: "Jobs rejected or out of deliveries so far, including redriven ones" },
 } as const;

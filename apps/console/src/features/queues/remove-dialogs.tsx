@@ -20,7 +20,7 @@ export function PurgeDialog({ detail, onClose }: RemoveDialogProps) {
   const mutation = useDialogMutation({
     refresh: QUEUES_KEY,
     request: () => http.json<PurgeReply>("POST", path),
-    done: ({ purged }) => `Purged ${purged === null ? "all jobs" : plural(purged, "job")} from ${queue}`,
+    done: ({ purged }) => `Purged ${purged === null ? "all jobs" : `up to ${plural(purged, "job")}`} from ${queue}`,
     onDone: onClose,
   });
   const blocked = useMembersReason(detail);
@@ -30,7 +30,7 @@ export function PurgeDialog({ detail, onClose }: RemoveDialogProps) {
       noun="queue"
       title={`Purge ${queue}`}
       description={
-        `Skips all waiting, in-flight and delayed jobs${lag === null ? "" : `, currently ${formatInteger(lag)}`}. ` +
+        `Skips all waiting, in-flight and delayed jobs${lag === null ? "" : `, currently up to ${formatInteger(lag)}`}. ` +
         "Their records stay in the topic, and dead jobs remain."
       }
       confirm="Purge queue"

@@ -211,7 +211,7 @@ const columns: readonly Column<QuorumFields>[] = [
     min: 54,
     align: "end",
     grow: 0.4,
-    hint: "Records behind the leader, as reported by the leader",
+    hint: "Offsets behind the leader, as reported by the leader",
     cell: (member) => <span data-testid={`quorum-${member.node}-lag`}>{formatInteger(member.lag)}</span>,
   },
   {

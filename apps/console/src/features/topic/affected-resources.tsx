@@ -35,7 +35,7 @@ export function TopicUsers({ topics, isDeleted }: { topics: readonly string[]; i
   const indirect: Affected[] = [];
   for (const { id, kind, name, detail } of nodes) {
     const lag = reads.get(id)?.reduce((sum, edge) => sum + (edge.lag ?? 0), 0) ?? 0;
-    const effects = [writers.has(id) && "writes", reads.has(id) && "reads", lag > 0 && plural(lag, "unread record")];
+    const effects = [writers.has(id) && "writes", reads.has(id) && "reads", lag > 0 && plural(lag, "unread offset")];
     const effect = kind === "subscribers" ? `${detail}, including console tabs` : effects.filter(Boolean).join(", ");
     if (reads.has(id) || writers.has(id)) direct.push({ kind, name, effect });
     else if (kind !== "topic" && downstream.has(id)) indirect.push({ kind, name, effect: "further downstream" });
@@ -56,7 +56,11 @@ export function RetentionReaders({ affected: { readers, missing } }: { affected:
     kind,
     name,
     effect:
-      lost === null ? "loss unknown" : lost === 0 ? "loses nothing now" : `loses ${plural(lost, "unread record")}`,
+      lost === null
+        ? "loss unknown"
+        : lost === 0
+          ? "loses nothing now"
+          : `loses up to ${plural(lost, "unread record")}`,
   }));
   return <AffectedList rows={rows} empty="No readers were found." missing={missing} />;
 }

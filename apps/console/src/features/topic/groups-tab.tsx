@@ -146,7 +146,7 @@ const columns: readonly Column<TopicGroup>[] = [
     min: 70,
     grow: 0.3,
     align: "end",
-    hint: "Consumer lag on this topic, in records",
+    hint: "Consumer lag on this topic, in offsets",
     cell: ({ group, lag }) => (
       <span className="font-medium" data-testid={`topic-group-${group.id}-lag`}>
         {formatInteger(lag?.records)}

@@ -220,7 +220,7 @@ const columns: readonly Column<TopicFields>[] = [
     grow: 0.3,
     align: "end",
     priority: 4,
-    hint: "Highest consumer lag of any group on any partition, in records",
+    hint: "Highest consumer lag of any group on any partition, in offsets",
     cell: (topic) => <span data-testid={`topic-${topic.name}-group-lag`}>{formatInteger(topic.group_lag)}</span>,
   },
   {

@@ -109,7 +109,7 @@ const columns: readonly Column<BlockedRow>[] = [
     header: "Blocked",
     min: 56,
     align: "end",
-    hint: "Records between the last stable offset and the high watermark",
+    hint: "Offsets between the last stable offset and the high watermark",
     cell: (at) => (
       <span className="font-medium" data-testid={`${idOf(at)}-waiting`}>
         {formatInteger(at.hw - at.lso)}

@@ -73,7 +73,7 @@ export function transactionTableColumns(onAbort: (id: string) => void): readonly
       min: 76,
       align: "end",
       priority: 1,
-      hint: "Records hidden from read_committed consumers until the transaction ends, summed over its partitions",
+      hint: "Offsets hidden from read_committed consumers until the transaction ends, summed over its partitions",
       cell: (transaction) => (
         <span className="font-medium" data-testid={`transaction-${transaction.id}-held`}>
           {formatInteger(blockedRecordCount(transaction))}

@@ -62,7 +62,7 @@ export function EditConfigDialog({
       description={entry.doc ?? (reset ? "Resets the setting to its default." : `Type: ${entry.type}`)}
       testId="config-dialog"
       submit={{
-        children: lost > 0 ? `${submitLabel} and delete ${plural(lost, "record")}` : submitLabel,
+        children: lost > 0 ? `${submitLabel} and delete up to ${plural(lost, "record")}` : submitLabel,
         requires: onTopic("ALTER_CONFIGS", topic),
         tone: lost > 0 ? "danger" : "primary",
         disabledReason: reason,

@@ -65,15 +65,15 @@ export function RetentionLossNote({ found }: { found: RetentionLoss }) {
   return (
     <div className="rounded-md bg-warn-soft px-3 py-2.5 text-sm" data-testid="retention-loss" data-records={records}>
       <p className="font-medium">
-        Saving immediately deletes {plural(records, "record")}
+        Saving immediately deletes up to {plural(records, "record")}
         {bytes === null ? "" : ` (${formatBytes(bytes)})`}. {missing}
       </p>
       <table className="mt-2 w-full num">
-        <caption className="sr-only">Records deleted per partition</caption>
+        <caption className="sr-only">Offsets deleted per partition</caption>
         <thead>
           <tr className="text-left text-xs text-ink-2">
             <th className="font-medium">Partition</th>
-            <th className="text-right font-medium">Records</th>
+            <th className="text-right font-medium">Offsets</th>
             <th className="text-right font-medium">Bytes</th>
             <th className="text-right font-medium">New start offset</th>
           </tr>

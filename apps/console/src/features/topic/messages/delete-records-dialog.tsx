@@ -66,7 +66,11 @@ export function DeleteRecordsDialog({ topic, onClose }: { topic: string; onClose
       noun="topic"
       title={`Delete records from ${topic}`}
       description="Advances the log start offset. Earlier records are permanently deleted from all replicas."
-      confirm={`Delete ${isAll ? plural(recordCount, "record") : before !== null && error === null ? plural(before - start, "record") : "records"}`}
+      confirm={
+        isAll || (before !== null && error === null)
+          ? `Delete up to ${plural(isAll ? recordCount : before! - start, "record")}`
+          : "Delete records"
+      }
       blocked={isReady ? null : "Enter an offset."}
       mutation={mutation}
       command={curl({ method: "DELETE", path })}
@@ -80,7 +84,7 @@ export function DeleteRecordsDialog({ topic, onClose }: { topic: string; onClose
           label="Partition"
           help={
             isAll
-              ? `${plural(recordCount, "record")} in total`
+              ? `${plural(recordCount, "offset")} in total`
               : row
                 ? `Start offset ${formatInteger(start)}, end offset ${formatInteger(end)}`
                 : undefined

@@ -36,7 +36,7 @@ export function GroupStartNote({
         From the committed offsets of <GroupLink group={group} className="link underline" /> at{" "}
         <span className="num">{formatTime(readMs, zone).replace(/\.\d+/, "")}</span>.
         {missing.length > 0 && ` It has no offset for ${partitionsText(missing)}, shown from the beginning.`}
-        {lag !== null && ` Its lag ${missing.length > 0 ? "elsewhere " : ""}is now ${plural(lag, "record")}.`}
+        {lag !== null && ` Its lag ${missing.length > 0 ? "elsewhere " : ""}is now ${plural(lag, "offset")}.`}
       </p>
       <Button
         size="small"

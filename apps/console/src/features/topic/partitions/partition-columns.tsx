@@ -94,7 +94,7 @@ function Lags({ partition }: { partition: PartitionRow }) {
         <span
           key={replica.node}
           className={classNames("num", replica.inIsr ? "text-ink-2" : "font-medium text-warn")}
-          title={`Broker ${replica.node}: ${replica.lag === null ? "offset unknown" : `${plural(replica.lag, "record")} behind`}`}
+          title={`Broker ${replica.node}: ${replica.lag === null ? "offset unknown" : `${plural(replica.lag, "offset")} behind`}`}
         >
           <span className="mr-1 text-2xs text-ink-3">b{replica.node}</span>
           <span data-testid={`partition-${partition.p}-lag-${replica.node}`} data-lag={replica.lag ?? ""}>
@@ -182,7 +182,7 @@ export const partitionTableColumns: readonly Column<PartitionRow>[] = [
     grow: 0.3,
     align: "end",
     priority: 5,
-    hint: "Records by which each follower trails the leader",
+    hint: "Offsets by which each follower trails the leader",
     cell: (partition) => <Lags partition={partition} />,
   },
   {

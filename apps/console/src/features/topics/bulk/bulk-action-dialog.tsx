@@ -129,7 +129,7 @@ export function BulkActionDialog({
         <TopicList topics={topics} action={action} outcomes={outcomes} losses={loss.byTopic} />
         {phase === "confirming" && losesData && (
           <p className="rounded-md bg-warn-soft px-3 py-2.5 text-sm" data-testid="many-topics-loss">
-            {plural(lost.records, "record")}
+            Up to {plural(lost.records, "record")}
             {lost.bytes === null ? "" : ` (${formatBytes(lost.bytes)})`} will be deleted from all brokers. This cannot
             be undone.
           </p>
@@ -170,7 +170,7 @@ function buttonText(kind: TopicActionKind, topics: number, records: number): str
   if (kind === "delete") return `Delete ${count}`;
   if (kind === "empty") return `Empty ${count}`;
   if (kind === "partitions") return `Add partitions to ${count}`;
-  return records > 0 ? `Change ${count} and delete ${plural(records, "record")}` : `Change ${count}`;
+  return records > 0 ? `Change ${count} and delete up to ${plural(records, "record")}` : `Change ${count}`;
 }
 
 /** A deleted topic keeps the values from the snapshot. */
