@@ -73,8 +73,14 @@ export function bindCallers(
       hasAcls && !isConsole
         ? cluster.internal
         : cluster.engineFor({ principal: hasAcls ? NODE_PRINCIPAL : principal, isConsole });
+    if (!isConsole) return { all: tails, identity, scope, engine };
+    // Each group of a demo fetches for itself, like the application that it stands for.
+    const asGroupMember = (group: string) => ({
+      engine: cluster.engineFor({ principal, visibility: aclVisibility(identity, cache) }),
+      tails: { ...tailsOf(identity, false), scope: JSON.stringify([scope, group]) },
+    });
     // Consoles share a feed of their own, because only the applications' feed counts as outgoing traffic.
-    return { all: tails, identity, scope: isConsole ? `console/${scope}` : scope, engine };
+    return { all: tails, identity, scope: `console/${scope}`, engine, asGroupMember };
   };
   lazy("engine", (request) => {
     const { principal, visibility } = callerOf(request);

@@ -76,7 +76,9 @@ export class TailReader extends ReaderState {
     this.#options = options;
     this.#topic = topic;
     this.#member = new TailMember(context, options, this);
-    this.#counts = options.isGroupMember ? null : context.tails.all.subscribers.join(options.topic, performance.now());
+    const isConsole = context.tails.asGroupMember !== undefined;
+    this.#counts =
+      options.isGroupMember || isConsole ? null : context.tails.all.subscribers.join(options.topic, performance.now());
   }
 
   get topicName(): string {

@@ -28,7 +28,7 @@ export class GroupSubscription extends RecordFlow<SubGroupFrame> implements Grou
   #run = 0;
 
   constructor(frame: SubGroupFrame, socket: RecordSocket, context: RequestContext, membership: GroupMembership) {
-    super(frame, socket, context);
+    super(frame, socket, { ...context, ...context.tails.asGroupMember?.(frame.group) });
     this.#membership = membership;
   }
 

@@ -36,7 +36,7 @@ export function TopicUsers({ topics, isDeleted }: { topics: readonly string[]; i
   for (const { id, kind, name, detail } of nodes) {
     const lag = reads.get(id)?.reduce((sum, edge) => sum + (edge.lag ?? 0), 0) ?? 0;
     const effects = [writers.has(id) && "writes", reads.has(id) && "reads", lag > 0 && plural(lag, "unread offset")];
-    const effect = kind === "subscribers" ? `${detail}, including console tabs` : effects.filter(Boolean).join(", ");
+    const effect = kind === "subscribers" ? (detail ?? "") : effects.filter(Boolean).join(", ");
     if (reads.has(id) || writers.has(id)) direct.push({ kind, name, effect });
     else if (kind !== "topic" && downstream.has(id)) indirect.push({ kind, name, effect: "further downstream" });
   }
