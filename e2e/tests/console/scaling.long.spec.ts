@@ -14,7 +14,7 @@ test("a broker is added on Overview, takes its share after a preview, and is dra
   const replicas = card.locator("[data-partition]");
 
   await page.getByRole("button", { name: "Add broker" }).click();
-  await card.getByRole("button", { name: "Rebalance" }).click();
+  await card.getByRole("button", { name: "Balance replicas" }).click();
   await expect(dialog.getByTestId("share-4")).toContainText("Replicas03");
   await expect(replicas).toHaveCount(0);
   await expect(page.getByTestId("bootstrap-servers")).toHaveText(/^([^,]+,){3}[^,]+$/);

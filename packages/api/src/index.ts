@@ -31,6 +31,7 @@ export * from "./ws/ws-queues.ts";
 export * from "./http-access.ts";
 export * from "./fault-requests.ts";
 export * from "./flow-nodes.ts";
+export { ownShare } from "./own-share.ts";
 export * from "./lab.ts";
 export * from "./transaction-states.ts";
 export * from "./views/transaction-rows.ts";

@@ -46,3 +46,14 @@ export function isHiddenGroup(id: string): boolean {
 export function countedOwn(total: number, internal: number, noun: string): string {
   return total > 0 && total === internal ? counted(total, `internal ${noun}`) : counted(total - internal, noun);
 }
+
+/** States both, for an action that affects both: "6 partitions (and 50 internal)". */
+export function countedWithInternal(total: number, internal: number, noun: string): string {
+  const own = countedOwn(total, internal, noun);
+  return internal > 0 && internal < total ? `${own} (and ${internal} internal)` : own;
+}
+
+/** `isHiddenTopic` among the topics that a cluster's metadata has. */
+export function isHiddenIn(metadata: { topic(name: string): unknown }, name: string): boolean {
+  return isHiddenTopic(name, { has: (other) => metadata.topic(other) !== undefined });
+}

@@ -4,9 +4,10 @@ import {
   type BrokerSummary,
   type ClusterReply,
   CREDENTIALS_WARNING,
+  ownShare,
   type ReassignmentPlan,
 } from "@vitrine/api";
-import { counted } from "@vitrine/core";
+import { countedWithInternal } from "@vitrine/core";
 import { checkRemovable, drainBroker, removeBroker, runPlan } from "@vitrine/app-server/broker-moves";
 import { megabytes } from "@vitrine/app-server/byte-progress";
 import { type ClusterApi, hasStatus, retrying } from "@vitrine/app-server/cluster-api";
@@ -22,8 +23,12 @@ type MoveOptions = CommonOptions & { readonly throttle?: number } & Partial<Reco
 export async function listBrokers(api: ClusterApi, options: CommonOptions): Promise<void> {
   const brokers = await api.list<BrokerSummary>("/brokers");
   const stateOf = ({ state, cordoned }: BrokerSummary) => (cordoned ? `${state}, cordoned` : state);
-  const rows = brokers.map((one) => [one.id, one.kafka, stateOf(one), one.replicas, one.leaders]);
-  await print(options, brokers, table([["BROKER", "ADDRESS", "STATE", "REPLICAS", "LEADERS"], ...rows]));
+  const rows = brokers.map((one) => {
+    const { internal_replicas: replicas = 0, internal_leaders: leaders = 0 } = one;
+    return [one.id, one.kafka, stateOf(one), one.replicas - replicas, one.leaders - leaders, replicas, leaders];
+  });
+  const header = ["BROKER", "ADDRESS", "STATE", "REPLICAS", "LEADERS", "INTERNAL-REPLICAS", "INTERNAL-LEADERS"];
+  await print(options, brokers, table([header, ...rows]));
 }
 
 export async function addBroker(api: ClusterApi, options: CommonOptions): Promise<void> {
@@ -35,7 +40,7 @@ export async function balance(api: ClusterApi, options: MoveOptions): Promise<vo
   const plan = await preview(api, "POST", "/reassignments", { spread: true });
   await print(options, plan, planText(plan));
   if (!options.execute) return warn("This is a preview; pass --execute to apply it.");
-  await runPlan(api, plan, options.throttle, (progress) => report(progress.partitions, progress));
+  await runPlan(api, plan, options.throttle, (left) => report(left, left.partitions, left.internal_partitions));
   if (!options.json) await write("No moves remain.\n");
 }
 
@@ -55,7 +60,9 @@ export async function drain(api: ClusterApi, id: number, options: MoveOptions, r
   // `vitrine up` deletes the directory of a broker that it runs.
   const keepsFiles =
     removes && (await retrying(() => api.json<ClusterReply>("GET", "/cluster"))).processes.length === 0;
-  await (removes ? removeBroker : drainBroker)(api, id, json, (progress) => report(progress.replicas, progress));
+  await (removes ? removeBroker : drainBroker)(api, id, json, (left) =>
+    report(left, left.replicas, left.internal_replicas),
+  );
   if (!options.json) await write(`Broker ${id} is ${removes ? "removed from the cluster" : "drained"}.\n`);
   if (keepsFiles) warn(`Warning: ${CREDENTIALS_WARNING}`);
 }
@@ -69,13 +76,16 @@ const preview = (api: ClusterApi, method: string, path: string, json: object) =>
   retrying(() => api.json<ReassignmentPlan>(method, path, { query: { dry_run: 1 }, json }), { onRetry });
 
 function planText({ effect: { text, bytes, brokers, risks } }: ReassignmentPlan): string {
-  const rows = brokers.map((one) => [
-    one.broker,
-    `${one.replicas_before} -> ${one.replicas_after}`,
-    `${one.preferred_before} -> ${one.preferred_after}`,
-  ]);
+  const rows = brokers
+    .map(ownShare)
+    .map((one) => [
+      one.broker,
+      `${one.replicas_before} -> ${one.replicas_after}`,
+      `${one.preferred_before} -> ${one.preferred_after}`,
+      `${one.internal?.replicas_before ?? 0} -> ${one.internal?.replicas_after ?? 0}`,
+    ]);
   return [
-    table([["BROKER", "REPLICAS", "PREFERRED LEADERS"], ...rows]),
+    table([["BROKER", "REPLICAS", "PREFERRED LEADERS", "INTERNAL REPLICAS"], ...rows]),
     bytes > 0 ? `${text} That is ${megabytes(bytes)}.` : text,
     ...risks.map((risk) => `Warning: ${risk.text}`),
   ].join("\n");
@@ -83,12 +93,13 @@ function planText({ effect: { text, bytes, brokers, risks } }: ReassignmentPlan)
 
 let reportedMs: number | null = null;
 
-function report(partitions: number, { bytes_left, seconds_left, waiting_for = [] }: Partial<BrokerDrain>): void {
+function report(left: Partial<BrokerDrain>, partitions: number, internal = 0): void {
+  const { bytes_left, seconds_left, waiting_for = [] } = left;
   if (partitions === 0 || performance.now() - (reportedMs ?? -Infinity) < PROGRESS_INTERVAL_MS) return;
   if (reportedMs === null) warn("The moves continue if you interrupt this command; run it again to finish.");
   reportedMs = performance.now();
   const parts = [
-    `${counted(partitions, "partition")} left`,
+    `${countedWithInternal(partitions, internal, "partition")} left`,
     bytes_left === null ? "a broker is not responding" : bytes_left && megabytes(bytes_left),
     seconds_left && `about ${seconds_left} s`,
     ...waiting_for.map((id) => `waiting for broker ${id}`),

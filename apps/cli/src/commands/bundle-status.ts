@@ -88,7 +88,8 @@ export async function bundleStatus(dataDir: string, lock: LockFile | null, isJso
     table(rows),
     ...(partitions
       ? [
-          `  Partitions ${partitions.total}: ${partitions.under_replicated} under-replicated, ${partitions.leaderless} offline`,
+          `  Partitions ${partitions.total}, with internal ones: ` +
+            `${partitions.under_replicated} under-replicated, ${partitions.leaderless} offline`,
         ]
       : []),
     ...statusOfReleases(releases),

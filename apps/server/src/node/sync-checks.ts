@@ -1,6 +1,6 @@
 /** The checks of `/readyz?sync=`, which pace a rolling restart. They name no topics, because ACLs may hide those. */
 import { setTimeout as delay } from "node:timers/promises";
-import { counted, type NodeId } from "@vitrine/core";
+import { counted, countedWithInternal, isHiddenTopic, type NodeId } from "@vitrine/core";
 import type { HealthCheck, HttpApiOptions } from "@vitrine/http-api";
 import { Admin } from "@vitrine/kafka-client";
 import type { Engine } from "@vitrine/kafka-client/engine";
@@ -26,15 +26,19 @@ export function syncChecker(engine: Engine): NonNullable<HttpApiOptions["syncChe
 
 export function syncChecks(metadata: Metadata, quorum: Quorum): Record<"broker" | "cluster", HealthCheck[]> {
   const lagging = new Set<NodeId>();
-  let [ownBehind, behind, withoutSpare] = [0, 0, 0];
-  for (const { partitions, minInsyncReplicas } of metadata.topics())
+  const topics = new Set(Array.from(metadata.topics(), ({ name }) => name));
+  // Each list has the topic of every such partition.
+  const [ownBehind, behind, withoutSpare]: [string[], string[], string[]] = [[], [], []];
+  const count = (found: string[]) =>
+    countedWithInternal(found.length, found.filter((topic) => isHiddenTopic(topic, topics)).length, "partition");
+  for (const { name, partitions, minInsyncReplicas } of metadata.topics())
     for (const { replicas, isr, leader } of partitions) {
       const missing = replicas.filter((id) => leader < 0 || !isr.includes(id));
       for (const id of missing) lagging.add(id);
-      if (missing.length > 0) behind++;
+      if (missing.length > 0) behind.push(name);
       // An offline partition may need a broker that is started only after this one is ready.
-      if (leader >= 0 && missing.some((id) => id === metadata.selfId)) ownBehind++;
-      if (replicas.length <= minInsyncReplicas) withoutSpare++;
+      if (leader >= 0 && missing.some((id) => id === metadata.selfId)) ownBehind.push(name);
+      if (replicas.length <= minInsyncReplicas) withoutSpare.push(name);
     }
   const down = metadata.brokers().flatMap((one) => (one.fenced || one.inControlledShutdown ? [one.id] : []));
   const voters = quorum?.currentVoters ?? [];
@@ -48,16 +52,16 @@ export function syncChecks(metadata: Metadata, quorum: Quorum): Record<"broker" 
     quorum !== null && (offset < quorum.highWatermark || epoch < quorum.leaderEpoch) && "it has newer metadata",
   );
   return {
-    broker: [current, check("replicas", ownBehind > 0 && `${counted(ownBehind, "partition")} not in sync here`)],
+    broker: [current, check("replicas", ownBehind.length > 0 && `${count(ownBehind)} not in sync here`)],
     cluster: [
       current,
       check("voters", absent.length > 0 && `${listed(absent)} down or behind`),
       check("brokers", down.length > 0 && `${listed(down)} down or stopping`),
-      check("replicas", behind > 0 && `${counted(behind, "partition")} not in sync on brokers ${listed(lagging)}`),
+      check("replicas", behind.length > 0 && `${count(behind)} not in sync on brokers ${listed(lagging)}`),
       check(
         "redundancy",
         quorum !== null && voters.length < 3 && `the quorum has only ${counted(voters.length, "voter")}`,
-        withoutSpare > 0 && `${counted(withoutSpare, "partition")} with no more replicas than min.insync.replicas`,
+        withoutSpare.length > 0 && `${count(withoutSpare)} with no more replicas than min.insync.replicas`,
       ),
     ],
   };

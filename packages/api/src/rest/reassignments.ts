@@ -52,14 +52,21 @@ export const ReassignBody = strictObject({
 });
 export type ReassignBody = Static<typeof ReassignBody>;
 
-export const BrokerShare = Type.Object({
-  broker: BrokerId,
-  rack: Type.Union([Type.String(), Type.Null()]),
-  active: Type.Boolean({ description: "the broker is not fenced, cordoned or shutting down" }),
+const LoadChange = {
   replicas_before: Type.Integer(),
   replicas_after: Type.Integer(),
   preferred_before: Type.Integer({ description: "number of partitions for which it is the preferred leader" }),
   preferred_after: Type.Integer(),
+};
+
+const InternalCount = Type.Optional(Type.Integer({ description: "how many of them belong to internal topics" }));
+
+export const BrokerShare = Type.Object({
+  broker: BrokerId,
+  rack: Type.Union([Type.String(), Type.Null()]),
+  active: Type.Boolean({ description: "the broker is not fenced, cordoned or shutting down" }),
+  ...LoadChange,
+  internal: Type.Optional(Type.Object(LoadChange, { description: "the part of these counts in internal topics" })),
   bytes_before: Type.Union([Bytes, Type.Null()], { description: "null: the broker is not responding" }),
   bytes_after: Type.Union([Bytes, Type.Null()]),
   bytes_free: Type.Union([Bytes, Type.Null()], { description: "current free disk space" }),
@@ -131,6 +138,7 @@ export type PartitionReassignment = Static<typeof PartitionReassignment>;
 /** Response of `GET /reassignments`. */
 export const OngoingReassignments = Type.Object({
   partitions: Type.Integer({ description: "number of reassignments in progress" }),
+  internal_partitions: InternalCount,
   ...LeftToCopy,
   throttled_topics: Type.Array(Type.String(), {
     description: "topics with throttled replicas; DELETE /reassignments also removes the throttle",
@@ -152,6 +160,7 @@ export const BrokerDrain = Type.Object({
   state: literals(["none", "draining", "stalled", "drained"]),
   voter: Type.Boolean({ description: "a voter can be drained, but not unregistered" }),
   replicas: Type.Integer({ description: "number of replicas that are still on the broker" }),
+  internal_replicas: InternalCount,
   waiting_for: Type.Array(BrokerId, { description: "fenced brokers that the moves need" }),
   ...LeftToCopy,
 });

@@ -3,13 +3,15 @@
  * the metadata log, and any server can continue it.
  */
 import type { BrokerDrain, CancelledReassignments, DrainBody, ReassignmentPlan } from "@vitrine/api";
-import { counted } from "@vitrine/core";
+import { countedWithInternal, isHiddenIn } from "@vitrine/core";
 import { type Admin, readReleases } from "@vitrine/kafka-client";
 import { rejectAs, rejectRequest, withSideEffects } from "../problems/problem-error.ts";
 import { PARTITIONS_MAX, type Reassignments } from "./reassignments.ts";
 
 const QUORUM_TIMEOUT_MS = 5_000;
 const NAMED_MAX = 5;
+
+const internalCount = (held: readonly { isInternal: boolean }[]) => held.filter((one) => one.isInternal).length;
 
 export class BrokerDrains {
   readonly #admin: Admin;
@@ -29,7 +31,8 @@ export class BrokerDrains {
         slug: "last-copy",
         title: "The broker may have the last copy",
         detail:
-          `broker ${id} may have the last copy of ${counted(offline.length, "offline partition")}: ` +
+          `broker ${id} may have the last copy of ` +
+          `${countedWithInternal(offline.length, internalCount(offline), "offline partition")}: ` +
           `${offline.slice(0, NAMED_MAX).join(", ")}${offline.length > NAMED_MAX ? ", ..." : ""}`,
         hint: "start the brokers of those partitions, or delete their topics to give the records up",
       });
@@ -60,6 +63,7 @@ export class BrokerDrains {
       state: engine.broker(id)?.cordoned ? progress : "none",
       voter: await this.#isVoter(id),
       replicas: held.length,
+      internal_replicas: internalCount(held),
       waiting_for: [...needed].filter((one) => engine.broker(one)?.fenced).toSorted((a, b) => a - b),
       bytes_left,
       bytes_per_second,
@@ -81,9 +85,10 @@ export class BrokerDrains {
   }
 
   async unregister(id: number): Promise<void> {
-    const { length } = await this.#partitionsOn(id);
+    const held = await this.#partitionsOn(id);
     await this.#rejectVoter(id);
-    if (length > 0) conflict("broker-not-drained", `broker ${id} has ${counted(length, "replica")}; drain it first`);
+    const replicas = countedWithInternal(held.length, internalCount(held), "replica");
+    if (held.length > 0) conflict("broker-not-drained", `broker ${id} has ${replicas}; drain it first`);
     const { engine } = this.#admin;
     // An older controller ignores the cordon, and would let the broker register again.
     if (!engine.broker(id)?.fenced && (await readReleases(engine))?.level === 0)
@@ -113,7 +118,11 @@ export class BrokerDrains {
     if (!ids.includes(id))
       rejectAs("BROKER_ID_NOT_REGISTERED", `broker ${id} does not exist; the brokers are ${ids.join(", ")}`);
     return [...engine.topics()].flatMap(({ name, partitions }) =>
-      partitions.flatMap((one) => (one.replicas.includes(id) ? [{ ...one, name: `${name}-${one.partition}` }] : [])),
+      partitions.flatMap((one) =>
+        one.replicas.includes(id)
+          ? [{ ...one, name: `${name}-${one.partition}`, isInternal: isHiddenIn(engine, name) }]
+          : [],
+      ),
     );
   }
 

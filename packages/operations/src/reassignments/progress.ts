@@ -1,6 +1,6 @@
 /** Reassignment progress: the bytes that new replicas still lack relative to their leader, and the copy rate. */
 import type { PartitionReassignment, OngoingReassignments } from "@vitrine/api";
-import { partitionKey } from "@vitrine/core";
+import { isHiddenIn, partitionKey } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { type Admin, leaderOf, type Reassignment } from "@vitrine/kafka-client";
 import type { CopyRates } from "./copy-rates.ts";
@@ -37,6 +37,7 @@ export async function progressOf(
   const moving = rows.flatMap((row) => (row.bytes_per_second === null ? [] : [row.bytes_per_second]));
   return {
     partitions: rows.length,
+    internal_partitions: rows.filter(({ topic }) => isHiddenIn(engine, topic)).length,
     ...leftOf(known.length < rows.length ? null : sum(known), moving.length === 0 ? null : sum(moving)),
     throttled_topics: throttledTopics(engine),
     data: rows.slice(0, SHOWN_MAX),

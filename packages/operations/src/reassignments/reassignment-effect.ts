@@ -3,7 +3,7 @@
  * replica sizes.
  */
 import type { BrokerShare, PlannedPartition, ReassignmentEffect, ReassignmentRisk } from "@vitrine/api";
-import { counted, partitionKey } from "@vitrine/core";
+import { countedWithInternal, isHiddenTopic, partitionKey } from "@vitrine/core";
 import type { PlanBroker, PlanPartition } from "./plan-replicas.ts";
 import { BrokerLoad, type PlacedPartition } from "./broker-load.ts";
 import type { BrokerSizes } from "./replica-sizes.ts";
@@ -21,17 +21,21 @@ export interface EffectInput {
 
 export function effectOf(input: EffectInput): { partitions: PlannedPartition[]; effect: ReassignmentEffect } {
   const { partitions, after, sizes } = input;
+  const topics = new Set(partitions.map(({ topic }) => topic));
+  const hidden = new Set(topics.keys().filter((topic) => isHiddenTopic(topic, topics)));
+  const internal = partitions.filter(({ topic }) => hidden.has(topic));
   const changes = partitions.flatMap((partition): Change[] => {
     const key = partitionKey(partition.topic, partition.partition);
     const replicas = after.get(key);
     if (replicas === undefined) return [];
     const sizeBytes = sizeOf(partition, sizes);
     const added = replicas.filter((id) => !partition.replicas.includes(id));
-    return [{ key, partition, replicas, sizeBytes, added }];
+    return [{ key, partition, replicas, sizeBytes, added, isInternal: hidden.has(partition.topic) }];
   });
   const bytes = changes.reduce((sum, { sizeBytes, added }) => sum + (sizeBytes ?? 0) * added.length, 0);
   const copies = changes.reduce((sum, { added }) => sum + added.length, 0);
-  const brokers = sharesOf(input, changes);
+  const brokers = sharesOf(input, changes, internal);
+  const movingInternal = internal.filter((at) => input.inProgress.has(partitionKey(at.topic, at.partition)));
   return {
     partitions: changes.map(({ partition, replicas, sizeBytes, added }) => ({
       topic: partition.topic,
@@ -41,7 +45,7 @@ export function effectOf(input: EffectInput): { partitions: PlannedPartition[]; 
       bytes: added.length === 0 ? 0 : sizeBytes === null ? null : sizeBytes * added.length,
     })),
     effect: {
-      text: summaryOf(changes.length, copies, input.inProgress.size),
+      text: summaryOf(changes, input.inProgress.size, movingInternal.length),
       bytes,
       replicas: copies,
       brokers,
@@ -57,6 +61,7 @@ interface Change {
   /** Null if no broker with a replica responds. */
   readonly sizeBytes: number | null;
   readonly added: readonly number[];
+  readonly isInternal: boolean;
 }
 
 /** The size at the leader, which is the source of the copy, or else at another in-sync replica. */
@@ -71,18 +76,23 @@ function sizeOf(
   return null;
 }
 
-function summaryOf(partitions: number, copies: number, moving: number): string {
-  if (moving > 0) {
-    const rest = partitions === 0 ? "Nothing else moves." : summaryOf(partitions, copies, 0);
-    return `The figures count ${counted(moving, "move")} in progress as complete. ${rest}`;
-  }
-  if (partitions === 0) return "Nothing moves: the partitions already have their target replicas.";
-  const changed = partitions === 1 ? "1 partition changes" : `${partitions} partitions change`;
-  if (copies === 0) return `${changed}, and nothing is copied.`;
-  return `${changed}, and ${copies === 1 ? "1 replica is" : `${copies} replicas are`} copied.`;
+function countOf(changes: readonly Change[], noun: string): string {
+  return countedWithInternal(changes.length, changes.filter(({ isInternal }) => isInternal).length, noun);
 }
 
-function sharesOf({ brokers, partitions, after, sizes }: EffectInput, changes: readonly Change[]): BrokerShare[] {
+function summaryOf(changes: readonly Change[], moving = 0, movingInternal = 0): string {
+  if (moving > 0) {
+    const rest = changes.length === 0 ? "Nothing else moves." : summaryOf(changes);
+    return `The figures count ${countedWithInternal(moving, movingInternal, "move")} in progress as complete. ${rest}`;
+  }
+  if (changes.length === 0) return "Nothing moves: the partitions already have their target replicas.";
+  const changed = `${countOf(changes, "partition")} ${changes.length === 1 ? "changes" : "change"}`;
+  const copies = changes.flatMap((change) => change.added.map(() => change));
+  if (copies.length === 0) return `${changed}, and nothing is copied.`;
+  return `${changed}, and ${countOf(copies, "replica")} ${copies.length === 1 ? "is" : "are"} copied.`;
+}
+
+function loadChange(partitions: readonly PlanPartition[], after: EffectInput["after"]) {
   const before = new BrokerLoad(partitions);
   const afterwards = new BrokerLoad(
     partitions.map((partition): PlacedPartition => {
@@ -90,6 +100,17 @@ function sharesOf({ brokers, partitions, after, sizes }: EffectInput, changes: r
       return replicas === undefined ? partition : { ...partition, replicas };
     }),
   );
+  return (id: number) => ({
+    replicas_before: before.replicasOn(id),
+    replicas_after: afterwards.replicasOn(id),
+    preferred_before: before.preferredOn(id),
+    preferred_after: afterwards.preferredOn(id),
+  });
+}
+
+function sharesOf(input: EffectInput, changes: readonly Change[], internal: readonly PlanPartition[]): BrokerShare[] {
+  const { brokers, partitions, after, sizes } = input;
+  const [loadOf, internalLoadOf] = [loadChange(partitions, after), loadChange(internal, after)];
   const bytesMoved = new Map<number, number>();
   const add = (id: number, bytes: number) => bytesMoved.set(id, (bytesMoved.get(id) ?? 0) + bytes);
   for (const { key, partition, replicas, sizeBytes, added } of changes) {
@@ -103,10 +124,8 @@ function sharesOf({ brokers, partitions, after, sizes }: EffectInput, changes: r
       broker: id,
       rack,
       active,
-      replicas_before: before.replicasOn(id),
-      replicas_after: afterwards.replicasOn(id),
-      preferred_before: before.preferredOn(id),
-      preferred_after: afterwards.preferredOn(id),
+      ...loadOf(id),
+      ...(internal.length > 0 && { internal: internalLoadOf(id) }),
       bytes_before: held,
       bytes_after: held === null ? null : Math.max(0, held + (bytesMoved.get(id) ?? 0)),
       bytes_free: known?.freeBytes ?? null,
@@ -136,8 +155,8 @@ function risksOf(
   const rackCount = new Set(racks.values()).size;
   const inactive = new Set(brokers.filter(({ active }) => !active).map(({ id }) => id));
   const count = (kind: ReassignmentRisk["kind"], text: string, holds: (change: Change) => boolean) => {
-    const found = changes.filter(holds).length;
-    if (found > 0) risks.push({ kind, text: `${counted(found, "partition")} ${text}` });
+    const found = changes.filter(holds);
+    if (found.length > 0) risks.push({ kind, text: `${countOf(found, "partition")} ${text}` });
   };
   count(
     "fewer-replicas",

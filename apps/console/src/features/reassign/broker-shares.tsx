@@ -31,7 +31,7 @@ function Share({ share, max }: { share: BrokerShare; max: number }) {
   return (
     <li
       data-testid={`share-${share.broker}`}
-      className="grid grid-cols-[5.5rem_minmax(0,1fr)] items-center gap-x-3 gap-y-1 text-sm md:grid-cols-[5.5rem_minmax(0,1fr)_22rem]"
+      className="grid grid-cols-[5.5rem_minmax(0,1fr)] items-center gap-x-3 gap-y-1 text-sm md:grid-cols-[5.5rem_minmax(0,1fr)_28rem]"
     >
       <span className="min-w-0 leading-tight">
         <span className="font-medium">Broker {share.broker}</span>
@@ -46,7 +46,7 @@ function Share({ share, max }: { share: BrokerShare; max: number }) {
         <span className="h-2 rounded-sm bg-g-muted" style={bar(share.replicas_before)} />
         <span className="h-2.5 rounded-sm bg-g-blue" style={bar(share.replicas_after)} />
       </span>
-      <dl className="col-start-2 grid grid-cols-3 gap-x-3 text-xs md:col-start-3">
+      <dl className="col-start-2 grid auto-cols-fr grid-flow-col gap-x-3 text-xs md:col-start-3">
         <Change
           label="Replicas"
           before={formatInteger(share.replicas_before)}
@@ -57,6 +57,13 @@ function Share({ share, max }: { share: BrokerShare; max: number }) {
           before={formatInteger(share.preferred_before)}
           after={formatInteger(share.preferred_after)}
         />
+        {share.internal && (
+          <Change
+            label="Internal replicas"
+            before={formatInteger(share.internal.replicas_before)}
+            after={formatInteger(share.internal.replicas_after)}
+          />
+        )}
         <Change label="Data" before={formatBytes(share.bytes_before)} after={formatBytes(share.bytes_after)} />
       </dl>
     </li>

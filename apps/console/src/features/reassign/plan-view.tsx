@@ -1,4 +1,4 @@
-import type { PlannedPartition, ReassignmentPlan } from "@vitrine/api";
+import { ownShare, type PlannedPartition, type ReassignmentPlan } from "@vitrine/api";
 import { ProblemError } from "@vitrine/live-client";
 import { formatBytes } from "../../format/numbers.ts";
 import { explain } from "../../rest/problem-error.ts";
@@ -6,6 +6,7 @@ import { Button } from "../../ui/button.tsx";
 import { type Column } from "../../ui/table/data-table.tsx";
 import { Status } from "../../ui/status.tsx";
 import { partitionColumn, PartitionTable } from "../../ui/table/partition-table.tsx";
+import { hiddenLast } from "../topics/hidden-topics.ts";
 import { BrokerShares } from "./broker-shares.tsx";
 import { ReplicaChange } from "./replica-change.tsx";
 
@@ -30,13 +31,13 @@ export function PlanView({ plan }: { plan: ReassignmentPlan }) {
           ))}
         </ul>
       )}
-      <BrokerShares brokers={brokers} />
+      <BrokerShares brokers={brokers.map(ownShare)} />
       {plan.partitions.length > 0 && (
         <PartitionTable
           label="Affected partitions"
           testId="reassign-table"
           columns={columns}
-          partitions={plan.partitions}
+          partitions={hiddenLast(plan.partitions, ({ topic }) => topic)}
           rowPrefix="reassign"
           height="20rem"
         />

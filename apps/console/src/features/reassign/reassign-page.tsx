@@ -2,7 +2,7 @@ import { useQuery } from "@tanstack/react-query";
 import { LoaderCircle } from "lucide-react";
 import { ADMINISTRATOR } from "../../access/permission.ts";
 import { useDenial } from "../../access/use-access.ts";
-import { plural } from "../../format/numbers.ts";
+import { countOwn } from "../topics/hidden-topics.ts";
 import { useClusterInfo } from "../../live/selectors.ts";
 import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
 import { curl } from "../../rest/curl.ts";
@@ -49,7 +49,7 @@ export function ReassignPage() {
     // Submits the displayed plan rather than the goal, so that the server cannot execute a different one.
     request: () =>
       http.reassign({ version: 1, partitions: shown?.partitions ?? [], ...throttleOption }, { dryRun: false }),
-    done: ({ partitions }) => `Reassigning ${plural(partitions.length, "partition")}`,
+    done: ({ partitions }) => `Reassigning ${countOwn(partitions, "partition")}`,
     onDone: () => void plan.refetch(),
   });
   const reason =
@@ -90,7 +90,7 @@ export function ReassignPage() {
               requires={ADMINISTRATOR}
               data-testid="reassign-start"
             >
-              Move {shown === undefined ? "partitions" : plural(shown.partitions.length, "partition")}
+              Move {shown === undefined ? "partitions" : countOwn(shown.partitions, "partition")}
             </Button>
           </div>
           {body !== null && (

@@ -1,4 +1,5 @@
 import type { BrokerDrain, PartitionReassignment, OngoingReassignments } from "@vitrine/api";
+import { countedWithInternal } from "@vitrine/core";
 import { useQuery, type UseQueryResult } from "@tanstack/react-query";
 import { Undo2 } from "lucide-react";
 import { ADMINISTRATOR } from "../../access/permission.ts";
@@ -12,6 +13,7 @@ import { CommandLine } from "../../ui/command-line.tsx";
 import { type Column } from "../../ui/table/data-table.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { partitionColumn, PartitionTable } from "../../ui/table/partition-table.tsx";
+import { countOwn } from "../topics/hidden-topics.ts";
 import { ReplicaChange } from "./replica-change.tsx";
 
 /** Polls the reassignments, every second while any is in progress. No live view has their sizes. */
@@ -31,16 +33,15 @@ export function ReassignmentProgress({ query }: { query: UseQueryResult<OngoingR
     refresh: ["reassignments"],
     request: () => http.cancelReassignments(),
     done: ({ cancelled }) =>
-      cancelled.length === 0
-        ? "Throttle removed"
-        : `Cancelled the reassignment of ${plural(cancelled.length, "partition")}`,
+      cancelled.length === 0 ? "Throttle removed" : `Cancelled the reassignment of ${countOwn(cancelled, "partition")}`,
     onDone: () => undefined,
   });
   if (data === undefined || (data.partitions === 0 && data.throttled_topics.length === 0)) return null;
+  const moving = countedWithInternal(data.partitions, data.internal_partitions ?? 0, "partition");
   const isMoving = data.partitions > 0;
   return (
     <Panel
-      title={isMoving ? `Reassigning ${plural(data.partitions, "partition")}` : "The throttle is still set"}
+      title={isMoving ? `Reassigning ${moving}` : "The throttle is still set"}
       testId="reassign-under-way"
       aside={
         <ActionButton

@@ -3,7 +3,6 @@ import { useQuery } from "@tanstack/react-query";
 import { useState } from "react";
 import { toast } from "sonner";
 import { ADMINISTRATOR } from "../../access/permission.ts";
-import { plural } from "../../format/numbers.ts";
 import { useClusterInfo } from "../../live/selectors.ts";
 import { http, liveHttp } from "../../rest/http.ts";
 import { explain } from "../../rest/problem-error.ts";
@@ -16,6 +15,7 @@ import { FormError } from "../../ui/form-error.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { checkGoal, describeThrottle, goalOf, throttleOf } from "../reassign/goal.ts";
 import { PlanError, PlanView } from "../reassign/plan-view.tsx";
+import { countOwn } from "../topics/hidden-topics.ts";
 
 const DRY_RUN = { dry_run: 1 };
 const POLL_MS = 1_000;
@@ -47,7 +47,7 @@ export function MoveDialog({ drain, removes, onClose }: { drain: BrokerDrain; re
       removes
         ? http.json("PUT", `/brokers/${broker}/drain`, { json })
         : http.reassign({ partitions, ...json }, { dryRun: false }),
-    done: () => (removes ? `Draining broker ${broker}` : `Reassigning ${plural(partitions.length, "partition")}`),
+    done: () => (removes ? `Draining broker ${broker}` : `Reassigning ${countOwn(partitions, "partition")}`),
     onDone() {
       void follow(broker, removes ? () => removeIfDrained(broker, json) : electIfMoved);
       onClose();
@@ -65,7 +65,7 @@ export function MoveDialog({ drain, removes, onClose }: { drain: BrokerDrain; re
       onClose={onClose}
       onSubmit={() => start.mutate()}
       submit={{
-        children: removes ? "Drain and remove" : `Move ${plural(partitions.length, "partition")}`,
+        children: removes ? "Drain and remove" : `Move ${countOwn(partitions, "partition")}`,
         requires: ADMINISTRATOR,
         disabledReason: isEmpty ? "There is no plan to run." : start.isPending ? "It is starting." : throttleError,
         "data-testid": "move-confirm",

@@ -1,11 +1,11 @@
 import type { BrokerDrain, NodeFields } from "@vitrine/api";
+import { countedWithInternal } from "@vitrine/core";
 import { Plus } from "lucide-react";
 import { useState } from "react";
 import { toast } from "sonner";
 import { ADMINISTRATOR, DESCRIBE_CLUSTER } from "../../access/permission.ts";
 import { useDenial } from "../../access/use-access.ts";
 import { useIsAttached } from "../../clusters/use-clusters.ts";
-import { plural } from "../../format/numbers.ts";
 import { usePointInTime } from "../../live/point-in-time.ts";
 import { useClusterInfo } from "../../live/selectors.ts";
 import { http } from "../../rest/http.ts";
@@ -19,7 +19,7 @@ import { MoveDialog } from "./move-dialog.tsx";
 export function AddBrokerButton() {
   const add = useDialogMutation({
     request: () => http.json<{ id: number }>("POST", "/brokers"),
-    done: ({ id }) => `Broker ${id} has joined. Rebalance moves replicas onto it.`,
+    done: ({ id }) => `Broker ${id} has joined. "Balance replicas" gives it its share.`,
     onDone: () => undefined,
   });
   if (useClusterInfo()?.process_control !== true) return null;
@@ -51,7 +51,7 @@ function Controls({ node: { id, replicas, state } }: { node: NodeFields }) {
   const cancel = useDialogMutation({
     refresh: ["reassignments"],
     request: () => http.json("DELETE", path),
-    done: () => `Broker ${id} accepts replicas again. Rebalance restores its replicas and leaders.`,
+    done: () => `Broker ${id} accepts replicas again. "Balance replicas" restores its share.`,
     onDone: () => undefined,
   });
   if (drain === undefined || drain.voter) return null;
@@ -74,7 +74,7 @@ function Controls({ node: { id, replicas, state } }: { node: NodeFields }) {
   const acceptsReplicas = drain.state === "none" && state === "online";
   return (
     <div className="flex flex-wrap items-center gap-1.5">
-      {acceptsReplicas && button("Rebalance", () => open(false), replicas === 0 ? "primary" : "default")}
+      {acceptsReplicas && button("Balance replicas", () => open(false), replicas === 0 ? "primary" : "default")}
       {button("Remove", () => open(true))}
       {drain.state !== "none" && (
         <>
@@ -91,7 +91,7 @@ function Controls({ node: { id, replicas, state } }: { node: NodeFields }) {
 
 function drainText(drain: BrokerDrain): string {
   if (drain.state === "drained") return "Drained, but still registered. Remove finishes the removal.";
-  const left = `Draining: ${plural(drain.replicas, "replica")} left.`;
+  const left = `Draining: ${countedWithInternal(drain.replicas, drain.internal_replicas ?? 0, "replica")} left.`;
   if (drain.waiting_for.length > 0) return `${left} Waiting for broker ${drain.waiting_for.join(", ")}.`;
   return `${left} ${drain.state === "stalled" ? "None is moving; Remove continues." : remainingLabel(drain)}`;
 }

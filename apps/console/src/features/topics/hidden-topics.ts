@@ -1,4 +1,4 @@
-import { compareText, countedOwn, isHiddenTopic } from "@vitrine/core";
+import { compareText, countedWithInternal, isHiddenTopic } from "@vitrine/core";
 import { useMemo } from "react";
 import { useRowKeys } from "../../live/selectors.ts";
 import { liveStore } from "../../live/store.ts";
@@ -14,9 +14,9 @@ export function useUserTopics(): readonly string[] {
   return useMemo(() => all.filter((topic) => !isHidden(topic)).toSorted(compareText), [all]);
 }
 
-/** Counts the items of the user's topics, or those of internal topics if there are no others. */
+/** Counts the items of the user's topics, and those of internal topics separately. */
 export function countOwn(items: readonly { readonly topic: string }[], noun: string): string {
-  return countedOwn(items.length, items.filter(({ topic }) => isHidden(topic)).length, noun);
+  return countedWithInternal(items.length, items.filter(({ topic }) => isHidden(topic)).length, noun);
 }
 
 /** For lists that must be complete, such as the partitions that an action affects. The order is otherwise kept. */
