@@ -51,7 +51,7 @@ test("shortening retention previews the deletion, and the old value can be resto
   await page.getByTestId("leading-retention.ms-edit").click();
   await page.getByTestId("config-value").fill("7d");
   await expect(page.getByTestId("retention-loss")).toHaveAttribute("data-records", "3");
-  await expect(page.getByTestId("affected")).toContainText("Consumer group billing loses 2 unread records");
+  await expect(page.getByTestId("affected")).toContainText("Consumer group billing loses up to 2 unread records");
   await page.getByTestId("config-save").click();
   await expect(page.getByTestId("config-dialog")).toHaveCount(0);
   await ui.open("/actions?name=kept");

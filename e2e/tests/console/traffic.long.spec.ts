@@ -19,6 +19,22 @@ test("one button generates traffic on an empty cluster, with a fast group and a 
   // The fast group also has some lag between commits.
   await expect.poll(() => lagOf("demo-slow"), { timeout: 45_000 }).toBeGreaterThan(900);
   expect(await lagOf("demo-fast")).toBeLessThan(await lagOf("demo-slow"));
+  // Both groups count as outgoing traffic.
+  await expect
+    .poll(async () => {
+      const { cols, rows } = await cluster.json<{ cols: string[]; rows: number[][] }>("/v1/live?view=metrics");
+      return rows.at(-1)![cols.indexOf("out_msgs")]! / rows.at(-1)![cols.indexOf("in_msgs")]!;
+    })
+    .toBeGreaterThan(1.3);
+  // A tab that shows records is not a reader.
+  await page.getByTestId("nav-topics").click();
+  await page.getByRole("link", { name: "demo-orders" }).first().click();
+  await page.getByTestId("tab-messages").click();
+  await expect(page.getByText("customer-").first()).toBeVisible();
+  const before = await lagOf("demo-slow");
+  await expect.poll(() => lagOf("demo-slow")).toBeGreaterThan(before + 120);
+  expect(JSON.stringify(await cluster.json("/cluster/flow"))).not.toContain("subscribers:");
+  await page.getByTestId("nav-groups").click();
   await page.getByTestId("traffic-stop").click();
   await expect(page.getByTestId("traffic")).toBeHidden();
   // The members leave, and their groups are deleted.

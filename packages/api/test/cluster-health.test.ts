@@ -32,6 +32,7 @@ function node(id: number, change: Partial<NodeFields> = {}): Row {
     replicas: 0,
     urp: 0,
     in_msgs: null,
+    in_offsets: 0,
     in_bytes: null,
     out_msgs: null,
     out_bytes: null,

@@ -123,6 +123,7 @@ describe("the store", () => {
     below_min_isr: 0,
     min_isr: 2,
     in_msgs: 0,
+    in_offsets: 0,
     in_bytes: 0,
     size,
     records: 0,

@@ -52,6 +52,7 @@ function problem(type: ProblemResource["type"], name: string, severity: "warning
 const INPUT: FlowInput = {
   topics: new Map("orders large dead totals sums-store-changelog _schemas".split(" ").map((name) => [name, 1])),
   rates: new Map(),
+  recordRates: new Map(),
   pipeline: {
     ...EMPTY_PIPELINE,
     connectors: [source],

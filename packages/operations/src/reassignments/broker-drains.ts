@@ -24,7 +24,8 @@ export class BrokerDrains {
 
   /** A dry run. */
   async plan(id: number, body: DrainBody): Promise<ReassignmentPlan> {
-    const offline = (await this.#partitionsOn(id)).filter(({ leader }) => leader === -1).map(({ name }) => name);
+    const offline = (await this.#partitionsOn(id)).filter(({ leader }) => leader === -1);
+    const names = offline.slice(0, NAMED_MAX).map(({ name }) => name);
     if (offline.length > 0)
       rejectRequest({
         status: 409,
@@ -33,7 +34,7 @@ export class BrokerDrains {
         detail:
           `broker ${id} may have the last copy of ` +
           `${countedWithInternal(offline.length, internalCount(offline), "offline partition")}: ` +
-          `${offline.slice(0, NAMED_MAX).join(", ")}${offline.length > NAMED_MAX ? ", ..." : ""}`,
+          `${names.join(", ")}${offline.length > NAMED_MAX ? ", ..." : ""}`,
         hint: "start the brokers of those partitions, or delete their topics to give the records up",
       });
     return this.#reassignments.plan({ ...body, empty: [id] });

@@ -1,3 +1,4 @@
+import { ownShare } from "@vitrine/api";
 import { expect, test } from "vitest";
 import { effectOf, type EffectInput } from "./reassignment-effect.ts";
 
@@ -51,4 +52,14 @@ test.each<[string, Partial<EffectInput>]>([
 test("a plan mentions the moves in progress", () => {
   const { text } = effectOf({ ...input, after: new Map(), inProgress: new Set(["t/0"]) }).effect;
   expect(text).toBe("The figures count 1 move in progress as complete. Nothing else moves.");
+});
+
+test("a plan states internal partitions separately, and its totals include them", () => {
+  const internal = [0, 1].map((partition) => ({ ...input.partitions[0]!, topic: "__consumer_offsets", partition }));
+  const after = new Map(["t/0", "__consumer_offsets/0", "__consumer_offsets/1"].map((key) => [key, [3, 1]]));
+  const { effect } = effectOf({ ...input, partitions: [...input.partitions, ...internal], after });
+  expect(effect.text).toBe("1 partition (and 2 internal) change, and 1 replica (and 2 internal) are copied.");
+  expect(effect.risks[0]!.text).toMatch(/^2 internal partitions of unknown size/);
+  expect(effect.brokers[2]).toMatchObject({ replicas_after: 4, internal: { replicas_before: 0, replicas_after: 2 } });
+  expect(ownShare(effect.brokers[2]!)).toMatchObject({ replicas_after: 2, preferred_after: 2 });
 });

@@ -21,7 +21,7 @@ test("an entry's summary names its resources and changes", () => {
       change("orders", "log start of partition 0", "5", "10"),
       change("orders", "log start of partition 1", "0", "2"),
     ]),
-  ).toBe("orders: 7 records in 2 partitions");
+  ).toBe("orders: 7 offsets in 2 partitions");
   const many = ["a", "b", "c", "d", "e"].map((name) => change(name, "partitions", "1", null));
   expect(summarize("delete-topics", many, 4)).toBe("a, b, c and 6 more");
   expect(summarize("alter-fault-rules", [change("2", "rule", "Fetch: delay by 1 s", null)])).toBe(

@@ -7,7 +7,7 @@ function partition(p: number, leader: number, isr: number[], leo = [100, 100, 10
   const replicas = [1, 2, 3];
   const offsets = { log_start: 0, hw: 100, lso: 100, leo, durable: leo };
   const epochs = { epoch: 0, partition_epoch: 0, adding: 0, positions_epoch: 0 };
-  const figures = { size: 0, in_msgs: 0, in_bytes: 0, elr: 0, min_isr: 2 };
+  const figures = { size: 0, in_msgs: 0, in_offsets: 0, in_bytes: 0, elr: 0, min_isr: 2 };
   return partitionColumns.row({
     topic: "orders",
     p,

@@ -23,6 +23,7 @@ function partitionRow(fields: Partial<PartitionFields>): Row {
     durable: [95, 90, 40],
     size: 0,
     in_msgs: 0,
+    in_offsets: 0,
     in_bytes: 0,
     replicas,
     elr: 0,

@@ -16,7 +16,18 @@ function partition({
   logStart?: number;
 }) {
   const replicas = [1, 2, 3];
-  const rest = { p: 0, leader: 1, epoch: 0, size: 0, in_msgs: 0, in_bytes: 0, elr: 0, partition_epoch: 0, min_isr: 2 };
+  const rest = {
+    p: 0,
+    leader: 1,
+    epoch: 0,
+    size: 0,
+    in_msgs: 0,
+    in_offsets: 0,
+    in_bytes: 0,
+    elr: 0,
+    partition_epoch: 0,
+    min_isr: 2,
+  };
   return partitionColumns.row({
     ...rest,
     leo,

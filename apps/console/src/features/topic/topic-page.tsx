@@ -270,7 +270,7 @@ export function TopicPage() {
       {dialog === "delete-topic" && (
         <DeleteTopicDialog
           topic={topic}
-          what={`up to ${plural(fields?.records ?? 0, "record")} in ${plural(fields?.partitions ?? 0, "partition")}`}
+          what={`Up to ${plural(fields?.records ?? 0, "record")} in ${plural(fields?.partitions ?? 0, "partition")}`}
           onClose={() => setDialog(null)}
         />
       )}

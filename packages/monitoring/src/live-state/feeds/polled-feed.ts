@@ -2,7 +2,7 @@
  * Polls positions, groups and the quorum with ordinary client requests, for clusters whose brokers do not push them.
  * The rate adapts to the cost: each round is followed by a pause nine times its duration, and rounds never overlap.
  */
-import { type NodeId, partitionKey } from "@vitrine/core";
+import { isInternalTopic, type NodeId, partitionKey } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { Admin, EARLIEST, LATEST } from "@vitrine/kafka-client";
 import type { LiveCluster, PositionFeed } from "../live-cluster.ts";
@@ -139,7 +139,7 @@ export class PolledFeed implements PositionFeed {
       // Sizes are polled rarely, so the byte rate is estimated from the average record size.
       const records = Math.max(1, end - (starts.get(key) ?? 0));
       const inBytes = Math.round((inMsgs * sizeBytes) / records);
-      total.inMsgs += inMsgs;
+      if (!isInternalTopic(topic.name)) total.inMsgs += inMsgs;
       total.inBytes += inBytes;
       this.#seen.set(key, { atMs, end, rate: before && inMsgs === 0 ? null : rate });
       this.#cluster.partitions.setPositions(topic.name, partition, {

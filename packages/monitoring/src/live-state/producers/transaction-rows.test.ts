@@ -191,7 +191,18 @@ test("beyond the limit, long-running transactions are shown and the rest are cou
 test("blocked partitions come from the leaders' reports, largest backlog first", async () => {
   const { tables, rows, info, until } = watched();
   const row = (p: number, lso: number, hw: number) => {
-    const none = { leader: 1, epoch: 0, isr: 1, leo: [hw], durable: [hw], size: 0, in_msgs: 0, in_bytes: 0, elr: 0 };
+    const none = {
+      leader: 1,
+      epoch: 0,
+      isr: 1,
+      leo: [hw],
+      durable: [hw],
+      size: 0,
+      in_msgs: 0,
+      in_offsets: 0,
+      in_bytes: 0,
+      elr: 0,
+    };
     const rest = {
       replicas: [1],
       partition_epoch: 0,

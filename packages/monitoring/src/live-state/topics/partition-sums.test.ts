@@ -18,6 +18,7 @@ const row = (topic: string, p: number, { leader, isr, hw }: { leader: number; is
     durable: [hw, hw, hw],
     size: 10 * hw,
     in_msgs: hw,
+    in_offsets: 0,
     in_bytes: 2 * hw,
     replicas: p === 4 ? [1] : [1, 2, 3],
     elr: 0,
