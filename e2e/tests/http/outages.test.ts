@@ -1,7 +1,7 @@
 /** Outages and process actions on the one-broker test cluster. */
 import { once } from "node:events";
 import { createServer } from "node:net";
-import type { FaultList } from "@vitrine/api";
+import type { FaultList, ProblemList } from "@vitrine/api";
 import { ZERO_UUID } from "@vitrine/core";
 import type { ClientConnection } from "@vitrine/kafka-connections";
 import { ApiKey, newMetadataRequest } from "@vitrine/protocol/types";
@@ -50,6 +50,30 @@ test("FO1 FO3 an outage refuses connections and fails HTTP writes, and the recor
   await outage.end();
   expect(await vitrine.ports()).toEqual(["open"]);
   expect(await stored()).toEqual(["before", "exempt"]);
+});
+
+test("PB73 the problems, the status and the metrics follow fault rules at once, and readiness does not", async () => {
+  const { cluster } = vitrine;
+  const problems = async () => (await cluster.json<ProblemList>("/cluster/problems")).problems;
+  const metrics = async () => (await cluster.fetch("/metrics")).text();
+  await vitrine.inject({ request: "Produce", countOnly: true });
+  expect(await problems()).toEqual([]);
+  await vitrine.outage();
+  const title = "Injected outage: clients cannot connect to any broker";
+  const listed = await problems();
+  expect(listed).toMatchObject([{ kind: "outage", severity: "critical", title }]);
+  expect(await metrics()).toContain('vitrine_problems{severity="critical"} 1');
+  expect((await cluster.fetch("/readyz")).status).toBe(200);
+  const id = listed[0]!.fault_rules![0];
+  expect((await run(["status"])).stdout).toContain(`faults remove ${id} --url ${cluster.url}`);
+  await cluster.fetch(`/faults/${id}`, {
+    method: "DELETE",
+    headers: { authorization: `Bearer ${cluster.ready.token}` },
+  });
+  expect(await problems()).toEqual([]);
+  expect(await metrics()).toContain('vitrine_problems{severity="critical"} 0');
+  await vitrine.inject({ request: "Produce", topic: "orders", delayMs: 1 });
+  expect(await problems()).toMatchObject([{ title: "Injected faults: selected Produce requests are delayed" }]);
 });
 
 test.each([

@@ -50,6 +50,7 @@ function node(id: number, change: Partial<NodeFields> = {}): Row {
     fault_rules: null,
     forgotten_producers: null,
     untracked_fetches: null,
+    disruptions: null,
     ...change,
   });
 }

@@ -108,6 +108,14 @@ export interface InjectedFault {
   wait(delayMs: number, onEnd: () => void): void;
 }
 
+/** A rule that disturbs clients, as every user may see it: without the topics, groups and clients that it selects. */
+export interface Disruption {
+  readonly ownerId: string;
+  readonly id: number;
+  readonly kind: "outage" | "fault-rules";
+  readonly text: string;
+}
+
 /** The fault rules in force in one process. Callbacks run within the broker's turn, and must not throw. */
 export interface FaultPoint {
   readonly nodeId: number;
@@ -117,6 +125,8 @@ export interface FaultPoint {
   readonly hasOutage: boolean;
   /** Calls the listener when the outage of this node's client ports starts, changes or ends. */
   onOutage(listener: (mode: OutageMode | null) => void): void;
+  /** Calls the listener whenever the rules change. */
+  onDisruptions(listener: (disruptions: readonly Disruption[]) => void): void;
   /** Calls `onDecision` once, possibly at once. With `only`, no other rule is considered. */
   claim(subject: FaultSubject, onDecision: (fault: InjectedFault | null) => void, only?: FaultRule): void;
   /** Calls the listener for each new rule. Returns a function that unsubscribes. */
@@ -166,6 +176,23 @@ export function matchFault(rule: FaultRule, subject: FaultSubject): FaultMatch |
 /** The combined effect of overlapping outages (FO2). */
 export function outageModeOf(rules: readonly Pick<FaultRule, "outage">[]): OutageMode | null {
   return (["refuse", "hang"] as const).find((mode) => rules.some(({ outage }) => outage === mode)) ?? null;
+}
+
+/** Omits the rules that only count. */
+export function disruptionsOf({ ownerId, rules }: FaultSync): Disruption[] {
+  return rules.flatMap(({ id, outage, broker, via, request, ...rule }): Disruption[] => {
+    const [brokers, clients] = [broker === null ? "any broker" : `broker ${broker}`, via ? "Kafka clients" : "clients"];
+    const failure = outage === "hang" ? "get no response from" : "cannot connect to";
+    if (outage) return [{ ownerId, id, kind: "outage", text: `${clients} ${failure} ${brokers}` }];
+    const isDelayed = rule.delayMs + rule.responseDelayMs > 0;
+    const effect = rule.disconnect
+      ? "are cut off"
+      : rule.error
+        ? `fail with ${rule.error}`
+        : isDelayed && "are delayed";
+    const text = `selected ${request || "client"} requests ${effect}`;
+    return effect ? [{ ownerId, id, kind: "fault-rules", text }] : [];
+  });
 }
 
 /** The error message that a client gets. */

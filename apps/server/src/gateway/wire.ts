@@ -138,6 +138,7 @@ export async function openGateway({
     }),
     errors: broker.errors,
   });
+  live.followFaults(broker.faults);
   const merge = new GatewayMerge({
     cluster: live,
     engine: cluster.internal,

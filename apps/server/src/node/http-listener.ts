@@ -78,6 +78,7 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
     minutes: embeddedGateway === null ? null : new MetricHistory({ file: null }),
     isLazy: embeddedGateway === null,
   });
+  live.followFaults(broker.faults);
   const metrics = nodeMetricsReader({ broker, store, connections, stats: () => store.stats() });
   const positions: NodePositions = {
     partitions: () => broker.observer.partitions(),

@@ -1,11 +1,13 @@
-import { counted, countedOwn, upperFirst } from "@vitrine/core";
+import { counted, countedOwn, type Disruption, upperFirst } from "@vitrine/core";
 import type { Row } from "../views/columns.ts";
 import { isBelowMinIsr, isOffline, missingReplicas } from "../views/view-rows.ts";
 import { nodeColumns, type NodeState, partitionColumns } from "../views/views.ts";
 import type { HealthLevel } from "./health-status.ts";
 
+type PartitionCause = "offline" | "below-min-isr" | "under-replicated" | "data-loss";
+
 export interface HealthCause {
-  readonly kind: "no-quorum" | "offline" | "below-min-isr" | "under-replicated" | "data-loss" | "node" | "catching-up";
+  readonly kind: PartitionCause | "no-quorum" | "node" | "catching-up" | "outage" | "fault-rules";
   readonly level: HealthLevel;
   readonly text: string;
   /** The console path, relative to `/c/:id`, that shows the cause. */
@@ -32,6 +34,7 @@ export interface HealthInput {
   readonly internal?: PartitionCounts;
   readonly quorum: { readonly has: boolean; readonly voters: readonly number[] };
   readonly losses?: readonly LossSummary[];
+  readonly disruptions?: readonly Disruption[];
   /** Wall clock, for "down for 41 s". */
   readonly nowMs: number;
 }
@@ -55,6 +58,7 @@ export interface ClusterHealth extends PartitionCounts {
 }
 
 const HEALTHY = "Healthy: ";
+const WRITABLE = "Writable; ";
 
 /** Whether a node in this state cannot serve clients. */
 export function isUnavailable(state: NodeState): boolean {
@@ -115,7 +119,8 @@ export function clusterHealth(partitions: Iterable<Row>, nodes: Iterable<Row>): 
 export function evaluateCluster(input: HealthInput): HealthStatus {
   // Rows arrive in order of last change, which must not affect the message.
   const nodes = [...input.nodes].toSorted((a, b) => nodeColumns.get(a, "id") - nodeColumns.get(b, "id"));
-  const causes: HealthCause[] = [];
+  const injected = disruptionCauses(input.disruptions ?? []);
+  const causes: HealthCause[] = [...injected];
   const { health } = input;
   const unhealthy = nodes.filter((node) => nodeColumns.get(node, "state") !== "online");
   const explanation = explainCauses(input, nodes);
@@ -132,7 +137,19 @@ export function evaluateCluster(input: HealthInput): HealthStatus {
   }
   const level = causes.some((cause) => cause.level === "critical") ? "critical" : causes.length > 0 ? "warning" : "ok";
   const text = statusMessage(input, nodes, unhealthy, explanation);
-  return { level, text: loss === null ? text : `${upperFirst(text.replace(HEALTHY, ""))}. ${loss.text}`, causes };
+  // Under a fault rule, the replicas do not show whether clients can write.
+  const state = upperFirst(text.replace(HEALTHY, "").replace(injected.length > 0 ? WRITABLE : "", ""));
+  const sentences = [...injected.map((cause) => cause.text), state, ...(loss ? [loss.text] : [])];
+  return { level, text: sentences.length > 1 ? sentences.join(". ") : text, causes };
+}
+
+/** One cause for all outages, and one for the other fault rules. */
+export function disruptionCauses(disruptions: readonly Disruption[]) {
+  return (["outage", "fault-rules"] as const).flatMap((kind) => {
+    const texts = new Set(disruptions.flatMap((rule) => (rule.kind === kind ? rule.text : [])));
+    const [level, lead] = kind === "outage" ? (["critical", "outage"] as const) : (["warning", "faults"] as const);
+    return texts.size === 0 ? [] : { kind, level, text: `Injected ${lead}: ${list([...texts])}`, link: "/clients" };
+  });
 }
 
 function statusMessage(
@@ -153,8 +170,8 @@ function statusMessage(
     );
   }
   if (health.underReplicated > 0)
-    return `Writable; ${partitionsAre(health.underReplicated, "under-replicated", internal?.underReplicated)}${explanation}`;
-  if (unhealthy.length > 0) return `Writable; ${list(unhealthy.map((node) => nodeText(node, input.nowMs)))}`;
+    return `${WRITABLE}${partitionsAre(health.underReplicated, "under-replicated", internal?.underReplicated)}${explanation}`;
+  if (unhealthy.length > 0) return `${WRITABLE}${list(unhealthy.map((node) => nodeText(node, input.nowMs)))}`;
   const brokers = nodes.filter((node) => nodeColumns.get(node, "roles").includes("broker")).length;
   if (brokers === 0) return "No brokers are known yet";
   const online = brokers === 1 ? "the broker is online" : `all ${brokers} brokers are online`;

@@ -42,6 +42,8 @@ const ProblemKind = Type.Enum([
   "streams-failed",
   "queue-stalled",
   "jobs-failing",
+  "outage",
+  "fault-rules",
 ]);
 export type ProblemKind = Static<typeof ProblemKind>;
 
@@ -85,6 +87,7 @@ const ProblemSymptom = Type.Object({
   ),
   losses: Type.Optional(Type.Array(DataLoss, { description: "of data-loss: at most 200, or 20 in a symptom" })),
   losses_omitted: Type.Optional(Type.Integer()),
+  fault_rules: Type.Optional(Type.Array(Type.Integer(), { description: "the ids for DELETE /faults/{id}" })),
   dismissible: Type.Optional(
     Type.Literal(true, { description: "it reports a past loss; DELETE /cluster/problems/{id} clears it" }),
   ),

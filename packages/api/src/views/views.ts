@@ -169,6 +169,8 @@ export interface NodeFields {
   readonly forgotten_producers: number | null;
   /** Fetch positions that it dropped at its tracking limits. It returns to 0 once there is room again. */
   readonly untracked_fetches: number | null;
+  /** Those of its fault rules that disturb clients, each a `Disruption` as JSON. */
+  readonly disruptions: readonly string[] | null;
 }
 
 export const nodeColumns = columns<NodeFields>()([
@@ -206,6 +208,7 @@ export const nodeColumns = columns<NodeFields>()([
   "fault_rules",
   "forgotten_producers",
   "untracked_fetches",
+  "disruptions",
 ]);
 
 /**

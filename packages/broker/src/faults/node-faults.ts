@@ -4,6 +4,8 @@
  */
 import {
   counted,
+  type Disruption,
+  disruptionsOf,
   type FaultClaim,
   type FaultMatch,
   type FaultPoint,
@@ -46,6 +48,7 @@ export class NodeFaults implements BrokerPart {
   readonly #owners = new Map<string, Owner>();
   readonly #listeners: EventListeners<FaultRule>;
   readonly #outageListeners: EventListeners<OutageMode | null>;
+  readonly #disruptionListeners: EventListeners<readonly Disruption[]>;
   #outages: readonly FaultRule[] = [];
   #claimCount = 0;
 
@@ -54,6 +57,7 @@ export class NodeFaults implements BrokerPart {
     this.#purgatory = purgatory;
     this.#listeners = new EventListeners("fault rule", runtime.errors);
     this.#outageListeners = new EventListeners("port outage", runtime.errors);
+    this.#disruptionListeners = new EventListeners("disruption", runtime.errors);
   }
 
   /** For callers outside a turn: the HTTP API and the gateway in this process. */
@@ -69,6 +73,7 @@ export class NodeFaults implements BrokerPart {
         return hasOutage();
       },
       onOutage: (listener) => void this.#outageListeners.listen(listener),
+      onDisruptions: (listener) => void this.#disruptionListeners.listen(listener),
       claim: (subject, onDecision, only) => this.#runtime.enqueue(() => this.claim(subject, onDecision, only)),
       onRule: (listener) => this.#listeners.listen(listener),
       sync: (poll, respond) => this.#runtime.enqueue(() => this.sync(poll, respond)),
@@ -98,7 +103,8 @@ export class NodeFaults implements BrokerPart {
     this.#respond(owner);
     owner.last = poll;
     owner.lastPollMs = this.#runtime.nowMs;
-    this.#countRules();
+    const isChanged = poll.version !== previous?.version;
+    if (isChanged) this.#countRules();
     this.#applyOutages(poll.droppedUpToId);
     for (const { claimId, rule } of poll.decisions) {
       const claim = owner.claims.get(claimId);
@@ -106,7 +112,6 @@ export class NodeFaults implements BrokerPart {
       claim?.onDecision(rule);
     }
     owner.respond = respond;
-    const isChanged = poll.version !== previous?.version;
     if (isChanged) {
       this.#purgatory.touch(DELAYS_KEY);
       const newestId = previous?.rules.at(-1)?.id ?? 0;
@@ -208,6 +213,7 @@ export class NodeFaults implements BrokerPart {
   }
 
   #countRules(): void {
+    this.#disruptionListeners.emit([...this.#owners.values()].flatMap(({ last }) => disruptionsOf(last)));
     this.ruleCount = [...this.#owners.values()].reduce(
       (count, { last }) => count + last.rules.length + (last.holdingCount ?? 0),
       0,

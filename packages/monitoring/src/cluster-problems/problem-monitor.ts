@@ -18,6 +18,7 @@ import { Lookups } from "./lookups.ts";
 import { brokerFindings, unreachableCluster, releaseFindings } from "./rules/broker-rules.ts";
 import { isDemoLeftover } from "./rules/demo-leftovers.ts";
 import { CLUSTER, everyViewer, type Finding, type LostRecords, NO_QUORUM } from "./rules/finding.ts";
+import { faultFindings } from "./rules/fault-findings.ts";
 import { GroupRules } from "./rules/group-rules.ts";
 import { lossFindings } from "./rules/loss-rules.ts";
 import { PipelineRules } from "./rules/pipeline-rules.ts";
@@ -86,7 +87,11 @@ export class ProblemMonitor implements ProblemSource {
   }
 
   second(): void {
-    if (this.#isActive() && performance.now() >= this.#dueMs) this.#evaluate();
+    if (performance.now() >= this.#dueMs) this.refresh();
+  }
+
+  refresh(): void {
+    if (this.#isActive()) this.#evaluate();
   }
 
   watch(): () => void {
@@ -210,6 +215,7 @@ export class ProblemMonitor implements ProblemSource {
     const brokers = brokerFacts(live);
     const gatewayCertificateExpiryMs = this.#options.certificateExpiryMs?.() ?? null;
     yield* brokerFindings({ ...brokers, adding: lookups.adding, gatewayCertificateExpiryMs }, nowMs);
+    yield* faultFindings(live.disruptions.all(live.tables.snapshot("nodes")), live.disruptions.own);
     if (brokers.isStarting)
       return yield unknown("starting", "The cluster's metadata has not been loaded yet", "Wait for the controllers.");
     this.#restore();

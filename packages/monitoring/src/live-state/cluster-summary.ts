@@ -18,6 +18,7 @@ import type { NodeId } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import type { FailoverTracker } from "./events/failover-tracker.ts";
 import { controllerEpochOf } from "./metadata-rows.ts";
+import type { Disruptions } from "./nodes/disruptions.ts";
 import type { NodeTracker } from "./nodes/node-tracker.ts";
 import type { PartitionSums } from "./topics/partition-sums.ts";
 import { tenths } from "./smoothed-rate.ts";
@@ -29,6 +30,7 @@ export interface SummaryParts {
   readonly sums: PartitionSums;
   readonly nodes: NodeTracker;
   readonly failovers: FailoverTracker;
+  readonly disruptions: Disruptions;
   readonly voters: () => readonly NodeId[];
   readonly hasQuorum: (nowMs: number) => boolean;
   readonly isQuorumUnknown?: boolean;
@@ -65,13 +67,16 @@ export class ClusterSummary {
       topic,
       isCertain: ofTopic.some(({ state }) => state === "certain"),
     }));
-    // No view serves it. The status of a restricted viewer is computed from it.
+    const disruptions = this.#parts.disruptions.all(rows);
+    // No view serves these. The status of a restricted viewer is computed from them.
+    tables.setInfo("disruptions", disruptions);
     tables.setInfo("losses", losses);
     const hidden = this.#parts.sums.internal();
+    const internal = hidden.counts(deadNodes(rows));
     const status =
       this.#parts.isQuorumUnknown === true
         ? UNKNOWN_PAST
-        : evaluateCluster({ nodes: rows, health, internal: hidden.counts(deadNodes(rows)), quorum, losses, nowMs });
+        : evaluateCluster({ nodes: rows, health, internal, quorum, losses, disruptions, nowMs });
     const counts = countsOf(rows, health, topics);
     const controller = engine.controllerId();
     const info: ClusterInfo = {

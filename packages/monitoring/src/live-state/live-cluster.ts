@@ -8,7 +8,7 @@ import {
   topicColumns,
   type ViewSpec,
 } from "@vitrine/api";
-import { ContainedErrors, type NodeId } from "@vitrine/core";
+import { ContainedErrors, type FaultPoint, type NodeId } from "@vitrine/core";
 import type { Engine, PastCluster } from "@vitrine/kafka-client/engine";
 import type { MetricHistory } from "./charts/metric-history.ts";
 import { ClusterSummary } from "./cluster-summary.ts";
@@ -34,6 +34,7 @@ import type { LiveSource, ProblemSource } from "./source.ts";
 import { TopicRows } from "./topics/topic-rows.ts";
 import { TransactionRows } from "./producers/transaction-rows.ts";
 import { everySecond } from "./every-second.ts";
+import { Disruptions } from "./nodes/disruptions.ts";
 import { ClientErrorRows } from "./nodes/client-error-rows.ts";
 
 export interface LiveClusterOptions {
@@ -112,6 +113,7 @@ export class LiveCluster implements LiveSource {
   readonly groups = new GroupTracker();
   readonly fetches: MemberFetches = new MemberFetches(this);
   readonly clientErrors = new ClientErrorRows();
+  readonly disruptions = new Disruptions();
   readonly errors: ContainedErrors;
   readonly selfId: NodeId | null;
   readonly minutes: MetricHistory | null;
@@ -180,6 +182,7 @@ export class LiveCluster implements LiveSource {
     this.#failovers = new FailoverTracker(engine, (id) => nodes.stateOf(id));
     this.#summary = new ClusterSummary({
       ...options,
+      disruptions: this.disruptions,
       tables,
       sums,
       nodes,
@@ -243,6 +246,16 @@ export class LiveCluster implements LiveSource {
   /** Includes partitions whose rows are still queued. */
   hasPartition(topic: string, partition: number): boolean {
     return this.#metadata.hasPartition(topic, partition);
+  }
+
+  /** The health status and the problems change before the request that changed a rule is answered. */
+  followFaults(faults: Pick<FaultPoint, "onDisruptions">): void {
+    faults.onDisruptions((disruptions) => {
+      this.disruptions.setOwn(disruptions);
+      this.markSummary();
+      // This runs within the broker's turn.
+      queueMicrotask(() => this.#part("problems", () => this.problems?.refresh()));
+    });
   }
 
   setFeed(feed: PositionFeed): void {

@@ -62,6 +62,8 @@ export interface LiveSource {
 export interface ProblemSource {
   /** Undefined while the rules are not being evaluated. */
   groupAlarms(group: string): readonly GroupAlarm[] | undefined;
+  /** Evaluates the rules now, if they are in use. */
+  refresh(): void;
   second(): void;
   watch(): () => void;
   gathered(): Promise<void>;

@@ -17,7 +17,7 @@ export interface HealthSummary {
 }
 
 /**
- * The headline above the problem list. `verdict` covers only brokers and replicas, but it reacts at once and is also
+ * The headline above the problem list. `verdict` covers brokers, replicas and fault rules, reacts at once and is also
  * known for the past. "Healthy" needs both sources to be current and to agree.
  */
 export function summarizeHealth(

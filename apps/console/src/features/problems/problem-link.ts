@@ -21,6 +21,8 @@ export function problemLink(
     return { label: "the data flow", route: { to: "/c/$id/flow", params: { id } } };
   if (type === "cluster" && kind === "requests-rejected")
     return { label: "the clients", route: { to: "/c/$id/clients", params: { id } } };
+  if (kind === "outage" || kind === "fault-rules")
+    return { label: "the fault rules", route: { to: "/c/$id/clients", params: { id } } };
   const route = resourceLink(id, resource);
   if (type === "cluster") return { label: "the brokers", route };
   if (type === "service") return { label: "the service's page", route };

@@ -33,6 +33,7 @@ export interface Finding {
   readonly busySinceMs?: number | undefined;
   /** The records that a group has missed, for the metrics. */
   readonly lost?: LostRecords;
+  readonly faultRules?: number[];
   readonly sinceMs?: number | null;
   /** How long it must last before it is raised, unless one of its causes is raised. */
   readonly pendingMs?: number;
@@ -68,6 +69,7 @@ export function findingKey(kind: ProblemKind, { type, name }: ProblemResource, p
 }
 
 export const NO_QUORUM = findingKey("no-quorum", CLUSTER);
+export const INJECTED_OUTAGE = findingKey("outage", CLUSTER);
 
 /** The findings that stop the readers or writers of these topics. */
 export function topicOutages(topics: readonly string[]): string[] {

@@ -8,6 +8,7 @@ import {
   BRIEF_MS,
   type Finding,
   findingKey,
+  INJECTED_OUTAGE,
   MISSING_TOPIC_MS,
   NO_QUORUM,
   PROLONGED_MS,
@@ -276,6 +277,7 @@ function* stuck(context: Context, topic: string, all: readonly Wait[]): Generato
       ...(owner?.failures ?? []),
       ...unreadable.map((kind) => findingKey(kind, { type: "topic", name: topic })),
       ...outagesOf(topic),
+      INJECTED_OUTAGE,
     ],
     ...(isStopped
       ? {

@@ -35,13 +35,14 @@ const EVIDENCE_MAX = 5;
 const EVIDENCE_CHARS_MAX = 500;
 const RANKS: Record<ProblemSeverity, number> = { critical: 0, warning: 1, unknown: 2 };
 /** These are listed first, because the other problems can rarely be fixed without the nodes. */
-const NODE_KINDS: ReadonlySet<ProblemKind> = new Set(["no-quorum", "node-unavailable", "disk-fault"]);
+const NODE_KINDS: ReadonlySet<ProblemKind> = new Set(["no-quorum", "node-unavailable", "disk-fault", "outage"]);
 /** These interrupt clients, so they cannot explain what was wrong before. Other causes may be found after a symptom. */
 const OUTAGE_KINDS: ReadonlySet<ProblemKind> = new Set([
   "no-quorum",
   "partitions-offline",
   "below-min-isr",
   "transaction-blocking",
+  "outage",
 ]);
 /** An outage may be noticed this much later than its symptoms. */
 const DETECTION_MS = 30_000;
@@ -192,6 +193,7 @@ function shown({ id, sinceMs, finding }: Entry, viewer: Visibility | undefined, 
     next_step: finding.nextStep,
     ...(record && viewer?.canSee("topic", record.topic) !== false && { record }),
     ...(losses && { losses: losses.slice(0, lossesMax), losses_omitted: Math.max(0, losses.length - lossesMax) }),
+    ...(finding.faultRules && { fault_rules: finding.faultRules }),
     ...(isDismissible(finding) && { dismissible: true }),
   };
 }

@@ -230,6 +230,7 @@ export class BrokerPositionFeed implements PositionFeed {
       fault_rules: metrics.faultRules ?? null,
       forgotten_producers: metrics.forgottenProducers ?? null,
       untracked_fetches: metrics.untrackedFetches ?? null,
+      disruptions: this.#cluster.disruptions.own.map((rule) => JSON.stringify(rule)),
     };
   }
 }

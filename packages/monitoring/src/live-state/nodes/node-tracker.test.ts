@@ -35,6 +35,7 @@ const report = {
   fault_rules: null,
   forgotten_producers: null,
   untracked_fetches: null,
+  disruptions: null,
 };
 
 test("a starting process does not show the previous process's uptime or connections", () => {

@@ -13,6 +13,7 @@ import {
   topicColumns,
   evaluateCluster,
 } from "@vitrine/api";
+import type { Disruption } from "@vitrine/core";
 import type { Visibility } from "@vitrine/kafka-client/engine";
 import { countsOf } from "../cluster-summary.ts";
 import { NO_REPORT } from "../nodes/node-tracker.ts";
@@ -51,9 +52,10 @@ export function visibleClusterInfo(visibility: Visibility, tables: LiveTables, i
     const recorded = (tables.info("losses").value as LossSummary[] | null) ?? [];
     const losses = recorded.filter(({ topic }) => visibility.canSee("topic", topic));
     const internal = hidden.counts(deadNodes(nodes));
+    const disruptions = (tables.info("disruptions").value as Disruption[] | null) ?? [];
     const status = info.health_unknown
       ? info.verdict
-      : evaluateCluster({ nodes, health, internal, quorum: info.quorum, losses, nowMs: Date.now() });
+      : evaluateCluster({ nodes, health, internal, quorum: info.quorum, losses, disruptions, nowMs: Date.now() });
     const load = (info.internal_load ?? []).map(({ id }) => ({ id, ...hidden.loadOf(id) }));
     return { ...info, verdict: status, internal_load: load, failover: null, counts: countsOf(nodes, health, topics) };
   }
