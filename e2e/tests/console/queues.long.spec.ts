@@ -108,6 +108,8 @@ test("jobs in every state are shown with their markup as text, and a dead job is
   for (let count = 0; count < 3; count++) await receive(cluster, queue);
   await expectCounts(page, { dead: 1, delayed: 2, in_flight: 3, waiting: 4, lost: 5, lag: 9 });
   await expect(page.getByTestId("queue-dead-notice")).toContainText(MARKUP);
+  await expect(page.getByTestId("queue-failed_attempts")).toContainText("3");
+  await expect(page.getByTestId("queue-last-error")).toContainText("The consumer released the record.");
   await expect(page.getByTestId("queue-oldest_age_ms")).toContainText("2 h");
   await expect(page.getByTestId("chart-queue-jobs").getByRole("listitem").first()).toHaveText("waiting4");
   await expect
@@ -121,6 +123,7 @@ test("jobs in every state are shown with their markup as text, and a dead job is
       lag_jobs: 9,
       accepted_jobs_total: 0,
       failed_jobs_total: 1,
+      failed_attempts_total: 3,
       oldest_age_seconds: expect.closeTo(7_200, -3),
     });
   const cells = (column: string) => page.locator(`[role=cell][data-column=${column}]`);

@@ -42,6 +42,9 @@ test("QU3 a worker needs only READ on the group and the topic, and can do nothin
   await asWorker.acceptAll([accepted!]);
   expect((await asWorker.settle(rejected!, "reject")).status).toBe(200);
   await asViewer.expectState({ accepted: 1, dead: 1, waiting: 1 });
+  await eventuallyMatches(() => worker.json("/queues"), { data: [{ failed_attempts: 1, last_error: { offset: 1 } }] });
+  await eventuallyMatches(() => outsider.json("/queues"), { data: [{ failed_attempts: 1 }] });
+  expect(await outsider.json("/queues")).not.toHaveProperty("data.0.last_error");
   expect((await asViewer.call("GET", "/dead")).body).toMatchObject({ jobs: [{ value: "v1" }] });
 
   for (const [method, path] of [["PUT"], ["PATCH"], ["DELETE"], ["GET", "/dead"], ["POST", "/redrive"]] as const)
@@ -78,6 +81,7 @@ test("metrics escape a queue's name, and have only the series that the scraper m
     lag_jobs: 2,
     accepted_jobs_total: 0,
     failed_jobs_total: 1,
+    failed_attempts_total: 1,
     lost_jobs_total: 0,
   };
   const all = { ...counts, dead_jobs: 1, oldest_age_seconds: expect.any(Number) };

@@ -1,7 +1,7 @@
 /** A deposed leader that clients still reach does not deliver what its successor has accepted. */
 import { ApiKey, newAlterPartitionReassignmentsRequest } from "@vitrine/protocol/types";
 import { expect, test, vi } from "vitest";
-import { ACCEPT, SHARE_PROPERTIES, summaryOf, TestConsumer, TestQueue } from "./share-client.ts";
+import { ACCEPT, RELEASE, SHARE_PROPERTIES, summaryOf, TestConsumer, TestQueue } from "./share-client.ts";
 import { SmallCluster } from "./small-cluster.ts";
 
 /** A queue with one job, whose leader has loaded its state. */
@@ -67,4 +67,18 @@ test("SH18 a permit costs one write, and only when there are records to acquire"
   expect(queue.receive()).toEqual([]);
   // The permit, and the locks of two leases.
   expect(queue.requestCount(ApiKey.WriteShareGroupState)).toBe(3);
+});
+
+test("SP61 failed attempts survive a move of the leader and of the coordinator", () => {
+  const { cluster, queue } = start();
+  for (const id of [1, 2, 3]) {
+    reassign(queue, "__consumer_offsets", [id]);
+    reassign(queue, "jobs", [id]);
+    cluster.pass(1_000);
+    const consumer = new TestConsumer(queue, `member-${id}`, id);
+    expect(consumer.fetch({ maxWaitMs: 1_000 })).toEqual([`0-0 x${id}`]);
+    expect(consumer.ack([[0, 0, RELEASE]])).toBe("NONE");
+    const lastError = { offset: 0, reason: "The consumer released the record." };
+    expect(queue.describe()).toMatchObject({ totals: { failed: 0, failedAttempts: id }, lastError });
+  }
 });

@@ -138,6 +138,8 @@ export interface SharePartitionStatus {
   readonly archiving: number;
   readonly oldestWaitingOffset: number | null;
   readonly totals: ShareTotals;
+  /** The last failed attempt under this leader, for a principal that may read the topic. */
+  readonly lastError?: { readonly offset: number; readonly time_ms: number; readonly reason: string } | undefined;
   readonly records: readonly OpenRecord[];
   /** With the list "in_flight": the holders and recent workers, each with its number of locked records. */
   readonly workers?: readonly (readonly [name: string, inFlight: number])[];

@@ -49,7 +49,7 @@ export function shareStateReadResult(partition: number, state: ShareState): Read
 export function shareStateOf(partition: StateFields): ShareState | null {
   const counters = tagNumbers(partition, SHARE_STATE_TAG);
   if (counters === null || counters.length < 4) return null;
-  const [sequence, accepted, failed, lost] = counters as [number, number, number, number];
+  const [sequence, accepted, failed, lost, failedAttempts] = counters as [number, number, number, number, number?];
   const ranges: ShareStateRange[] = [];
   let previousOffset = -1;
   for (const batch of partition.stateBatches) {
@@ -59,11 +59,12 @@ export function shareStateOf(partition: StateFields): ShareState | null {
     ranges.push(range);
   }
   const { stateEpoch, startOffset } = partition;
-  return { stateEpoch, sequence, startOffset, ranges, totals: { accepted, failed, lost } };
+  const totals = { accepted, failed, lost, ...(failedAttempts ? { failedAttempts } : {}) };
+  return { stateEpoch, sequence, startOffset, ranges, totals };
 }
 
-function countersTag({ sequence, totals }: ShareState): UnknownTag {
-  return numbersTag(SHARE_STATE_TAG, [sequence, totals.accepted, totals.failed, totals.lost]);
+function countersTag({ sequence, totals: { accepted, failed, lost, failedAttempts = 0 } }: ShareState): UnknownTag {
+  return numbersTag(SHARE_STATE_TAG, [sequence, accepted, failed, lost, failedAttempts]);
 }
 
 function batchOf({

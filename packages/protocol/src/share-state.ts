@@ -25,6 +25,8 @@ export interface ShareTotals {
   readonly failed: number;
   /** Offsets that retention, compaction or DeleteRecords removed before they were complete. */
   readonly lost: number;
+  /** Releases, rejections and locks that ended without an acknowledgement. Release 0.4.0 omits it. */
+  readonly failedAttempts?: number;
 }
 
 export interface ShareState {

@@ -105,3 +105,12 @@ test("share state survives the conversion to messages 84 and 85, and Kafka's for
   expect(shareStateOf(shareStateReadResult(0, state))).toEqual(state);
   expect(shareStateOf({ ...shareStateWrite(0, 0, state), unknownTags: [] })).toBeNull();
 });
+
+test("GC120 failed attempts follow the fields that release 0.4.0 reads", () => {
+  const counted = { ...state, totals: { ...state.totals, failedAttempts: 241 } };
+  const page = { ...counted, serial: 9, leaderEpoch: 5, readSequence: 6 };
+  const { key, value } = encodeGroupRecord({ type: "ShareStatePage", key: slot, value: page });
+  expect(hex(value)).toBe(`${VECTORS[5]![2]!.slice(0, -2)}01000800000000000000f1`);
+  expect(decodeGroupRecord(key, value)?.value).toEqual(page);
+  expect(shareStateOf(shareStateWrite(0, 0, counted))).toEqual(counted);
+});

@@ -22,6 +22,8 @@ export async function describeQueue(api: ClusterApi, group: GroupDetail, options
       ["TOTAL-LAG", queue.lag],
       ["OLDEST-WAITING", queue.oldest_age_ms === null ? null : `${Math.round(queue.oldest_age_ms / 1_000)}s`],
       ["DEAD", queue.dead],
+      ["FAILED-ATTEMPTS", queue.failed_attempts ?? null],
+      ...(queue.last_error ? [["LAST-ERROR", queue.last_error.reason]] : []),
       ...(queue.dead_letter_error === undefined ? [] : [["DEAD-LETTER-ERROR", queue.dead_letter_error]]),
     ],
     [

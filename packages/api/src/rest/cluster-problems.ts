@@ -42,6 +42,7 @@ const ProblemKind = Type.Enum([
   "streams-failed",
   "queue-stalled",
   "jobs-failing",
+  "attempts-failing",
   "outage",
   "fault-rules",
 ]);

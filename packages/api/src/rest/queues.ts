@@ -20,7 +20,7 @@ const LockMs = Type.Integer({
   maximum: 43_200_000,
   description: "lock duration; default: the queue's",
 });
-const Reason = Type.String({ maxLength: 1_000, description: "stored with the job if it is dead-lettered" });
+const Reason = Type.String({ maxLength: 1_000, description: "the queue's last error; stored with a dead letter" });
 
 export const QueueSettings = Type.Object({
   lock_ms: Type.Integer({ minimum: 1_000, description: "how long a received job is locked" }),
@@ -48,6 +48,7 @@ export const CreateQueueBody = strictObject({
 });
 export type CreateQueueBody = Static<typeof CreateQueueBody>;
 
+const JobLocation = { topic: Type.String(), partition: PartitionSchema, offset: OffsetSchema };
 const JobCounts = {
   waiting: Count("jobs that can be received, counted in offsets"),
   in_flight: Count("locked jobs"),
@@ -56,6 +57,13 @@ const JobCounts = {
   failed: Count("jobs rejected or out of deliveries so far"),
   lost: Count("offsets that retention, compaction or a record deletion removed before they were processed"),
   oldest_age_ms: Count("age of the oldest waiting job, or 0 if none is waiting"),
+  failed_attempts: Type.Optional(Count("releases, rejections and expired locks so far")),
+  last_error: Type.Optional(
+    Type.Object(
+      { ...JobLocation, time_ms: Type.Integer(), reason: Type.String() },
+      { description: "the last failed attempt under the current partition leaders; needs READ on its topic" },
+    ),
+  ),
 };
 
 export const QueuePartition = Type.Object({
@@ -168,7 +176,7 @@ export type QueueWorkerList = Static<typeof QueueWorkerList>;
 
 export const DeadJob = Type.Object({
   ...ReadRecord.properties,
-  source: Type.Object({ topic: Type.String(), partition: PartitionSchema, offset: OffsetSchema }),
+  source: Type.Object(JobLocation),
   delivery_count: Type.Integer({ minimum: 0 }),
   reason: Nullable(Type.String()),
 });

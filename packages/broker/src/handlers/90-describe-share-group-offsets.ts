@@ -27,9 +27,9 @@ import { gather } from "./gather.ts";
 
 type Group = DescribeShareGroupOffsetsResponse["groups"][number];
 
-export const describeShareGroupOffsets: Handler = (parts, request, _from, reply) => {
+export const describeShareGroupOffsets: Handler = (parts, request, from, reply) => {
   const body = request.body as DescribeShareGroupOffsetsRequest;
-  if (hasQueueTag(body)) return queueDescribe(parts, body, reply);
+  if (hasQueueTag(body)) return queueDescribe(parts, body, parts.access.of(from.principal, request.apiKey), reply);
   const describe = (group: (typeof body.groups)[number], complete: (described: Group) => void) => {
     const finish = (fields: Partial<Group>) => complete(newGroup({ groupId: group.groupId, ...fields }));
     const fail = (error: ErrorName) => finish({ errorCode: errorCode(error) });

@@ -10,6 +10,7 @@ import {
   type QueueDescribe,
   type SharePartitionStatus,
 } from "@vitrine/protocol/types";
+import type { RequestAccess } from "../authorization/request-access.ts";
 import type { Reply } from "../ports.ts";
 import type { BrokerParts } from "../requests/request.ts";
 import { servesShareGroups } from "./group-settings.ts";
@@ -36,7 +37,12 @@ const SCAN_RECORDS = 10_000;
 const SCAN_MS = 100;
 const UNKNOWN_TOPIC: Rejection = { error: "UNKNOWN_TOPIC_OR_PARTITION", message: null };
 
-export function queueDescribe(parts: BrokerParts, body: DescribeShareGroupOffsetsRequest, reply: Reply): void {
+export function queueDescribe(
+  parts: BrokerParts,
+  body: DescribeShareGroupOffsetsRequest,
+  access: RequestAccess | null,
+  reply: Reply,
+): void {
   const tag = validate(parts, body);
   if ("error" in tag) {
     const groups = body.groups.map(({ groupId }) => newGroup({ groupId, ...errorFields(tag) }));
@@ -57,7 +63,7 @@ export function queueDescribe(parts: BrokerParts, body: DescribeShareGroupOffset
   });
 
   let listedLeft = LISTED_MAX;
-  const rowOf = ({ at: { partitionIndex }, share, error }: ShareSlot) => {
+  const rowOf = ({ at: { partitionIndex }, share, error }: ShareSlot, topic: string) => {
     const status =
       error === null ? statusOf(parts, share!, tag.list, Math.max(0, Math.min(tag.listMax, listedLeft))) : null;
     if (status === null)
@@ -68,7 +74,9 @@ export function queueDescribe(parts: BrokerParts, body: DescribeShareGroupOffset
     const row = newPartition({ partitionIndex, startOffset, leaderEpoch: share!.leaderEpoch, lag });
     const workers = tag.list === "in_flight" && listedLeft > 0 ? workersOf(share!, nowOf(parts.runtime)) : undefined;
     listedLeft -= workers?.length ?? 0;
-    row.unknownTags = [jsonTag(QUEUE_TAG, { ...status, workers })];
+    // A worker's error may quote its job.
+    const lastError = access?.allows("READ", "TOPIC", topic) === false ? undefined : status.lastError;
+    row.unknownTags = [jsonTag(QUEUE_TAG, { ...status, workers, lastError })];
     return row;
   };
 
@@ -83,7 +91,13 @@ export function queueDescribe(parts: BrokerParts, body: DescribeShareGroupOffset
     scanUntilMs ??= parts.runtime.nowMs + SCAN_MS;
     if (!isExpired && parts.runtime.nowMs < scanUntilMs && shares.filter(continueScan).length > 0) return false;
     const described = groups.map(({ groupId, topics }) =>
-      newGroup({ groupId, topics: topics.map(({ slots, ...topic }) => ({ ...topic, partitions: slots.map(rowOf) })) }),
+      newGroup({
+        groupId,
+        topics: topics.map(({ slots, ...topic }) => ({
+          ...topic,
+          partitions: slots.map((slot) => rowOf(slot, topic.topicName)),
+        })),
+      }),
     );
     reply(newDescribeShareGroupOffsetsResponse({ groups: described }));
     return true;
@@ -134,7 +148,7 @@ function statusOf(
     startOffset: -1,
     ...counts,
     oldestWaitingOffset: waiting > 0 ? first : null,
-    totals: unresolved.totals,
+    totals: { failedAttempts: 0, ...unresolved.totals },
     records,
   };
 }

@@ -8,7 +8,7 @@ import type { Settlement, SettleResult } from "@vitrine/protocol/types";
 import { runNow } from "./delays.ts";
 import { ARCHIVING_RUNS_MAX, DELIVERY_COUNT_MAX, RUNS_MAX } from "./limits.ts";
 import { recordState } from "./record-state.ts";
-import { REJECTED, RELEASED, type Records } from "./records.ts";
+import { RELEASED, type Records } from "./records.ts";
 import { reopen } from "./reopen.ts";
 import type { Acquirer, Now } from "./types.ts";
 
@@ -82,10 +82,10 @@ export function settle(records: Records, settlement: Settlement, endOffset: numb
       else records.complete(span);
       return OK;
     case "reject":
-      records.fail(delivery(), action.reason ?? REJECTED);
+      records.reject(delivery(), action.reason, now);
       return OK;
     case "release":
-      records.retry(delivery(), { isReleased: true, delayMs: action.delayMs, reason: action.reason ?? RELEASED }, now);
+      records.retry(delivery(), { ...action, isReleased: true, cause: RELEASED }, now);
       return OK;
     case "return":
       if (state.deliveryCount === deliveryCount && !state.isReleased) records.undoDelivery(delivery());

@@ -1,4 +1,10 @@
-import type { ShareState, ShareStateRange, ShareStateUpdate, ShareTotals } from "@vitrine/protocol/types";
+import type {
+  SharePartitionStatus,
+  ShareState,
+  ShareStateRange,
+  ShareStateUpdate,
+  ShareTotals,
+} from "@vitrine/protocol/types";
 import { backoffOf } from "./backoff.ts";
 import { ARCHIVING_RECORDS_MAX, ARCHIVING_RUNS_MAX, OPEN_RECORDS_MAX } from "./limits.ts";
 import { RecentFailures } from "./recent-failures.ts";
@@ -13,14 +19,15 @@ export interface Retry {
   readonly isReleased: boolean;
   /** Null: the group's backoff. */
   readonly delayMs: number | null;
-  /** Used if this was the last attempt. */
-  readonly reason: string;
+  /** What ended the delivery, and the worker's own error if it gave one. */
+  readonly cause: string;
+  readonly reason?: string | null;
 }
 
 export const REJECTED = "The consumer rejected the record.";
-export const RELEASED = "The consumer released the record on its last delivery attempt.";
+export const RELEASED = "The consumer released the record";
 const REMOVED = "The record was deleted from its topic before its delayed delivery.";
-const EXPIRED: Retry = { isReleased: false, delayMs: null, reason: "The lock expired on the last delivery attempt." };
+const EXPIRED: Retry = { isReleased: false, delayMs: null, cause: "The lock expired" };
 
 /**
  * The records of a share partition and the transitions that sessions and leases have in common. Every span passed to
@@ -37,7 +44,8 @@ export class Records {
   expired = { offset: 0, wallMs: 0 };
   /** SP8: the markers that sessions have acquired. Bounded by the span of open offsets (SP10). */
   readonly markers = new Set<number>();
-  readonly #totals: { -readonly [Name in keyof ShareTotals]: number };
+  lastError: SharePartitionStatus["lastError"];
+  readonly #totals: { -readonly [Name in keyof ShareTotals]-?: number };
   #takenSequence: number;
   #hasChanges: boolean;
   #logStartOffset = 0;
@@ -47,7 +55,7 @@ export class Records {
     this.runs = new Runs(state.startOffset);
     this.stateEpoch = state.stateEpoch;
     this.settings = settings;
-    this.#totals = { ...state.totals };
+    this.#totals = { failedAttempts: 0, ...state.totals };
     this.#takenSequence = state.sequence;
     // SP52: the start offset may have just been resolved from `share.auto.offset.reset`.
     this.#hasChanges = state.sequence === 0;
@@ -139,13 +147,19 @@ export class Records {
     else this.#store(run, recordState("archiving", { deliveryCount, reason, sequence: this.#takenSequence + 1 }));
   }
 
+  reject(run: Run, reason: string | null, now: Now): void {
+    this.#countFailedAttempt(run, reason ?? REJECTED, now);
+    this.fail(run, reason ?? REJECTED);
+  }
+
   /** Schedules another delivery after a backoff, or fails the records at the delivery limit (SP3, SP4). */
-  retry(run: Run, { isReleased, delayMs, reason }: Retry, now: Now): void {
+  retry(run: Run, { isReleased, delayMs, cause, reason }: Retry, now: Now): void {
+    this.#countFailedAttempt(run, reason ?? `${cause}.`, now);
     const { deliveryCount, batch, holder } = run.state;
     // SP29: another record may have crashed the worker.
     const mayBeBystander = !isReleased && holder?.type === "lease" && holder.isShared === true && deliveryCount > 1;
     if (deliveryCount >= this.settings.deliveryCountLimit + (mayBeBystander ? 1 : 0)) {
-      this.fail(run, reason);
+      this.fail(run, reason ?? `${cause} on ${isReleased ? "its" : "the"} last delivery attempt.`);
       return;
     }
     const waitMs = delayMs ?? backoffOf(this.settings, run.firstOffset, deliveryCount, now);
@@ -212,6 +226,13 @@ export class Records {
       ranges: this.runs.takeChanged().map((run) => storedRange(run, run.state)),
       totals: this.totals,
     };
+  }
+
+  /** SP61: a worker may repeat a release, or send it after its lock has expired. */
+  #countFailedAttempt(run: Run, reason: string, { wallMs }: Now): void {
+    const { phase, deliveryCount } = this.runs.at(run.firstOffset).state;
+    if (phase === "acquired" || deliveryCount < run.state.deliveryCount) this.#totals.failedAttempts += lengthOf(run);
+    this.lastError = { offset: run.firstOffset, time_ms: Math.round(wallMs), reason };
   }
 
   #store(span: Span, state: RecordState): void {

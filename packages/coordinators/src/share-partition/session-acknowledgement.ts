@@ -1,16 +1,12 @@
 /** How a Kafka share consumer's locks end (SP15, SP16). */
 import type { RecordState, Span } from "./record-state.ts";
-import { REJECTED, RELEASED, type Records, type Retry } from "./records.ts";
+import { RELEASED, type Records, type Retry } from "./records.ts";
 import type { AcknowledgeError, AcknowledgementBatch, Now } from "./types.ts";
 
 const TYPE = { gap: 0, accept: 1, release: 2, reject: 3, renew: 4 } as const;
 
-const RELEASE: Retry = { isReleased: true, delayMs: null, reason: RELEASED };
-const SESSION_END: Retry = {
-  isReleased: false,
-  delayMs: null,
-  reason: "The consumer's session ended on the last delivery attempt.",
-};
+const RELEASE: Retry = { isReleased: true, delayMs: null, cause: RELEASED };
+const SESSION_END: Retry = { isReleased: false, delayMs: null, cause: "The consumer's session ended" };
 
 interface Step extends Span {
   readonly type: number;
@@ -81,7 +77,7 @@ export function acknowledge(
       const { batch, deliveryCount, holder } = run.state;
       if (type === TYPE.accept) records.accept(run);
       else if (type === TYPE.release) records.retry(run, RELEASE, now);
-      else if (type === TYPE.reject) records.fail(run, REJECTED);
+      else if (type === TYPE.reject) records.reject(run, null, now);
       else if (type === TYPE.renew)
         records.lock(run, batch, deliveryCount, holder!, now.nowMs + settings.lockDurationMs);
       else records.completeGap(run);

@@ -38,7 +38,7 @@ function listRecords(runs: Runs, endOffset: number, list: OpenRecord["state"], m
 }
 
 export function statusOf(
-  { runs, totals }: Records,
+  { runs, totals, lastError }: Records,
   endOffset: number,
   list: OpenRecord["state"] | null,
   listMax: number,
@@ -53,6 +53,7 @@ export function statusOf(
     archiving: runs.count("archiving"),
     oldestWaitingOffset: waiting > 0 ? runs.nextAcquirable(runs.startOffset, true)!.firstOffset : null,
     totals,
+    lastError,
     records: list ? listRecords(runs, Math.max(endOffset, runs.endOffset), list, listMax, now) : [],
   };
 }

@@ -71,5 +71,5 @@ it("SP8 a record that was compacted out of its batch is lost once, and a copy fo
   expect(h.status().totals.lost).toBe(1);
   h.fetch("a");
   h.ack("a", [2, 2, 0]);
-  expect(h.status().totals).toEqual({ accepted: 0, failed: 0, lost: 2 });
+  expect(h.status().totals).toEqual({ accepted: 0, failed: 0, lost: 2, failedAttempts: 0 });
 });

@@ -63,7 +63,12 @@ describe("receiving", () => {
     }
     h.write();
     expect(h.partition.deadLetters(10)).toMatchObject([{ offset: 3, deliveryCount: deliveryCountLimit }]);
-    expect(h.status().totals).toEqual({ accepted: 19, failed: 1, lost: 0 });
+    expect(h.status().totals).toEqual({
+      accepted: 19,
+      failed: 1,
+      lost: 0,
+      failedAttempts: 8 * (deliveryCountLimit - 1) + 1,
+    });
   });
 
   it("SP24 a last attempt does not join the records of another partition", () => {

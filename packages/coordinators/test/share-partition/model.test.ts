@@ -174,7 +174,8 @@ class Comparison {
       );
       return offsets;
     }) as [number[], number[], number[]];
-    deepStrictEqual(h.status(), {
+    const { lastError: _, ...status } = h.status();
+    deepStrictEqual(status, {
       startOffset: model.start,
       waiting: waiting.length,
       inFlight: inFlight.length,

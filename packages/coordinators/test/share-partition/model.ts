@@ -47,7 +47,7 @@ export class Model {
   readonly #cells: Cell[] = [];
 
   constructor(state: ShareState, settings: ShareSettings, nowMs: number) {
-    this.totals = { ...state.totals };
+    this.totals = { failedAttempts: 0, ...state.totals };
     this.settings = settings;
     this.nowMs = nowMs;
     this.start = this.#end = state.startOffset;
@@ -180,6 +180,7 @@ export class Model {
       else if (type === RELEASE) this.retry(offset, true, null);
       else if (type === REJECT) this.#fail(cell);
       else cell.phase = "complete";
+      if (type === REJECT) this.totals.failedAttempts += 1;
       if (type === ACCEPT) this.totals.accepted += 1;
       if (type === GAP && !cell.isMarker) this.totals.lost += 1;
     }
@@ -211,6 +212,9 @@ export class Model {
     if (cell.holder && (cell.holder.type !== "lease" || cell.holder.leaseId !== leaseId)) return "redelivered";
     if (action.type === "extend" && cell.isReleased) return "completed";
     if (action.type === "return" && (cell.isReleased || cell.count < deliveryCount)) return "ok";
+    // `retry` counts the release of a locked record.
+    const isUncounted = cell.phase === "in_flight" ? action.type === "reject" : cell.count < deliveryCount;
+    if (isUncounted && (action.type === "release" || action.type === "reject")) this.totals.failedAttempts += 1;
     const holder = cell.holder ?? { type: "lease", leaseId, worker: "", lockMs: null };
     Object.assign(this.#touch(offset), { holder, count: deliveryCount, batch: cell.batch ?? { size: 1 } });
     if (action.type === "release") this.retry(offset, true, action.delayMs);
@@ -227,6 +231,7 @@ export class Model {
   retry(offset: number, isReleased: boolean, delayMs: number | null): void {
     const cell = this.at(offset);
     const { deliveryCountLimit, backoffMs, backoffMaxMs } = this.settings;
+    if (cell.phase === "in_flight") this.totals.failedAttempts += 1;
     if (cell.count >= deliveryCountLimit) return this.#fail(cell);
     const waitMs = delayMs ?? Math.min(backoffMaxMs, backoffMs << (cell.count - 1));
     cell.wasDelayed = waitMs > 0;

@@ -165,7 +165,7 @@ describe("bugs that Kafka had", () => {
     h.write();
     h.changeLeader();
     expect(h.fetch("c").join(" ")).toBe("2,2,2 5,5,2");
-    expect(h.status().totals).toEqual({ accepted: 2, failed: 0, lost: 2 });
+    expect(h.status().totals).toEqual({ accepted: 2, failed: 0, lost: 2, failedAttempts: 5 });
   });
 
   it("SP3 KAFKA-19972 a record that crashes its consumers runs out of attempts", () => {

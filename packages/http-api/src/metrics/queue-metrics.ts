@@ -16,13 +16,14 @@ const COUNTS = [
   ["counter", "accepted", "Accepted jobs"],
   ["counter", "failed", "Jobs that were rejected or reached the delivery limit"],
   ["counter", "lost", "Offsets that were deleted before they were processed"],
+  ["counter", "failed_attempts", "Releases, rejections and expired locks"],
 ] as const;
 
 export function queueMetrics(context: HttpContext, engine: Engine): void {
   const queues = new Queues(engine);
   const add = surveyMetrics(context, engine, "queues", (options) => surveyQueues(engine, queues, options));
   for (const [type, count, help] of COUNTS)
-    add[type](`vitrine_queue_${count}_jobs`, help, LABELS, (series, survey) => {
+    add[type](`vitrine_queue_${count}${count === "failed_attempts" ? "" : "_jobs"}`, help, LABELS, (series, survey) => {
       for (const { labels, partitions } of survey?.topics ?? []) {
         const value = totalOf(partitions, count);
         if (value !== null) series.inc(labels, value);

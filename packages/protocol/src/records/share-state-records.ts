@@ -4,12 +4,14 @@ import { Reader } from "../reader.ts";
 import type { ShareStatePage, ShareStateRecord } from "../share-group-record.ts";
 import { storedStateName } from "../share-state-messages.ts";
 import { type ShareStateRange, STORED_STATE } from "../share-state.ts";
+import { numbersTag, tagNumber } from "../tags.ts";
 import { Writer } from "../writer.ts";
 
 const PAGE_TYPE = 10_000;
 const EPOCH_TYPE = 10_001;
 const VERSION = 0;
 const NO_TAGS = 0;
+const FAILED_ATTEMPTS_FIELD = 0;
 const RANGE_BYTES_MIN = 29;
 
 const writer = new Writer();
@@ -28,7 +30,10 @@ export function encodeShareStateRecord(record: ShareStateRecord): { key: Uint8Ar
   writer.int16(VERSION);
   if (record.type === "ShareStatePage") writePage(record.value);
   else writer.int32(record.value.stateEpoch);
-  writer.uvarint(NO_TAGS);
+  const failedAttempts = record.type === "ShareStatePage" && record.value.totals.failedAttempts;
+  const tags = failedAttempts ? [numbersTag(FAILED_ATTEMPTS_FIELD, [failedAttempts])] : [];
+  writer.uvarint(tags.length);
+  writer.unknownTags(tags, 0, Infinity);
   return { key, value: writer.finish() };
 }
 
@@ -74,7 +79,7 @@ function writePage(page: ShareStatePage): void {
 }
 
 function readPage(reader: Reader): ShareStatePage {
-  return {
+  const page = {
     serial: reader.int64(),
     stateEpoch: reader.int32(),
     leaderEpoch: reader.int32(),
@@ -84,6 +89,8 @@ function readPage(reader: Reader): ShareStatePage {
     totals: { accepted: reader.int64(), failed: reader.int64(), lost: reader.int64() },
     ranges: Array.from({ length: reader.arrayLength(true, RANGE_BYTES_MIN) }, () => readRange(reader)),
   };
+  const failedAttempts = tagNumber({ unknownTags: reader.unknownTags() ?? [] }, FAILED_ATTEMPTS_FIELD);
+  return failedAttempts === null ? page : { ...page, totals: { ...page.totals, failedAttempts } };
 }
 
 function readRange(reader: Reader): ShareStateRange {

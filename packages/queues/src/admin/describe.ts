@@ -73,7 +73,7 @@ async function deadCount({ engine }: Admin, target: QueueTarget, settings: Queue
   return waitAtMost(DEAD_COUNT_MS, countDeadJobs(engine, { ...target, deadLetterTopic }));
 }
 
-type Count = Exclude<keyof QueuePartition, "topic" | "partition" | "start_offset">;
+type Count = Exclude<keyof QueuePartition, "topic" | "partition" | "start_offset" | "last_error">;
 
 /** Null if any partition's count is unknown. */
 export function totalOf(
@@ -83,7 +83,7 @@ export function totalOf(
 ): number | null {
   if (partitions === null) return null;
   let total = 0;
-  for (const { [count]: value } of partitions) {
+  for (const { [count]: value = null } of partitions) {
     if (value === null) return null;
     total = combine(total, value);
   }
@@ -96,6 +96,7 @@ function summaryOf(
   partitions: readonly QueuePartition[] | null,
   dead: number | null,
 ): QueueSummary {
+  const [lastError] = (partitions ?? []).flatMap((row) => row.last_error ?? []).sort((a, b) => b.time_ms - a.time_ms);
   return {
     queue,
     topics: topics.map(({ name }) => name),
@@ -108,6 +109,8 @@ function summaryOf(
     failed: totalOf(partitions, "failed"),
     lost: totalOf(partitions, "lost"),
     oldest_age_ms: totalOf(partitions, "oldest_age_ms", Math.max),
+    failed_attempts: totalOf(partitions, "failed_attempts"),
+    ...(lastError && { last_error: lastError }),
     dead,
   };
 }

@@ -31,6 +31,7 @@ const OTHER_COUNTS = {
   delayed: 0,
   accepted: null,
   failed: null,
+  failed_attempts: null,
   lost: null,
   oldest_age_ms: null,
 };

@@ -61,6 +61,8 @@ export class StatusReader {
       failed: status && status.totals.failed,
       lost: status && status.totals.lost,
       oldest_age_ms: status && this.#ageMs(at, status),
+      failed_attempts: status?.totals.failedAttempts ?? null,
+      ...(status?.lastError && { last_error: { topic: at.topic, partition: at.partition, ...status.lastError } }),
     }));
   }
 

@@ -15,24 +15,28 @@ export const JOB_COUNTS = {
   oldest_age_ms: { label: "Oldest", hint: "Age of the oldest waiting job, by its timestamp" },
   lag: { label: "Lag", hint: "Jobs that are not complete: waiting, in flight or delayed, counted in offsets" },
   accepted: { label: "Accepted", hint: "Jobs accepted so far" },
-  failed: { label: "Failed", hint: "Jobs rejected or out of deliveries so far, including redriven ones" },
+  failed: { label: "Failed jobs", hint: "Jobs rejected or out of deliveries so far, including redriven ones" },
+  failed_attempts: { label: "Failed attempts", hint: "Releases, rejections and expired locks so far" },
 } as const;
 
 export type CountName = keyof typeof JOB_COUNTS;
 
 /** An unknown count is a dash. */
-export function JobCount({ name, value }: { name: CountName; value: number | null }) {
+export function JobCount({ name, value = null }: { name: CountName; value: number | null | undefined }) {
   if (name === "oldest_age_ms") return formatDuration(value);
   const needsAttention = (name === "dead" || name === "lost") && value !== null && value > 0;
   return <span className={needsAttention ? "font-medium text-warn" : ""}>{formatInteger(value)}</span>;
 }
 
-export function countColumn<Name extends CountName>(name: Name, priority: number): Column<Record<Name, number | null>> {
+export function countColumn<Name extends CountName>(
+  name: Name,
+  priority: number,
+): Column<{ [_ in Name]?: number | null }> {
   return {
     id: name,
     header: JOB_COUNTS[name].label,
     hint: JOB_COUNTS[name].hint,
-    min: name === "oldest_age_ms" ? 84 : 72,
+    min: name === "oldest_age_ms" ? 84 : Math.max(72, 9 * JOB_COUNTS[name].label.length - 9),
     align: "end",
     priority,
     cell: (row) => <JobCount name={name} value={row[name]} />,

@@ -17,7 +17,7 @@ export function queuePath(queue: string): string {
 export function withMeasuredCounts<Queue extends QueueSummary>(queue: Queue): Queue {
   if (queue.topics.length > 0) return queue;
   const open = { lag: null, waiting: null, in_flight: null, delayed: null, oldest_age_ms: null };
-  return { ...queue, ...open, accepted: null, failed: null, lost: null };
+  return { ...queue, ...open, accepted: null, failed: null, failed_attempts: null, lost: null };
 }
 
 interface ListedQueues extends QueueList {

@@ -67,7 +67,7 @@ export function QueuePage() {
         <PolledContent polled={polled} testId="queue-error">
           {(detail, atMs) => (
             <>
-              <StalledNotice queue={queue} />
+              <ProblemNotices queue={queue} />
               <QueueSummaryPanel detail={detail} />
               <FlowLinks kind="queue" name={queue} />
               <Suspense fallback={<div className="h-[456px] md:h-[222px]" />}>
@@ -82,17 +82,16 @@ export function QueuePage() {
   );
 }
 
-/** The counts alone do not distinguish a stalled queue from a busy one. */
-function StalledNotice({ queue }: { queue: string }) {
-  const problem = problemsByName(useProblemList(), "queue")
-    .get(queue)
-    ?.find(({ kind }) => kind === "queue-stalled");
-  if (problem === undefined) return null;
-  return (
-    <Notice tone="warn" testId="queue-stalled">
-      {problem.title}. {problem.next_step}
-    </Notice>
-  );
+/** The counts alone do not distinguish a stalled or failing queue from a busy one. */
+function ProblemNotices({ queue }: { queue: string }) {
+  const problems = problemsByName(useProblemList(), "queue").get(queue) ?? [];
+  return ["queue-stalled", "attempts-failing"]
+    .flatMap((kind) => problems.find((problem) => problem.kind === kind) ?? [])
+    .map(({ kind, title, next_step: nextStep }) => (
+      <Notice key={kind} tone="warn" testId={kind}>
+        {title}. {nextStep}
+      </Notice>
+    ));
 }
 
 function TopicLinks({ topics }: Pick<QueueDetail, "topics">) {

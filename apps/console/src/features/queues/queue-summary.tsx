@@ -1,5 +1,9 @@
+import { Link } from "@tanstack/react-router";
 import type { QueueDetail } from "@vitrine/api";
 import { formatInteger, plural } from "../../format/numbers.ts";
+import { formatDateTime } from "../../format/time.ts";
+import { usePreference } from "../../prefs/preferences.ts";
+import { recordRoute } from "../../shell/links.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { Stat, Panel } from "../../ui/panel.tsx";
 import { DeadJobNotice } from "./dead-job-notice.tsx";
@@ -8,7 +12,8 @@ import { NUMBER_SETTINGS, settingText } from "./settings-form.ts";
 
 /** A queue's counts and settings, and notices that explain them. */
 export function QueueSummaryPanel({ detail }: { detail: QueueDetail }) {
-  const { settings, partitions, lost } = detail;
+  const { settings, partitions, lost, last_error: error } = detail;
+  const zone = usePreference("zone");
   const unreported = partitions.filter(({ lag }) => lag === null).length;
   return (
     <>
@@ -34,6 +39,18 @@ export function QueueSummaryPanel({ detail }: { detail: QueueDetail }) {
             </Stat>
           ))}
         </dl>
+        {(error || Boolean(detail.failed_attempts)) && (
+          <p className="border-t border-line px-4 py-2 text-sm wrap-anywhere" data-testid="queue-last-error">
+            <span className="text-ink-3">Last error: </span>
+            {error?.reason ??
+              "unknown. It needs READ on the topic, and is not kept when a partition leader changes."}{" "}
+            {error && (
+              <Link {...recordRoute(error)} className="link ml-2 text-xs underline num">
+                {error.topic}-{error.partition} at offset {error.offset}, {formatDateTime(error.time_ms, zone)}
+              </Link>
+            )}
+          </p>
+        )}
         <dl className="flex flex-wrap gap-x-5 gap-y-1 border-t border-line px-4 py-2 text-xs">
           {NUMBER_SETTINGS.map(({ name, label }) => (
             <div key={name} className="flex gap-1.5">

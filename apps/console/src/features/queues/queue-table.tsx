@@ -12,6 +12,7 @@ const COUNTS = [
   ["waiting", 0],
   ["in_flight", 2],
   ["delayed", 4],
+  ["failed_attempts", 3],
   ["dead", 1],
   ["lost", 4],
   ["oldest_age_ms", 3],
@@ -41,7 +42,7 @@ const columns: readonly Column<QueueSummary>[] = [
 const nameOf = ({ queue }: QueueSummary) => queue;
 const sortable: readonly SortableColumn<QueueSummary>[] = [
   { id: "name", value: nameOf, text: true },
-  ...COUNTS.map(([id]) => ({ id, value: (row: QueueSummary) => row[id] })),
+  ...COUNTS.map(([id]) => ({ id, value: (row: QueueSummary) => row[id] ?? null })),
 ];
 
 /** Queues with their job counts. `queues` must be memoized. */

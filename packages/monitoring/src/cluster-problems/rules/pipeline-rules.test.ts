@@ -236,3 +236,20 @@ test("an aggregate that overflows stays listed while other groups are updated", 
     { kind: "aggregate-failed", evidence: ["Last error: out of range"] },
   ]);
 });
+
+test("PB74: attempts are a problem while most of them fail, and only readers of the topic see the error", () => {
+  const error = { ...RECORD, time_ms: 0, reason: "refused" };
+  const at = (failed: number | null, accepted: number, lag = 9) =>
+    queue({ failed_attempts: failed, accepted, lag, last_error: error });
+  const failing = [at(5, 0), at(241, 0)];
+  const counts = "241 attempts failed and 0 attempts succeeded";
+  expect(lists(failing)[1]!.problems).toMatchObject([
+    { title: "Queue mail fails every attempt", evidence: [counts, "Last error: refused"], record: RECORD },
+  ]);
+  const viewer: Visibility = { seesCluster: true, seesClusterConfig: true, canSee: (type) => type !== "records" };
+  expect(lists(failing, viewer)[1]!.problems[0]!.evidence).toEqual([counts]);
+  expect(statuses(...failing, at(300, 5), at(300, 6))).toBe("ok warning warning ok");
+  expect(statuses(...failing, at(241, 0, 0))).toBe("ok warning ok");
+  expect(statuses(at(0, 0), at(10, 100), at(20, 200), at(24, 200), at(24, 200))).toBe("ok ok ok ok ok");
+  expect(statuses(at(900, 1), at(null, 1), at(900, 1), at(900, 1))).toBe("ok ok ok ok");
+});

@@ -6,6 +6,7 @@ import {
   type Audience,
   BRIEF_MS,
   type Finding,
+  findingKey,
   LOSS_RETAINED_MS,
   NO_QUORUM,
   PROLONGED_MS,
@@ -13,6 +14,9 @@ import {
   topicOutages,
 } from "./finding.ts";
 import type { Subject } from "./group-finding.ts";
+
+/** A job or two that need a retry are normal. */
+const FAILED_ATTEMPTS_MIN = 5;
 
 /** Returns a topic's `cleanup.policy`. */
 export type CleanupPolicyOf = (topic: string) => string;
@@ -54,6 +58,30 @@ export function* queueFindings(
       ],
       nextStep: "Read the errors of the dead letters, fix the worker, then redrive them.",
       dismiss: failing.dismiss,
+    };
+
+  const { failed_attempts: attempts = null, last_error: error } = detail;
+  const reading = { failed: attempts ?? 0, succeeded: accepted ?? 0, settled: accepted ? (attempts ?? 0) : 0 };
+  const retries = attempts === null ? null : counters.read("attempts", reading, nowMs);
+  const seesJob: Audience = (viewer) => viewer.canSee("records", error?.topic ?? "");
+  if (retries && (retries.succeeded >= retries.failed || detail.lag === 0)) retries.dismiss();
+  else if (retries && retries.failed >= FAILED_ATTEMPTS_MIN)
+    yield {
+      kind: "attempts-failing",
+      resource,
+      audience,
+      severity: "warning",
+      sinceMs: retries.sinceMs,
+      title: `${label} fails ${retries.succeeded === 0 ? "every attempt" : "most attempts"}`,
+      evidence: [
+        `${amount(retries.failed, "attempt")} failed and ${amount(retries.succeeded, "attempt")} succeeded`,
+        ...(error ? [{ text: `Last error: ${error.reason}`, audience: seesJob }] : []),
+      ],
+      record: error ? { topic: error.topic, partition: error.partition, offset: error.offset } : null,
+      nextStep: "Fix the worker or what it calls. Pause the queue meanwhile, so that no job runs out of deliveries.",
+      causes: [findingKey("jobs-failing", resource), ...causes],
+      pendingMs: SUSTAINED_MS,
+      dismiss: retries.dismiss,
     };
 
   const loss =
