@@ -101,3 +101,19 @@ for (const transport of ["WebSocket", "SSE"])
     expect((await cluster.json<FaultList>("/faults")).faults.map(({ selected }) => selected)).toEqual([0, 0]);
     expect((await cluster.fetch(`/topics/${topic}/values`)).ok).toBe(false);
   });
+
+test("an outage starts on the Brokers page, is the cluster's status, and ends in its problem", async ({ ui }) => {
+  const { page, cluster } = ui;
+  const write = async () => (await cluster.fetch("/topics/orders/values", { method: "POST", body: "a" })).status;
+  await ui.open("/brokers");
+  await page.getByTestId("outage-start").click();
+  await page.getByTestId("outage-submit").click();
+  await expect(page.getByTestId("outage-end")).toBeVisible();
+  expect(await write()).toBe(503);
+  await expect(page.getByTestId("problem-status")).toHaveAttribute("data-level", "critical");
+  await page.getByTestId("problem-status").click();
+  await expect(page.getByTestId("verdict-text")).toContainText("Injected outage: clients cannot connect to any broker");
+  await page.getByTestId("problem-end").click();
+  await expect(page.getByTestId("verdict-text")).toContainText("Healthy");
+  expect(await write()).toBe(201);
+});

@@ -204,7 +204,7 @@ export const navSections: readonly { readonly group: string; readonly items: rea
         to: "/c/$id/lab",
         name: "lab",
         label: "Lab",
-        keywords: "chaos, failure scenarios, fault injection, delivery semantics",
+        keywords: "chaos, outage, failure scenarios, fault injection, delivery semantics",
         icon: FlaskConical,
         chord: "l",
       },

@@ -17,6 +17,7 @@ import { Panel } from "../../ui/panel.tsx";
 import { useViewState } from "../../url/use-search.ts";
 import { ClusterLeaderImbalance } from "../reassign/leader-imbalance.tsx";
 import { AddBrokerButton } from "../scaling/scaling-controls.tsx";
+import { OutageButton } from "../faults/outage-buttons.tsx";
 import { BrokerConfigPage } from "./broker-config-page.tsx";
 import { NodeCard } from "./node-card.tsx";
 import { ProcessDialog } from "./process-dialog.tsx";
@@ -38,7 +39,12 @@ export function BrokersPage() {
   return (
     <Page
       title="Brokers"
-      actions={<AddBrokerButton />}
+      actions={
+        <>
+          <OutageButton />
+          <AddBrokerButton />
+        </>
+      }
       meta={
         info && (
           <span>

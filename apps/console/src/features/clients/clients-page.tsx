@@ -16,6 +16,7 @@ import { useViewState } from "../../url/use-search.ts";
 import { FaultRulesPanel } from "../faults/fault-rules-panel.tsx";
 import { InjectDialog } from "../faults/inject-dialog.tsx";
 import { useFaults } from "../faults/use-faults.ts";
+import { OutageButton } from "../faults/outage-buttons.tsx";
 import { ClientDrawer } from "./client-drawer.tsx";
 import { clientTableColumns, clientTestId } from "./client-columns.tsx";
 import { ClientErrors } from "./client-errors.tsx";
@@ -63,7 +64,12 @@ export function ClientsPage() {
           {omitted > 0 && `, and ${formatInteger(omitted)} more connections that are not shown`}
         </span>
       }
-      actions={injectButton("Inject a fault", "fault-inject")}
+      actions={
+        <>
+          <OutageButton />
+          {injectButton("Inject a fault", "fault-inject")}
+        </>
+      }
     >
       {faults && <FaultRulesPanel faults={faults} />}
       <FilterBar clears={["q", "broker", "refused", "app"]}>

@@ -41,7 +41,13 @@ export function FaultRulesPanel({ faults: { rules, activeCount, listError, guard
       aside={
         <>
           {formatInteger(note ? Math.max(activeCount, active.length) : active.length)} active
-          <RemoveButton {...guard} path="/faults" done="All fault rules removed" data-testid="fault-clear">
+          <RemoveButton
+            {...guard}
+            size="small"
+            paths={["/faults"]}
+            done="All fault rules removed"
+            data-testid="fault-clear"
+          >
             Clear all
           </RemoveButton>
         </>
@@ -82,7 +88,8 @@ function Rule({ fault, guard }: { fault: Fault; guard: Faults["guard"] }) {
         {isActive && <TimeLeft expiresMs={fault.holds_until_ms ?? fault.expires_ms} />}
         <RemoveButton
           {...guard}
-          path={`/faults/${id}`}
+          size="small"
+          paths={[`/faults/${id}`]}
           done={`Fault rule ${id} removed`}
           aria-label={`Remove fault rule ${id}`}
           data-testid={`fault-rule-${id}-remove`}
@@ -139,17 +146,18 @@ function hitText({ request, via, broker, client_id: clientId, topic, partitions,
   return parts.filter(Boolean).join(", ");
 }
 
-function RemoveButton({ path, done, disabledReason, ...button }: ButtonProps & { path: string; done: string }) {
+type RemoveProps = ButtonProps & { paths: string[]; done: string };
+
+export function RemoveButton({ paths, done, disabledReason, ...button }: RemoveProps) {
   const remove = useDialogMutation({
     refresh: FAULTS_KEY,
-    request: () => http.text("DELETE", path),
+    request: () => Promise.all(paths.map((path) => http.text("DELETE", path))),
     done: () => done,
     onDone: () => {},
   });
   return (
     <Button
       {...button}
-      size="small"
       disabledReason={disabledReason ?? (remove.isPending ? "Waiting for the brokers." : null)}
       onClick={() => remove.mutate()}
     />

@@ -6,6 +6,7 @@ import { classNames } from "../../ui/class-names.ts";
 import { Status } from "../../ui/status.tsx";
 import { oneOf } from "../../url/search.ts";
 import { useViewState } from "../../url/use-search.ts";
+import { OutageButton } from "../faults/outage-buttons.tsx";
 import { isRunActive, labStore } from "./lab-runner.ts";
 import { ScenarioPanel } from "./scenario-panel.tsx";
 import { RunProgress } from "./run-progress.tsx";
@@ -19,6 +20,7 @@ export function LabPage() {
   return (
     <Page
       title="Lab"
+      actions={<OutageButton />}
       meta="Inject failures into this cluster to see what Kafka's settings do. The cluster recovers automatically."
     >
       <div className="grid grid-cols-1 items-start gap-4 lg:grid-cols-[17rem_minmax(0,1fr)]">

@@ -1,7 +1,7 @@
 import { Link } from "@tanstack/react-router";
 import type { ClusterProblem, ProblemSymptom } from "@vitrine/api";
 import { ArrowRight, ChevronRight } from "lucide-react";
-import { type ReactNode, useState } from "react";
+import { lazy, type ReactNode, Suspense, useState } from "react";
 import { ADMINISTRATOR, onGroup } from "../../access/permission.ts";
 import { plural } from "../../format/numbers.ts";
 import { formatDateTime, formatDuration } from "../../format/time.ts";
@@ -16,6 +16,8 @@ import { toneIcons, toneText } from "../../ui/status.tsx";
 import { RecoverButton } from "../brokers/node-controls.tsx";
 import { levelTones } from "./health-summary.ts";
 import { problemLink } from "./problem-link.ts";
+
+const EndFaultsButton = lazy(async () => ({ default: (await import("../faults/outage-buttons.tsx")).EndFaultsButton }));
 
 const CAUSES_SHOWN = 5;
 const SYMPTOMS_SHOWN = 3;
@@ -84,6 +86,9 @@ function Item({
         </button>
         <span className="flex items-center gap-x-4 pl-4.5 empty:hidden">
           {kind === "node-unavailable" && <RecoverButton node={resource.name} />}
+          <Suspense>
+            {problem.fault_rules && <EndFaultsButton problem={problem} size="small" data-testid="problem-end" />}
+          </Suspense>
           {!isOnResource && (
             <Link {...route} className={linkStyle} data-testid={`${part}-link`}>
               Open {label}
