@@ -19,6 +19,7 @@ export interface GroupAlarm {
     | "stalled"
     | "restarting"
     | "past-end"
+    | "shared-id"
     | "rewinding"
     | "stopped"
     | "growing"
@@ -69,6 +70,7 @@ const WORST_FIRST: readonly GroupStatus[] = [
 
 /** From the most to the least telling. The texts name no topic, because a viewer may not see it. */
 const ALARMS = new Map<GroupAlarm["status"], { readonly verdict?: GroupStatus; readonly text?: string }>([
+  ["shared-id", { verdict: "stalled", text: "Stalled: its members subscribe to different topics" }],
   ["stalled", { verdict: "stalled" }],
   ["restarting", { verdict: "stalled", text: "Stalled: its consumers keep leaving before their first commit" }],
   ["past-end", { verdict: "stalled", text: "Stalled: it commits no valid offset" }],

@@ -24,6 +24,7 @@ import { clientOf } from "./rules/client-advice.ts";
 import { BRIEF_MS } from "./rules/finding.ts";
 import type { GroupFacts, Position, Readers, TopicRetention } from "./rules/group-facts.ts";
 import type { Copy } from "./rules/move-rules.ts";
+import { mixedSubscriptions } from "./rules/shared-group-id.ts";
 import { isMissingTopic } from "./rules/error-rules.ts";
 
 export function brokerFacts(live: LiveCluster): Omit<BrokerFacts, "adding" | "gatewayCertificateExpiryMs"> {
@@ -99,6 +100,7 @@ export function* groupFacts(
 ): Generator<GroupFacts> {
   const { engine, tables } = live;
   const retentions = new Map<string, TopicRetention>();
+  const partitionsOf = (topic: string) => engine.topic(topic)?.partitions.map(({ partition }) => partition) ?? [];
   for (const { id, fields, members, commits, polledMs } of groups) {
     const owners = new Map<string, Map<number, string | null>>();
     for (const [name, ofTopic] of commits) owners.set(name, new Map(ofTopic.keys().map((at) => [at, null])));
@@ -142,6 +144,7 @@ export function* groupFacts(
     }
     const row = tables.get("groups", id);
     const subscribed = [...new Set(members.flatMap(({ topics }) => topics))];
+    const isAssignedByClient = fields.type === "classic" && fields.state === "Stable";
     yield {
       id,
       // An attached cluster also omits the topics that the gateway may not describe.
@@ -159,6 +162,7 @@ export function* groupFacts(
       },
       unstarted: (topic) => (commits.has(topic) ? [] : partitionsWithRecords(live, topic)),
       readers: new Map(commits.keys().map((name) => [name, readersOf(members, name)])),
+      mixed: isAssignedByClient ? mixedSubscriptions(members, partitionsOf) : undefined,
       expiryOf,
       positions,
       isIncomplete,

@@ -57,6 +57,7 @@ function cluster() {
     const member = `${group}-${since}`;
     setMembers({ member_id: member, ...client, topics: ["orders"], assigned: { orders: [0, 1] }, ...overrides });
     return {
+      setMembers,
       row: () => groupColumns.fields(live.tables.get("groups", group)!),
       fetch(start: number, fetching: boolean) {
         const at = { topic_id: engine.topic("orders")!.topicId, partitions: [0, 1], starts: [start, start] };
@@ -284,4 +285,25 @@ test("V4: a rare commit that leaves over a minute of records unread is not keepi
   consumer.commit(1_030, 1_030);
   pass(2);
   expect(consumer.row().verdict).toBe("behind");
+});
+
+test.each([
+  ["KafkaJS", ["payments"], [0], { orders: [1] }, 30],
+  ["KafkaJS with a common topic", ["orders", "payments"], [0], { orders: [1] }, 120],
+  ["librdkafka", ["payments"], [0, 1], { payments: [0] }, null],
+])("PB75: different subscriptions, as assigned by %s", (_client, topics, orders, assigned, seconds) => {
+  const { engine, pass, join, problems } = cluster();
+  engine.create("payments", 1);
+  const group = join("app");
+  group.setMembers(
+    { member_id: "a", client_id: "shop", host: "/h", topics: ["orders"], assigned: { orders } },
+    { member_id: "b", client_id: "bank", host: "/h", topics, assigned },
+  );
+  const commit = (end: number) => group.commit(end, seconds === 30 ? 1_000 : end);
+  expect(pass(seconds ?? 600, commit)).toEqual([]);
+  if (seconds === null) return;
+  for (const more of [2, 300]) expect(pass(more, commit)).toEqual(["warning group-id-shared"]);
+  expect(problems()[0]!.evidence).toContain("No member reads 1 partition of payments");
+  expect(JSON.stringify(problems())).not.toContain("hangs");
+  expect(group.row().verdict_text).toBe("Stalled: its members subscribe to different topics");
 });

@@ -1,4 +1,5 @@
 /** What the group rules know about one group at one time. */
+import type { GroupMemberInfo } from "@vitrine/api";
 import type { Membership } from "./early-exits.ts";
 
 export interface TopicRetention {
@@ -33,6 +34,12 @@ export type Readers = "all" | "none" | "unknown" | readonly string[];
 
 export type Expiry = "session-timeout" | "processing-timeout";
 
+export interface MixedSubscriptions {
+  /** One member for each subscription. */
+  readonly services: readonly GroupMemberInfo[];
+  readonly unread: readonly { readonly topic: string; readonly partitions: readonly number[] }[];
+}
+
 export interface GroupFacts {
   readonly id: string;
   /** When its offsets were read. An attached cluster's groups are polled in turn. */
@@ -46,6 +53,7 @@ export interface GroupFacts {
   readonly isIncomplete?: boolean;
   /** For each topic with committed offsets. */
   readonly readers: ReadonlyMap<string, Readers>;
+  readonly mixed?: MixedSubscriptions | undefined;
   /** The timeout because of which a former member is known to have left. */
   readonly expiryOf: (member: string) => Expiry | undefined;
   /** The topics to which members subscribe and that do not exist. */

@@ -21,6 +21,7 @@ import { GroupProgress, type PackedProgress } from "./group-progress.ts";
 import { type Growth, LagGrowth } from "./lag-growth.ts";
 import { expiring, losses } from "./retention-findings.ts";
 import { type SavedGroup, type SavedState, Unclaimed } from "./saved-state.ts";
+import { SHARED_ID_ADVICE, sharedGroupId } from "./shared-group-id.ts";
 import { Successors } from "./successors.ts";
 import { blockedBy, type TransactionRules } from "./transaction-rules.ts";
 import { attemptsAt, hasUncountedLoss, lagAt, pausedSinceMs, unreadShare, type Wait } from "./wait.ts";
@@ -182,6 +183,7 @@ function needsRead(wait: Wait, nowMs: number): boolean {
 function* findingsOf(context: Context, growthOf: (topicId: string) => LagGrowth): Generator<Finding> {
   const { group, progress, subject, owner } = context;
   yield* losses(context);
+  yield* sharedGroupId(context);
   if (!group.hasCoordinator) yield unknownGroup(subject);
   for (const topic of group.missingTopics) yield missingTopic(context, topic);
   if (progress.isFailingToStart() && (owner?.progress ?? "expected") === "expected") yield* failingToStart(context);
@@ -255,6 +257,7 @@ function* stuck(context: Context, topic: string, all: readonly Wait[]): Generato
     isStopped || readable.length > 0 ? [] : waits.flatMap(({ at }) => transactions?.holdOf(topic, at.partition) ?? []);
   const blocked = holds.length > 0 ? blockedBy(holds) : null;
   const hasFailed = state === "looping" || state === "timed-out";
+  const isUnassigned = group.mixed?.unread.some((one) => one.topic === topic) === true;
   const timeout = TIMEOUTS[progress.exits.client];
   yield {
     ...onTopic(subject, topic),
@@ -278,6 +281,7 @@ function* stuck(context: Context, topic: string, all: readonly Wait[]): Generato
       ...unreadable.map((kind) => findingKey(kind, { type: "topic", name: topic })),
       ...outagesOf(topic),
       INJECTED_OUTAGE,
+      ...(isUnassigned ? [findingKey("group-id-shared", subject.resource, String(group.membership.generation))] : []),
     ],
     ...(isStopped
       ? {
@@ -301,6 +305,7 @@ function* stuck(context: Context, topic: string, all: readonly Wait[]): Generato
                   : (blocked?.nextStep ??
                     "Check that the consumer commits, and whether it hangs, retries, or has paused the partition."),
         }),
+    ...(isUnassigned && { nextStep: SHARED_ID_ADVICE, record: null }),
   };
 }
 
