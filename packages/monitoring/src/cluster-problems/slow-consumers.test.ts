@@ -307,3 +307,23 @@ test.each([
   expect(JSON.stringify(problems())).not.toContain("hangs");
   expect(group.row().verdict_text).toBe("Stalled: its members subscribe to different topics");
 });
+
+test.each([
+  [20, "left", []],
+  [65, "no heartbeat within its session timeout", []],
+  [65, "left", ["warning group-stopped"]],
+])("PB76: a new group that ends after %d s (%s) leaves %j", (seconds, reason, expected) => {
+  const { pass, join } = cluster();
+  const visit = () => {
+    const consumer = join("peek", { session_timeout_ms: 45_000 });
+    pass(1);
+    pass(seconds, (end) => consumer.commit(end, end));
+    consumer.leave(reason);
+    return consumer;
+  };
+  const { row } = visit();
+  expect([pass(62), pass(600)]).toEqual([expected, expected]);
+  expect(row().level).toBe(expected.length > 0 ? "warning" : "ok");
+  visit();
+  expect(pass(600)).toEqual(["warning group-stopped"]);
+});

@@ -2,6 +2,7 @@
 import { SmallMap } from "@vitrine/core";
 import { CRASH_LOOP_STARTS, EarlyExits, processingTimeoutOf, RESTART_DELAY_MAX_MS } from "./early-exits.ts";
 import { BRIEF_MS, LOSS_RETAINED_MS, SUSTAINED_MS } from "./finding.ts";
+import { FirstVisit } from "./first-visit.ts";
 import type { GroupFacts, Position } from "./group-facts.ts";
 import type { SavedGroup, SavedWait } from "./saved-state.ts";
 import { TopicReaders } from "./topic-readers.ts";
@@ -72,10 +73,13 @@ export class GroupProgress {
   readonly #restored = new SmallMap<string, SavedWait>();
   readonly #createdMs: number;
   #wasInUse = false;
+  #visit: FirstVisit | null;
+  #visitEndMs: number | undefined;
 
-  constructor(saved: SavedGroup = {}, nowMs: number) {
+  constructor(saved: SavedGroup = {}, nowMs: number, isNew = false) {
     const { ran, isBatchJob = false, losses = [], waits = [] } = saved;
     this.#createdMs = nowMs;
+    this.#visit = isNew && !ran ? new FirstVisit() : null;
     // The time without a monitor does not count against the group.
     if (ran) this.#active = { firstMs: nowMs - ESTABLISHED_MS, lastMs: nowMs };
     if (ran === "members") this.#memberSeenMs = nowMs - SUSTAINED_MS;
@@ -185,6 +189,7 @@ export class GroupProgress {
     this.#offsetsSum = offsetsSum;
     const commitMs = positions.reduce((latest, at) => Math.max(latest, at.commitMs ?? 0), 0);
     this.#noteActivity(group, commitMs > (this.#commitMs ?? commitMs));
+    this.#forgetVisitor(group);
     this.#commitMs = positions.length === 0 || group.isIncomplete ? undefined : commitMs;
     for (const wait of this.waits()) {
       const { member, topic, isFetching } = wait.at;
@@ -219,6 +224,7 @@ export class GroupProgress {
   isSettled(nowMs: number): boolean {
     const last = this.#last;
     if (last?.members !== 0 || last.isRebalancing || !last.isReported || this.exits.series !== null) return false;
+    if (this.#visit && this.#isEstablished()) return false;
     const quietMs = this.#memberSeenMs === -Infinity ? this.#allowedMs : SUSTAINED_MS;
     if (this.#active !== null && nowMs - this.#active.lastMs < quietMs) return false;
     const mayStop = this.#isEstablished() && !this.#isBatchJob;
@@ -290,6 +296,15 @@ export class GroupProgress {
     this.#isBatchJob = true;
   }
 
+  #forgetVisitor(group: Omit<GroupFacts, "positions">): void {
+    const outcome = this.#active && this.#visit?.update(group, this.#active);
+    if (!outcome || outcome === "undecided") return;
+    this.#visit = null;
+    if (outcome === "stayed") return;
+    this.#visitEndMs = this.#active?.lastMs;
+    for (const wait of this.waits()) wait.hasStopped = false;
+  }
+
   #addWait(wait: Wait): void {
     const { topicId } = wait.at.topic;
     this.#waits.set(topicId, (this.#waits.get(topicId) ?? new SmallMap<number, Wait>()).set(wait.at.partition, wait));
@@ -309,6 +324,7 @@ export class GroupProgress {
   }
 
   #isEstablished(): boolean {
+    if (this.#active?.lastMs === this.#visitEndMs) return false;
     return this.#active !== null && this.#active.lastMs - this.#active.firstMs >= ESTABLISHED_MS;
   }
 

@@ -139,7 +139,10 @@ export class GroupRules {
       if (subject === undefined || TOOL_GROUP.test(group.id)) continue;
       this.wake(group.id, nowMs);
       const before = this.#groups.get(group.id);
-      const progress = before?.progress ?? new GroupProgress(this.#unclaimed.claim(group.id), group.atMs);
+      // A group that has commits when the monitor starts may have run for months.
+      const isUnused = !before && !group.isIncomplete && group.positions.every(({ commitMs }) => commitMs === null);
+      const isNew = nowMs - (this.#restoredMs ?? nowMs) >= SUSTAINED_MS || isUnused;
+      const progress = before?.progress ?? new GroupProgress(this.#unclaimed.claim(group.id), group.atMs, isNew);
       const growths = new SmallMap<string, LagGrowth>();
       const growthOf = (topicId: string) =>
         growths.set(topicId, before?.growths.get(topicId) ?? new LagGrowth()).get(topicId)!;
