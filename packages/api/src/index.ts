@@ -1,4 +1,5 @@
 export * from "./health/preflight.ts";
+export * from "./health/problem-rows.ts";
 export * from "./problem.ts";
 export * from "./rest/index.ts";
 export * from "./views/columns.ts";

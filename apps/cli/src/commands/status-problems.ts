@@ -1,5 +1,5 @@
 /** The problem list and the releases in `vitrine status`. */
-import type { ClusterReleases, ProblemList } from "@vitrine/api";
+import { type ClusterReleases, type ProblemList, problemRows } from "@vitrine/api";
 import { counted, errorMessageOf, releaseLines } from "@vitrine/core";
 import { fetchFor } from "./credentials.ts";
 import { type ClusterOptions, locateCluster } from "./locate-cluster.ts";
@@ -76,17 +76,20 @@ export function healthLines(
   if (problems.length === 0) return [ifNone];
   const more = (count: number) => (count > 0 ? [`and ${count} more`] : []);
   const quoted = (_match: string, command: string) => `\`${commandLine(command)}\``;
-  const lines = problems.flatMap((problem) => [
+  const rows = problemRows(problems);
+  const lines = rows.flatMap((problem) => [
     `${problem.severity.padEnd(11)}${problem.title} (since ${new Date(problem.since).toISOString()})`,
     ...[
       ...problem.evidence,
-      ...problem.symptoms.map(({ title }) => `Symptom: ${title}`),
+      ...problem.symptoms.map(({ title }) => (problem.foldedIds ? title : `Symptom: ${title}`)),
       ...more(problem.symptoms_omitted),
       `Next step: ${problem.next_step.replace(NEXT_COMMAND, quoted)}`,
-      ...(problem.dismissible ? [`To dismiss: ${commandLine(`dismiss ${problem.id}`)}`] : []),
+      ...(problem.dismissible
+        ? [`To dismiss: ${commandLine(`dismiss ${problem.foldedIds?.join(" ") ?? problem.id}`)}`]
+        : []),
     ].map((line) => " ".repeat(11) + line),
   ]);
   // Names and errors come from clients, and must not control the terminal.
   const printable = [...lines, ...more(omitted)].map((line) => `  ${line.replaceAll(/\p{Cc}/gu, " ")}`);
-  return [`${counted(problems.length + omitted, "problem")}:`, ...printable];
+  return [`${counted(rows.length + omitted, "problem")}:`, ...printable];
 }

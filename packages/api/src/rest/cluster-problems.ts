@@ -90,6 +90,7 @@ const ProblemSymptom = Type.Object({
   losses: Type.Optional(Type.Array(DataLoss, { description: "of data-loss: at most 200, or 20 in a symptom" })),
   losses_omitted: Type.Optional(Type.Integer()),
   fault_rules: Type.Optional(Type.Array(Type.Integer(), { description: "the ids for DELETE /faults/{id}" })),
+  foldable: Type.Optional(Type.Literal(true, { description: "a whole group has stopped; these are shown as one" })),
   dismissible: Type.Optional(
     Type.Literal(true, { description: "it reports a past loss; DELETE /cluster/problems/{id} clears it" }),
   ),

@@ -4,6 +4,7 @@ import {
   coordinatedColumns,
   fetcherColumns,
   groupColumns,
+  problemRows,
   type GroupEvent,
 } from "@vitrine/api";
 import { LiveCluster } from "@vitrine/monitoring/live-state";
@@ -74,7 +75,7 @@ function cluster() {
       },
     };
   };
-  return { engine, live, pass, join, problems };
+  return { engine, live, monitor, pass, join, problems };
 }
 
 test("PB42: groups with the same client id each count their lag from their own first fetch", () => {
@@ -326,4 +327,19 @@ test.each([
   expect(row().level).toBe(expected.length > 0 ? "warning" : "ok");
   visit();
   expect(pass(600)).toEqual(["warning group-stopped"]);
+});
+
+test("PB77: stopped groups are one row, whose ids dismiss all of them and nothing else", () => {
+  const { monitor, pass, join, problems } = cluster();
+  const consumers = ["hangs", "a", "b", "c"].map((name) => join(name));
+  pass(40, (end) => consumers.forEach((consumer) => consumer.commit(end, end)));
+  for (const consumer of consumers.slice(1)) consumer.leave();
+  expect(pass(100)).toHaveLength(4);
+  const rows = problemRows(problems());
+  expect(rows.map(({ title }) => title)).toEqual([
+    "3 groups have stopped consuming",
+    "Group hangs is stalled on orders",
+  ]);
+  for (const id of rows[0]!.foldedIds!) monitor.dismiss(monitor.find(id, undefined)!);
+  expect(pass(1)).toEqual(["warning group-stalled"]);
 });

@@ -1,4 +1,5 @@
 import { Link } from "@tanstack/react-router";
+import { problemRows } from "@vitrine/api";
 import { lazy, Suspense } from "react";
 import { useDataState } from "../../live/data-state.ts";
 import { usePointInTime } from "../../live/point-in-time.ts";
@@ -38,7 +39,7 @@ export function HealthPanel() {
             {state === "stale" && list.problems.length > 0 && (
               <p className={note}>These are the last known problems.</p>
             )}
-            <ProblemItems problems={list.problems} omitted={list.omitted} isCollapsed />
+            <ProblemItems problems={problemRows(list.problems)} omitted={list.omitted} isCollapsed />
           </>
         )}
       </HealthFrame>

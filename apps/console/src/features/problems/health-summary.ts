@@ -1,4 +1,10 @@
-import type { ClusterInfo, ProblemList, ProblemResource, ProblemSymptom } from "@vitrine/api";
+import {
+  type ClusterInfo,
+  type ProblemList,
+  type ProblemResource,
+  problemRows,
+  type ProblemSymptom,
+} from "@vitrine/api";
 import { upperFirst } from "@vitrine/core";
 import { plural } from "../../format/numbers.ts";
 import type { DataState } from "../../live/data-state.ts";
@@ -31,7 +37,7 @@ export function summarizeHealth(
   const status = current?.status ?? "unknown";
   const level = levelRanks[status] > levelRanks[verdict.level] ? status : verdict.level;
   if (level === "ok") return { level, label: "Healthy", text: verdict.text };
-  const count = current === null ? 0 : current.problems.length + current.omitted;
+  const count = current === null ? 0 : problemRows(current.problems).length + current.omitted;
   const label = level === "unknown" ? "Unknown" : count > 0 ? plural(count, "problem") : "Degraded";
   const brokers = withoutHealthy(verdict.text);
   if (count === 0 || (count === 1 && verdict.level === level)) return { level, label, text: brokers };

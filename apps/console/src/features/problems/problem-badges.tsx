@@ -1,5 +1,6 @@
 /** The problem list in the page frame. Both badges count causes, so that they lead away from symptoms. */
 import { Link } from "@tanstack/react-router";
+import { problemRows } from "@vitrine/api";
 import { plural } from "../../format/numbers.ts";
 import { useDataState } from "../../live/data-state.ts";
 import { useClusterInfo, useProblemList } from "../../live/selectors.ts";
@@ -16,7 +17,7 @@ export function ProblemStatus() {
   if (info === null || state === "past") return null;
   const { level, label, text } = summarizeHealth(info.verdict, list, state);
   const Icon = toneIcons[levelTones[level]];
-  const count = list === null ? 0 : list.problems.length + list.omitted;
+  const count = list === null ? 0 : problemRows(list.problems).length + list.omitted;
   return (
     <Link
       from="/c/$id"
@@ -39,7 +40,7 @@ export function ProblemStatus() {
 /** The number of problems whose links lead to these routes or below them. */
 export function ProblemCount({ routes, testId }: { routes: readonly string[]; testId: string }) {
   const id = useClusterId();
-  const problems = (useProblemList()?.problems ?? []).filter((problem) => {
+  const problems = problemRows(useProblemList()?.problems ?? []).filter((problem) => {
     const to = String(problemLink(problem, id).route.to);
     return routes.some((route) => to.startsWith(route));
   });

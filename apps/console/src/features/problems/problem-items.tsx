@@ -1,5 +1,5 @@
 import { Link } from "@tanstack/react-router";
-import type { ClusterProblem, ProblemSymptom } from "@vitrine/api";
+import type { ProblemRow, ProblemSymptom } from "@vitrine/api";
 import { ArrowRight, ChevronRight } from "lucide-react";
 import { lazy, type ReactNode, Suspense, useState } from "react";
 import { ADMINISTRATOR, onGroup } from "../../access/permission.ts";
@@ -26,7 +26,7 @@ const linkStyle = "link inline-flex min-h-6 items-center gap-1";
 const arrow = <ArrowRight aria-hidden size={13} className="shrink-0" />;
 
 interface ListProps {
-  problems: readonly (ClusterProblem | ProblemSymptom)[];
+  problems: readonly (ProblemRow | ProblemSymptom)[];
   /** How many more the server has left out. */
   omitted?: number;
   /** The list is on the page of its resource, so it does not link there. */
@@ -89,7 +89,8 @@ function Item({
           <Suspense>
             {problem.fault_rules && <EndFaultsButton problem={problem} size="small" data-testid="problem-end" />}
           </Suspense>
-          {!isOnResource && (
+          {problem.foldedIds && <Dismiss problem={problem} part={part} />}
+          {!isOnResource && !problem.foldedIds && (
             <Link {...route} className={linkStyle} data-testid={`${part}-link`}>
               Open {label}
               {arrow}
@@ -105,12 +106,12 @@ function Item({
   );
 }
 
-function Symptoms({ cause }: { cause: ClusterProblem }) {
+function Symptoms({ cause }: { cause: ProblemRow }) {
   return (
     <div className="mt-1.5 border-l-2 border-line pl-3">
-      <p className="text-xs text-ink-3">This also causes</p>
+      {!cause.foldedIds && <p className="text-xs text-ink-3">This also causes</p>}
       <ul>
-        <Folded shown={SYMPTOMS_SHOWN} omitted={cause.symptoms_omitted} noun="symptom">
+        <Folded shown={cause.foldedIds ? Infinity : SYMPTOMS_SHOWN} omitted={cause.symptoms_omitted} noun="symptom">
           {cause.symptoms.map((symptom) => (
             <Item key={symptom.id} problem={symptom} part="symptom" isOnResource={false} isCollapsed />
           ))}
@@ -152,7 +153,7 @@ function Folded({
 }
 
 interface PartProps {
-  problem: ClusterProblem | ProblemSymptom;
+  problem: ProblemRow | (ProblemSymptom & { foldedIds?: never });
   part: "problem" | "symptom";
 }
 
@@ -200,7 +201,7 @@ function Details({ problem, part }: PartProps) {
             {arrow}
           </Link>
         )}
-        {problem.dismissible === true && <Dismiss problem={problem} part={part} />}
+        {problem.dismissible === true && !problem.foldedIds && <Dismiss problem={problem} part={part} />}
       </div>
     </>
   );
@@ -209,8 +210,9 @@ function Details({ problem, part }: PartProps) {
 function Dismiss({ problem, part }: PartProps) {
   const { type, name } = problem.resource;
   const isGroup = type === "group" || type === "queue" || type === "streams";
+  const ids = problem.foldedIds ?? [problem.id];
   const dismiss = useDialogMutation({
-    request: () => http.text("DELETE", `/cluster/problems/${encodeURIComponent(problem.id)}`, {}),
+    request: () => Promise.all(ids.map((id) => http.text("DELETE", `/cluster/problems/${encodeURIComponent(id)}`, {}))),
     done: () => `Dismissed: ${problem.title}`,
     onDone: () => {},
   });
@@ -226,7 +228,7 @@ function Dismiss({ problem, part }: PartProps) {
       onClick={() => dismiss.mutate()}
       data-testid={`${part}-dismiss`}
     >
-      Dismiss
+      {problem.foldedIds ? "Dismiss all" : "Dismiss"}
     </ActionButton>
   );
 }

@@ -34,6 +34,7 @@ export interface Finding {
   /** The records that a group has missed, for the metrics. */
   readonly lost?: LostRecords;
   readonly faultRules?: number[];
+  readonly isFoldable?: boolean;
   readonly sinceMs?: number | null;
   /** How long it must last before it is raised, unless one of its causes is raised. */
   readonly pendingMs?: number;

@@ -332,7 +332,7 @@ function abandonmentEvidence({ group, progress }: Context, topic: string): strin
   return [`The last member that subscribed to ${topic} ${end}, and the remaining members read other topics`];
 }
 
-function stopRemedy({ group, progress }: Context, topic: string): Pick<Finding, "nextStep" | "dismiss"> {
+function stopRemedy({ group, progress }: Context, topic: string): Pick<Finding, "nextStep" | "dismiss" | "isFoldable"> {
   if (group.members > 0 && progress.readers.abandonment(topic))
     return {
       nextStep: `Start the consumer of ${topic}. If the group no longer reads it, dismiss this or delete its offsets.`,
@@ -343,6 +343,7 @@ function stopRemedy({ group, progress }: Context, topic: string): Pick<Finding, 
       group.members === 0
         ? "The group has no members. Fix any crash in their log and start them, or dismiss this if it runs at times."
         : "Its consumers have returned. This clears when they commit.",
+    isFoldable: true,
     dismiss: () => progress.markFinished(),
   };
 }

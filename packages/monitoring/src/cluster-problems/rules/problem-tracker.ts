@@ -194,6 +194,7 @@ function shown({ id, sinceMs, finding }: Entry, viewer: Visibility | undefined, 
     ...(record && viewer?.canSee("topic", record.topic) !== false && { record }),
     ...(losses && { losses: losses.slice(0, lossesMax), losses_omitted: Math.max(0, losses.length - lossesMax) }),
     ...(finding.faultRules && { fault_rules: finding.faultRules }),
+    ...(finding.isFoldable && resource.type === "group" && { foldable: true }),
     ...(isDismissible(finding) && { dismissible: true }),
   };
 }
