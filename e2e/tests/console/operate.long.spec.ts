@@ -25,7 +25,7 @@ test("topics are selected by mouse and keyboard, changed and deleted in bulk, an
   await page.getByTestId("topic-table-pick-all").click();
   await page.getByTestId("picked-delete").click();
   await expect(page.getByTestId("many-topics-loss")).toContainText("1 record");
-  await expect(page.getByTestId("affected")).toContainText("Producer vitrine-http writes");
+  await expect(page.getByTestId("affected")).toContainText("Producer node (HTTP) writes");
   await page.getByTestId("many-topics-typed").fill("delete 3 topics");
   await page.getByTestId("many-topics-confirm").click();
   await expect(page.getByTestId("many-bulk-b-outcome")).toHaveAttribute("data-state", "done");

@@ -50,7 +50,7 @@ test("a broker that is killed from Overview goes dark, its leaders move, and its
   await ui.open();
   await page.getByTestId("demo-choose").click();
   await page.getByTestId("traffic-start").click();
-  await expect(page.getByTestId("picture-producers-producer:vitrine-http")).toBeVisible();
+  await expect(page.getByTestId("picture-producers-producer:Console (HTTP)")).toBeVisible();
   await expect(page.getByTestId("picture-consumers-group:demo-slow").getByTestId("picture-lag")).toHaveText(/[1-9]/);
   await expect(page.locator('[data-wire$=">topic:demo-orders"] [data-px-per-second]')).toHaveAttribute("d", /^M/);
   await expect.poll(() => dotsMove(page)).toBe(true);

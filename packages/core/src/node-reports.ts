@@ -60,6 +60,8 @@ export interface WriterReport {
   readonly clientId: string | null;
   /** Empty for the cluster's own processes. */
   readonly user: string;
+  /** The origin or User-Agent of an anonymous HTTP writer; otherwise empty. */
+  readonly agent: string;
   readonly records: number;
 }
 

@@ -89,6 +89,9 @@ export const FORCE_DELETION_TAG = FIRST_PRIVATE_TAG + 95;
 /** On DescribeCluster: the response has the node's `ReleaseReport`. */
 export const RELEASES_TAG = FIRST_PRIVATE_TAG + 110;
 
+/** On a Produce request of the HTTP API: the display name of its anonymous writer, as JSON. */
+export const WRITER_TAG = FIRST_PRIVATE_TAG + 125;
+
 /** The bytes of a tag, or null when the struct does not carry it. */
 export function tagData(struct: { readonly unknownTags?: readonly UnknownTag[] }, tag: number): Uint8Array | null {
   return struct.unknownTags?.find((entry) => entry.tag === tag)?.data ?? null;

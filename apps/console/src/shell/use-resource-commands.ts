@@ -47,7 +47,7 @@ export function useResourceCommands(): { readonly commands: readonly Command[]; 
   useLiveView(seesCluster ? "clients" : null);
   const transactions = useRowKeys("transactions");
   const connections = useRows("clients");
-  const flow = useReply<FlowGraph>("/cluster/flow");
+  const flow = useReply<FlowGraph>("/cluster/flow?http_names=true");
   // Once its command topic exists, the SQL service starts with the cluster.
   const runsSql =
     useRowKeys("topics").some((topic) => SQL_COMMAND_TOPIC.test(topic)) ||

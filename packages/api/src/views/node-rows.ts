@@ -84,9 +84,11 @@ export interface WriterFields {
   readonly user: string;
   /** Records per second. */
   readonly rate: number | null;
+  /** The origin or User-Agent of an anonymous HTTP writer; otherwise empty, or absent from release 0.4.0. */
+  readonly agent: string;
 }
 
-export const writerColumns = columns<WriterFields>()(["id", "topic", "client_id", "user", "rate"]);
+export const writerColumns = columns<WriterFields>()(["id", "topic", "client_id", "user", "rate", "agent"]);
 
 /** When a leader last appended to a topic. */
 export interface LastWriteFields {

@@ -30,6 +30,8 @@ import type { ProduceCheck, RecordProblem } from "@vitrine/protocol";
 import {
   DUPLICATE_TAG,
   ECHO_TAG,
+  tagJson,
+  WRITER_TAG,
   newProduceResponse,
   newProduceResponseLeaderIdAndEpoch,
   newProduceResponsePartitionProduceResponse,
@@ -70,6 +72,8 @@ export const produce: Handler = (parts, request, from, reply) => {
   const { receivedMs } = parts.writeStages;
   const clientId = request.clientId ?? "";
   const user = isNode(from.principal) ? "" : from.principal.name;
+  const named = tagJson(body, WRITER_TAG);
+  const agent = typeof named === "string" ? named : "";
   const results: PartitionResult[] = [];
   const waiting: Waiting[] = [];
   /** Set if this request is sampled for the write latency metrics. */
@@ -155,7 +159,14 @@ export const produce: Handler = (parts, request, from, reply) => {
           if (acks !== 0 && !appended.duplicate) sampled ??= parts.writeStages.appended(partition, requiredOffset);
           if (!appended.duplicate) parts.traces.appended(partition, { endOffset: requiredOffset, receivedMs, request });
           if (check.ok && !appended.duplicate)
-            parts.traffic.writers.add(partition.topicName, clientId, user, check.meta.recordCount, parts.runtime.nowMs);
+            parts.traffic.writers.add(
+              partition.topicName,
+              clientId,
+              user,
+              check.meta.recordCount,
+              parts.runtime.nowMs,
+              agent,
+            );
           settled();
         },
       };

@@ -9,13 +9,15 @@ const IDLE_MS = 15 * 60_000;
 /** Applies while other clients are waiting for an entry. */
 const CROWDED_IDLE_MS = 10_000;
 
+const cut = (name: string) => name.slice(0, NAME_CHARS_MAX);
+
 interface Writer extends WriterReport {
   records: number;
   lastWriteMs: number;
 }
 
 interface TopicEntry {
-  /** One writer for each user of the client id. */
+  /** One writer for each user and agent of the client id. */
   readonly byClientId: Map<string, Writer[]>;
   count: number;
   overflow: Writer | null;
@@ -28,8 +30,8 @@ export class TopicWriters {
   #wasFull = false;
 
   /** Runs for every batch, so it builds no key and allocates nothing for a known client. */
-  add(topic: string, clientId: string, user: string, records: number, nowMs: number): void {
-    const writer = this.#writerOf(topic, clientId.slice(0, NAME_CHARS_MAX), user.slice(0, NAME_CHARS_MAX));
+  add(topic: string, clientId: string, user: string, records: number, nowMs: number, agent = ""): void {
+    const writer = this.#writerOf(topic, cut(clientId), cut(user), cut(agent));
     writer.records += records;
     writer.lastWriteMs = nowMs;
   }
@@ -63,23 +65,29 @@ export class TopicWriters {
     return reports;
   }
 
-  #writerOf(topic: string, clientId: string, user: string): Writer {
+  #writerOf(topic: string, clientId: string, user: string, agent: string): Writer {
     let entry = this.#topics.get(topic);
     if (entry === undefined) this.#topics.set(topic, (entry = { byClientId: new Map(), count: 0, overflow: null }));
     const writers = entry.byClientId.get(clientId);
-    if (writers !== undefined) for (const writer of writers) if (writer.user === user) return writer;
+    if (writers !== undefined)
+      for (const writer of writers) if (writer.user === user && writer.agent === agent) return writer;
     const isFull = this.#count >= WRITERS_MAX;
     this.#wasFull ||= isFull;
     if (isFull || entry.count >= WRITERS_PER_TOPIC_MAX) return (entry.overflow ??= this.#create(topic, null, ""));
     const storedId = detachedPrefix(clientId, NAME_CHARS_MAX);
-    const writer = this.#create(topic, storedId, detachedPrefix(user, NAME_CHARS_MAX));
+    const writer = this.#create(
+      topic,
+      storedId,
+      detachedPrefix(user, NAME_CHARS_MAX),
+      detachedPrefix(agent, NAME_CHARS_MAX),
+    );
     entry.byClientId.set(storedId, writers?.concat(writer) ?? [writer]);
     entry.count++;
     this.#count++;
     return writer;
   }
 
-  #create(topic: string, clientId: string | null, user: string): Writer {
-    return { id: this.#nextId++, topic, clientId, user, records: 0, lastWriteMs: 0 };
+  #create(topic: string, clientId: string | null, user: string, agent = ""): Writer {
+    return { id: this.#nextId++, topic, clientId, user, agent, records: 0, lastWriteMs: 0 };
   }
 }

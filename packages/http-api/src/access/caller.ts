@@ -11,6 +11,7 @@ import type { SharedTails } from "../shared-tail/shared-tails.ts";
 import type { CallerTails } from "../shared-tail/tail-member.ts";
 import { aclVisibility, type VisibilityCache } from "./acl-visibility.ts";
 import type { PrincipalServices, Services } from "./principal-services.ts";
+import { writerNameOf } from "./writer-name.ts";
 import { isExempt } from "../faults/injected-fault.ts";
 
 declare module "fastify" {
@@ -19,6 +20,7 @@ declare module "fastify" {
     readonly engine: Engine;
     readonly admin: Admin;
     readonly services: Services;
+    readonly writerName: string;
     /** For a WebSocket, which may stay open after idle services have been evicted. */
     readonly currentServices: () => Services;
     /** For helpers that need both the server's context and the caller's handles. */
@@ -85,6 +87,11 @@ export function bindCallers(
   lazy("engine", (request) => {
     const { principal, visibility } = callerOf(request);
     return cluster.engineFor({ principal, visibility, actor: actorOf(request), isConsole: isFromConsole(request) });
+  });
+  app.decorateRequest("writerName", {
+    getter(this: FastifyRequest) {
+      return isFromConsole(this) ? "Console" : writerNameOf(this.headers);
+    },
   });
   lazy("admin", ({ engine }) => new Admin(engine));
   lazy("services", (request) => services.of(callerOf(request)));

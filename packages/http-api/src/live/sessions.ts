@@ -114,6 +114,7 @@ export function serveSessions(
       context: caller,
       services,
       address,
+      writerName: request.writerName,
     });
     sessions.add(session);
     return session;

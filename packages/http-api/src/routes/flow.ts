@@ -15,6 +15,7 @@ const FlowQuery = querySchema({
   focus: Type.String({ description: "a node id, such as topic:orders; returns only what is upstream or downstream" }),
   depth: Type.Integer({ minimum: 0, description: "the most edges between the focus and a node; default unlimited" }),
   internal: Type.Boolean({ description: "include internal topics and groups" }),
+  http_names: Type.Boolean({ description: "name HTTP producers by their user, origin or User-Agent" }),
 });
 
 export function flowRoutes(app: FastifyInstance, prefix: string): void {

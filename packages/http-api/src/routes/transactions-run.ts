@@ -47,7 +47,8 @@ export function transactionRunRoutes(app: FastifyInstance, gate: TailGate): void
     response: replies({ 200: RunTransactionReply }, [400, 403, 404, 409, 413, 422, 429, 502, 503, 504, 507]),
     async handler(request, reply) {
       const { engine } = request;
-      const { producer, topics, transactionalProducers: producers, sessions } = request.services;
+      const { topics, sessions } = request.services;
+      const { producer, transactionalProducers: producers } = request.services.writer(request.writerName);
       if (request.headers["idempotency-key"] !== undefined) rejectIdempotencyKey();
       checkQuota(engine, reply, "produce");
       const { timeoutMs } = writeOptions(request.query);

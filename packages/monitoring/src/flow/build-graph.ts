@@ -36,6 +36,7 @@ export interface Graph {
 
 export interface GraphOptions {
   readonly internal?: boolean | undefined;
+  readonly http_names?: boolean | undefined;
   /** This node is included even if it is internal, unless it has an owner. */
   readonly focus?: string | undefined;
 }
@@ -139,13 +140,14 @@ class GraphBuilder {
   #addWriters(): void {
     const stagesWriting = this.#writerOwners();
     const unmeasured = new Set<FlowEdge>();
-    for (const { topic, client_id: reportedId, user, rate } of this.#input.writers) {
+    for (const { topic, client_id: reportedId, user, agent, rate } of this.#input.writers) {
       if (!this.#nodes.has(topicId(topic))) continue;
       const clientId = reportedId?.replace(/^node-\d+$/, BROKER_CLIENT_ID) ?? null;
       const ids = clientId === null ? [] : stagesWriting(topic, clientId);
       // Otherwise a deleted connector or query would leave its service behind as a producer.
       const isLeftOver = clientId !== null && SERVICE_CLIENT_IDS.has(clientId) && rate === 0;
-      if (ids.length === 0 && this.#input.seesCluster && !isLeftOver) ids.push(this.#producer(reportedId, user).id);
+      if (ids.length === 0 && this.#input.seesCluster && !isLeftOver)
+        ids.push(this.#producer(reportedId, user, agent).id);
       for (const id of ids) {
         const edge = this.#edge("write", id, topic)!;
         if (rate === null || (ids.length > 1 && rate > 0)) unmeasured.add(edge);
@@ -176,9 +178,12 @@ class GraphBuilder {
     };
   }
 
-  #producer(clientId: string | null, user: string): FlowNode {
+  #producer(clientId: string | null, user: string, agent = ""): FlowNode {
     if (clientId === null) return this.#node("producer", "(other)", "clients beyond the tracking limit");
-    const name = (clientId || "(no client id)") + (user === "" || user === ANONYMOUS.name ? "" : ` (${user})`);
+    const isUser = user !== "" && user !== ANONYMOUS.name;
+    if (clientId === HTTP_CLIENT_ID && this.#options.http_names === true && (isUser || agent))
+      return this.#node("producer", `${isUser ? user : agent} (HTTP)`, `client id ${HTTP_CLIENT_ID}`);
+    const name = (clientId || "(no client id)") + (isUser ? ` (${user})` : "");
     if (clientId === HTTP_CLIENT_ID) return this.#node("producer", name, "HTTP and WebSocket");
     return Object.assign(this.#node("producer", name, "Kafka client"), { client_id: clientId });
   }

@@ -5,6 +5,7 @@ import { stringifySearch } from "../../url/search.ts";
 
 /** Polls the data-flow graph, or the part of it that is within `depth` edges of the node `focus`. */
 export function useFlow(query: { focus?: string | undefined; depth?: number; internal?: boolean }): Polled<FlowGraph> {
-  const path = `/cluster/flow${stringifySearch({ ...query, internal: query.internal === true ? "true" : undefined })}`;
+  const internal = query.internal === true ? "true" : undefined;
+  const path = `/cluster/flow${stringifySearch({ ...query, internal, http_names: "true" })}`;
   return usePolled(["flow", path], (signal) => liveHttp.json<FlowGraph>("GET", path, { signal }));
 }

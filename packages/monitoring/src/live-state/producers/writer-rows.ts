@@ -28,7 +28,7 @@ export class WriterRows {
   second(nowMs: number, writers: readonly WriterReport[]): void {
     const round = ++this.#round;
     const period = Math.ceil(writers.length / UPDATES_PER_ROUND);
-    for (const { id, topic, clientId, user, records } of writers) {
+    for (const { id, topic, clientId, user, agent, records } of writers) {
       let shown = this.#shown.get(id);
       if (shown === undefined) {
         shown = { key: `${this.#selfId}/${id}`, meter: new RecentRate(this.#roundMs ?? -Infinity), round };
@@ -39,7 +39,7 @@ export class WriterRows {
       const rate = shown.meter.sample(records, nowMs);
       if (rate === shown.rate) continue;
       shown.rate = rate;
-      const row = writerColumns.row({ id: shown.key, topic, client_id: clientId, user, rate });
+      const row = writerColumns.row({ id: shown.key, topic, client_id: clientId, user, agent, rate });
       this.#tables.set("writers", shown.key, row);
     }
     for (const [id, shown] of this.#shown) {
