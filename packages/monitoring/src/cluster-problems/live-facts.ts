@@ -16,7 +16,7 @@ import {
   inMask,
   replicasOf,
 } from "@vitrine/api";
-import { isHiddenTopic, partitionKey } from "@vitrine/core";
+import { isHiddenIn, isHiddenTopic, partitionKey } from "@vitrine/core";
 import type { LiveCluster, TrackedGroup } from "@vitrine/monitoring/live-state";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import type { BrokerFacts } from "./rules/broker-rules.ts";
@@ -62,13 +62,13 @@ export function brokerFacts(live: LiveCluster): Omit<BrokerFacts, "adding" | "ga
   };
 }
 
-export function copies({ tables }: LiveCluster): Copy[] {
+export function copies({ tables, engine }: LiveCluster): Copy[] {
   return tables
     .snapshot("partitions", (row) => partitionColumns.get(row, "adding") > 0)
     .flatMap((row) => {
-      const { adding, hw, positions_epoch: reported } = partitionColumns.fields(row);
+      const { topic, adding, hw, positions_epoch: reported } = partitionColumns.fields(row);
       const added = replicasOf(row).filter(({ inIsr }, index) => reported >= 0 && !inIsr && inMask(adding, index));
-      return added.map(({ node, lag }) => ({ node, lag: lag ?? hw }));
+      return added.map(({ node, lag }) => ({ node, lag: lag ?? hw, isInternal: isHiddenIn(engine, topic) }));
     });
 }
 

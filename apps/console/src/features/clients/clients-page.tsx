@@ -94,7 +94,9 @@ export function ClientsPage() {
         {table.keys.length === 0 ? (
           <EmptyState
             icon={Cable}
-            title={!ready ? "Loading clients" : isGrouped ? "No clients connected" : "No clients match this filter"}
+            title={
+              !ready ? "Loading clients" : isGrouped ? "No Kafka clients connected" : "No clients match this filter"
+            }
             command={`kafka-topics.sh ${connectionOptions(servers)} --list`}
           >
             {ready && isGrouped

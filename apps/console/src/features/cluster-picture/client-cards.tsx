@@ -7,7 +7,7 @@ import { ResourceLink } from "../../shell/resource-link.tsx";
 import { classNames } from "../../ui/class-names.ts";
 import { ShortName } from "../../ui/short-name.tsx";
 import { toneIcons, toneText } from "../../ui/status.tsx";
-import { KINDS, nameOf, problemOf, STATUSES } from "../flow/flow-labels.tsx";
+import { KINDS, cardNameOf, nameOf, problemOf, STATUSES } from "../flow/flow-labels.tsx";
 import { healthLabels } from "../groups/group-state.tsx";
 import type { Client, ClientColumn } from "./selection.ts";
 import { UNNAMED_PRODUCERS } from "./use-picture.ts";
@@ -82,7 +82,7 @@ function ClientCard({ side, client, highestLag }: { side: Side; client: Client; 
   const group = groupRow === undefined ? null : groupColumns.fields(groupRow);
   const name = (
     <span className="block wrap-anywhere">
-      <ShortName name={nameOf(node)} among={client.peers} />
+      <ShortName name={cardNameOf(node)} among={client.peers} />
     </span>
   );
   return (

@@ -49,12 +49,12 @@ export function FlowEdges({ flow, layout, drawn, traced }: FlowEdgesProps) {
             key={`${from}>${to}`}
             data-testid={`flow-edge-${from}>${to}`}
             style={{ left: label.x, top: label.y }}
-            className="live-value absolute text-2xs leading-3.5 num *:absolute *:-translate-x-1/2 *:rounded *:bg-ground *:px-0.5"
+            className="live-value absolute text-center text-2xs leading-3.5 num *:absolute *:-translate-x-1/2 *:rounded *:bg-ground *:px-0.5"
           >
             {rate !== null && (
               <span className={classNames("bottom-1", rate > 0 ? "font-semibold text-accent" : "text-ink-3")}>
                 {formatRate(rate)}
-                {isOffsetRate({ kind, to }) && " offsets"}/s
+                {isOffsetRate({ kind, to }) ? <span className="block font-normal"> offsets/s</span> : "/s"}
               </span>
             )}
             {lag !== null && (

@@ -42,6 +42,11 @@ export function nameOf({ kind, name }: FlowNode): string {
   return kind === "subscribers" ? "WebSocket and SSE" : name;
 }
 
+/** A card shows a query by the stream or table that it creates, and has its id in the tooltip. */
+export function cardNameOf(node: FlowNode): string {
+  return node.kind === "query" ? node.name.replace(/^C[ST]AS_(.+)_\d+$/, "$1") : nameOf(node);
+}
+
 export function problemOf({ status, problems }: FlowNode): string | null {
   return problems[0]?.title ?? (status === "ok" ? null : "Its state cannot be read");
 }

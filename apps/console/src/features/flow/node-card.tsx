@@ -5,7 +5,7 @@ import { ResourceLink } from "../../shell/resource-link.tsx";
 import { classNames } from "../../ui/class-names.ts";
 import { ShortName } from "../../ui/short-name.tsx";
 import { Status, toneText } from "../../ui/status.tsx";
-import { briefProblemOf, KINDS, nameOf, problemOf, STATUSES } from "./flow-labels.tsx";
+import { briefProblemOf, KINDS, cardNameOf, nameOf, problemOf, STATUSES } from "./flow-labels.tsx";
 import { NODE_HEIGHT_PX, NODE_WIDTH_PX, type Point } from "./pipeline-layout.ts";
 
 const FRAMES = {
@@ -75,7 +75,7 @@ export const NodeCard = memo(function NodeCard({
           )}
         </span>
         <span className="text-xs leading-3.5 font-semibold wrap-anywhere">
-          <ShortName name={nameOf(node)} among={names} />
+          <ShortName name={cardNameOf(node)} among={names} />
         </span>
         {node.detail !== null && <span className="truncate text-2xs text-ink-2">{node.detail}</span>}
         {problem !== null && (

@@ -63,7 +63,7 @@ function Controls({ node: { id, replicas, state } }: { node: NodeFields }) {
       aria-label={`${label}: broker ${id}`}
       onClick={onClick}
     >
-      {label}
+      <span className="truncate">{label}</span>
     </ActionButton>
   );
   const open = (removes: boolean) => {

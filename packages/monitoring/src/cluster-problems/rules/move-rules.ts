@@ -1,9 +1,10 @@
 /** Reassignments that make no progress (PB71). */
-import { amount, clusterViewers, type Finding } from "./finding.ts";
+import { countedWithInternal } from "@vitrine/core";
+import { clusterViewers, type Finding } from "./finding.ts";
 import { broker, faultsOf } from "./broker-rules.ts";
 
-/** A replica that a reassignment is adding, and the records that it lacks. */
-export type Copy = Readonly<Record<"node" | "lag", number>>;
+/** A replica that a reassignment is adding, and the offsets that it lacks. */
+export type Copy = Readonly<Record<"node" | "lag", number> & { isInternal?: boolean }>;
 
 /** Outlasts the pauses of a throttled replica. */
 const WINDOW_MS = 60_000;
@@ -18,13 +19,16 @@ export class MoveRules {
       const [last, lag] = [this.#samples.get(id), own.reduce((sum, copy) => sum + copy.lag, 0)];
       if (last === undefined || nowMs - last.atMs >= WINDOW_MS)
         this.#samples.set(id, { atMs: nowMs, count: own.length, lag, isStalled: lag >= (last?.lag ?? Infinity) });
+      const internal = own.filter(({ isInternal }) => isInternal).length;
       if (this.#samples.get(id)?.isStalled)
         yield {
           kind: "reassignment-stalled",
           resource: broker(id),
           severity: "warning",
           title: `The reassignment to broker ${id} is not catching up`,
-          evidence: [`The lag of ${amount(own.length, "new replica")} did not fall for a minute`],
+          evidence: [
+            `The lag of ${countedWithInternal(own.length, internal, "new replica")} did not fall for a minute`,
+          ],
           nextStep: "Raise the throttle above the write rate, check the brokers, or cancel the reassignment.",
           audience: clusterViewers,
           causes: faultsOf(id),
