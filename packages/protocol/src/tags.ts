@@ -89,7 +89,7 @@ export const FORCE_DELETION_TAG = FIRST_PRIVATE_TAG + 95;
 /** On DescribeCluster: the response has the node's `ReleaseReport`. */
 export const RELEASES_TAG = FIRST_PRIVATE_TAG + 110;
 
-/** On a Produce request of the HTTP API: the display name of its anonymous writer, as JSON. */
+/** On a partition of a Produce request: the batch's anonymous HTTP writers, as JSON pairs of name and record count. */
 export const WRITER_TAG = FIRST_PRIVATE_TAG + 125;
 
 /** The bytes of a tag, or null when the struct does not carry it. */

@@ -43,10 +43,10 @@ export class Echoes {
     const topicData = request.topicData.map((topic) => {
       if (!this.#listeners.has(topic.topicId)) return topic;
       const partitionData = topic.partitionData.map((partition) => {
-        const { index, records } = partition;
+        const { index, records, unknownTags = [] } = partition;
         if (records === null || records.length > BATCH_BYTES_MAX) return partition;
         isMarked = true;
-        return { index, records, unknownTags: this.#tags };
+        return { index, records, unknownTags: [...this.#tags, ...unknownTags] };
       });
       return { name: topic.name, topicId: topic.topicId, partitionData };
     });

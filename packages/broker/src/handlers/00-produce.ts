@@ -30,8 +30,6 @@ import type { ProduceCheck, RecordProblem } from "@vitrine/protocol";
 import {
   DUPLICATE_TAG,
   ECHO_TAG,
-  tagJson,
-  WRITER_TAG,
   newProduceResponse,
   newProduceResponseLeaderIdAndEpoch,
   newProduceResponsePartitionProduceResponse,
@@ -42,6 +40,7 @@ import {
 } from "@vitrine/protocol/types";
 import { isBatchError, readBatchMetadata } from "@vitrine/protocol/batch";
 import type { Acks, Partition } from "@vitrine/replication";
+import { recordsByAgent } from "../observability/topic-writers.ts";
 import type { ArrivingBatch } from "../log/arriving-batches.ts";
 import type { ApiRequest, Reply, RequestContext } from "../ports.ts";
 import type { BrokerParts, Handler } from "../requests/request.ts";
@@ -72,8 +71,6 @@ export const produce: Handler = (parts, request, from, reply) => {
   const { receivedMs } = parts.writeStages;
   const clientId = request.clientId ?? "";
   const user = isNode(from.principal) ? "" : from.principal.name;
-  const named = tagJson(body, WRITER_TAG);
-  const agent = typeof named === "string" ? named : "";
   const results: PartitionResult[] = [];
   const waiting: Waiting[] = [];
   /** Set if this request is sampled for the write latency metrics. */
@@ -158,15 +155,11 @@ export const produce: Handler = (parts, request, from, reply) => {
           }
           if (acks !== 0 && !appended.duplicate) sampled ??= parts.writeStages.appended(partition, requiredOffset);
           if (!appended.duplicate) parts.traces.appended(partition, { endOffset: requiredOffset, receivedMs, request });
-          if (check.ok && !appended.duplicate)
-            parts.traffic.writers.add(
-              partition.topicName,
-              clientId,
-              user,
-              check.meta.recordCount,
-              parts.runtime.nowMs,
-              agent,
-            );
+          if (check.ok && !appended.duplicate) {
+            const { traffic, runtime } = parts;
+            for (const [agent, records] of recordsByAgent(item, check.meta.recordCount))
+              traffic.writers.add(partition.topicName, clientId, user, records, runtime.nowMs, agent);
+          }
           settled();
         },
       };

@@ -1,5 +1,6 @@
+import { jsonTag, WRITER_TAG } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
-import { TopicWriters, WRITERS_MAX, WRITERS_PER_TOPIC_MAX } from "./topic-writers.ts";
+import { recordsByAgent, TopicWriters, WRITERS_MAX, WRITERS_PER_TOPIC_MAX } from "./topic-writers.ts";
 
 const rowsOf = (writers: TopicWriters, nowMs: number) =>
   writers.report(nowMs).map(({ topic, clientId, user, records }) => [topic, clientId, user, records]);
@@ -43,4 +44,15 @@ test("FW3 a writer is removed after 15 idle minutes, or with its topic", () => {
   writers.add("orders", "till", "ann", 1, 0);
   expect(rowsOf(writers, 899_999)).toEqual([["orders", "till", "ann", 1]]);
   expect(rowsOf(writers, 900_000)).toEqual([]);
+});
+
+test.each([
+  ['[["curl",2],["node",3]]', "curl,2 node,3"],
+  ['[["curl",2]]', "curl,2 ,3"],
+  ['[["curl",2],["node",9]]', "curl,2 ,3"],
+  ['[["curl",-1]]', ",5"],
+  ["[null]", ",5"],
+  ['"curl"', ",5"],
+])("FW1 the tag %s divides five records into %s", (json, expected) => {
+  expect(recordsByAgent({ unknownTags: [jsonTag(WRITER_TAG, JSON.parse(json))] }, 5).join(" ")).toBe(expected);
 });

@@ -1,10 +1,12 @@
 /** Counts the records that each client appends to each topic, for the data-flow graph (FW1 to FW3 in monitoring). */
 import { detachedPrefix, type WriterReport } from "@vitrine/core";
+import { tagJson, type UnknownTag, WRITER_TAG } from "@vitrine/protocol/types";
 
 export const WRITERS_MAX = 5_000;
 /** Keeps the short-lived clients of one topic from using all entries. */
 export const WRITERS_PER_TOPIC_MAX = 100;
 const NAME_CHARS_MAX = 128;
+const TAG_BYTES_MAX = 64 << 10;
 const IDLE_MS = 15 * 60_000;
 /** Applies while other clients are waiting for an entry. */
 const CROWDED_IDLE_MS = 10_000;
@@ -21,6 +23,21 @@ interface TopicEntry {
   readonly byClientId: Map<string, Writer[]>;
   count: number;
   overflow: Writer | null;
+}
+
+/** Divides a batch among the writers that its tag names. Any client can send the tag, so it cannot change the total. */
+export function recordsByAgent(batch: { readonly unknownTags?: readonly UnknownTag[] }, total: number) {
+  const named = batch.unknownTags?.every(({ data }) => data.length <= TAG_BYTES_MAX) && tagJson(batch, WRITER_TAG);
+  const shares: [agent: string, records: number][] = [];
+  let rest = total;
+  for (const pair of Array.isArray(named) ? named.slice(0, WRITERS_PER_TOPIC_MAX) : []) {
+    const [agent, records]: unknown[] = Array.isArray(pair) ? pair : [];
+    if (typeof agent !== "string" || typeof records !== "number" || records < 1 || records > rest) break;
+    shares.push([agent, records]);
+    rest -= records;
+  }
+  if (rest > 0) shares.push(["", rest]);
+  return shares;
 }
 
 export class TopicWriters {

@@ -1,5 +1,5 @@
 /** Gives each request the handles that are bound to its principal. Routes reach the cluster only through these. */
-import { NODE_PRINCIPAL, principalText } from "@vitrine/core";
+import { ANONYMOUS, NODE_PRINCIPAL, principalText } from "@vitrine/core";
 import type { Caller, Cluster, Engine } from "@vitrine/kafka-client/engine";
 import { actorOf, type Identity, isFromOwnPage } from "@vitrine/http-server";
 import { Admin } from "@vitrine/kafka-client";
@@ -90,6 +90,8 @@ export function bindCallers(
   });
   app.decorateRequest("writerName", {
     getter(this: FastifyRequest) {
+      // Brokers know a user's name already, and Apache Kafka tracks no writers.
+      if (this.principal.name !== ANONYMOUS.name || cluster.internal.isAttached) return "";
       return isFromConsole(this) ? "Console" : writerNameOf(this.headers);
     },
   });

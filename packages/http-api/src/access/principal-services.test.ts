@@ -29,10 +29,3 @@ test("beyond 1,000 principals, the least recently used services are evicted", ()
   expect(services.all()).toHaveLength(1_000);
   expect([first, second].map((held) => services.all().includes(held!))).toEqual([true, false]);
 });
-
-test("the first 32 anonymous writers keep producers of their own, and a user's writers share one", () => {
-  const services = create();
-  const writers = (name: string) => Array.from({ length: 100 }, (_, n) => services.of(user(name)).writer(`app-${n}`));
-  expect(new Set([...writers("ANONYMOUS"), ...writers("ANONYMOUS")]).size).toBe(33);
-  expect(new Set(writers("alice")).size).toBe(1);
-});

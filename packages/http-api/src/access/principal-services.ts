@@ -1,9 +1,8 @@
 /** The stateful services that a principal's requests share. Different principals share none of them. */
-import { ANONYMOUS, principalKey } from "@vitrine/core";
+import { principalKey } from "@vitrine/core";
 import type { Caller, Cluster, Engine } from "@vitrine/kafka-client/engine";
 import { Admin, BufferBudget, Producer } from "@vitrine/kafka-client";
 import { CommittedTimes, Reassignments } from "@vitrine/operations";
-import { jsonTag, WRITER_TAG } from "@vitrine/protocol/types";
 import { Queues } from "@vitrine/queues";
 import { MemberSessions } from "../groups/member-sessions.ts";
 import type { HttpApiOptions, HttpContext } from "../options.ts";
@@ -11,17 +10,11 @@ import { TopicAutoCreator } from "../produce/auto-create.ts";
 import { CleanupPolicy } from "../tombstones/cleanup-policy.ts";
 import { ProducerPool } from "../transactions/producer-pool.ts";
 
-interface Writer {
-  readonly producer: Producer;
-  readonly transactionalProducers: ProducerPool;
-}
-
 export interface Services {
   /** Has no actor, because the services outlive the request that first needs them. */
   readonly engine: Engine;
-  /** A name always gets the same producers, which preserves the order of its writes. */
-  writer(name: string): Writer;
-  readonly produceBudget: BufferBudget;
+  readonly producer: Producer;
+  readonly transactionalProducers: ProducerPool;
   readonly topics: TopicAutoCreator;
   readonly cleanupPolicy: CleanupPolicy;
   readonly times: CommittedTimes;
@@ -33,8 +26,6 @@ export interface Services {
 type ProcessLimits = Pick<HttpContext, "limits" | "members" | "closing" | "hold">;
 
 const PRINCIPALS_MAX = 1_000;
-/** Writers with different names share no batches. Those beyond this limit have no name. */
-const WRITER_NAMES_MAX = 32;
 const IDLE_MS = 10 * 60_000;
 const REUSE_MS = 1_000;
 
@@ -92,26 +83,13 @@ export class PrincipalServices {
     // A transient rejection is reported, because the HTTP client decides whether to retry.
     const producerOptions = { budget: this.produceBudget, shouldRetry: () => false };
     const settings = engine.isAttached ? engine : this.#cluster.internal;
-    const writerOn = (sender: Engine): Writer => ({
-      producer: new Producer(sender, producerOptions),
-      transactionalProducers: new ProducerPool(
-        (transactionalId) => new Producer(sender, { ...producerOptions, transactionalId }),
-        principal,
-      ),
-    });
-    const [unnamed, named] = [writerOn(engine), new Map<string, Writer>()];
-    // Brokers know a user's name already, and Apache Kafka tracks no writers.
-    const namesMax = principal.name === ANONYMOUS.name && !engine.isAttached ? WRITER_NAMES_MAX : 0;
     return {
       engine,
-      writer: (name) => {
-        if (name !== "" && named.size < namesMax && !named.has(name)) {
-          const produceTags = [jsonTag(WRITER_TAG, name)];
-          named.set(name, writerOn(this.#cluster.engineFor({ principal, visibility, produceTags })));
-        }
-        return named.get(name) ?? unnamed;
-      },
-      produceBudget: this.produceBudget,
+      producer: new Producer(engine, producerOptions),
+      transactionalProducers: new ProducerPool(
+        (transactionalId) => new Producer(engine, { ...producerOptions, transactionalId }),
+        principal,
+      ),
       topics: new TopicAutoCreator(engine, settings, hold),
       cleanupPolicy: new CleanupPolicy(settings),
       times: new CommittedTimes(engine),

@@ -49,7 +49,7 @@ export function framesRoute(app: FastifyInstance, host: FramesHost): void {
 async function exchange(request: FastifyRequest, reply: FastifyReply, host: FramesHost): Promise<FastifyReply> {
   const { bufferedBodyBytes, bufferedBodyIdleMs: idleMs } = host.limits;
   // Subscriptions are small, and must not wait for writes.
-  if (!(Number(request.headers["content-length"]) <= WS_LIMITS.frame)) await request.services.produceBudget.room();
+  if (!(Number(request.headers["content-length"]) <= WS_LIMITS.frame)) await request.services.producer.budget.room();
   // A write's body is a JSON string here, and its escapes can double its size.
   const { frames, caller } = await readJson(request.raw, FramesBody, { idleMs, bytesMax: 2 * bufferedBodyBytes });
   if (frames.some((frame) => "group" in frame)) {

@@ -32,7 +32,7 @@ export async function produceBatches(
   plan?: TombstonePlan,
 ): Promise<object> {
   const { topic, options, identity } = write;
-  const { acks, timeoutMs } = options;
+  const { acks, timeoutMs, writerName } = options;
   const planned = plan?.apply(write.records);
   const warning = planned?.warning;
   const byPartition = groupByPartition(planned?.envelopes ?? write.records, ({ record, partition }) =>
@@ -47,7 +47,7 @@ export async function produceBatches(
     const invalid = validateBatch(records, check);
     const sent = invalid
       ? Promise.resolve(invalid)
-      : producer.send({ topic, partition, acks, timeoutMs }, records, identity);
+      : producer.send({ topic, partition, acks, timeoutMs, writerName }, records, identity);
     return { partition, group, records, sent, invalid };
   });
   // A rejection that is already known is reported with acks=0 too.

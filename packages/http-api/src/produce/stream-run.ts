@@ -199,11 +199,11 @@ export class StreamRun<Piece> {
   #send({ submission, records }: Run): void {
     const bytes = sizeOf(records);
     const { topic, options } = this.#write;
-    const { acks, timeoutMs } = options;
+    const { acks, timeoutMs, writerName } = options;
     let left = records.length;
     this.#inFlightBytes += bytes;
     this.#inFlightRecords += left;
-    const delivery = { topic, partition: submission.partition, acks, timeoutMs };
+    const delivery = { topic, partition: submission.partition, acks, timeoutMs, writerName };
     this.#producer.sendEach(delivery, records, (index, count, outcome) => {
       submission.onOutcome(index, count, outcome);
       left -= count;

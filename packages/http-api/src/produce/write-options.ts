@@ -94,11 +94,12 @@ export interface WriteOptions {
   readonly partition: number | null;
   readonly key: Uint8Array | null;
   readonly delayMs: number;
+  readonly writerName: string;
   /** Undefined: only on a compacted topic. */
   readonly locatesKeys: boolean | undefined;
 }
 
-export function writeOptions(query: Static<typeof WriteQuery>): WriteOptions {
+export function writeOptions(query: Static<typeof WriteQuery>, writerName = ""): WriteOptions {
   const { acks = "all", timeout, partition = null, key } = query;
   return {
     acks: acks === "0" ? "0" : acks === "1" ? "1" : "all",
@@ -110,6 +111,7 @@ export function writeOptions(query: Static<typeof WriteQuery>): WriteOptions {
     key: key === undefined ? null : Buffer.from(key),
     delayMs: query.delay_ms ?? 0,
     locatesKeys: query.locate_keys,
+    writerName,
   };
 }
 

@@ -94,7 +94,7 @@ export function produceRoutes(app: FastifyInstance, limits: HttpLimits): void {
 type WriteRequest = FastifyRequest<{ Params: { topic: string; partition?: number }; Querystring: ValuesQuery }>;
 
 function optionsOf(request: WriteRequest): WriteOptions {
-  const options = writeOptions(request.query);
+  const options = writeOptions(request.query, request.writerName);
   if (options.delayMs > 0) rejectIfAttached(request.context.engine, "a job cannot be delayed");
   const { partition } = request.params;
   return partition === undefined ? options : { ...options, partition };
@@ -125,9 +125,8 @@ async function produceStreamed<Piece>(
   const topic = await awaitPartitions(context.engine, known, [options.partition]);
   const withSchema = await withSchemaOf(context, topic.name, query, isCsv);
   const write = { topic, options, isBuffered: query.split === "array" };
-  const producer = producerOf(exchange.request);
-  if (withSchema === null) return produceStream(context, producer, exchange, { ...write, source });
-  return produceStream(context, producer, exchange, { ...write, source: encodeEach(source, withSchema) });
+  if (withSchema === null) return produceStream(context, services.producer, exchange, { ...write, source });
+  return produceStream(context, services.producer, exchange, { ...write, source: encodeEach(source, withSchema) });
 }
 
 async function produceValues(request: WriteRequest, reply: FastifyReply, limits: HttpLimits) {
@@ -179,21 +178,21 @@ function produceAllowed(request: WriteRequest, reply: FastifyReply, given: Buffe
     check === null ? given : { ...given, records: given.records.map((one) => ({ ...one, record: check(one.record) })) };
   request.identity.chargeBatch?.(write.records.length);
   if (write.records.some(needsPlan)) return produceWithTombstones(request, reply, write);
-  return produceBatches(producerOf(request), reply, write);
+  return produceBatches(request.services.producer, reply, write);
 }
 
 async function produceWithTombstones(request: WriteRequest, reply: FastifyReply, write: BufferedWrite) {
   // The client counts its sequence for the partition that it expects.
   const obstacle = write.identity?.kind === "producer" ? "Producer-Seq applies to one partition" : undefined;
   const plan = await planTombstones(request, write.topic, write.records, { ...write.options, obstacle });
-  return produceBatches(producerOf(request), reply, write, plan);
+  return produceBatches(request.services.producer, reply, write, plan);
 }
 
 /** Reads a buffered body, after waiting for space in the produce buffer. */
 export async function readWholeBody({ raw, services }: FastifyRequest, limits: HttpLimits): Promise<Buffer> {
   const { bufferedBodyBytes: bytesMax, bufferedBodyIdleMs: idleMs } = limits;
   // Node delivers a body that arrived with its headers before this resumes.
-  await services.produceBudget.room();
+  await services.producer.budget.room();
   return bufferedBody(raw, bytesMax) ?? readBody(raw, { bytesMax, idleMs });
 }
 
@@ -254,8 +253,4 @@ async function produceRecords(request: WriteRequest, reply: FastifyReply, limits
   const body = await readWholeBody(request, limits);
   const records = parseRecordsBody(toUtf8(body, type.charset), Date.now()).map(withKey);
   return await produceBuffered(request, reply, { options, records, identity });
-}
-
-function producerOf({ services, writerName }: FastifyRequest) {
-  return services.writer(writerName).producer;
 }

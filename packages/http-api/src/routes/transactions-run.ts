@@ -47,8 +47,7 @@ export function transactionRunRoutes(app: FastifyInstance, gate: TailGate): void
     response: replies({ 200: RunTransactionReply }, [400, 403, 404, 409, 413, 422, 429, 502, 503, 504, 507]),
     async handler(request, reply) {
       const { engine } = request;
-      const { topics, sessions } = request.services;
-      const { producer, transactionalProducers: producers } = request.services.writer(request.writerName);
+      const { producer, topics, transactionalProducers: producers, sessions } = request.services;
       if (request.headers["idempotency-key"] !== undefined) rejectIdempotencyKey();
       checkQuota(engine, reply, "produce");
       const { timeoutMs } = writeOptions(request.query);
@@ -69,6 +68,7 @@ export function transactionRunRoutes(app: FastifyInstance, gate: TailGate): void
       const { ranges, warning } = await runTransaction(services, transaction, {
         members: await identitiesOf(sessions, transaction),
         timeoutMs,
+        writerName: request.writerName,
         isWanted: () => !request.raw.socket.destroyed,
       });
       return { committed: true, records: ranges, offsets: offsetsByGroup(transaction.offsets), warning };

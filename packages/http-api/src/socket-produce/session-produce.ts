@@ -153,18 +153,18 @@ export class SessionProduce {
       producerId: producerIdOf("socket", ownerOf(this.#connection.identity.principal), producer.id),
       producerEpoch: producer.seq,
     };
-    const sender = services.writer(this.#host.writerName).producer;
+    const { writerName } = this.#host;
     return async (records: readonly NewRecord[], baseSequence: number): Promise<ProduceOutcome> => {
-      const delivery = { topic, partition, acks: "all", timeoutMs: remainingMs(deadlineMs) } as const;
-      if (identity === undefined) return sender.send(delivery, records);
-      const outcome = await sender.send(delivery, records, { kind: "batch", ...identity, baseSequence });
+      const delivery = { topic, partition, acks: "all", timeoutMs: remainingMs(deadlineMs), writerName } as const;
+      if (identity === undefined) return services.producer.send(delivery, records);
+      const outcome = await services.producer.send(delivery, records, { kind: "batch", ...identity, baseSequence });
       if (outcome.ok) return outcome;
       const { error, sideEffects } = outcome.failure;
       if (error === "OUT_OF_ORDER_SEQUENCE_NUMBER" || error === "INVALID_PRODUCER_EPOCH")
         return { ok: false, failure: unrecognized(`${topic.name}-${partition} has other batches of this producer`) };
       if (error !== "CLUSTER_AUTHORIZATION_FAILED" || sideEffects !== "none") return outcome;
       // Kafka before 2.8 requires IDEMPOTENT_WRITE for a batch with a producer id (PR10).
-      if (producer?.resent_partitions === undefined) return sender.send(delivery, records);
+      if (producer?.resent_partitions === undefined) return services.producer.send(delivery, records);
       return { ok: false, failure: unrecognized("the cluster forbids idempotent writes") };
     };
   }

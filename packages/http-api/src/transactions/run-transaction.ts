@@ -48,6 +48,7 @@ export interface TransactionTerms {
   /** The member that commits each group's offsets. Without one, the coordinator always accepts them. */
   readonly members: ReadonlyMap<string, MemberIdentity>;
   readonly timeoutMs: number;
+  readonly writerName: string;
   /** Whether the caller is still connected; checked just before the commit. */
   readonly isWanted: () => boolean;
 }
@@ -56,14 +57,14 @@ export interface TransactionTerms {
 export async function runTransaction(
   services: TransactionServices,
   { records, offsets }: Pick<TransactionBody, "records" | "offsets">,
-  { members, timeoutMs, isWanted }: TransactionTerms,
+  { members, timeoutMs, writerName, isWanted }: TransactionTerms,
 ): Promise<{ readonly ranges: readonly WrittenRange[]; readonly warning: string | undefined }> {
   const { parts, warning } = await partsOf(services, records, timeoutMs);
   const { engine, producers } = services;
   const ranges = await producers.lend(async (producer) => {
     let written: readonly WrittenRange[];
     try {
-      const writes = parts.map((part) => writePart(producer, part, timeoutMs));
+      const writes = parts.map((part) => writePart(producer, part, timeoutMs, writerName));
       // Waits for all writes even if one fails: on older brokers, a batch that arrives after the abort leaves a hanging
       // transaction.
       await Promise.allSettled(writes);
@@ -119,10 +120,15 @@ async function partsOf(
 }
 
 /** The timeout applies to each batch. */
-async function writePart(producer: Producer, { topic, partition, records }: Part, timeoutMs: number) {
+async function writePart(
+  producer: Producer,
+  { topic, partition, records }: Part,
+  timeoutMs: number,
+  writerName: string,
+) {
   const written: WrittenRange[] = [];
   for (const batch of splitBySize(records, batchCapacity(topic))) {
-    const outcome = await producer.send({ topic, partition, acks: "all", timeoutMs }, batch);
+    const outcome = await producer.send({ topic, partition, acks: "all", timeoutMs, writerName }, batch);
     if (!outcome.ok) fail(outcome.failure);
     const first = outcome.firstOffset;
     written.push({ topic: topic.name, partition, first_offset: first, last_offset: first + batch.length - 1 });

@@ -11,7 +11,7 @@ import {
   principalText,
   type Uuid,
 } from "@vitrine/core";
-import { ApiKey, type FetchRequest, type UnknownTag } from "@vitrine/protocol/types";
+import { ApiKey, type FetchRequest } from "@vitrine/protocol/types";
 import type { CallOptions, CallResult, ClusterHistory, Engine, PastCluster } from "./engine.ts";
 import type { RecordedLosses } from "./losses.ts";
 import type { TopicInfo } from "./metadata.ts";
@@ -23,8 +23,6 @@ export interface Caller {
   readonly actor?: Actor;
   /** Its fetches do not count as outgoing traffic. */
   readonly isConsole?: boolean;
-  /** Added to its Produce requests. */
-  readonly produceTags?: readonly UnknownTag[] | undefined;
   /** Filters cached state. Without it, the caller sees everything. */
   readonly visibility?: VisibilitySource | undefined;
 }
@@ -76,8 +74,6 @@ class BoundEngine implements Required<Omit<Engine, "isAttached" | "controllerEpo
   }
 
   call<Body>(apiKey: number, body: unknown, options: CallOptions): Promise<CallResult<Body>> {
-    const unknownTags = apiKey === ApiKey.Produce && this.#caller.produceTags;
-    if (unknownTags) return this.#shared.call(apiKey, { ...(body as object), unknownTags }, options, this.#caller);
     const isBrowsing = this.#caller.isConsole === true && apiKey === ApiKey.Fetch && !(body as FetchRequest).rackId;
     const sent = isBrowsing ? { ...(body as FetchRequest), rackId: CONSOLE_RACK_ID } : body;
     return this.#shared.call(apiKey, sent, options, this.#caller);

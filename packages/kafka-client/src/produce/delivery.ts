@@ -14,6 +14,8 @@ export interface Delivery {
   readonly timeoutMs: number;
   /** Default: none. */
   readonly compression?: Compression;
+  /** For whom the records are written. A Vitrine broker shows it in the data flow; writers still share batches. */
+  readonly writerName?: string | undefined;
 }
 
 export interface Written {

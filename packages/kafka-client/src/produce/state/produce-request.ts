@@ -1,16 +1,20 @@
 /** Groups the batches that are ready into as few Produce requests as possible (PR2, PR3). */
 import type { NodeId } from "@vitrine/core";
-import { newProduceRequest, type ProduceRequest } from "@vitrine/protocol/types";
+import { jsonTag, newProduceRequest, type ProduceRequest, WRITER_TAG } from "@vitrine/protocol/types";
 import type { Attempt } from "./produce-response.ts";
+import type { Job } from "./record-queue.ts";
 
 /** Well below `socket.request.max.bytes`. A larger batch is sent alone. */
 const REQUEST_BYTES_MAX = 4 << 20;
+/** A broker tracks no more for a topic. */
+const WRITER_NAMES_MAX = 100;
 
 export interface ReadyBatch extends Attempt {
   /** Topic id and partition. */
   readonly partitionKey: string;
   /** The time until the batch expires. */
   readonly remainingMs: number;
+  readonly jobs: readonly Job[];
 }
 
 export interface BrokerRequest<Item extends ReadyBatch = ReadyBatch> {
@@ -60,20 +64,27 @@ function acksOf({ delivery }: ReadyBatch): number {
   return delivery.acks === "all" ? -1 : 1;
 }
 
+function writerTag(jobs: readonly Job[]) {
+  let counts: Map<string, number> | undefined;
+  for (const { writerName: name, records } of jobs)
+    if (name) (counts ??= new Map()).set(name, (counts.get(name) ?? 0) + records.length);
+  return counts && { unknownTags: [jsonTag(WRITER_TAG, [...counts].slice(0, WRITER_NAMES_MAX))] };
+}
+
 export function requestBody(
   { batches, first, timeoutMs }: BrokerRequest,
   transactionalId: string | null,
 ): ProduceRequest {
   const topicData: ProduceRequest["topicData"][number][] = [];
   const byTopic = new Map<string, { index: number; records: Uint8Array }[]>();
-  for (const { delivery, bytes } of batches.values()) {
+  for (const { delivery, bytes, jobs } of batches.values()) {
     const { name, topicId } = delivery.topic;
     let partitionData = byTopic.get(topicId);
     if (partitionData === undefined) {
       byTopic.set(topicId, (partitionData = []));
       topicData.push({ name, topicId, partitionData });
     }
-    partitionData.push({ index: delivery.partition, records: bytes });
+    partitionData.push({ index: delivery.partition, records: bytes, ...writerTag(jobs) });
   }
   return newProduceRequest({ transactionalId, acks: acksOf(first), timeoutMs, topicData });
 }

@@ -24,6 +24,7 @@ export interface Job {
   /** All records are written in one batch, or none is. Otherwise each record has its own outcome. */
   readonly isAtomic: boolean;
   readonly onOutcome: OutcomeListener;
+  readonly writerName?: string | undefined;
 }
 
 export interface CompletedJob {

@@ -129,7 +129,16 @@ export class Sender {
       this.#waiting.add(queue);
     }
     const bytes = sizeOf(records);
-    queue.pending.add({ id, records, bytes, from: 0, deadlineMs, isAtomic, onOutcome });
+    queue.pending.add({
+      id,
+      records,
+      bytes,
+      from: 0,
+      deadlineMs,
+      isAtomic,
+      onOutcome,
+      writerName: delivery.writerName,
+    });
     this.#addPending(partitionKey, bytes);
     return bytes;
   }
@@ -253,6 +262,7 @@ export class Sender {
         delivery,
         sentTo: next,
         bytes: batch.bytes,
+        jobs: batch.jobs,
         remainingMs: batch.expiresAtMs - nowMs,
       };
     }
