@@ -432,6 +432,8 @@ describe("a broker's own positions", () => {
     // The replica was moved away and back, so it has a longer log and a new counter.
     second({ ...positionsOf("a", 0, 9_000, 2), recordsIn: 0 }, { ...positionsOf("a", 0, 9_008, 2), recordsIn: 4 });
     expect(brokerRate()).toBe(4);
+    second({ ...positionsOf("a", 0, 9_028, 2), recordsIn: 14 });
+    expect(brokerRate()).toBe(10);
   });
 
   test("a partition that is deleted while idle is released", async () => {

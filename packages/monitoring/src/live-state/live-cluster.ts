@@ -387,6 +387,7 @@ export class LiveCluster implements LiveSource {
 
   /** Updates rates, totals, chart samples and the health status, whose message includes elapsed times. */
   second(): void {
+    this.partitions.second();
     const nowMs = this.#nowMs();
     // A lost quorum causes no metadata change, so it must be polled for.
     this.#part("metadata", () => this.#applySoon());

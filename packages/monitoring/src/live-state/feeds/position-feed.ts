@@ -29,6 +29,8 @@ interface Tracked {
   inBytes: number;
   /** Null while it is idle. */
   rates: Rates | null;
+  /** Its first second after an election is incomplete, and has the writes that waited, so the average omits it. */
+  isNewLeader: boolean;
 }
 
 interface Rates {
@@ -128,7 +130,15 @@ export class BrokerPositionFeed implements PositionFeed {
     if (tracked === undefined || tracked.epoch !== positions.leaderEpoch || tracked.topicId !== topicId) {
       const { bytesIn, recordsIn, leaderEpoch: epoch } = positions;
       const start = { logEnd: this.#ownEnd(positions), bytesIn, recordsIn, epoch, rates: newRates(false) };
-      this.#tracked.set(key, { topicId, positions, ...start, inMsgs: 0, inOffsets: 0, inBytes: 0 });
+      this.#tracked.set(key, {
+        topicId,
+        positions,
+        ...start,
+        inMsgs: 0,
+        inOffsets: 0,
+        inBytes: 0,
+        isNewLeader: epoch > 0,
+      });
       // For writes before this leadership, only the records' timestamps are known.
       const { topic, maxTimestampMs = -1 } = positions;
       if (maxTimestampMs >= 0 && maxTimestampMs <= Date.now())
@@ -152,6 +162,8 @@ export class BrokerPositionFeed implements PositionFeed {
     tracked.inMsgs = rates.records.add(recordsIn - tracked.recordsIn, elapsedMs);
     tracked.inOffsets = rates.offsets.add(logEnd - tracked.logEnd, elapsedMs);
     tracked.inBytes = Math.round(rates.bytes.add(tracked.positions.bytesIn - tracked.bytesIn, elapsedMs));
+    const { isNewLeader } = tracked;
+    if (isNewLeader) Object.assign(tracked, { rates: newRates(false), isNewLeader: false });
     tracked.logEnd = logEnd;
     tracked.bytesIn = tracked.positions.bytesIn;
     tracked.recordsIn = recordsIn;
@@ -162,7 +174,7 @@ export class BrokerPositionFeed implements PositionFeed {
     // A rate takes seconds to decay, in which the producers stay the same.
     if (hasGrown || !hasRate) this.#producers.refresh(topic, partition, tracked.epoch);
     if (hasGrown) this.#lastWrites.note(this.#selfId, topic, nowMs);
-    if (hasRate) return;
+    if (hasRate || isNewLeader) return;
     tracked.rates = null;
     this.#active.delete(key);
     if (!this.#cluster.hasPartition(topic, partition)) this.#tracked.delete(key);

@@ -16,6 +16,9 @@ export type ShownPositions = Omit<
 /** The limit on reports that are waiting for metadata. */
 const EARLY_MAX = 20_000;
 
+/** A new leader reports no rate, and then that of a part of a second. */
+const HANDOVER_SECONDS = 3;
+
 interface Entry {
   topic: string;
   partition: number;
@@ -34,6 +37,8 @@ export class PartitionTracker {
   readonly #entries = new Map<string, Entry>();
   /** Reports that are ahead of the local metadata, applied when it catches up. At the limit, the oldest is dropped. */
   readonly #early = new Map<string, ShownPositions>();
+  /** The former leaders' reports, whose rates are shown until their successors have measured their own. */
+  readonly #handovers = new Map<string, { readonly former: ShownPositions; secondsLeft: number }>();
 
   constructor(tables: LiveTables) {
     this.#tables = tables;
@@ -62,9 +67,17 @@ export class PartitionTracker {
     const entry = this.#entries.get(key);
     if (entry === undefined || positions.leaderEpoch > entry.info.leaderEpoch) this.#storeEarly(key, positions);
     else if (positions.leaderEpoch >= (entry.positions?.leaderEpoch ?? 0)) {
+      const former = entry.positions;
+      if (former !== null && former.inMsgs > 0 && positions.leaderEpoch > former.leaderEpoch)
+        this.#handovers.set(key, { former, secondsLeft: HANDOVER_SECONDS });
       entry.positions = positions;
       this.#show(key);
     }
+  }
+
+  second(): void {
+    for (const [key, handover] of this.#handovers)
+      if (--handover.secondsLeft === 0 && this.#handovers.delete(key)) this.#show(key);
   }
 
   get size(): number {
@@ -80,6 +93,7 @@ export class PartitionTracker {
     const key = partitionKey(topic, partition);
     const entry = this.#entries.get(key);
     if (entry?.positions == null) return;
+    this.#handovers.delete(key);
     entry.positions = { ...entry.positions, inMsgs: 0, inOffsets: 0, inBytes: 0 };
     this.#show(key);
   }
@@ -87,6 +101,7 @@ export class PartitionTracker {
   remove(topic: string, partition: number): void {
     const key = partitionKey(topic, partition);
     this.#entries.delete(key);
+    this.#handovers.delete(key);
     this.#early.delete(key);
     this.#tables.remove("partitions", key);
   }
@@ -99,11 +114,11 @@ export class PartitionTracker {
 
   #show(key: string): void {
     const entry = this.#entries.get(key);
-    if (entry !== undefined) this.#tables.set("partitions", key, rowOf(entry));
+    if (entry !== undefined) this.#tables.set("partitions", key, rowOf(entry, this.#handovers.get(key)?.former));
   }
 }
 
-function rowOf({ topic, info, minIsr, positions }: Entry): Row {
+function rowOf({ topic, info, minIsr, positions }: Entry, rates = positions): Row {
   const replicas = info.replicas.map((node) => positions?.replicas.find((replica) => replica.node === node));
   return partitionColumns.row({
     p: info.partition,
@@ -116,8 +131,8 @@ function rowOf({ topic, info, minIsr, positions }: Entry): Row {
     leo: replicas.map((replica) => replica?.logEnd ?? -1),
     durable: replicas.map((replica) => replica?.durableEnd ?? -1),
     size: positions?.sizeBytes ?? 0,
-    in_msgs: positions?.inMsgs ?? 0,
-    in_bytes: positions?.inBytes ?? 0,
+    in_msgs: rates?.inMsgs ?? 0,
+    in_bytes: rates?.inBytes ?? 0,
     replicas: info.replicas,
     elr: maskOf(info.elr, info.replicas),
     partition_epoch: info.partitionEpoch,
@@ -125,7 +140,7 @@ function rowOf({ topic, info, minIsr, positions }: Entry): Row {
     positions_epoch: positions?.leaderEpoch ?? -1,
     topic,
     adding: maskOf(info.adding ?? [], info.replicas),
-    in_offsets: positions?.inOffsets ?? positions?.inMsgs ?? 0,
+    in_offsets: rates?.inOffsets ?? rates?.inMsgs ?? 0,
   });
 }
 
