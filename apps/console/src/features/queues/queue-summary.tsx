@@ -45,7 +45,7 @@ export function QueueSummaryPanel({ detail }: { detail: QueueDetail }) {
             {error?.reason ??
               "unknown. It needs READ on the topic, and is not kept when a partition leader changes."}{" "}
             {error && (
-              <Link {...recordRoute(error)} className="link ml-2 text-xs underline num">
+              <Link {...recordRoute(error)} className="link ml-2 text-xs underline">
                 {error.topic}-{error.partition} at offset {error.offset}, {formatDateTime(error.time_ms, zone)}
               </Link>
             )}
