@@ -9,7 +9,7 @@ import type { ClusterProblem, ProblemList, TopicDetail } from "@vitrine/api";
 import { Kafka, logLevel } from "kafkajs";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { type RunningCluster, startCluster } from "../../fixtures/cluster/cluster.ts";
-import { produce } from "../../fixtures/cluster/topics.ts";
+import { createTopic, produce } from "../../fixtures/cluster/topics.ts";
 import { vitrineEntry } from "../../fixtures/cluster/vitrine-entry.ts";
 
 const ENTRY = await vitrineEntry();
@@ -36,6 +36,29 @@ const problemsOf = async (name: string) =>
   );
 const status = async (...args: string[]) =>
   (await promisify(execFile)(process.execPath, [ENTRY, "status", "--data-dir", cluster.dataDir, ...args])).stdout;
+
+test("PB78 timestamps in seconds are reported with their client, where retention acts on them", async () => {
+  const producer = new Kafka({
+    clientId: "till",
+    brokers: [cluster.bootstrapServers],
+    logLevel: logLevel.NOTHING,
+  }).producer();
+  await producer.connect();
+  onTestFinished(() => producer.disconnect());
+  const harmless = {
+    kept: { "retention.ms": "-1" },
+    compacted: { "cleanup.policy": "compact" },
+    stamped: { "message.timestamp.type": "LogAppendTime" },
+  };
+  for (const [topic, config] of Object.entries({ ...harmless, seconds: {} })) {
+    await createTopic(cluster, topic, { config });
+    await producer.send({ topic, messages: [{ key: "k", value: "v", timestamp: "1700000000" }] });
+  }
+  const evidence = expect.arrayContaining(["From client till"]);
+  await expect.poll(() => problemsOf("seconds"), POLL).toMatchObject([{ kind: "timestamps-in-seconds", evidence }]);
+  await send("DELETE", `/cluster/problems/${(await problemsOf("seconds"))[0]!.id}`);
+  expect(await text("/cluster/problems")).not.toContain("timestamps-in-seconds");
+});
 
 test("a failed connector is reported everywhere, and clears after its repair", async () => {
   const dir = await mkdtemp(join(tmpdir(), "vitrine-problems-"));

@@ -62,6 +62,8 @@ export interface WriterReport {
   readonly user: string;
   /** The origin or User-Agent of an anonymous HTTP writer; otherwise empty. */
   readonly agent: string;
+  /** Its latest timestamp that looks like seconds, until it has been corrected. */
+  readonly secondsTimestamp?: number | null;
   readonly records: number;
 }
 

@@ -45,6 +45,7 @@ const ProblemKind = Type.Enum([
   "attempts-failing",
   "outage",
   "fault-rules",
+  "timestamps-in-seconds",
   "group-id-shared",
 ]);
 export type ProblemKind = Static<typeof ProblemKind>;

@@ -86,9 +86,19 @@ export interface WriterFields {
   readonly rate: number | null;
   /** The origin or User-Agent of an anonymous HTTP writer; otherwise empty, or absent from release 0.4.0. */
   readonly agent: string;
+  /** Its latest timestamp that looks like seconds, until it has been corrected. */
+  readonly seconds_ts: number | null;
 }
 
-export const writerColumns = columns<WriterFields>()(["id", "topic", "client_id", "user", "rate", "agent"]);
+export const writerColumns = columns<WriterFields>()([
+  "id",
+  "topic",
+  "client_id",
+  "user",
+  "rate",
+  "agent",
+  "seconds_ts",
+]);
 
 /** When a leader last appended to a topic. */
 export interface LastWriteFields {

@@ -40,6 +40,7 @@ import {
 } from "@vitrine/protocol/types";
 import { isBatchError, readBatchMetadata } from "@vitrine/protocol/batch";
 import type { Acks, Partition } from "@vitrine/replication";
+import { timestampInSeconds } from "../observability/seconds-timestamps.ts";
 import { recordsByAgent } from "../observability/topic-writers.ts";
 import type { ArrivingBatch } from "../log/arriving-batches.ts";
 import type { ApiRequest, Reply, RequestContext } from "../ports.ts";
@@ -157,8 +158,9 @@ export const produce: Handler = (parts, request, from, reply) => {
           if (!appended.duplicate) parts.traces.appended(partition, { endOffset: requiredOffset, receivedMs, request });
           if (check.ok && !appended.duplicate) {
             const { traffic, runtime } = parts;
+            const seconds = timestampInSeconds(check.meta.maxTimestampMs, partition.topicName, parts.partitions);
             for (const [agent, records] of recordsByAgent(item, check.meta.recordCount))
-              traffic.writers.add(partition.topicName, clientId, user, records, runtime.nowMs, agent);
+              traffic.writers.add(partition.topicName, clientId, user, records, runtime.nowMs, agent, seconds);
           }
           settled();
         },

@@ -56,3 +56,12 @@ test.each([
 ])("FW1 the tag %s divides five records into %s", (json, expected) => {
   expect(recordsByAgent({ unknownTags: [jsonTag(WRITER_TAG, JSON.parse(json))] }, 5).join(" ")).toBe(expected);
 });
+
+test("PB78 a timestamp in seconds is reported until a correct one follows 10 s later", () => {
+  const writers = new TopicWriters();
+  const write = (nowMs: number, seconds: number | null) => {
+    writers.add("orders", "till", "ann", 1, nowMs, "", seconds);
+    return writers.report(nowMs)[0]!.secondsTimestamp;
+  };
+  expect([write(0, 1.8e9), write(9_999, null), write(10_000, null)]).toEqual([1.8e9, 1.8e9, null]);
+});

@@ -10,12 +10,16 @@ const TAG_BYTES_MAX = 64 << 10;
 const IDLE_MS = 15 * 60_000;
 /** Applies while other clients are waiting for an entry. */
 const CROWDED_IDLE_MS = 10_000;
+/** Several producers may share a client id, so one correct batch does not show that the timestamps were fixed. */
+const CORRECTED_MS = 10_000;
 
 const cut = (name: string) => name.slice(0, NAME_CHARS_MAX);
 
 interface Writer extends WriterReport {
   records: number;
   lastWriteMs: number;
+  secondsTimestamp?: number | null;
+  secondsWriteMs?: number;
 }
 
 interface TopicEntry {
@@ -47,10 +51,20 @@ export class TopicWriters {
   #wasFull = false;
 
   /** Runs for every batch, so it builds no key and allocates nothing for a known client. */
-  add(topic: string, clientId: string, user: string, records: number, nowMs: number, agent = ""): void {
+  add(
+    topic: string,
+    clientId: string,
+    user: string,
+    records: number,
+    nowMs: number,
+    agent = "",
+    secondsTimestamp: number | null = null,
+  ): void {
     const writer = this.#writerOf(topic, cut(clientId), cut(user), cut(agent));
     writer.records += records;
     writer.lastWriteMs = nowMs;
+    if (secondsTimestamp !== null) Object.assign(writer, { secondsTimestamp, secondsWriteMs: nowMs });
+    else if (nowMs - (writer.secondsWriteMs ?? nowMs) >= CORRECTED_MS) writer.secondsTimestamp = null;
   }
 
   forget(topic: string): void {

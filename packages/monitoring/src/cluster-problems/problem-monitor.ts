@@ -26,6 +26,7 @@ import { ProblemTracker } from "./rules/problem-tracker.ts";
 import { ErrorRules } from "./rules/error-rules.ts";
 import { withStallCauses } from "./rules/group-finding.ts";
 import { MoveRules } from "./rules/move-rules.ts";
+import { TimestampRules } from "./rules/timestamp-rules.ts";
 import { TransactionRules } from "./rules/transaction-rules.ts";
 import { StateFile, type StateFileOptions } from "./state-file.ts";
 
@@ -60,6 +61,7 @@ export class ProblemMonitor implements ProblemSource {
   readonly #expired = new ExpiredMembers();
   readonly #errors = new ErrorRules();
   readonly #transactions = new TransactionRules();
+  readonly #timestamps = new TimestampRules();
   readonly #moves = new MoveRules();
   readonly #pipelineRules = new PipelineRules();
   /** By viewer, or by this monitor for those who see everything. */
@@ -236,6 +238,7 @@ export class ProblemMonitor implements ProblemSource {
     this.#pausedGroups = [...owners].flatMap(([group, { progress }]) => (progress === "paused" ? group : []));
     yield* findings;
     yield* this.#errors.findings(currentErrors(live), brokers, nowMs);
+    yield* this.#timestamps.findings(live.tables.rows("writers"));
     yield* this.#transactions.findings(heldPartitions(live), nowMs);
     this.#expired.update(live);
     const schedule = this.#schedule;

@@ -9,6 +9,7 @@ interface Shown {
   readonly key: string;
   readonly meter: RecentRate;
   rate?: number | null;
+  seconds?: number | null;
   round: number;
 }
 
@@ -28,7 +29,7 @@ export class WriterRows {
   second(nowMs: number, writers: readonly WriterReport[]): void {
     const round = ++this.#round;
     const period = Math.ceil(writers.length / UPDATES_PER_ROUND);
-    for (const { id, topic, clientId, user, agent, records } of writers) {
+    for (const { id, topic, clientId, user, agent, records, secondsTimestamp: seconds = null } of writers) {
       let shown = this.#shown.get(id);
       if (shown === undefined) {
         shown = { key: `${this.#selfId}/${id}`, meter: new RecentRate(this.#roundMs ?? -Infinity), round };
@@ -37,9 +38,18 @@ export class WriterRows {
       shown.round = round;
       if (shown.rate !== undefined && (id + round) % period !== 0) continue;
       const rate = shown.meter.sample(records, nowMs);
-      if (rate === shown.rate) continue;
+      if (rate === shown.rate && seconds === shown.seconds) continue;
       shown.rate = rate;
-      const row = writerColumns.row({ id: shown.key, topic, client_id: clientId, user, agent, rate });
+      shown.seconds = seconds;
+      const row = writerColumns.row({
+        id: shown.key,
+        topic,
+        client_id: clientId,
+        user,
+        agent,
+        rate,
+        seconds_ts: seconds,
+      });
       this.#tables.set("writers", shown.key, row);
     }
     for (const [id, shown] of this.#shown) {

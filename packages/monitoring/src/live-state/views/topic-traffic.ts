@@ -10,7 +10,7 @@ export interface TopicTraffic {
   readonly rates: ReadonlyMap<string, number>;
   readonly recordRates: ReadonlyMap<string, number>;
   /** Only for a viewer that may describe the cluster may these be shown by name. */
-  readonly writers: readonly (Omit<WriterFields, "id" | "agent"> & { readonly agent?: string })[];
+  readonly writers: readonly (Omit<WriterFields, "id" | "agent" | "seconds_ts"> & { readonly agent?: string })[];
   readonly groups: readonly {
     readonly id: string;
     readonly members: number;
