@@ -44,6 +44,8 @@ interface MonitorOptions {
 const PAUSE_FACTOR = 100;
 const PAUSE_MAX_MS = 2_500;
 const IN_USE_MS = 300_000;
+/** By then, the groups that existed before this monitor have been reported. */
+const LISTING_MS = 10_000;
 const FIRST_READ_MS = 2_000;
 const PIPELINE_AGE_MAX_MS = 15_000;
 /** Applies to changes without an event, such as a group that was seen running. */
@@ -194,6 +196,8 @@ export class ProblemMonitor implements ProblemSource {
     if (this.#savedMs !== null) return;
     this.#savedMs = performance.now();
     const saved = this.#stateFile?.read(this.#live.clusterId);
+    const mayHaveMissedGroups = !saved && this.#live.engine.topic("__consumer_offsets") !== undefined;
+    this.#groups.newGroupsFromMs = Date.now() + (mayHaveMissedGroups || this.#live.engine.isAttached ? LISTING_MS : 0);
     this.#groups.restore(saved?.groups ?? []);
     this.#pipelineRules.restore(saved?.counters ?? []);
   }

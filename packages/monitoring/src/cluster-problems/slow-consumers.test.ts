@@ -189,7 +189,7 @@ test.each([
   const { pass, join } = cluster();
   for (const id of ids) {
     const consumer = join(id);
-    pass(10, (end) => consumer.commit(end, end));
+    pass(40, (end) => consumer.commit(end, end));
     consumer.leave();
     pass(15);
   }

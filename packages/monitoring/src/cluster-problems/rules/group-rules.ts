@@ -44,6 +44,8 @@ interface GroupState {
 }
 
 export class GroupRules {
+  /** A group that is first seen before this time may have run for months (PB76). */
+  newGroupsFromMs = Infinity;
   readonly #groups = new Map<string, GroupState>();
   /** Groups that `findings` need not be given, and whose last findings it repeats (PB37). */
   readonly #dormant = new Map<string, GroupProgress | PackedProgress>();
@@ -139,9 +141,7 @@ export class GroupRules {
       if (subject === undefined || TOOL_GROUP.test(group.id)) continue;
       this.wake(group.id, nowMs);
       const before = this.#groups.get(group.id);
-      // A group that has commits when the monitor starts may have run for months.
-      const isUnused = !before && !group.isIncomplete && group.positions.every(({ commitMs }) => commitMs === null);
-      const isNew = nowMs - (this.#restoredMs ?? nowMs) >= SUSTAINED_MS || isUnused;
+      const isNew = nowMs >= this.newGroupsFromMs;
       const progress = before?.progress ?? new GroupProgress(this.#unclaimed.claim(group.id), group.atMs, isNew);
       const growths = new SmallMap<string, LagGrowth>();
       const growthOf = (topicId: string) =>
