@@ -41,7 +41,7 @@ export function BrokersPage() {
       title="Brokers"
       actions={
         <>
-          <OutageButton />
+          <OutageButton size="small" />
           <AddBrokerButton />
         </>
       }

@@ -17,7 +17,7 @@ import { type Faults, FAULTS_KEY, useFaults } from "./use-faults.ts";
 
 const MODES = Object.entries({ refuse: "Are refused", hang: "Hang" });
 
-export function OutageButton() {
+export function OutageButton(look: Pick<ButtonProps, "size">) {
   const faults = useFaults();
   const outage = useProblemList()?.problems.find(({ kind }) => kind === "outage");
   const [isOpen, setOpen] = useState(false);
@@ -25,10 +25,11 @@ export function OutageButton() {
   return (
     <>
       {outage?.fault_rules?.length ? (
-        <EndFaultsButton problem={outage} data-testid="outage-end" />
+        <EndFaultsButton {...look} problem={outage} data-testid="outage-end" />
       ) : (
         <Button
           {...faults.guard}
+          {...look}
           icon={<Unplug aria-hidden size={14} />}
           onClick={() => setOpen(true)}
           data-testid="outage-start"
