@@ -343,3 +343,15 @@ test("PB77: stopped groups are one row, whose ids dismiss all of them and nothin
   for (const id of rows[0]!.foldedIds!) monitor.dismiss(monitor.find(id, undefined)!);
   expect(pass(1)).toEqual(["warning group-stalled"]);
 });
+
+test("PB73: an injected outage explains only the stops that follow it", () => {
+  const { live, pass, join, problems } = cluster();
+  const consumers = ["before", "during"].map((name) => join(name));
+  pass(40, (end) => consumers.forEach((consumer) => consumer.commit(end, end)));
+  consumers[0]!.leave();
+  pass(15);
+  live.disruptions.setOwn([{ ownerId: "a", id: 1, kind: "outage", text: "" }]);
+  consumers[1]!.leave();
+  pass(15);
+  expect(problems()).toMatchObject([{ resource: { name: "before" } }]);
+});

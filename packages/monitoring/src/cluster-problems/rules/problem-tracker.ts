@@ -160,6 +160,8 @@ const byAge = (a: Entry, b: Entry) => a.sinceMs - b.sinceMs || compareText(a.fin
 /** A start time may precede the failure by a commit interval. It matters for a finding restored after a restart. */
 function predates({ raisedMs, sinceMs }: Entry, cause: Entry): boolean {
   if (raisedMs === null || !OUTAGE_KINDS.has(cause.finding.kind)) return false;
+  // The start of an injected outage is known exactly.
+  if (cause.finding.kind === "outage") return raisedMs < cause.sinceMs;
   return Math.min(raisedMs, sinceMs + PROLONGED_MS) < cause.sinceMs - DETECTION_MS;
 }
 
