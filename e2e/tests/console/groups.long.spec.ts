@@ -324,3 +324,49 @@ test("a name is not truncated while its table has room", async ({ ui }) => {
     });
   await expect.poll(cutBy).toBeLessThanOrEqual(1);
 });
+
+test("a record is skipped from its partition's row and from its details, while the consumer runs", async ({ ui }) => {
+  const { page, cluster } = ui;
+  await createTopic(cluster, "poisoned");
+  const records = ["a", "poison", "b", "poison", "c"].map((value) => ({ value_text: value }));
+  await cluster.fetch("/topics/poisoned/records", json("POST", records));
+  const retry = { initialRetryTime: 100, maxRetryTime: 200, retries: 1_000 };
+  const consumer = kafkaOf(ui, "picky").consumer({
+    groupId: "picky",
+    heartbeatInterval: 500,
+    maxWaitTimeInMs: 200,
+    retry,
+  });
+  await using _stop = { [Symbol.asyncDispose]: () => consumer.disconnect() };
+  const processed: string[] = [];
+  await consumer.connect();
+  await consumer.subscribe({ topics: ["poisoned"], fromBeginning: true });
+  await consumer.run({
+    async eachMessage(delivery) {
+      await delivery.heartbeat();
+      if (String(delivery.message.value) === "poison") throw new Error("cannot parse");
+      processed.push(String(delivery.message.value));
+    },
+  });
+  const skip = async (offset: number) => {
+    await expect(page.getByTestId("skip-dialog")).toContainText('"poison"');
+    await page.getByTestId("skip-confirm").click();
+    await expect(page.getByText(`Skipped offset ${offset} of poisoned-0.`)).toBeVisible();
+  };
+  await ui.open("/groups/picky");
+  const committed = page.getByTestId("group-partition-poisoned-0-committed");
+  await expect(committed).toHaveText("1");
+  await page.getByTestId("group-partition-poisoned-0").getByTestId("skip-record").click();
+  await skip(1);
+  await expect(committed).toHaveText("3");
+
+  await ui.open("/topics/poisoned?tab=messages&from=group:picky&record=0:4");
+  await page.getByTestId("skip-record").click();
+  await expect(page.getByTestId("form-error")).toContainText("reads offset 3 next, not 4");
+  await page.keyboard.press("Escape");
+  await page.getByTestId("record-before").click();
+  await expect(page.getByTestId("record-offset")).toHaveText("3");
+  await page.getByTestId("skip-record").click();
+  await skip(3);
+  await expect.poll(() => processed).toEqual(["a", "b", "c"]);
+});

@@ -17,6 +17,7 @@ export {
   resetOffsets,
   type ResetTarget,
 } from "./groups/reset-offsets.ts";
+export { skipRecord } from "./groups/skip-record.ts";
 export { problemOf } from "./problems/failure-problems.ts";
 export {
   expectedProblem,
@@ -32,7 +33,8 @@ export { Reassignments } from "./reassignments/reassignments.ts";
 export type { ValueDecoder } from "./search/record-texts.ts";
 export type { OffsetRange, SearchOrder } from "./search/search-window.ts";
 export { type FoundRecord, heldBytesOf } from "./search/time-merge.ts";
-export { TopicSearch, type SearchPlan, type SearchStep } from "./search/topic-search.ts";
+export { TopicSearch, type SearchStep } from "./search/topic-search.ts";
+export { type SearchPlan, UNFILTERED } from "./search/search-plan.ts";
 export { deleteRecords } from "./topics/delete-records.ts";
 export { leaderEpochs } from "./topics/leader-epochs.ts";
 export { logBounds } from "./topics/log-bounds.ts";

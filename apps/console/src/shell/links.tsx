@@ -23,11 +23,17 @@ export function GroupLink({ group, children = group, ...link }: LinkProps & { gr
 }
 
 /** The route that opens a record on its topic's page. */
-export function recordRoute({ topic, partition, offset }: RecordLocation) {
+export function recordRoute({ topic, partition, offset }: RecordLocation, group?: string) {
   return {
     from: "/c/$id",
     to: "/c/$id/topics/$topic",
     params: { topic },
-    search: { tab: "messages", from: String(offset), p: String(partition), record: `${partition}:${offset}` },
+    search: {
+      tab: "messages",
+      from: String(offset),
+      p: String(partition),
+      record: `${partition}:${offset}`,
+      ...(group !== undefined && { group }),
+    },
   } as const;
 }

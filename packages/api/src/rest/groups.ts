@@ -191,3 +191,17 @@ export type ResetOffsetsReply = Static<typeof ResetOffsetsReply>;
 
 export const DeleteOffsetsReply = Type.Object({ group: Type.String(), deleted: PartitionsByTopic });
 export type DeleteOffsetsReply = Static<typeof DeleteOffsetsReply>;
+
+export const SkipRecordBody = strictObject({
+  topic: Type.String(),
+  partition: PartitionSchema,
+  offset: Type.Optional(Type.Integer({ minimum: 0, description: "of the record; optional only in a dry run" })),
+  remove_members: Type.Optional(Type.Boolean({ description: "remove the group's members first; they then rejoin" })),
+});
+export type SkipRecordBody = Static<typeof SkipRecordBody>;
+
+export const SkipRecordReply = Type.Object({
+  offset: OffsetSchema,
+  resumed: Type.Boolean({ description: "whether a consumer has committed a later record since the skip" }),
+});
+export type SkipRecordReply = Static<typeof SkipRecordReply>;

@@ -32,6 +32,7 @@ const RECORDED_IN_DETAIL = [
   "DELETE /groups/:group",
   "DELETE /groups/:group/offsets",
   "POST /groups/:group/offsets/reset",
+  "POST /groups/:group/offsets/skip",
   "PUT /queues/:queue",
   "PATCH /queues/:queue",
   "DELETE /queues/:queue",

@@ -13,6 +13,8 @@ import {
   PartitionsByTopic,
   ResetOffsetsBody,
   ResetOffsetsReply,
+  SkipRecordBody,
+  SkipRecordReply,
 } from "@vitrine/api";
 import Type from "typebox";
 import type { Static } from "typebox";
@@ -29,6 +31,7 @@ import {
   rejectAs,
   rejectRequest,
   resetOffsets,
+  skipRecord,
   withSideEffects,
 } from "@vitrine/operations";
 import { isNotModified } from "../http/etag.ts";
@@ -192,6 +195,22 @@ export function groupRoutes(app: FastifyInstance, context: HttpContext): void {
       const etag = offsetsTag(committed);
       reply.header("etag", etag);
       return { group, dry_run: dryRun, etag, partitions };
+    },
+  });
+
+  addRoute(app, "POST", "/groups/:group/offsets/skip", {
+    tags: ["groups"],
+    operationId: "skipRecord",
+    permission: onGroup("READ"),
+    summary: "Move a group past one record, if that is still its next record in the partition",
+    params: GroupParams,
+    querystring: DryRunQuery,
+    body: bodies({ "application/json": SkipRecordBody }),
+    response: replies({ 200: SkipRecordReply }, [400, 404, 409, 415, 422, 503]),
+    async handler(request) {
+      const body = await readJson(request.raw, SkipRecordBody, { idleMs });
+      authorizeTopics(request.identity, "READ", [body.topic]);
+      return skipRecord(request.admin, request.params.group, body, request.query.dry_run === true);
     },
   });
 

@@ -5,7 +5,7 @@
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { earlierPositions, fail, fetchFromLeader, startPositions, unreadable } from "@vitrine/kafka-client";
 import type { LogRecord, TailEvent, TailStart } from "@vitrine/kafka-client";
-import { type FoundRecord, type SearchOrder, TopicSearch } from "@vitrine/operations";
+import { type FoundRecord, type SearchOrder, TopicSearch, UNFILTERED } from "@vitrine/operations";
 import { pacedStep } from "../search/paced-step.ts";
 import { isIndexed, keyLookup, prefersKeyIndex } from "./key-lookup.ts";
 import type { LogBounds } from "./shared-tail.ts";
@@ -217,6 +217,7 @@ function searchOf(
   { from, until, order, count }: { from: Positions; until: Positions; order: SearchOrder; count: number },
 ): TopicSearch {
   return new TopicSearch(engine, {
+    ...UNFILTERED,
     topic,
     isolation,
     order,
@@ -225,12 +226,6 @@ function searchOf(
     allows: (record) => isSelected(keys, record) && matches?.(record) !== false,
     ...keyLookup(keys),
     heldBytesMax: HELD_BYTES_MAX,
-    matches: () => true,
-    selectedOffsets: null,
-    decoder: null,
-    isLatestByKey: false,
-    fromMs: -Infinity,
-    untilMs: Infinity,
   });
 }
 

@@ -1,7 +1,7 @@
 /** Finds the partitions that have records with given keys, within a time limit (TB2, TB6, TB8). */
 import { Backoff, KafkaError, logEndOffsets, type LogRecord, startPositions } from "@vitrine/kafka-client";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
-import { type OffsetRange, TopicSearch, waitAtMost } from "@vitrine/operations";
+import { type OffsetRange, TopicSearch, UNFILTERED, waitAtMost } from "@vitrine/operations";
 import { INDEXED_KEYS_MAX, keyLookup } from "../shared-tail/key-lookup.ts";
 
 const LOOKUPS_MAX = 8;
@@ -186,6 +186,7 @@ class KeyLookup {
   #searchOf(keys: readonly string[], ranges: Ranges): TopicSearch {
     const wanted = new Set(keys);
     return new TopicSearch(this.#engine, {
+      ...UNFILTERED,
       topic: this.#topic,
       ranges,
       isolation: "uncommitted",
@@ -194,12 +195,6 @@ class KeyLookup {
       allows: ({ key }) => key !== null && wanted.has(keyText(key)),
       ...keyLookup({ keys, prefixes: [] }),
       heldBytesMax: HELD_BYTES_MAX,
-      matches: () => true,
-      selectedOffsets: null,
-      decoder: null,
-      isLatestByKey: false,
-      fromMs: -Infinity,
-      untilMs: Infinity,
     });
   }
 }

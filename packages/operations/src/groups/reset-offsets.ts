@@ -84,7 +84,7 @@ export async function existingOffsets(admin: Admin, group: string): Promise<read
   return committed.length > 0 || (await admin.findGroup(group)) !== null ? committed : null;
 }
 
-function offsetChange(
+export function offsetChange(
   group: string,
   row: { topic: string; partition: number; before: number | string | null; after: number | null },
 ): ActionChange {

@@ -1,7 +1,7 @@
 /**
  * Scans a topic, window by window, for records that match a filter. Records that do not match never leave this process.
  */
-import { FilteredRecord, type RecordFilter, type RecordRanges } from "@vitrine/api";
+import { FilteredRecord } from "@vitrine/api";
 import type { ErrorName, Position } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import {
@@ -15,8 +15,9 @@ import {
 import { DecodedMatches } from "./decoded-matches.ts";
 import { fetchKeyRanges, type PartitionFailure } from "./key-ranges.ts";
 import { NewestKeys } from "./newest-keys.ts";
-import { RecordTexts, type ValueDecoder } from "./record-texts.ts";
-import { type OffsetRange, RANGES_PER_STEP, type SearchOrder, SearchWindow } from "./search-window.ts";
+import { RecordTexts } from "./record-texts.ts";
+import type { SearchPlan } from "./search-plan.ts";
+import { type OffsetRange, RANGES_PER_STEP, SearchWindow } from "./search-window.ts";
 import { type FoundRecord, heldBytesOf, TimeMerge } from "./time-merge.ts";
 
 const FETCH_BYTES = 2 * 1024 * 1024;
@@ -34,36 +35,6 @@ const PARTITION_HELD_BYTES_MAX = 2 * 1024 * 1024;
 /** How long to wait for an unresponsive leader. */
 const RETRY_TIMEOUT_MS = 10_000;
 const BACKOFF_MS = 100;
-
-export interface SearchPlan {
-  readonly topic: TopicInfo;
-  /** The offsets to scan, by partition. */
-  readonly ranges: ReadonlyMap<number, OffsetRange>;
-  /** Limits the scan to these records, unless null. */
-  readonly selectedOffsets: RecordRanges | null;
-  readonly order: SearchOrder;
-  readonly matches: RecordFilter;
-  /** Stored records that fail this are neither decoded nor filtered. */
-  readonly allows?: (record: LogRecord) => boolean;
-  /** What the filter sees of keys and values; null: the stored bytes. */
-  readonly decoder: ValueDecoder | null;
-  /** The hashes of the only keys that can match; null if any key can. */
-  readonly keyHashes: readonly number[] | null;
-  /** Decodes only the records with those hashes. It speeds up the batches that a key index has found. */
-  readonly readMatches?: (batch: Uint8Array) => LogRecord[];
-  /** For a caller that keeps matches: each is a copy, and those that wait for the merge take about this much. */
-  readonly heldBytesMax?: number;
-  /** Filters only the newest record in the time range per key and partition. Requires the order "newest". */
-  readonly isLatestByKey: boolean;
-  readonly isolation: "committed" | "uncommitted";
-  readonly limit: number;
-  /** The ranges continue an earlier search, whose matches the caller has. */
-  readonly isResumed?: boolean;
-  /** Each record is checked against the time range, because timestamps can be out of offset order. */
-  readonly fromMs: number;
-  /** Exclusive. */
-  readonly untilMs: number;
-}
 
 export interface SearchProgress {
   /** Offsets scanned, out of `total`. */

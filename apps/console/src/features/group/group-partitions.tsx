@@ -14,9 +14,11 @@ import { type SortableColumn, useSortedRows, useStableList } from "../../ui/tabl
 import { healthTones, healthLabels } from "../groups/group-state.tsx";
 import { displayedLag, lagShare } from "./lag-share.ts";
 import { MemberMark } from "./member-mark.tsx";
+import { SkipRecordButton } from "./skip-record.tsx";
 
 /** A partition with the derived values that its cells need. */
 interface PartitionCell extends GroupPartitionFields {
+  readonly group: string;
   /** The owner's member number; null if the partition is unassigned. */
   readonly owner: number | null;
   /** The next owner's member number; null if the partition is not moving. */
@@ -61,8 +63,8 @@ export function GroupPartitions({
   const maxLag = partitions.reduce((max, partition) => Math.max(max, displayedLag(partition)), 0);
   const consumers = useStableList([...new Set(partitions.map(consumerOf))]);
   const usePartition = useMemo(
-    () => rowHook({ view, next, numbers, maxLag, consumers }),
-    [view, next, numbers, maxLag, consumers],
+    () => rowHook({ group, view, next, numbers, maxLag, consumers }),
+    [group, view, next, numbers, maxLag, consumers],
   );
   return (
     <DataTable
@@ -84,7 +86,7 @@ function rowHook({
   next,
   numbers,
   ...shared
-}: Pick<PartitionCell, "maxLag" | "consumers"> & {
+}: Pick<PartitionCell, "group" | "maxLag" | "consumers"> & {
   view: string;
   next: ReadonlyMap<string, string>;
   numbers: ReadonlyMap<string, number>;
@@ -263,6 +265,15 @@ const columns: readonly Column<PartitionCell>[] = [
         )}
       </span>
     ),
+  },
+  {
+    id: "skip",
+    header: "",
+    min: 56,
+    priority: 2,
+    cell: ({ group, topic, p, lag, verdict }) =>
+      (lag ?? 0) > 0 &&
+      verdict !== "caught_up" && <SkipRecordButton group={group} record={{ topic, partition: p }} label="Skip" />,
   },
   {
     id: "leader",

@@ -14,6 +14,7 @@ import { recordRoute } from "../../shell/links.tsx";
 import { ActionButton } from "../../ui/button.tsx";
 import { toneIcons, toneText } from "../../ui/status.tsx";
 import { RecoverButton } from "../brokers/node-controls.tsx";
+import { SkipRecordButton } from "../group/skip-record.tsx";
 import { levelTones } from "./health-summary.ts";
 import { problemLink } from "./problem-link.ts";
 
@@ -179,7 +180,9 @@ function Title({ problem: { severity, title, since }, part }: PartProps) {
 
 function Details({ problem, part }: PartProps) {
   const zone = usePreference("zone");
-  const { record } = problem;
+  const { record, kind, resource } = problem;
+  const isStuck = resource.type === "group" && (kind === "group-stalled" || kind === "group-stopped");
+  const group = isStuck ? resource.name : undefined;
   return (
     <>
       <ul data-testid={`${part}-evidence`} className="live-value mt-0.5 text-ink-2">
@@ -196,11 +199,12 @@ function Details({ problem, part }: PartProps) {
           Since {formatDateTime(problem.since, zone).replace(/\.\d{3}/, "")}
         </span>
         {record !== undefined && (
-          <Link {...recordRoute(record)} className={linkStyle} data-testid={`${part}-record`}>
+          <Link {...recordRoute(record, group)} className={linkStyle} data-testid={`${part}-record`}>
             Open the record at offset {record.offset} of {record.topic}-{record.partition}
             {arrow}
           </Link>
         )}
+        {record !== undefined && group !== undefined && <SkipRecordButton group={group} record={record} />}
         {problem.dismissible === true && !problem.foldedIds && <Dismiss problem={problem} part={part} />}
       </div>
     </>

@@ -379,8 +379,8 @@ function loopAdvice({ exits }: GroupProgress, what: string): string {
   const { name, fix } = TIMEOUTS[exits.client];
   return exits.series?.isTimeout
     ? `Its consumers ${what}, because they exceed ${name} and the group rebalances. ${fix}`
-    : `Its consumers ${what}. Check their log and the next record. To skip the record, stop them and reset the ` +
-        "group's offset.";
+    : `Its consumers ${what}. Check their log and the next record. To skip the record, use Skip record in ` +
+        "the console, or stop them and reset the group's offset.";
 }
 
 function fallingBehind(context: Context, topic: string, waits: readonly Wait[], growth: Growth): Finding {

@@ -7,6 +7,8 @@ import { recordAfter, recordBefore } from "../../../rest/neighbour-record.ts";
 import { explain } from "../../../rest/problem-error.ts";
 import { Button, ActionButton } from "../../../ui/button.tsx";
 import { useViewState } from "../../../url/use-search.ts";
+import { SkipRecordButton } from "../../group/skip-record.tsx";
+import { parseStart } from "../messages/start-choice.ts";
 import { saveProduceState } from "../produce/produce-state.ts";
 import { readDraft } from "../produce/record-draft.ts";
 import { TargetTopic } from "../produce/target-topic.tsx";
@@ -15,7 +17,9 @@ import { useIsolation } from "./use-isolation.ts";
 
 /** Buttons that go to the previous or next record, or open this one in the produce form. */
 export function RecordActions({ topic, record }: { topic: string; record: TailRecord }) {
-  const [, change] = useViewState();
+  const [search, change] = useViewState();
+  const start = parseStart(search["from"]);
+  const group = start.kind === "group" ? start.group : search["group"];
   const isolation = useIsolation();
   const navigate = useNavigate({ from: "/c/$id" });
   const [target, setTarget] = useState(topic);
@@ -59,6 +63,7 @@ export function RecordActions({ topic, record }: { topic: string; record: TailRe
       >
         Next
       </Button>
+      {group !== undefined && <SkipRecordButton group={group} record={{ topic, partition, offset }} />}
       <span className="ml-auto flex items-center gap-2">
         <TargetTopic
           currentTopic={topic}

@@ -1,0 +1,85 @@
+import { useQuery } from "@tanstack/react-query";
+import type { SkipRecordBody, SkipRecordReply } from "@vitrine/api";
+import { useState } from "react";
+import { onGroup, onTopic } from "../../access/permission.ts";
+import { curl } from "../../rest/curl.ts";
+import { http } from "../../rest/http.ts";
+import { readDecoded } from "../../rest/schemas.ts";
+import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
+import { ActionButton, Button } from "../../ui/button.tsx";
+import { CommandLine } from "../../ui/command-line.tsx";
+import { Dialog } from "../../ui/dialog.tsx";
+import { FormError } from "../../ui/form-error.tsx";
+import { ValueText } from "../topic/record/value-text.tsx";
+
+const PREVIEW_CHARACTERS = 400;
+
+interface Skip {
+  group: string;
+  /** Without an offset, it is the group's next record in the partition. */
+  record: SkipRecordBody;
+}
+
+export function SkipRecordButton({ group, record, label = "Skip record" }: Skip & { label?: string }) {
+  // The dialog stays with the record that was clicked, even if the group moves.
+  const [chosen, setChosen] = useState<SkipRecordBody | null>(null);
+  const requires = [onGroup("READ", group), onTopic("READ", record.topic)];
+  return (
+    <>
+      <ActionButton requires={requires} onClick={() => setChosen(record)} data-testid="skip-record">
+        {label}
+      </ActionButton>
+      {chosen && <SkipDialog group={group} record={chosen} onClose={() => setChosen(null)} />}
+    </>
+  );
+}
+
+function SkipDialog({ group, record, onClose }: Skip & { onClose: () => void }) {
+  const path = `/groups/${encodeURIComponent(group)}/offsets/skip`;
+  const { data: next, error } = useQuery({
+    queryKey: ["next-record", group, record],
+    queryFn: async ({ signal }) => {
+      const { offset } = await http.json<SkipRecordReply>("POST", path, { json: record, query: { dry_run: 1 } });
+      return { offset, text: (await readDecoded({ ...record, offset }, signal)).value.text };
+    },
+    staleTime: Infinity,
+    gcTime: 0,
+    retry: false,
+  });
+  const json = { ...record, offset: next?.offset, remove_members: true };
+  const what = `${next ? `offset ${next.offset}` : "a record"} of ${record.topic}-${record.partition}`;
+  const skip = useDialogMutation({
+    request: () => http.json<SkipRecordReply>("POST", path, { json }),
+    done: ({ resumed }) =>
+      `Skipped ${what}. ${group} has ${resumed ? "resumed" : "not advanced since; restart its consumer if it hangs"}.`,
+    onDone: onClose,
+  });
+  const reason = skip.isPending ? "The request is in progress." : next ? null : "There is no record to skip.";
+  return (
+    <Dialog
+      onClose={onClose}
+      title={`Skip ${what}`}
+      description={`Group ${group} continues after this record, which stays in the topic.`}
+      testId="skip-dialog"
+      footer={
+        <Button tone="primary" disabledReason={reason} onClick={() => skip.mutate()} data-testid="skip-confirm">
+          {skip.isPending ? "Waiting for the group" : "Skip record"}
+        </Button>
+      }
+    >
+      <div className="flex flex-col gap-3 text-sm">
+        {next && (
+          <ValueText>
+            {next.text.slice(0, PREVIEW_CHARACTERS) + (next.text.length > PREVIEW_CHARACTERS ? "…" : "")}
+          </ValueText>
+        )}
+        <p>
+          Check the offset in the consumer's log: if it commits in batches, a later record may be the one that fails.
+        </p>
+        <p>Any members are removed from the group. They rejoin, and repeat their uncommitted work on all partitions.</p>
+        <FormError error={error ?? skip.error} />
+        {next && <CommandLine command={curl({ method: "POST", path, data: JSON.stringify(json) })} />}
+      </div>
+    </Dialog>
+  );
+}
