@@ -2,6 +2,7 @@
  * Records are written and read back by kafkajs and decoded by Confluent's deserializers; only the edit is the
  * console's.
  */
+import { execFileSync, spawnSync } from "node:child_process";
 import { SchemaRegistryClient } from "@confluentinc/schemaregistry/dist/schemaregistry-client.js";
 import { AvroDeserializer } from "@confluentinc/schemaregistry/dist/serde/avro.js";
 import { JsonDeserializer } from "@confluentinc/schemaregistry/dist/serde/json.js";
@@ -167,4 +168,54 @@ test("Protobuf keeps its message type, and JSON Schema its whitespace", async ({
   expect(await protobuf.deserialize("mixed", refund!)).toMatchObject({ cents: 2n ** 63n - 1n, why: "bc" });
   const jsonSchema = new JsonDeserializer(registryOf(cluster), SerdeType.VALUE, {});
   expect(await jsonSchema.deserialize("mixed", price!)).toEqual({ price: 1.5, why: "bc" });
+});
+
+test("replayed dead letters and resent records go to the partitions that librdkafka chose", async ({ ui }) => {
+  test.skip(spawnSync("kcat", ["-V"]).status !== 0, "kcat is not installed");
+  const { page, cluster } = ui;
+  const kcat = (topic: string, args: readonly string[], input = "") =>
+    execFileSync("kcat", ["-b", cluster.bootstrapServers, "-t", topic, ...args], { input, encoding: "utf8" });
+  const stored = (topic: string) => kcat(topic, ["-Ceq", "-f", "%k %p %s [%h]\n"]).trim().split("\n").toSorted();
+  const keys = ["ann", "bob", "cy", "di", "ed"];
+  for (const topic of ["orders", "refunds", "dead", "parked"]) await createTopic(cluster, topic, { partitions: 6 });
+  for (const topic of ["orders", "refunds"]) kcat(topic, ["-P", "-K:"], keys.map((key) => `${key}:1\n`).join(""));
+  const originals = stored("orders");
+  const letters = originals.flatMap((line) => {
+    const [key, partition] = line.split(" ");
+    const binary = `\0\0\0${String.fromCharCode(Number(partition))}`;
+    return [
+      { key, value: 1, headers: { "__connect.errors.topic": "orders", "__connect.errors.partition": partition } },
+      { key, value: 1, headers: { "kafka_dlt-original-topic": "refunds", "kafka_dlt-original-partition": binary } },
+    ];
+  });
+  await cluster.fetch("/topics/dead/records", json("POST", [...letters, { value: 1 }]));
+  await cluster.fetch(
+    "/topics/parked/records",
+    json(
+      "POST",
+      keys.map((key) => ({ key, value: 1 })),
+    ),
+  );
+  const status = page.getByTestId("send-records-status");
+
+  await ui.open("/topics/dead?tab=messages&find=value%3D1");
+  await page.getByTestId("search-send").click();
+  await page.getByTestId("send-records-go").click();
+  await expect(status).toContainText("10 records written to their original topics.1 rejected: no header names");
+  expect(stored("refunds")).toEqual(originals.flatMap((line) => [line, line]));
+
+  await ui.open("/topics/parked?tab=messages&find=value%3D1");
+  await page.getByTestId("search-send").click();
+  await page.getByTestId("send-records-target").selectOption("orders");
+  await page.getByTestId("send-records-go").click();
+  await expect(status).toHaveText("5 records written to orders.");
+  expect(stored("orders")).toEqual(originals.flatMap((line) => [line, line, line]));
+
+  await ui.open("/topics/dead?tab=messages&find=ann+refunds");
+  await page.getByTestId("tail-row").click();
+  await page.getByTestId("record-replay").click();
+  await page.getByTestId("send-records-error-headers").click();
+  await page.getByTestId("send-records-go").click();
+  await expect(status).toHaveText("1 record written to refunds.");
+  expect(stored("refunds").filter((line) => line.includes("original-topic=refunds"))).toHaveLength(1);
 });

@@ -1,4 +1,5 @@
 /** Tombstones for keys that another partitioner placed. */
+import { crc32 } from "node:zlib";
 import { sharedCluster } from "@vitrine/kafka-client/engine";
 import { connect } from "@vitrine/live-client/browser";
 import { partitionOfKey, readRecords } from "@vitrine/protocol";
@@ -206,4 +207,26 @@ test("TB7 the JSON value null is stored, with a warning on a compacted topic", a
   expect((await compacted.send("POST", PATH, record)).json["warning"]).toContain('"tombstone":true');
   expect(stateOf(compacted)).toEqual({ deleted: [], live: [HOME] });
   expect((await plain.send("POST", PATH, record)).json["warning"]).toBeUndefined();
+});
+
+test.each([
+  ["murmur2", hashed, true],
+  ["CRC32", (key: string) => crc32(key) % PARTITIONS, true],
+  ["a custom partitioner", (key: string) => Number(key.slice(1)) % PARTITIONS, false],
+])("TB9 follow_keys places records as %s does, or warns", async (_name, place, isKnown) => {
+  const h = await setUp([]);
+  const path = `${PATH}?follow_keys=1`;
+  const records = Array.from({ length: 30 }, (_, n) => ({ key: `k${n}`, value: n }));
+  const [old, added] = [records.slice(0, 20), records.slice(20)];
+  await h.send(
+    "POST",
+    PATH,
+    old.map((record) => ({ ...record, partition: place(record.key) })),
+  );
+  expect((await h.send("POST", path, lines(...old), STREAMED)).text).not.toMatch(/warning|error/);
+  expect("warning" in (await h.send("POST", path, added)).json).toBe(!isKnown);
+  for (const { key } of isKnown ? records : old) expect(stateOf(h, key).live).toEqual([place(key)]);
+  await h.send("POST", path, [{ key: "k77", value: 1 }, tombstone("k77")]);
+  expect(stateOf(h, "k77").live).toEqual([]);
+  expect((await h.send("POST", path, old, { "idempotency-key": "once" })).text).toContain("follow_keys");
 });

@@ -15,6 +15,11 @@ export interface Sent {
   readonly warning: string | null;
 }
 
+export const NONE_SENT: Sent = { written: 0, rejected: 0, reason: null, warning: null };
+
+/** An envelope with its topic, or the reason why it cannot be sent. */
+export type Route = { readonly topic: string; readonly line: string } | { readonly error: string };
+
 interface Receipt {
   readonly records?: number;
   readonly error?: Problem;
@@ -22,22 +27,28 @@ interface Receipt {
 }
 
 /**
- * Produces envelopes to a topic in order, and reports the totals to `progress`. If it rejects, the records written so
+ * Produces envelopes to their topics in order, and reports the totals to `progress`. If it rejects, the records written so
  * far remain.
  */
 export async function sendEnvelopes(
   envelopes: AsyncIterable<readonly string[]> | Iterable<readonly string[]>,
-  target: string,
+  routeOf: (line: string) => Route,
   progress: (sent: Sent) => void,
   signal: AbortSignal,
 ): Promise<void> {
-  let sent: Sent = { written: 0, rejected: 0, reason: null, warning: null };
+  let sent = NONE_SENT;
   let batch: string[] = [];
   let characters = 0;
   const flush = async () => {
     if (batch.length === 0) return;
-    sent = sum(sent, await write(target, batch, signal));
-    progress(sent);
+    const routes = batch.map(routeOf);
+    const errors = routes.filter((route) => "error" in route);
+    progress((sent = sum(sent, { ...NONE_SENT, rejected: errors.length, reason: errors[0]?.error ?? null })));
+    const routed = routes.filter((route) => "topic" in route);
+    for (const [topic, own] of Map.groupBy(routed, (route) => route.topic)) {
+      const lines = own.map(({ line }) => line);
+      progress((sent = sum(sent, await write(topic, lines, signal))));
+    }
     batch = [];
     characters = 0;
   };
@@ -54,6 +65,7 @@ async function write(topic: string, lines: readonly string[], signal: AbortSigna
   const text = await http
     .text("POST", `/topics/${encodeURIComponent(topic)}/records`, {
       body: `${lines.join("\n")}\n`,
+      query: { follow_keys: 1 },
       contentType: "application/x-ndjson",
       signal,
     })

@@ -128,7 +128,7 @@ export class StreamRun<Piece> {
       topic = await awaitPartitions(this.#context.engine, topic, wanted);
     }
     let plan: TombstonePlan | undefined;
-    if (items.some((item) => "record" in item && needsPlan(item))) {
+    if (this.#write.options.followsKeys || items.some((item) => "record" in item && needsPlan(item))) {
       const records = items.filter((item) => "record" in item);
       const options = { ...this.#write.options, earlierWrites: () => this.#drain() };
       plan = await this.#tombstones.plan(request, topic, records, options);
@@ -179,7 +179,8 @@ export class StreamRun<Piece> {
           requested === null && record.key === null
             ? (sticky ??= partitionFor(this.#producer, topic, record, null))
             : partitionFor(this.#producer, topic, record, requested);
-        if (plan === undefined || !needsPlan(item)) this.#queue.add(append(partition, record));
+        if (plan === undefined || !(needsPlan(item) || plan.partitionsOf(item)))
+          this.#queue.add(append(partition, record));
         else {
           const submissions = (plan.partitionsOf(item) ?? [partition]).map((target) => append(target, record));
           this.#queue.addPlanned(submissions, plan.warningOf(item));

@@ -32,6 +32,9 @@ export const WriteQuery = querySchema({
       "send each tombstone without a partition to the partitions that hold its key; by default, only on a " +
       "compacted topic",
   }),
+  follow_keys: Type.Boolean({
+    description: "send each keyed record without a partition to the one that the topic's producers use for its key",
+  }),
   delay_ms: Type.Integer({
     minimum: 0,
     maximum: QUEUE_LIMITS.delayMaxMs,
@@ -97,6 +100,7 @@ export interface WriteOptions {
   readonly writerName: string;
   /** Undefined: only on a compacted topic. */
   readonly locatesKeys: boolean | undefined;
+  readonly followsKeys: boolean;
 }
 
 export function writeOptions(query: Static<typeof WriteQuery>, writerName = ""): WriteOptions {
@@ -112,6 +116,7 @@ export function writeOptions(query: Static<typeof WriteQuery>, writerName = ""):
     delayMs: query.delay_ms ?? 0,
     locatesKeys: query.locate_keys,
     writerName,
+    followsKeys: query.follow_keys === true,
   };
 }
 

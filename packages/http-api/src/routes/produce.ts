@@ -28,6 +28,7 @@ import { ValuesQuery, WriteQuery, writeOptions } from "../produce/write-options.
 import type { WriteOptions } from "../produce/write-options.ts";
 import { writeIdentity, WriteIdentityHeaders } from "../produce/identity-headers.ts";
 import { encodeAll, encodeEach, usesSchema, withSchemaOf } from "../schemas/write-with-schema.ts";
+import { rejectParameter } from "../http/query.ts";
 import { needsPlan, planTombstones } from "../tombstones/tombstone-plan.ts";
 import { addRoute } from "./add-route.ts";
 import { bodies, NO_CONTENT_SCHEMA, PartitionParams, replies, TopicParams } from "./schemas.ts";
@@ -177,13 +178,15 @@ function produceAllowed(request: WriteRequest, reply: FastifyReply, given: Buffe
   const write =
     check === null ? given : { ...given, records: given.records.map((one) => ({ ...one, record: check(one.record) })) };
   request.identity.chargeBatch?.(write.records.length);
-  if (write.records.some(needsPlan)) return produceWithTombstones(request, reply, write);
+  if (write.options.followsKeys || write.records.some(needsPlan)) return produceWithTombstones(request, reply, write);
   return produceBatches(request.services.producer, reply, write);
 }
 
 async function produceWithTombstones(request: WriteRequest, reply: FastifyReply, write: BufferedWrite) {
   // The client counts its sequence for the partition that it expects.
   const obstacle = write.identity?.kind === "producer" ? "Producer-Seq applies to one partition" : undefined;
+  if (write.options.followsKeys && write.identity)
+    rejectParameter("?follow_keys", "cannot be used in an idempotent write", "specify the partitions instead");
   const plan = await planTombstones(request, write.topic, write.records, { ...write.options, obstacle });
   return produceBatches(request.services.producer, reply, write, plan);
 }

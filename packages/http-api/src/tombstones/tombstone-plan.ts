@@ -6,6 +6,7 @@ import { allowsKey, keyLimitOf } from "../access/key-limit.ts";
 import type { Envelope } from "../body/envelope.ts";
 import type { CleanupPolicy } from "./cleanup-policy.ts";
 import { findKeys, keyText } from "./find-keys.ts";
+import { followKeys } from "./follow-keys.ts";
 
 /** Many keys are found by a scan, which is worth more time. */
 const LOOKUP_MS = { base: 5_000, perKey: 5, max: 20_000 } as const;
@@ -25,6 +26,8 @@ export interface PlanOptions {
   readonly timeoutMs: number;
   /** Default: only on a compacted topic. */
   readonly locatesKeys?: boolean | undefined;
+  /** Other keyed records are placed too (TB9). */
+  readonly followsKeys?: boolean;
   /** Why no lookup may run. */
   readonly obstacle?: string | undefined;
   /** Resolves when the caller's earlier writes are in the log (TB3). */
@@ -52,9 +55,11 @@ function isJsonNull({ record: { value } }: Placed): boolean {
 
 export class TombstonePlan {
   readonly #targets: ReadonlyMap<string, Target>;
+  readonly #followed: ReadonlyMap<string, Target>;
   readonly #isCompacted: boolean;
 
-  constructor(targets: ReadonlyMap<string, Target>, isCompacted: boolean) {
+  constructor(targets: ReadonlyMap<string, Target>, followed: ReadonlyMap<string, Target>, isCompacted: boolean) {
+    this.#followed = followed;
     this.#targets = targets;
     this.#isCompacted = isCompacted;
   }
@@ -78,8 +83,10 @@ export class TombstonePlan {
     };
   }
 
-  #targetOf(placed: Placed): Target | undefined {
-    return isUnplacedTombstone(placed) ? this.#targets.get(keyText(placed.record.key!)) : undefined;
+  #targetOf({ record: { key, value }, partition }: Placed): Target | undefined {
+    if (key === null || partition !== null) return undefined;
+    if (value === null && this.#targets.size > 0) return this.#targets.get(keyText(key));
+    return this.#followed.size > 0 ? this.#followed.get(keyText(key)) : undefined;
   }
 }
 
@@ -91,7 +98,29 @@ export async function planTombstones(
 ): Promise<TombstonePlan> {
   const isCompacted = await caller.services.cleanupPolicy.isCompacted(topic);
   const locates = topic.partitions.length > 1 && (options.locatesKeys ?? isCompacted);
-  return new TombstonePlan(locates ? await targetsOf(caller, topic, body, options) : new Map(), isCompacted);
+  const follows = topic.partitions.length > 1 && options.followsKeys === true;
+  const followed = follows ? await followedOf(caller, topic, body, options) : new Map<string, Target>();
+  const targets = locates ? await targetsOf(caller, topic, body, options, followed) : new Map<string, Target>();
+  return new TombstonePlan(targets, followed, isCompacted);
+}
+
+async function followedOf(
+  { identity, services }: TombstoneCaller,
+  topic: TopicInfo,
+  body: readonly Placed[],
+  { obstacle, earlierWrites }: PlanOptions,
+): Promise<ReadonlyMap<string, Target>> {
+  const unplaced = body.flatMap(({ record: { key }, partition }) => (key !== null && partition === null ? [key] : []));
+  const keys = new Map(unplaced.map((key) => [keyText(key), key]));
+  const mayRead = denialOf(identity, "READ", "TOPIC", topic.name) === null && !keyLimitOf(identity, "READ", topic.name);
+  const denial = mayRead ? obstacle : `finding it requires READ on all of topic ${topic.name}`;
+  const reason = denial ?? `the records of ${topic.name} do not show which one its producers use`;
+  const warning = `a record may have missed its key's partition, because ${reason}`;
+  const hashed = (key: Uint8Array) => [partitionOfKey(key, topic.partitions.length)];
+  if (denial !== undefined || keys.size === 0)
+    return new Map(Array.from(keys, ([text, key]) => [text, { partitions: hashed(key), warning }]));
+  await earlierWrites?.();
+  return followKeys(services.engine, topic, keys, warning);
 }
 
 async function targetsOf(
@@ -99,9 +128,11 @@ async function targetsOf(
   topic: TopicInfo,
   body: readonly Placed[],
   { timeoutMs, obstacle, earlierWrites }: PlanOptions,
+  followed: ReadonlyMap<string, Target>,
 ): Promise<ReadonlyMap<string, Target>> {
   const keys = new Map(body.filter(isUnplacedTombstone).map(({ record }) => [keyText(record.key!), record.key!]));
-  const hashed = (key: Uint8Array) => partitionOfKey(key, topic.partitions.length);
+  const hashed = (key: Uint8Array) =>
+    followed.get(keyText(key))?.partitions[0] ?? partitionOfKey(key, topic.partitions.length);
   const mayReadTopic = denialOf(identity, "READ", "TOPIC", topic.name) === null;
   const keyLimit = keyLimitOf(identity, "READ", topic.name);
   const targets = new Map<string, Target>();

@@ -22,7 +22,10 @@ export function deadLetterOf(
   const { rawKey = jsonOf(record?.key), rawValue = jsonOf(record?.value) } = cursor.source ?? {};
   const { topic, partition, offset, operator, stage } = error;
   const fields = { exception: cause.name, message: cause.message, stacktrace: cause.stack ?? null };
-  const headers = Object.entries({ ...fields, topic, partition, offset, operator, stage }).map(([name, value]) => ({
+  // Such a letter must not be replayed to the topic that it names.
+  const mark = topic !== null && cursor.source?.rawValue === undefined ? { omitted: "processed" } : {};
+  const context = { ...fields, topic, partition, offset, operator, stage, ...mark };
+  const headers = Object.entries(context).map(([name, value]) => ({
     key: `__streams.errors.${name}`,
     value: value === null ? null : encoder.encode(String(value).slice(0, HEADER_CHARS_MAX)),
   }));

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { ExpandedConnector } from "./connect-http.ts";
 import { connectorRow, stateAfter } from "./connector-row.ts";
-import { deadLetter, inSourcePartition, withoutErrorHeaders } from "./read-dead-letters.ts";
+import { deadLetter } from "./read-dead-letters.ts";
 
 const connector = (written: number, states: readonly string[]): ExpandedConnector =>
   ({
@@ -47,7 +47,7 @@ test("the state after an action is predicted for the connector and each task", (
   expect(stateAfter("restart", "PAUSED")).toBe("PAUSED");
 });
 
-test("a dead letter shows its error and origin, and is resent verbatim without the error headers", () => {
+test("a dead letter shows its error and origin", () => {
   const errorHeaders = [
     ["__connect.errors.topic", "orders"],
     ["__connect.errors.partition", "2"],
@@ -63,16 +63,4 @@ test("a dead letter shows its error and origin, and is resent verbatim without t
     reason: 'no "[" here',
     value: btoa('{"a":1}'),
   });
-  const end = '"value":{"id":12345678901234567890,"headers":[1]}}';
-  expect(
-    withoutErrorHeaders(`{"key":"\\"headers\\":","headers":${JSON.stringify([...errorHeaders, ["mine", "]"]])},${end}`),
-  ).toBe(`{"key":"\\"headers\\":","headers":[["mine","]"]],${end}`);
-  expect(withoutErrorHeaders(`{"headers":${JSON.stringify(errorHeaders)},${end}`)).toBe(`{${end}`);
-  expect(withoutErrorHeaders(`{${end}`)).toBe(`{${end}`);
-});
-
-test("a dead letter goes back to the partition that it was read from", () => {
-  const rest = '"headers":[["__connect.errors.partition","2"]],"value":1.0}';
-  expect(inSourcePartition(`{${rest}`)).toBe(`{"partition":2,${rest}`);
-  expect(inSourcePartition('{"value":1}')).toBe('{"value":1}');
 });

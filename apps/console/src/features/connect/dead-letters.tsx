@@ -4,11 +4,14 @@ import { Send } from "lucide-react";
 import { useState } from "react";
 import { plural } from "../../format/numbers.ts";
 import { explain } from "../../rest/problem-error.ts";
-import { sendEnvelopes, type Sent } from "../../rest/send-envelopes.ts";
+import { searchEnvelopes } from "../../rest/search-envelopes.ts";
+import { NONE_SENT, sendEnvelopes } from "../../rest/send-envelopes.ts";
 import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { ActionButton } from "../../ui/button.tsx";
+import { replayRoute } from "../topic/produce/dead-letter-replay.ts";
+import { userPartitionCount } from "../topic/use-partition-count.ts";
 import { ValuePreview } from "../topic/record/stored-part-text.tsx";
-import { type DeadLetter, envelopesOf, readDeadLetters } from "./read-dead-letters.ts";
+import { type DeadLetter, readDeadLetters } from "./read-dead-letters.ts";
 
 /** A connector's dead letter queue: each record with its error, and a button that resends it. */
 export function DeadLetters({ topic }: { topic: string }) {
@@ -98,14 +101,13 @@ function ResendButton({
 /** Resends each dead letter to its source topic. */
 async function sendAll(letters: readonly DeadLetter[]): Promise<void> {
   const { signal } = new AbortController();
-  for (const [target, group] of Map.groupBy(letters, ({ from }) => from?.topic)) {
-    if (target === undefined) continue;
-    const sums: Sent[] = [];
-    await sendEnvelopes(envelopesOf(group, signal), target, (sent) => void sums.push(sent), signal);
-    const last = sums.at(-1);
-    if (last !== undefined && last.rejected > 0)
-      throw new Error(`${plural(last.rejected, "record")} rejected: ${last.reason}`);
-  }
+  const search = { topic: letters[0]!.topic, filter: "", partition: null, positions: letters.map(positionOf).join() };
+  const routeOf = (line: string) =>
+    replayRoute(line, { target: null, keepsErrorHeaders: false, partitionCountOf: userPartitionCount });
+  let sent = NONE_SENT;
+  await sendEnvelopes(searchEnvelopes(search, signal), routeOf, (now) => (sent = now), signal);
+  if (sent.written < letters.length)
+    throw new Error(`${sent.written} of ${letters.length} were resent: ${sent.reason ?? "the others were deleted"}`);
 }
 
 function positionOf({ partition, offset }: DeadLetter): string {

@@ -177,6 +177,7 @@ export function SearchResults({
       {isSending && matched !== null && (
         <SendRecordsDialog
           search={matched}
+          listed={records}
           count={state === "done" ? records.length : null}
           title={`Send search results from ${topic}`}
           onClose={() => setSending(false)}

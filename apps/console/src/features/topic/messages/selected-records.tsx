@@ -65,6 +65,7 @@ export function SelectedRecords({
       {isSending && (
         <SendRecordsDialog
           search={search}
+          listed={records}
           count={records.length}
           title={`Resend ${count} from ${topic}`}
           onClose={() => setSending(false)}

@@ -44,7 +44,9 @@ export function ProduceTab({ topic, partitions }: { topic: string; partitions: n
   const path = `/topics/${encodeURIComponent(topic)}/records`;
   // A table in Streams or SQL needs its tombstones in the key's partition even if the topic is not compacted.
   const locatesKey = draft.value.format === "null" && draft.partition === "" && partitions > 1;
-  const query = { ...(acks === "all" ? {} : { acks }), ...(locatesKey && { locate_keys: "1" }), timeout: ackTimeout };
+  const followsKey = Boolean(draft.source) && draft.partition === "" && partitions > 1;
+  const lookup = { ...(locatesKey && { locate_keys: "1" }), ...(followsKey && { follow_keys: "1" }) };
+  const query = { ...(acks === "all" ? {} : { acks }), ...lookup, timeout: ackTimeout };
   const encoded = async (name: "key" | "value") => {
     const result = await encodePart(topic, draft, name);
     if ("fault" in result) throw new Error(`Nothing was sent: ${result.fault}`);

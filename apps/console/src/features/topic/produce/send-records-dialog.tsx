@@ -3,36 +3,40 @@ import { PencilLine, Send, Square } from "lucide-react";
 import { useEffect, useMemo, useRef, useState } from "react";
 import { onTopic } from "../../../access/permission.ts";
 import { formatInteger, plural } from "../../../format/numbers.ts";
+import type { TailRecord } from "../../../live/tail-record.ts";
 import { usePreference } from "../../../prefs/preferences.ts";
 import { collectEnvelopes, searchEnvelopes, resendCommand, produceCommand } from "../../../rest/search-envelopes.ts";
 import { explain } from "../../../rest/problem-error.ts";
 import { exportOrder, type Search } from "../../../rest/search-records.ts";
-import { type Sent, sendEnvelopes } from "../../../rest/send-envelopes.ts";
+import { NONE_SENT, sendEnvelopes } from "../../../rest/send-envelopes.ts";
 import { Button } from "../../../ui/button.tsx";
 import { CommandLine } from "../../../ui/command-line.tsx";
 import { Dialog } from "../../../ui/dialog.tsx";
 import { Checkbox, Field } from "../../../ui/field.tsx";
+import { originOf, replayRoute } from "./dead-letter-replay.ts";
 import { readEnvelopes } from "./edited-envelopes.ts";
 import { decodeEnvelopes, encodeEnvelopes } from "./schema-envelopes.ts";
 import { rangeText } from "../messages/start-choice.ts";
 import { TargetTopic } from "./target-topic.tsx";
-import { usePartitionCount } from "../use-partition-count.ts";
+import { useKeepsPartition, usePartitionCount, userPartitionCount } from "../use-partition-count.ts";
 
 type Run =
   | { readonly state: "ready" | "sending" | "sent" | "stopped" }
   | { readonly state: "failed"; readonly message: string };
 
-const none: Sent = { written: 0, rejected: 0, reason: null, warning: null };
 const ready: Run = { state: "ready" };
 
 /** Produces all matching records to a topic, optionally after editing. Used to replay a dead letter queue. */
 export function SendRecordsDialog({
   search: matched,
+  listed,
   count,
   title,
   onClose,
 }: {
   search: Search;
+  /** The matches that are loaded. */
+  listed: readonly TailRecord[];
   /** Records that match; null: the search has not finished. */
   count: number | null;
   title: string;
@@ -42,11 +46,17 @@ export function SendRecordsDialog({
   const [choseToKeep, setChoseToKeep] = useState<boolean | null>(null);
   const [partitions, targetPartitions] = [usePartitionCount(matched.topic), usePartitionCount(target)];
   const hasFewer = (targetPartitions ?? Infinity) < (partitions ?? 0);
-  const keepsPartition = !hasFewer && (choseToKeep ?? (target === "" || partitions === targetPartitions));
+  const origins = [...new Set(listed.flatMap(({ headers }) => originOf(headers)?.topic ?? []))].toSorted();
+  const isReplay = origins.length > 0 && (target === "" || origins.includes(target));
+  const destination = target || (origins.length === 1 && count !== null ? origins[0] : "their original topics");
+  const [choseErrorHeaders, setChoseErrorHeaders] = useState<boolean | null>(null);
+  const keepsErrorHeaders = choseErrorHeaders ?? !isReplay;
+  const keepsByDefault = useKeepsPartition(matched.topic, target);
+  const keepsPartition = !isReplay && !hasFewer && (choseToKeep ?? keepsByDefault);
   const search = { ...matched, keepsPartition };
   const scope = rangeText(matched, usePreference("zone"));
   const [run, setRun] = useState<Run>(ready);
-  const [sent, setSent] = useState(none);
+  const [sent, setSent] = useState(NONE_SENT);
   /** The edited records; null to send them unchanged. */
   const [text, setText] = useState<string | null>(null);
   const [editError, setEditError] = useState<string | null>(null);
@@ -62,7 +72,7 @@ export function SendRecordsDialog({
   };
   const send = async () => {
     const signal = begin();
-    setSent(none);
+    setSent(NONE_SENT);
     setEditError(null);
     setRun({ state: "sending" });
     let envelopes;
@@ -73,7 +83,8 @@ export function SendRecordsDialog({
       if (!signal.aborted) setEditError(`Nothing was sent. ${explain(error).text}`);
       return setRun(ready);
     }
-    sendEnvelopes(envelopes, target, setSent, signal).then(
+    const replay = { target: target || null, keepsErrorHeaders, partitionCountOf: userPartitionCount };
+    sendEnvelopes(envelopes, (line) => replayRoute(line, replay), setSent, signal).then(
       () => setRun({ state: "sent" }),
       (error: unknown) =>
         setRun(signal.aborted ? { state: "stopped" } : { state: "failed", message: explain(error).text }),
@@ -115,7 +126,7 @@ export function SendRecordsDialog({
             tone="primary"
             icon={<Send aria-hidden size={13} />}
             disabledReason={
-              target === ""
+              target === "" && !isReplay
                 ? "Select a target topic."
                 : edited?.ok === false
                   ? edited.message
@@ -124,7 +135,7 @@ export function SendRecordsDialog({
                     : null
             }
             onClick={() => void send()}
-            requires={onTopic("WRITE", target || null)}
+            requires={(target === "" ? origins : [target]).map((topic) => onTopic("WRITE", topic))}
             data-testid="send-records-go"
           >
             Send all
@@ -143,6 +154,10 @@ export function SendRecordsDialog({
         <TargetTopic
           currentTopic={search.topic}
           value={target}
+          className="max-w-full"
+          emptyLabel={
+            origins.length > 0 ? `Original topic (${origins.join(", ")}${count === null ? ", …" : ""})` : undefined
+          }
           disabled={isSending || text !== null}
           onChange={(topic) => {
             setTarget(topic);
@@ -161,7 +176,21 @@ export function SendRecordsDialog({
           </Button>
         )}
       </div>
-      {text === null && (
+      {origins.length > 0 && (
+        <Checkbox
+          label="Keep the error headers"
+          value={keepsErrorHeaders}
+          disabled={isSending}
+          onChange={setChoseErrorHeaders}
+          testId="send-records-error-headers"
+        />
+      )}
+      {isReplay && (
+        <p className="text-xs text-ink-2">
+          Each dead letter returns to its original partition, where every group and queue receives it.
+        </p>
+      )}
+      {text === null && !isReplay && (
         <Checkbox
           label={
             hasFewer
@@ -204,7 +233,7 @@ export function SendRecordsDialog({
       <div role="status" className="mt-3 min-h-10 text-sm" data-testid="send-records-status">
         {run.state !== "ready" && (
           <p>
-            {plural(sent.written, "record")} written to {target}
+            {plural(sent.written, "record")} written to {destination}
             {run.state === "sent"
               ? "."
               : isSending
@@ -226,7 +255,7 @@ export function SendRecordsDialog({
         {run.state === "failed" && <p className="text-bad">{run.message}</p>}
         {editError !== null && <p className="text-bad">{editError}</p>}
       </div>
-      {text === null ? (
+      {isReplay || !keepsErrorHeaders ? null : text === null ? (
         <CommandLine command={resendCommand(search, target || "TOPIC")} />
       ) : (
         !hasSchemas && (

@@ -11,6 +11,7 @@ export function TargetTopic({
   onChange,
   disabled = false,
   className,
+  emptyLabel,
   testId,
 }: {
   /** The current topic, which is offered even beyond `topicsMax`. */
@@ -19,6 +20,8 @@ export function TargetTopic({
   onChange: (topic: string) => void;
   disabled?: boolean;
   className?: string;
+  /** Makes the empty value a choice with this label. */
+  emptyLabel?: string | undefined;
   testId: string;
 }) {
   const topics = useUserTopics();
@@ -32,7 +35,7 @@ export function TargetTopic({
       data-testid={testId}
       options={[...new Set([currentTopic, ...topics.slice(0, topicsMax)])].sort()}
     >
-      {value === "" && <option value="">Select a topic</option>}
+      {(value === "" || emptyLabel !== undefined) && <option value="">{emptyLabel ?? "Select a topic"}</option>}
     </Select>
   );
 }

@@ -9,10 +9,12 @@ import { Button, ActionButton } from "../../../ui/button.tsx";
 import { useViewState } from "../../../url/use-search.ts";
 import { SkipRecordButton } from "../../group/skip-record.tsx";
 import { parseStart } from "../messages/start-choice.ts";
+import { originOf } from "../produce/dead-letter-replay.ts";
+import { SendRecordsDialog } from "../produce/send-records-dialog.tsx";
 import { saveProduceState } from "../produce/produce-state.ts";
 import { readDraft } from "../produce/record-draft.ts";
 import { TargetTopic } from "../produce/target-topic.tsx";
-import { usePartitionCount } from "../use-partition-count.ts";
+import { useKeepsPartition } from "../use-partition-count.ts";
 import { useIsolation } from "./use-isolation.ts";
 
 /** Buttons that go to the previous or next record, or open this one in the produce form. */
@@ -36,8 +38,8 @@ export function RecordActions({ topic, record }: { topic: string; record: TailRe
     if (next === null) setEdge(where === "after" ? "last" : "first");
     else change({ record: recordKey(next) });
   };
-  // In a topic with another partition count, the same number would hold other keys.
-  const keepsPartition = usePartitionCount(topic) === usePartitionCount(target);
+  const keepsPartition = useKeepsPartition(topic, target);
+  const [isReplaying, setReplaying] = useState(false);
   const send = async () => {
     const draft = await readDraft(topic, partition, offset);
     saveProduceState(target, { draft: keepsPartition ? draft : { ...draft, partition: "" } });
@@ -64,6 +66,20 @@ export function RecordActions({ topic, record }: { topic: string; record: TailRe
         Next
       </Button>
       {group !== undefined && <SkipRecordButton group={group} record={{ topic, partition, offset }} />}
+      {originOf(record.headers) !== null && (
+        <ActionButton onClick={() => setReplaying(true)} requires={onTopic("WRITE", null)} data-testid="record-replay">
+          Replay
+        </ActionButton>
+      )}
+      {isReplaying && (
+        <SendRecordsDialog
+          search={{ topic, filter: "", partition: null, positions: recordKey(record), isolation }}
+          listed={[record]}
+          count={1}
+          title={`Replay a dead letter from ${topic}`}
+          onClose={() => setReplaying(false)}
+        />
+      )}
       <span className="ml-auto flex items-center gap-2">
         <TargetTopic
           currentTopic={topic}

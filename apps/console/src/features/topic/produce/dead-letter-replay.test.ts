@@ -1,0 +1,39 @@
+import { expect, test } from "vitest";
+import { replayRoute } from "./dead-letter-replay.ts";
+
+const partitionCountOf = (topic: string) => (topic === "orders" ? 201 : null);
+const envelope = (headers: unknown, end = "") =>
+  `{"key":"\\"headers\\":","headers":${JSON.stringify(headers)},"value":{"id":12345678901234567890,"headers":[1.0]}${end}}`;
+const route = (headers: unknown, target: string | null = null, keepsErrorHeaders = false) =>
+  replayRoute(envelope(headers), { target, keepsErrorHeaders, partitionCountOf });
+const failure = (prefix: string, topic: string, ...partition: string[]) => [
+  [`${prefix}topic`, topic],
+  [`${prefix}partition`, ...partition],
+];
+
+test.each([
+  ["__connect.errors.", ["2"], 2],
+  ["__dlq.errors.", ["0"], 0],
+  ["__streams.errors.", ["17"], 17],
+  ["kafka_dlt-original-", ["\0\0\0\x31"], 49],
+  ["kafka_original-", ["AAAAyA==", "base64"], 200],
+])("%s: a dead letter returns verbatim to the partition of its last failure", (prefix, stored, partition) => {
+  const headers = [...failure("__dlq.errors.", "earlier", "9"), ["mine", "]"], ...failure(prefix, "orders", ...stored)];
+  const end = `,"partition":${partition}`;
+  expect(route(headers)).toEqual({ topic: "orders", line: envelope([["mine", "]"]], end) });
+  expect(route(headers, "orders", true)).toEqual({ topic: "orders", line: envelope(headers, end) });
+  expect(route(headers, "other", true)).toEqual({ topic: "other", line: envelope(headers) });
+});
+
+test("a partition that no longer exists is left to the key, and other records are not changed", () => {
+  expect(route(failure("__dlq.errors.", "orders", "201"))).toEqual({ topic: "orders", line: envelope([]) });
+  expect(route({ a: "b" }, "other")).toEqual({ topic: "other", line: envelope({ a: "b" }) });
+});
+
+test.each([
+  ["no header", []],
+  ["gone is unknown", failure("__dlq.errors.", "gone", "0")],
+  ["does not contain", [...failure("__dlq.errors.", "orders", "0"), ["__dlq.errors.omitted", "too_large"]]],
+])("a record that cannot be replayed has a reason: %s", (reason, headers) => {
+  expect(route(headers)).toEqual({ error: expect.stringContaining(reason) as string });
+});
