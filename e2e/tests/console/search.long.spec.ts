@@ -176,3 +176,26 @@ test("a page of large records loads completely with field columns", async ({ ui 
   await ui.open("/topics/wide?tab=messages&from=0&cols=value.n");
   await expect(ui.page.getByTestId("tail-count")).toHaveText("320 records");
 });
+
+test("a record shows its stored size, and its differences from earlier records with its key", async ({ ui }) => {
+  const { page, cluster } = ui;
+  await createTopic(cluster, "changes");
+  const texts = ["new", "payé", "sent"].map((state, n) =>
+    JSON.stringify({ notes: "n".repeat(n && 1_100), state }, null, 1),
+  );
+  const records = texts.flatMap((text) => [
+    { key: "zoë", headers: [["h", "/wA=", "base64"]], value_text: text },
+    { key: "other", value: 1 },
+  ]);
+  await cluster.fetch("/topics/changes/records", json("POST", records));
+  for (const [n, text] of texts.entries()) {
+    await ui.open(`/topics/changes?tab=messages&record=0:${2 * n}`);
+    const [value, all] = [0, 7].map((more) => (Buffer.byteLength(text) + more).toLocaleString("en-US"));
+    await expect(page.getByTestId("record-size")).toHaveText(`${all} bytes (key 4, value ${value}, headers 3)`);
+  }
+  await page.getByTestId("record-compare").click();
+  await expect(page.getByTestId("schema-removed")).toHaveText([/"state": "payé"/]);
+  await expect(page.getByTestId("schema-added")).toHaveText([/"state": "sent"/]);
+  await page.getByTestId("record-diff-with").selectOption("0:0");
+  await expect(page.getByTestId("schema-removed")).toHaveText([/"notes": ""/, /"state": "new"/]);
+});

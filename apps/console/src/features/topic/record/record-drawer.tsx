@@ -5,7 +5,7 @@ import { FileText } from "lucide-react";
 import { lazy, Suspense, useState } from "react";
 import { partText, storedBytes, visibleText } from "../../../format/stored-part.ts";
 import { useSerdes } from "../../../rest/use-serdes.ts";
-import { formatBytes, formatInteger } from "../../../format/numbers.ts";
+import { formatBytes, formatInteger, plural } from "../../../format/numbers.ts";
 import { formatDateTime } from "../../../format/time.ts";
 import { prettyJson } from "../../../format/pretty-json.ts";
 import { recordKey, type TailRecord } from "../../../live/tail-record.ts";
@@ -23,6 +23,7 @@ import { Tag } from "../../../ui/status.tsx";
 import { RecordActions } from "./record-actions.tsx";
 import { RecordKey } from "./record-key.tsx";
 import { SchemaValue, mayHaveSchema } from "./schema-value.tsx";
+import type { Header } from "./stored-headers.ts";
 import { TransactionBadge } from "./transaction-badge.tsx";
 import { useIsolation } from "./use-isolation.ts";
 import { ValueText } from "./value-text.tsx";
@@ -98,7 +99,8 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
     queryFn: async ({ signal }) => {
       const query = { value_format: "base64", isolation: "uncommitted" };
       const { value } = await http.json<ReadRecord>("GET", recordPath, { query, signal });
-      return partText(storedBytes(value as string, true), serde);
+      const bytes = storedBytes(value as string, true);
+      return { ...partText(bytes, serde), sizeBytes: bytes.length };
     },
   });
   const readFullValue = async () => {
@@ -109,6 +111,7 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
     throw error ?? new Error("the value was not read");
   };
   const { text, encoding } = fullValue.data ?? { text: record.value, encoding: record.encoding };
+  const listedBytes = isExact || record.value === null ? sizeOf(record.value, encoding === "base64") : record.fullBytes;
   const isJson = encoding === "json";
   const body = text === null ? null : (isJson && pretty ? prettyJson(text) : text).slice(0, displayedMax);
   const isTruncated =
@@ -136,6 +139,10 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
         <dt className="text-ink-3">Timestamp</dt>
         <dd className="mono">
           {formatDateTime(record.timestampMs, zone)} <span className="text-ink-3">({record.timestampMs})</span>
+        </dd>
+        <dt className="text-ink-3">Size</dt>
+        <dd className="num" title="Before compression, without the batch's overhead" data-testid="record-size">
+          {sizeText(record, fullValue.data?.sizeBytes ?? listedBytes)}
         </dd>
         <RecordKey topic={topic} record={record} />
       </dl>
@@ -222,4 +229,16 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
       <CommandLine command={curl({ method: "GET", path })} />
     </div>
   );
+}
+
+function sizeOf(text: string | null, isBase64 = false): number {
+  return storedBytes(text ?? "", isBase64).length;
+}
+
+function sizeText({ key, keyBase64, headers }: TailRecord, valueBytes: number | null): string {
+  if (valueBytes === null) return formatBytes(null);
+  const add = (sum: number, [name, text, encoding]: Header) => sum + sizeOf(name) + sizeOf(text, encoding === "base64");
+  const [keyBytes, headerBytes] = [sizeOf(key, keyBase64), headers.reduce(add, 0)];
+  const parts = `key ${formatInteger(keyBytes)}, value ${formatInteger(valueBytes)}, headers ${formatInteger(headerBytes)}`;
+  return `${plural(keyBytes + valueBytes + headerBytes, "byte")} (${parts})`;
 }

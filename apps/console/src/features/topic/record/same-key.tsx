@@ -1,13 +1,16 @@
 import { FILTER_CHARS_MAX, quoteOperand } from "@vitrine/api";
 import { ChevronDown, ChevronUp, History } from "lucide-react";
-import { useState } from "react";
+import { lazy, Suspense, useState } from "react";
 import { useSerdes } from "../../../rest/use-serdes.ts";
 import { type TailRecord, recordKey } from "../../../live/tail-record.ts";
 import { explain } from "../../../rest/problem-error.ts";
 import { nextOfKey } from "../../../rest/same-key.ts";
 import { Button } from "../../../ui/button.tsx";
+import { Dialog } from "../../../ui/dialog.tsx";
 import { useViewState } from "../../../url/use-search.ts";
 import { useIsolation } from "./use-isolation.ts";
+
+const RecordDiff = lazy(() => import("./record-diff.tsx"));
 
 /** Without a key index, the search may scan the whole partition. */
 const WAIT_TIMEOUT_MS = 60_000;
@@ -28,6 +31,7 @@ export function SameKey({ topic, record, text }: { topic: string; record: TailRe
   const [ends, setEnds] = useState<readonly Direction[]>([]);
   const [pending, setPending] = useState<Direction | null>(null);
   const [error, setError] = useState<string | null>(null);
+  const [isComparing, setComparing] = useState(false);
   const filter = `key = ${quoteOperand(text)}`;
   const serdes = useSerdes(topic);
   const search = { topic, filter, serdes, isolation: useIsolation() };
@@ -72,6 +76,22 @@ export function SameKey({ topic, record, text }: { topic: string; record: TailRe
       >
         All with this key
       </Button>
+      <Button size="small" disabledReason={tooLong} onClick={() => setComparing(true)} data-testid="record-compare">
+        Compare
+      </Button>
+      {isComparing && (
+        <Dialog
+          title="Compare records with this key"
+          description="Headers and values, with the earlier record first."
+          width="wide"
+          onClose={() => setComparing(false)}
+          testId="record-diff"
+        >
+          <Suspense>
+            <RecordDiff search={{ ...search, partition: record.partition }} record={record} />
+          </Suspense>
+        </Dialog>
+      )}
       {error !== null && (
         <p role="alert" className="w-full text-xs text-bad">
           {error}
