@@ -27,8 +27,8 @@ interface Receipt {
 }
 
 /**
- * Produces envelopes to their topics in order, and reports the totals to `progress`. If it rejects, the records written so
- * far remain.
+ * Produces envelopes to their topics in order, and reports the totals to `progress`. If it rejects, the records
+ * written so far remain.
  */
 export async function sendEnvelopes(
   envelopes: AsyncIterable<readonly string[]> | Iterable<readonly string[]>,

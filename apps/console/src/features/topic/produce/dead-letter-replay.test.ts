@@ -3,7 +3,8 @@ import { replayRoute } from "./dead-letter-replay.ts";
 
 const partitionCountOf = (topic: string) => (topic === "orders" ? 201 : null);
 const envelope = (headers: unknown, end = "") =>
-  `{"key":"\\"headers\\":","headers":${JSON.stringify(headers)},"value":{"id":12345678901234567890,"headers":[1.0]}${end}}`;
+  `{"key":"\\"headers\\":","headers":${JSON.stringify(headers)},` +
+  `"value":{"id":12345678901234567890,"headers":[1.0]}${end}}`;
 const route = (headers: unknown, target: string | null = null, keepsErrorHeaders = false) =>
   replayRoute(envelope(headers), { target, keepsErrorHeaders, partitionCountOf });
 const failure = (prefix: string, topic: string, ...partition: string[]) => [

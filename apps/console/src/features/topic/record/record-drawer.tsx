@@ -239,6 +239,6 @@ function sizeText({ key, keyBase64, headers }: TailRecord, valueBytes: number | 
   if (valueBytes === null) return formatBytes(null);
   const add = (sum: number, [name, text, encoding]: Header) => sum + sizeOf(name) + sizeOf(text, encoding === "base64");
   const [keyBytes, headerBytes] = [sizeOf(key, keyBase64), headers.reduce(add, 0)];
-  const parts = `key ${formatInteger(keyBytes)}, value ${formatInteger(valueBytes)}, headers ${formatInteger(headerBytes)}`;
-  return `${plural(keyBytes + valueBytes + headerBytes, "byte")} (${parts})`;
+  const parts = `key ${formatInteger(keyBytes)}, value ${formatInteger(valueBytes)}`;
+  return `${plural(keyBytes + valueBytes + headerBytes, "byte")} (${parts}, headers ${formatInteger(headerBytes)})`;
 }
