@@ -132,6 +132,10 @@ test("V11 the problem list determines the level, and which partitions are stalle
     level: "critical",
     text: expect.stringContaining("Stalled: lag of 500 offsets on orders-1"),
   });
+  partitions[1]!.lag = 0;
+  expect(evaluate([{ status: "stalled", level: "critical", topic: "orders", partitions: [1] }]).text).toBe(
+    "Recovering: no lag on orders-1",
+  );
 });
 
 test("a stopped group reports the age of its last commit", () => {

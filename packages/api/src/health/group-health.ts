@@ -218,6 +218,9 @@ function statusMessage(kind: GroupStatus, group: GroupHealthInput, drainS: numbe
   const where = partitionsText(affected);
   const count = affected.reduce((sum, partition) => sum + (partition.lag ?? 0), 0);
   const waiting = `lag of ${offsets(count)} on ${where}`;
+  // A problem stays listed for a few seconds after its repair, so that it does not flicker.
+  if ((kind === "stalled" || kind === "growing") && affected.length > 0 && affected.every(({ lag }) => lag === 0))
+    return `Recovering: no lag on ${where}`;
   switch (kind) {
     case "stopped": {
       if (affected.length === 0) return "Stopped: its consumer ended before its first commit";
