@@ -69,7 +69,8 @@ export function coordinatedGroup(group: ClassicGroup, entries: Iterable<OffsetEn
     protocolType: group.protocolType ?? "",
     protocolName: group.protocolName,
     state: group.state,
-    stateSinceMs: group.stateSinceMs,
+    // A group that has only offsets stores no state, so its time would be that of the last coordinator change.
+    stateSinceMs: group.protocolType === null ? null : group.stateSinceMs,
     generation: group.generation,
     leaderId: group.leaderId,
     members: [...group.members.values()].map((member) => ({
