@@ -56,7 +56,9 @@ export function* queueFindings(
           ? [{ text: `${deadLetterTopic} holds ${amount(dead, "dead letter")}`, audience: seesDeadLetters }]
           : []),
       ],
-      nextStep: "Read the errors of the dead letters, fix the worker, then redrive them.",
+      nextStep: deadLetterTopic
+        ? "Read the errors of the dead letters, fix the worker, then redrive them."
+        : "Fix the worker, and add the failed jobs again. Give the queue a dead-letter topic to keep such jobs.",
       dismiss: failing.dismiss,
     };
 
