@@ -95,9 +95,11 @@ test("a partition without a leader has moved only when another broker leads it",
 });
 
 test("reports the losses that the controller records after the failure, even when they are dismissed", () => {
-  const { losses, at, report } = setUp();
+  const { engine, losses, at, report } = setUp();
   const lose = (timeMs: number, topic: string) =>
-    at(timeMs, () => losses.push({ topic, losses: [{ state: "certain", timeMs } as LossInfo] }));
+    at(timeMs, () =>
+      losses.push({ topic, topicId: engine.topic(topic)!.topicId, losses: [{ state: "certain", timeMs } as LossInfo] }),
+    );
   lose(500, "__consumer_offsets");
   expect(report(1_000, "exited")).toMatchObject({ loss_topics: 0 });
   expect(lose(2_000, "orders")).toMatchObject({ loss_topics: 1 });

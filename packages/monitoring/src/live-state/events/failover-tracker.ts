@@ -1,5 +1,5 @@
 import type { Failover, FailoverLeaders, LeaderEvent, LiveEvent, NodeState } from "@vitrine/api";
-import { isHiddenTopic, type NodeId } from "@vitrine/core";
+import { isHiddenIn, type NodeId } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 
 /** A large failover's leader changes can be applied before the record that fences the broker. */
@@ -61,11 +61,10 @@ export class FailoverTracker {
   latest(): Failover | null {
     if (!this.#latest?.state) return null;
     const { broker, state, sinceMs, isTimed, topics, lossTopics } = this.#latest;
-    const existing = { has: (name: string) => this.#engine.topic(name) !== undefined };
     const count = (hasInternal: boolean): FailoverLeaders => {
       let [moved, waiting, lastMs] = [0, 0, sinceMs];
       for (const [name, topic] of topics) {
-        if (!hasInternal && isHiddenTopic(name, existing)) continue;
+        if (!hasInternal && isHiddenIn(this.#engine, name)) continue;
         moved += topic.moved;
         waiting += topic.waiting.size;
         lastMs = Math.max(lastMs, topic.movedAtMs);
