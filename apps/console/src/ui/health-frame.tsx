@@ -39,7 +39,7 @@ export function HealthFrame({
       <Icon aria-hidden size={22} strokeWidth={2} className={classNames("mt-px shrink-0", colour)} />
       <div className="min-w-0 flex-1">
         <p className="live-value text-base leading-6 font-semibold break-words text-ink" data-testid={`${testId}-text`}>
-          <span className="sr-only">{severityLabel ?? word}: </span>
+          {!text.startsWith(word) && <span className="sr-only">{severityLabel ?? word}: </span>}
           {text}
         </p>
         {children}

@@ -1,7 +1,7 @@
 import { Table2, TrendingUp } from "lucide-react";
 import type { ReactNode } from "react";
 import { memo, useRef, useState } from "react";
-import { formatTime } from "../../format/time.ts";
+import { formatDuration, formatTime } from "../../format/time.ts";
 import { usePreference } from "../../prefs/preferences.ts";
 import { Button } from "../button.tsx";
 import { useWidth } from "../use-width.ts";
@@ -65,6 +65,8 @@ export const TimeChart = memo(function TimeChart<Name extends string>(props: Tim
   const { chart, samples, shownMs = null } = props;
   const [asTable, setAsTable] = useState(false);
   const current = samples.findLast(({ ts }) => ts <= (shownMs ?? Infinity));
+  // Some charts start when their page opens, so the samples may cover less than the axis.
+  const sampledMs = (samples.at(-1)?.ts ?? 0) - (samples[0]?.ts ?? 0);
   const description = chart.series
     .map(
       ({ name, label }) =>
@@ -111,7 +113,10 @@ export const TimeChart = memo(function TimeChart<Name extends string>(props: Tim
           onClick={() => setAsTable(!asTable)}
         />
       </header>
-      <p className="sr-only">{`Last ${spanText(chart.minutes)}: ${description}.`}</p>
+      <p
+        className="sr-only"
+        data-testid="chart-summary"
+      >{`Samples of ${formatDuration(sampledMs)}: ${description}.`}</p>
       <div className="h-[180px] px-2 pb-2">
         {asTable ? <SampleTable chart={chart} samples={samples} /> : <Plot {...props} />}
       </div>
