@@ -111,6 +111,7 @@ test("each repeated failure is one problem that names its client and its fix", a
     .poll(round, { interval: 1_000, timeout: 60_000 })
     .toEqual(
       [
+        /^cluster  fault-rules: .*Produce requests fail with INVALID_RECORD/,
         /^cluster .*HTTP request to a Kafka port/,
         /^group mixed requests-rejected.*INCONSISTENT_GROUP_PROTOCOL.*billing-app.*assignor/,
         /^group twins .*FENCED_INSTANCE_ID.*billing-app.*own group.instance.id/,
