@@ -20,7 +20,7 @@ export class TimestampRules {
         audience: topicViewers(name),
         title: `Topic ${name} received timestamps that look like seconds`,
         evidence: [
-          "Kafka's timestamps are milliseconds, so these records date from 1970, and retention may delete them in minutes",
+          "Read as milliseconds, these records date from 1970, and retention may delete them in minutes",
           ...Array.from(clients, (client) => ({ text: `From client ${client}`, audience: clusterViewers })),
         ],
         nextStep:
