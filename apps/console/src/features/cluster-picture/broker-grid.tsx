@@ -133,7 +133,8 @@ function TopicSummary({
   placement: Placement | null;
   hasDetails: boolean;
 }) {
-  const writeUnit = useWriteUnit();
+  const writeUnit = unit;
+  const unit = useWriteUnit();
   return (
     <>
       <TopicLink
@@ -146,7 +147,7 @@ function TopicSummary({
       <p className={figures}>
         <span title={`${writeUnit} per second`}>
           {formatRate(topic.in_msgs)}
-          {hasDetails && " records"}/s
+          {hasDetails && ` ${unit.toLowerCase()}`}/s
         </span>
         {hasDetails && topic.size > 0 && (
           <span>

@@ -1,5 +1,6 @@
 import { useNavigate } from "@tanstack/react-router";
 import { useMemo, useRef, useState } from "react";
+import { WriteRateHeader } from "../../clusters/write-unit.tsx";
 import { plural } from "../../format/numbers.ts";
 import { usePointInTime } from "../../live/point-in-time.ts";
 import { useLiveView, useRow } from "../../live/selectors.ts";
@@ -89,7 +90,11 @@ export default function LiveMap() {
             <p className="px-2.5 py-2 text-xs text-ink-3" data-testid="live-map-count">
               {plural(keys.length, "partition")}
             </p>
-            {columns.producers !== null && <p className="px-1.5 py-2 text-xs text-ink-3">Records / s</p>}
+            {columns.producers !== null && (
+              <p className="px-1.5 py-2 text-xs text-ink-3">
+                <WriteRateHeader />
+              </p>
+            )}
             {brokers.map((broker, at) => (
               <BrokerHeader
                 key={broker}
