@@ -133,8 +133,7 @@ function TopicSummary({
   placement: Placement | null;
   hasDetails: boolean;
 }) {
-  const writeUnit = unit;
-  const unit = useWriteUnit();
+  const writeUnit = useWriteUnit();
   return (
     <>
       <TopicLink
@@ -147,7 +146,7 @@ function TopicSummary({
       <p className={figures}>
         <span title={`${writeUnit} per second`}>
           {formatRate(topic.in_msgs)}
-          {hasDetails && ` ${unit.toLowerCase()}`}/s
+          {hasDetails && ` ${writeUnit.toLowerCase()}`}/s
         </span>
         {hasDetails && topic.size > 0 && (
           <span>
