@@ -1,3 +1,5 @@
+import { ownValue } from "@vitrine/core";
+
 export type DemoNames = ReturnType<typeof demoNames>["current"];
 
 const DAY_MS = 86_400_000;
@@ -36,5 +38,5 @@ export function demoNames(clusterId: string) {
 }
 
 export function isDemoTopic({ config }: { readonly config: Record<string, string> }, names: DemoNames): boolean {
-  return Object.entries(names.topicMark).every(([name, value]) => config[name] === value);
+  return Object.entries(names.topicMark).every(([name, value]) => ownValue(config, name) === value);
 }
