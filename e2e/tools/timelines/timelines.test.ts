@@ -29,7 +29,7 @@ const FAULTY: readonly Faulty[] = [
   ["java-crash-loop-at-start", "group-stalled", 40, /keeps restarting before its first commit/],
   ["java-rebalance-storm", "group-stalled", 120, /exceed max\.poll\.interval\.ms/],
   ["librdkafka-rebalance-storm-at-start", "group-stalled", 60, /keeps rebalancing.*max\.poll\.interval\.ms/s],
-  ["librdkafka-too-slow", "group-falling-behind", 150, /arrive at 2\/s and are committed at 1\/s/],
+  ["librdkafka-too-slow", "group-falling-behind", 150, /written at 2\/s and committed at 1\/s/],
   ["java-hot-partition", "group-falling-behind", 200, /partition-1 receives 9\d % of the records/],
   ["librdkafka-missing-topic", "topic-missing", 75, /A client waits for misspelled/],
   ["java-missing-topic", "topic-missing", 75, /Group java-missing-topic waits for mistyped/],
