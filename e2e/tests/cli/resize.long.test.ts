@@ -134,6 +134,7 @@ test("PB72 moves leave another tool's throttle, and status reports an unfinished
 
   await cluster.control("/brokers");
   expect(await vitrine(cluster, "brokers", "balance", "--execute", "--throttle", "1000000")).toContain("0 -> 6");
+  expect(await vitrine(cluster, "brokers", "list")).toMatch(/^BROKER +ADDRESS +STATE +REPLICAS +LEADERS$/m);
   expect(await configs()).toBe(before);
   await callJson(cluster, "DELETE", "/brokers/2/drain");
   await callJson(cluster, "PUT", "/brokers/2/drain", { throttle: null });

@@ -4,7 +4,6 @@ import {
   type BrokerSummary,
   type ClusterReply,
   CREDENTIALS_WARNING,
-  ownShare,
   type ReassignmentPlan,
 } from "@vitrine/api";
 import { countedWithInternal } from "@vitrine/core";
@@ -23,12 +22,8 @@ type MoveOptions = CommonOptions & { readonly throttle?: number } & Partial<Reco
 export async function listBrokers(api: ClusterApi, options: CommonOptions): Promise<void> {
   const brokers = await api.list<BrokerSummary>("/brokers");
   const stateOf = ({ state, cordoned }: BrokerSummary) => (cordoned ? `${state}, cordoned` : state);
-  const rows = brokers.map((one) => {
-    const { internal_replicas: replicas = 0, internal_leaders: leaders = 0 } = one;
-    return [one.id, one.kafka, stateOf(one), one.replicas - replicas, one.leaders - leaders, replicas, leaders];
-  });
-  const header = ["BROKER", "ADDRESS", "STATE", "REPLICAS", "LEADERS", "INTERNAL-REPLICAS", "INTERNAL-LEADERS"];
-  await print(options, brokers, table([header, ...rows]));
+  const rows = brokers.map((one) => [one.id, one.kafka, stateOf(one), one.replicas, one.leaders]);
+  await print(options, brokers, table([["BROKER", "ADDRESS", "STATE", "REPLICAS", "LEADERS"], ...rows]));
 }
 
 export async function addBroker(api: ClusterApi, options: CommonOptions): Promise<void> {
@@ -76,16 +71,13 @@ const preview = (api: ClusterApi, method: string, path: string, json: object) =>
   retrying(() => api.json<ReassignmentPlan>(method, path, { query: { dry_run: 1 }, json }), { onRetry });
 
 function planText({ effect: { text, bytes, brokers, risks } }: ReassignmentPlan): string {
-  const rows = brokers
-    .map(ownShare)
-    .map((one) => [
-      one.broker,
-      `${one.replicas_before} -> ${one.replicas_after}`,
-      `${one.preferred_before} -> ${one.preferred_after}`,
-      `${one.internal?.replicas_before ?? 0} -> ${one.internal?.replicas_after ?? 0}`,
-    ]);
+  const rows = brokers.map((one) => [
+    one.broker,
+    `${one.replicas_before} -> ${one.replicas_after}`,
+    `${one.preferred_before} -> ${one.preferred_after}`,
+  ]);
   return [
-    table([["BROKER", "REPLICAS", "PREFERRED LEADERS", "INTERNAL REPLICAS"], ...rows]),
+    table([["BROKER", "REPLICAS", "PREFERRED LEADERS"], ...rows]),
     bytes > 0 ? `${text} That is ${megabytes(bytes)}.` : text,
     ...risks.map((risk) => `Warning: ${risk.text}`),
   ].join("\n");

@@ -88,8 +88,7 @@ export async function bundleStatus(dataDir: string, lock: LockFile | null, isJso
     table(rows),
     ...(partitions
       ? [
-          `  Partitions ${partitions.total}, with internal ones: ` +
-            `${partitions.under_replicated} under-replicated, ${partitions.leaderless} offline`,
+          `  Partitions ${partitions.total}: ${partitions.under_replicated} under-replicated, ${partitions.leaderless} offline`,
         ]
       : []),
     ...statusOfReleases(releases),

@@ -17,8 +17,6 @@ export const BrokerSummary = Type.Object({
   controller: Type.Boolean({ description: "whether this is the active controller" }),
   leaders: Type.Integer({ description: "number of partitions it leads" }),
   replicas: Type.Integer(),
-  internal_leaders: Type.Optional(Type.Integer({ description: "the part of leaders in internal topics" })),
-  internal_replicas: Type.Optional(Type.Integer({ description: "the part of replicas in internal topics" })),
   not_in_sync: Type.Integer({ description: "number of its replicas that are not in the ISR" }),
   heard_ms_ago: Type.Union([Type.Integer(), Type.Null()]),
   process: Type.Union([ProcessRow, Type.Null()], { description: "null unless this server manages the processes" }),

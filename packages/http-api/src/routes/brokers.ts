@@ -2,8 +2,8 @@
 import type { FastifyInstance } from "fastify";
 import { BrokerList, BrokerSummary, ClusterReply, ClusterReleases, isUnderReplicated } from "@vitrine/api";
 import type { ProcessRow } from "@vitrine/api";
-import { CLUSTER_COLOUR, CLUSTER_NAME, isHiddenIn } from "@vitrine/core";
-import type { BrokerInfo, Engine, TopicInfo } from "@vitrine/kafka-client/engine";
+import { CLUSTER_COLOUR, CLUSTER_NAME } from "@vitrine/core";
+import type { BrokerInfo, Engine } from "@vitrine/kafka-client/engine";
 import { rejectAs } from "@vitrine/operations";
 import Type from "typebox";
 import { readReleases } from "@vitrine/kafka-client";
@@ -100,14 +100,15 @@ export function brokerRoutes(app: FastifyInstance): void {
   });
 }
 
-function countByBroker(topics: Iterable<TopicInfo>) {
+function brokerRows(context: RequestContext): BrokerSummary[] {
+  const { engine } = context;
   const counts = new Map<number, { leaders: number; replicas: number; outOfSync: number }>();
   const at = (id: number) => {
     let count = counts.get(id);
     if (count === undefined) counts.set(id, (count = { leaders: 0, replicas: 0, outOfSync: 0 }));
     return count;
   };
-  for (const topic of topics)
+  for (const topic of engine.topics())
     for (const partition of topic.partitions) {
       if (partition.leader !== -1) at(partition.leader).leaders += 1;
       for (const id of partition.replicas) {
@@ -115,13 +116,6 @@ function countByBroker(topics: Iterable<TopicInfo>) {
         if (!partition.isr.includes(id)) at(id).outOfSync += 1;
       }
     }
-  return at;
-}
-
-function brokerRows(context: RequestContext): BrokerSummary[] {
-  const { engine } = context;
-  const at = countByBroker(engine.topics());
-  const internalAt = countByBroker([...engine.topics()].filter(({ name }) => isHiddenIn(engine, name)));
   const ages = engine.ages();
   const scheme = context.security?.nodeCalls?.isHttps === true ? "https" : "http";
   const processes = new Map<number, ProcessRow>();
@@ -138,8 +132,6 @@ function brokerRows(context: RequestContext): BrokerSummary[] {
     controller: engine.controllerId() === broker.id,
     leaders: at(broker.id).leaders,
     replicas: at(broker.id).replicas,
-    internal_leaders: internalAt(broker.id).leaders,
-    internal_replicas: internalAt(broker.id).replicas,
     not_in_sync: at(broker.id).outOfSync,
     heard_ms_ago: ages.has(broker.id) ? Math.round(ages.get(broker.id)!) : null,
     process: processes.get(broker.id) ?? null,
