@@ -76,6 +76,21 @@ test("an idempotent kafkajs producer is shown with its connection, rate, produce
   await expect(page.getByTestId("client-table")).toBeHidden();
 });
 
+test("HTTP writers are listed by name, with their topics", async ({ ui }) => {
+  await ui.cluster.fetch("/topics/named-writes", { method: "PUT" });
+  const headers = { "content-type": "application/json", "user-agent": "checkout/1.2" };
+  const written = await ui.cluster.fetch("/topics/named-writes/records", {
+    method: "POST",
+    headers,
+    body: '{"value":1}',
+  });
+  expect(written.status).toBe(201);
+  await ui.open("/clients");
+  await expect(ui.page.getByTestId("http-writers")).toContainText(/checkout \(HTTP\)\s*named-writes/);
+  await ui.page.getByTestId("client-search").fill("another");
+  await expect(ui.page.getByTestId("http-writers")).toBeHidden();
+});
+
 test("clients are shown with their software name and version, or a note that they sent none", async ({ ui }) => {
   const { page, cluster } = ui;
   const identified = new Admin({ clientId: "teller", bootstrapBrokers: cluster.bootstrapServers.split(",") });

@@ -20,6 +20,7 @@ import { OutageButton } from "../faults/outage-buttons.tsx";
 import { ClientDrawer } from "./client-drawer.tsx";
 import { clientTableColumns, clientTestId } from "./client-columns.tsx";
 import { ClientErrors } from "./client-errors.tsx";
+import { HttpWriters } from "./http-writers.tsx";
 import { useClientOrder } from "./use-client-order.ts";
 
 /** The Clients page: the errors that clients received, Kafka connections by application, and the fault rules. */
@@ -95,13 +96,15 @@ export function ClientsPage() {
           <EmptyState
             icon={Cable}
             title={
-              !ready ? "Loading clients" : isGrouped ? "No Kafka clients connected" : "No clients match this filter"
+              !ready
+                ? "Loading clients"
+                : isGrouped
+                  ? "No Kafka clients connected"
+                  : "No Kafka clients match this filter"
             }
             command={`kafka-topics.sh ${connectionOptions(servers)} --list`}
           >
-            {ready && isGrouped
-              ? "Kafka clients appear here as soon as they connect. HTTP clients appear only with their errors."
-              : undefined}
+            {ready && isGrouped ? "Kafka clients appear here as soon as they connect." : undefined}
           </EmptyState>
         ) : (
           <DataTable
@@ -115,6 +118,7 @@ export function ClientsPage() {
           />
         )}
       </Panel>
+      {application === undefined && !rejectedOnly && <HttpWriters text={text} />}
       <ClientDrawer
         wanted={selected}
         actions={(clientId) => injectButton("Inject a fault for this client ID", "client-inject", clientId)}
