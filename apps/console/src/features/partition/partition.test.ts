@@ -94,3 +94,8 @@ test("stages of milliseconds and of seconds have visibly different bars", () => 
   expect([0, 2, 29, 624, 3_640].map((ms) => Math.round(barShare(ms, 3_640) * 100))).toEqual([0, 13, 41, 79, 100]);
   expect(barShare(0, 0)).toBe(0);
 });
+
+test("the gateway's fetch is not presented as one client's", () => {
+  const stage = { stage: "delivered", ms: 3, client_id: "vitrine-http", remote: "h:1" } as const;
+  expect(describeStage(stage, [stage], 1)).toBe("Fetched for HTTP readers or the console");
+});

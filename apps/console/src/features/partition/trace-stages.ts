@@ -1,3 +1,4 @@
+import { HTTP_CLIENT_ID } from "@vitrine/core";
 import type { TraceStage } from "../../rest/trace-record.ts";
 
 /** Causal order, which breaks ties between stages with the same time. */
@@ -34,6 +35,8 @@ export function describeStage(stage: TraceStage, stages: readonly TraceStage[], 
       return "Acknowledged to the producer";
     case "delivered": {
       const group = groupOf(stage, stages);
+      // All HTTP readers share this id and the gateway's address, so neither identifies one.
+      if (stage.client_id === HTTP_CLIENT_ID) return "Fetched for HTTP readers or the console";
       const client = stage.client_id ?? "a client without an ID";
       return group === null ? `Delivered to ${client} (${stage.remote})` : `Delivered to ${client} in group ${group}`;
     }
