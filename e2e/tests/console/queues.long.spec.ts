@@ -108,6 +108,7 @@ test("jobs in every state are shown with their markup as text, and a dead job is
   for (let count = 0; count < 3; count++) await receive(cluster, queue);
   await expectCounts(page, { dead: 1, delayed: 2, in_flight: 3, waiting: 4, lost: 5, lag: 9 });
   await expect(page.getByTestId("queue-dead-notice")).toContainText(MARKUP);
+  await expect(page.getByTestId("queue-counts-note")).toContainText("Waiting and Lag count offsets");
   await expect(page.getByTestId("queue-failed_attempts")).toContainText("3");
   await expect(page.getByTestId("queue-last-error")).toContainText("The consumer released the record.");
   await expect(page.getByTestId("queue-oldest_age_ms")).toContainText("2 h");

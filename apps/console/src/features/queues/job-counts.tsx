@@ -21,6 +21,14 @@ export const JOB_COUNTS = {
 
 export type CountName = keyof typeof JOB_COUNTS;
 
+export function OffsetCountsNote() {
+  return (
+    <p className="px-4 py-2 text-xs text-ink-3" data-testid="queue-counts-note">
+      Waiting and Lag count offsets, which include any transaction markers and aborted or compacted records.
+    </p>
+  );
+}
+
 /** An unknown count is a dash. */
 export function JobCount({ name, value = null }: { name: CountName; value: number | null | undefined }) {
   if (name === "oldest_age_ms") return formatDuration(value);

@@ -7,7 +7,7 @@ import { recordRoute } from "../../shell/links.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { Stat, Panel } from "../../ui/panel.tsx";
 import { DeadJobNotice } from "./dead-job-notice.tsx";
-import { type CountName, JOB_COUNTS, JobCount } from "./job-counts.tsx";
+import { type CountName, JOB_COUNTS, JobCount, OffsetCountsNote } from "./job-counts.tsx";
 import { NUMBER_SETTINGS, settingText } from "./settings-form.ts";
 
 /** A queue's counts and settings, and notices that explain them. */
@@ -39,6 +39,7 @@ export function QueueSummaryPanel({ detail }: { detail: QueueDetail }) {
             </Stat>
           ))}
         </dl>
+        <OffsetCountsNote />
         {(error || Boolean(detail.failed_attempts)) && (
           <p className="border-t border-line px-4 py-2 text-sm wrap-anywhere" data-testid="queue-last-error">
             <span className="text-ink-3">Last error: </span>

@@ -14,6 +14,7 @@ import { useViewState } from "../../url/use-search.ts";
 import { PolledContent } from "../../ui/polled-content.tsx";
 import { useCreateQueueRequirement } from "./queue-access.ts";
 import { queuePath, useQueueList } from "./queue-http.ts";
+import { OffsetCountsNote } from "./job-counts.tsx";
 import { QueueTable } from "./queue-table.tsx";
 import { CreateQueueDialog } from "./settings-dialogs.tsx";
 import { WorkerCommands } from "./worker-commands.tsx";
@@ -56,7 +57,10 @@ export function QueuesPage() {
               </Notice>
             )}
             {(data.length > 0 || !isPartial) && (
-              <Panel flush>{data.length === 0 ? <NoQueues /> : <QueueTable queues={shown} />}</Panel>
+              <Panel flush>
+                {data.length === 0 ? <NoQueues /> : <QueueTable queues={shown} />}
+                {data.length > 0 && <OffsetCountsNote />}
+              </Panel>
             )}
           </>
         )}
