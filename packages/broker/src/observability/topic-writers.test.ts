@@ -57,6 +57,16 @@ test.each([
   expect(recordsByAgent({ unknownTags: [jsonTag(WRITER_TAG, JSON.parse(json))] }, 5).join(" ")).toBe(expected);
 });
 
+test("FW2 many HTTP names leave room for Kafka clients, and all their records are counted", () => {
+  const writers = new TopicWriters();
+  for (let n = 0; n < 500; n++) writers.add("orders", "vitrine-http", "", 1, 0, `device-${n}`);
+  writers.add("orders", "till", "", 7, 0);
+  expect(rowsOf(writers, 0).slice(20)).toEqual([
+    ["orders", "vitrine-http", "", 480],
+    ["orders", "till", "", 7],
+  ]);
+});
+
 test("PB78 a timestamp in seconds is reported until a correct one follows 10 s later", () => {
   const writers = new TopicWriters();
   const write = (nowMs: number, seconds: number | null) => {

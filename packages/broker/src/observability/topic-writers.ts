@@ -5,6 +5,8 @@ import { tagJson, type UnknownTag, WRITER_TAG } from "@vitrine/protocol/types";
 export const WRITERS_MAX = 5_000;
 /** Keeps the short-lived clients of one topic from using all entries. */
 export const WRITERS_PER_TOPIC_MAX = 100;
+/** Keeps HTTP writers, which choose their own names, from using the entries of a topic's Kafka clients. */
+const AGENTS_PER_CLIENT_MAX = 20;
 const NAME_CHARS_MAX = 128;
 const TAG_BYTES_MAX = 64 << 10;
 const IDLE_MS = 15 * 60_000;
@@ -14,6 +16,7 @@ const CROWDED_IDLE_MS = 10_000;
 const CORRECTED_MS = 10_000;
 
 const cut = (name: string) => name.slice(0, NAME_CHARS_MAX);
+const stored = (name: string) => detachedPrefix(name, NAME_CHARS_MAX);
 
 interface Writer extends WriterReport {
   records: number;
@@ -102,16 +105,13 @@ export class TopicWriters {
     const writers = entry.byClientId.get(clientId);
     if (writers !== undefined)
       for (const writer of writers) if (writer.user === user && writer.agent === agent) return writer;
+    if (agent !== "" && (writers?.length ?? 0) >= AGENTS_PER_CLIENT_MAX)
+      return this.#writerOf(topic, clientId, user, "");
     const isFull = this.#count >= WRITERS_MAX;
     this.#wasFull ||= isFull;
     if (isFull || entry.count >= WRITERS_PER_TOPIC_MAX) return (entry.overflow ??= this.#create(topic, null, ""));
-    const storedId = detachedPrefix(clientId, NAME_CHARS_MAX);
-    const writer = this.#create(
-      topic,
-      storedId,
-      detachedPrefix(user, NAME_CHARS_MAX),
-      detachedPrefix(agent, NAME_CHARS_MAX),
-    );
+    const storedId = stored(clientId);
+    const writer = this.#create(topic, storedId, stored(user), stored(agent));
     entry.byClientId.set(storedId, writers?.concat(writer) ?? [writer]);
     entry.count++;
     this.#count++;
