@@ -179,6 +179,20 @@ test("TB5 TB7 a writer without READ is warned, and learns nothing about the key"
   });
 });
 
+test("TB5 TB9 follow_keys reveals a key's partition only to a writer with READ", async () => {
+  const users = new Users();
+  users.set("bob", "WRITE TOPIC t");
+  users.set("eve", "WRITE TOPIC t", "READ TOPIC t");
+  const h = await setUp([LOW], { security: users.security });
+  const write = async (user: string) =>
+    (await h.send("POST", `${PATH}?follow_keys=1`, { key: "ann", value: 2 }, { authorization: `User ${user}` })).json;
+  expect(await write("eve")).toMatchObject({ offsets: [{ partition: LOW }] });
+  expect(await write("bob")).toMatchObject({
+    offsets: [{ partition: HOME }],
+    warning: expect.stringContaining("requires READ") as string,
+  });
+});
+
 test("TB7 a partition that cannot be searched is named in a warning, and the others are still searched", async () => {
   const h = await setUp([LOW]);
   h.engine.setLeader("t", HIGH, -1);
