@@ -85,7 +85,14 @@ test("the next record is found behind a transaction marker, and is skipped once"
   await call("PUT", "/groups/marked/offsets", { marked: { 0: 1 } });
   expect((await skip("marked", {})).status).toBe(422);
   expect((await skip("marked", {}, "?dry_run=1")).body).toMatchObject({ offset: 2 });
-  expect((await skip("marked", { offset: 2 })).body).toEqual({ offset: 2, resumed: false });
+  expect((await skip("marked", { offset: 2 })).body).toEqual({ offset: 2, before: 1, resumed: false });
   expect((await skip("marked", { offset: 2 })).status).toBe(409);
   expect(await committed("marked")).toBe(3);
+});
+
+test("a dry run reports that the group has no offset", async () => {
+  await createTopic(cluster, "unstarted");
+  await call("POST", "/topics/unstarted/records", { value: 0 });
+  expect((await call("POST", "/groups/unstarted/members", { topics: ["unstarted"] })).status).toBe(201);
+  expect((await skip("unstarted", {}, "?dry_run=1")).body).toMatchObject({ offset: 0, before: null });
 });

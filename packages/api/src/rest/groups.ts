@@ -202,6 +202,7 @@ export type SkipRecordBody = Static<typeof SkipRecordBody>;
 
 export const SkipRecordReply = Type.Object({
   offset: OffsetSchema,
+  before: Nullable(Type.Integer({ description: "the committed offset; null: none, so the oldest record is next" })),
   resumed: Type.Boolean({ description: "whether a consumer has committed a later record since the skip" }),
 });
 export type SkipRecordReply = Static<typeof SkipRecordReply>;

@@ -37,15 +37,18 @@ export async function skipRecord(
     return rejectRequest({ ...CONFLICT, detail: `in ${label}, group ${group} ${state}; its offset was not changed` });
   };
   await admin.describeGroup(group);
-  const { offset } = await check();
-  if (isDryRun) return { offset, resumed: false };
+  const { offset, committed: first } = await check();
+  const reply = { offset, before: first?.offset ?? null, resumed: false };
+  if (isDryRun) return reply;
 
   const after = offset + 1;
+  let effects: "none" | "applied" = "none";
   for (const backoff = new Backoff({ timeoutMs: body.remove_members ? TIMEOUT_MS : 0 }); ;) {
     // A removed member can no longer commit, and fetches the group's offsets when it rejoins.
     const members = body.remove_members ? (await admin.describeGroup(group)).members : [];
     if (members.length > 0) await admin.removeGroupMembers(group, members, `skipping offset ${offset} of ${label}`);
-    const { committed } = await withSideEffects(members.length > 0 ? "applied" : "none", check());
+    if (members.length > 0) effects = "applied";
+    const { committed } = await withSideEffects(effects, check());
     try {
       await admin.alterOffsets(group, [
         { topic, partition, offset: after, leaderEpoch: -1, metadata: committed?.metadata ?? "" },
@@ -55,7 +58,7 @@ export async function skipRecord(
       break;
     } catch (error) {
       const hasMembers = error instanceof KafkaError && error.failure.error === "NON_EMPTY_GROUP";
-      if (!hasMembers || !(await backoff.wait())) throw error;
+      if (!hasMembers || !(await backoff.wait())) return withSideEffects(effects, Promise.reject(error));
     }
   }
 
@@ -63,7 +66,7 @@ export async function skipRecord(
   let current = after;
   for (const watch = new Backoff({ timeoutMs: WATCH_MS }); current === after && (await watch.wait());)
     current = (await withSideEffects("applied", admin.fetchOffsets(group, only)))[0]?.offset ?? after;
-  if (current >= after) return { offset, resumed: current > after };
+  if (current >= after) return { ...reply, resumed: current > after };
   const detail = `a consumer of group ${group} moved ${label} back to offset ${current}; stop it, and skip again`;
   return rejectRequest({ ...CONFLICT, detail, sideEffects: "applied" });
 }

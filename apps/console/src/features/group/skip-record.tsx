@@ -39,8 +39,11 @@ function SkipDialog({ group, record, onClose }: Skip & { onClose: () => void }) 
   const { data: next, error } = useQuery({
     queryKey: ["next-record", group, record],
     queryFn: async ({ signal }) => {
-      const { offset } = await http.json<SkipRecordReply>("POST", path, { json: record, query: { dry_run: 1 } });
-      return { offset, text: (await readDecoded({ ...record, offset }, signal)).value.text };
+      const { offset, before } = await http.json<SkipRecordReply>("POST", path, {
+        json: record,
+        query: { dry_run: 1 },
+      });
+      return { offset, before, text: (await readDecoded({ ...record, offset }, signal)).value.text };
     },
     staleTime: Infinity,
     gcTime: 0,
@@ -54,7 +57,7 @@ function SkipDialog({ group, record, onClose }: Skip & { onClose: () => void }) 
       `Skipped ${what}. ${group} has ${resumed ? "resumed" : "not advanced since; restart its consumer if it hangs"}.`,
     onDone: onClose,
   });
-  const reason = skip.isPending ? "The request is in progress." : next ? null : "There is no record to skip.";
+  const reason = error ? "The next record is not known." : skip.isPending || !next ? "A request is in progress." : null;
   return (
     <Dialog
       onClose={onClose}
@@ -72,6 +75,11 @@ function SkipDialog({ group, record, onClose }: Skip & { onClose: () => void }) 
           <ValueText>
             {next.text.slice(0, PREVIEW_CHARACTERS) + (next.text.length > PREVIEW_CHARACTERS ? "…" : "")}
           </ValueText>
+        )}
+        {next?.before === null && (
+          <p className="text-warn">
+            The group has no offset in this partition. It will read every later record, whatever its auto.offset.reset.
+          </p>
         )}
         <p>
           Check the offset in the consumer's log: if it commits in batches, a later record may be the one that fails.
