@@ -38,3 +38,15 @@ test.each([
 ])("a record that cannot be replayed has a reason: %s", (reason, headers) => {
   expect(route(headers)).toEqual({ error: expect.stringContaining(reason) as string });
 });
+
+test("a letter without key and value is not replayed, but a key's tombstone is", () => {
+  const letter = { headers: failure("__dlq.errors.", "orders", "0"), tombstone: true };
+  const replay = (key: object) =>
+    replayRoute(JSON.stringify({ ...key, ...letter }), { target: null, keepsErrorHeaders: false, partitionCountOf });
+  expect([{}, { key: null }, { key: "k" }, { key_b64: "/w==" }].map((key) => "error" in replay(key))).toEqual([
+    true,
+    true,
+    false,
+    false,
+  ]);
+});

@@ -44,7 +44,9 @@ export function replayRoute(line: string, { target, keepsErrorHeaders, partition
   const count = partitionCountOf(topic);
   if (target === null && count === null) return { error: `the original topic ${topic} is unknown or internal` };
   if (topic === origin.topic) {
-    if (origin.isOmitted) return { error: "the dead letter does not contain the original record" };
+    // Apache Kafka's queues do not mark a letter that has only the error headers.
+    const isEmpty = members.has("tombstone") && !members.has("key_b64") && (members.get("key") ?? "null") === "null";
+    if (origin.isOmitted || isEmpty) return { error: "the dead letter does not contain the original record" };
     if (!members.has("partition") && (origin.partition ?? Infinity) < (count ?? 0))
       members.set("partition", String(origin.partition));
   }
