@@ -222,7 +222,8 @@ export function groupPage(books: Books, group: GroupBook): Claim[] {
         { length },
         at,
       ) => says`${topic.name} ${at} ${committed[at]!} ${length} ${lags[at]!} ${ageOf(oldestUnread(group, at))}
-        ${between(0, committed[at]!)} unassigned ${ago(lastCommit)} ${groupHealth(books, group)} ${topic.placements[at]!.leader}`,
+        ${between(0, committed[at]!)} unassigned ${ago(lastCommit)} ${groupHealth(books, group)} Skip
+        ${topic.placements[at]!.leader}`,
     ),
     says`15 minutes 1 hour 1 day Consumer lag offsets, all partitions ${lag} Time lag oldest uncommitted record ${sinceStart}`,
     // The group's events.
