@@ -50,6 +50,11 @@ describe("views", () => {
     await waitFor(async () => (await describeTopic(cluster, "folded")).partitions.every((p) => p.isr.length === 2), {
       what: "the ISR to shrink",
     });
+    const configOf = async (id: number) => (await cluster.fetch(`/brokers/${id}/config`)).json();
+    expect(await Promise.all([victim, 99].map(configOf))).toMatchObject([
+      { status: 503, detail: `broker ${victim} is down or unreachable; retry when it is online` },
+      { status: 404, detail: expect.stringContaining("broker 99 is down or does not exist") },
+    ]);
     expect((await cluster.control(`/brokers/${victim}/restart`)).status).toBe(200);
     await waitFor(async () => (await describeTopic(cluster, "folded")).partitions.every((p) => p.isr.length === 3), {
       what: "the ISR to be full",

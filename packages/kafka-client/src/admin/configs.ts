@@ -100,9 +100,10 @@ export async function describeConfigs(
   const resources = [{ ...resourceOf(resource), configurationKeys: names }];
   const request = newDescribeConfigsRequest({ resources, includeDocumentation, includeSynonyms });
   // Only a broker itself knows its static configs.
-  const node = resource.type === "broker" && resource.name !== "" ? Number(resource.name) : options.node;
+  const isOnlyTarget = resource.type === "broker" && resource.name !== "";
+  const node = isOnlyTarget ? Number(resource.name) : options.node;
   const to = node === undefined ? anyBroker(engine) : { node };
-  const response = await brokerCall(engine, ApiKey.DescribeConfigs, request, to);
+  const response = await brokerCall(engine, ApiKey.DescribeConfigs, request, to, { isOnlyTarget });
   const { errorCode = -1, errorMessage = null } = response.results[0] ?? {};
   check(errorCode, errorMessage, errorPrefix ?? `the configuration of ${resource.name} cannot be read`);
   return configsOf(response);

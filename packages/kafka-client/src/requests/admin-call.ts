@@ -113,12 +113,22 @@ export function anyBroker(engine: Engine): { node: number } | "self" | null {
   return choice === undefined ? null : { node: choice.id };
 }
 
-/** Sends a request that any broker can serve: first to `to`, then to each unfenced broker until one responds. */
+function unreachable(engine: Engine, node: number) {
+  const ids = engine.brokers().map(({ id }) => id);
+  const message = `broker ${node} is down or unreachable; retry when it is online`;
+  if (ids.length === 0 || ids.includes(node)) return failureOf("BROKER_NOT_AVAILABLE", message, { retriable: true });
+  // Apache Kafka's metadata omits brokers that are down.
+  const known = `known brokers: ${ids.join(", ")}`;
+  return failureOf("BROKER_ID_NOT_REGISTERED", `broker ${node} is down or does not exist; ${known}`);
+}
+
+/** Sends a request to `to` and then, unless `isOnlyTarget`, to each unfenced broker until one responds. */
 export async function brokerCall<K extends ApiKeyNumber>(
   engine: Engine,
   apiKey: K,
   body: RequestOf<K>,
   to: Target | null,
+  { isOnlyTarget = false } = {},
 ): Promise<ResponseOf<K>> {
   const deadline = performance.now() + ADMIN_MS;
   const tried = new Set<number>();
@@ -131,6 +141,7 @@ export async function brokerCall<K extends ApiKeyNumber>(
       const result = await engine.call(apiKey, body, { to: target, timeoutMs: Math.max(3_000, remainingMs) });
       if (result.ok) return result.body;
       if (result.reason === "unserved") fail(unserved(apiKey));
+      if (isOnlyTarget && typeof target === "object") fail(unreachable(engine, target.node));
     }
     const next = untried();
     if (next === undefined) break;
