@@ -124,7 +124,8 @@ test.each([
   ["value.total >", "expected a value to compare value.total with (at 13)"],
   [
     "total > 5",
-    'unknown field "total"; try value.total, headers.NAME, or one of: key, value, headers, partition, offset (at 0)',
+    'unknown field "total"; use key, value, headers, partition, offset or headers.NAME. ' +
+      "If the JSON value has a field named total, use value.total (at 0)",
   ],
   ["> 5", "expected a field or search text before > (at 0)"],
   ["(alice", "missing closing parenthesis (at 0)"],

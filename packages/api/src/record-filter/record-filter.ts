@@ -152,7 +152,8 @@ class FilterParser {
     const target = parsePath(token.text);
     if (target === null)
       return this.#fail(
-        `unknown field "${token.text}"; try value.${token.text}, headers.NAME, or one of: ${FILTER_FIELDS.join(", ")}`,
+        `unknown field "${token.text}"; use ${FILTER_FIELDS.join(", ")} or headers.NAME. ` +
+          `If the JSON value has a field named ${token.text}, use value.${token.text}`,
         token.at,
       );
     const { field, path } = target;
