@@ -237,6 +237,14 @@ test("an aggregate that overflows stays listed while other groups are updated", 
   ]);
 });
 
+test.each([
+  [false, "Pause the queue"],
+  [true, "then resume the queue"],
+])("PB74: with paused=%s, the advice for failing attempts is: %s", (paused, advice) => {
+  const failing = [5, 241].map((failed) => queue({ failed_attempts: failed, accepted: 0, lag: 9, paused }));
+  expect(lists(failing)[1]!.problems[0]!.next_step).toContain(advice);
+});
+
 test("PB74: attempts are a problem while most of them fail, and only readers of the topic see the error", () => {
   const error = { ...RECORD, time_ms: 0, reason: "refused" };
   const at = (failed: number | null, accepted: number, lag = 9) =>

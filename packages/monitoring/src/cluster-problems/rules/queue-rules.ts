@@ -80,7 +80,9 @@ export function* queueFindings(
         ...(error ? [{ text: `Last error: ${error.reason}`, audience: seesJob }] : []),
       ],
       record: error ? { topic: error.topic, partition: error.partition, offset: error.offset } : null,
-      nextStep: "Fix the worker or what it calls. Pause the queue meanwhile, so that no job runs out of deliveries.",
+      nextStep: detail.paused
+        ? "The queue is paused. Fix the worker or what it calls, then resume the queue."
+        : "Fix the worker or what it calls. Pause the queue meanwhile, so that no job runs out of deliveries.",
       causes: [findingKey("jobs-failing", resource), ...causes],
       pendingMs: SUSTAINED_MS,
       dismiss: retries.dismiss,
