@@ -49,7 +49,7 @@ export function overview(books: Books): Claim[] {
     says`emails lag ${openJobs}`,
     maybe(says`${between(0, emails.offsets)}/s`),
     ...groups.map((group) => says`${group.name} lag ${group.lag} ${groupHealth(books, group)}`),
-    maybe(says`1 dot is ${/[125]0* records?/}`),
+    maybe(says`1 dot is about ${/[125]0* records?/}`),
     maybe(says`Max replica lag offsets ${downBroker === null ? 0 : /[\d,]+/}`),
     says`5 minutes 1 hour 1 day`,
     ...groups.map(({ name, lag }) => says`${name} ${lag}`),

@@ -1,5 +1,6 @@
 import { groupColumns } from "@vitrine/api";
 import { Link } from "@tanstack/react-router";
+import { useIsRestricted } from "../../access/use-access.ts";
 import { useWriteUnit } from "../../clusters/write-unit.tsx";
 import { formatCompact, formatInteger, formatRate } from "../../format/numbers.ts";
 import { useRow } from "../../live/selectors.ts";
@@ -27,6 +28,7 @@ interface ClientCardsProps {
 export function ClientCards({ side, column, isBeside }: ClientCardsProps) {
   const { clients, omitted } = typeof column === "string" ? { clients: [], omitted: 0 } : column;
   const highestLag = Math.max(...clients.map(({ lag }) => lag ?? 0));
+  const none = useIsRestricted() ? `No ${side} that you can access` : `No ${side}`;
   const title = side === "producers" ? "Producers" : "Consumers";
   return (
     <section aria-label={title} data-port={side} className="flex min-w-0 flex-col gap-1">
@@ -54,7 +56,7 @@ export function ClientCards({ side, column, isBeside }: ClientCardsProps) {
               column === "loading" ? "bg-hover" : "border border-dashed border-line-strong",
             )}
           >
-            {column === "loading" ? "Loading" : column === "failed" ? "Could not be loaded" : `No ${side}`}
+            {column === "loading" ? "Loading" : column === "failed" ? "Could not be loaded" : none}
           </li>
         )}
       </ul>

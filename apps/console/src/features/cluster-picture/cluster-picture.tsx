@@ -109,7 +109,7 @@ function WithClients({ brokers }: { brokers: readonly number[] }) {
         <span className="ml-auto">
           {flow.isStale && flow.last !== null
             ? "Producers and consumers are out of date"
-            : highestRate > 0 && `Rates are recent averages. 1 dot is ${plural(perDot, "record")}`}
+            : highestRate > 0 && `Rates are recent averages. 1 dot is about ${plural(perDot, "record")}`}
         </span>
         <Link from="/c/$id" to="/c/$id" search={{ view: "map" }} className="link py-1">
           All partitions
