@@ -13,6 +13,7 @@ import { Tag } from "../../../ui/status.tsx";
 import { MapTable } from "../../../ui/table/map-table.tsx";
 import { useInteraction } from "../../../ui/table/use-interaction.ts";
 import { useViewState } from "../../../url/use-search.ts";
+import { shownHeader } from "../record/stored-headers.ts";
 import { fieldCell, parseFieldColumns } from "./field-columns.ts";
 import { withGroupRecordColumns } from "./group-record-columns.tsx";
 import { SelectedRecords } from "./selected-records.tsx";
@@ -242,7 +243,7 @@ const columns: readonly Column<TailRecord>[] = [
     priority: 4,
     cell: (record) => (
       <span className="mono text-ink-2">
-        {record.headers.map(([name, value]) => `${name}=${visibleText(value ?? "null")}`).join(" ")}
+        {record.headers.map((header) => `${visibleText(header[0])}=${shownHeader(header).text}`).join(" ")}
       </span>
     ),
   },

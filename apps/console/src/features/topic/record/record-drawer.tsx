@@ -23,7 +23,7 @@ import { Tag } from "../../../ui/status.tsx";
 import { RecordActions } from "./record-actions.tsx";
 import { RecordKey } from "./record-key.tsx";
 import { SchemaValue, mayHaveSchema } from "./schema-value.tsx";
-import type { Header } from "./stored-headers.ts";
+import { type Header, shownHeader } from "./stored-headers.ts";
 import { TransactionBadge } from "./transaction-badge.tsx";
 import { useIsolation } from "./use-isolation.ts";
 import { ValueText } from "./value-text.tsx";
@@ -155,13 +155,8 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
             className="grid grid-cols-[minmax(6rem,auto)_1fr] gap-x-3 gap-y-1 rounded-md border border-line bg-ground px-3 py-2 text-xs"
             data-testid="record-headers"
           >
-            {record.headers.map(([name, value, encoding]: readonly (string | null)[], at) => (
-              <div key={`${at}-${name}`} className="contents">
-                <dt className="mono text-ink-2">{name}</dt>
-                <dd className="mono break-all whitespace-pre-wrap">
-                  {value ?? <span className="text-ink-3">null</span>} {encoding === "base64" && <Tag>base64</Tag>}
-                </dd>
-              </div>
+            {record.headers.map((header, at) => (
+              <HeaderRow key={at} header={header} />
             ))}
           </dl>
         )}
@@ -241,4 +236,16 @@ function sizeText({ key, keyBase64, headers }: TailRecord, valueBytes: number | 
   const [keyBytes, headerBytes] = [sizeOf(key, keyBase64), headers.reduce(add, 0)];
   const parts = `key ${formatInteger(keyBytes)}, value ${formatInteger(valueBytes)}`;
   return `${plural(keyBytes + valueBytes + headerBytes, "byte")} (${parts}, headers ${formatInteger(headerBytes)})`;
+}
+
+function HeaderRow({ header }: { header: Header }) {
+  const { text, encoding } = shownHeader(header);
+  return (
+    <div className="contents">
+      <dt className="mono text-ink-2">{visibleText(header[0])}</dt>
+      <dd className="mono break-all whitespace-pre-wrap">
+        {header[1] === null ? <span className="text-ink-3">null</span> : text} {encoding && <Tag>{encoding}</Tag>}
+      </dd>
+    </div>
+  );
 }
