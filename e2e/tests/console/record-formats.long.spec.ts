@@ -96,3 +96,26 @@ test("a long topic name is shown in full at 1280 px", async ({ ui }) => {
     .poll(() => link.evaluate((box: { scrollWidth: number; clientWidth: number }) => box.scrollWidth - box.clientWidth))
     .toBe(0);
 });
+
+test("binary headers are readable", async ({ ui }) => {
+  const headers = { "kafka_dlt-original-partition": "\0\0\0\x02", flag: "\x01" };
+  await createTopic(ui.cluster, "spring");
+  await ui.cluster.json("/topics/spring/records", json("POST", { headers, value: 1 }));
+  await ui.open("/topics/spring?tab=messages");
+  await ui.page.getByTestId("tail-row").click();
+  await expect(ui.page.getByTestId("record-headers").locator("dd")).toHaveText(["2 int32", "\\x01"]);
+});
+
+test("PB78 a topic's page explains that its records with timestamps in seconds are gone", async ({ ui }) => {
+  const { page, cluster } = ui;
+  await createTopic(cluster, "seconds");
+  await cluster.json("/topics/seconds/records", json("POST", { timestamp: 1_700_000_000, value: 1 }));
+  // Retention would take up to a minute.
+  await cluster.json("/topics/seconds/records", { method: "DELETE" });
+  await ui.open("/topics/seconds?tab=messages");
+  await expect(page.getByTestId("tail-empty")).toContainText("older ones were deleted");
+  await expect(page.getByTestId("problem")).toContainText(/have been deleted.*send the records again/);
+  // A correct record from the same client could clear the problem.
+  await cluster.json("/topics/seconds/values", { method: "POST", body: "2", headers: { "user-agent": "other" } });
+  await expect(page.getByTestId("problem")).toContainText("or has already");
+});

@@ -242,7 +242,7 @@ export class ProblemMonitor implements ProblemSource {
     this.#pausedGroups = [...owners].flatMap(([group, { progress }]) => (progress === "paused" ? group : []));
     yield* findings;
     yield* this.#errors.findings(currentErrors(live), brokers, nowMs);
-    yield* this.#timestamps.findings(live.tables.rows("writers"));
+    yield* this.#timestamps.findings(live.tables.rows("writers"), (name) => live.tables.get("topics", name));
     yield* this.#transactions.findings(heldPartitions(live), nowMs);
     this.#expired.update(live);
     const schedule = this.#schedule;

@@ -38,6 +38,7 @@ import { Leaderless } from "./partitions/leaderless.tsx";
 import { MessagesTab } from "./messages/messages-tab.tsx";
 import { PartitionsTab } from "./partitions/partitions-tab.tsx";
 import { ProduceTab } from "./produce/produce-tab.tsx";
+import { TopicProblems } from "./topic-problems.tsx";
 
 const ImportDialog = lazy(() => import("../import/import-dialog.tsx"));
 const TopicCharts = lazy(() => import("../charts/topic-charts.tsx"));
@@ -203,6 +204,7 @@ export function TopicPage() {
           </Stat>
         </dl>
         <CompactionStats topic={topic} />
+        {!isHistorical && <TopicProblems topic={topic} />}
         {!isHistorical && <FlowLinks kind="topic" name={topic} className="mt-2 -mb-2 border-t border-line pt-1" />}
       </section>
       <QuorumNotice />

@@ -22,6 +22,7 @@ import { BlockingTransactions, useBlockedPartitions } from "../partitions/blocki
 import { ColumnPicker } from "./column-picker.tsx";
 import { RecordDrawer } from "../record/record-drawer.tsx";
 import { useIsolation } from "../record/use-isolation.ts";
+import { useHasAdvanced } from "../use-has-advanced.ts";
 import { GroupStartNote } from "./group-start-note.tsx";
 import { OmittedPartitions, useUnavailablePartitions } from "./omitted-partitions.tsx";
 import { cursorOf, isNearEnd, parseStart, rangeOf, type Start } from "./start-choice.ts";
@@ -73,6 +74,7 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
   const leaderless = useUnavailablePartitions(topic);
   useEffect(() => session?.setAvailability({ count: partitions, leaderless }), [session, partitions, leaderless]);
   const omitted = leaderless.filter((one) => (partition ?? one) === one);
+  const hasDeletions = useHasAdvanced(topic, "log_start", partition) === true;
   const isUnreadable = omitted.length === (partition === null ? partitions : 1);
   const state = useSyncExternalStore(session?.subscribe ?? subscribeNothing, () => session?.state ?? none);
   // Fields may lie beyond a short preview. Longer ones restart the tail, so they are requested only when needed.
@@ -274,7 +276,7 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
                   ? `No ${caveat === "" ? "loaded" : "checked"} records match this filter`
                   : isUnreadable
                     ? "No leader to read from"
-                    : emptyTitle(state.status, start, held.length > 0, omitted.length > 0)
+                    : emptyTitle(state.status, start, held.length > 0, omitted.length > 0, hasDeletions)
               }
               testId="tail-empty"
               {...(records.length > 0 || state.status !== "live" || held.length > 0 || hasGroupRecords
@@ -336,13 +338,20 @@ function tailPath(topic: string, start: Start, range: SearchRange): string {
   return `/topics/${topic}/records?follow=1${cursor === undefined ? from : `&cursor=${cursor}`}${isolation}`;
 }
 
-function emptyTitle(status: TailState["status"], start: Start, isBlocked: boolean, isPartial: boolean): string {
+function emptyTitle(
+  status: TailState["status"],
+  start: Start,
+  isBlocked: boolean,
+  isPartial: boolean,
+  hasDeletions: boolean,
+): string {
   if (status !== "live" && status !== "ended") return "Loading records";
   if (isBlocked) return "An open transaction blocks reading";
   if (isPartial) return "No records to show from the available partitions";
   if (status === "ended") return "No records in this range";
   if (start.kind === "group") return "No unread records";
-  return start.kind === "latest" ? "Waiting for the next record" : "No records yet";
+  if (start.kind === "latest") return "Waiting for the next record";
+  return hasDeletions ? "No records to show; older ones were deleted" : "No records yet";
 }
 
 function subscribeNothing(): () => void {
