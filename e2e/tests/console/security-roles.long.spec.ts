@@ -167,6 +167,7 @@ test("a user with one topic sees only that topic, and the console causes no deni
   const { page, cluster } = ui;
   await ui.signIn(await cluster.createUser("solo", { acls: [read("sales")] }));
   await expect(page.getByTestId("partial-view")).toBeVisible();
+  await expect(page.getByRole("region", { name: "Producers" })).toContainText("No producers that you can access");
   expect(await visitAllPages(page)).toEqual(["connectors", "reassign", "quorum", "clients", "overview"]);
   await page.getByTestId("nav-groups").click();
   await expect(page.getByTestId("no-groups")).toContainText("No consumer groups that you can access");
@@ -182,6 +183,27 @@ test("a user with one topic sees only that topic, and the console causes no deni
   await ui.open("/topics/payroll");
   await expect(page.getByTestId("not-permitted")).toContainText("Requires DESCRIBE on topic payroll.");
   expect(await (await cluster.fetch("/denials")).text()).not.toContain("User:solo");
+});
+
+test("Produce follows a key to its partition; with only WRITE it writes and warns", async ({ ui }) => {
+  const { page, cluster } = ui;
+  await createTopic(cluster, "keyed", { partitions: 3 });
+  // librdkafka's partition. Java's is 2.
+  await cluster.json("/topics/keyed/records", json("POST", { partition: 0, key: "c3", value: 1 }));
+  const write = { ...read("keyed"), operation: "WRITE" } as const;
+  for (const [name, acls, partition, help] of [
+    ["follower", [write, read("keyed")], "0", "the partition that has this key"],
+    ["writer", [write], "2", "other clients use requires READ"],
+  ] as const) {
+    await ui.signIn(await cluster.createUser(name, { acls: [...acls] }), "/topics/keyed?tab=produce");
+    await expect(page.getByTestId("topic-records")).toHaveText(/[12]/);
+    await page.getByTestId("produce-key").fill("c3");
+    await page.getByTestId("produce-send").click();
+    await expect(page.getByTestId("receipt-partition")).toHaveText(partition);
+    await expect(page.getByText(help)).toBeVisible();
+    await ui.signOut();
+  }
+  expect(await (await cluster.fetch("/denials")).text()).not.toContain("User:writer");
 });
 
 test("without READ, a topic's page explains why its log is not drawn, and does not read it", async ({ ui }) => {
