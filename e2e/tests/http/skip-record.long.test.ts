@@ -85,9 +85,16 @@ test("the next record is found behind a transaction marker, and is skipped once"
   await call("PUT", "/groups/marked/offsets", { marked: { 0: 1 } });
   expect((await skip("marked", {})).status).toBe(422);
   expect((await skip("marked", {}, "?dry_run=1")).body).toMatchObject({ offset: 2 });
-  expect((await skip("marked", { offset: 2 })).body).toEqual({ offset: 2, before: 1, resumed: false });
+  expect((await skip("marked", { offset: 2 })).body).toEqual({
+    offset: 2,
+    before: 1,
+    resumed: false,
+    caught_up: false,
+  });
   expect((await skip("marked", { offset: 2 })).status).toBe(409);
   expect(await committed("marked")).toBe(3);
+  await call("PUT", "/groups/marked/offsets", { marked: { 0: 6 } });
+  expect((await skip("marked", { offset: 6 })).body).toMatchObject({ resumed: false, caught_up: true });
 });
 
 test("a dry run reports that the group has no offset", async () => {

@@ -204,5 +204,6 @@ export const SkipRecordReply = Type.Object({
   offset: OffsetSchema,
   before: Nullable(Type.Integer({ description: "the committed offset; null: none, so the oldest record is next" })),
   resumed: Type.Boolean({ description: "whether a consumer has committed a later record since the skip" }),
+  caught_up: Type.Optional(Type.Boolean({ description: "if not resumed: whether no record follows the skipped one" })),
 });
 export type SkipRecordReply = Static<typeof SkipRecordReply>;

@@ -66,7 +66,10 @@ export async function skipRecord(
   let current = after;
   for (const watch = new Backoff({ timeoutMs: WATCH_MS }); current === after && (await watch.wait());)
     current = (await withSideEffects("applied", admin.fetchOffsets(group, only)))[0]?.offset ?? after;
-  if (current >= after) return { ...reply, resumed: current > after };
+  if (current > after) return { ...reply, resumed: true };
+  // The skip has succeeded, even if the rest of the partition cannot be read.
+  if (current === after)
+    return { ...reply, caught_up: (await nextRecordOffset(admin, body, after).catch(() => after)) === undefined };
   const detail = `a consumer of group ${group} moved ${label} back to offset ${current}; stop it, and skip again`;
   return rejectRequest({ ...CONFLICT, detail, sideEffects: "applied" });
 }
