@@ -370,3 +370,30 @@ test("a record is skipped from its partition's row and from its details, while t
   await skip(3);
   await expect.poll(() => processed).toEqual(["a", "b", "c"]);
 });
+
+test("the user chooses the partition to skip in when a crash loop holds up several", async ({ ui, page }) => {
+  await createTopic(ui.cluster, "starved", { partitions: 2 });
+  const kafka = kafkaOf(ui, "crasher");
+  const producer = kafka.producer();
+  await producer.connect();
+  await producer.send({
+    topic: "starved",
+    messages: ["good", "poison"].map((value, partition) => ({ value, partition })),
+  });
+  await producer.disconnect();
+  await ui.open("/groups/crashing");
+  const button = page.getByRole("button", { name: "Skip record" });
+  while (!(await button.isVisible())) {
+    const consumer = kafka.consumer({ groupId: "crashing", maxWaitTimeInMs: 500 });
+    await consumer.subscribe({ topic: "starved", fromBeginning: true });
+    await consumer.run({ autoCommit: false, eachMessage: async () => {} });
+    await consumer.disconnect();
+  }
+  await expect(page.getByTestId("problem-next-step")).toContainText("Several partitions wait");
+  await button.click();
+  await expect(page.getByTestId("skip-confirm")).toBeDisabled();
+  await page.getByRole("radio", { name: "starved-1" }).check();
+  await expect(page.getByTestId("skip-dialog")).toContainText('"poison"');
+  await page.getByTestId("skip-confirm").click();
+  await expect(page.getByText("Skipped offset 0 of starved-1. crashing has no more records")).toBeVisible();
+});

@@ -88,6 +88,12 @@ const ProblemSymptom = Type.Object({
       { description: "the record that failed, or at which processing stopped" },
     ),
   ),
+  candidates: Type.Optional(
+    Type.Array(Type.Object({ topic: Type.String(), partition: PartitionSchema }), {
+      description:
+        "if a group waits in several partitions, at most 200: any may hold a failing record, not only `record`",
+    }),
+  ),
   losses: Type.Optional(Type.Array(DataLoss, { description: "of data-loss: at most 200, or 20 in a symptom" })),
   losses_omitted: Type.Optional(Type.Integer()),
   fault_rules: Type.Optional(Type.Array(Type.Integer(), { description: "the ids for DELETE /faults/{id}" })),

@@ -160,7 +160,7 @@ export function* groupFacts(
           rebalanceTimeoutMs: member.rebalance_timeout_ms,
         })),
       },
-      unstarted: (topic) => (commits.has(topic) ? [] : partitionsWithRecords(live, topic)),
+      unstarted: (topic) => partitionsWithRecords(live, topic).filter((at) => !commits.get(topic)?.has(at.partition)),
       readers: new Map(commits.keys().map((name) => [name, readersOf(members, name)])),
       mixed: isAssignedByClient ? mixedSubscriptions(members, partitionsOf) : undefined,
       expiryOf,

@@ -7,6 +7,7 @@ import { http } from "../../rest/http.ts";
 import { readDecoded } from "../../rest/schemas.ts";
 import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { ActionButton, Button } from "../../ui/button.tsx";
+import { Choice } from "../../ui/choice.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { Dialog } from "../../ui/dialog.tsx";
 import { FormError } from "../../ui/form-error.tsx";
@@ -18,26 +19,35 @@ interface Skip {
   group: string;
   /** Without an offset, it is the group's next record in the partition. */
   record: SkipRecordBody;
+  /** The user must choose one of these instead. */
+  candidates?: readonly SkipRecordBody[] | undefined;
 }
 
-export function SkipRecordButton({ group, record, label = "Skip record" }: Skip & { label?: string }) {
+export function SkipRecordButton({ group, record, candidates, label = "Skip record" }: Skip & { label?: string }) {
   // The dialog stays with the record that was clicked, even if the group moves.
-  const [chosen, setChosen] = useState<SkipRecordBody | null>(null);
+  const [chosen, setChosen] = useState<Skip | null>(null);
   const requires = [onGroup("READ", group), onTopic("READ", record.topic)];
   return (
     <>
-      <ActionButton requires={requires} onClick={() => setChosen(record)} data-testid="skip-record">
+      <ActionButton
+        requires={requires}
+        onClick={() => setChosen({ group, record, candidates })}
+        data-testid="skip-record"
+      >
         {label}
       </ActionButton>
-      {chosen && <SkipDialog group={group} record={chosen} onClose={() => setChosen(null)} />}
+      {chosen && <SkipDialog {...chosen} onClose={() => setChosen(null)} />}
     </>
   );
 }
 
-function SkipDialog({ group, record, onClose }: Skip & { onClose: () => void }) {
+function SkipDialog({ group, record: given, candidates, onClose }: Skip & { onClose: () => void }) {
+  const [choice, setChoice] = useState(candidates ? undefined : given);
+  const record = choice ?? given;
   const path = `/groups/${encodeURIComponent(group)}/offsets/skip`;
   const { data: next, error } = useQuery({
-    queryKey: ["next-record", group, record],
+    queryKey: ["next-record", group, choice],
+    enabled: choice !== undefined,
     queryFn: async ({ signal }) => {
       const { offset, before } = await http.json<SkipRecordReply>("POST", path, {
         json: record,
@@ -53,24 +63,40 @@ function SkipDialog({ group, record, onClose }: Skip & { onClose: () => void }) 
   const what = `${next ? `offset ${next.offset}` : "a record"} of ${record.topic}-${record.partition}`;
   const skip = useDialogMutation({
     request: () => http.json<SkipRecordReply>("POST", path, { json }),
-    done: ({ resumed }) =>
-      `Skipped ${what}. ${group} has ${resumed ? "resumed" : "not advanced since; restart its consumer if it hangs"}.`,
+    done: ({ resumed, caught_up: isCaughtUp }) => {
+      const state = isCaughtUp ? "no more records to read there" : "not advanced since; check its consumer's log";
+      return `Skipped ${what}. ${group} has ${resumed ? "resumed" : state}.`;
+    },
     onDone: onClose,
   });
   const reason = error ? "The next record is not known." : skip.isPending || !next ? "A request is in progress." : null;
   return (
     <Dialog
       onClose={onClose}
-      title={`Skip ${what}`}
+      title={choice ? `Skip ${what}` : "Skip a record"}
       description={`Group ${group} continues after this record, which stays in the topic.`}
       testId="skip-dialog"
       footer={
-        <Button tone="primary" disabledReason={reason} onClick={() => skip.mutate()} data-testid="skip-confirm">
+        <Button
+          tone="primary"
+          disabledReason={choice ? reason : "Choose a partition."}
+          onClick={() => skip.mutate()}
+          data-testid="skip-confirm"
+        >
           {skip.isPending ? "Waiting for the group" : "Skip record"}
         </Button>
       }
     >
       <div className="flex flex-col gap-3 text-sm">
+        {candidates && (
+          <Choice
+            label="Several partitions wait. Choose the one that the consumer's log names."
+            name="partition"
+            value={choice ? String(candidates.indexOf(choice)) : ""}
+            options={candidates.map(({ topic, partition }, index) => [String(index), `${topic}-${partition}`])}
+            onChange={(index) => skip.isPending || setChoice(candidates[Number(index)])}
+          />
+        )}
         {next && (
           <ValueText>
             {next.text.slice(0, PREVIEW_CHARACTERS) + (next.text.length > PREVIEW_CHARACTERS ? "…" : "")}

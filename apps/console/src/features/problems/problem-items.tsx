@@ -180,7 +180,7 @@ function Title({ problem: { severity, title, since }, part }: PartProps) {
 
 function Details({ problem, part }: PartProps) {
   const zone = usePreference("zone");
-  const { record, kind, resource } = problem;
+  const { record, candidates, kind, resource } = problem;
   const isStuck = resource.type === "group" && (kind === "group-stalled" || kind === "group-stopped");
   const group = isStuck ? resource.name : undefined;
   return (
@@ -204,7 +204,9 @@ function Details({ problem, part }: PartProps) {
             {arrow}
           </Link>
         )}
-        {record !== undefined && group !== undefined && <SkipRecordButton group={group} record={record} />}
+        {record !== undefined && group !== undefined && (
+          <SkipRecordButton group={group} record={record} candidates={candidates} />
+        )}
         {problem.dismissible === true && !problem.foldedIds && <Dismiss problem={problem} part={part} />}
       </div>
     </>

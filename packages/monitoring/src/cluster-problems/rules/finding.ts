@@ -25,6 +25,8 @@ export interface Finding {
   readonly nextStep: string;
   readonly audience: Audience;
   readonly record?: RecordLocation | null;
+  /** The partitions that may hold the failing record, if there are several. */
+  readonly candidates?: readonly Omit<RecordLocation, "offset">[] | undefined;
   /** A viewer gets those of the topics that it may see. */
   readonly losses?: readonly DataLoss[];
   /** Determines the status in the rows of the group and of these partitions. */

@@ -58,6 +58,6 @@ export interface GroupFacts {
   readonly expiryOf: (member: string) => Expiry | undefined;
   /** The topics to which members subscribe and that do not exist. */
   readonly missingTopics: readonly string[];
-  /** A topic's partitions that hold records, if the group has no committed offset in it. */
+  /** A topic's partitions that hold records, and in which the group has no committed offset. */
   unstarted(topic: string): readonly Pick<Position, "partition" | "logStart" | "end">[];
 }

@@ -45,6 +45,18 @@ export function nextRecord({ at, next }: Wait) {
   return { topic: at.topic.name, partition: at.partition, offset: Math.max(next?.offset ?? at.committed, at.logStart) };
 }
 
+const CANDIDATES_MAX = 200;
+
+/** A consumer that fails in one partition starves its others, and their offsets look the same (PB12). */
+export function candidatesOf(group: GroupFacts, waits: Iterable<Wait>, unstartedTopics: Iterable<string>) {
+  const all = [
+    ...[...waits].filter((wait) => nextRecord(wait).offset < wait.at.end).map(nextRecord),
+    ...[...unstartedTopics].flatMap((topic) => group.unstarted(topic).map(({ partition }) => ({ topic, partition }))),
+  ];
+  const distinct = new Map(all.map(({ topic, partition }) => [`${topic}/${partition}`, { topic, partition }]));
+  return distinct.size > 1 ? [...distinct.values()].slice(0, CANDIDATES_MAX) : undefined;
+}
+
 /** A stalled member that was removed from its group gets errors for its old id. */
 export function withStallCauses(one: Finding, all: readonly Finding[]): Finding {
   if (one.kind !== "requests-rejected" || !/MEMBER_(ID|EPOCH)\/group/.test(one.part ?? "")) return one;

@@ -452,3 +452,14 @@ test("PB28: a partition that appears later makes no other one hot, and one parti
   expect(scene.problems[0]!.evidence.join()).not.toContain("receives");
   expect(scene.problems[0]!.next_step).toContain("add consumers");
 });
+
+test("PB12: a stall names the record behind a marker, and has candidates only if several partitions wait", () => {
+  const scene = caughtUp();
+  scene.log.push(undefined);
+  scene.run(70);
+  expect(scene.problems[0]!.evidence.at(-1)).toMatch(/stays at offset 200, .*; its next record is at offset 201$/);
+  expect(scene.problems[0]!.candidates).toBeUndefined();
+  scene.other = { committed: 1, end: 5 };
+  scene.run(1);
+  expect(scene.problems[0]!.candidates).toEqual([0, 1].map((partition) => ({ topic: "orders", partition })));
+});

@@ -16,7 +16,15 @@ import {
   topicOutages,
 } from "./finding.ts";
 import type { GroupFacts, Position } from "./group-facts.ts";
-import { type Context, type GroupOwner, nextRecord, onTopic, progressOf, type Subject } from "./group-finding.ts";
+import {
+  candidatesOf,
+  type Context,
+  type GroupOwner,
+  nextRecord,
+  onTopic,
+  progressOf,
+  type Subject,
+} from "./group-finding.ts";
 import { GroupProgress, type PackedProgress } from "./group-progress.ts";
 import { type Growth, LagGrowth } from "./lag-growth.ts";
 import { expiring, losses } from "./retention-findings.ts";
@@ -262,6 +270,10 @@ function* stuck(context: Context, topic: string, all: readonly Wait[]): Generato
   const hasFailed = state === "looping" || state === "timed-out";
   const isUnassigned = group.mixed?.unread.some((one) => one.topic === topic) === true;
   const timeout = TIMEOUTS[progress.exits.client];
+  // The failing partition is often the last to have advanced, so it may not be overdue yet.
+  const members = new Set(waits.map(({ at }) => at.member));
+  const suspects = progress.waits().filter(({ at }) => hasFailed || members.has(at.member));
+  const candidates = candidatesOf(group, suspects, hasFailed || isStopped ? [topic, ...progress.exits.topics] : []);
   yield {
     ...onTopic(subject, topic),
     sinceMs: first.sinceMs,
@@ -272,12 +284,16 @@ function* stuck(context: Context, topic: string, all: readonly Wait[]): Generato
       ...abandonmentEvidence(context, topic),
       ...(blocked || state === "looping" ? [] : memberEvidence(context, first)),
       ...waits.map(
-        ({ at }) =>
-          `${topic}-${at.partition} stays at offset ${at.committed}, with a lag of ${amount(lagAt(at), "offset")}`,
+        ({ at, next }) =>
+          `${topic}-${at.partition} stays at offset ${at.committed}, with a lag of ${amount(lagAt(at), "offset")}` +
+          (next?.timestampMs !== undefined && next.offset > at.committed
+            ? `; its next record is at offset ${next.offset}`
+            : ""),
       ),
       ...(isUnconfirmed ? ["These offsets could not be read to confirm that they hold records"] : []),
     ],
     record: readable.length > 0 ? nextRecord(first) : null,
+    candidates,
     pendingMs: isOnlySymptom || state === "busy" ? Infinity : isUnconfirmed || (owner && !isStopped) ? PROLONGED_MS : 0,
     causes: [
       ...(owner?.failures ?? []),
@@ -300,7 +316,11 @@ function* stuck(context: Context, topic: string, all: readonly Wait[]): Generato
           ...(state === "timed-out" && group.members === 0 && { dismiss: () => progress.markFinished() }),
           nextStep:
             state === "looping"
-              ? loopAdvice(progress, `have started ${attemptsAt(first)} times without passing this offset`)
+              ? loopAdvice(
+                  progress,
+                  `have started ${attemptsAt(first)} times without passing this offset`,
+                  !!candidates,
+                )
               : state === "timed-out"
                 ? `Restart the consumer if it hangs. Otherwise its work exceeds ${timeout.name}. ${timeout.fix}`
                 : group.isRebalancing
@@ -352,10 +372,11 @@ function stopRemedy({ group, progress }: Context, topic: string): Pick<Finding, 
 function* failingToStart({ group, progress, subject, owner }: Context): Generator<Finding> {
   const { series, topics } = progress.exits;
   for (const topic of topics) {
-    const partitions = group.unstarted(topic);
+    const partitions = group.readers.has(topic) ? [] : group.unstarted(topic);
     if (partitions[0] === undefined || series === null) continue;
     const action = series.isTimeout ? "rebalancing" : "restarting";
-    const advice = loopAdvice(progress, `have ended ${series.count} times without a commit`);
+    const candidates = candidatesOf(group, progress.waits(), topics);
+    const advice = loopAdvice(progress, `have ended ${series.count} times without a commit`, !!candidates);
     yield {
       ...onTopic(subject, topic),
       kind: "group-stalled",
@@ -368,6 +389,7 @@ function* failingToStart({ group, progress, subject, owner }: Context): Generato
           `${topic}-${partition} has no commit, and ${amount(end - logStart, "offset")} from offset ${logStart}`,
       ),
       record: { topic, partition: partitions[0].partition, offset: partitions[0].logStart },
+      candidates,
       nextStep: `${advice} Dismiss this if they never commit.`,
       causes: [...(owner?.failures ?? []), ...outagesOf(topic)],
       dismiss: () => progress.markFinished(),
@@ -375,11 +397,14 @@ function* failingToStart({ group, progress, subject, owner }: Context): Generato
   }
 }
 
-function loopAdvice({ exits }: GroupProgress, what: string): string {
+function loopAdvice({ exits }: GroupProgress, what: string, isAmbiguous: boolean): string {
+  const check = isAmbiguous
+    ? "Several partitions wait, and only the consumers' log shows which one holds the failing record"
+    : "Check their log and the next record";
   const { name, fix } = TIMEOUTS[exits.client];
   return exits.series?.isTimeout
     ? `Its consumers ${what}, because they exceed ${name} and the group rebalances. ${fix}`
-    : `Its consumers ${what}. Check their log and the next record. To skip the record, use Skip record in ` +
+    : `Its consumers ${what}. ${check}. To skip the record, use Skip record in ` +
         "the console, or stop them and reset the group's offset.";
 }
 

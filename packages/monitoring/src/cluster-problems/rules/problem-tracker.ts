@@ -176,6 +176,7 @@ function announcement(change: ProblemEvent["change"], id: string, finding: Findi
 
 function shown({ id, sinceMs, finding }: Entry, viewer: Visibility | undefined, lossesMax: number): ProblemSymptom {
   const { kind, severity, resource, title, record } = finding;
+  const candidates = finding.candidates?.filter(({ topic }) => viewer?.canSee("topic", topic) !== false);
   const lines = finding.evidence.flatMap((line) =>
     typeof line === "string" ? line : isShown(line, viewer) ? line.text : [],
   );
@@ -194,6 +195,7 @@ function shown({ id, sinceMs, finding }: Entry, viewer: Visibility | undefined, 
     evidence,
     next_step: finding.nextStep,
     ...(record && viewer?.canSee("topic", record.topic) !== false && { record }),
+    ...(record && candidates && { candidates }),
     ...(losses && { losses: losses.slice(0, lossesMax), losses_omitted: Math.max(0, losses.length - lossesMax) }),
     ...(finding.faultRules && { fault_rules: finding.faultRules }),
     ...(finding.isFoldable && resource.type === "group" && { foldable: true }),
