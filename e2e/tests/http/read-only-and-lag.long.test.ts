@@ -3,7 +3,7 @@
  * cluster without internal topics, then with a schema, a group and a transaction.
  */
 import { openKafkaEngine } from "@vitrine/kafka-client/network-engine";
-import { CommittedTimes, LAG_SURVEY_LIMITS, surveyLag } from "@vitrine/operations";
+import { GroupTimes, LAG_SURVEY_LIMITS, surveyLag } from "@vitrine/operations";
 import {
   ApiKey,
   newCreateTopicsRequest,
@@ -204,7 +204,7 @@ describeWith(javaProgram("KafkaTools.java"), "attached read-only to Apache Kafka
     const engine = await openEngine();
     const survey = async (limits: Partial<typeof LAG_SURVEY_LIMITS>) => {
       const options = { ...LAG_SURVEY_LIMITS, withinMs: 60_000, coordinator: null, ...limits };
-      const { partitions, ...rest } = await surveyLag(engine, new CommittedTimes(engine), options);
+      const { partitions, ...rest } = await surveyLag(engine, new GroupTimes(engine), options);
       return { groups: partitions.map(({ group }) => group), ...rest };
     };
     const cut = { isComplete: false, omitted: { limit: 1, timeout: 0, error: 0 } };

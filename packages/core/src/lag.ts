@@ -23,9 +23,16 @@ export function lagOf(position: number | null, ends: Ends): number | null {
 }
 
 /**
- * Whether a group's lag includes its topics' partitions that have neither a commit nor an owner. Members that return
- * get all of them. A group without a protocol type selects its partitions itself.
+ * The topics in which a group's lag includes the partitions that have neither a commit nor an owner. Members that return
+ * get all of them, and an assignor may leave some unread if the subscriptions differ. A group without a protocol type
+ * selects its partitions itself.
  */
-export function awaitsWholeTopics(protocolType: string, memberCount: number): boolean {
-  return protocolType !== "" && memberCount === 0;
+export function awaitedTopics(
+  { protocolType, state }: { readonly protocolType: string; readonly state: string },
+  members: readonly { readonly topics: readonly string[] }[],
+  committedTopics: Iterable<string>,
+): string[] {
+  if (members.length === 0) return protocolType === "" ? [] : [...committedTopics];
+  const subscribed = new Set(members.flatMap(({ topics }) => topics));
+  return state === "Stable" && members.some(({ topics }) => topics.length < subscribed.size) ? [...subscribed] : [];
 }

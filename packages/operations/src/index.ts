@@ -17,6 +17,7 @@ export {
   resetOffsets,
   type ResetTarget,
 } from "./groups/reset-offsets.ts";
+export { GroupTimes } from "./groups/group-times.ts";
 export { skipRecord } from "./groups/skip-record.ts";
 export { problemOf } from "./problems/failure-problems.ts";
 export {

@@ -48,6 +48,10 @@ export interface GroupHealthInput {
   readonly partitions: readonly (PartitionHealth & { readonly name: string; readonly lag: number | null })[];
   /** The partitions of topics that the members no longer subscribe to. They are part of `lag`, not of `partitions`. */
   readonly leftOver?: readonly { readonly lag: number | null }[];
+  /** The lag of partitions in which only aborted records remain. It is part of `lag`, not of `partitions`. */
+  readonly abortedLag?: number;
+  /** The number of partitions with records but no commit, in the topics of a group that does not subscribe. */
+  readonly omitted?: number;
   /** The partitions whose committed offset is beyond their end offset. */
   readonly pastEnd?: readonly { readonly name: string; readonly committed: number; readonly end: number }[];
   readonly lag: number | null;
@@ -130,17 +134,20 @@ export function isLeftOver(members: readonly Pick<GroupMemberInfo, "topics" | "a
 }
 
 export function evaluateGroup(group: GroupHealthInput): GroupHealth {
-  const { leftOver = [] } = group;
+  const { leftOver = [], abortedLag = 0, omitted = 0 } = group;
   const leftOverLag = leftOver.reduce((sum, at) => sum + (at.lag ?? 0), 0);
-  const lag = leftOverLag === 0 ? group.lag : (group.lag ?? 0) - leftOverLag;
+  const lag = group.lag === null ? null : group.lag - leftOverLag - abortedLag;
   // The time remaining includes the partitions that wait.
   const partitions = group.partitions.map((at) => (at.isWaiting ? { ...at, verdict: "draining" as const } : at));
   // An alarm outlasts its member until the next evaluation.
   const alarms = group.alarms?.filter(({ status }) => status !== "busy" || partitions.length > 0);
   const health = withPastEnd(subscribedHealth({ ...group, lag, partitions, alarms }), group);
-  if (leftOverLag === 0) return health;
-  const note = `offsets left over from an earlier subscription add a lag of ${offsets(leftOverLag)}`;
-  return { ...health, text: `${health.text}; ${note}` };
+  const notes = [
+    leftOverLag > 0 && `offsets left over from an earlier subscription add a lag of ${offsets(leftOverLag)}`,
+    abortedLag > 0 && `aborted transactions add a lag of ${offsets(abortedLag)}, which read_committed consumers skip`,
+    omitted > 0 && `the lag omits ${counted(omitted, "partition")} without a commit, as the group has no subscription`,
+  ];
+  return { ...health, text: [health.text, ...notes].filter(Boolean).join("; ") };
 }
 
 /** Such a partition has no lag, which would otherwise read as if the group had consumed it (V14). */

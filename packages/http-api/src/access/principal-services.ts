@@ -2,7 +2,7 @@
 import { principalKey } from "@vitrine/core";
 import type { Caller, Cluster, Engine } from "@vitrine/kafka-client/engine";
 import { Admin, BufferBudget, Producer } from "@vitrine/kafka-client";
-import { CommittedTimes, Reassignments } from "@vitrine/operations";
+import { GroupTimes, Reassignments } from "@vitrine/operations";
 import { Queues } from "@vitrine/queues";
 import { MemberSessions } from "../groups/member-sessions.ts";
 import type { HttpApiOptions, HttpContext } from "../options.ts";
@@ -17,7 +17,7 @@ export interface Services {
   readonly transactionalProducers: ProducerPool;
   readonly topics: TopicAutoCreator;
   readonly cleanupPolicy: CleanupPolicy;
-  readonly times: CommittedTimes;
+  readonly times: GroupTimes;
   readonly sessions: MemberSessions;
   readonly queues: Queues;
   readonly reassignments: Reassignments;
@@ -92,7 +92,7 @@ export class PrincipalServices {
       ),
       topics: new TopicAutoCreator(engine, settings, hold),
       cleanupPolicy: new CleanupPolicy(settings),
-      times: new CommittedTimes(engine),
+      times: new GroupTimes(engine),
       sessions: new MemberSessions(engine, () => members.take(principal)),
       queues: new Queues(engine),
       reassignments: new Reassignments(new Admin(engine), closing),

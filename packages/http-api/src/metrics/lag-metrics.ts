@@ -1,11 +1,11 @@
 /** Consumer lag gauges for /metrics. */
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { CommittedTimes, surveyLag } from "@vitrine/operations";
+import { GroupTimes, surveyLag } from "@vitrine/operations";
 import type { HttpContext } from "../options.ts";
 import { surveyMetrics } from "./survey-metrics.ts";
 
 export function lagGauges(context: HttpContext, engine: Engine): void {
-  const times = new CommittedTimes(engine);
+  const times = new GroupTimes(engine);
   const { gauge } = surveyMetrics(context, engine, "consumer lag", (options) =>
     surveyLag(engine, times, options, context.startOffsetOf),
   );

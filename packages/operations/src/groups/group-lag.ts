@@ -1,8 +1,8 @@
 /** Computes consumer lag in offsets, and in seconds from the timestamp of the record at the committed offset. */
-import { awaitsWholeTopics, compareText, type Ends, lagOf, nextUnreadOffset } from "@vitrine/core";
+import { awaitedTopics, compareText, type Ends, lagOf, nextUnreadOffset } from "@vitrine/core";
 import type { GroupLagReply, PartitionLag } from "@vitrine/api";
 import type { Admin, GroupDescription } from "@vitrine/kafka-client";
-import type { CommittedTimes } from "./committed-times.ts";
+import type { GroupTimes } from "./group-times.ts";
 import { logBounds } from "../topics/log-bounds.ts";
 
 /** A partition has no end offset if its leader does not respond in this time. */
@@ -40,7 +40,7 @@ export type StartOffsetOf = (
 export async function groupLag(
   admin: Admin,
   group: GroupDescription,
-  times: CommittedTimes,
+  times: GroupTimes,
   nowMs: () => number,
   startOffsetOf?: StartOffsetOf,
 ): Promise<GroupLagReply> {
@@ -60,8 +60,8 @@ export async function groupLag(
   }
   const wanted = new Map<string, Set<number>>();
   for (const { topic, partition } of rows.values()) wanted.set(topic, (wanted.get(topic) ?? new Set()).add(partition));
-  if (awaitsWholeTopics(group.protocolType, group.members.length))
-    for (const topic of wanted.keys()) wanted.set(topic, new Set(admin.engine.topic(topic)?.partitions.keys()));
+  for (const topic of awaitedTopics(group, group.members, wanted.keys()))
+    wanted.set(topic, new Set(admin.engine.topic(topic)?.partitions.keys()));
   const ends = await endsOf(admin, wanted);
   for (const [topic, ofTopic] of ends)
     for (const [partition, offsets] of ofTopic)
@@ -82,14 +82,15 @@ export async function groupLag(
   const partitions = [...rows.entries()].map(([key, row]): PartitionLag => {
     const lag = times.lagOf(row, position(row), bounds(row));
     const offset = nextUnreadOffset(position(row), bounds(row));
-    const time = lag === null || lag === 0 || offset === null ? undefined : times.known({ ...row, offset });
+    const time = lag === null || lag === 0 || offset === null ? undefined : times.waitingSinceMs({ ...row, offset });
+    const isAborted = offset !== null && times.hasOnlyAborted({ ...row, offset }, bounds(row));
     return {
       topic: row.topic,
       partition: row.partition,
       committed: row.committed,
       end: bounds(row).end,
       lag,
-      lag_seconds: lag === 0 ? 0 : time === undefined || time === null ? null : secondsSince(time, now),
+      lag_seconds: lag === 0 || isAborted ? 0 : time === undefined || time === null ? null : secondsSince(time, now),
       lost:
         row.committed === null || offset === null ? 0 : bounds(row).logStart === null ? null : offset - row.committed,
       member_id: owners.get(key)?.memberId ?? null,

@@ -2,7 +2,7 @@
 import type { PartitionLag } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin, KafkaError } from "@vitrine/kafka-client";
-import type { CommittedTimes } from "./committed-times.ts";
+import type { GroupTimes } from "./group-times.ts";
 import { groupLag, type StartOffsetOf } from "./group-lag.ts";
 import { type Survey, surveyGroups, type SurveyOptions } from "./group-survey.ts";
 
@@ -18,7 +18,7 @@ export interface LagSurvey extends Survey {
 
 export async function surveyLag(
   engine: Engine,
-  times: CommittedTimes,
+  times: GroupTimes,
   options: SurveyOptions,
   startOffsetOf?: StartOffsetOf,
 ): Promise<LagSurvey> {
@@ -35,7 +35,7 @@ export async function surveyLag(
   return { partitions, ...survey };
 }
 
-async function lagOfGroup(admin: Admin, times: CommittedTimes, id: string, startOffsetOf?: StartOffsetOf) {
+async function lagOfGroup(admin: Admin, times: GroupTimes, id: string, startOffsetOf?: StartOffsetOf) {
   try {
     const group = await admin.findGroup(id);
     return group === null ? null : await groupLag(admin, group, times, Date.now, startOffsetOf);

@@ -6,7 +6,7 @@
 import { type Ends, lagOf, partitionKey } from "@vitrine/core";
 import { partitionColumns, type LiveTables } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { CommittedTimes, type TimeQuery, endsOf } from "@vitrine/operations";
+import { GroupTimes, type TimeQuery, endsOf } from "@vitrine/operations";
 import { Admin } from "@vitrine/kafka-client";
 
 /** The limit on timestamp lookups per round. The rest wait for a later one. */
@@ -16,14 +16,14 @@ const UNKNOWN_ENDS: Ends = { logStart: null, end: null };
 export class GroupEnds {
   readonly #engine: Engine;
   readonly #tables: LiveTables;
-  readonly #times: CommittedTimes;
+  readonly #times: GroupTimes;
   #remote = new Map<string, Map<number, Ends>>();
   #isPolling = false;
 
   constructor(engine: Engine, tables: LiveTables) {
     this.#engine = engine;
     this.#tables = tables;
-    this.#times = new CommittedTimes(engine);
+    this.#times = new GroupTimes(engine);
   }
 
   /** Uses the leader's report if there is one, and otherwise the last fetched offsets. */
@@ -35,14 +35,18 @@ export class GroupEnds {
   }
 
   /** The partitions without a commit that are known to have records. */
-  *unreadPartitions(topic: string, commits: ReadonlyMap<number, unknown>): Iterable<number> {
+  *unreadPartitions(topic: string, commits?: ReadonlyMap<number, unknown>): Iterable<number> {
     for (let partition = 0; this.#tables.get("partitions", partitionKey(topic, partition)) !== undefined; partition++)
-      if (!commits.has(partition) && (lagOf(null, this.endsOf(topic, partition)) ?? 0) > 0) yield partition;
+      if (!commits?.has(partition) && (lagOf(null, this.endsOf(topic, partition)) ?? 0) > 0) yield partition;
   }
 
   /** The lag of a committed offset. It is 0 if only transaction markers follow. */
   lagOf(at: Omit<TimeQuery, "offset">, committed: number | null, ends: Ends): number | null {
     return this.#times.lagOf(at, committed, ends);
+  }
+
+  hasOnlyAborted(query: TimeQuery, ends: Ends): boolean {
+    return this.#times.hasOnlyAborted(query, ends);
   }
 
   /** Fetches the timestamps that are not cached. Never rejects. */
@@ -52,7 +56,7 @@ export class GroupEnds {
 
   /** A record's timestamp, or undefined if it has not been fetched. */
   timeAt(query: TimeQuery): number | null | undefined {
-    return this.#times.known(query);
+    return this.#times.waitingSinceMs(query);
   }
 
   /** Fetches missing end offsets and timestamps. Returns immediately if a round is in progress. Never rejects. */

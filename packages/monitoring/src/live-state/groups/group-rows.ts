@@ -26,7 +26,7 @@ import {
   type ViewSpec,
   withAlarms,
 } from "@vitrine/api";
-import { awaitsWholeTopics, type ContainedErrors, type NodeId, nextUnreadOffset, partitionKey } from "@vitrine/core";
+import { awaitedTopics, type ContainedErrors, type NodeId, nextUnreadOffset, partitionKey } from "@vitrine/core";
 import { secondsSince } from "@vitrine/operations";
 import { ConsistentOffsets } from "./consistent-offsets.ts";
 import type { GroupTracker, TrackedCommit, TrackedGroup } from "./group-tracker.ts";
@@ -53,6 +53,8 @@ interface PartitionProgress {
   readonly logStart: number | null;
   readonly end: number | null;
   readonly lag: number | null;
+  /** The lag, but 0 if it holds only aborted records. */
+  readonly backlog: number | null;
   readonly waitingFrom: number | null;
   readonly lagS: number | null;
   readonly health: PartitionHealth;
@@ -176,7 +178,7 @@ export class GroupRows {
         const key = groupPartitionKey(at.topic, at.partition, group.id);
         keys.add(key);
         if (isViewed && at.end === null) unknown.set(at.topic, (unknown.get(at.topic) ?? new Set()).add(at.partition));
-        if ((isViewed || mayBeMarkers(at)) && at.lag !== null && at.lag > 0 && at.waitingFrom !== null)
+        if ((isViewed || mayBeMarkers(at)) && (at.backlog ?? 0) > 0 && at.waitingFrom !== null)
           queries.push({ key, topic: at.topic, partition: at.partition, offset: at.waitingFrom });
       }
       if (sample && !this.#isDormant(group)) this.#remember(group.id, [nowMs, fields.lag, fields.lag_s]);
@@ -285,9 +287,11 @@ export class GroupRows {
       const hasStopped = alarms?.some((alarm) => alarm.status === "stopped" && alarm.topic === topic) === true;
       const isUnsubscribed = !hasStopped && isLeftOver(group.members, topic);
       for (const [partition, commit] of commits) add(topic, partition, commit, isUnsubscribed);
-      if (commits.size === 0 || !awaitsWholeTopics(group.fields.protocol_type, group.members.length)) continue;
-      for (const partition of this.#parts.ends.unreadPartitions(topic, commits)) add(topic, partition, null);
     }
+    const { protocol_type: protocolType, state } = group.fields;
+    for (const topic of awaitedTopics({ protocolType, state }, group.members, new Set(progress.map((at) => at.topic))))
+      for (const partition of this.#parts.ends.unreadPartitions(topic, group.commits.get(topic)))
+        add(topic, partition, null);
     for (const key of owners.keys()) {
       const slash = key.lastIndexOf("/");
       add(key.slice(0, slash), Number(key.slice(slash + 1)), null);
@@ -316,7 +320,9 @@ export class GroupRows {
     const position = committed ?? this.#parts.fetches.of(group.id, { topic, partition, member })?.start ?? null;
     const lag = this.#parts.ends.lagOf(at, position, bounds);
     const waitingFrom = nextUnreadOffset(position, bounds);
-    const sample = { atMs: nowMs, committed: committed ?? -1, lag: lag ?? 0 };
+    const query = { key, topic, partition, offset: waitingFrom ?? 0 };
+    const backlog = lag && this.#parts.ends.hasOnlyAborted(query, bounds) ? 0 : lag;
+    const sample = { atMs: nowMs, committed: committed ?? -1, lag: backlog ?? 0 };
     if (group.members.length === 0) {
       const before = this.#reads
         .get(group.id)
@@ -331,13 +337,11 @@ export class GroupRows {
         : isDormant
           ? evaluatePartition([sample], "unassigned")
           : this.#samples.evaluate(key, sample, readerOf(group, owner));
-    if (lag === 0 && !isDormant) this.#times.markCaughtUp(key, nowMs);
-    const time =
-      lag === null || lag === 0 || waitingFrom === null
-        ? undefined
-        : this.#times.timeOf({ key, topic, partition, offset: waitingFrom }, nowMs);
-    const lagS = lag === 0 ? 0 : time === undefined || time === null ? null : secondsSince(time, nowMs);
-    return { topic, partition, commit, owner, ...bounds, lag, waitingFrom, lagS, health, isLeftOver: isUnsubscribed };
+    if (backlog === 0 && !isDormant) this.#times.markCaughtUp(key, nowMs);
+    const time = backlog ? this.#times.timeOf(query, nowMs) : undefined;
+    const lagS = backlog === 0 ? 0 : time === undefined || time === null ? null : secondsSince(time, nowMs);
+    const lags = { lag, backlog, lagS };
+    return { topic, partition, commit, owner, ...bounds, ...lags, waitingFrom, health, isLeftOver: isUnsubscribed };
   }
 
   #showGroup(group: TrackedGroup, progress: readonly PartitionProgress[], nowMs: number): GroupFields {
@@ -355,7 +359,7 @@ export class GroupRows {
   }
 
   #fields(
-    { id, fields, members, node }: TrackedGroup,
+    { id, fields, members, node, commits: offsets }: TrackedGroup,
     progress: readonly PartitionProgress[],
     nowMs: number,
   ): GroupFields {
@@ -371,6 +375,7 @@ export class GroupRows {
     const commitMs = commits.length === 0 ? null : Math.max(...commits);
     const topics = [...new Set(progress.map((at) => at.topic))].sort();
     const coordinator = this.#parts.coordinatorOf(fields.coordinator_partition, node);
+    const selfAssigned = fields.protocol_type === "" ? topics : [];
     const health = evaluateGroup({
       state: fields.state,
       members: members.length,
@@ -380,7 +385,7 @@ export class GroupRows {
       isBehindGateway: this.#parts.isBehindGateway,
       partitions: progress
         .filter((at) => !at.isLeftOver)
-        .map((at) => ({ ...at.health, name: partitionKey(at.topic, at.partition), lag: at.lag })),
+        .map((at) => ({ ...at.health, name: partitionKey(at.topic, at.partition), lag: at.backlog })),
       // The end offset of a partition without a leader may be outdated.
       pastEnd: progress.flatMap(({ topic, partition, commit, end }) =>
         commit !== null && end !== null && commit.offset > end && this.#parts.leaderOf(topic, partition) >= 0
@@ -388,6 +393,9 @@ export class GroupRows {
           : [],
       ),
       leftOver: progress.filter((at) => at.isLeftOver),
+      abortedLag: progress.reduce((sum, at) => sum + (at.backlog === 0 && !at.isLeftOver ? (at.lag ?? 0) : 0), 0),
+      omitted: selfAssigned.flatMap((topic) => [...this.#parts.ends.unreadPartitions(topic, offsets.get(topic))])
+        .length,
       lag,
       commitMs,
       nowMs,
@@ -445,8 +453,9 @@ export class GroupRows {
   }
 }
 
-function mayBeMarkers({ lag, health }: PartitionProgress): boolean {
-  return lag !== null && lag > 0 && lag <= MARKER_LAG_MAX && health.verdict !== "caught_up";
+function mayBeMarkers({ backlog, health: { verdict } }: PartitionProgress): boolean {
+  // An aborted transaction of any size holds the offset back without a problem, which leaves the status unknown.
+  return !!backlog && (verdict === "unknown" || (backlog <= MARKER_LAG_MAX && verdict !== "caught_up"));
 }
 
 function readerOf({ fields }: TrackedGroup, owner: PartitionProgress["owner"]): PartitionReader {
