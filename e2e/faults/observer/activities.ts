@@ -5,7 +5,7 @@ import { type Console, numberIn } from "../../fixtures/browser/browser-cluster.t
 import { sum } from "./books.ts";
 import { type Claim, count, says } from "./claims.ts";
 import { expectTrue, goTo, readText } from "./screen.ts";
-import { HOUR_MS, type Workload } from "./workload.ts";
+import { HOUR_MS, type Workload, WRITER } from "./workload.ts";
 
 const RATE_WINDOW_MS = 5_000;
 
@@ -38,7 +38,10 @@ export async function steadyTransactions(ui: Console, workload: Workload): Promi
   const check = () =>
     expectRates(async () => {
       const text = await readText(ui.page);
-      return ["payments", "Records per second in"].map((label) => [figure(text, label), payments.records.length]);
+      return ["payments", String.raw`${WRITER} \(HTTP\)`, "Records per second in"].map((label) => [
+        figure(text, label),
+        payments.records.length,
+      ]);
     });
   await workload.whileWriting(payments, check);
 }

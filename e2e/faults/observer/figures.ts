@@ -12,7 +12,7 @@ import { between, bytes, type Claim, count, duration, either, says } from "./cla
 
 /** A record's framing and a batch header together are smaller, and so is a transaction marker. */
 const OVERHEAD_BYTES = 100;
-/** Rates are averages over five to ten seconds, which reach the page a little later. */
+/** Rates are averages over five seconds, which reach the page a little later. */
 const RATE_MEMORY_MS = 15_000;
 /** A new leader has measured for less time. */
 const RATE_WINDOW_MIN_SECONDS = 1;

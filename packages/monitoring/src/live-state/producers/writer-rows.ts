@@ -1,13 +1,16 @@
 import { type LiveTables, writerColumns } from "@vitrine/api";
 import type { NodeId, WriterReport } from "@vitrine/core";
-import { RecentRate } from "../recent-rate.ts";
+import { SmoothedRate } from "../smoothed-rate.ts";
 
 /** With more writers, rates are updated in rotation, because building and sending rows is most of the cost. */
 const UPDATES_PER_ROUND = 1_000;
 
 interface Shown {
   readonly key: string;
-  readonly meter: RecentRate;
+  readonly meter: SmoothedRate;
+  records: number;
+  /** When `records` was read. Null if the writer is older than the first round. */
+  atMs: number | null;
   rate?: number | null;
   seconds?: number | null;
   round: number;
@@ -32,12 +35,16 @@ export class WriterRows {
     for (const { id, topic, clientId, user, agent, records, secondsTimestamp: seconds = null } of writers) {
       let shown = this.#shown.get(id);
       if (shown === undefined) {
-        shown = { key: `${this.#selfId}/${id}`, meter: new RecentRate(this.#roundMs ?? -Infinity), round };
+        // Every broker averages over the same period, so their rates still add up after a leader has moved.
+        const meter = new SmoothedRate({ wasIdle: this.#roundMs !== null });
+        shown = { key: `${this.#selfId}/${id}`, meter, records: 0, atMs: this.#roundMs, round };
         this.#shown.set(id, shown);
       }
       shown.round = round;
       if (shown.rate !== undefined && (id + round) % period !== 0) continue;
-      const rate = shown.meter.sample(records, nowMs);
+      const rate = shown.atMs === null ? null : shown.meter.add(records - shown.records, nowMs - shown.atMs);
+      shown.records = records;
+      shown.atMs = nowMs;
       if (rate === shown.rate && seconds === shown.seconds) continue;
       shown.rate = rate;
       shown.seconds = seconds;
