@@ -138,6 +138,27 @@ test("V11 the problem list determines the level, and which partitions are stalle
   );
 });
 
+test("V11 rare commits excuse a partition's lag only while no other partition is behind", () => {
+  // Ten records arrive per second, and the offset moves every 20 s, to where the end was 5 s before.
+  const rare = Array.from({ length: 12 }, (_, at) => {
+    const committed = 950 + Math.floor(at / 4) * 200;
+    return { atMs: at * 5_000, committed, lag: 1_000 + at * 50 - committed };
+  });
+  const late = evaluatePartition(rare, "member");
+  const prompt = evaluatePartition(rare.slice(0, 9), "member");
+  const verdicts = (...all: PartitionHealth[]) =>
+    withAlarms(
+      all.map((health, partition) => ({ topic: "orders", partition, health })),
+      [],
+    ).map(({ health }) => health.verdict);
+  expect(verdicts(late, prompt)).toEqual(["caught_up", "caught_up"]);
+  expect(verdicts(late, prompt, { verdict: "growing", rate: 5, lagRate: 5 })).toEqual([
+    "behind",
+    "caught_up",
+    "behind",
+  ]);
+});
+
 test("a stopped group reports the age of its last commit", () => {
   const stopped = { name: "orders/0", lag: 1, ...evaluatePartition(samples([5, 1], [5, 1]), "unassigned") };
   const health = evaluateGroup({ ...input, state: "Empty", members: 0, partitions: [stopped], lag: 1 });

@@ -108,9 +108,11 @@ export function withAlarms<At extends { topic: string; partition: number; health
     partitions.some(
       ({ health: { verdict, lagRate } }) => verdict === "draining" || (verdict === "caught_up" && lagRate < 0),
     );
+  // A slow member serves its partitions in turn, which looks like rare commits in each of them.
+  const isSlow = !isDraining && partitions.some(({ health }) => ["behind", "growing"].includes(health.verdict));
   return partitions.map((at) => {
     const alarm = statuses.size > 0 ? statuses.get(partitionKey(at.topic, at.partition)) : undefined;
-    const verdict = alarm ?? withoutAlarm(at.health, isDraining);
+    const verdict = alarm ?? (isSlow && at.health.isLate ? "behind" : withoutAlarm(at.health, isDraining));
     if (verdict === "draining" && at.health.verdict !== "draining")
       return { ...at, health: { ...at.health, verdict: "behind", isWaiting: true } };
     return verdict === at.health.verdict ? at : { ...at, health: { ...at.health, verdict } };

@@ -38,6 +38,8 @@ export interface PartitionHealth {
   readonly lagRate: number;
   /** It makes no progress while the group drains others. It may be waiting for its turn, or be paused. */
   readonly isWaiting?: boolean;
+  /** It counts as caught up only because its offset rarely moves. */
+  readonly isLate?: boolean;
 }
 
 /** `samples` are ordered oldest first, and the last one is current. */
@@ -74,7 +76,8 @@ function evaluateSamples(samples: readonly LagSample[], reader: PartitionReader)
   const commits = commitsIn(samples);
   const isRead = reader !== "unassigned" || isCommitting(commits, last.atMs);
   const verdict = statusOf(samples, { first, last, spanMs, reader, isRead, commits, trend });
-  return { verdict, rate: isRead ? rate : 0, lagRate: trend.perSecond };
+  const isLate = verdict === "caught_up" && last.lag > 0 && behindMs(samples, last) > CAUGHT_UP_MS;
+  return { verdict, rate: isRead ? rate : 0, lagRate: trend.perSecond, ...(isLate && { isLate }) };
 }
 
 interface Trend {
