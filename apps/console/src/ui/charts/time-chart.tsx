@@ -66,7 +66,8 @@ export const TimeChart = memo(function TimeChart<Name extends string>(props: Tim
   const [asTable, setAsTable] = useState(false);
   const current = samples.findLast(({ ts }) => ts <= (shownMs ?? Infinity));
   // Some charts start when their page opens, so the samples may cover less than the axis.
-  const sampledMs = (samples.at(-1)?.ts ?? 0) - (samples[0]?.ts ?? 0);
+  const measured = samples.filter((sample) => chart.series.some(({ name }) => typeof sample[name] === "number"));
+  const sampledMs = (measured.at(-1)?.ts ?? 0) - (measured[0]?.ts ?? 0);
   const description = chart.series
     .map(
       ({ name, label }) =>
