@@ -78,7 +78,7 @@ SELECT * FROM tally WHERE n < 3 EMIT CHANGES;`,
   await expect(cellsOf(page)).toHaveText(["bob", "1"]);
   await page.getByTestId("sql-source-TALLY").getByRole("button").click();
   await expect(page.getByTestId("sql-source-TALLY")).toContainText("BIGINT");
-  await expect(page.getByTestId("flow-upstream")).toContainText("CTAS_TALLY");
+  await expect(page.getByTestId("flow-upstream").getByTitle("CTAS_TALLY")).toHaveText("TALLY");
 
   await page.getByTestId("tab-queries").click();
   const row = page.getByTestId(/^sql-query-CTAS_TALLY/);

@@ -81,7 +81,7 @@ export function NodeName({ node }: { node: FlowNode }) {
   return (
     <span className="flex min-w-0 items-center gap-1" title={problemOf(node) ?? `${label} ${nameOf(node)}`}>
       <Icon role="img" aria-label={label} size={13} className="shrink-0 text-ink-3" />
-      <span className="truncate">{nameOf(node)}</span>
+      <span className="truncate">{cardNameOf(node)}</span>
       {node.status !== "ok" && (
         <StatusIcon
           role="img"

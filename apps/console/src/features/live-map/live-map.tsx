@@ -154,7 +154,7 @@ function Legend({ more }: { more: number }) {
     <p className="border-t border-line px-4 py-2 text-xs text-ink-3">
       Bars show each replica&rsquo;s log end offset, on one scale per topic that may not start at 0. Solid: on disk.
       Light: not yet on disk. Vertical line: high watermark. Crown: leader. Check mark: in the ISR. Ring: out of sync.
-      Cross: offline. A group&rsquo;s bars show its lag, relative to its largest.
+      Cross: offline. A group&rsquo;s bars show its lag in offsets, relative to its largest.
       {more > 0 && ` ${plural(more, "more group")} not shown.`}
     </p>
   );
