@@ -23,7 +23,7 @@ export function lagOf(position: number | null, ends: Ends): number | null {
 }
 
 /**
- * The topics in which a group's lag includes the partitions that have neither a commit nor an owner. Members that return
+ * The topics in which a group's lag includes partitions with neither a commit nor an owner. Members that return
  * get all of them, and an assignor may leave some unread if the subscriptions differ. A group without a protocol type
  * selects its partitions itself.
  */
