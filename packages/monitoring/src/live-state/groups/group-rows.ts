@@ -9,7 +9,6 @@ import {
   type GroupAlarm,
   type GroupFields,
   groupColumns,
-  type GroupPartitionFields,
   groupPartitionColumns,
   groupPartitionKey,
   type GroupViewInfo,
@@ -42,24 +41,8 @@ import {
 import type { GroupSchedule } from "./group-schedule.ts";
 import { LagSamples } from "./lag-samples.ts";
 import type { MemberFetches } from "./member-fetches.ts";
+import { mayBeMarkers, partitionFields, type PartitionProgress } from "./partition-progress.ts";
 import { type RowQuery, WaitingTimes } from "./waiting-times.ts";
-
-/** A group's current progress in one partition. */
-interface PartitionProgress {
-  readonly topic: string;
-  readonly partition: number;
-  readonly commit: TrackedCommit | null;
-  readonly owner: { readonly member_id: string; readonly client_id: string } | null;
-  readonly logStart: number | null;
-  readonly end: number | null;
-  readonly lag: number | null;
-  /** The lag, but 0 if it holds only aborted records. */
-  readonly backlog: number | null;
-  readonly waitingFrom: number | null;
-  readonly lagS: number | null;
-  readonly health: PartitionHealth;
-  readonly isLeftOver: boolean;
-}
 
 export interface GroupRowsParts {
   readonly tables: LiveTables;
@@ -80,8 +63,6 @@ export interface GroupRowsParts {
  * seconds.
  */
 const UNWATCHED_MS = 5_000;
-/** A persistent lag up to this size may consist only of transaction markers, so it is checked even without a viewer. */
-const MARKER_LAG_MAX = 100;
 /** A snapshot waits this long for the leaders, then shows the offsets as they are. */
 const GATHER_MS = 1_000;
 /** A group is sampled for as long as its chart shows any activity. */
@@ -453,33 +434,9 @@ export class GroupRows {
   }
 }
 
-function mayBeMarkers({ backlog, health: { verdict } }: PartitionProgress): boolean {
-  // An aborted transaction of any size holds the offset back without a problem, which leaves the status unknown.
-  return !!backlog && (verdict === "unknown" || (backlog <= MARKER_LAG_MAX && verdict !== "caught_up"));
-}
-
 function readerOf({ fields }: TrackedGroup, owner: PartitionProgress["owner"]): PartitionReader {
   if (owner !== null) return "member";
   return isRebalancing(fields.state) ? "changing" : "unassigned";
-}
-
-function partitionFields(at: PartitionProgress, leader: NodeId): GroupPartitionFields {
-  return {
-    topic: at.topic,
-    p: at.partition,
-    committed: at.commit?.offset ?? -1,
-    end: at.end ?? -1,
-    log_start: at.logStart ?? -1,
-    lag: at.lag,
-    lag_s: at.lagS,
-    member: at.owner?.member_id ?? null,
-    client_id: at.owner?.client_id ?? null,
-    commit_ts: at.commit?.commitMs ?? null,
-    metadata: at.commit?.metadata ?? "",
-    rate: Math.round(at.health.rate * 10) / 10,
-    verdict: at.health.verdict,
-    leader,
-  };
 }
 
 function infoOf(group: TrackedGroup, summary: GroupFields, history: GroupViewInfo["history"]): GroupViewInfo {

@@ -1,0 +1,47 @@
+/** A group's current progress in one partition. */
+import type { GroupPartitionFields, PartitionHealth } from "@vitrine/api";
+import type { NodeId } from "@vitrine/core";
+import type { TrackedCommit } from "./group-tracker.ts";
+
+export interface PartitionProgress {
+  readonly topic: string;
+  readonly partition: number;
+  readonly commit: TrackedCommit | null;
+  readonly owner: { readonly member_id: string; readonly client_id: string } | null;
+  readonly logStart: number | null;
+  readonly end: number | null;
+  readonly lag: number | null;
+  /** The lag, but 0 if it holds only aborted records. */
+  readonly backlog: number | null;
+  readonly waitingFrom: number | null;
+  readonly lagS: number | null;
+  readonly health: PartitionHealth;
+  readonly isLeftOver: boolean;
+}
+
+/** A persistent lag up to this size may consist only of transaction markers, so it is checked even without a viewer. */
+const MARKER_LAG_MAX = 100;
+
+export function mayBeMarkers({ backlog, health: { verdict } }: PartitionProgress): boolean {
+  // An aborted transaction of any size holds the offset back without a problem, which leaves the status unknown.
+  return !!backlog && (verdict === "unknown" || (backlog <= MARKER_LAG_MAX && verdict !== "caught_up"));
+}
+
+export function partitionFields(at: PartitionProgress, leader: NodeId): GroupPartitionFields {
+  return {
+    topic: at.topic,
+    p: at.partition,
+    committed: at.commit?.offset ?? -1,
+    end: at.end ?? -1,
+    log_start: at.logStart ?? -1,
+    lag: at.lag,
+    lag_s: at.lagS,
+    member: at.owner?.member_id ?? null,
+    client_id: at.owner?.client_id ?? null,
+    commit_ts: at.commit?.commitMs ?? null,
+    metadata: at.commit?.metadata ?? "",
+    rate: Math.round(at.health.rate * 10) / 10,
+    verdict: at.health.verdict,
+    leader,
+  };
+}
