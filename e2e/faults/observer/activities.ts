@@ -131,7 +131,8 @@ export async function failingQueue(ui: Console, workload: Workload): Promise<voi
     await failJob("release", { reason: "the printer is on fire", delay_ms: HOUR_MS });
   await goTo(ui, "/queues/invoices");
   for (const text of [
-    `Accepted 0 Failed jobs 0 Failed attempts ${attempts} Last error: the printer is on fire`,
+    `Accepted 0 Failed jobs 0 Failed attempts ${attempts} `,
+    "Last error: the printer is on fire",
     "Queue invoices fails every attempt",
   ])
     await expect.poll(() => readText(ui.page)).toContain(text);
