@@ -27,7 +27,10 @@ export function GroupStartNote({
   const zone = usePreference("zone");
   useLiveView(`group:${group}`);
   const isShown = (p: number) => (partition ?? p) === p;
-  const rows = useRows(`group:${group}`).filter((row) => isShown(groupPartitionColumns.get(row, "p")));
+  const rows = useRows(`group:${group}`).filter((row) => {
+    const p = groupPartitionColumns.get(row, "p");
+    return isShown(p) && !uncommitted.includes(p);
+  });
   const lag = topicLagOf(rows, topic).records;
   const missing = uncommitted.filter(isShown);
   return (
