@@ -136,13 +136,14 @@ export async function failingQueue(ui: Console, workload: Workload): Promise<voi
     "Queue invoices fails every attempt",
   ])
     await expect.poll(() => readText(ui.page)).toContain(text);
-  const problems = JSON.stringify(await workload.call("GET", "/cluster/problems"));
-  expect(problems).toContain(`"${attempts} attempts failed and 0 attempts succeeded`);
+  const problems = async () => JSON.stringify(await workload.call("GET", "/cluster/problems"));
+  expect(await problems()).toContain(`"${attempts} attempts failed and 0 attempts succeeded`);
 
   // Without a dead-letter topic there is nothing to redrive, so the advice must differ.
   await workload.call("POST", "/topics/invoices/records", [{ value: "invalid" }]);
   await failJob("reject", {});
-  await expect.poll(() => readText(ui.page)).toMatch(/add the failed jobs again.* Failed jobs 1 /);
+  await expect.poll(() => readText(ui.page)).toContain(`Failed jobs 1 Failed attempts ${attempts + 1} `);
+  await expect.poll(problems).toMatch(/"1 job failed permanently.*add the failed jobs again/);
   await goTo(ui, "/queues");
   await workload.call("DELETE", "/queues/invoices");
   await workload.call("DELETE", "/topics/invoices");
