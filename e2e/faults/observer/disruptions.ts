@@ -75,7 +75,7 @@ export async function drain(ui: Console, workload: Workload): Promise<void> {
   books.brokers = [1, 2, 3, 4];
   // The dialog ends with an election.
   const { label, own } = await move("Balance replicas", () =>
-    page.waitForResponse((response) => /\/elections$/.test(response.url()), { timeout: 120_000 }),
+    page.waitForResponse((response) => response.url().endsWith("/elections"), { timeout: 120_000 }),
   );
   expect(label).toMatch(new RegExp(`^Move ${own} partition`));
   await workAndCompare(ui, workload);

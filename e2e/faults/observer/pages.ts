@@ -34,7 +34,8 @@ export function overview(books: Books): Claim[] {
   const behind = underReplicated(placements);
   const online = brokers.filter((id) => id !== downBroker);
   const inSync = (topic: TopicBook) => Math.min(...topic.placements.map(({ isr }) => isr.length));
-  const allBehind = says`under-replicated ${behind + underReplicated(books.internalPlacements)} under min ISR 0 offline 0`;
+  const allBehind = says`under-replicated ${behind + underReplicated(books.internalPlacements)}
+    under min ISR 0 offline 0`;
   return [
     ...heading(books),
     ...health(books),
@@ -79,7 +80,8 @@ function health({ brokers, placements, downBroker, lastDeparture, outage }: Book
   const state = lastDeparture!.action === "kill" ? "down" : "stopped";
   return [
     says`Degraded: Writable; ${underReplicated(placements)} partitions are under-replicated because broker ${downBroker}
-      has been ${state} for ${age} Broker ${downBroker} is ${state} for ${age} Restart Open broker ${downBroker}${nextPanel}`,
+      has been ${state} for ${age} Broker ${downBroker} is ${state} for ${age}
+      Restart Open broker ${downBroker}${nextPanel}`,
   ];
 }
 
@@ -157,8 +159,9 @@ function replication({ placements }: TopicBook): Part {
 export function topicList(books: Books): Claim[] {
   const rows = books.topics.map((topic) => {
     const group = books.groups.find((one) => one.topic === topic);
-    return says`${topic.name} ${topic.logs.length} 3 ${replication(topic)} ${fadingRate([topic])} ${fadingByteRate(topic)}
-      ${ago(lastWrite(topic))} ${topic.offsets} ${sizeOf(books, topic)} ${group ? [1, Math.max(...group.lags)] : [0, "\u2013"]}
+    return says`${topic.name} ${topic.logs.length} 3 ${replication(topic)} ${fadingRate([topic])}
+      ${fadingByteRate(topic)} ${ago(lastWrite(topic))} ${topic.offsets} ${sizeOf(books, topic)}
+      ${group ? [1, Math.max(...group.lags)] : [0, "\u2013"]}
       ${topic === books.profiles ? "compacted" : "default"}`;
   });
   return [
@@ -171,8 +174,8 @@ export function topicList(books: Books): Claim[] {
 
 export function topicPage(books: Books, topic: TopicBook): Claim[] {
   const reader = books.groups.find((group) => group.topic === topic)?.name ?? "emails";
-  const compaction = says`Dirty ratio 0 % Last compaction ${ago({ ...lastWrite(topic), toMs: Date.now() })} Space reclaimed
-    ${bytes(1, topic.offsets * 30)}`;
+  const compaction = says`Dirty ratio 0 % Last compaction ${ago({ ...lastWrite(topic), toMs: Date.now() })}
+    Space reclaimed ${bytes(1, topic.offsets * 30)}`;
   return [
     says`Replicas ${replication(topic)} Partitions ${topic.logs.length} Replication 3 Min ISR 2 Offsets ${topic.offsets}
       Size ${sizeOf(books, topic)} Records / s ${fadingRate([topic])} Bytes in ${fadingByteRate(topic)}
@@ -215,7 +218,8 @@ export function groupPage(books: Books, group: GroupBook): Claim[] {
     says`Coordinator broker ${broker}`,
     maybe(says`moved ${sinceStart} ago`),
     says`__consumer_offsets-${partition} Generation 0`,
-    says`Lag ${lag} Time lag ${ageOf(oldestUnread(group))} Partitions ${lags.length} in 1 topic Last commit ${ago(lastCommit)}`,
+    says`Lag ${lag} Time lag ${ageOf(oldestUnread(group))} Partitions ${lags.length} in 1 topic
+      Last commit ${ago(lastCommit)}`,
     says`0 members Unassigned ${topic.name} ${lags.map((_, at) => at)}`,
     ...topic.logs.map(
       (
@@ -225,7 +229,8 @@ export function groupPage(books: Books, group: GroupBook): Claim[] {
         ${between(0, committed[at]!)} unassigned ${ago(lastCommit)} ${groupHealth(books, group)} Skip
         ${topic.placements[at]!.leader}`,
     ),
-    says`15 minutes 1 hour 1 day Consumer lag offsets, all partitions ${lag} Time lag oldest uncommitted record ${sinceStart}`,
+    says`15 minutes 1 hour 1 day Consumer lag offsets, all partitions ${lag}
+      Time lag oldest uncommitted record ${sinceStart}`,
     // The group's events.
     says`Rebalances ${/.*/}`,
   ];
@@ -235,8 +240,8 @@ export function queueList(books: Books): Claim[] {
   const { released, locked } = books.queue;
   return [
     count(1, "queue"),
-    says`Waiting In flight Delayed Failed attempts Dead Lost Oldest Lag emails Paused emails ${books.waitingJobs} ${locked.length}
-      ${released} ${released} 0 0 ${ageOf(oldestWaitingJob(books))} ${books.openJobs}`,
+    says`Waiting In flight Delayed Failed attempts Dead Lost Oldest Lag emails Paused emails ${books.waitingJobs}
+      ${locked.length} ${released} ${released} 0 0 ${ageOf(oldestWaitingJob(books))} ${books.openJobs}`,
   ];
 }
 
@@ -249,7 +254,8 @@ export function queuePage(books: Books): Claim[] {
       Lag ${books.openJobs} Accepted ${accepted} Failed jobs 0 Failed attempts ${released}`,
     says`Last error: ${lastError.reason} emails-0 at offset ${lastError.offset}, ${/[\d-]{10}/} ${timeIn(lastError)}`,
     says`Lock duration 30 s Delivery limit 10 Retry backoff 1 s Maximum backoff 15 min In-flight limit 2000`,
-    says`waiting ${books.waitingJobs} in flight ${locked.length} delayed ${released} dead 0 Age oldest waiting job ${oldest}`,
+    says`waiting ${books.waitingJobs} in flight ${locked.length} delayed ${released} dead 0
+      Age oldest waiting job ${oldest}`,
     ...locked.map(
       ({ offset, fromMs, toMs }) =>
         says`emails -0 @ ${offset} mailer 1 ${/[\d:]{8}/} ${duration(leftMs(fromMs), leftMs(toMs) + REFRESH_MS)}`,

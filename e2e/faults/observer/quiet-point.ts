@@ -62,7 +62,8 @@ export async function compareWithBooks(ui: Console, workload: Workload): Promise
 function status({ downBroker, lastDeparture, outage }: Books): Claim[] {
   if (outage)
     return [
-      says`1 active fault rule; client requests may fail on purpose: Rule 1 Outage of all brokers: connections are refused (0 hits)`,
+      says`1 active fault rule; client requests may fail on purpose:
+        Rule 1 Outage of all brokers: connections are refused (0 hits)`,
       says`1 problem: critical ${OUTAGE} (since ${/[\d-]+/}T${timeIn(outage)}Z) Rule 1`,
       says`faults remove 1`,
     ];

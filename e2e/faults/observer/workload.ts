@@ -141,11 +141,10 @@ export class Workload {
     const { offset, receipt } = (await this.call<{ jobs: Job[] }>("POST", receive)).jobs[0]!;
     if (outcome === "locked") return void queue.locked.push({ offset, fromMs, toMs: Date.now() });
     queue[outcome]++;
-    const settle = (action: string, body = {}) => this.call("POST", `/queues/emails/jobs/${receipt}/${action}`, body);
-    if (outcome === "accepted") return void (await settle("accept"));
     const reason = `mailbox ${offset} is full`;
-    await settle("release", { reason, delay_ms: HOUR_MS });
-    queue.lastError = { reason, offset, fromMs, toMs: Date.now() };
+    const [action, body] = outcome === "accepted" ? ["accept", {}] : ["release", { reason, delay_ms: HOUR_MS }];
+    await this.call("POST", `/queues/emails/jobs/${receipt}/${action}`, body);
+    if (outcome === "released") queue.lastError = { reason, offset, fromMs, toMs: Date.now() };
   }
 
   /** A new connection each time, because KafkaJS caches metadata. */

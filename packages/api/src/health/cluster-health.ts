@@ -170,7 +170,9 @@ function statusMessage(
     );
   }
   if (health.underReplicated > 0)
-    return `${WRITABLE}${partitionsAre(health.underReplicated, "under-replicated", internal?.underReplicated)}${explanation}`;
+    return (
+      WRITABLE + partitionsAre(health.underReplicated, "under-replicated", internal?.underReplicated) + explanation
+    );
   if (unhealthy.length > 0) return `${WRITABLE}${list(unhealthy.map((node) => nodeText(node, input.nowMs)))}`;
   const brokers = nodes.filter((node) => nodeColumns.get(node, "roles").includes("broker")).length;
   if (brokers === 0) return "No brokers are known yet";

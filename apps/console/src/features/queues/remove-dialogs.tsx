@@ -30,7 +30,8 @@ export function PurgeDialog({ detail, onClose }: RemoveDialogProps) {
       noun="queue"
       title={`Purge ${queue}`}
       description={
-        `Skips all waiting, in-flight and delayed jobs${lag === null ? "" : `, currently up to ${formatInteger(lag)}`}. ` +
+        "Skips all waiting, in-flight and delayed jobs" +
+        `${lag === null ? "" : `, currently up to ${formatInteger(lag)}`}. ` +
         "Their records stay in the topic, and dead jobs remain."
       }
       confirm="Purge queue"
