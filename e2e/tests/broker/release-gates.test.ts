@@ -23,6 +23,7 @@ const UNGATED = new Map([
   ["tag PRODUCERS_TAG 85", "an older broker lists all producers"],
   ["tag PURGED_TO_TAG 71", "an upgraded leader purges nothing while a follower is older (PG2)"],
   ["tag RELEASES_TAG 110", "its absence identifies an older node"],
+  ["tag WRITER_TAG 125", "an older broker ignores it, and counts the records under the client id alone"],
 ]);
 
 test("M83 whatever processes exchange is as in the previous release, or has a gate or a reason", async () => {
