@@ -92,6 +92,9 @@ export const RELEASES_TAG = FIRST_PRIVATE_TAG + 110;
 /** On a partition of a Produce request: the batch's anonymous HTTP writers, as JSON pairs of name and record count. */
 export const WRITER_TAG = FIRST_PRIVATE_TAG + 125;
 
+/** On a partition's metadata record: JSON. On a partition of AlterPartitionReassignments: its intended replication. */
+export const EARLIER_ASSIGNMENT_TAG = FIRST_PRIVATE_TAG + 140;
+
 /** The bytes of a tag, or null when the struct does not carry it. */
 export function tagData(struct: { readonly unknownTags?: readonly UnknownTag[] }, tag: number): Uint8Array | null {
   return struct.unknownTags?.find((entry) => entry.tag === tag)?.data ?? null;

@@ -16,7 +16,7 @@ import { type CommonOptions, print, warn, write } from "./run-command.ts";
 
 const PROGRESS_INTERVAL_MS = 2_000;
 
-type Flag = "execute" | "dryRun" | "cancel" | "fewerReplicas";
+type Flag = "execute" | "dryRun" | "cancel" | "fewerReplicas" | "acceptReplication";
 type MoveOptions = CommonOptions & { readonly throttle?: number } & Partial<Record<Flag, boolean>>;
 
 export async function listBrokers(api: ClusterApi, options: CommonOptions): Promise<void> {
@@ -32,7 +32,8 @@ export async function addBroker(api: ClusterApi, options: CommonOptions): Promis
 }
 
 export async function balance(api: ClusterApi, options: MoveOptions): Promise<void> {
-  const plan = await preview(api, "POST", "/reassignments", { spread: true });
+  const accepts = options.acceptReplication && { accept_replication: true };
+  const plan = await preview(api, "POST", "/reassignments", { spread: true, ...accepts });
   await print(options, plan, planText(plan));
   if (!options.execute) return warn("This is a preview; pass --execute to apply it.");
   await runPlan(api, plan, options.throttle, (left) => report(left, left.partitions, left.internal_partitions));

@@ -64,7 +64,7 @@ async function readHealth(send: typeof fetch, url: string): Promise<Health> {
   }
 }
 
-const NEXT_COMMAND = /vitrine (topics accept-loss \S+ --partition \w+|\w+ (?:remove \d+|drain \d+ --cancel))/g;
+const NEXT_COMMAND = /vitrine (topics accept-loss \S+ --partition \w+|brokers \w+(?: \d+)?(?: --[a-z-]+)*)/g;
 
 /** `commandLine` completes a suggested command, so that it cannot reach another cluster when it is pasted. */
 export function healthLines(

@@ -24,6 +24,7 @@ export function defineBrokerCommands(program: Command): void {
 
   dataCommand(brokers, "balance", "preview an even spread of replicas and leaders, such as onto a new broker")
     .option("--execute", "move the replicas, and wait for them")
+    .option("--accept-replication", "keep the replication factors that a drain has lowered, instead of restoring them")
     .option(...THROTTLE, integer(1))
     .action((options) => run(options, async (api) => (await load()).balance(api, options)));
 

@@ -16,6 +16,8 @@ const ProblemKind = Type.Enum([
   "under-replicated",
   "reassignment-stalled",
   "broker-drained",
+  "drain-stalled",
+  "replication-lowered",
   "replica-damaged",
   "compaction-held",
   "mixed-releases",

@@ -6,6 +6,7 @@ import { literals, NodeIdSchema, PartitionSchema, strictObject } from "./common.
 const BrokerId = Type.Integer({ minimum: 0, maximum: 2_147_483_647 });
 const Bytes = Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER });
 const TopicName = Type.String({ minLength: 1, maxLength: 249 });
+const Intended = Type.Integer({ minimum: 1, maximum: 32_767, description: "the factor that `spread` will restore" });
 
 /** A partition entry in Kafka's reassignment file format. */
 export const ReassignablePartition = strictObject({
@@ -18,6 +19,7 @@ export const ReassignablePartition = strictObject({
     }),
   ),
   bytes: Type.Optional(Type.Union([Bytes, Type.Null()], { description: "copied from a plan; ignored" })),
+  intended_replication: Type.Optional(Intended),
   log_dirs: Type.Optional(Type.Array(Type.String(), { description: "written by Kafka's tools; ignored" })),
 });
 export type ReassignablePartition = Static<typeof ReassignablePartition>;
@@ -40,6 +42,7 @@ export const ReassignBody = strictObject({
     }),
   ),
   spread: Type.Optional(Type.Boolean({ description: "balance replicas and leaders evenly across brokers" })),
+  accept_replication: Type.Optional(Type.Boolean({ description: "keep the factors that a drain has lowered" })),
   throttle: Type.Optional(
     Type.Union([Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER }), Type.Null()], {
       description:
@@ -106,6 +109,7 @@ const PlannedPartition = Type.Object({
   partition: PartitionSchema,
   replicas: Type.Array(BrokerId),
   before: Type.Array(BrokerId),
+  intended_replication: Type.Optional(Intended),
   bytes: Type.Union([Bytes, Type.Null()], { description: "bytes to copy; null: the leader did not report a size" }),
 });
 export type PlannedPartition = Static<typeof PlannedPartition>;

@@ -105,6 +105,8 @@ export class ImageReader {
       isr: state.isr,
       elr: state.elr,
       ...(state.addingReplicas.length > 0 && { adding: state.addingReplicas }),
+      ...(state.removingReplicas.length > 0 && { removing: state.removingReplicas }),
+      ...(state.intendedReplication !== undefined && { intendedReplication: state.intendedReplication }),
       ...(awaitsSecondReplica(state) && { awaitsSecondReplica: true }),
     }));
     const internal = isInternalTopic(topic.name);

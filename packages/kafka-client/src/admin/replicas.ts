@@ -4,6 +4,8 @@ import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import {
   ApiKey,
   type DescribeQuorumResponse,
+  EARLIER_ASSIGNMENT_TAG,
+  jsonTag,
   newAlterPartitionReassignmentsRequest,
   newDescribeQuorumRequest,
   newElectLeadersRequest,
@@ -130,6 +132,7 @@ export async function listReassignments(engine: Engine): Promise<Reassignment[]>
 export interface ReassignmentTarget extends TopicPartition {
   /** Null cancels the partition's reassignment. */
   readonly replicas: readonly NodeId[] | null;
+  readonly intended_replication?: number;
 }
 
 export async function alterReassignments(engine: Engine, targets: readonly ReassignmentTarget[]): Promise<void> {
@@ -137,7 +140,11 @@ export async function alterReassignments(engine: Engine, targets: readonly Reass
   if (last === undefined) return;
   const topics = [...Map.groupBy(targets, ({ topic }) => topic)].map(([name, partitions]) => ({
     name,
-    partitions: partitions.map(({ partition, replicas }) => ({ partitionIndex: partition, replicas })),
+    partitions: partitions.map(({ partition, replicas, intended_replication: intended }) => ({
+      partitionIndex: partition,
+      replicas,
+      ...(intended !== undefined && { unknownTags: [jsonTag(EARLIER_ASSIGNMENT_TAG, intended)] }),
+    })),
   }));
   const request = newAlterPartitionReassignmentsRequest({ topics, timeoutMs: ADMIN_MS });
   const response = await controllerCall(engine, ApiKey.AlterPartitionReassignments, request, (body) => body);

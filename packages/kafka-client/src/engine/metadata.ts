@@ -11,8 +11,11 @@ export interface PartitionInfo {
   readonly isr: readonly NodeId[];
   /** Eligible leader replicas (KIP-966). */
   readonly elr: readonly NodeId[];
-  /** The replicas that a reassignment is adding, if any. Only the embedded engine reports them. */
+  /** The replicas that a reassignment is adding and removing, if any. Only the embedded engine reports them. */
   readonly adding?: readonly NodeId[];
+  readonly removing?: readonly NodeId[];
+  /** The replication factor that it would have without a drain. Only the embedded engine reports it. */
+  readonly intendedReplication?: number;
   /** Its only replica is being copied, and still satisfies min.insync.replicas. Only the embedded engine reports it. */
   readonly awaitsSecondReplica?: true;
 }

@@ -1,6 +1,7 @@
 /** Validates manual replica assignments and turns assignments into records for new partitions. */
 import { type NodeId, type PartitionIndex, type Rejection, type Uuid, ZERO_UUID } from "@vitrine/core";
 import { type MetadataImage, isActive, isCordoned, isHealthy, uncordonedBrokers } from "../image/image.ts";
+import { tagEarlier } from "../image/earlier-assignment.ts";
 import type { PlacementBroker } from "../partitions/placement.ts";
 import { type MetadataRecord, partitionRecord } from "../image/records.ts";
 import { reject } from "./draft.ts";
@@ -43,11 +44,12 @@ export function newPartitionRecord(
   topicId: Uuid,
   partitionId: PartitionIndex,
   replicas: readonly NodeId[],
+  intendedReplication = 0,
 ): MetadataRecord | null {
   const isr = replicas.filter((id) => isActive(image, id));
   const leader = isr.find((id) => isHealthy(image, id)) ?? isr[0];
   if (leader === undefined) return null;
-  return partitionRecord({
+  const record = partitionRecord({
     partitionId,
     topicId,
     replicas: [...replicas],
@@ -62,6 +64,7 @@ export function newPartitionRecord(
     eligibleLeaderReplicas: null,
     lastKnownElr: null,
   });
+  return intendedReplication > replicas.length ? tagEarlier(record, { intendedReplication }) : record;
 }
 
 /** The broker's only log directory. With several, the zero UUID leaves the choice to the broker. */

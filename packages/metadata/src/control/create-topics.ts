@@ -80,8 +80,12 @@ function createOne(
   const records: MetadataRecord[] = [topicRecord({ name: requested.name, topicId })];
   for (const [name, value] of configs)
     records.push(configRecord({ resourceType: TOPIC_RESOURCE, resourceName: requested.name, name, value }));
+  // Services and users ask for as many replicas as the cordons allow, so an explicit factor counts too (M172).
+  const isCapped = requested.assignments.length === 0 && assigned[0]?.length === uncordonedBrokers(draft.image).length;
+  const { size } = draft.image.brokers;
+  const intended = isCapped ? Math.min(size, defaultReplicationFactor(control, size)) : 0;
   for (const [partitionId, replicas] of assigned.entries()) {
-    const record = newPartitionRecord(draft.image, topicId, partitionId, replicas);
+    const record = newPartitionRecord(draft.image, topicId, partitionId, replicas, intended);
     if (!record) return errorResult(requested.name, noActiveReplicaError(requested, partitionId));
     records.push(record);
   }
@@ -167,9 +171,12 @@ function assign(
 ): readonly (readonly NodeId[])[] | Rejection {
   if (requested.assignments.length > 0) return manualAssignment(image, requested);
   const partitions = requested.numPartitions === -1 ? control.settings.numPartitions : requested.numPartitions;
+  const brokers = placementBrokers(image);
   const replicationFactor =
-    requested.replicationFactor === -1 ? defaultReplicationFactor(control, image) : requested.replicationFactor;
-  const placed = placeReplicas(placementBrokers(image), { partitions, replicationFactor }, control.random);
+    requested.replicationFactor === -1
+      ? defaultReplicationFactor(control, brokers.length)
+      : requested.replicationFactor;
+  const placed = placeReplicas(brokers, { partitions, replicationFactor }, control.random);
   if (placed.ok) return placed.assignments;
   return reject(
     "INVALID_REPLICATION_FACTOR",
@@ -224,7 +231,7 @@ function errorResult(name: string, rejection: Rejection): CreateTopicsResponseCr
 }
 
 /** Rises with the number of registered brokers, up to the configured maximum (M40). */
-function defaultReplicationFactor({ settings }: Control, image: MetadataImage): number {
+function defaultReplicationFactor({ settings }: Control, brokerCount: number): number {
   const max = Number(settings.staticConfigs.get("vitrine.default.replication.factor.max") ?? 1);
-  return Math.max(settings.defaultReplicationFactor, Math.min(max, uncordonedBrokers(image).length));
+  return Math.max(settings.defaultReplicationFactor, Math.min(max, brokerCount));
 }

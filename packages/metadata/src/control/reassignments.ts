@@ -8,9 +8,12 @@ import type {
   AlterPartitionReassignmentsRequestReassignablePartition,
   ListPartitionReassignmentsResponseOngoingPartitionReassignment,
 } from "@vitrine/protocol/types";
+import { EARLIER_ASSIGNMENT_TAG, tagJson } from "@vitrine/protocol/types";
 import type { Command, ReplyOf } from "../controller-types.ts";
 import { isActive } from "../image/image.ts";
-import type { PartitionImage } from "../image/partition-map.ts";
+import { tagEarlier } from "../image/earlier-assignment.ts";
+import { isMoving } from "../image/partition-map.ts";
+import { partitionChangeRecord } from "../image/records.ts";
 import type { PartitionChange } from "../partitions/leader-election.ts";
 import { checkAssignment } from "./assignments.ts";
 import { type Control, type Draft, errorFields, reject, uncleanElectionOf } from "./draft.ts";
@@ -59,7 +62,7 @@ function alterOne(
   const ref = { topic, partitionId: target.partitionIndex, partition };
   return target.replicas === null
     ? cancel(control, draft, ref)
-    : move(control, draft, ref, target.replicas, allowFactorChange);
+    : move(control, draft, ref, target.replicas, allowFactorChange, tagJson(target, EARLIER_ASSIGNMENT_TAG));
 }
 
 /** Starts a reassignment or changes its target. It completes immediately if all target replicas are in sync. */
@@ -69,8 +72,9 @@ function move(
   ref: PartitionRef,
   wanted: readonly NodeId[],
   allowFactorChange: boolean,
+  intended: unknown,
 ): Rejection | null {
-  const { partition } = ref;
+  const { topic, partitionId, partition } = ref;
   const rejection = checkAssignment(draft.image, wanted, null, partition.replicas);
   if (rejection) return rejection;
   const present = partition.replicas.length - partition.removingReplicas.length;
@@ -85,11 +89,12 @@ function move(
   const removing = partition.replicas.filter((id) => !wanted.includes(id) && counts(id)).toSorted((a, b) => a - b);
   const original = partition.replicas.filter((id) => !partition.addingReplicas.includes(id));
   const adding = wanted.filter((id) => !original.includes(id)).toSorted((a, b) => a - b);
-  change(control, draft, ref, {
-    replicas: [...wanted, ...removing],
-    addingReplicas: adding,
-    removingReplicas: removing,
-  });
+  const lists = { replicas: [...wanted, ...removing], addingReplicas: adding, removingReplicas: removing };
+  const isLoweredOnPurpose = partition.intendedReplication !== undefined && wanted.length < present;
+  const intendedReplication = Number.isInteger(intended) ? Number(intended) : isLoweredOnPurpose ? wanted.length : 0;
+  const outcome = proposeChange(control, draft, ref, lists);
+  const record = outcome?.record ?? partitionChangeRecord({ topicId: topic.id, partitionId }, {});
+  if (outcome || intendedReplication > 0) draft.add([tagEarlier(record, { intendedReplication })]);
   return null;
 }
 
@@ -97,7 +102,9 @@ function move(
 function cancel(control: Control, draft: Draft, ref: PartitionRef): Rejection | null {
   const { topic, partitionId, partition } = ref;
   if (!isMoving(partition)) return reject("NO_REASSIGNMENT_IN_PROGRESS", "No partition reassignment is in progress.");
+  const { originalReplicas: order = [] } = partition;
   const replicas = partition.replicas.filter((id) => !partition.addingReplicas.includes(id));
+  replicas.sort((a, b) => order.indexOf(a) - order.indexOf(b));
   const isr = partition.isr.filter((id) => replicas.includes(id));
   const active = (id: NodeId) => isActive(draft.image, id);
   const back = { replicas, addingReplicas: [], removingReplicas: [] };
@@ -122,10 +129,6 @@ function cancel(control: Control, draft: Draft, ref: PartitionRef): Rejection | 
 function change(control: Control, draft: Draft, ref: PartitionRef, wanted: Partial<PartitionChange>): void {
   const outcome = proposeChange(control, draft, ref, wanted);
   if (outcome) draft.add([outcome.record]);
-}
-
-function isMoving(partition: PartitionImage): boolean {
-  return partition.addingReplicas.length > 0 || partition.removingReplicas.length > 0;
 }
 
 /** Lists the reassignments of the requested partitions, or of all. Unknown partitions are omitted. */

@@ -105,8 +105,9 @@ function growTopic(
   const assigned = assignNew(control, draft.image, topic, requested);
   if ("error" in assigned) return assigned;
   const records: MetadataRecord[] = [];
+  const intended = topic.partitions.get(0)?.intendedReplication;
   for (const [at, replicas] of assigned.entries()) {
-    const record = newPartitionRecord(draft.image, topic.id, present + at, replicas);
+    const record = newPartitionRecord(draft.image, topic.id, present + at, replicas, intended);
     if (!record)
       return reject(
         "INVALID_REPLICA_ASSIGNMENT",

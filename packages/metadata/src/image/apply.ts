@@ -10,6 +10,7 @@ import { quotaEntity } from "../configs/client-quotas.ts";
 import { deletionsOf, formerReplicasAfter, formerReplicasOf } from "./deletions.ts";
 import type { MetadataDelta } from "./delta.ts";
 import { deltaOf } from "./diff.ts";
+import { withEarlier } from "./earlier-assignment.ts";
 import { featureRanges } from "../features.ts";
 import { ImageDraft } from "./image-draft.ts";
 import type { BrokerRegistration, MetadataImage, ResourceType } from "./image.ts";
@@ -70,7 +71,7 @@ export function applyRecord(draft: ImageDraft, record: MetadataRecord): void {
     case "RemoveTopicRecord":
       return draft.removeTopic(record.topicId);
     case "PartitionRecord":
-      return draft.setPartition(record.topicId, record.partitionId, newPartition(record));
+      return draft.setPartition(record.topicId, record.partitionId, withEarlier(newPartition(record), record));
     case "PartitionChangeRecord":
       return changePartition(draft, record);
     case "ClearElrRecord":
@@ -220,7 +221,7 @@ export function changedPartition(old: PartitionImage, record: RecordOf<"Partitio
 function changePartition(draft: ImageDraft, record: RecordOf<"PartitionChangeRecord">): void {
   const old = draft.partition(record.topicId, record.partitionId);
   invariant(old, `cannot change unknown partition ${record.partitionId} of topic id ${record.topicId}`);
-  draft.setPartition(record.topicId, record.partitionId, changedPartition(old, record));
+  draft.setPartition(record.topicId, record.partitionId, withEarlier(changedPartition(old, record), record, old));
 }
 
 function clearElr(draft: ImageDraft, topicName: string): void {

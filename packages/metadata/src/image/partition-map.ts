@@ -104,6 +104,14 @@ export interface PartitionImage {
    * Brokers that a reassignment has removed, each with its last leader epoch as a replica. Absent if there are none.
    */
   readonly formerReplicas?: ReadonlyMap<NodeId, number>;
+  /** The replicas, in their order, before the reassignment in progress. */
+  readonly originalReplicas?: readonly NodeId[];
+  /** The replication factor that it would have without a drain (M172). */
+  readonly intendedReplication?: number;
+}
+
+export function isMoving(partition: PartitionImage): boolean {
+  return partition.addingReplicas.length > 0 || partition.removingReplicas.length > 0;
 }
 
 /** A reassignment is copying the partition's only replica, and no copy could be elected yet. */

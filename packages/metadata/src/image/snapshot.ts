@@ -3,6 +3,7 @@ import { actionRecord } from "../actions/action-record.ts";
 import { apiTokenRecord } from "../api-tokens.ts";
 import { type AppliedTo, applyRecords } from "./apply.ts";
 import { deletionsRecord, formerReplicasTag } from "./deletions.ts";
+import { tagEarlier } from "./earlier-assignment.ts";
 import { wireEntity } from "../configs/client-quotas.ts";
 import { type BrokerRegistration, emptyImage, type MetadataImage, resourceOf, type TopicImage } from "./image.ts";
 import type { MetadataRecord } from "./records.ts";
@@ -80,24 +81,24 @@ function brokerRecord(broker: BrokerRegistration): MetadataRecord {
 
 function topicRecords(topic: TopicImage): MetadataRecord[] {
   const records: MetadataRecord[] = [topicRecord({ name: topic.name, topicId: topic.id })];
-  for (const [partitionId, partition] of topic.partitions)
-    records.push(
-      partitionRecord({
-        partitionId,
-        topicId: topic.id,
-        replicas: [...partition.replicas],
-        isr: [...partition.isr],
-        removingReplicas: [...partition.removingReplicas],
-        addingReplicas: [...partition.addingReplicas],
-        leader: partition.leader,
-        leaderRecoveryState: partition.leaderRecoveryState === "RECOVERING" ? 1 : 0,
-        leaderEpoch: partition.leaderEpoch,
-        partitionEpoch: partition.partitionEpoch,
-        directories: [...partition.directories],
-        eligibleLeaderReplicas: partition.elr.length === 0 ? null : [...partition.elr],
-        lastKnownElr: partition.lastKnownElr.length === 0 ? null : [...partition.lastKnownElr],
-        ...formerReplicasTag(partition),
-      }),
-    );
+  for (const [partitionId, partition] of topic.partitions) {
+    const record = partitionRecord({
+      partitionId,
+      topicId: topic.id,
+      replicas: [...partition.replicas],
+      isr: [...partition.isr],
+      removingReplicas: [...partition.removingReplicas],
+      addingReplicas: [...partition.addingReplicas],
+      leader: partition.leader,
+      leaderRecoveryState: partition.leaderRecoveryState === "RECOVERING" ? 1 : 0,
+      leaderEpoch: partition.leaderEpoch,
+      partitionEpoch: partition.partitionEpoch,
+      directories: [...partition.directories],
+      eligibleLeaderReplicas: partition.elr.length === 0 ? null : [...partition.elr],
+      lastKnownElr: partition.lastKnownElr.length === 0 ? null : [...partition.lastKnownElr],
+      ...formerReplicasTag(partition),
+    });
+    records.push(tagEarlier(record, partition));
+  }
   return records;
 }

@@ -18,6 +18,7 @@ import { Lookups } from "./lookups.ts";
 import { brokerFindings, unreachableCluster, releaseFindings } from "./rules/broker-rules.ts";
 import { isDemoLeftover } from "./rules/demo-leftovers.ts";
 import { CLUSTER, everyViewer, type Finding, type LostRecords, NO_QUORUM } from "./rules/finding.ts";
+import { drainFindings } from "./rules/drain-rules.ts";
 import { faultFindings } from "./rules/fault-findings.ts";
 import { GroupRules } from "./rules/group-rules.ts";
 import { lossFindings } from "./rules/loss-rules.ts";
@@ -227,6 +228,7 @@ export class ProblemMonitor implements ProblemSource {
     this.#restore();
     if (!live.engine.isAttached && brokers.nodes.some(({ state }) => state === "online")) lookups.pollReleases();
     yield* this.#moves.findings(copies(live), nowMs);
+    if (!live.engine.isAttached) yield* drainFindings(live.engine.brokers(), [...live.engine.topics()]);
     yield* releaseFindings(lookups.releases);
     yield* lossFindings(live.engine.losses?.list() ?? [], nowMs);
     if (live.selfId !== null && live.engine.brokers().length > 1)

@@ -17,6 +17,7 @@ export interface PlanBroker {
 
 export interface PlanPartition extends PlacedPartition {
   readonly isr: readonly NodeId[];
+  readonly intendedReplication?: number | undefined;
 }
 
 export interface ReplicaGoal {
@@ -28,6 +29,8 @@ export interface ReplicaGoal {
   readonly fewerReplicas: boolean;
   /** Balances replicas and preferred leaders across the brokers. */
   readonly spread: boolean;
+  /** Raises replication factors to the intended ones, as far as the brokers allow. */
+  readonly restores?: boolean;
 }
 
 export interface PlanInput {
@@ -58,7 +61,8 @@ export function planReplicas({ brokers, partitions, others, goal }: PlanInput): 
   for (const partition of partitions) {
     const staying = partition.replicas.filter((id) => racks.has(id) && !goal.empty.has(id));
     const available = [...new Set([...staying, ...targets])];
-    const requested = goal.replication ?? partition.replicas.length;
+    const restored = goal.restores ? Math.min(partition.intendedReplication ?? 0, available.length) : 0;
+    const requested = goal.replication ?? Math.max(partition.replicas.length, restored);
     const wanted = goal.fewerReplicas ? Math.min(requested, available.length) : requested;
     if (wanted > available.length || wanted === 0)
       return { ok: false, partition, wanted: requested, available: available.toSorted((a, b) => a - b) };

@@ -22,11 +22,12 @@ export interface ReadGoal {
 }
 
 /** Whether the body specifies replicas. `throttle` alone applies to the reassignments in progress. */
-export function hasGoal({ partitions, empty, replication, spread }: ReassignBody): boolean {
+export function hasGoal({ partitions, empty, replication, spread, accept_replication }: ReassignBody): boolean {
   return (
     empty !== undefined ||
     replication !== undefined ||
     spread === true ||
+    accept_replication === true ||
     partitions?.some(({ replicas }) => replicas !== undefined) === true
   );
 }
@@ -68,10 +69,14 @@ async function chosenPartitions(engine: Engine, { topics, partitions }: Reassign
 }
 
 function partitionsOf(topic: TopicInfo, targets: ReadonlyMap<string, readonly number[]>): ClusterPartition[] {
-  return topic.partitions.map(({ partition, replicas, isr, leader }) => ({
+  return topic.partitions.map(({ partition, replicas, isr, leader, removing, intendedReplication }) => ({
     topic: topic.name,
     partition,
-    replicas: targets.get(partitionKey(topic.name, partition)) ?? replicas,
+    // A move may have started since `targets` were listed.
+    replicas: removing
+      ? replicas.filter((id) => !removing.includes(id))
+      : (targets.get(partitionKey(topic.name, partition)) ?? replicas),
+    intendedReplication,
     isr,
     leader,
   }));
@@ -97,7 +102,10 @@ function explicitReplicas(
     checkReplicas(one, { now, brokers, isRepeated: after.has(key) });
     after.set(key, one.replicas!);
   }
-  for (const [key, replicas] of after) if (replicas.join() === present.get(key)!.replicas.join()) after.delete(key);
+  for (const { topic, partition, replicas, intended_replication: intended } of requested) {
+    const key = partitionKey(topic, partition);
+    if (intended === undefined && replicas!.join() === present.get(key)!.replicas.join()) after.delete(key);
+  }
   return after;
 }
 
@@ -141,11 +149,12 @@ function plannedReplicas(
     );
   const isChosen = (one: ClusterPartition) => chosen === null || chosen.has(partitionKey(one.topic, one.partition));
   const requested = partitions.filter(isChosen);
+  const isDeliberate = replication !== null || body.accept_replication === true;
   const plan = planReplicas({
     brokers,
     partitions: requested,
     others: partitions.filter((one) => !isChosen(one)),
-    goal: { empty: new Set(empty), replication, fewerReplicas, spread },
+    goal: { empty: new Set(empty), replication, fewerReplicas, spread, restores: spread && !isDeliberate },
   });
   if (!plan.ok) {
     const { partition, wanted, available } = plan;
@@ -171,7 +180,8 @@ function plannedReplicas(
   return new Map(
     requested.flatMap((one, index) => {
       const replicas = plan.replicas[index]!;
-      return replicas === one.replicas ? [] : [[partitionKey(one.topic, one.partition), replicas] as const];
+      const isSame = replicas === one.replicas && !(isDeliberate && (one.intendedReplication ?? 0) > replicas.length);
+      return isSame ? [] : [[partitionKey(one.topic, one.partition), replicas] as const];
     }),
   );
 }

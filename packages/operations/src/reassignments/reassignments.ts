@@ -7,6 +7,7 @@ import type { CancelledReassignments, ReassignBody, ReassignmentPlan, OngoingRea
 import { partitionKey } from "@vitrine/core";
 import type { Admin, Reassignment } from "@vitrine/kafka-client";
 import { CopyRates } from "./copy-rates.ts";
+import { withIntendedReplication } from "./intended-replication.ts";
 import { progressOf } from "./progress.ts";
 import { hasGoal, readGoal } from "./read-goal.ts";
 import { effectOf } from "./reassignment-effect.ts";
@@ -98,7 +99,8 @@ export class Reassignments {
       null,
     );
     const moving = new Set(inProgress.map((move) => partitionKey(move.topic, move.partition)));
-    return { version: 1, ...effectOf({ ...goal, sizes, inProgress: moving }) };
+    const plan = { version: 1, ...effectOf({ ...goal, sizes, inProgress: moving }) } as const;
+    return withIntendedReplication(plan, body, goal, this.#admin.engine);
   }
 }
 

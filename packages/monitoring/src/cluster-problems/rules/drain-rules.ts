@@ -1,0 +1,57 @@
+/** Drains that have stopped, and the replication that drains have lowered (PB85, PB86). */
+import { replicationFactorOf } from "@vitrine/api";
+import type { BrokerInfo, PartitionInfo, TopicInfo } from "@vitrine/kafka-client/engine";
+import { broker } from "./broker-rules.ts";
+import { amount, CLUSTER, clusterViewers, type Finding, SUSTAINED_MS, topicViewers } from "./finding.ts";
+
+type Brokers = readonly Pick<BrokerInfo, "id" | "fenced" | "cordoned">[];
+type Topics = readonly Pick<TopicInfo, "name" | "partitions">[];
+
+const BALANCE = "vitrine brokers balance --execute";
+const isLowered = (one: PartitionInfo) => one.intendedReplication && one.intendedReplication > replicationFactorOf(one);
+
+export function* drainFindings(brokers: Brokers, topics: Topics): Generator<Finding> {
+  const [open, closed] = [brokers.filter((one) => !one.cordoned), brokers.filter((one) => one.cordoned)];
+  for (const { id } of closed) {
+    const held = topics.flatMap(({ partitions }) => partitions.filter(({ replicas }) => replicas.includes(id)));
+    if (held.length === 0 || held.some(({ removing }) => removing?.includes(id))) continue;
+    const drain = `vitrine brokers drain ${id}`;
+    const flag = held.some((one) => replicationFactorOf(one) > open.length) ? " --fewer-replicas" : "";
+    yield {
+      kind: "drain-stalled",
+      resource: broker(id),
+      severity: "warning",
+      title: `The drain of broker ${id} is unfinished`,
+      evidence: ["It is cordoned and still has replicas, but none is moving"],
+      nextStep: `Undo it with ${drain} --cancel, or finish it with ${drain}${flag}.`,
+      audience: clusterViewers,
+      pendingMs: SUSTAINED_MS,
+    };
+  }
+  let needed = 0;
+  const lowered = topics.filter(({ partitions }) => partitions.some(isLowered));
+  const evidence = lowered.map(({ name, partitions }) => {
+    const short = partitions.filter(isLowered);
+    const intended = short.reduce((max, one) => Math.max(max, one.intendedReplication!), 0);
+    needed = Math.max(needed, intended);
+    const text = `${name} has ${amount(short.length, "partition")} with fewer than ${intended} replicas`;
+    return { text, audience: topicViewers(name) };
+  });
+  if (needed === 0) return;
+  const easiestFirst = [...open, ...closed].toSorted((a, b) => Number(a.fenced) - Number(b.fenced));
+  const steps = needed > brokers.length ? [`add ${amount(needed - brokers.length, "broker")}`] : [];
+  for (const { id, fenced, cordoned } of easiestFirst.slice(0, needed)) {
+    if (fenced) steps.push(`start broker ${id}`);
+    if (cordoned) steps.push(`run vitrine brokers drain ${id} --cancel`);
+  }
+  const restore = [...steps, `run ${BALANCE}`].join(", then ");
+  yield {
+    kind: "replication-lowered",
+    resource: CLUSTER,
+    severity: "warning",
+    title: "Replication was lowered for a drain",
+    evidence,
+    nextStep: `To restore it, ${restore}. To keep fewer replicas instead, run ${BALANCE} --accept-replication.`,
+    audience: (viewer) => viewer.seesCluster || evidence.some(({ audience }) => audience(viewer)),
+  };
+}
