@@ -23,3 +23,6 @@ export function diskTimingsOf(properties: ReadonlyMap<string, string>): DiskTimi
   const stallMs = Math.max(DISK_STALL_TIMEOUT_MIN_MS, configuredMs);
   return { stallMs, confirmMs: 0.6 * stallMs };
 }
+
+/** Reassignments leave this much free: the space at which a broker accepts writes again (DH13). */
+export const MOVE_RESERVE_BYTES = 640 * 2 ** 20;

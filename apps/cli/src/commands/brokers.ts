@@ -2,11 +2,12 @@
 import {
   type BrokerDrain,
   type BrokerSummary,
+  type CancelledReassignments,
   type ClusterReply,
   CREDENTIALS_WARNING,
   type ReassignmentPlan,
 } from "@vitrine/api";
-import { countedWithInternal } from "@vitrine/core";
+import { counted, countedWithInternal } from "@vitrine/core";
 import { checkRemovable, drainBroker, removeBroker, runPlan } from "@vitrine/app-server/broker-moves";
 import { megabytes } from "@vitrine/app-server/byte-progress";
 import { type ClusterApi, hasStatus, retrying } from "@vitrine/app-server/cluster-api";
@@ -16,7 +17,7 @@ import { type CommonOptions, print, warn, write } from "./run-command.ts";
 
 const PROGRESS_INTERVAL_MS = 2_000;
 
-type Flag = "execute" | "dryRun" | "cancel" | "fewerReplicas" | "acceptReplication";
+type Flag = "execute" | "dryRun" | "cancel" | "fewerReplicas" | "acceptReplication" | "force";
 type MoveOptions = CommonOptions & { readonly throttle?: number } & Partial<Record<Flag, boolean>>;
 
 export async function listBrokers(api: ClusterApi, options: CommonOptions): Promise<void> {
@@ -32,20 +33,25 @@ export async function addBroker(api: ClusterApi, options: CommonOptions): Promis
 }
 
 export async function balance(api: ClusterApi, options: MoveOptions): Promise<void> {
+  const { throttle, force } = options;
+  if (options.cancel) {
+    const reply = await api.json<CancelledReassignments>("DELETE", "/reassignments", { query: { force } });
+    return print(options, reply, `Cancelled ${counted(reply.cancelled.length, "move")}.`);
+  }
   const accepts = options.acceptReplication && { accept_replication: true };
   const plan = await preview(api, "POST", "/reassignments", { spread: true, ...accepts });
   await print(options, plan, planText(plan));
   if (!options.execute) return warn("This is a preview; pass --execute to apply it.");
-  await runPlan(api, plan, options.throttle, (left) => report(left, left.partitions, left.internal_partitions));
+  await runPlan(api, plan, throttle, (left) => report(left, left.partitions, left.internal_partitions), force);
   if (!options.json) await write("No moves remain.\n");
 }
 
 export async function drain(api: ClusterApi, id: number, options: MoveOptions, removes: boolean): Promise<void> {
   const path = `/brokers/${id}/drain`;
   const kept = `Broker ${id} accepts replicas again. \`vitrine brokers balance\` restores its replicas and leaders.`;
-  if (options.cancel) return print(options, await api.json("DELETE", path), kept);
-  const { throttle, fewerReplicas = false } = options;
-  const json = { fewer_replicas: fewerReplicas, ...(throttle !== undefined && { throttle }) };
+  if (options.cancel) return print(options, await api.json("DELETE", path, { query: { force: options.force } }), kept);
+  const { throttle, fewerReplicas = false, force } = options;
+  const json = { fewer_replicas: fewerReplicas, ...(force && { force }), ...(throttle !== undefined && { throttle }) };
   if (removes) await retrying(() => checkRemovable(api, id), { onRetry });
   const plan = await preview(api, "PUT", path, json).catch((error: unknown) => {
     if (!hasStatus(error, 422) || !error.problem.hint?.includes("fewer_replicas")) throw error;
@@ -80,7 +86,7 @@ function planText({ effect: { text, bytes, brokers, risks } }: ReassignmentPlan)
   return [
     table([["BROKER", "REPLICAS", "PREFERRED LEADERS"], ...rows]),
     bytes > 0 ? `${text} That is ${megabytes(bytes)}.` : text,
-    ...risks.map((risk) => `Warning: ${risk.text}`),
+    ...risks.map((risk) => `Warning: ${risk.text}${risk.fix ? ` To avoid this, ${risk.fix}.` : ""}`),
   ].join("\n");
 }
 

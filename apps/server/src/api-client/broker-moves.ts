@@ -41,12 +41,13 @@ export async function runPlan(
   plan: ReassignmentPlan,
   throttle?: number,
   onProgress?: (progress: OngoingReassignments) => void,
+  force?: boolean,
 ): Promise<void> {
   let partitions: readonly object[] = plan.partitions;
   // An attempt without a response may have been applied, which would make the plan look outdated.
   const onRetry = () => (partitions = partitions.map((one) => ({ ...one, before: undefined })));
   if (partitions.length > 0)
-    await retrying(() => api.json("POST", "/reassignments", { json: { partitions, throttle } }), { onRetry });
+    await retrying(() => api.json("POST", "/reassignments", { json: { partitions, throttle, force } }), { onRetry });
   else if (throttle !== undefined && (await ongoing(api)).partitions > 0)
     await retrying(() => api.json("POST", "/reassignments", { json: { throttle } }));
   for (let progress; (progress = await ongoing(api)).partitions > 0; await delay(POLL_MS)) onProgress?.(progress);

@@ -5,6 +5,7 @@ import { counted, errorMessageOf, isHiddenTopic, partitionKey, VERSION } from "@
 import { Admin } from "@vitrine/kafka-client";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { openKafkaEngine } from "@vitrine/kafka-client/network-engine";
+import { Reassignments } from "@vitrine/operations";
 import type { DataDirectory } from "../data-directory/data-directory.ts";
 import type { NodeAccess } from "../secure/node-access.ts";
 import { openServiceAccess } from "../services/service-access.ts";
@@ -57,8 +58,9 @@ async function raise({ directory, bootstrap, access, progress, stop }: GrownClus
       topics.filter(({ name }) => isInternal(name)),
       cluster.brokers,
     ).filter(({ topic, partition }) => !moving.has(partitionKey(topic, partition)));
+    const reassignments = new Reassignments(admin, new AbortController().signal);
     for (let at = 0; at < moves.length; at += PARTITIONS_PER_REQUEST)
-      await admin.alterReassignments(moves.slice(at, at + PARTITIONS_PER_REQUEST));
+      await reassignments.start({ partitions: moves.slice(at, at + PARTITIONS_PER_REQUEST) }, admin);
     const ownWith = (count: number) =>
       topics.flatMap(({ name, partitions }) =>
         !isInternal(name) && partitions.some(({ replicas }) => replicas.length === count) ? [name] : [],

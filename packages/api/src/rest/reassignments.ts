@@ -41,6 +41,7 @@ export const ReassignBody = strictObject({
       description: "reduce the replication factor if too few brokers remain; otherwise the request fails with 422",
     }),
   ),
+  force: Type.Optional(Type.Boolean({ description: "even if records would be lost or writes would start to fail" })),
   spread: Type.Optional(Type.Boolean({ description: "balance replicas and leaders evenly across brokers" })),
   accept_replication: Type.Optional(Type.Boolean({ description: "keep the factors that a drain has lowered" })),
   throttle: Type.Optional(
@@ -90,8 +91,12 @@ export const ReassignmentRisk = Type.Object({
     "offline-target",
     "size-unknown",
     "under-way",
+    "broker-left-out",
+    "writes-fail",
+    "records-lost",
   ]),
   text: Type.String(),
+  fix: Type.Optional(Type.String({ description: "how to remove the risk; if present, the plan needs `force`" })),
 });
 export type ReassignmentRisk = Static<typeof ReassignmentRisk>;
 
@@ -122,6 +127,8 @@ export const ReassignmentPlan = Type.Object({
 });
 export type ReassignmentPlan = Static<typeof ReassignmentPlan>;
 
+const PausedFor = Type.Optional(Type.Array(BrokerId, { description: "brokers whose copies wait for disk space" }));
+
 const LeftToCopy = {
   bytes_left: Type.Union([Bytes, Type.Null()], { description: "null: a broker is not responding" }),
   bytes_per_second: Type.Union([Bytes, Type.Null()], { description: "null until progress has been requested twice" }),
@@ -143,6 +150,7 @@ export type PartitionReassignment = Static<typeof PartitionReassignment>;
 export const OngoingReassignments = Type.Object({
   partitions: Type.Integer({ description: "number of reassignments in progress" }),
   internal_partitions: InternalCount,
+  paused_for: PausedFor,
   ...LeftToCopy,
   throttled_topics: Type.Array(Type.String(), {
     description: "topics with throttled replicas; DELETE /reassignments also removes the throttle",
@@ -155,6 +163,7 @@ export type OngoingReassignments = Static<typeof OngoingReassignments>;
 export const DrainBody = strictObject({
   throttle: ReassignBody.properties.throttle,
   fewer_replicas: ReassignBody.properties.fewer_replicas,
+  force: ReassignBody.properties.force,
 });
 export type DrainBody = Static<typeof DrainBody>;
 
@@ -165,6 +174,7 @@ export const BrokerDrain = Type.Object({
   voter: Type.Boolean({ description: "a voter can be drained, but not unregistered" }),
   replicas: Type.Integer({ description: "number of replicas that are still on the broker" }),
   internal_replicas: InternalCount,
+  paused_for: PausedFor,
   waiting_for: Type.Array(BrokerId, { description: "fenced brokers that the moves need" }),
   ...LeftToCopy,
 });

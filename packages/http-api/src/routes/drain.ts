@@ -6,6 +6,7 @@ import Type from "typebox";
 import { rejectIfAttached } from "../access/attached.ts";
 import { onCluster } from "../access/permissions.ts";
 import { readJson } from "../body/read-json.ts";
+import { querySchema } from "../http/query.ts";
 import type { HttpContext } from "../options.ts";
 import { addRoute } from "./add-route.ts";
 import { NodeParams } from "./brokers.ts";
@@ -46,8 +47,9 @@ export function drainRoutes(app: FastifyInstance, context: HttpContext): void {
     ...common,
     operationId: "cancelDrain",
     summary: "Cancel a broker's drain, so that it accepts replicas again",
-    response: replies({ 200: CancelledReassignments }, ERRORS),
-    handler: (request) => drainsOf(request).cancel(request.params.id),
+    querystring: querySchema({ force: DrainBody.properties.force }),
+    response: replies({ 200: CancelledReassignments }, [409, ...ERRORS]),
+    handler: (request) => drainsOf(request).cancel(request.params.id, request.query.force),
   });
 
   addRoute(app, "DELETE", "/brokers/:id", {

@@ -64,8 +64,8 @@ export function reassignmentRoutes(app: FastifyInstance, context: HttpContext): 
     operationId: "cancelReassignments",
     permission: onCluster("ALTER"),
     summary: "Cancel reassignments; partitions keep their original replicas",
-    querystring: ScopeQuery,
-    response: replies({ 200: CancelledReassignments }, [404, 422, 503, 504]),
+    querystring: querySchema({ ...ScopeQuery.properties, force: ReassignBody.properties.force }),
+    response: replies({ 200: CancelledReassignments }, [404, 409, 422, 503, 504]),
     async handler(request) {
       await scopeOf(request.engine, request.query);
       return request.services.reassignments.cancel(request.query, request.admin);

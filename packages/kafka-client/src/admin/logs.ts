@@ -126,6 +126,7 @@ export interface LogDir {
   readonly error: ErrorName;
   /** -1 if the broker does not report it. */
   readonly usableBytes: number;
+  readonly totalBytes: number;
   /** A future replica is being copied from another directory of the same broker. */
   readonly replicas: readonly (TopicPartition & { readonly sizeBytes: number; readonly isFuture: boolean })[];
 }
@@ -143,6 +144,7 @@ export async function describeLogDirs(
   return result.body.results.map((dir) => ({
     error: errorFromCode(dir.errorCode).name,
     usableBytes: dir.usableBytes,
+    totalBytes: dir.totalBytes,
     replicas: dir.topics.flatMap(({ name, partitions }) =>
       partitions.map((row) => ({
         topic: name,

@@ -67,7 +67,7 @@ export async function readReleases(engine: Engine): Promise<Releases | null> {
   return { level: Math.max(0, ...reports.map(({ level }) => level)), mixed, processes };
 }
 
-async function isVitrine(engine: Engine): Promise<boolean> {
+export async function isVitrine(engine: Engine): Promise<boolean> {
   const probe = newApiVersionsRequest({ clientSoftwareName: "vitrine", clientSoftwareVersion: VERSION });
   probe.unknownTags = [jsonTag(QUEUE_TAG, true)];
   return tagJson(await brokerCall(engine, ApiKey.ApiVersions, probe, anyBroker(engine)), QUEUE_TAG) === true;

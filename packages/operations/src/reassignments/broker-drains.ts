@@ -6,6 +6,7 @@ import type { BrokerDrain, CancelledReassignments, DrainBody, ReassignmentPlan }
 import { countedWithInternal, isHiddenIn } from "@vitrine/core";
 import { type Admin, readReleases } from "@vitrine/kafka-client";
 import { rejectAs, rejectRequest, withSideEffects } from "../problems/problem-error.ts";
+import { rejectUnsafe } from "./move-check.ts";
 import { PARTITIONS_MAX, type Reassignments } from "./reassignments.ts";
 
 const QUORUM_TIMEOUT_MS = 5_000;
@@ -43,18 +44,25 @@ export class BrokerDrains {
   /** Idempotent. It starts as many moves as one request can; the drain is "stalled" when it needs another call. */
   async start(id: number, body: DrainBody): Promise<ReassignmentPlan> {
     const plan = await this.plan(id, body);
+    rejectUnsafe(plan.effect.risks, body.force);
     await this.#cordon(id, true);
     // Without their replicas, they are planned again from the metadata that has the cordon.
     const partitions = plan.partitions.slice(0, PARTITIONS_MAX).map(({ topic, partition }) => ({ topic, partition }));
     return withSideEffects(
       "applied",
-      this.#reassignments.start({ ...body, empty: [id], partitions }, this.#admin, "own"),
+      this.#reassignments.start({ ...body, empty: [id], partitions, force: true }, this.#admin, "own"),
     );
   }
 
   async status(id: number): Promise<BrokerDrain> {
     const { engine } = this.#admin;
-    const { partitions: moving, bytes_left, bytes_per_second, seconds_left } = await this.#reassignments.progress(id);
+    const {
+      partitions: moving,
+      bytes_left,
+      bytes_per_second,
+      seconds_left,
+      paused_for = [],
+    } = await this.#reassignments.progress(id);
     const held = await this.#partitionsOn(id);
     // A move completes once all of its target replicas are in sync.
     const needed = new Set(held.flatMap(({ replicas, leader }) => replicas.filter((one) => one !== id || leader < 0)));
@@ -69,14 +77,14 @@ export class BrokerDrains {
       bytes_left,
       bytes_per_second,
       seconds_left,
+      ...(paused_for.length > 0 && { paused_for }),
     };
   }
 
   /** Replicas that have already moved stay where they are. */
-  async cancel(id: number): Promise<CancelledReassignments> {
+  async cancel(id: number, force = false): Promise<CancelledReassignments> {
     // The cordon goes first, because a client that follows the drain would restart its moves.
-    await this.#cordon(id, false);
-    return withSideEffects("applied", this.#reassignments.cancel({ leaving: id }, this.#admin));
+    return this.#reassignments.cancel({ leaving: id, force }, this.#admin, () => this.#cordon(id, false));
   }
 
   /** Throws for a broker that is unknown, or has to stay even after a drain. */

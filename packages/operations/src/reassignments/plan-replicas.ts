@@ -6,6 +6,7 @@
 import { type NodeId, sameItems } from "@vitrine/core";
 import { minBy, BrokerLoad } from "./broker-load.ts";
 import type { PlacedPartition } from "./broker-load.ts";
+import type { DiskRoom } from "./disk-room.ts";
 import { spreadPreferred, spreadReplicas } from "./spread-replicas.ts";
 
 export interface PlanBroker {
@@ -40,6 +41,8 @@ export interface PlanInput {
   /** Partitions that do not change, but count towards the brokers' load. */
   readonly others: readonly PlacedPartition[];
   readonly goal: ReplicaGoal;
+  /** A broker without room gets a replica only if no other broker can. */
+  readonly room?: DiskRoom;
 }
 
 export type ReplicaPlan =
@@ -53,7 +56,7 @@ export type ReplicaPlan =
       readonly available: readonly NodeId[];
     };
 
-export function planReplicas({ brokers, partitions, others, goal }: PlanInput): ReplicaPlan {
+export function planReplicas({ brokers, partitions, others, goal, room }: PlanInput): ReplicaPlan {
   const racks = new Map(brokers.map((broker) => [broker.id, broker.rack]));
   const targets = brokers.filter((broker) => broker.active && !goal.empty.has(broker.id)).map((broker) => broker.id);
   const load = new BrokerLoad([...partitions, ...others]);
@@ -61,12 +64,14 @@ export function planReplicas({ brokers, partitions, others, goal }: PlanInput): 
   for (const partition of partitions) {
     const staying = partition.replicas.filter((id) => racks.has(id) && !goal.empty.has(id));
     const available = [...new Set([...staying, ...targets])];
-    const restored = goal.restores ? Math.min(partition.intendedReplication ?? 0, available.length) : 0;
+    const intended = goal.restores ? partition.intendedReplication : undefined;
+    const hasRoom = (id: NodeId) => staying.includes(id) || room?.fits(partition, id) !== false;
+    const restored = intended ? Math.min(intended, available.filter(hasRoom).length) : 0;
     const requested = goal.replication ?? Math.max(partition.replicas.length, restored);
     const wanted = goal.fewerReplicas ? Math.min(requested, available.length) : requested;
     if (wanted > available.length || wanted === 0)
       return { ok: false, partition, wanted: requested, available: available.toSorted((a, b) => a - b) };
-    const context = { load, racks, partition };
+    const context = { load, racks, partition, room };
     const retained = withFewer(context, staying, wanted);
     const added = replicasToAdd(context, retained, targets, wanted - retained.length);
     const replicas = replaceInOrder(partition.replicas, retained, added);
@@ -77,7 +82,7 @@ export function planReplicas({ brokers, partitions, others, goal }: PlanInput): 
     planned.push(after);
   }
   if (!goal.spread) return { ok: true, replicas: planned };
-  const spread = spreadReplicas({ partitions, planned, targets, racks, load });
+  const spread = spreadReplicas({ partitions, planned, targets, racks, load, room });
   const ordered = spreadPreferred(spread, new Set(targets));
   return {
     ok: true,
@@ -86,18 +91,24 @@ export function planReplicas({ brokers, partitions, others, goal }: PlanInput): 
 }
 
 interface PartitionContext {
+  readonly room: DiskRoom | undefined;
   readonly load: BrokerLoad;
   readonly racks: ReadonlyMap<NodeId, string | null>;
   readonly partition: PlanPartition;
 }
 
-/** Removes out-of-sync replicas first, then those that share a rack, and the preferred leader last. */
-function withFewer({ load, racks, partition }: PartitionContext, staying: readonly NodeId[], wanted: number): NodeId[] {
+/** Removes out-of-sync replicas first, then those on full disks or in a shared rack, and the preferred leader last. */
+function withFewer(
+  { load, racks, partition, room }: PartitionContext,
+  staying: readonly NodeId[],
+  wanted: number,
+): NodeId[] {
   const retained = [...staying];
   while (retained.length > wanted) {
     const sharesRack = (id: NodeId) => retained.some((other) => other !== id && racks.get(other) === racks.get(id));
     const removed = minBy(retained, (id) => [
       partition.isr.includes(id) ? 1 : 0,
+      (room?.leftBytes(id) ?? 0) < 0 ? 0 : 1,
       sharesRack(id) ? 0 : 1,
       id === partition.replicas[0] ? 1 : 0,
       -load.replicasOn(id),
@@ -108,7 +119,7 @@ function withFewer({ load, racks, partition }: PartitionContext, staying: readon
 }
 
 function replicasToAdd(
-  { load, racks, partition: { topic } }: PartitionContext,
+  { load, racks, partition, room }: PartitionContext,
   retained: readonly NodeId[],
   targets: readonly NodeId[],
   count: number,
@@ -119,13 +130,15 @@ function replicasToAdd(
     const usedRacks = new Set(present.map((id) => racks.get(id)));
     const candidates = targets.filter((id) => !present.includes(id));
     const next = minBy(candidates, (id) => [
+      room?.fits(partition, id) === false ? 1 : 0,
       usedRacks.has(racks.get(id)) ? 1 : 0,
-      load.replicasOfTopicOn(topic, id),
+      load.replicasOfTopicOn(partition.topic, id),
       load.replicasOn(id),
       id,
     ]);
     if (next === undefined) break;
     added.push(next);
+    room?.take(partition, next);
   }
   return added;
 }

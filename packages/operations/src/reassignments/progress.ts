@@ -35,8 +35,14 @@ export async function progressOf(
     });
   const known = rows.flatMap((row) => (row.bytes_left === null ? [] : [row.bytes_left]));
   const moving = rows.flatMap((row) => (row.bytes_per_second === null ? [] : [row.bytes_per_second]));
+  const copying = rows.flatMap(({ topic, partition, adding }) =>
+    adding.filter((id) => !engine.topic(topic)?.partitions[partition]?.isr.includes(id)),
+  );
+  const isFull = (id: number) => (sizes.get(id)?.freeBytes ?? Infinity) < (sizes.get(id)?.reserveBytes ?? 0);
+  const paused = [...new Set(copying)].filter(isFull).toSorted((a, b) => a - b);
   return {
     partitions: rows.length,
+    ...(paused.length > 0 && { paused_for: paused }),
     internal_partitions: rows.filter(({ topic }) => isHiddenIn(engine, topic)).length,
     ...leftOf(known.length < rows.length ? null : sum(known), moving.length === 0 ? null : sum(moving)),
     throttled_topics: throttledTopics(engine),

@@ -5,12 +5,19 @@
 import type { ReassignablePartition, ReassignBody } from "@vitrine/api";
 import { counted, partitionKey } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
-import { findTopic, findTopicWith, type Reassignment } from "@vitrine/kafka-client";
+import { Admin, findTopic, findTopicWith, type Reassignment } from "@vitrine/kafka-client";
 import { rejectAs, rejectRequest } from "../problems/problem-error.ts";
+import { DiskRoom } from "./disk-room.ts";
+import { type BrokerSizes, replicaSizes } from "./replica-sizes.ts";
 import { planReplicas, type PlanBroker, type PlanPartition } from "./plan-replicas.ts";
 
 export interface ClusterPartition extends PlanPartition {
   readonly leader: number;
+  readonly elr: readonly number[];
+  readonly minIsr: number;
+  /** Its current replicas, with and without those that a reassignment is adding. */
+  readonly holders: readonly number[];
+  readonly original: readonly number[];
 }
 
 export interface ReadGoal {
@@ -19,6 +26,12 @@ export interface ReadGoal {
   readonly partitions: readonly ClusterPartition[];
   /** Replicas by `partitionKey` of the partitions that change. */
   readonly after: ReadonlyMap<string, readonly number[]>;
+  readonly sizes: ReadonlyMap<number, BrokerSizes>;
+  /** The brokers that are not fenced, that have a full disk, and that the planner passed over for lack of space. */
+  readonly live: ReadonlySet<number>;
+  readonly full: ReadonlySet<number>;
+  readonly avoided: ReadonlySet<number>;
+  readonly isKafka: boolean;
 }
 
 /** Whether the body specifies replicas. `throttle` alone applies to the reassignments in progress. */
@@ -39,18 +52,23 @@ export async function readGoal(
 ): Promise<ReadGoal> {
   const explicit = body.partitions?.filter(({ replicas }) => replicas !== undefined) ?? [];
   const chosen = await chosenPartitions(engine, body);
-  const targets = new Map(inProgress.map((move) => [partitionKey(move.topic, move.partition), move.replicas]));
+  const targets = new Map(inProgress.map((move) => [partitionKey(move.topic, move.partition), move]));
   const partitions = [...engine.topics()].flatMap((topic) => partitionsOf(topic, targets));
   const brokers = engine.brokers().map(({ id, rack, fenced, inControlledShutdown, cordoned }): PlanBroker => ({
     id,
     rack,
     active: !fenced && !inControlledShutdown && !cordoned,
   }));
+  const live = new Set(engine.brokers().flatMap(({ id, fenced }) => (fenced ? [] : [id])));
+  const full = new Set(live.values().filter((id) => engine.broker(id)?.diskFault === "full"));
+  const sizes = await replicaSizes(new Admin(engine), live, null);
+  const isKafka = sizes.values().some(({ reserveBytes }) => reserveBytes === 0);
+  const room = new DiskRoom(partitions, sizes);
   const after =
     explicit.length > 0
       ? explicitReplicas(body, partitions, brokers)
-      : plannedReplicas(body, chosen, partitions, brokers);
-  return { brokers, partitions, after };
+      : plannedReplicas(body, chosen, partitions, brokers, room);
+  return { brokers, partitions, after, sizes, live, full, isKafka, avoided: room.avoided };
 }
 
 /** The keys of the partitions that the body selects; null for all. */
@@ -68,18 +86,28 @@ async function chosenPartitions(engine: Engine, { topics, partitions }: Reassign
   return chosen;
 }
 
-function partitionsOf(topic: TopicInfo, targets: ReadonlyMap<string, readonly number[]>): ClusterPartition[] {
-  return topic.partitions.map(({ partition, replicas, isr, leader, removing, intendedReplication }) => ({
+function partitionsOf(topic: TopicInfo, targets: ReadonlyMap<string, Reassignment>): ClusterPartition[] {
+  return topic.partitions.map(({ partition, replicas, isr, elr, leader, removing, intendedReplication }) => ({
     topic: topic.name,
     partition,
     // A move may have started since `targets` were listed.
     replicas: removing
       ? replicas.filter((id) => !removing.includes(id))
-      : (targets.get(partitionKey(topic.name, partition)) ?? replicas),
+      : (targets.get(partitionKey(topic.name, partition))?.replicas ?? replicas),
     intendedReplication,
+    holders: replicas,
+    original: originalOf(replicas, targets.get(partitionKey(topic.name, partition))),
+    minIsr: topic.minInsyncReplicas,
+    elr,
     isr,
     leader,
   }));
+}
+
+/** The move may have completed since it was listed. */
+function originalOf(replicas: readonly number[], move: Reassignment | undefined): readonly number[] {
+  const isMoving = move?.removing.every((id) => replicas.includes(id));
+  return isMoving ? replicas.filter((id) => !move?.adding.includes(id)) : replicas;
 }
 
 function explicitReplicas(
@@ -139,6 +167,7 @@ function plannedReplicas(
   chosen: ReadonlySet<string> | null,
   partitions: readonly ClusterPartition[],
   brokers: readonly PlanBroker[],
+  room: DiskRoom,
 ): Map<string, readonly number[]> {
   const { empty = [], replication = null, fewer_replicas: fewerReplicas = false, spread = false } = body;
   const unknown = empty.find((id) => !brokers.some((broker) => broker.id === id));
@@ -153,6 +182,7 @@ function plannedReplicas(
   const plan = planReplicas({
     brokers,
     partitions: requested,
+    room,
     others: partitions.filter((one) => !isChosen(one)),
     goal: { empty: new Set(empty), replication, fewerReplicas, spread, restores: spread && !isDeliberate },
   });

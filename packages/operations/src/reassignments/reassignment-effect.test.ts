@@ -31,7 +31,6 @@ test("a plan reports the bytes to copy and each broker's load before and after",
 });
 
 test.each<[string, Partial<EffectInput>]>([
-  ["disk-full", { sizes: new Map([...input.sizes, [3, { freeBytes: 5 * MB, replicas: new Map() }]]) }],
   [
     "fewer-replicas",
     {

@@ -6,6 +6,7 @@ import type { BrokerShare, PlannedPartition, ReassignmentEffect, ReassignmentRis
 import { countedWithInternal, isHiddenTopic, partitionKey } from "@vitrine/core";
 import type { PlanBroker, PlanPartition } from "./plan-replicas.ts";
 import { BrokerLoad, type PlacedPartition } from "./broker-load.ts";
+import { sizeOf } from "./disk-room.ts";
 import type { BrokerSizes } from "./replica-sizes.ts";
 
 export interface EffectInput {
@@ -49,7 +50,7 @@ export function effectOf(input: EffectInput): { partitions: PlannedPartition[]; 
       bytes,
       replicas: copies,
       brokers,
-      risks: risksOf(input, changes, brokers),
+      risks: risksOf(input, changes),
     },
   };
 }
@@ -62,18 +63,6 @@ interface Change {
   readonly sizeBytes: number | null;
   readonly added: readonly number[];
   readonly isInternal: boolean;
-}
-
-/** The size at the leader, which is the source of the copy, or else at another in-sync replica. */
-function sizeOf(
-  { topic, partition, leader, isr }: PlanPartition & { readonly leader: number },
-  sizes: ReadonlyMap<number, BrokerSizes>,
-): number | null {
-  for (const id of [leader, ...isr]) {
-    const size = sizes.get(id)?.replicas.get(partitionKey(topic, partition));
-    if (size !== undefined) return size;
-  }
-  return null;
 }
 
 function countOf(changes: readonly Change[], noun: string): string {
@@ -133,24 +122,8 @@ function sharesOf(input: EffectInput, changes: readonly Change[], internal: read
   });
 }
 
-function risksOf(
-  { brokers, inProgress }: EffectInput,
-  changes: readonly Change[],
-  shares: readonly BrokerShare[],
-): ReassignmentRisk[] {
+function risksOf({ brokers, inProgress }: EffectInput, changes: readonly Change[]): ReassignmentRisk[] {
   const risks: ReassignmentRisk[] = [];
-  const incomingBytes = new Map<number, number>();
-  for (const { added, sizeBytes } of changes)
-    for (const id of added) incomingBytes.set(id, (incomingBytes.get(id) ?? 0) + (sizeBytes ?? 0));
-  // Old replicas are deleted only after the copy, so they free no space for the new ones.
-  const full = shares.filter(
-    ({ broker, bytes_free: free }) => free !== null && (incomingBytes.get(broker) ?? 0) > free,
-  );
-  if (full.length > 0)
-    risks.push({
-      kind: "disk-full",
-      text: `${brokerList(full.map(({ broker }) => broker))} too little free disk space for the new replicas.`,
-    });
   const racks = new Map(brokers.map(({ id, rack }) => [id, rack]));
   const rackCount = new Set(racks.values()).size;
   const inactive = new Set(brokers.filter(({ active }) => !active).map(({ id }) => id));
@@ -190,8 +163,4 @@ function risksOf(
     inProgress.has(key),
   );
   return risks;
-}
-
-function brokerList(ids: readonly number[]): string {
-  return ids.length === 1 ? `Broker ${ids[0]} has` : `Brokers ${ids.slice(0, -1).join(", ")} and ${ids.at(-1)} have`;
 }

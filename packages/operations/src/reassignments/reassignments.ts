@@ -8,10 +8,10 @@ import { partitionKey } from "@vitrine/core";
 import type { Admin, Reassignment } from "@vitrine/kafka-client";
 import { CopyRates } from "./copy-rates.ts";
 import { withIntendedReplication } from "./intended-replication.ts";
+import { checkMoves, rejectUnsafe } from "./move-check.ts";
 import { progressOf } from "./progress.ts";
 import { hasGoal, readGoal } from "./read-goal.ts";
 import { effectOf } from "./reassignment-effect.ts";
-import { replicaSizes } from "./replica-sizes.ts";
 import { ReplicationThrottle } from "./replication-throttle.ts";
 import { throwProblem, rejectAs, withSideEffects } from "../problems/problem-error.ts";
 
@@ -47,6 +47,7 @@ export class Reassignments {
         `${plan.partitions.length} partitions would change, but the limit per request is ${PARTITIONS_MAX}; ` +
           "select fewer topics",
       );
+    rejectUnsafe(plan.effect.risks, body.force);
     const start = () => caller.alterReassignments(plan.partitions);
     if (throttle === null) await this.#throttle.clear(clears);
     // The server that set a throttle may have stopped before it could remove it.
@@ -63,18 +64,25 @@ export class Reassignments {
 
   /** Restores the original replicas: of one partition, one topic, those that leave a broker, or all. */
   async cancel(
-    { topic, partition, leaving }: { topic?: string; partition?: number; leaving?: number },
+    { topic, partition, leaving, force }: { topic?: string; partition?: number; leaving?: number; force?: boolean },
     caller: Admin,
+    afterCheck?: () => Promise<void>,
   ): Promise<CancelledReassignments> {
-    const inProgress = await this.#admin.listReassignments();
+    const inProgress = await this.#inProgress();
     const chosen = inProgress.filter(
       (move) =>
         (topic === undefined || move.topic === topic) &&
         (partition === undefined || move.partition === partition) &&
         (leaving === undefined || move.removing.includes(leaving)),
     );
+    const goal = await readGoal(this.#admin.engine, { partitions: [] }, inProgress);
+    const keys = new Set(chosen.map((move) => partitionKey(move.topic, move.partition)));
+    const originals = goal.partitions.map((one) => [partitionKey(one.topic, one.partition), one.original] as const);
+    const after = new Map(originals.filter(([key]) => keys.has(key)));
+    rejectUnsafe(checkMoves({ ...goal, after }, true), force);
+    await afterCheck?.();
     const cancellations = chosen.map((move) => ({ topic: move.topic, partition: move.partition, replicas: null }));
-    await caller.alterReassignments(cancellations);
+    await withSideEffects(afterCheck ? "applied" : "none", caller.alterReassignments(cancellations));
     const whose = leaving === undefined ? "all" : "own";
     if (chosen.length === inProgress.length)
       await withSideEffects(cancellations.length > 0 ? "applied" : "none", this.#throttle.clear(whose));
@@ -93,13 +101,9 @@ export class Reassignments {
 
   async #plan(body: ReassignBody, inProgress: readonly Reassignment[]): Promise<ReassignmentPlan> {
     const goal = await readGoal(this.#admin.engine, body, inProgress);
-    const sizes = await replicaSizes(
-      this.#admin,
-      goal.brokers.map(({ id }) => id),
-      null,
-    );
     const moving = new Set(inProgress.map((move) => partitionKey(move.topic, move.partition)));
-    const plan = { version: 1, ...effectOf({ ...goal, sizes, inProgress: moving }) } as const;
+    const plan = { version: 1, ...effectOf({ ...goal, inProgress: moving }) } as const;
+    plan.effect.risks.unshift(...checkMoves(goal));
     return withIntendedReplication(plan, body, goal, this.#admin.engine);
   }
 }

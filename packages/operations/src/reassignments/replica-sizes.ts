@@ -1,12 +1,16 @@
 /** Fetches replica sizes and free disk space from the brokers (DescribeLogDirs). */
-import { partitionKey, type TopicPartition } from "@vitrine/core";
-import type { Admin } from "@vitrine/kafka-client";
+import { MOVE_RESERVE_BYTES, partitionKey, type TopicPartition } from "@vitrine/core";
+import { type Admin, isVitrine } from "@vitrine/kafka-client";
 
 const TIMEOUT_MS = 3_000;
 
 export interface BrokerSizes {
   /** null: not known. */
   readonly freeBytes: number | null;
+  /** Apache Kafka has no reserve. */
+  readonly reserveBytes?: number;
+  /** The host and the disk's capacity, which are equal for brokers that share a disk. */
+  readonly volume?: string;
   /** Bytes by `partitionKey`. */
   readonly replicas: ReadonlyMap<string, number>;
 }
@@ -27,7 +31,9 @@ export async function replicaSizes(
       rows.map(({ topic, partition, sizeBytes }) => [partitionKey(topic, partition), sizeBytes]),
     );
     const free = dirs.reduce((sum, dir) => sum + dir.usableBytes, 0);
-    sizes.set(node, { freeBytes: free < 0 ? null : free, replicas });
+    const reserveBytes = !admin.engine.isAttached || (await isVitrine(admin.engine)) ? MOVE_RESERVE_BYTES : 0;
+    const volume = `${admin.engine.broker(node)?.host} ${dirs.map(({ totalBytes }) => totalBytes).join()}`;
+    sizes.set(node, { freeBytes: free < 0 ? null : free, reserveBytes, volume, replicas });
   };
   await Promise.all([...brokers].filter((id) => admin.engine.broker(id)?.fenced === false).map(describe));
   return sizes;

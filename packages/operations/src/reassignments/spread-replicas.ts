@@ -1,6 +1,7 @@
 /** Balances replicas and leaders across brokers, moving as few replicas as possible. Pure. */
 import type { NodeId } from "@vitrine/core";
 import { minBy, type PlacedPartition, type BrokerLoad } from "./broker-load.ts";
+import type { DiskRoom } from "./disk-room.ts";
 
 /** Candidate partitions per move. Any of them would improve the balance. */
 const CANDIDATES_MAX = 50;
@@ -14,6 +15,7 @@ interface Spread {
   readonly targets: readonly NodeId[];
   readonly racks: ReadonlyMap<NodeId, string | null>;
   readonly load: BrokerLoad;
+  readonly room: DiskRoom | undefined;
 }
 
 /** Evens the targets' replica counts to within one, but never reduces the number of racks of a partition. */
@@ -65,16 +67,18 @@ class Placement {
     this.replicas[index] = after;
     this.#partitionsOn(from).delete(index);
     this.#partitionsOn(to).add(index);
+    this.#spread.room?.take(this.#spread.partitions[index]!, to);
     this.#spread.load.replace(this.#spread.partitions[index]!.topic, before, after);
   }
 
   /** The best partition to move: one of the least balanced topic, and preferably a follower. */
   bestMove(from: NodeId, to: NodeId): number | undefined {
-    const { load, partitions, racks } = this.#spread;
+    const { load, partitions, racks, room } = this.#spread;
     const found: number[] = [];
     const onTarget = this.#partitionsOn(to);
     for (const index of this.#partitionsOn(from)) {
       if (onTarget.has(index) || !keepsRacks(this.replicas[index]!, from, to, racks)) continue;
+      if (room?.fits(partitions[index]!, to) === false) continue;
       if (found.push(index) === CANDIDATES_MAX) break;
     }
     return minBy(found, (index) => {
@@ -94,7 +98,7 @@ class Placement {
 }
 
 /** Replaces replicas that share a rack while there is a rack without one. */
-function ontoMoreRacks(placement: Placement, { targets, racks }: Spread, index: number): void {
+function ontoMoreRacks(placement: Placement, { targets, racks, partitions, room }: Spread, index: number): void {
   for (;;) {
     const replicas = placement.replicas[index]!;
     const used = new Set(replicas.map((id) => racks.get(id)));
@@ -103,7 +107,7 @@ function ontoMoreRacks(placement: Placement, { targets, racks }: Spread, index: 
       replicas.some((other) => other !== id && racks.get(other) === racks.get(id)),
     );
     const from = minBy(shared, (id) => [-placement.countOn(id)]);
-    const elsewhere = targets.filter((id) => !used.has(racks.get(id)));
+    const elsewhere = targets.filter((id) => !used.has(racks.get(id)) && room?.fits(partitions[index]!, id) !== false);
     const to = minBy(elsewhere, (id) => [placement.countOn(id), id]);
     if (from === undefined || to === undefined) return;
     placement.move(index, from, to);

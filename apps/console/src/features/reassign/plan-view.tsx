@@ -1,9 +1,11 @@
 import { ownShare, type PlannedPartition, type ReassignmentPlan } from "@vitrine/api";
 import { ProblemError } from "@vitrine/live-client";
+import { useState } from "react";
 import { formatBytes } from "../../format/numbers.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { Button } from "../../ui/button.tsx";
 import { type Column } from "../../ui/table/data-table.tsx";
+import { Checkbox } from "../../ui/field.tsx";
 import { Status } from "../../ui/status.tsx";
 import { partitionColumn, PartitionTable } from "../../ui/table/partition-table.tsx";
 import { hiddenLast } from "../topics/hidden-topics.ts";
@@ -23,10 +25,10 @@ export function PlanView({ plan }: { plan: ReassignmentPlan }) {
       </p>
       {risks.length > 0 && (
         <ul className="flex flex-col gap-1.5 rounded-md bg-warn-soft px-3 py-2.5 text-sm" aria-label="Risks">
-          {risks.map(({ kind, text: risk }) => (
-            <li key={kind} data-testid={`reassign-risk-${kind}`} className="flex gap-2">
+          {risks.map(({ kind, text: risk, fix }) => (
+            <li key={risk} data-testid={`reassign-risk-${kind}`} className="flex gap-2">
               <Status tone="warn">{riskLabels[kind]}</Status>
-              <span className="text-ink">{risk}</span>
+              <span className="text-ink">{fix ? `${risk} To avoid this, ${fix}.` : risk}</span>
             </li>
           ))}
         </ul>
@@ -46,6 +48,19 @@ export function PlanView({ plan }: { plan: ReassignmentPlan }) {
   );
 }
 
+/** The confirmation that a plan needs if it endangers records or writes. It does not carry over to another plan. */
+export function useForce(plan: ReassignmentPlan | undefined) {
+  const [accepted, setAccepted] = useState<ReassignmentPlan>();
+  const isNeeded = plan?.effect.risks.some(({ fix }) => fix !== undefined) === true;
+  const force = isNeeded && accepted === plan;
+  const onChange = (isOn: boolean) => setAccepted(isOn ? plan : undefined);
+  return {
+    body: force ? { force } : {},
+    obstacle: isNeeded && !force ? "Remove or accept the risks first." : null,
+    checkbox: isNeeded && <Checkbox label="Accept the risks" value={force} onChange={onChange} testId="move-force" />,
+  };
+}
+
 const riskLabels: Record<ReassignmentPlan["effect"]["risks"][number]["kind"], string> = {
   "disk-full": "Disk",
   "fewer-replicas": "Fewer replicas",
@@ -55,6 +70,9 @@ const riskLabels: Record<ReassignmentPlan["effect"]["risks"][number]["kind"], st
   "offline-target": "Offline",
   "size-unknown": "Size",
   "under-way": "In progress",
+  "broker-left-out": "Disk",
+  "writes-fail": "Writes",
+  "records-lost": "Data loss",
 };
 
 const columns: readonly Column<PlannedPartition>[] = [

@@ -18,7 +18,7 @@ import { ElectLeadersDialog } from "./elect-leaders-dialog.tsx";
 import { checkGoal, goalBody, goalOf, reassignCommand, throttleOf } from "./goal.ts";
 import { GoalFields } from "./goal-fields.tsx";
 import { ClusterLeaderImbalance } from "./leader-imbalance.tsx";
-import { PlanError, PlanView } from "./plan-view.tsx";
+import { PlanError, PlanView, useForce } from "./plan-view.tsx";
 import { ReassignmentProgress, useReassignments } from "./reassignment-progress.tsx";
 
 /** The Reassign page: plans a reassignment, starts it and shows its progress. */
@@ -43,12 +43,12 @@ export function ReassignPage() {
   });
   const shown = plan.isError || body === null ? undefined : plan.data;
   const throttle = throttleOf(form.throttle);
-  const throttleOption = throttle === null ? {} : { throttle };
+  const force = useForce(shown);
+  const options = { ...(throttle !== null && { throttle }), ...force.body };
   const start = useDialogMutation({
     refresh: ["reassignments"],
     // Submits the displayed plan rather than the goal, so that the server cannot execute a different one.
-    request: () =>
-      http.reassign({ version: 1, partitions: shown?.partitions ?? [], ...throttleOption }, { dryRun: false }),
+    request: () => http.reassign({ version: 1, partitions: shown?.partitions ?? [], ...options }, { dryRun: false }),
     done: ({ partitions }) => `Reassigning ${countOwn(partitions, "partition")}`,
     onDone: () => void plan.refetch(),
   });
@@ -59,7 +59,7 @@ export function ReassignPage() {
         ? "There is no plan yet."
         : shown.partitions.length === 0
           ? "No partitions would move."
-          : (errors.throttle ?? (start.isPending ? "The reassignment is starting." : null));
+          : (errors.throttle ?? force.obstacle ?? (start.isPending ? "The reassignment is starting." : null));
   const planLine = curl({ method: "POST", path: "/reassignments?dry_run=1", json: body ?? {} });
   return (
     <Page
@@ -81,6 +81,7 @@ export function ReassignPage() {
             </p>
           )}
           {shown !== undefined && <PlanView plan={shown} />}
+          {force.checkbox}
           <div className="flex justify-end">
             <Button
               mutates
@@ -96,7 +97,7 @@ export function ReassignPage() {
           {body !== null && (
             <>
               <CommandLine
-                command={curl({ method: "POST", path: "/reassignments", json: { ...body, ...throttleOption } })}
+                command={curl({ method: "POST", path: "/reassignments", json: { ...body, ...options } })}
                 label="Equivalent command (add ?dry_run=1 to preview)"
                 testId="reassign-curl"
               />

@@ -90,7 +90,9 @@ export function remainingLabel({
   bytes_left: bytes,
   bytes_per_second: rate,
   seconds_left: seconds,
+  paused_for: full,
 }: OngoingReassignments | BrokerDrain): string {
+  if (full) return `Paused: too little disk space on broker ${full.join(", ")}. Free space there, or cancel the moves.`;
   if (bytes === null) return "A broker has not reported its progress.";
   if (bytes === 0) return "All data is copied; the new replicas are catching up with the latest records.";
   const left = `${formatBytes(bytes)} remaining`;

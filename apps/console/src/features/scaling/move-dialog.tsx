@@ -14,7 +14,7 @@ import { InputField } from "../../ui/field.tsx";
 import { FormError } from "../../ui/form-error.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { checkGoal, describeThrottle, goalOf, throttleOf } from "../reassign/goal.ts";
-import { PlanError, PlanView } from "../reassign/plan-view.tsx";
+import { PlanError, PlanView, useForce } from "../reassign/plan-view.tsx";
 import { countOwn } from "../topics/hidden-topics.ts";
 
 const DRY_RUN = { dry_run: 1 };
@@ -41,20 +41,24 @@ export function MoveDialog({ drain, removes, onClose }: { drain: BrokerDrain; re
     gcTime: 0,
   });
   const partitions = plan.data?.partitions ?? [];
+  const force = useForce(plan.data);
+  const body = { ...json, ...force.body };
   const start = useDialogMutation({
     refresh: ["reassignments"],
     request: () =>
       removes
-        ? http.json("PUT", `/brokers/${broker}/drain`, { json })
-        : http.reassign({ partitions, ...json }, { dryRun: false }),
+        ? http.json("PUT", `/brokers/${broker}/drain`, { json: body })
+        : http.reassign({ partitions, ...body }, { dryRun: false }),
     done: () => (removes ? `Draining broker ${broker}` : `Reassigning ${countOwn(partitions, "partition")}`),
     onDone() {
-      void follow(broker, removes ? () => removeIfDrained(broker, json) : electIfMoved);
+      void follow(broker, removes ? () => removeIfDrained(broker, body) : electIfMoved);
       onClose();
     },
     showsErrorInline: true,
   });
-  const flags = `${throttle === null ? "" : ` --throttle ${throttle}`}${fewer ? " --fewer-replicas" : ""}`;
+  const flags =
+    `${throttle === null ? "" : ` --throttle ${throttle}`}${fewer ? " --fewer-replicas" : ""}` +
+    (body.force ? " --force" : "");
   const isEmpty = !plan.isSuccess || (!removes && partitions.length === 0);
   return (
     <FormDialog
@@ -67,7 +71,11 @@ export function MoveDialog({ drain, removes, onClose }: { drain: BrokerDrain; re
       submit={{
         children: removes ? "Drain and remove" : `Move ${countOwn(partitions, "partition")}`,
         requires: ADMINISTRATOR,
-        disabledReason: isEmpty ? "There is no plan to run." : start.isPending ? "It is starting." : throttleError,
+        disabledReason: isEmpty
+          ? "There is no plan to run."
+          : start.isPending
+            ? "It is starting."
+            : (force.obstacle ?? throttleError),
         "data-testid": "move-confirm",
       }}
     >
@@ -82,6 +90,7 @@ export function MoveDialog({ drain, removes, onClose }: { drain: BrokerDrain; re
       {plan.isPending && <p className="text-ink-2">Computing the plan.</p>}
       {plan.isError && <PlanError error={plan.error} onFewer={() => setFewer(true)} />}
       {plan.isSuccess && <PlanView plan={plan.data} />}
+      {force.checkbox}
       {removes && keepsFiles && <Notice tone="warn">{CREDENTIALS_WARNING}</Notice>}
       <CommandLine command={`npx vitrine brokers ${removes ? `remove ${broker}` : "balance --execute"}${flags}`} />
       <FormError error={start.error} />
