@@ -6,5 +6,13 @@ import { INSTALLATION } from "./installation.ts";
 export function commandFor(command: string, dataDir: string): string {
   const vitrine = INSTALLATION.command;
   if (resolve(dataDir) === resolve("data")) return `${vitrine} ${command}`;
-  return `${vitrine} ${command} --data-dir ${/[^\w./:\\-]/.test(dataDir) ? `"${dataDir}"` : dataDir}`;
+  return `${vitrine} ${command} --data-dir ${quoted(dataDir)}`;
+}
+
+/** `path` is a node's directory or configuration file. */
+export const recoverCommand = (path: string) => `${INSTALLATION.command} recover ${quoted(resolve(path))}`;
+
+function quoted(path: string): string {
+  if (/["$`!]/.test(path)) return `'${path.replaceAll("'", String.raw`'\''`)}'`;
+  return /[^\w./:\\-]/.test(path) ? `"${path}"` : path;
 }

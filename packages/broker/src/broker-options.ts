@@ -30,6 +30,8 @@ export interface BrokerOptions {
   readonly metadataRecordsPerTurn?: number;
   /** The simulator retains few records below a snapshot, so that returning nodes must download one. */
   readonly raftLimits?: Partial<RaftConfig["limits"]>;
+  /** `vitrine recover` with this node's path, for messages. */
+  readonly recoverCommand?: string | undefined;
   /** The broker cannot continue (fail-stop or a broken invariant), and the process must exit. */
   readonly onFatal?: (reason: string) => void;
 }

@@ -110,6 +110,7 @@ export class Broker {
       ...this.#node.partitions.strays.report(),
       producers: this.#node.parts.producerLimits.report(),
       isRecoveringMetadata: this.#node.quorum.raft.isRecovering,
+      supersedingVoters: this.#node.guard.supersedingVoters(),
       metadataRepairs: this.#node.metadataRepair.repairs,
       clockJumpMs: this.#node.runtime.clockGuard.read().clockJumpMs,
     };

@@ -16,6 +16,7 @@ export { hasNoEffect, parseStaticProperties } from "./config/static-properties.t
 export { decodeDeadLetterPrincipal, encodeDeadLetterPrincipal } from "./authorization/dead-letter-principal.ts";
 export { apiTokenRequest, dismissLossesRequest, userChangeRequest } from "./controller/account-requests.ts";
 export { authorizerSettings } from "./authorization/authorizer-settings.ts";
-export { lineagesConflict } from "./quorum/lineage.ts";
+export * from "./quorum/lineage-decision.ts";
+export { type History, historyOf, lineageOf, lineagesConflict, PROBE } from "./quorum/lineage.ts";
 export { replaceMetadata, replayMetadata, type StoredMetadata } from "./quorum/stored-metadata.ts";
 export { isExemptFromFaults } from "./faults/fault-gate.ts";

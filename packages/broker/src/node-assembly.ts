@@ -65,6 +65,7 @@ export class NodeAssembly {
   readonly loop: TurnLoop;
   readonly #reads = new ColdReads((log) => this.#options.store.logs.has(log.descriptor.key));
   readonly metadata: MetadataLog;
+  readonly guard: LineageGuard;
   readonly quorum: Quorum;
   readonly metadataRepair: MetadataRepair;
   readonly active: ActiveController | null;
@@ -119,8 +120,12 @@ export class NodeAssembly {
       onUnreadable: (offset) => this.metadataRepair.onUnreadable(offset),
       recordsPerTurn: options.metadataRecordsPerTurn,
     });
-    const guard = new LineageGuard(runtime, this.metadata, (reason) => this.#die(reason));
-    this.quorum = new Quorum(runtime, guard, options.raftLimits ?? {}, {
+    this.guard = new LineageGuard(runtime, this.metadata, {
+      recoverCommand: options.recoverCommand ?? "vitrine recover DIR",
+      hasQuorum: () => this.hasQuorum(),
+      onFatal: (reason) => this.#die(reason),
+    });
+    this.quorum = new Quorum(runtime, this.guard, options.raftLimits ?? {}, {
       onLeaderChanged: (leaderId, epoch) => this.#onLeaderChanged(leaderId, epoch),
       onLeaderReady: (epoch, epochStartOffset) => this.active?.onLeaderReady(epoch, epochStartOffset),
       onLostLeadership: () => this.active?.onLostLeadership(),

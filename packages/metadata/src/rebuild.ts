@@ -1,6 +1,6 @@
 /** The image from which a cluster continues after a restore, or the loss of a majority of its voters (M130 to M132). */
 import { type NodeId, Offset, type PartitionIndex, type Uuid } from "@vitrine/core";
-import { type LogEnd, mostCompleteFirst } from "./control/log-ends.ts";
+import { inSyncSurvivorOf, type LogEnd, mostCompleteFirst } from "./control/log-ends.ts";
 import { elrEnabled, type MetadataImage } from "./image/image.ts";
 import { ImageDraft } from "./image/image-draft.ts";
 import { NO_LEADER } from "./image/records.ts";
@@ -20,6 +20,9 @@ interface RebuildOptions {
   readonly ageMs?: number;
   /** If set, the image records the partitions of M132 as possible losses at this time. */
   readonly lossTimeMs?: number;
+  /** The brokers whose directories are out of reach, and those of them that are presumed intact (M133). */
+  readonly remote?: readonly NodeId[];
+  readonly expected?: readonly NodeId[];
 }
 
 export interface PartitionLoss {
@@ -32,8 +35,8 @@ export interface PartitionLoss {
 export function rebuildImage(
   image: MetadataImage,
   logEndOf: (brokerId: NodeId, topicId: Uuid, partition: PartitionIndex) => LogEnd | null,
-  { ageMs = 0, lossTimeMs }: RebuildOptions = {},
-): { readonly image: MetadataImage; readonly losses: readonly PartitionLoss[] } {
+  { ageMs = 0, lossTimeMs, remote = [], expected = [] }: RebuildOptions = {},
+) {
   const ageSeconds = Math.max(0, ageMs / 1000);
   const idGap = ID_GAP + Math.floor(ageSeconds * IDS_PER_SECOND);
   // A clock that is decades ahead must not use up the epochs.
@@ -41,6 +44,7 @@ export function rebuildImage(
     epoch + Math.floor(Math.min(EPOCH_GAP + ageSeconds * EPOCHS_PER_SECOND, (EPOCH_MAX - epoch) / 2));
   const draft = new ImageDraft(image);
   const losses: PartitionLoss[] = [];
+  const awaited: { topic: string; partition: PartitionIndex; brokers: NodeId[]; isInSync: boolean }[] = [];
   for (const broker of image.brokers.values()) draft.setBroker({ ...broker, fenced: true });
   for (const { id: topicId, name: topic, partitions } of image.topicsById.values()) {
     for (const [partition, old] of partitions) {
@@ -49,8 +53,19 @@ export function rebuildImage(
         return end === null ? [] : [{ ...end, id }];
       });
       const [best] = mostCompleteFirst(survivors);
-      const brokerId = best?.id ?? old.replicas[0]!;
-      if (!survivors.some(({ id }) => old.isr.includes(id) || old.elr.includes(id))) {
+      const wasInSync = (id: NodeId) => old.isr.includes(id) || old.elr.includes(id) || id === inSyncSurvivorOf(old);
+      const isInSync = survivors.some(({ id }) => wasInSync(id));
+      const brokers = old.replicas.filter((id) => expected.includes(id));
+      const brokerId = (isInSync ? undefined : brokers.find(wasInSync)) ?? best?.id ?? brokers[0] ?? old.replicas[0]!;
+      // This metadata may be outdated, so its ISR does not show which of several logs is the most complete.
+      const hasRivals =
+        wasInSync(brokerId) && (best || brokers.length > 0)
+          ? brokers.length + Number(best !== undefined) > 1
+          : old.replicas.length > 1 && old.replicas.some((id) => remote.includes(id));
+      const isCompared = hasRivals && elrEnabled(image);
+      if (brokers.length > 0 && (isCompared || (!isInSync && wasInSync(brokerId))))
+        awaited.push({ topic, partition, brokers, isInSync });
+      else if (!isInSync) {
         losses.push({ topic, partition, kind: best ? "out-of-sync" : "no-replica" });
         const loss = { cause: "rebuild", brokerId, fromOffset: best?.logEndOffset ?? 0, toOffset: null } as const;
         const entry =
@@ -63,6 +78,7 @@ export function rebuildImage(
       draft.setPartition(topicId, partition, {
         ...old,
         ...(elrEnabled(image) ? { isr: [], elr: eligible, lastKnownElr: eligible } : { isr: eligible }),
+        ...(isCompared && { elr: [], lastKnownElr: isInSync ? [brokerId, ...brokers] : eligible }),
         leader: NO_LEADER,
         leaderEpoch: advanced(Math.max(old.leaderEpoch, ...survivors.map(({ latestEpoch }) => latestEpoch))),
         partitionEpoch: advanced(old.partitionEpoch),
@@ -70,5 +86,6 @@ export function rebuildImage(
     }
   }
   draft.setNextProducerId(image.nextProducerId + idGap);
-  return { image: draft.finish({ offset: Offset(image.offset + idGap), epoch: advanced(image.epoch) }), losses };
+  const position = { offset: Offset(image.offset + idGap), epoch: advanced(image.epoch) };
+  return { image: draft.finish(position), losses, awaited };
 }

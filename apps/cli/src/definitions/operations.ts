@@ -97,6 +97,8 @@ export function defineOperationCommands(program: Command): void {
     .option("--data-dir <dir>", "the same as the argument", "data")
     .option("--dry-run", "only list what may be lost")
     .option("--yes", "accept the losses without a prompt")
+    .option("--rejoin", "instead, let a node with a conflicting history join the running voters")
+    .option("--accept-loss", "give up records that still exist: a newer voter's, or with --rejoin this node's")
     .option("--json", JSON_PROGRESS)
     .action(async (path, options) =>
       (await import("@vitrine/app-server/recover")).recover(path ?? options.dataDir, options),

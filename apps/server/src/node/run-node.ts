@@ -3,6 +3,7 @@
  * start, 2 fatal error (a disk failure or a bug).
  */
 import { readFileSync } from "node:fs";
+import { recoverCommand } from "../command-name.ts";
 import { ESTABLISHED_VARIABLE } from "../data-directory/established.ts";
 import { limitHeapGrowth } from "../supervisor/heap-flags.ts";
 import { followSupervisorHold } from "../supervisor/hold-channel.ts";
@@ -76,6 +77,7 @@ export async function runNode(path: string | undefined, { isSupervised = false }
     config,
     secret,
     hold,
+    recoverCommand: recoverCommand(path),
     establishedFile: isSupervised ? process.env[ESTABLISHED_VARIABLE] : undefined,
     onReady: () => supervision.ready(),
     onFatal(reason) {

@@ -33,6 +33,7 @@ import { checkPeerReleases } from "./peer-releases.ts";
 export interface NodeOptions {
   readonly config: NodeConfig;
   readonly secret: string;
+  readonly recoverCommand?: string;
   /** Where a supervisor records that the cluster has run (ND5). */
   readonly establishedFile?: string | undefined;
   /** Absent without a supervisor, which is what creates declared state. */
@@ -129,6 +130,7 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
     scramKeys,
     compileTopicRegex,
     batchChecks,
+    recoverCommand: options.recoverCommand,
     onFatal(reason) {
       logger.flush();
       options.onFatal(reason);

@@ -1,7 +1,7 @@
 /** Plans offline changes of the quorum (SPEC.md). No I/O. */
-import { lineagesConflict, type StoredMetadata } from "@vitrine/broker";
+import { type History, historyOf, lineagesConflict, type StoredMetadata } from "@vitrine/broker";
 import { partitionKey } from "@vitrine/core";
-import { type LogEnd, type PartitionLoss, rebuildImage } from "@vitrine/metadata";
+import { type LogEnd, rebuildImage } from "@vitrine/metadata";
 import { failure, type Outcome } from "../outcome.ts";
 
 /** Precedes the first release. Snapshots of earlier releases have no creation time, and a clock may have been unset. */
@@ -26,11 +26,12 @@ type Survivor = StoppedNode & { readonly metadata: StoredMetadata };
 
 export type Step =
   | { readonly type: "set-aside"; readonly dir: string; readonly to: string }
+  | { readonly type: "set-metadata-aside"; readonly dir: string; readonly to: string; readonly isOlderCopy: boolean }
   | { readonly type: "install"; readonly dir: string; readonly endOffset: number; readonly metadata: StoredMetadata };
 
-export interface Rebuild {
+export interface Rebuild extends ReturnType<typeof rebuildImage> {
   readonly source: Survivor;
-  readonly losses: readonly PartitionLoss[];
+  readonly lineage: History;
   readonly steps: readonly Step[];
 }
 
@@ -48,7 +49,7 @@ export function planRebuild(
   nodes: readonly StoppedNode[],
   voters: readonly number[],
   wallMs: number,
-  { isRestore = false } = {},
+  { isRestore = false, isOneNode = false, intactVoters = [] as readonly number[] } = {},
 ): Outcome<Rebuild> {
   const candidates = nodes.filter(hasMetadata);
   const [oldest] = candidates.toSorted(
@@ -60,37 +61,45 @@ export function planRebuild(
     .filter((node) => sharesHistory(oldest, node))
     .toSorted(({ metadata: { image: a } }, { metadata: { image: b } }) => b.epoch - a.epoch || b.offset - a.offset);
   const source = survivors[0]!;
-  const isRepeated = isUnusedRebuild(source);
+  const { isUnused: isRepeated, generation, createdMs, endOffset } = historyOfNode(source)!;
   if (!isRestore && !isRepeated && survivors.filter(({ id }) => voters.includes(id)).length > voters.length / 2)
     return failure(
       "a majority of the voters has its metadata, so no rebuild is needed; start the cluster, with an empty " +
         "directory for each lost node. If some directories are older copies, move those away and run this again",
     );
-  const { generation, createdMs } = source.metadata.lineage;
   const foreign: readonly StoppedNode[] = candidates.filter(
     (node) => !survivors.includes(node) && !(isRepeated && node.metadata.lineage.generation < generation),
   );
   const kept = new Map([source, ...nodes].filter((node) => !foreign.includes(node)).map((node) => [node.id, node]));
-  const { image, losses } = rebuildImage(
+  const remote = isOneNode ? [...source.metadata.image.brokers.keys()].filter((id) => !kept.has(id)) : [];
+  const expected = remote.filter((id) => !voters.includes(id) || intactVoters.includes(id));
+  const ageMs = wallMs - Math.max(createdMs, EARLIEST_CREATED_MS);
+  const rebuilt = rebuildImage(
     source.metadata.image,
     (id, topicId, partition) => kept.get(id)?.logs.get(partitionKey(topicId, partition)) ?? null,
-    { ageMs: wallMs - Math.max(createdMs, EARLIEST_CREATED_MS), ...(!isRestore && { lossTimeMs: wallMs }) },
+    { ageMs, remote, expected, ...(!isRestore && { lossTimeMs: wallMs }) },
   );
-  const metadata = { image, lineage: { generation: generation + 1, createdMs: wallMs } };
+  const origin: Partial<History> = {
+    cause: isRestore ? "backup" : "recover",
+    ...((isRestore || isOneNode) && { source: { generation, createdMs, endOffset } }),
+  };
+  // Repeating a rebuild does not make its data any newer.
+  const lineage = { ...(isRepeated ? source.metadata.lineage : origin), generation: generation + 1, createdMs: wallMs };
+  const metadata = { image: rebuilt.image, lineage };
   const steps = [
     ...foreign.map(({ dir }): Step => ({ type: "set-aside", dir, to: `${dir}.${wallMs}.orphan` })),
     ...kept.values().map((node) => install(node, metadata)),
     ...foreign.map((node) => install({ ...node, metadata: null }, metadata)),
   ];
-  return { ok: true, value: { source, losses, steps } };
+  return { ok: true, value: { ...rebuilt, source, lineage, steps } };
 }
 
 function install(node: StoppedNode, metadata: StoredMetadata): Step {
   return { type: "install", dir: node.dir, endOffset: endOffsetOf(node), metadata };
 }
 
-function isUnusedRebuild({ metadata: { lineage, image }, lastChangeMs }: Survivor): boolean {
-  return lineage.generation > 0 && lastChangeMs === null && image.brokers.values().every(({ fenced }) => fenced);
+export function historyOfNode({ metadata, lastChangeMs }: StoppedNode) {
+  return metadata && historyOf(metadata, lastChangeMs !== null);
 }
 
 /** A snapshot of an earlier release has no creation time, but topic ids and incarnation ids are random too. */

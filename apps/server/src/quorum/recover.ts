@@ -1,36 +1,58 @@
 /** `vitrine recover PATH`: rebuilds a cluster that has lost a majority of its voters. */
 import { resolve } from "node:path";
 import { createInterface } from "node:readline/promises";
+import { votersOf } from "@vitrine/broker";
 import { errorMessageOf } from "@vitrine/core";
 import { acceptDirectoryLoss, DirectoryVerifier } from "@vitrine/storage/sqlite/verify";
 import { byteProgress } from "../byte-progress.ts";
 import { commandFor } from "../command-name.ts";
 import { type Lock, takeLock } from "../data-directory/cluster-lock.ts";
 import { checkOwners } from "../data-directory/node-directory.ts";
+import { checkMajorityIsLost, checkNoneIsNewer, queryVoters } from "./live-check.ts";
 import { planRebuild, type StoppedNode } from "./plans.ts";
 import { recoveryReport } from "./recovery-report.ts";
-import { findRecoveryTarget } from "./recovery-target.ts";
-import { applyStep, hasLogDirectory, readNode } from "./steps.ts";
+import { checkRebuildSource, findRecoveryTarget } from "./recovery-target.ts";
+import { planRejoin } from "./rejoin.ts";
+import { applyStep, hasLogDirectory, peekMetadata, readNode } from "./steps.ts";
 
 interface RecoverOptions {
   readonly dryRun?: boolean;
   readonly yes?: boolean;
   readonly json?: boolean;
+  readonly rejoin?: boolean;
+  readonly acceptLoss?: boolean;
 }
 
-export async function recover(given: string, { dryRun, yes, json = false }: RecoverOptions): Promise<void> {
+export async function recover(given: string, options: RecoverOptions): Promise<void> {
+  const { dryRun, yes, rejoin, json = false, acceptLoss = false } = options;
   const { print, progress, warn, fail } = byteProgress(json);
   const path = resolve(given);
   let lock: Lock | undefined;
   try {
-    const { clusterId, nodes, voters, isWholeCluster } = findRecoveryTarget(path);
-    if (isWholeCluster) {
+    const target = findRecoveryTarget(path);
+    const { clusterId, nodes, voters, config } = target;
+    if (config === null) {
+      if (rejoin) throw new Error("--rejoin applies to one node; specify that node's directory");
       const taken = takeLock(path);
       if ("heldBy" in taken) throw new Error(`it is in use by process ${taken.heldBy}; stop the cluster first`);
       lock = taken;
     }
     const owned = await checkOwners(clusterId, nodes);
     if (!owned.ok) throw new Error(owned.message);
+    const onUnchecked = (error: unknown) => warn(`The other voters were not checked: ${errorMessageOf(error)}`);
+    const running = (config && (await queryVoters(config).catch(onUnchecked))) ?? new Map<number, null>();
+    const first = nodes[0]!;
+    if (rejoin) {
+      const step = planRejoin(target, await readNode(first, true), running, { acceptLoss, wallMs: Date.now() });
+      if (step && !dryRun) await applyStep(step);
+      const part = step?.type === "set-aside" ? "log directory" : "metadata";
+      const text = step ? `Its ${part} ${dryRun ? "would be" : "is"} set aside as ${step.to}` : "Nothing conflicts";
+      const event = { event: dryRun ? "plan" : "done", dir: path, moved_to: step?.to ?? null };
+      return print(event, `Node ${first.id} can rejoin. ${text}.${dryRun ? "" : " Start the node."}\n`, process.stdout);
+    }
+    const own = running.size === 0 ? null : ((await peekMetadata(first.dir))?.lineage ?? null);
+    checkMajorityIsLost(target, own, running);
+    if (config) checkRebuildSource(first, config);
     const isConfirmed = async (notice = "") => yes === true || (!json && (await confirm(notice)));
     const verified = nodes.filter(hasLogDirectory).map((node) => ({ ...node, ...findDamage(node.dir, progress) }));
     const damage = verified.flatMap(({ findings }) => findings);
@@ -49,20 +71,24 @@ export async function recover(given: string, { dryRun, yes, json = false }: Reco
     }
     const stopped: StoppedNode[] = [];
     for (const node of nodes) stopped.push(await readNode(node, false));
-    const plan = planRebuild(stopped, voters, Date.now());
+    const intactVoters = own === null || acceptLoss ? [] : votersOf(own, running);
+    const plan = planRebuild(stopped, voters, Date.now(), { isOneNode: config !== null, intactVoters });
     if (!plan.ok) throw new Error(plan.message);
+    if (!acceptLoss) checkNoneIsNewer(plan.value.lineage, running);
     const report = recoveryReport(plan.value, damage);
     print({ event: "plan", ...report.json }, report.text, process.stdout);
     if (dryRun) return;
     if (!(await isConfirmed()))
       return fail("The cluster was not rebuilt. To accept these losses, run the command again with --yes.");
     for (const step of plan.value.steps) await applyStep(step);
-    const next = isWholeCluster
-      ? `Start it with: ${commandFor("up", path)}`
-      : "Start this node first, and then all the others with empty log directories. It serves once every voter runs.";
+    const next =
+      config === null
+        ? `Start it with: ${commandFor("up", path)}`
+        : "Start this node first, and then all the others: with their log directories where those survive, and " +
+          "otherwise with empty ones. It serves once every voter runs.";
     print({ event: "done", dir: path }, `The cluster is rebuilt. ${next}\n`, process.stdout);
   } catch (error) {
-    fail(`Cannot rebuild from ${path}: ${errorMessageOf(error).replace(/\.$/, "")}.`);
+    fail(`Cannot ${rejoin ? "rejoin" : "rebuild"} from ${path}: ${errorMessageOf(error).replace(/\.$/, "")}.`);
   } finally {
     lock?.release();
   }

@@ -12,7 +12,7 @@ const CONSEQUENCES = new Map([
 ]);
 
 /** `damage` has the findings of the checksum verification. */
-export function recoveryReport({ source, losses, steps }: Rebuild, damage: readonly string[]) {
+export function recoveryReport({ source, losses, awaited, steps, lineage }: Rebuild, damage: readonly string[]) {
   const { image } = source.metadata;
   const ofKind = (wanted: PartitionLoss["kind"]) =>
     losses.flatMap(({ kind, ...partition }) => (kind === wanted ? [partition] : []));
@@ -23,18 +23,28 @@ export function recoveryReport({ source, losses, steps }: Rebuild, damage: reado
     partitions: image.topicsById.values().reduce((sum, { partitions }) => sum + partitions.size, 0),
     without_replica: ofKind("no-replica"),
     out_of_sync: ofKind("out-of-sync"),
+    on_other_brokers: awaited.map(({ topic, partition, brokers }) => ({ topic, partition, brokers })),
     damage,
     set_aside: steps.flatMap((step) => (step.type === "set-aside" ? [{ from: step.dir, to: step.to }] : [])),
   };
   const time = source.lastChangeMs === null ? "" : ` (${new Date(source.lastChangeMs).toISOString()})`;
+  const inSync = json.partitions - losses.length - awaited.filter(({ isInSync }) => !isInSync).length;
   const lines = [
     `The metadata of node ${source.id} ends at offset ${image.offset}${time}.`,
-    `At that point, ${json.partitions - losses.length} of ${counted(json.partitions, "partition")} had an in-sync replica here.`,
+    `At that point, ${inSync} of ${counted(json.partitions, "partition")} had an in-sync replica here.`,
+    ...[...new Set(awaited.flatMap(({ brokers }) => brokers))].flatMap((id) =>
+      section(
+        `Broker ${id} has replicas of these partitions. They wait for it, and the most complete replica leads. Start ` +
+          "it with its log directory, or with an empty one if that is lost:",
+        byTopic(awaited.filter(({ brokers }) => brokers.includes(id))),
+      ),
+    ),
     ...section(
       "Lost, because no replica is here. These partitions restart empty, at offset 0:",
       byTopic(json.without_replica),
     ),
     ...section("Recent records may be lost, because the replica here was out of sync:", byTopic(json.out_of_sync)),
+    ...(lineage.source && losses.length > 0 ? ["", "If another voter has its directory, its replicas are used."] : []),
     ...section("Damaged:", damage),
     ...section("May also be lost:", [
       "If the cluster ran on without this node: all later records, and changes to topics, users, passwords and ACLs.",

@@ -4,15 +4,16 @@ import { dirname, join, resolve } from "node:path";
 import { readIfExists } from "../data-directory/atomic-file.ts";
 import { parseClusterFile } from "../data-directory/cluster-file.ts";
 import { nodeDirectories, nodesOf } from "../data-directory/data-directory.ts";
-import { parseNodeConfig } from "../node/config.ts";
+import { type NodeConfig, parseNodeConfig } from "../node/config.ts";
 import type { NodeLocation } from "./plans.ts";
 
 export interface RecoveryTarget {
+  readonly path: string;
   readonly clusterId: string;
   readonly nodes: readonly NodeLocation[];
   readonly voters: readonly number[];
-  /** A data directory of `vitrine up`. Otherwise the other nodes are out of reach. */
-  readonly isWholeCluster: boolean;
+  /** That of the only node within reach; null for a data directory of `vitrine up`. */
+  readonly config: NodeConfig | null;
 }
 
 export function findRecoveryTarget(path: string): RecoveryTarget {
@@ -20,12 +21,7 @@ export function findRecoveryTarget(path: string): RecoveryTarget {
   if (statSync(path).isFile()) return separateNode(path, null);
   const cluster = clusterIn(path);
   if (cluster)
-    return {
-      clusterId: cluster.clusterId,
-      nodes: nodesOf(path, cluster),
-      voters: cluster.voters,
-      isWholeCluster: true,
-    };
+    return { path, clusterId: cluster.clusterId, nodes: nodesOf(path, cluster), voters: cluster.voters, config: null };
   const [dir, ...others] = [path, ...nodeDirectories(path)].filter((one) => existsSync(join(one, "broker.json")));
   if (dir === undefined || others.length > 0)
     throw new Error(
@@ -45,8 +41,13 @@ function clusterIn(dir: string) {
 function separateNode(file: string, logDir: string | null): RecoveryTarget {
   const parsed = parseNodeConfig(readIfExists(file) ?? "", process.env, file);
   if (!parsed.ok) throw new Error(parsed.message);
-  const { clusterId, nodeId: id, roles, voters, dataDir } = parsed.config;
-  const dir = logDir ?? resolve(dataDir);
+  const { config } = parsed;
+  const nodes = [{ id: config.nodeId, dir: logDir ?? resolve(config.dataDir) }];
+  const voters = config.voters.map(({ nodeId }) => nodeId);
+  return { path: logDir ?? file, clusterId: config.clusterId, nodes, voters, config };
+}
+
+export function checkRebuildSource({ id, dir }: NodeLocation, { roles }: NodeConfig): void {
   if (clusterIn(dirname(dir))) throw new Error(`it is one node of a data directory; specify ${dirname(dir)}`);
   if (!roles.broker)
     throw new Error(
@@ -58,5 +59,4 @@ function separateNode(file: string, logDir: string | null): RecoveryTarget {
       `node ${id} is not a voter, so the other nodes would not copy its metadata; use a voter's directory, or first ` +
         "add this node to controller.quorum.voters on every node, and controller to its process.roles",
     );
-  return { clusterId, nodes: [{ id, dir }], voters: voters.map(({ nodeId }) => nodeId), isWholeCluster: false };
 }

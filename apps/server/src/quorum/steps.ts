@@ -58,6 +58,13 @@ export async function applyStep(step: Step): Promise<void> {
     renameSync(step.dir, step.to);
     return syncDirectory(dirname(step.dir));
   }
+  if (step.type === "set-metadata-aside") {
+    // Closing the store empties the write-ahead log, so that one file has all the metadata.
+    const isComplete = await withStore(step.dir, true, async (store) => store.cleanShutdown && !step.isOlderCopy);
+    renameSync(join(step.dir, "metadata.db"), step.to);
+    // The store takes a missing file as a possible loss of records too.
+    return withStore(step.dir, true, async (store) => (isComplete ? store.acknowledgeLoss("records") : undefined));
+  }
   await withStore(step.dir, true, async (store, next) => {
     if ((store.logs.get(METADATA_LOG)?.logEndOffset ?? 0) !== step.endOffset) throw changed();
     replaceMetadata(store, step.metadata, Date.now());

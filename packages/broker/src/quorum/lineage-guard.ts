@@ -1,21 +1,36 @@
-/** Keeps quorum messages of another history away from raft, and stops a node that cannot rejoin (DG31 to DG33). */
+/** Keeps quorum messages of another history away from raft, and carries out `decideLineage` (DG31 to DG37). */
 import type { NodeId } from "@vitrine/core";
 import { jsonTag, LINEAGE_TAG } from "@vitrine/protocol/types";
+import { METADATA_LOG } from "@vitrine/storage/log";
 import type { Runtime } from "../runtime/runtime.ts";
-import { lineageOf, lineagesConflict, type Tagged } from "./lineage.ts";
+import { conflictMessage, decideLineage, type LineageFacts, votersOf } from "./lineage-decision.ts";
+import { type History, historyOf, lineageOf, lineagesConflict, type Tagged } from "./lineage.ts";
 import type { MetadataLog } from "./metadata-log.ts";
+
+/** A node without a leader queries every voter several times within this period. */
+const RESPONSE_VALID_MS = 10_000;
+/** How long a backup waits for an intact voter that starts at about the same time. */
+const START_WAIT_MS = 20_000;
+
+interface GuardOptions {
+  readonly recoverCommand: string;
+  readonly hasQuorum: () => boolean;
+  readonly onFatal: (reason: string) => void;
+}
 
 export class LineageGuard {
   readonly #runtime: Runtime;
   readonly #metadata: MetadataLog;
-  readonly #onFatal: (reason: string) => void;
-  /** The voters whose last response was from another history. */
-  readonly #conflicting = new Set<NodeId>();
+  readonly #options: GuardOptions;
+  readonly #responses = new Map<NodeId, { readonly history: History | null; readonly atMs: number }>();
+  #startMs: number | undefined;
+  #lastQuorumMs = -Infinity;
+  #adopted: History | null = null;
 
-  constructor(runtime: Runtime, metadata: MetadataLog, onFatal: (reason: string) => void) {
+  constructor(runtime: Runtime, metadata: MetadataLog, options: GuardOptions) {
     this.#runtime = runtime;
     this.#metadata = metadata;
-    this.#onFatal = onFatal;
+    this.#options = options;
   }
 
   /** A message that is sent or handled before the log's first batch is read would escape the check. */
@@ -23,41 +38,85 @@ export class LineageGuard {
     this.#metadata.afterFirstRead(run);
   }
 
-  /** Adds this node's lineage to a request or response. */
-  tag(body: unknown): unknown {
-    const { lineage } = this.#metadata;
-    if (lineage === null) return body;
+  /** Until the new history's snapshot arrives, this node appears empty and must not be elected. */
+  get isAdopting(): boolean {
+    return lineagesConflict(this.#adopted, this.#metadata.lineage);
+  }
+
+  get isWaiting(): boolean {
+    const own = this.#own();
+    return own?.isUnused === true && decideLineage(this.#facts(own)).type !== "continue";
+  }
+
+  /** The voters with a later history that has served. */
+  supersedingVoters(): NodeId[] {
+    const own = this.#own();
+    if (own === null) return [];
+    const supersedes = (peer: History | null) => peer && !peer.isUnused && peer.generation > own.generation;
+    return [...this.#facts(own).peers].flatMap(([id, peer]) => (supersedes(peer) ? [id] : []));
+  }
+
+  /** Adds this node's history to a request, or to its response to `request`. */
+  tag(body: unknown, request: unknown = {}): unknown {
+    const own = this.#own();
+    const sender = own?.isUnused ? lineageOf(request as Tagged) : null;
+    // A node of 0.4.0 would stop.
+    const isHidden = lineagesConflict(own, sender) && sender?.endOffset === undefined;
+    if (own === null || isHidden || this.isAdopting) return body;
     const message = body as Tagged;
-    return { ...message, unknownTags: [...(message.unknownTags ?? []), jsonTag(LINEAGE_TAG, lineage)] };
+    return { ...message, unknownTags: [...(message.unknownTags ?? []), jsonTag(LINEAGE_TAG, own)] };
   }
 
   accepts(body: unknown): boolean {
-    return !lineagesConflict(this.#metadata.lineage, lineageOf(body as Tagged));
+    if (this.#options.hasQuorum()) this.#lastQuorumMs = this.#runtime.nowMs;
+    return !lineagesConflict(this.#adopted ?? this.#metadata.lineage, lineageOf(body as Tagged)) && !this.isWaiting;
   }
 
   /** Only responses can stop this node, because they come from the voters in its own configuration. */
   acceptsResponse(from: NodeId, body: unknown): boolean {
-    if (this.accepts(body)) {
-      this.#conflicting.delete(from);
-      return true;
+    const { config, logger, nowMs } = this.#runtime;
+    const [own, history] = [this.#own(), lineageOf(body as Tagged)];
+    const isConflict = lineagesConflict(own, history);
+    if (isConflict && !lineagesConflict(own, this.#responses.get(from)?.history ?? null))
+      logger("error", `ignoring node ${from}, whose metadata log has a different history; start all the voters`);
+    this.#responses.set(from, { history, atMs: nowMs });
+    if (this.#adopted && (!this.isAdopting || votersOf(this.#adopted, this.#facts(own!).peers).length === 0))
+      this.#adopted = null;
+    if (!isConflict || this.#adopted || this.#options.hasQuorum()) return this.accepts(body);
+    const facts = this.#facts(own!);
+    const decision = decideLineage(facts);
+    if (!("other" in decision)) return false;
+    if (!config.roles.broker && !config.roles.controller)
+      this.#options.onFatal("the cluster was rebuilt or restored; start this gateway again");
+    else if (decision.type === "stop")
+      this.#options.onFatal(conflictMessage(config.nodeId, facts, decision.other, this.#options.recoverCommand));
+    else {
+      logger("warn", "the cluster was rebuilt; this node adopts the new metadata, and keeps its partition logs");
+      this.#adopted = decision.other;
     }
-    const { config, logger } = this.#runtime;
-    if (!this.#conflicting.has(from))
-      logger("error", `ignoring node ${from}, whose metadata log has a different history; see that node's log`);
-    this.#conflicting.add(from);
-    const rebuildsMissed = lineageOf(body as Tagged)!.generation - this.#metadata.lineage!.generation;
-    if (rebuildsMissed > 0)
-      this.#onFatal(
-        `the cluster was rebuilt with \`vitrine recover\` without the data of node ${config.nodeId}. That data is ` +
-          "kept, but cannot be merged. Move this node's log directory away, and start the node again",
-      );
-    else if (rebuildsMissed === 0 && this.#conflicting.size > config.voters.length / 2)
-      this.#onFatal(
-        `the metadata log of node ${config.nodeId} has a different history than that of the voters ` +
-          `${[...this.#conflicting].toSorted((a, b) => a - b).join(", ")}, which may have lost their directories and ` +
-          "formed a new cluster. This node's data is kept. To continue from it, stop all nodes and run " +
-          "`vitrine recover` on this node's directory. To join the others instead, move its log directory away",
-      );
     return false;
+  }
+
+  #own(): History | null {
+    const { store } = this.#runtime;
+    const { lineage, image } = this.#metadata;
+    const endOffset = store.logs.get(METADATA_LOG)?.logEndOffset ?? 0;
+    return lineage && { ...historyOf({ lineage, image }, endOffset !== store.latestSnapshot()?.endOffset), endOffset };
+  }
+
+  #facts(own: History): LineageFacts {
+    const { config, nowMs } = this.#runtime;
+    // A voter that was empty beside a quorum has copied its log since.
+    const valid = [...this.#responses].filter(
+      ([, { history, atMs }]) => nowMs - atMs < RESPONSE_VALID_MS && (history !== null || atMs > this.#lastQuorumMs),
+    );
+    return {
+      own,
+      peers: new Map(valid.map(([id, { history }]) => [id, history])),
+      voterCount: config.voters.length,
+      isVoter: config.roles.controller,
+      hasServed: this.#lastQuorumMs > -Infinity,
+      isStarting: nowMs - (this.#startMs ??= nowMs) < START_WAIT_MS,
+    };
   }
 }

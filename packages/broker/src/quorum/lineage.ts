@@ -2,15 +2,36 @@
  * Identifies one history of the metadata log (DG30). The cluster ID cannot, because it is configured: voters that have
  * lost their disks start a new log under the same ID, with the same offsets and epochs.
  */
-import type { MetadataRecord } from "@vitrine/metadata";
-import { jsonTag, LINEAGE_TAG, tagJson } from "@vitrine/protocol/types";
+import type { MetadataImage, MetadataRecord } from "@vitrine/metadata";
+import { jsonTag, LINEAGE_TAG, newVoteRequest, newVoteRequestPartitionData, tagJson } from "@vitrine/protocol/types";
 import type { Batch } from "@vitrine/storage/log";
+import { metadataTopicWith } from "./metadata-topic.ts";
 
 export interface Lineage {
-  /** How often `vitrine recover` has rebuilt the cluster. */
+  /** How often the cluster was rebuilt or restored. */
   readonly generation: number;
   /** The wall-clock time of the log's first batch, or of the last rebuild. */
   readonly createdMs: number;
+  readonly cause?: "backup" | "recover" | undefined;
+  /** The log that it was built from. Absent if `recover` had all nodes within reach. */
+  readonly source?: { readonly generation: number; readonly createdMs: number; readonly endOffset: number } | undefined;
+}
+
+/** A node's position in its lineage. A node of 0.4.0 reports neither field. */
+export interface History extends Lineage {
+  /** It has not had a leader since it was rebuilt or restored. */
+  readonly isUnused?: boolean;
+  readonly endOffset?: number;
+}
+
+/** Raft rejects a request with this cluster ID without changing its state, and the response carries the history. */
+export const OTHER_CLUSTER = { clusterId: "another history" };
+export const PROBE = newVoteRequest({ ...OTHER_CLUSTER, topics: metadataTopicWith(newVoteRequestPartitionData()) });
+
+/** `hasBatches`: the log continues after its snapshot. */
+export function historyOf({ lineage, image }: { lineage: Lineage; image: MetadataImage }, hasBatches: boolean) {
+  const isUnused = lineage.generation > 0 && !hasBatches && image.brokers.values().every(({ fenced }) => fenced);
+  return { ...lineage, isUnused, endOffset: image.offset };
 }
 
 /** A snapshot of an earlier release has replaced the first batch. */
@@ -32,8 +53,8 @@ export function lineageRecords(lineage: Lineage | null): MetadataRecord[] {
   return lineage === null ? [] : [{ type: "NoOpRecord", version: 0, unknownTags: [jsonTag(LINEAGE_TAG, lineage)] }];
 }
 
-export function lineageOf(message: Tagged): Lineage | null {
-  return tagJson(message, LINEAGE_TAG) as Lineage | null;
+export function lineageOf(message: Tagged): History | null {
+  return tagJson(message, LINEAGE_TAG) as History | null;
 }
 
 /** null stands for an empty log, which can join any history. */

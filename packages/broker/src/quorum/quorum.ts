@@ -10,9 +10,11 @@ import {
   type RaftConfig,
   type RaftEffect,
   type RaftEvent,
+  type RaftResponse,
 } from "@vitrine/raft";
 import { buildLeaderChange, checkSnapshotBytes } from "./metadata-batches.ts";
 import type { LineageGuard } from "./lineage-guard.ts";
+import { OTHER_CLUSTER } from "./lineage.ts";
 import { METADATA_DESCRIPTOR } from "./metadata-topic.ts";
 import type { PeerEvent } from "../ports.ts";
 import { raftRequestFromWire, raftRequestToWire } from "./raft-wire/requests.ts";
@@ -92,9 +94,13 @@ export class Quorum {
     const request = raftRequestFromWire(apiKey, body);
     if (!request) return false;
     this.#guard.whenReady(() => {
-      // Raft rejects another cluster's request without changing its state.
-      const checked = this.#guard.accepts(body) ? request : { ...request, clusterId: "another history" };
-      this.step({ type: "request", replyTo: reply, request: checked });
+      const isAccepted = this.#guard.accepts(body);
+      const replyTo = (response: RaftResponse) => {
+        // An empty node would carry this epoch into the other history, and depose its leader.
+        const visible = isAccepted ? response : { ...response, leaderEpoch: -1, leaderId: -1 };
+        reply(this.#guard.tag(raftResponseToWire(visible), body));
+      };
+      this.step({ type: "request", replyTo, request: isAccepted ? request : { ...request, ...OTHER_CLUSTER } });
     });
     return true;
   }
@@ -150,7 +156,8 @@ export class Quorum {
       case "send": {
         const { to, requestId, request, timeoutMs } = effect;
         const send = () => {
-          const wire = raftRequestToWire(request);
+          const isProbe = this.#guard.isWaiting || (this.#guard.isAdopting && request.type === "vote");
+          const wire = raftRequestToWire(isProbe ? { ...request, ...OTHER_CLUSTER } : request);
           const connectionKind = request.type === "fetch" || request.type === "fetchSnapshot" ? "raft" : "vote";
           const apiRequest = {
             apiKey: wire.apiKey,
@@ -160,7 +167,7 @@ export class Quorum {
           };
           runtime.network.request(to, connectionKind, apiRequest, timeoutMs, (result) => {
             runtime.enqueue(() => {
-              const isAccepted = result.ok && this.#guard.acceptsResponse(to, result.body);
+              const isAccepted = result.ok && this.#guard.acceptsResponse(to, result.body) && !isProbe;
               const response = isAccepted ? raftResponseFromWire(wire.apiKey, result.body) : null;
               if (response) this.step({ type: "response", from: to, requestId, response });
               else
@@ -172,9 +179,8 @@ export class Quorum {
         return;
       }
       case "reply": {
-        const reply = effect.replyTo as (body: unknown) => void;
-        const { response } = effect;
-        runtime.afterTicket(effect.gate, () => reply(this.#guard.tag(raftResponseToWire(response))));
+        const reply = effect.replyTo as (response: RaftResponse) => void;
+        runtime.afterTicket(effect.gate, () => reply(effect.response));
         return;
       }
       case "leaderChanged":

@@ -15,6 +15,11 @@ export function needsLogEnds({ isr, elr }: PartitionImage): boolean {
   return isr.length === 0 && elr.length === 0;
 }
 
+/** Only a rebuild records several last known replicas. The first of them was in sync (M133). */
+export function inSyncSurvivorOf({ lastKnownElr }: PartitionImage): NodeId | null {
+  return lastKnownElr.length > 1 ? lastKnownElr[0]! : null;
+}
+
 export class LogEnds {
   /** Any change of a partition replaces its image, and so discards its reports. */
   readonly #reports = new WeakMap<PartitionImage, Map<NodeId, ReportedEnd>>();

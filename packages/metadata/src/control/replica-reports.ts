@@ -3,7 +3,7 @@ import type { NodeId, Uuid } from "@vitrine/core";
 import { type AlterPartitionRequest, REPLICA_REPORTS_TAG, type ReplicaReport, tagJson } from "@vitrine/protocol/types";
 import { isActive } from "../image/image.ts";
 import type { Control, Draft } from "./draft.ts";
-import { needsLogEnds } from "./log-ends.ts";
+import { inSyncSurvivorOf, needsLogEnds } from "./log-ends.ts";
 import { addLoss, incompleteLeader } from "./losses.ts";
 import {
   emitUncleanElection,
@@ -67,8 +67,10 @@ function electLongestLog(control: Control, draft: Draft, ref: PartitionRef): voi
   if (control.logEnds.hasSetAsideFile(ref.partition)) return;
   const ranked = control.logEnds.ranked(draft.image, ref.partition);
   if (ref.partition.replicas.some((id) => draft.image.brokers.has(id) && !ranked.includes(id))) return;
-  const outcome = proposeChange(control, draft, ref, { election: "unclean", mayLead: (id) => id === ranked[0] });
+  const isClean = control.starts.byBroker.get(inSyncSurvivorOf(ref.partition) ?? -1)?.isIntact && ranked.length > 0;
+  const wanted = isClean ? { heir: ranked[0]! } : { election: "unclean" as const };
+  const outcome = proposeChange(control, draft, ref, { ...wanted, mayLead: (id) => id === ranked[0] });
   if (!outcome) return;
   draft.add([outcome.record]);
-  emitUncleanElection(draft, ref.topic, ref.partitionId, outcome.record.leader);
+  if (outcome.unclean) emitUncleanElection(draft, ref.topic, ref.partitionId, outcome.record.leader);
 }
