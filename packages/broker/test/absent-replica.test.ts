@@ -234,3 +234,74 @@ test("PG1 an expired transactional id does not return with an open transaction",
   leaveOnly3("__transaction_state");
   expect(writer.state()).toBe("");
 });
+
+/** Adds broker 3 to the replicas 1 and 2, and stops broker 1 once the copy has reached the offset. */
+function changeLeaderDuringCopy({ cluster, client, admin }: ReturnType<typeof begin>, offset: number): void {
+  const { key } = client.logOf("t").descriptor;
+  const copied = () => cluster.nodes.get(3)!.store.logs.get(key)?.logEndOffset ?? 0;
+  admin.reassign("t", NODES);
+  cluster.until(() => copied() >= offset, "a part of the copy");
+  cluster.kill(1);
+  expect(copied()).toBeLessThan(client.logOf("t", 2).purgedTo);
+  cluster.pass(10_000);
+  expect(admin.partition("t").isr).toEqual([2, 3]);
+}
+
+/** Each fetch returns one batch. `fill` writes records that compaction retains. */
+function beforeCopy() {
+  const t = begin({}, { "replica.fetch.max.bytes": "1" });
+  t.admin.reassign("t", [1, 2]);
+  const keys = Array.from({ length: 40 }, (_, at) => `key-${at}`);
+  const fill = () => keys.forEach((key) => t.write(key, key));
+  return { ...t, keys, fill };
+}
+
+test.each(["as much", "more"])("F23 a copy continues with a new leader that has purged %s", (amount) => {
+  const t = beforeCopy();
+  t.fill();
+  t.write("ada", null);
+  while (t.stored(1).includes("1")) {
+    t.write("filler", "x");
+    t.cluster.pass(150);
+  }
+  if (amount === "more") t.admin.setOnBroker("1", { "log.cleaner.threads": "0" });
+  t.age();
+  expect(t.client.logOf("t", 2).purgedTo > t.client.logOf("t", 1).purgedTo).toBe(amount === "more");
+  changeLeaderDuringCopy(t, 20);
+  expect([t.recopies(), t.stored(3), t.keys.flatMap((key) => t.stored(3, key))]).toEqual([0, [], t.keys]);
+});
+
+test("F23 a copy takes back an open transaction, whose marker the new leader has purged", () => {
+  const t = beforeCopy();
+  const writer = t.producer("writer");
+  // The first batch of a leader epoch is never removed.
+  t.write("first", "1");
+  writer.write("t", "replaced");
+  t.fill();
+  writer.end(true);
+  t.age();
+  t.admin.setOnBroker("1", { "log.cleaner.threads": "0" });
+  t.write("replaced", "2");
+  // Otherwise the first transaction would remain as the producer's last batch.
+  expect([writer.write("t", "aborted"), writer.end(false)]).toEqual(["NONE", "NONE"]);
+  t.age();
+  t.admin.setOnBroker("3", { "log.cleaner.threads": "0" });
+  changeLeaderDuringCopy(t, 20);
+  expect([t.recopies(), t.stored(3, "replaced"), t.stored(3, "aborted")]).toEqual([0, ["2"], []]);
+  expect(t.keys.flatMap((key) => t.stored(3, key))).toEqual(t.keys);
+  expect(t.client.logOf("t", 3).lastStableOffset).toBe(t.client.logOf("t", 2).logEndOffset);
+});
+
+test("F23 a copy starts again if the previous leader had a value whose tombstone the new one has purged", () => {
+  const t = beforeCopy();
+  t.fill();
+  t.age();
+  t.admin.setOnBroker("1", { "log.cleaner.threads": "0" });
+  // As if broker 1 had compacted, and had then gone back to an older directory.
+  const reported = vi.spyOn(t.client.logOf("t", 1), "cleanedTo", "get").mockReturnValue(Offset(1_000));
+  t.write("ada", null);
+  t.age();
+  reported.mockRestore();
+  changeLeaderDuringCopy(t, 20);
+  expect([t.recopies(), t.stored(3), t.stored(3, "grace")]).toEqual([1, [], ["1"]]);
+});

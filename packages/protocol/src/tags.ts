@@ -80,7 +80,7 @@ export const FAULTS_TAG = FIRST_PRIVATE_TAG + 61;
 /** On a Fetch request without partitions: a JSON list of logs. On the response: how far each is compacted (PG1). */
 export const CLEANED_TO_TAG = FIRST_PRIVATE_TAG + 70;
 
-/** On a partition of a follower's Fetch response: the leader's purged offset, and 1 if its log is damaged (F22). */
+/** In a follower's Fetch response: a log's purged offset, 1 if it is damaged, and its compacted offset (F22, F23). */
 export const PURGED_TO_TAG = FIRST_PRIVATE_TAG + 71;
 
 /** On DeleteTopics: the Schema Registry's topic may be deleted too (M158). */

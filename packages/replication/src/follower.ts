@@ -28,7 +28,7 @@ export class Follower {
   /** The leader's last reported high watermark. The local one follows it, capped at the durable end offset. */
   #leaderHighWatermark = 0;
   #leaderLogStart = 0;
-  /** The whole log was copied in this leader epoch (F22). */
+  /** The whole log was copied in this leader epoch (F22), or is as good as such a copy (F23). */
   #isFreshCopy = false;
 
   constructor(context: PartitionContext, leader: NodeId, leaderEpoch: number, unclean: boolean) {
@@ -36,6 +36,7 @@ export class Follower {
     this.leader = leader;
     this.leaderEpoch = leaderEpoch;
     this.unclean = unclean;
+    if (unclean) context.copy = null;
   }
 
   /**
@@ -77,17 +78,25 @@ export class Follower {
     const { log } = this.#context;
     const { purged } = data;
     const before = log.logEndOffset;
-    this.#isFreshCopy ||= before === log.logStartOffset && log.producers.transactions.firstOffset === Infinity;
+    const isEmpty = before === log.logStartOffset && log.producers.transactions.firstOffset === Infinity;
+    this.#isFreshCopy ||= isEmpty;
+    const earlier = isEmpty ? { cleanedTo: Infinity, settledTo: before } : this.#context.copy;
+    const copy = earlier && purged ? { ...earlier, cleanedTo: Math.min(earlier.cleanedTo, purged.cleanedTo) } : null;
+    this.#context.copy = copy;
     if (purged && before < purged.upTo && !this.#isFreshCopy) {
       if (purged.isLeaderDamaged) return RETRY_CORRUPT;
-      return this.#resetLogTo(Offset(data.logStartOffset), {
-        type: "outdated",
-        logEndOffset: before,
-        purgedTo: purged.upTo,
-      });
+      const outdated = { type: "outdated", logEndOffset: before, purgedTo: purged.upTo } as const;
+      if (copy === null || purged.upTo > copy.cleanedTo || copy.settledTo <= log.logStartOffset)
+        return this.#resetLogTo(Offset(data.logStartOffset), outdated);
+      this.#isFreshCopy = true;
+      if (copy.settledTo < before) {
+        // This leader may have purged the marker of a transaction whose records the previous one still had.
+        log.truncateTo(copy.settledTo, { unclean: true });
+        return { kind: "truncated" };
+      }
     }
     const failure = data.records && data.records.length > 0 ? this.#appendAll(data.records, verifyCrc) : null;
-    if (purged) log.markPurged(purged.upTo);
+    if (purged && before < purged.upTo) log.markPurged(purged.upTo);
     if (this.failedReason !== null) return { kind: "failed", reason: this.failedReason };
     // Neither offset decreases within a leader epoch, but responses may arrive out of order.
     this.#leaderHighWatermark = Math.max(this.#leaderHighWatermark, data.highWatermark);
@@ -127,6 +136,7 @@ export class Follower {
       );
     }
     const from = log.logEndOffset;
+    if (offset < from) this.#context.copy = null;
     // Truncate even at the log end offset, to remove epoch entries that have no records (KAFKA-10706).
     log.truncateTo(offset, { unclean: this.unclean });
     this.#context.push({ type: "truncated", from, to: offset });
@@ -160,7 +170,7 @@ export class Follower {
 
   /** Appends complete batches in order, stopping at the first invalid one. Returns the failure, or null. */
   #appendAll(records: Uint8Array, verifyCrc: (batch: Uint8Array) => boolean): FetchOutcome | null {
-    const { log } = this.#context;
+    const { log, copy } = this.#context;
     let at = 0;
     while (at < records.length) {
       const meta = readBatchMetadata(records, at);
@@ -179,6 +189,7 @@ export class Follower {
         this.#resetLogTo(meta.baseOffset);
       }
       log.append({ meta, bytes });
+      if (copy && log.producers.transactions.firstUndecidedOffset === Infinity) copy.settledTo = log.logEndOffset;
     }
     return null;
   }

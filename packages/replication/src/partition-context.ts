@@ -1,5 +1,5 @@
 /** The state and services that a partition shares with its current role (leader or follower). */
-import type { NodeId, PartitionIndex, Uuid } from "@vitrine/core";
+import type { NodeId, Offset, PartitionIndex, Uuid } from "@vitrine/core";
 import type { PartitionLog } from "@vitrine/storage/log";
 import type { EffectSink, PartitionEffect } from "./effects.ts";
 import type { PartitionTimers, TimedPartition } from "./partition-timers.ts";
@@ -35,6 +35,11 @@ export class PartitionContext<Owner extends ContextOwner = ContextOwner> {
   liveness: Liveness = NO_LIVENESS;
   /** min.insync.replicas as configured; roles bound it by the number of replicas. */
   minIsr = 1;
+  /**
+   * Set during a copy from empty (F23). Each leader so far was compacted up to `cleanedTo` when it was read, and
+   * `settledTo` is the last log end at which no transaction was open.
+   */
+  copy: { cleanedTo: number; settledTo: Offset } | null = null;
   readonly log: PartitionLog;
   readonly settings: ReplicationSettings;
   readonly markerBatch: (marker: TransactionMarkerSpec) => Uint8Array;

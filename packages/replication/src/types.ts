@@ -148,8 +148,10 @@ export interface FetchedData {
   readonly logStartOffset: number;
   /** Null or epoch -1: not diverging. */
   readonly divergingEpoch: { readonly epoch: number; readonly endOffset: number } | null;
-  /** Present if the fetch offset is below the leader's purged offset (F22). */
-  readonly purged?: { readonly upTo: number; readonly isLeaderDamaged: boolean } | undefined;
+  /** Present if the fetch offset is below the leader's purged or compacted offset (F22, F23). */
+  readonly purged?:
+    | { readonly upTo: number; readonly isLeaderDamaged: boolean; readonly cleanedTo: number }
+    | undefined;
   /** Concatenated record batches; null or empty if there are none. */
   readonly records: Uint8Array | null;
 }

@@ -53,7 +53,7 @@ export function partitionDataOf(slot: Slot, format: ResponseFormat, image: Metad
     const range = log?.damaged.find(({ upTo }) => upTo > slot.spec.fetchOffset);
     if (range) data.unknownTags = [numbersTag(DAMAGED_RANGE_TAG, [range.from, range.upTo])];
   }
-  if (slot.replica && log && !failed && slot.spec.fetchOffset < log.purgedTo)
-    data.unknownTags = [numbersTag(PURGED_TO_TAG, [log.purgedTo, log.damaged.length > 0 ? 1 : 0])];
+  if (slot.replica && log && !failed && slot.spec.fetchOffset < Math.max(log.purgedTo, log.cleanedTo))
+    data.unknownTags = [numbersTag(PURGED_TO_TAG, [log.purgedTo, log.damaged.length > 0 ? 1 : 0, log.cleanedTo])];
   return data;
 }

@@ -86,7 +86,9 @@ export function toPlannedResponse(response: FetchResponse): PlannedFetchResponse
 
 function purgedIn(data: FetchResponsePartitionData): FetchedData["purged"] {
   const numbers = tagNumbers(data, PURGED_TO_TAG);
-  return numbers?.[0] === undefined ? undefined : { upTo: numbers[0], isLeaderDamaged: numbers[1] === 1 };
+  if (numbers?.[0] === undefined) return undefined;
+  // Version 0.4.0 sends no compacted offset.
+  return { upTo: numbers[0], isLeaderDamaged: numbers[1] === 1, cleanedTo: Math.max(numbers[0], numbers[2] ?? 0) };
 }
 
 /** On the leader, converts a decoded Fetch request of any version for the session cache. Sessions exist from v7. */
