@@ -1,4 +1,5 @@
 import { writeFileSync } from "node:fs";
+import { Admin, Producer } from "@vitrine/kafka-client";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { statusRecord, topicRecord } from "../src/cluster/status-table.ts";
 import { ConnectorOffsets } from "../src/index.ts";
@@ -158,6 +159,26 @@ test("CN34 a retried put does not report a record twice", async () => {
   expect(statusOf(one, "patient").tasks[0]?.progress?.skipped).toBe(1);
   expect(await valuesOf(cluster.engine, "dead", 1)).toEqual([{ id: 1 }]);
   await one.connectors.remove("patient");
+  file.remove();
+});
+
+test("CN34 a record whose timestamp the broker no longer accepts becomes a dead letter", async () => {
+  const file = testFile();
+  const configs = { "message.timestamp.after.max.ms": "86400000" };
+  await new Admin(cluster.engine).ensureTopic({ name: "ahead", partitions: 1, replicationFactor: 1, configs });
+  const record = { key: null, value: Buffer.from('{"id":1}'), timestampMs: Date.now() + 7_200_000 };
+  await new Producer(cluster.engine).produce({ topic: "ahead", ...record });
+  await create(one, "ahead", {
+    "connector.class": "Appending",
+    topics: "ahead",
+    file: file.path,
+    refuse: '{"id":1}',
+    "errors.tolerance": "all",
+    "errors.deadletterqueue.topic.name": "ahead-dead",
+  });
+  await until(() => statusOf(one, "ahead").tasks[0]?.progress?.skipped === 1);
+  expect(await valuesOf(cluster.engine, "ahead-dead", 1)).toEqual([{ id: 1 }]);
+  await one.connectors.remove("ahead");
   file.remove();
 });
 

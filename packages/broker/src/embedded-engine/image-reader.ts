@@ -88,8 +88,10 @@ export class ImageReader {
     const node = { brokerId: null, staticConfigs: this.#properties };
     const minInsyncReplicas = minIsrOf(image, topic.name, node);
     const maxMessageBytes = Number(effectiveTopicValue(image, topic.name, "max.message.bytes", node));
+    const timestampAfterMaxMs = Number(effectiveTopicValue(image, topic.name, "message.timestamp.after.max.ms", node));
     if (
-      known?.info.config === config &&
+      known?.info.timestampAfterMaxMs === timestampAfterMaxMs &&
+      known.info.config === config &&
       known.info.minInsyncReplicas === minInsyncReplicas &&
       known.info.maxMessageBytes === maxMessageBytes
     ) {
@@ -118,6 +120,7 @@ export class ImageReader {
       config,
       minInsyncReplicas,
       maxMessageBytes,
+      timestampAfterMaxMs,
     };
     this.#topics.set(topic, { generation, info });
     return info;

@@ -3,7 +3,7 @@
  * (CN34).
  */
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { Admin, type Producer } from "@vitrine/kafka-client";
+import { Admin, KafkaError, type Producer } from "@vitrine/kafka-client";
 import type { RawHeader } from "../thread/record-transfer.ts";
 import type { DeadLetter } from "./task-host.ts";
 import { isTransient } from "./transient-errors.ts";
@@ -35,12 +35,12 @@ async function write({ engine, producer }: Sender, letter: DeadLetter): Promise<
   await new Admin(engine).ensureTopic({ name, partitions: 1, replicationFactor, configs: {} });
   const { key, value } = record;
   const why = config["errors.deadletterqueue.context.headers.enable"] ? contextHeaders(letter) : [];
-  await producer.produce({
-    topic: name,
-    key,
-    value,
-    headers: [...record.headers, ...why],
-    timestampMs: record.timestampMs < 0 ? Date.now() : record.timestampMs,
+  const send = (timestampMs: number, ...more: RawHeader[]) =>
+    producer.produce({ topic: name, key, value, headers: [...record.headers, ...why, ...more], timestampMs });
+  await send(record.timestampMs < 0 ? Date.now() : record.timestampMs).catch((error: unknown) => {
+    // The clock was set back since the record was written, or this topic has stricter limits.
+    if (!(error instanceof KafkaError) || error.failure.error !== "INVALID_TIMESTAMP") throw error;
+    return send(Date.now(), { key: "vitrine.timestamp", value: Buffer.from(String(record.timestampMs)) });
   });
 }
 

@@ -34,6 +34,8 @@ export interface TopicInfo {
   readonly minInsyncReplicas: number;
   /** `max.message.bytes` in effect: the topic's own, else the broker's. Unknown without DESCRIBE_CONFIGS. */
   readonly maxMessageBytes?: number | undefined;
+  /** The same for `message.timestamp.after.max.ms`. */
+  readonly timestampAfterMaxMs?: number | undefined;
 }
 
 export interface BrokerInfo {

@@ -11,7 +11,7 @@ type ReportedTopic = MetadataResponse["topics"][number];
 type ReportedPartition = ReportedTopic["partitions"][number];
 
 /** A topic's config overrides, and the effective values that clients need. */
-export interface TopicConfig extends Pick<TopicInfo, "minInsyncReplicas" | "maxMessageBytes"> {
+export interface TopicConfig extends Pick<TopicInfo, "minInsyncReplicas" | "maxMessageBytes" | "timestampAfterMaxMs"> {
   readonly own: ReadonlyMap<string, string>;
 }
 
@@ -195,6 +195,7 @@ export class MetadataCache {
       known.config === config &&
       known.minInsyncReplicas === effective.minInsyncReplicas &&
       known.maxMessageBytes === effective.maxMessageBytes &&
+      known.timestampAfterMaxMs === effective.timestampAfterMaxMs &&
       sameItems(known.partitions, partitions);
     if (isSame) return known;
     const substitute = topicId === reported.topicId ? {} : ({ hasSubstituteId: true } as const);
@@ -248,6 +249,7 @@ function isSameConfig(known: TopicConfig, reported: TopicConfig): boolean {
   return (
     known.minInsyncReplicas === reported.minInsyncReplicas &&
     known.maxMessageBytes === reported.maxMessageBytes &&
+    known.timestampAfterMaxMs === reported.timestampAfterMaxMs &&
     known.own.size === reported.own.size &&
     [...reported.own].every(([key, value]) => known.own.get(key) === value)
   );

@@ -28,9 +28,10 @@ export async function* readConfigs(
         configSource === DYNAMIC_TOPIC_CONFIG && value !== null ? [[name, value] as const] : [],
       );
       const minIsr = Number(configs.find(({ name }) => name === MIN_ISR)?.value ?? 1);
-      const limit = configs.find(({ name }) => name === "max.message.bytes")?.value ?? null;
-      const maxMessageBytes = limit === null ? undefined : Number(limit);
-      yield [resourceName, { own: new Map(own), minInsyncReplicas: minIsr, maxMessageBytes }];
+      const [maxMessageBytes, timestampAfterMaxMs] = ["max.message.bytes", "message.timestamp.after.max.ms"]
+        .map((limit) => configs.find(({ name }) => name === limit)?.value ?? null)
+        .map((value) => (value === null ? undefined : Number(value)));
+      yield [resourceName, { own: new Map(own), minInsyncReplicas: minIsr, maxMessageBytes, timestampAfterMaxMs }];
     }
   }
 }

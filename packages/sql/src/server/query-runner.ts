@@ -9,7 +9,7 @@ import { withoutBlocking } from "../formats/registry-access.ts";
 import { readingForTopics } from "../formats/registry/record-schema.ts";
 import { sourcesOf, topicsOfPlan } from "../planner/sources.ts";
 import type { Notice } from "../queries/query-result.ts";
-import { QueryNotices } from "../topology/notices.ts";
+import { QueryNotices, withClockAdvice } from "../topology/notices.ts";
 import { accessOfPlan, missingAccess } from "./authorization.ts";
 import type { Properties } from "./properties.ts";
 import { createApplication, type ApplicationHost, futureMaxMsOf } from "./query-application.ts";
@@ -80,8 +80,9 @@ export class QueryRunner {
   }
 
   get notices(): readonly Notice[] {
-    const { operators = [], misplacedKeys = [] } = this.metrics ?? {};
-    const notices = this.#notices?.list(operators) ?? [];
+    const { operators = [], misplacedKeys = [], tasks = [] } = this.metrics ?? {};
+    const { sink } = this.#query.definition.plan;
+    const notices = (this.#notices?.list(operators) ?? []).map((notice) => withClockAdvice(notice, tasks, sink));
     if (misplacedKeys.length === 0) return notices;
     return [...notices, { reason: "misplaced_key", message: misplacedKeys.join(". "), count: misplacedKeys.length }];
   }

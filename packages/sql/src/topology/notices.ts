@@ -1,6 +1,7 @@
 /** Explains the records that a query skipped, and why it has no results. Persistent and push queries share it. */
-import type { DropReason, OperatorMetrics, RecordMetadata } from "@vitrine/streams";
-import type { Step, StepOf } from "../planner/plan.ts";
+import type { DropReason, OperatorMetrics, RecordMetadata, StreamsMetrics } from "@vitrine/streams";
+import { formatName } from "../language/names.ts";
+import type { PersistentPlan, Step, StepOf } from "../planner/plan.ts";
 import { stepsOf } from "../planner/sources.ts";
 import { isLoss, type Notice } from "../queries/query-result.ts";
 import type { DoubtfulValue } from "../values/reporting.ts";
@@ -11,6 +12,8 @@ import type { OnProblem, Problem } from "./problems.ts";
 const SAMPLE_CHARS_MAX = 500;
 
 const DIFFERENCES_MAX = 4;
+const CLOCK_SKEW_MS = 5_000;
+const GRACE_ADVICE = "Increase the GRACE PERIOD to include older records.";
 
 /** Such as "1 record" and "1,200 records". */
 export function counted(count: number, noun: string): string {
@@ -60,8 +63,7 @@ const DROP_MESSAGES = new Map<DropReason, (count: number, at: string) => string>
   [
     "late",
     (count, at) =>
-      `Skipped ${counted(count, "late record")}${at}, counted once per window that had already closed. ` +
-      "Increase the GRACE PERIOD to include older records.",
+      `Skipped ${counted(count, "late record")}${at}, counted once per window that had already closed. ` + GRACE_ADVICE,
   ],
   [
     "no_join_match",
@@ -70,6 +72,18 @@ const DROP_MESSAGES = new Map<DropReason, (count: number, at: string) => string>
       "and, to match a stream's record, be written before the query reads that. Use LEFT JOIN to keep such records.",
   ],
 ]);
+
+/** Stream time cannot follow a clock back: the windows that it has passed are already emitted or deleted. */
+export function withClockAdvice(notice: Notice, tasks: StreamsMetrics["tasks"], sink: PersistentPlan["sink"]): Notice {
+  const aheadMs = Math.max(...tasks.map(({ streamTimeMs }) => streamTimeMs ?? 0)) - Date.now();
+  if (notice.reason !== "late" || aheadMs <= CLOCK_SKEW_MS) return notice;
+  const advice =
+    `Stream time is about ${counted(Math.ceil(aheadMs / 60_000), "minute")} ahead of the clock, so new records are ` +
+    "late until the clock catches up. If only this query writes the result, and its sources still have all their " +
+    `records, run \`DROP ${sink.kind} ${formatName(sink.name)} DELETE TOPIC; ` +
+    "SET 'auto.offset.reset' = 'earliest';` and create the query again.";
+  return { ...notice, message: notice.message.replace(GRACE_ADVICE, () => advice) };
+}
 
 function dropNotices(drops: OperatorMetrics["dropped"]): Notice[] {
   return [...DROP_MESSAGES].flatMap(([reason, messageOf]) => {

@@ -44,7 +44,8 @@ export function notBeyond(latestTimeMs: (() => number) | undefined, read: Timest
   return (key, value, recordTimestampMs) => {
     const timeMs = read(key, value, recordTimestampMs);
     if (timeMs > latestMs) latestMs = latestTimeMs();
-    if (timeMs <= latestMs) return timeMs;
+    // A broker has accepted the record's own timestamp, perhaps before its clock was set back (SU23).
+    if (timeMs <= latestMs || timeMs <= recordTimestampMs) return timeMs;
     throw new ValueError(
       `the timestamp ${timeMs} is further in the future than the message.timestamp.after.max.ms of the ` +
         "query's topic allows; timestamps must be in milliseconds",

@@ -4,6 +4,7 @@ import { fromBinaryString } from "../serdes/binary-string.ts";
 import { syncSerdeResult } from "../serdes/sync-serde.ts";
 import { PendingError } from "../serdes/registry/pending-error.ts";
 import type { Operator } from "./operator.ts";
+import { originalTimeOf } from "./original-time.ts";
 import type { SourcePlan } from "./plan.ts";
 import type { SourceRecord } from "./state.ts";
 import type { InputRecord } from "./task-host.ts";
@@ -81,13 +82,15 @@ export class InputQueue {
 
   #read(input: InputRecord): Head | null {
     const { topic, partition } = this;
-    const { offset, headers } = input;
+    const { offset } = input;
+    const { headers, timestampMs: storedMs } = originalTimeOf(input);
     const source = { topic, partition, offset, rawKey: input.key, rawValue: input.value };
     const { task } = this.source;
+    if (storedMs > task.acceptedMs) task.acceptedMs = storedMs;
     try {
       const key = this.#deserialize(this.#plan.key, input.key, true, headers);
       const value = this.#deserialize(this.#plan.value, input.value, false, headers);
-      let { timestampMs } = input;
+      let timestampMs = storedMs;
       const extract = this.#plan.timestampExtractor;
       if (extract !== null)
         timestampMs = extract({ key, value, timestampMs, headers, topic, partition, offset }, this.partitionTimeMs);
@@ -101,7 +104,7 @@ export class InputQueue {
       task.at(source, 0, headers, () => this.source.drop("invalid_timestamp"));
     } catch (error) {
       if (error instanceof PendingError) return this.#blockUntil(error.ready);
-      task.at(source, input.timestampMs, headers, () => task.handleError("deserialization", this.source, error, null));
+      task.at(source, storedMs, headers, () => task.handleError("deserialization", this.source, error, null));
     }
     return null;
   }

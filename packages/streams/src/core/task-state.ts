@@ -38,6 +38,8 @@ export class TaskState {
   /** Numbers that operators commit with the input offsets (ST9). They add their names in `init`. */
   readonly metadata = new Map<string, number>();
   streamTimeMs = -1;
+  /** The largest timestamp that a broker has accepted on one of its input records. */
+  acceptedMs = -1;
   /** Records that asynchronous operators have accepted but not forwarded. */
   suspendedCount = 0;
   /** Asynchronous operators that accept no more input. */

@@ -9,7 +9,7 @@ import type { TaskStore } from "./state.ts";
 import type { TaskHost } from "./task-host.ts";
 import { TaskState } from "./task-state.ts";
 import { LeadLimit } from "../watermarks/lead-limit.ts";
-import { HISTORY_KEY, LATEST_KEY, SEEN_KEY, WATERMARK_KEY } from "../watermarks/marks.ts";
+import { ACCEPTED_KEY, HISTORY_KEY, LATEST_KEY, SEEN_KEY, WATERMARK_KEY } from "../watermarks/marks.ts";
 import { readOrder } from "../watermarks/record-order.ts";
 import { TaskWatermark } from "../watermarks/task-watermark.ts";
 import { WatermarkAdvance } from "../watermarks/watermark-advance.ts";
@@ -63,10 +63,17 @@ export class Task {
     return this.#state.stores;
   }
 
+  /** The latest time that a clock is known to have shown, even if it was set back since (SU23). */
+  get reachedMs(): number {
+    return Math.max(this.#state.streamTimeMs, this.#state.acceptedMs);
+  }
+
   get progress(): TaskProgress {
-    if (this.watermark !== null) this.#state.metadata.set(SEEN_KEY, this.#state.clock.heldResultsMs);
+    const { acceptedMs, clock, metadata } = this.#state;
+    if (clock.isAhead(acceptedMs)) metadata.set(ACCEPTED_KEY, acceptedMs);
+    if (this.watermark !== null) metadata.set(SEEN_KEY, clock.heldResultsMs);
     for (const sink of this.#sinks) sink.publishTime();
-    return { streamTimeMs: this.#state.streamTimeMs, metadata: this.#state.metadata };
+    return { streamTimeMs: this.#state.streamTimeMs, metadata };
   }
 
   /** Whether a processor has called `commit` since the last `flush`. */
@@ -98,6 +105,7 @@ export class Task {
   start(inputs: readonly TaskInput[], progress: TaskProgress | null): void {
     const state = this.#state;
     for (const [name, value] of progress?.metadata ?? []) state.metadata.set(name, value);
+    state.acceptedMs = state.metadata.get(ACCEPTED_KEY) ?? -1;
     this.limitRestore(progress);
     for (const store of state.stores.values()) store.expire?.();
     state.clock.isRestoring = false;

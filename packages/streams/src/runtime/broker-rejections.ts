@@ -17,8 +17,8 @@ const LATEST_TIME = /(?:within \[-?\d+, |later than )(\d+)/;
 const AHEAD_SHARE = 0.99;
 
 export class BrokerRejections {
+  aheadMaxMs = Infinity;
   #bytesMax = Infinity;
-  #aheadMaxMs = Infinity;
   #behindMaxMs = Infinity;
   #needsKey = false;
   /** The broker's messages for the records that no limit explains. */
@@ -52,7 +52,7 @@ export class BrokerRejections {
     const { key, timestampMs } = record;
     const raise = (config: string) => `to accept it, raise the topic's ${config} and restart the instance`;
     if (bytes > this.#bytesMax) return `it has ${bytes} bytes; ${raise("max.message.bytes")}`;
-    if (timestampMs - nowMs > this.#aheadMaxMs)
+    if (timestampMs - nowMs > this.aheadMaxMs)
       return `its timestamp ${timestampMs} is too far in the future; ${raise("message.timestamp.after.max.ms")}`;
     if (nowMs - timestampMs > this.#behindMaxMs)
       return `its timestamp ${timestampMs} is too old; ${raise("message.timestamp.before.max.ms")}`;
@@ -64,8 +64,8 @@ export class BrokerRejections {
     const fromMs = Number(EARLIEST_TIME.exec(message)?.[1]);
     const toMs = Number(LATEST_TIME.exec(message)?.[1]);
     if (timestampMs < fromMs) this.#behindMaxMs = nowMs - fromMs;
-    else if (timestampMs > toMs) this.#aheadMaxMs = toMs - nowMs;
-    else if (timestampMs > nowMs) this.#aheadMaxMs = AHEAD_SHARE * (timestampMs - nowMs);
+    else if (timestampMs > toMs) this.aheadMaxMs = toMs - nowMs;
+    else if (timestampMs > nowMs) this.aheadMaxMs = AHEAD_SHARE * (timestampMs - nowMs);
     else this.#behindMaxMs = nowMs - timestampMs - 1;
   }
 }

@@ -1,4 +1,5 @@
 /** Keeps the broker's clock from deleting or rejecting changelog records for their event time (SM11). */
+import { originalTimeOf } from "../core/original-time.ts";
 import { expiresByTime, type StoreKind } from "../core/state.ts";
 import type { OutputRecord } from "../core/task-host.ts";
 
@@ -17,8 +18,8 @@ export function stampedForBroker(record: OutputRecord, kind: StoreKind, nowMs: n
   return { key, value, timestampMs: nowMs, headers: headers.length === 0 ? [header] : [...headers, header] };
 }
 
-export function eventTimeOf({ timestampMs, headers }: OutputRecord): number {
-  const header = headers.at(-1);
-  if (header?.key !== HEADER || header.value?.length !== 8) return timestampMs;
+export function eventTimeOf(record: OutputRecord): number {
+  const header = record.headers.at(-1);
+  if (header?.key !== HEADER || header.value?.length !== 8) return originalTimeOf(record).timestampMs;
   return new DataView(header.value.buffer, header.value.byteOffset).getFloat64(0);
 }

@@ -23,6 +23,7 @@ import { checkProgressSize, decodeProgress, encodeProgress } from "./commit-meta
 import type { InstanceContext } from "./instance-context.ts";
 import { newBuffer, type PartitionBuffer } from "./record-collector.ts";
 import type { LoadRequest, StartOffsets } from "./start-offsets.ts";
+import { restamped } from "../core/original-time.ts";
 import { eventTimeOf, stampedForBroker } from "./changelog-time.ts";
 import { usesEventTime } from "../watermarks/flow-graph.ts";
 
@@ -348,7 +349,9 @@ export class LocalTask {
       send: (topic, choice, record) => {
         if (!this.#isOpen) return;
         this.isDirty = true;
-        collector.send(topic, choice, record);
+        const isRestamped = collector.noLongerAccepts(topic, record.timestampMs, this.task.reachedMs);
+        if (isRestamped) context.log.warnRestamped(topic, record.timestampMs);
+        collector.send(topic, choice, isRestamped ? restamped(record, Date.now()) : record);
       },
       sendChangelog: (topic, record) => {
         if (!this.#isOpen) return;

@@ -35,7 +35,7 @@ export class Log {
   }
 
   /** A warning that can occur for every record or retry. Each `kind` has its own limit. */
-  warnThrottled(kind: "dropped" | "future" | "skipped" | "retry", message: string): void {
+  warnThrottled(kind: "dropped" | "future" | "restamped" | "skipped" | "retry", message: string): void {
     const nowMs = performance.now();
     let period = this.#periods.get(kind);
     if (period === undefined || nowMs >= period.endMs) {
@@ -61,6 +61,11 @@ export class Log {
       `the timestamp ${timestampMs} (topic ${topic}, partition ${partition}, offset ${offset}) is too far in the ` +
         "future to close windows; check the producer's clock and unit (milliseconds), or raise maxTimestampAheadMs",
     );
+  }
+
+  warnRestamped(topic: string, timestampMs: number): void {
+    const outcome = "the record gets the current time, and its own in the header vitrine.timestamp";
+    this.warnThrottled("restamped", `the timestamp ${timestampMs} is too far ahead for topic ${topic}; ${outcome}`);
   }
 
   /** Calls one of the application's listeners, whose errors are only logged. */

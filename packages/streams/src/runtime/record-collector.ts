@@ -44,6 +44,8 @@ export class RecordCollector {
   /** By topic. */
   readonly #rejections = new Map<string, BrokerRejections>();
   readonly #deadLetterTopic: string;
+  /** Read once per `take`, because the clock is slow compared with a record. */
+  #nowMs: number | null = null;
 
   constructor(engine: Engine, allowsAutoCreation: boolean, deadLetterTopic: string) {
     this.#deadLetterTopic = deadLetterTopic;
@@ -53,6 +55,17 @@ export class RecordCollector {
 
   get needsLookup(): boolean {
     return this.#held.size > 0;
+  }
+
+  /** Whether the topic rejects this timestamp now, but accepted it when the clock showed `reachedMs` (SU23). */
+  noLongerAccepts(topic: string, timestampMs: number, reachedMs: number): boolean {
+    const nowMs = (this.#nowMs ??= Date.now());
+    if (timestampMs <= nowMs) return false;
+    const info = this.#engine.topic(topic);
+    if (info?.config.get("message.timestamp.type") === "LogAppendTime") return false;
+    const limitMs = this.#rejections.get(topic)?.aheadMaxMs ?? Infinity;
+    const acceptedFromMs = timestampMs - Math.min(limitMs, info?.timestampAfterMaxMs ?? Infinity);
+    return nowMs < acceptedFromMs && acceptedFromMs <= reachedMs;
   }
 
   /** Throws if the record cannot be produced. */
@@ -103,6 +116,7 @@ export class RecordCollector {
 
   /** Passes on and empties the buffers that have records. */
   take(consume: (buffer: PartitionBuffer, records: readonly OutputRecord[]) => void): void {
+    this.#nowMs = null;
     const filled = this.#filled;
     if (filled.length === 0) return;
     this.#filled = [];

@@ -54,6 +54,7 @@ export class MarkQueue {
 /** Names in a task's commit metadata. They cannot be those of a store. */
 export const WATERMARK_KEY = "~watermark";
 export const HISTORY_KEY = "~history";
+export const ACCEPTED_KEY = "~accepted";
 export const SEEN_KEY = "~seen";
 export const LATEST_KEY = "~latest";
 /** Hashed, because the metadata is limited to 4 KiB. */

@@ -43,6 +43,7 @@ const LISTS: Record<PipelineList, { readonly label: string; readonly causes: rea
   applications: { label: "Streams applications", causes: CLUSTER_OUTAGES },
   queues: { label: "queues", causes: CLUSTER_OUTAGES },
 };
+const LATE_FIX = "fix its timestamp or increase the grace period. If a clock was set back, process the input again";
 /** A suspect reason is normal for some records, but not for all. */
 const SKIP_REASONS = new Map([
   ["unreadable", { isSuspect: false, why: " as unreadable", fix: "fix its producer or the expected format" }],
@@ -52,7 +53,7 @@ const SKIP_REASONS = new Map([
     "null_key",
     { isSuspect: true, why: " for a null key", fix: "fix its key, or the value it is grouped or joined by" },
   ],
-  ["late", { isSuspect: true, why: " as late", fix: "fix its timestamp or increase the grace period" }],
+  ["late", { isSuspect: true, why: " as late", fix: LATE_FIX }],
 ]);
 const RUNS_ANYWAY: ReadonlySet<Finding["kind"]> = new Set([
   "records-skipped",
