@@ -1,6 +1,7 @@
 /** What new queries compute without any setting, on a real broker. */
 import { readFileSync } from "node:fs";
 import { randomBelow, seededRandom } from "@vitrine/core";
+import { Admin } from "@vitrine/kafka-client";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { type OneBroker, startBroker } from "../../connect/test/one-broker.ts";
 import type { Command } from "../src/catalog/command.ts";
@@ -75,6 +76,31 @@ test("XC22 a query of an earlier release keeps that release's defaults", () => {
     processingGuarantee: "at_least_once",
     maxTimestampAheadMs: 3_600_000,
   });
+});
+
+test("XC22 the manual's statement makes a query of an earlier release exactly-once, with its state", async () => {
+  const read = (path: string) => readFileSync(new URL(path, import.meta.url), "utf8").trim();
+  const click = (v: number) => cluster.write("v1_clicks", [{ key: "u", value: { v } }]);
+  await cluster.write("v1_users", [{ key: "u", value: { region: "north" } }]);
+  await click(2);
+  const spec = { partitions: 1, replicationFactor: 1, configs: { "retention.ms": "-1" } };
+  for (const name of ["V1_SUMS", "_vitrine-sql-v1-commands"])
+    await new Admin(cluster.engine).createTopic({ name, ...spec });
+  const commands = read("commands-v1.ndjson")
+    .split("\n")
+    .map((value) => ({ value }));
+  await cluster.write("_vitrine-sql-v1-commands", commands);
+  const { client } = startService(cluster.engine, "v1");
+  const expectSum = (total: number, processingGuarantee: string) =>
+    until(async () => {
+      expect(await client.rows("SELECT total FROM v1_sums")).toEqual([[total]]);
+      expect(await client.queries()).toMatchObject([{ metrics: { processingGuarantee } }]);
+    });
+  await expectSum(2, "at_least_once");
+  await client.run(/`(ALTER SYSTEM 'processing.*?)`/.exec(read("../../../apps/docs/operate/upgrades.md"))![1]!);
+  await expectSum(2, "exactly_once_v2");
+  await click(3);
+  await expectSum(5, "exactly_once_v2");
 });
 
 test("XV2 a record from a fast clock neither closes nor expires the windows of the present", async () => {
