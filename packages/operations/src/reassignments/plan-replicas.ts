@@ -64,16 +64,15 @@ export function planReplicas({ brokers, partitions, others, goal, room }: PlanIn
   for (const partition of partitions) {
     const staying = partition.replicas.filter((id) => racks.has(id) && !goal.empty.has(id));
     const available = [...new Set([...staying, ...targets])];
-    const intended = goal.restores ? partition.intendedReplication : undefined;
-    const hasRoom = (id: NodeId) => staying.includes(id) || room?.fits(partition, id) !== false;
-    const restored = intended ? Math.min(intended, available.filter(hasRoom).length) : 0;
+    const restored = goal.restores ? Math.min(partition.intendedReplication ?? 0, available.length) : 0;
     const requested = goal.replication ?? Math.max(partition.replicas.length, restored);
     const wanted = goal.fewerReplicas ? Math.min(requested, available.length) : requested;
     if (wanted > available.length || wanted === 0)
       return { ok: false, partition, wanted: requested, available: available.toSorted((a, b) => a - b) };
     const context = { load, racks, partition, room };
     const retained = withFewer(context, staying, wanted);
-    const added = replicasToAdd(context, retained, targets, wanted - retained.length);
+    const required = goal.replication ?? partition.replicas.length;
+    const added = replicasToAdd(context, retained, targets, wanted - retained.length, required);
     const replicas = replaceInOrder(partition.replicas, retained, added);
     const isFirstGone = replicas[0] !== partition.replicas[0];
     const settled = isFirstGone ? leastPreferredFirst(load, replicas) : replicas;
@@ -123,6 +122,7 @@ function replicasToAdd(
   retained: readonly NodeId[],
   targets: readonly NodeId[],
   count: number,
+  required: number,
 ): NodeId[] {
   const added: NodeId[] = [];
   while (added.length < count) {
@@ -136,7 +136,7 @@ function replicasToAdd(
       load.replicasOn(id),
       id,
     ]);
-    if (next === undefined) break;
+    if (next === undefined || (present.length >= required && room?.fits(partition, next) === false)) break;
     added.push(next);
     room?.take(partition, next);
   }
