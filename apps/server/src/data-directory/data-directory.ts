@@ -17,6 +17,7 @@ import { type Lock, takeLock } from "./cluster-lock.ts";
 import { errorCodeOf, type Outcome, failure } from "../outcome.ts";
 import type { ReadyReport } from "../up/ready-file.ts";
 import { writeAtomically } from "./atomic-file.ts";
+import { makeRoomToStart } from "./disk-space.ts";
 import { hasRunSecured, NODE_ENTRY, ownerOf, usedNodeDirectories } from "./node-directory.ts";
 import { CLUSTER_ENTRY, ignoreClusterFiles, LOG_ENTRY, sharingWarning } from "./own-files.ts";
 
@@ -78,6 +79,7 @@ export function removeEmpty(path: string, outermost: string | null): void {
 export function openDataDirectory(given: string, wanted: WantedCluster): Outcome<DataDirectory> {
   const path = resolve(given);
   const logs = join(path, "logs");
+  attempt(path, () => makeRoomToStart(path));
   const made = attempt(path, () => makeDirectory(logs));
   if (!made.ok) return made;
   const lock = lockOf(path);

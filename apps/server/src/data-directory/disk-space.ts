@@ -1,18 +1,30 @@
-/** Warns at start-up about a nearly full disk, which explains why writes are rejected later. */
-import { statfsSync } from "node:fs";
+/** Makes room for a start on a full disk, and warns about a nearly full one, on which writes are rejected. */
+import { readdirSync, statfsSync } from "node:fs";
+import { join } from "node:path";
 import { FREE_BYTES_MIN, FREE_MEBIBYTES_TO_RESUME, spaceOf } from "@vitrine/storage/log";
-import type { DataDirectory } from "./data-directory.ts";
+import { releaseBallast } from "@vitrine/storage/sqlite/identity";
+import { NODE_ENTRY } from "./node-directory.ts";
 
 const MEBIBYTE = 1024 * 1024;
 
-/** A warning, or null if there is enough space or the free space is unknown. */
-export function checkDiskSpace({ path }: Pick<DataDirectory, "path">, ephemeral: boolean): string | null {
-  let freeBytes: number;
+function freeBytesOf(path: string): number {
   try {
-    ({ freeBytes } = spaceOf(statfsSync(path)));
+    return spaceOf(statfsSync(path)).freeBytes;
   } catch {
-    return null;
+    return Infinity;
   }
+}
+
+/** A supervisor writes its lock and the nodes' settings before a node can release its own ballast. */
+export function makeRoomToStart(path: string): void {
+  if (freeBytesOf(path) >= MEBIBYTE) return;
+  for (const name of readdirSync(path))
+    if (name === "data" || NODE_ENTRY.test(name)) releaseBallast(join(path, name), "start");
+}
+
+/** A warning, or null if there is enough space or the free space is unknown. */
+export function checkDiskSpace({ path }: { readonly path: string }, ephemeral: boolean): string | null {
+  const freeBytes = freeBytesOf(path);
   return freeBytes < FREE_BYTES_MIN ? lowDiskSpaceWarning(path, freeBytes, ephemeral) : null;
 }
 

@@ -22,6 +22,7 @@ import { waitForLeftovers } from "../supervisor/process-identity.ts";
 import { onShutdown } from "../up/shutdown-triggers.ts";
 import { serviceLines } from "../up/summary.ts";
 import { hostReport } from "./host-report.ts";
+import { makeRoomToStart } from "../data-directory/disk-space.ts";
 import { HostSupervisor } from "./host-supervisor.ts";
 
 const WAITING_NOTICE_MS = 15_000;
@@ -48,6 +49,7 @@ async function superviseDirectory(dataDir: string, raw: RawServerOptions): Promi
   if (!kept.ok) return failCommand(kept.message);
   const gateway = planGateway({ ...raw, config: join(dataDir, "gateway.json") });
   if (!gateway.ok) return failCommand(gateway.message);
+  makeRoomToStart(dataDir);
   const lock = takeLock(dataDir);
   if ("heldBy" in lock) return failCommand(`${dataDir} is in use by process ${lock.heldBy}; stop that process first.`);
 

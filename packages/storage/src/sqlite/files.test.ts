@@ -323,7 +323,7 @@ describe("a full disk", () => {
     writeFileSync(join(dir, "ballast"), "room");
     const store = await open({ ballastBytes: Number.MAX_SAFE_INTEGER });
     expect(readdirSync(dir)).not.toContain("ballast");
-    expect(store.logger.join()).toMatch(/deleting the ballast file so that the node can start/);
+    expect(store.logger.join()).toMatch(/releasing ballast so that the node can start/);
   });
 
   // Uses /dev/full.

@@ -427,6 +427,7 @@ export class SqliteDisk implements LogDisk {
     this.#lastCommitted = ticket;
     this.#readAhead.onCommitted(ticket);
     if (stats.bytes > 0) this.#keyIndexer.recordCommit(stats.bytes);
+    this.#free.recordCommit(stats.bytes);
     this.#submitHeld();
     const span = { beganMs: fromSharedMs(stats.beganMs), endedMs: fromSharedMs(stats.endedMs) };
     this.#listener({ type: "committed", ticket, sizes, span });

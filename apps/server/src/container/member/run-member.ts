@@ -2,6 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { errorMessageOf } from "@vitrine/core";
 import { lockOf } from "../../data-directory/data-directory.ts";
+import { makeRoomToStart } from "../../data-directory/disk-space.ts";
 import { lostDirectoryNotice } from "../../data-directory/established.ts";
 import { checkOwners } from "../../data-directory/node-directory.ts";
 import { checkFileSystem } from "../../data-directory/file-system.ts";
@@ -36,6 +37,7 @@ export async function runMember(plan: MemberPlan, raw: RawUpOptions, progress: P
   if (!owned.ok) return owned;
   const kept = checkRequiredSettings(dataDir, plan.securityNames);
   if (!kept.ok) return kept;
+  makeRoomToStart(dataDir);
   const files = writeVolume(plan);
   if (!files.ok) return files;
   // These are merged into the files. Inherited, they would override the listeners and protocols that were added there.

@@ -1,7 +1,7 @@
 /** A file that only reserves disk space, which is released when the disk is full. */
 import { randomBytes } from "node:crypto";
 import { open, stat, unlink } from "node:fs/promises";
-import { unlinkSync } from "node:fs";
+import { statSync, truncateSync, unlinkSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { BALLAST_FILE } from "../files/file-names.ts";
@@ -13,10 +13,15 @@ const CHUNK_BYTES = 1024 * 1024;
  */
 const CHUNK_PAUSE_MS = 50;
 
-/** Deletes the ballast file. Returns false if there was none. */
-export function releaseBallast(dir: string): boolean {
+const START_BYTES = 32 * CHUNK_BYTES;
+
+/** A commit leaves `START_BYTES`, and a start leaves half for the next one. Returns false if there was no ballast. */
+export function releaseBallast(dir: string, purpose: "commit" | "start"): boolean {
+  const path = join(dir, BALLAST_FILE);
   try {
-    unlinkSync(join(dir, BALLAST_FILE));
+    const { size } = statSync(path);
+    if (size <= CHUNK_BYTES) unlinkSync(path);
+    else truncateSync(path, purpose === "start" ? Math.floor(size / 2) : Math.min(size, START_BYTES));
     return true;
   } catch {
     return false;

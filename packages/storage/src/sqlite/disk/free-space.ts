@@ -15,6 +15,8 @@ const BALLAST_AFTER_MS = 2_000;
 const BALLAST_CHECK_MS = 30_000;
 /** The longest full-disk simulation that one call can request. */
 const SIMULATION_MS_MAX = 30_000;
+/** A fast copy could use up the reserve between two polls. */
+const CHECK_AFTER_BYTES = 8 * MEBIBYTE;
 
 export class FreeSpace {
   freeBytes = Number.MAX_SAFE_INTEGER;
@@ -28,6 +30,7 @@ export class FreeSpace {
   #isWritingBallast = false;
   #ballastDueMs = 0;
   #simulatedUntilMs = 0;
+  #uncheckedBytes = 0;
   /** The free space when a transaction failed on a full disk, or -1. Cleared at the resume threshold. */
   #fullAtBytes = -1;
 
@@ -74,6 +77,11 @@ export class FreeSpace {
     );
   }
 
+  recordCommit(bytes: number): void {
+    this.#uncheckedBytes += bytes;
+    if (this.#uncheckedBytes >= CHECK_AFTER_BYTES) void this.check();
+  }
+
   markFull(): void {
     if (this.#fullAtBytes < 0)
       this.#logger(
@@ -107,6 +115,7 @@ export class FreeSpace {
   /** If the query fails, the previous state stands. Initially the disk counts as having space. */
   async #check(): Promise<void> {
     const { dir, freeBytesMin, ballastBytes } = this.#options;
+    this.#uncheckedBytes = 0;
     try {
       const { freeBytes, totalBytes } = spaceOf(await this.#statfs(dir));
       this.freeBytes = freeBytes;

@@ -70,8 +70,8 @@ function recover(
   const { dir } = options;
   const logger: Logger = (level, message, fields) => post({ type: "log", level, message, fields: { dir, ...fields } });
   const logError = (message: string) => logger("error", message);
-  if (isSpaceLow(options) && releaseBallast(dir))
-    logger("warn", `The disk of ${dir} is full: deleting the ballast file so that the node can start.`);
+  if (isSpaceLow(options) && releaseBallast(dir, "start"))
+    logger("warn", `The disk of ${dir} is full: releasing ballast so that the node can start.`);
   // Sync before reading, because everything that is loaded, including votes, is treated as durable.
   if (options.durability === "fsync") syncJournals(dir);
   const findings = examine(options, logger, (found) => {
@@ -199,7 +199,7 @@ export function describeDirectory(open: OpenStorage): OpenedDirectory {
 /** Opening needs some space for the marker and the WAL files. Assumes that there is enough if the query fails. */
 function isSpaceLow({ dir, ballastBytes }: ResolvedOptions): boolean {
   try {
-    return spaceOf(statfsSync(dir)).freeBytes < ballastBytes;
+    return spaceOf(statfsSync(dir)).freeBytes < ballastBytes / 8;
   } catch {
     return false;
   }

@@ -177,7 +177,7 @@ export type FromStorage =
       readonly added: readonly { readonly fileNo: number; readonly path: string }[];
       readonly unlinked: readonly number[];
     }
-  /** A transaction failed on a full disk. The ballast was deleted, and the transaction is being retried. */
+  /** A transaction failed on a full disk. Ballast was released, and the transaction is being retried. */
   | { readonly type: "full" }
   | { readonly type: "layout-current"; readonly logEnd: number | null }
   | { readonly type: "flipped"; readonly key: string; readonly offset: number }

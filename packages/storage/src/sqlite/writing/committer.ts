@@ -87,9 +87,9 @@ export class Committer {
     );
   }
 
-  /** Frees space without losing data, by deleting the ballast and truncating the WALs. */
+  /** Frees space without losing data, by releasing ballast and truncating the WALs. */
   makeRoom(): void {
-    releaseBallast(this.#shards.dir);
+    releaseBallast(this.#shards.dir, "commit");
     this.#shards.liftPageLimit();
     for (const file of this.#shards.active) {
       try {
