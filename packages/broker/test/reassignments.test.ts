@@ -236,3 +236,39 @@ test("B20 a restarted broker retains a replica that was moved away and then back
   cluster.until(() => admin.read("t").length > 0, "the records to be read");
   expect(admin.read("t")).toEqual(["a", "b"]);
 });
+
+const setFree = (id: number, mebibytes: number) =>
+  cluster.nodes.get(id)!.store.disk.setNearlyFull(mebibytes < 512, mebibytes * 2 ** 20);
+
+test.each([[[]], [["a"]]])(
+  "DH13 the move of %j pauses above the reserve while writes continue, and resumes",
+  (values) => {
+    admin.createTopic("t", [[1]]);
+    admin.createTopic("followed", [[1, 3]], { "min.insync.replicas": "2" });
+    admin.createTopic("led", [[3]]);
+    for (const value of values) admin.produce("t", value);
+    setFree(3, 639);
+    expect(admin.reassign("t", [3], 1)).toBe("NONE");
+    cluster.pass(5_000);
+    expect(admin.partition("t")).toMatchObject({ leader: 1, isr: [1], addingReplicas: [3] });
+    expect(["t", "followed", "led"].map((topic) => admin.produce(topic, "b"))).toEqual([values.length, 0, 0]);
+    setFree(3, 641);
+    cluster.until(() => admin.holders("t").join() === "3", "the move to end");
+    expect(admin.read("t")).toEqual([...values, "b"]);
+  },
+);
+
+test("DH14 on a full disk, only replicas that min.insync.replicas needs catch up", () => {
+  const full = bystander();
+  admin.createTopic("spare", [[cluster.controllerId, full]], { "min.insync.replicas": "1" });
+  admin.createTopic("needed", [[cluster.controllerId, full]], { "min.insync.replicas": "2" });
+  cluster.kill(full);
+  cluster.until(() => admin.partition("spare").isr.length === 1, "the ISR to shrink");
+  cluster.restart(full);
+  setFree(full, 16);
+  cluster.until(() => admin.partition("needed").isr.length === 2, "the needed replica");
+  cluster.pass(5_000);
+  expect(admin.partition("spare").isr).toHaveLength(1);
+  setFree(full, 300);
+  cluster.until(() => admin.partition("spare").isr.length === 2, "the spare replica");
+});

@@ -12,6 +12,7 @@ import { checkRemovable, drainBroker, removeBroker, runPlan } from "@vitrine/app
 import { megabytes } from "@vitrine/app-server/byte-progress";
 import { type ClusterApi, hasStatus, retrying } from "@vitrine/app-server/cluster-api";
 import { CommandError } from "@vitrine/app-server/command-error";
+import { commandFor } from "@vitrine/app-server/command-name";
 import { table } from "@vitrine/app-server/terminal-text";
 import { type CommonOptions, print, warn, write } from "./run-command.ts";
 
@@ -42,7 +43,8 @@ export async function balance(api: ClusterApi, options: MoveOptions): Promise<vo
   const plan = await preview(api, "POST", "/reassignments", { spread: true, ...accepts });
   await print(options, plan, planText(plan));
   if (!options.execute) return warn("This is a preview; pass --execute to apply it.");
-  await runPlan(api, plan, throttle, (left) => report(left, left.partitions, left.internal_partitions), force);
+  const undo = commandLine("balance --cancel", options);
+  await runPlan(api, plan, throttle, (left) => report(undo, left, left.partitions, left.internal_partitions), force);
   if (!options.json) await write("No moves remain.\n");
 }
 
@@ -63,7 +65,7 @@ export async function drain(api: ClusterApi, id: number, options: MoveOptions, r
   const keepsFiles =
     removes && (await retrying(() => api.json<ClusterReply>("GET", "/cluster"))).processes.length === 0;
   await (removes ? removeBroker : drainBroker)(api, id, json, (left) =>
-    report(left, left.replicas, left.internal_replicas),
+    report(commandLine(`drain ${id} --cancel`, options), left, left.replicas, left.internal_replicas),
   );
   if (!options.json) await write(`Broker ${id} is ${removes ? "removed from the cluster" : "drained"}.\n`);
   if (keepsFiles) warn(`Warning: ${CREDENTIALS_WARNING}`);
@@ -90,10 +92,15 @@ function planText({ effect: { text, bytes, brokers, risks } }: ReassignmentPlan)
   ].join("\n");
 }
 
+function commandLine(command: string, { url, user, caFile, dataDir = "data" }: CommonOptions): string {
+  const given = [url && `--url "${url}"`, user && `--user "${user}"`, caFile && `--ca-file "${caFile}"`];
+  return commandFor(["brokers", command, ...given.filter(Boolean)].join(" "), dataDir);
+}
+
 let reportedMs: number | null = null;
 
-function report(left: Partial<BrokerDrain>, partitions: number, internal = 0): void {
-  const { bytes_left, seconds_left, waiting_for = [] } = left;
+function report(undo: string, left: Partial<BrokerDrain>, partitions: number, internal = 0): void {
+  const { bytes_left, seconds_left, waiting_for = [], paused_for: full } = left;
   if (partitions === 0 || performance.now() - (reportedMs ?? -Infinity) < PROGRESS_INTERVAL_MS) return;
   if (reportedMs === null) warn("The moves continue if you interrupt this command; run it again to finish.");
   reportedMs = performance.now();
@@ -102,6 +109,7 @@ function report(left: Partial<BrokerDrain>, partitions: number, internal = 0): v
     bytes_left === null ? "a broker is not responding" : bytes_left && megabytes(bytes_left),
     seconds_left && `about ${seconds_left} s`,
     ...waiting_for.map((id) => `waiting for broker ${id}`),
+    full && `paused for lack of disk space on broker ${full.join(", ")}: free space there, or run \`${undo}\``,
   ];
   warn(parts.filter(Boolean).join(", "));
 }

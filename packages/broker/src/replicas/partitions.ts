@@ -28,6 +28,7 @@ import {
   type TransactionMarkerSpec,
 } from "@vitrine/replication";
 import { type ChangedPartition, ChangedPartitions } from "./changed-partitions.ts";
+import { withCopyPause } from "../disk-health/copy-pause.ts";
 import { ReplicationThrottle } from "../quotas/replication-throttle.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import { StrayLogs } from "../safeguards/stray-logs.ts";
@@ -86,7 +87,9 @@ export class Partitions {
       rate: (side) => effectiveBrokerValue(this.#image!, `${side}.replication.throttled.rate`, this.#nodeConfigs),
       replicas: (topicName, side) => this.topicConfig(topicName).values.get(`${side}.replication.throttled.replicas`),
     });
-    this.plans = new FetchPlans(this.#settings, this.throttle);
+    const minIsrOf = (topicName: string) => this.topicConfig(topicName).minInsyncReplicas;
+    const throttle = withCopyPause(this.throttle, runtime.store, () => this.#image, minIsrOf);
+    this.plans = new FetchPlans(this.#settings, throttle);
     const handler = {
       change: (key: LogKey, changed: ChangedPartition) => this.#change(key, changed),
       review: (partition: Partition) => {

@@ -227,7 +227,7 @@ export class ProblemMonitor implements ProblemSource {
       return yield unknown("starting", "The cluster's metadata has not been loaded yet", "Wait for the controllers.");
     this.#restore();
     if (!live.engine.isAttached && brokers.nodes.some(({ state }) => state === "online")) lookups.pollReleases();
-    yield* this.#moves.findings(copies(live), nowMs);
+    yield* this.#moves.findings(copies(live), nowMs, live.engine.isAttached ? [] : brokers.nodes);
     if (!live.engine.isAttached) yield* drainFindings(live.engine.brokers(), [...live.engine.topics()]);
     yield* releaseFindings(lookups.releases);
     yield* lossFindings(live.engine.losses?.list() ?? [], nowMs);

@@ -1,7 +1,7 @@
 /** Reassignments that make no progress (PB71). */
-import { countedWithInternal } from "@vitrine/core";
+import { countedWithInternal, MOVE_RESERVE_BYTES } from "@vitrine/core";
 import { clusterViewers, type Finding } from "./finding.ts";
-import { broker, faultsOf } from "./broker-rules.ts";
+import { broker, faultsOf, type NodeFacts } from "./broker-rules.ts";
 
 /** A replica that a reassignment is adding, and the offsets that it lacks. */
 export type Copy = Readonly<Record<"node" | "lag", number> & { isInternal?: boolean }>;
@@ -12,7 +12,7 @@ const WINDOW_MS = 60_000;
 export class MoveRules {
   readonly #samples = new Map<number, { atMs: number; count: number; lag: number; isStalled: boolean }>();
 
-  *findings(copies: readonly Copy[], nowMs: number): Generator<Finding> {
+  *findings(copies: readonly Copy[], nowMs: number, nodes: readonly NodeFacts[] = []): Generator<Finding> {
     const byBroker = Map.groupBy(copies, ({ node }) => node);
     for (const [id, { count }] of this.#samples) if (byBroker.get(id)?.length !== count) this.#samples.delete(id);
     for (const [id, own] of byBroker) {
@@ -20,7 +20,18 @@ export class MoveRules {
       if (last === undefined || nowMs - last.atMs >= WINDOW_MS)
         this.#samples.set(id, { atMs: nowMs, count: own.length, lag, isStalled: lag >= (last?.lag ?? Infinity) });
       const internal = own.filter(({ isInternal }) => isInternal).length;
-      if (this.#samples.get(id)?.isStalled)
+      const node = nodes.find((one) => one.id === id && one.state === "online");
+      if ((node?.disk_free ?? Infinity) < MOVE_RESERVE_BYTES)
+        yield {
+          kind: "reassignment-stalled",
+          resource: broker(id),
+          severity: "warning",
+          title: `The reassignment to broker ${id} is paused for lack of disk space`,
+          evidence: [`Copies wait while less than ${MOVE_RESERVE_BYTES / 2 ** 20} MB are free`],
+          nextStep: `Free space on broker ${id}, or cancel all moves with vitrine brokers balance --cancel.`,
+          audience: clusterViewers,
+        };
+      else if (this.#samples.get(id)?.isStalled)
         yield {
           kind: "reassignment-stalled",
           resource: broker(id),
