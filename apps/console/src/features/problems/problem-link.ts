@@ -11,7 +11,8 @@ export function problemLink(
 ): { readonly label: string; readonly route: LinkOptions } {
   const { type, name } = resource;
   if (kind === "no-quorum") return { label: "the quorum", route: { to: "/c/$id/quorum", params: { id } } };
-  if (kind === "replication-lowered") return { label: "the plan", route: { to: "/c/$id/reassign", params: { id } } };
+  if (kind === "replication-lowered")
+    return { label: "the plan", route: { to: "/c/$id/reassignments", params: { id } } };
   if (kind === "jobs-failing")
     return {
       label: `the dead jobs of ${name}`,
