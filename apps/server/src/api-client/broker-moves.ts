@@ -28,11 +28,17 @@ export async function checkRemovable(api: ClusterApi, id: number): Promise<void>
 
 export async function removeBroker(api: ClusterApi, id: number, json: DrainBody, onProgress?: OnDrain): Promise<void> {
   await retrying(() => checkRemovable(api, id));
-  await drainBroker(api, id, json, onProgress);
-  await retrying(() => api.text("DELETE", `/brokers/${id}`)).catch((error: unknown) => {
-    // The response to an earlier attempt was lost.
-    if (!hasStatus(error, 404)) throw error;
-  });
+  try {
+    await drainBroker(api, id, json, onProgress);
+    await retrying(() => api.text("DELETE", `/brokers/${id}`));
+  } catch (error) {
+    const obstacle = await checkRemovable(api, id).catch((reason: unknown) => reason);
+    // Another command has removed it, or the response to an earlier attempt was lost.
+    if (hasStatus(obstacle, 404)) return;
+    // After another removal, this broker has to stay.
+    if (hasStatus(obstacle, 409)) await api.json("DELETE", `/brokers/${id}/drain`);
+    throw error;
+  }
 }
 
 /** Waits for all reassignments, including those of an interrupted call, and then elects the preferred leaders. */

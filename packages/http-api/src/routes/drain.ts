@@ -18,6 +18,7 @@ const ERRORS = [404, 422, 501, 503, 504] as const;
 export function drainRoutes(app: FastifyInstance, context: HttpContext): void {
   const permission = [...onCluster("ALTER"), ...onCluster("ALTER_CONFIGS")];
   const common = { tags: ["cluster"], params: NodeParams, permission };
+  let lastRemoval: Promise<unknown> = Promise.resolve();
 
   addRoute(app, "PUT", "/brokers/:id/drain", {
     ...common,
@@ -65,11 +66,17 @@ export function drainRoutes(app: FastifyInstance, context: HttpContext): void {
     async handler(request, reply) {
       const { id } = request.params;
       const drains = drainsOf(request);
-      const process = context.processControl?.rows().find((row) => row.id === id && !row.roles.includes("controller"));
-      if (process) await resize(request, context, { remove: id, dryRun: true });
-      const isDryRun = request.query.dry_run === true;
-      if (!process || !(await drains.isUnknown(id))) await drains[isDryRun ? "checkRemovable" : "unregister"](id);
-      if (process && !isDryRun) await resize(request, context, { remove: id });
+      const remove = async () => {
+        const process = context.processControl
+          ?.rows()
+          .find((row) => row.id === id && !row.roles.includes("controller"));
+        if (process) await resize(request, context, { remove: id, dryRun: true });
+        const isDryRun = request.query.dry_run === true;
+        if (!process || !(await drains.isUnknown(id))) await drains[isDryRun ? "checkRemovable" : "unregister"](id);
+        if (process && !isDryRun) await resize(request, context, { remove: id });
+      };
+      // The supervisor makes one change at a time (UR1), and must count the brokers after the previous removal.
+      await (lastRemoval = context.processControl ? lastRemoval.then(remove, remove) : remove());
       return reply.code(204).send();
     },
   });

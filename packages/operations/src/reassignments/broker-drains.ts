@@ -2,15 +2,19 @@
  * Drains and unregisters brokers. A drain is a cordon (KIP-1066) and ordinary reassignments, so all of its state is in
  * the metadata log, and any server can continue it.
  */
+import { setTimeout as delay } from "node:timers/promises";
 import type { BrokerDrain, CancelledReassignments, DrainBody, ReassignmentPlan } from "@vitrine/api";
 import { countedWithInternal, isHiddenIn } from "@vitrine/core";
 import { type Admin, readReleases } from "@vitrine/kafka-client";
-import { rejectAs, rejectRequest, withSideEffects } from "../problems/problem-error.ts";
+import { expectedProblem, rejectAs, rejectRequest, withSideEffects } from "../problems/problem-error.ts";
 import { rejectUnsafe } from "./move-check.ts";
+import { readGoal } from "./read-goal.ts";
 import { PARTITIONS_MAX, type Reassignments } from "./reassignments.ts";
 
 const QUORUM_TIMEOUT_MS = 5_000;
 const NAMED_MAX = 5;
+const ATTEMPTS_MAX = 6;
+const BACKOFF_MAX_MS = 1_000;
 
 const internalCount = (held: readonly { isInternal: boolean }[]) => held.filter((one) => one.isInternal).length;
 
@@ -38,14 +42,44 @@ export class BrokerDrains {
           `${names.join(", ")}${offline.length > NAMED_MAX ? ", ..." : ""}`,
         hint: "start the brokers of those partitions, or delete their topics to give the records up",
       });
+    if (!this.#cordoned().includes(id)) await this.#checkWithOtherDrains(id, body);
     return this.#reassignments.plan({ ...body, empty: [id] });
   }
 
   /** Idempotent. It starts as many moves as one request can; the drain is "stalled" when it needs another call. */
   async start(id: number, body: DrainBody): Promise<ReassignmentPlan> {
-    const plan = await this.plan(id, body);
-    rejectUnsafe(plan.effect.risks, body.force);
-    await this.#cordon(id, true);
+    for (let attempt = 1; ; attempt++) {
+      let ownsCordon = false;
+      try {
+        const plan = await this.plan(id, body);
+        rejectUnsafe(plan.effect.risks, body.force);
+        ownsCordon = !this.#cordoned().includes(id);
+        await this.#cordon(id, true);
+        // Of two simultaneous drains, at least one now sees the other's cordon.
+        if (ownsCordon) await this.#checkWithOtherDrains(id, body);
+        return await this.#move(id, body, plan);
+      } catch (error) {
+        const { status = 500, kafka_error: name } = expectedProblem(error) ?? {};
+        const isContended = this.#cordoned().some((other) => other !== id) || name === "INVALID_REPLICA_ASSIGNMENT";
+        if (ownsCordon && status < 500) await this.cancel(id);
+        if (status !== 422 || !isContended || attempt === ATTEMPTS_MAX) throw error;
+        // Both may have withdrawn, and a random pause lets one go first.
+        await delay(Math.random() * BACKOFF_MAX_MS);
+      }
+    }
+  }
+
+  #cordoned(): number[] {
+    return this.#admin.engine.brokers().flatMap(({ id, cordoned }) => (cordoned ? id : []));
+  }
+
+  /** Throws if too few brokers would remain once every cordoned broker is empty too. */
+  async #checkWithOtherDrains(id: number, body: DrainBody): Promise<void> {
+    const others = this.#cordoned().filter((other) => other !== id);
+    if (others.length > 0) await readGoal(this.#admin.engine, { ...body, empty: [id, ...others] }, []);
+  }
+
+  #move(id: number, body: DrainBody, plan: ReassignmentPlan): Promise<ReassignmentPlan> {
     // Without their replicas, they are planned again from the metadata that has the cordon.
     const partitions = plan.partitions.slice(0, PARTITIONS_MAX).map(({ topic, partition }) => ({ topic, partition }));
     return withSideEffects(

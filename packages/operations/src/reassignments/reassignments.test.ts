@@ -47,3 +47,9 @@ test("a plan for an attached cluster uses reloaded metadata, and fails without i
   expect((await attached(true).plan(goal)).partitions).toEqual([]);
   await expect(attached(false).plan(goal)).rejects.toMatchObject({ failure: { error: "BROKER_NOT_AVAILABLE" } });
 });
+
+test("a plan says that an attached cluster does not remember a lowered factor", async () => {
+  const { partitions, effect } = await attached(true).plan({ empty: [2, 3], fewer_replicas: true });
+  expect(partitions[0]).not.toHaveProperty("intended_replication");
+  expect(effect.text).toContain("factor of 1 partition is not remembered");
+});
