@@ -3,14 +3,27 @@
  * acknowledged record is lost, and the cluster recovers when space is freed.
  */
 import { execFileSync } from "node:child_process";
-import { closeSync, mkdtempSync, openSync, rmSync, statfsSync, writeSync } from "node:fs";
+import { randomBytes, randomInt } from "node:crypto";
+import {
+  closeSync,
+  mkdtempSync,
+  openSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  statfsSync,
+  statSync,
+  writeSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
+import { tlsFetch } from "@vitrine/security/authentication";
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from "vitest";
 import { startCluster, waitFor, type RunningCluster } from "../../fixtures/cluster/cluster.ts";
+import { commandLine } from "../../fixtures/cluster/command-line.ts";
 import { describeWith } from "../../fixtures/system/prerequisite.ts";
 import { expectProblem } from "../../fixtures/http/problems.ts";
-import { createTopic, valuesOf } from "../../fixtures/cluster/topics.ts";
+import { createTopic, json, produce, valuesOf } from "../../fixtures/cluster/topics.ts";
 import { findAnomalies, readAll, WriteLoad } from "../../fixtures/workloads/write-load.ts";
 
 const MEBIBYTE = 1024 * 1024;
@@ -71,6 +84,14 @@ const isAlive = (pid: number) => {
 const write = (value: string) =>
   cluster!.fetch("/topics/full/values?partition=0&acks=all", { method: "POST", body: value });
 
+const { run, start, shell } = await commandLine(() => ({ cwd: tmpdir() }));
+const freeMebibytes = (dir: string) => (statfsSync(dir).bavail * statfsSync(dir).bsize) / MEBIBYTE;
+const until = (what: string, check: () => unknown) =>
+  waitFor(async () => Boolean(await check()), { what, timeoutMs: 90_000 });
+const untilBallast = (dir: string) =>
+  until("the ballast", () => statSync(join(dir, "ballast"), { throwIfNoEntry: false })?.size === 64 * MEBIBYTE);
+const LARGE = randomBytes(600_000).toString("base64");
+
 describeWith(mountDisk(), "a disk of its own", ({ dir }) => {
   beforeAll(async () => {
     cluster = await startCluster({ dataDir: join(dir, "data") });
@@ -125,4 +146,104 @@ describeWith(mountDisk(), "a disk of its own", ({ dir }) => {
     for (const partition of [0, 1, 2])
       expect(findAnomalies(report, partition, await readAll(cluster!, "loaded", partition))).toEqual([]);
   });
+
+  test("a cluster starts twice with 0 bytes free, serves reads, and frees space when a topic is deleted", async () => {
+    await createTopic(cluster!, "large", { config: { "retention.ms": "-1" } });
+    for (let n = 0; n < 30; n++) await produce(cluster!, "large", LARGE);
+    await write("kept");
+    const stored = await valuesOf(cluster!, "full");
+    await untilBallast(join(dir, "data/broker-1"));
+    for (let starts = 0; starts < 2; starts++) {
+      await cluster!.stop();
+      fill(dir, 0);
+      cluster = await startCluster({ dataDir: join(dir, "data") });
+      expect(await valuesOf(cluster, "full")).toEqual(stored);
+    }
+    const before = freeMebibytes(dir);
+    expect((await cluster!.fetch("/topics/large", { method: "DELETE" })).status).toBe(204);
+    await until("free space", () => freeMebibytes(dir) > before + 50);
+  }, 180_000);
+});
+
+describeWith(mountDisk(), "one broker's disk", ({ dir }) => {
+  afterEach(() => makeRoom(dir));
+  afterAll(() => {
+    execFileSync("umount", [dir]);
+    rmSync(dir, { recursive: true });
+  });
+
+  test("an oversized move is rejected; a forced one pauses, and the printed advice works", async () => {
+    const dataDir = mkdtempSync(join(tmpdir(), "vitrine-move-"));
+    const [small, mounted] = [join(dir, "broker"), join(dataDir, "broker-2")];
+    for (const path of [small, mounted]) mkdirSync(path);
+    execFileSync("mount", ["--bind", small, mounted]);
+    onTestFinished(() => {
+      execFileSync("umount", [mounted]);
+      for (const path of [small, dataDir]) rmSync(path, { recursive: true });
+    });
+    await using two = await startCluster({ dataDir, args: ["--brokers", "2"] });
+    await createTopic(two, "large", { assignments: { 0: [1] } });
+    await createTopic(two, "local", { assignments: { 0: [2] } });
+    for (let n = 0; n < 350; n++) await produce(two, "large", LARGE);
+    await untilBallast(small);
+    fill(dir, 740 * MEBIBYTE);
+    const drain = ["brokers", "drain", "1", "--fewer-replicas", "--data-dir", dataDir];
+    await until("the new free space", async () => (await run([...drain, "--dry-run"])).stdout.includes("disk space"));
+    expect(await run(drain)).toMatchObject({
+      code: 1,
+      stderr: expect.stringMatching(/free space on broker 2.*--force/),
+    });
+    expect(await two.json("/brokers/1/drain")).toMatchObject({ state: "none" });
+
+    const follow = async (text: string) => {
+      const [, command] = /`[^`]* (brokers [^`]*--cancel[^`]*)`/.exec(text)!;
+      expect(await shell(`npx vitrine ${command}`, dataDir)).toMatchObject({ code: 0 });
+      await until("the partial copy to be deleted", () => freeMebibytes(dir) > 700);
+    };
+    const forced = start([...drain, "--force"]);
+    onTestFinished(() => void forced.child.kill());
+    await until("the pause", () => forced.stderr().includes("paused"));
+    expect(freeMebibytes(dir)).toBeGreaterThan(580);
+    await produce(two, "local", "still writable");
+    await follow(forced.stderr());
+    expect((await forced.finished).code).toBe(1);
+
+    const body = { partitions: [{ topic: "large", partition: 0, replicas: [2] }], force: true };
+    const progress = () => two.json<{ partitions: number; paused_for?: number[] }>("/reassignments");
+    const status = async () => (await run(["status", "--data-dir", dataDir])).stdout;
+    await two.fetch("/reassignments", json("POST", body));
+    await until("the problem", async () => (await status()).includes("is paused for lack of disk space"));
+    await follow(await status());
+
+    await two.fetch("/reassignments", json("POST", body));
+    await until("the pause", async () => (await progress()).paused_for?.includes(2));
+    makeRoom(dir);
+    await until("the move to end", async () => (await progress()).partitions === 0);
+    for (let offset = 0; offset < 350; offset++)
+      expect((await (await two.fetch(`/topics/large/partitions/0/records/${offset}`)).text()).includes(LARGE)).toBe(
+        true,
+      );
+    expect(await valuesOf(two, "local")).toEqual(["still writable"]);
+  }, 300_000);
+
+  test("a host starts with 0 bytes free, and serves reads", async () => {
+    const [name, port] = [`127.${randomInt(1, 255)}.${randomInt(255)}.1`, randomInt(2_000, 2_500)];
+    const bundle = join(dir, "bundle");
+    expect(await run(["bundle", "--host", name, "--port", `${port}`, "--out", bundle])).toMatchObject({ code: 0 });
+    const secret = (file: string) => readFileSync(join(bundle, "operator/security", file), "utf8");
+    const headers = { authorization: `Basic ${btoa(`admin:${JSON.parse(secret("admin.json")).password}`)}` };
+    const send = (init = {}) =>
+      tlsFetch({ ca: secret("ca.pem") })(`https://${name}:${port + 12}/topics/t/values`, { headers, ...init }).catch(
+        () => null,
+      );
+    let host = start(["host", join(bundle, name)]);
+    const stop = () => (host.child.kill(), host.finished);
+    onTestFinished(async () => void (await stop()));
+    await until("a write", async () => (await send({ method: "POST", body: "kept" }))?.ok);
+    await untilBallast(join(bundle, name, "data"));
+    await stop();
+    fill(dir, 0);
+    host = start(["host", join(bundle, name)]);
+    await until("a read", async () => (await (await send())?.text())?.startsWith("kept"));
+  }, 180_000);
 });

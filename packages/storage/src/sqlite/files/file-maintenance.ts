@@ -35,6 +35,7 @@ const SEGMENT_COST_BYTES = 8 * 1024;
 const JOURNAL_CHANGE_SHARE = 1 / 4;
 /** An active file is sealed early for its dead rows only once it reaches this share of the size limit. */
 const DEAD_FILE_SHARE = 1 / 8;
+const DEAD_FILE_SHARE_ON_FULL_DISK = 1 / 64;
 
 /** Whether to rotate the file, because of its size or age, or because the load needs another page size or journal. */
 export function shouldRotate(file: ShardFile, { segmentBytes, segmentMs }: ResolvedOptions): boolean {
@@ -50,10 +51,11 @@ export function deadActiveFiles(
   reclaimer: SpaceReclaimer,
 ): ShardFile[] {
   const { segmentBytes, copyForwardBelow } = shards.options;
+  const share = reclaimer.isSpaceLow ? DEAD_FILE_SHARE_ON_FULL_DISK : DEAD_FILE_SHARE;
   return shards.active.filter((file) => {
     // The state with which a file began is not dead space: its successor would begin with as much.
     const sizeBytes = file.sizeBytes - file.initialBytes;
-    if (file.shard === METADATA_SHARD || sizeBytes < segmentBytes * DEAD_FILE_SHARE) return false;
+    if (file.shard === METADATA_SHARD || sizeBytes < segmentBytes * share) return false;
     const liveBytes = live.get(file.fileNo) ?? 0;
     return liveBytes < sizeBytes * copyForwardBelow || reclaimer.isWorthSealing(file.createdMs, sizeBytes, liveBytes);
   });

@@ -51,6 +51,10 @@ export class SpaceReclaimer {
     return this.#emptied;
   }
 
+  get isSpaceLow(): boolean {
+    return this.#isSpaceLow;
+  }
+
   /** Schedules an early check after records were deleted. */
   onDeletion(): void {
     this.#nextCheckMs = Math.min(this.#nextCheckMs, this.#checkedMs + Math.min(CHECK_AFTER_DELETION_MS, this.#pauseMs));
