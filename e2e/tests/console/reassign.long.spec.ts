@@ -52,3 +52,16 @@ test("a partition is moved to a chosen broker from its details", async ({ ui }) 
     .poll(async () => (await describeTopic(cluster, "chosen")).partitions.map(({ replicas }) => replicas.join()))
     .toEqual(["1,2", "3,2"]);
 });
+
+test("a move that would fail writes starts only after a confirmation", async ({ ui }) => {
+  const { page, cluster } = ui;
+  await createTopic(cluster, "strict", { assignments: { 0: [1, 2] }, config: { "min.insync.replicas": "3" } });
+  await ui.open("/topics/strict?partition=0");
+  await page.getByTestId("partition-move").click();
+  await page.getByTestId("reassign-replica-0").selectOption("3");
+  await expect(page.getByTestId("reassign-risk-writes-fail")).toContainText("strict-0");
+  await expect(page.getByTestId("reassign-start")).toBeDisabled();
+  await page.getByTestId("move-force").check();
+  await page.getByTestId("reassign-start").click();
+  await expect.poll(async () => (await describeTopic(cluster, "strict")).partitions[0]!.replicas).toEqual([3, 2]);
+});
