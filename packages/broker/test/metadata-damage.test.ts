@@ -90,6 +90,23 @@ test("DG2 DG5 DG6 rolled-back metadata deletes no newer topic, offset or replica
   expect([admin.holders("new"), group.fetch("new").offset]).toEqual([NODES, 1]);
 });
 
+test("DG6 restarting as advised brings back a partition whose log is newer than the metadata", () => {
+  const { cluster, admin, restart, create } = setUp();
+  const advised = () => cluster.logger.filter((line) => line.includes("restart this broker until the epoch")).length;
+  create("t", [1]);
+  const old = restart();
+  restart();
+  expect(admin.produce("t", "b")).toBe(1);
+  restart((disk, at) => withMetadata(disk, old[at]));
+  expect(advised()).toBe(1);
+  for (let followed = 0; followed < Math.min(advised(), 10); followed++) {
+    cluster.kill(1);
+    cluster.restart(1);
+    cluster.pass(6_000);
+  }
+  expect(admin.read("t")).toEqual(["a", "b"]);
+});
+
 test.each(["this", "an earlier"])(
   "DG1 DG2 DG3 a broker learns of removals from a snapshot of %s release",
   (release) => {

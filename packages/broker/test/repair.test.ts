@@ -1,6 +1,7 @@
-import { type NodeId, Offset } from "@vitrine/core";
+import { type NodeId, Offset, randomUuid, seededRandom } from "@vitrine/core";
 import { splitBatches } from "@vitrine/protocol";
-import { DAMAGED_RANGE_TAG, tagNumbers } from "@vitrine/protocol/types";
+import { ApiKey, DAMAGED_RANGE_TAG, newElectLeadersRequest, tagNumbers } from "@vitrine/protocol/types";
+import { METADATA_LOG } from "@vitrine/storage/log";
 import { expect, test } from "vitest";
 import { GroupClient } from "./group-client.ts";
 import { SmallCluster } from "./small-cluster.ts";
@@ -198,3 +199,40 @@ test("DR8 an accepted loss is not reported as repaired after a late report of it
   expect(repairs.totals).toEqual({ damagedOffsets: 1, repairedOffsets: 0, lostOffsets: 1 });
   expect(client.values("t")).toEqual(VALUES.toSpliced(5, 1));
 });
+
+test("the advised unclean election keeps the records of the replicas that remain", () => {
+  const { cluster, client, damage, scrub, disk, state } = begin(VALUES, { configs: { "min.insync.replicas": "1" } });
+  const { batches } = splitBatches(client.fetch("t", { fetchOffset: 9 }).records!);
+  cluster.kill(3);
+  // A repair that has to wait keeps broker 2 out of the ISR, but in the quorum.
+  disk(2).setNearlyFull(true, 1_000);
+  cluster.pass(4_000);
+  damage(2, 9, 10);
+  scrub([2]);
+  expect(state().isr).toEqual([1]);
+  cluster.kill(1);
+  disk(2).restore(client.logOf("t", 2).descriptor.key, { from: Offset(9), upTo: Offset(10) }, batches);
+  disk(2).setNearlyFull(false);
+  const crashed = disk(1).crash();
+  const logs = new Map([[METADATA_LOG, crashed.logs.get(METADATA_LOG)!]]);
+  cluster.restart(1, { disk: { ...crashed, logs, directoryId: randomUuid(seededRandom(99)) } });
+  cluster.pass(70_000);
+  expect([state().leader, cluster.logger.join()]).toEqual([-1, expect.stringContaining("request an unclean election")]);
+  const request = newElectLeadersRequest({ electionType: 1, topicPartitions: [{ topic: "t", partitions: [0] }] });
+  client.call(cluster.controllerId, ApiKey.ElectLeaders, 2, request);
+  cluster.pass(6_000);
+  expect(client.values("t")).toEqual(VALUES);
+});
+
+test.each([{ replicas: [1] }, { replicas: NODES }])(
+  "moving a directory away only if no partition is offline without it keeps the records on $replicas",
+  ({ replicas }) => {
+    const { cluster, client, state } = begin(VALUES, { replicas });
+    cluster.kill(1);
+    cluster.pass(6_000);
+    const wiped = cluster.controllerId > 0 && state().leader > 0;
+    cluster.restart(1, { wiped });
+    cluster.pass(6_000);
+    expect([wiped, state().isr.length, client.values("t")]).toEqual([replicas.length > 1, replicas.length, VALUES]);
+  },
+);

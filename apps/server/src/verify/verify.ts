@@ -55,7 +55,8 @@ export async function verify(
       );
     if (damage.some(({ without_copy }) => without_copy.length > 0))
       lines.push(
-        "For offsets without a copy, restore the file, or start the cluster and run `vitrine topics accept-loss`.",
+        "For offsets without a copy, restore the file, or start the cluster and run the `vitrine topics accept-loss` " +
+          "command that `vitrine status` then prints.",
       );
     const result = {
       event: "done",

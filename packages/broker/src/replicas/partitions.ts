@@ -344,7 +344,7 @@ export class Partitions {
       "error",
       `${label} is offline, and other partitions may be too: the metadata starts leader epoch ${assigned.leaderEpoch}, ` +
         `but the log already has epoch ${log.epochs.latestEpoch}, so metadata.db is older than the data. Restore the ` +
-        "current metadata.db or a backup, or restart this broker until the epoch is higher; each restart raises it",
+        "current metadata.db, or restart this broker until the epoch is higher; each restart raises it",
     );
   }
 

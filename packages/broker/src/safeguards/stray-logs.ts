@@ -99,8 +99,8 @@ export class StrayLogs {
         "error",
         `the cluster metadata neither assigns the logs of ${topics.slice(at, at + TOPICS_PER_MESSAGE).join(", ")} ` +
           "to this broker nor records their deletion; metadata.db may have been lost or replaced by an older copy. " +
-          "The logs are kept but not served. To recover them, stop the cluster and restore the current metadata.db " +
-          `or a backup. To delete them, add the topic ids to the cluster setting ${DELETE_SETTING}`,
+          "The logs are kept but not served. To recover them, stop the cluster and restore the current metadata.db. " +
+          `To delete them, add the topic ids to the cluster setting ${DELETE_SETTING}`,
       );
   }
 }

@@ -63,8 +63,7 @@ function problemOfReason(reason: FailureReason, failure: Failure, extra: Problem
       const others = isr.filter((id) => id !== leader);
       if (others.length === 0)
         return withHint(
-          `no other replica is in sync: restore the files of broker ${leader} from a backup, or resume reading after ` +
-            "the batch",
+          `no other replica is in sync: restore the damaged file of broker ${leader}, or resume after the batch`,
           { status: 500 },
         );
       return withHint(

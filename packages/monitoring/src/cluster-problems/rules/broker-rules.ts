@@ -234,7 +234,7 @@ function strayLogsFinding(id: number, count: number): Finding {
       `It retains ${amount(count, "log")} without serving the records. The metadata may be older than the data`,
     ],
     nextStep:
-      "The broker's log names the topics. Restore the current metadata.db or a backup, or delete the logs by adding " +
+      "The broker's log names the topics. Restore the current metadata.db, or delete the logs by adding " +
       "their topic ids to the cluster setting vitrine.stray.logs.delete.",
     audience: clusterViewers,
   };
@@ -377,7 +377,7 @@ function damageFinding(name: string, replicas: readonly ReplicaDamage[]): Findin
     title: `Topic ${name} has damaged records${lost ? " without a good copy" : ""}`,
     evidence: replicas.map((at) => `${amount(at.offsets, "offset")} of ${name}-${at.partition} on broker ${at.broker}`),
     nextStep: lost
-      ? `Start any stopped replica, restore a backup, or run vitrine topics accept-loss ${name} --partition ${lost.partition}.`
+      ? `Start any stopped replica, restore the data file, or run vitrine topics accept-loss ${name} --partition ${lost.partition}.`
       : "Check the broker's disk. The records are being copied from another replica.",
     audience: topicViewers(name),
   };

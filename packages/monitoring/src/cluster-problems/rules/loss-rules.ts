@@ -25,7 +25,7 @@ const REPAIRS: ReadonlyMap<string, string> = new Map([
   ["__transaction_state", "Restart transactional producers, and abort any hanging transaction"],
   ["_schemas", "Import the lost schemas with their ids before any others are registered"],
 ]);
-const REPAIR = "Produce any missing records again or restore a backup, and check the consumers' offsets";
+const REPAIR = "Produce any missing records again, and check the consumers' offsets";
 
 export function dataLossOf(topic: string, loss: LossInfo): DataLoss {
   const { partition, fromOffset, toOffset, state, cause, brokerId, timeMs } = loss;

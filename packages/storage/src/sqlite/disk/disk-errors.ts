@@ -84,7 +84,8 @@ export function describeOpenFailure(dir: string, error: unknown): string {
     return `${summary} Check the disk, then restart the node.`;
   if (isBusy(error)) return `${summary} Another process has locked one of its files. End it, then restart the node.`;
   return (
-    `${summary} Check the disk, then restart the node. If the error persists, restore the directory from a replica: ` +
-    "move it away and restart the node."
+    `${summary} Check the disk, then restart the node. If the error persists, and \`vitrine status\` shows a ` +
+    "controller quorum and no offline partition without this node, move the directory away and restart the node. " +
+    "Otherwise keep it: it may have the only copy of some data."
   );
 }

@@ -97,9 +97,13 @@ export function retryingReads<Result>(retryMs: number, step: () => Result): Resu
   }
 }
 
+export function acceptLossCommand(dir: string): string {
+  return `\`vitrine verify --accept-loss --data-dir ${/[^\w./:\\-]/.test(dir) ? `"${dir}"` : dir}\``;
+}
+
 export function describeUnreadable(dir: string, { message }: UnreadableFile): string {
   return (
     `${message} The file may be intact, so it was left unchanged. Check the disk, then restart the node. If the ` +
-    `error is permanent, give up the unreadable parts with: vitrine verify --accept-loss --data-dir ${dir}`
+    `error is permanent, give up the unreadable parts with ${acceptLossCommand(dir)}`
   );
 }

@@ -234,7 +234,7 @@ export class Shards {
     const path = this.pathOf(fileNo);
     this.#onDamaged(
       `${path} ${existsSync(path) ? `has damaged pages (${cause})` : "is missing"}. The affected records are fetched ` +
-        "from other replicas. If there are none, restore the file from a backup.",
+        "from other replicas. If there are none, restore the file from a copy made after its last write.",
     );
   }
 

@@ -45,7 +45,8 @@ export function foreignDirectoryMessage(dir: string, found: DirectoryOwner, want
   return (
     `${dir} belongs to node ${found.nodeId} of cluster ${found.clusterId}, not to node ${wanted.nodeId} of cluster ` +
     `${wanted.clusterId}, and was left unchanged. Give each node its own directory back, or correct the node ID or ` +
-    `cluster ID. If the directory of node ${wanted.nodeId} is lost, move this one away.`
+    `cluster ID. If the directory of node ${wanted.nodeId} is lost, still return this one to its node: ` +
+    "it may have the only copy of some records."
   );
 }
 

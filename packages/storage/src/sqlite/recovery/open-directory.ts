@@ -9,7 +9,7 @@ import { type Logger, Offset, type Uuid } from "@vitrine/core";
 import { type LoadedLog, type OffsetRange, spaceOf } from "@vitrine/storage/log";
 import { releaseBallast } from "../disk/ballast.ts";
 import { LockedFile } from "../disk/foreign-locks.ts";
-import { describeUnreadable, UnreadableFile } from "../disk/read-errors.ts";
+import { acceptLossCommand, describeUnreadable, UnreadableFile } from "../disk/read-errors.ts";
 import { tryLockDirectory } from "../directory-lock.ts";
 import { DurableMarker } from "./durable-marker.ts";
 import { CLEAN_SHUTDOWN_FILE, MARKER_FILE, METADATA_FILE_NO } from "../files/file-names.ts";
@@ -131,7 +131,8 @@ function failOnLosses(dir: string, { losses }: InspectedDirectory): void {
   if (messages.length === 0) return;
   throw new DirectoryOpenError(
     `${messages.join(" ")} This node has no peers to recover from, and its data was left unchanged. Put the file ` +
-      `back, or restore a backup. To start without the lost data, run: vitrine verify --accept-loss --data-dir ${dir}`,
+      "back, or restore a backup, which discards all later writes. To start without the lost data, run " +
+      acceptLossCommand(dir),
   );
 }
 
