@@ -81,6 +81,7 @@ export const SLOW_UNIT_FILES: readonly string[] = [
   "packages/sql/src/language/parse.test.ts",
   "packages/sql/src/topology/topology.test.ts",
   "packages/sql/src/views/views.test.ts",
+  "packages/sql/test/corrected-clock.test.ts",
   "packages/sql/test/service.test.ts",
   "packages/storage/src/log/memory/memory-log.test.ts",
   "packages/storage/src/sqlite/compaction.test.ts",

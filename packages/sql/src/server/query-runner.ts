@@ -81,8 +81,9 @@ export class QueryRunner {
 
   get notices(): readonly Notice[] {
     const { operators = [], misplacedKeys = [], tasks = [] } = this.metrics ?? {};
+    const aheadMs = Math.max(...tasks.map(({ streamTimeMs }) => streamTimeMs ?? 0)) - Date.now();
     const { sink } = this.#query.definition.plan;
-    const notices = (this.#notices?.list(operators) ?? []).map((notice) => withClockAdvice(notice, tasks, sink));
+    const notices = (this.#notices?.list(operators) ?? []).map((notice) => withClockAdvice(notice, aheadMs, sink));
     if (misplacedKeys.length === 0) return notices;
     return [...notices, { reason: "misplaced_key", message: misplacedKeys.join(". "), count: misplacedKeys.length }];
   }

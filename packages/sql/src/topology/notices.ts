@@ -1,5 +1,5 @@
 /** Explains the records that a query skipped, and why it has no results. Persistent and push queries share it. */
-import type { DropReason, OperatorMetrics, RecordMetadata, StreamsMetrics } from "@vitrine/streams";
+import type { DropReason, OperatorMetrics, RecordMetadata } from "@vitrine/streams";
 import { formatName } from "../language/names.ts";
 import type { PersistentPlan, Step, StepOf } from "../planner/plan.ts";
 import { stepsOf } from "../planner/sources.ts";
@@ -74,8 +74,7 @@ const DROP_MESSAGES = new Map<DropReason, (count: number, at: string) => string>
 ]);
 
 /** Stream time cannot follow a clock back: the windows that it has passed are already emitted or deleted. */
-export function withClockAdvice(notice: Notice, tasks: StreamsMetrics["tasks"], sink: PersistentPlan["sink"]): Notice {
-  const aheadMs = Math.max(...tasks.map(({ streamTimeMs }) => streamTimeMs ?? 0)) - Date.now();
+export function withClockAdvice(notice: Notice, aheadMs: number, sink: PersistentPlan["sink"]): Notice {
   if (notice.reason !== "late" || aheadMs <= CLOCK_SKEW_MS) return notice;
   const advice =
     `Stream time is about ${counted(Math.ceil(aheadMs / 60_000), "minute")} ahead of the clock, so new records are ` +
