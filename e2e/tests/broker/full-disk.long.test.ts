@@ -238,7 +238,9 @@ describeWith(mountDisk(), "one broker's disk", ({ dir }) => {
       );
     let host = start(["host", join(bundle, name)]);
     const stop = () => (host.child.kill(), host.finished);
-    onTestFinished(async () => void (await stop()));
+    onTestFinished(async () => {
+      await stop();
+    });
     await until("a write", async () => (await send({ method: "POST", body: "kept" }))?.ok);
     await untilBallast(join(bundle, name, "data"));
     await stop();

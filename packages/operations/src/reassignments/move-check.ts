@@ -16,7 +16,8 @@ export function checkMoves(goal: ReadGoal, isCancellation = false): Reassignment
   const risks = goal.brokers.flatMap(({ id }): ReassignmentRisk[] => {
     const isShort = receivers.has(id) && room.leftBytes(id) < 0;
     if (!isShort && !goal.avoided.has(id)) return [];
-    const text = `Broker ${id} has too little disk space for ${isShort ? "the new" : "more"} replicas (${room.describe(id)})`;
+    const which = isShort ? "the new" : "more";
+    const text = `Broker ${id} has too little disk space for ${which} replicas (${room.describe(id)})`;
     return isShort
       ? [{ kind: "disk-full", text: `${text}.`, fix: `free space on broker ${id}, or add a broker on another disk` }]
       : [{ kind: "broker-left-out", text: `${text}, so the plan leaves out those that do not fit.` }];
@@ -28,9 +29,10 @@ export function checkMoves(goal: ReadGoal, isCancellation = false): Reassignment
   };
   const start = "start any stopped broker and wait until its replicas are in sync";
   const lost = changes.filter(({ replicas, isr, elr }) => {
+    if (!isCancellation) return false;
     // While another replica leads, an eligible one that is down does not keep an outdated one from being elected.
     const complete = [...isr, ...elr.filter((id) => isr.length === 0 || goal.live.has(id))];
-    return isCancellation && complete.length > 0 && !replicas.some((id) => complete.includes(id));
+    return complete.length > 0 && !replicas.some((id) => complete.includes(id));
   });
   report("records-lost", "Records would be lost with the only in-sync replicas", start, lost);
   const short = changes.filter((one) => !lost.includes(one) && fallsBelowMinIsr(one, goal, isCancellation));

@@ -104,6 +104,7 @@ export class Reassignments {
     const moving = new Set(inProgress.map((move) => partitionKey(move.topic, move.partition)));
     const plan = { version: 1, ...effectOf({ ...goal, inProgress: moving }) } as const;
     plan.effect.risks.unshift(...checkMoves(goal));
+    if (goal.avoided.size > 0 && goal.after.size + moving.size === 0) plan.effect.text = "Nothing moves.";
     return withIntendedReplication(plan, body, goal, this.#admin.engine);
   }
 }
