@@ -31,7 +31,7 @@ function adminOf(cluster: RunningCluster) {
   return { ...admin, send, topics, untilInSync: () => waitFor(isInSync, { what: "all replicas to be in sync" }) };
 }
 
-test("QV1 QV4 QV5 QV6 QV15 DG32 an earlier release's secured cluster grows, and is rebuilt from one node", async () => {
+test("QV1 QV4 QV5 QV6 QV15 DG33 an earlier release's secured cluster grows, and is rebuilt from one node", async () => {
   const root = mkdtempSync(join(tmpdir(), "vitrine-recover-"));
   onTestFinished(() => rmSync(root, { recursive: true, force: true }));
   const dataDir = join(root, "data");
@@ -109,7 +109,8 @@ test("QV1 QV4 QV5 QV6 QV15 DG32 an earlier release's secured cluster grows, and 
   await using cluster = await startCluster({ dataDir, env });
   const admin = adminOf(cluster);
   await expect.poll(() => cluster.output, POLL).toContain("without the data of node 1");
-  move("broker-1", dataDir, root);
+  const [, path = ""] = /recover (\S+) --rejoin`/.exec(cluster.output)!;
+  expect(await run(["recover", path, "--rejoin"])).toMatchObject({ code: 0, stderr: "" });
   await admin.send("POST", "/brokers/1/restart");
   await admin.untilInSync();
   const read = async () => (await Promise.all([0, 1, 2, 3].map((at) => valuesOf(admin, "events", at)))).flat().sort();
@@ -121,5 +122,6 @@ test("QV1 QV4 QV5 QV6 QV15 DG32 an earlier release's secured cluster grows, and 
   await expect.poll(() => valuesOf(admin, "payments"), POLL).toEqual(["first", "without broker 1", "rebuilt"]);
   expect(await admin.json(`${SUBJECT}/1`)).toMatchObject({ schema: '"string"' });
   expect(await cluster.as("billing", "billing-password").json("/tokens")).toMatchObject({ data: [{ name: "ci" }] });
-  expect(await produce(admin, "solo", "new")).toBe(0);
+  expect(await valuesOf(admin, "solo")).toEqual(["lost"]);
+  expect(await produce(admin, "solo", "new")).toBe(1);
 }, 600_000);

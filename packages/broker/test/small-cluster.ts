@@ -18,7 +18,6 @@ import { checksInThisThread } from "../src/log/arriving-batches.ts";
 
 /** The one-way network latency. */
 const HOP_MS = 0.2;
-const VOTERS = [1, 2, 3].map((nodeId) => ({ nodeId, host: "node", port: 9190 + nodeId }));
 
 interface Timer {
   readonly atMs: number;
@@ -34,6 +33,7 @@ interface Node {
 }
 
 interface SmallClusterOptions {
+  readonly voters?: readonly NodeId[];
   readonly tailBytesMax?: number;
   readonly clockOriginMs?: number;
   readonly slices?: Pick<BrokerOptions, "changesPerTurn" | "metadataRecordsPerTurn">;
@@ -62,16 +62,26 @@ export class SmallCluster {
   readonly #storeOptions: { readonly tailBytesMax?: number };
   readonly #slices: SmallClusterOptions["slices"];
   readonly #clockOriginMs: number | undefined;
+  readonly #voters: BrokerConfig["voters"];
   readonly #racks: Readonly<Record<NodeId, string>>;
 
   constructor(
     properties: Readonly<Record<string, string>> = {},
-    { racks = {}, slices, scramKeys, compileTopicRegex, clockOriginMs, ...storeOptions }: SmallClusterOptions = {},
+    {
+      voters = [1, 2, 3],
+      racks = {},
+      slices,
+      scramKeys,
+      compileTopicRegex,
+      clockOriginMs,
+      ...storeOptions
+    }: SmallClusterOptions = {},
   ) {
     this.#scramKeys = scramKeys;
     this.#compileTopicRegex = compileTopicRegex;
     this.#storeOptions = storeOptions;
     this.#clockOriginMs = clockOriginMs;
+    this.#voters = voters.map((nodeId) => ({ nodeId, host: "node", port: 9190 + nodeId }));
     this.#racks = racks;
     this.#slices = slices;
     this.#properties = new Map(
@@ -83,7 +93,7 @@ export class SmallCluster {
         ...properties,
       }),
     );
-    for (const { nodeId } of VOTERS) this.#start(nodeId, { broker: true, controller: true });
+    for (const { nodeId } of this.#voters) this.#start(nodeId, { broker: true, controller: true });
     this.until(() => [...this.nodes.values()].every(({ broker }) => broker.isReady), "every node to be ready");
   }
 
@@ -177,6 +187,12 @@ export class SmallCluster {
     this.#start(id, node.broker.config.roles, options.wiped ? undefined : (options.disk ?? node.store.disk.crash()));
   }
 
+  /** Starts a broker that does not vote. */
+  addBroker(id: NodeId): void {
+    this.#start(id, { broker: true, controller: false });
+    this.until(() => this.broker(id).isReady, `broker ${id} to be ready`);
+  }
+
   /** Starts a node without roles, like the gateway. */
   addObserver(id: NodeId): void {
     this.#start(id, { broker: false, controller: false });
@@ -195,7 +211,7 @@ export class SmallCluster {
         nodeId: id,
         clusterId: "test",
         roles,
-        voters: VOTERS,
+        voters: this.#voters,
         advertised: {
           clients: [{ name: "CLIENT", host: "node", port: 9090 + id }],
           peer: { host: "node", port: 9190 + id },

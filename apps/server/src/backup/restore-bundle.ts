@@ -3,9 +3,10 @@ import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { readIfExists } from "../data-directory/atomic-file.ts";
 import { checkOwners, hasNodeData } from "../data-directory/node-directory.ts";
+import { isListening } from "../node/directory-checks.ts";
 import { GIT_IGNORE_FILE } from "../node/git-ignore.ts";
 import type { NodeLocation } from "../quorum/plans.ts";
-import { type Bundle, directoryOf, hostsOf } from "../secure/bundle-plan.ts";
+import { type Bundle, directoryOf, hostsOf, portsOf } from "../secure/bundle-plan.ts";
 import type { SecurityFiles } from "../secure/security-files.ts";
 import { hasRestoreMark, removeRestoreMark } from "./restore-mark.ts";
 
@@ -25,6 +26,14 @@ export async function restoreBundle(out: string, bundle: Bundle, operator: Secur
   const { RESTORED, startNewHistory } = await import("../quorum/restore.ts");
   const warnings = await startNewHistory(nodes, bundle.voters);
   removeRestoreMark(out);
+  // The backup has a new secret, so it cannot query the hosts. Only this copy has changed so far.
+  const { peer: port } = portsOf(bundle);
+  const isUp = await Promise.all(bundle.hosts.map(async (host) => host !== "" && isListening({ host, port })));
+  if (isUp.includes(true))
+    warnings.push(
+      `Nodes are still running on ${bundle.hosts.filter((_, at) => isUp[at]).join(", ")}, and installing this bundle ` +
+        "discards their newer records. To keep those, start each lost host from the original bundle, without data.",
+    );
   return [RESTORED, ...warnings];
 }
 

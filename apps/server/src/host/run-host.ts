@@ -128,6 +128,7 @@ async function waitingNotice({ voters, nodeId, dataDir }: NodeConfig, hostDir: s
   const addresses = voters.map(({ host, port }) => hostPort(host, port)).join(", ");
   return (
     `The host is not ready yet. It needs a majority of the voters (${addresses}), and all of them if its data ` +
-    "directory was empty; check that they are running and reachable."
+    "directory was empty; check that they are running and reachable, and have the same cluster-secret " +
+    "file. A backup has a new one."
   );
 }

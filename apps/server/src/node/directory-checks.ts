@@ -47,7 +47,7 @@ export function recordMembership(
   }
 }
 
-function isListening({ host, port }: HostPort): Promise<boolean> {
+export function isListening({ host, port }: HostPort): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ host, port, timeout: PROBE_TIMEOUT_MS });
     for (const event of ["connect", "error", "timeout"])

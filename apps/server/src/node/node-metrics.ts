@@ -33,7 +33,7 @@ export function nodeMetricsReader(parts: NodeMetricsParts): () => NodeMetrics {
     const { commits, commitMs } = stats();
     // Summing the sizes visits every partition, so it is done only after a commit.
     if (commits !== disk.commits) disk = { commits, usedBytes: usedBytesOf(store) };
-    const { strayLogs, producers } = broker.safeguards();
+    const { strayLogs, supersedingVoters, producers } = broker.safeguards();
     return {
       pid: process.pid,
       upSinceMs,
@@ -43,6 +43,7 @@ export function nodeMetricsReader(parts: NodeMetricsParts): () => NodeMetrics {
       diskUsed: disk.usedBytes,
       diskFree: health.freeBytes,
       strayLogs,
+      ...(supersedingVoters.length > 0 && { supersedingVoters }),
       forgottenProducers: producers.recentlyForgotten,
       untrackedFetches: broker.traffic.fetchers.untracked,
       faultRules: broker.faults.ruleCount,

@@ -1,6 +1,6 @@
 /** Compares a stopped node with the voters that are running (QV16, QV17). */
 import { setTimeout as delay } from "node:timers/promises";
-import { type History, lineageOf, lineagesConflict, mayHaveNewerData, PROBE, votersOf } from "@vitrine/broker";
+import { type History, lineageOf, lineagesConflict, mayHaveNewerData, probeFrom, votersOf } from "@vitrine/broker";
 import { ClientConnection } from "@vitrine/kafka-connections";
 import { ApiKey } from "@vitrine/protocol/types";
 import { recoverCommand } from "../command-name.ts";
@@ -14,7 +14,7 @@ const TIMEOUT_MS = 5_000;
 /** The voters that respond; null for an empty log. */
 export type RunningVoters = ReadonlyMap<number, History | null>;
 
-/** Throws if the node's secret or certificates cannot be read. */
+/** Throws if the node's secret or certificates cannot be read, or the voters reject the secret. */
 export async function queryVoters({ nodeId, voters, properties, secretFile }: NodeConfig): Promise<RunningVoters> {
   const text = readIfExists(secretFile) ?? "";
   const secret = secretFrom(text, "securedSecret") ?? secretFrom(text);
@@ -25,9 +25,14 @@ export async function queryVoters({ nodeId, voters, properties, secretFile }: No
   const responses = voters.map(async ({ nodeId: id, host, port }) => {
     const connection = await ClientConnection.open({ host, port, ...options });
     void delay(TIMEOUT_MS, null, { ref: false }).then(() => connection.close());
-    return [id, lineageOf(await connection.request(ApiKey.Vote, 2, PROBE).finally(() => connection.close()))] as const;
+    const response = await connection.request(ApiKey.Vote, 2, probeFrom(nodeId)).finally(() => connection.close());
+    return [id, lineageOf(response)] as const;
   });
-  return new Map((await Promise.allSettled(responses)).flatMap((one) => ("value" in one ? [one.value] : [])));
+  const results = await Promise.allSettled(responses);
+  const running = new Map(results.flatMap((one) => ("value" in one ? [one.value] : [])));
+  if (running.size === 0 && results.some((one) => "reason" in one && String(one.reason).includes(" auth: ")))
+    throw new Error(`they are running, but reject ${secretFile}; if that is from a backup, copy theirs over it`);
+  return running;
 }
 
 export function checkMajorityIsLost(

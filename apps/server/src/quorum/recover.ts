@@ -43,6 +43,10 @@ export async function recover(given: string, options: RecoverOptions): Promise<v
     const running = (config && (await queryVoters(config).catch(onUnchecked))) ?? new Map<number, null>();
     const first = nodes[0]!;
     if (rejoin) {
+      // A member in good standing must not be told to stop.
+      const live = running.get(first.id);
+      const isMember = live && votersOf(live, running).length > voters.length / 2;
+      if (isMember) throw new Error(`node ${first.id} is already running with a majority of the voters`);
       const step = planRejoin(target, await readNode(first, true), running, { acceptLoss, wallMs: Date.now() });
       if (step && !dryRun) await applyStep(step);
       const part = step?.type === "set-aside" ? "log directory" : "metadata";

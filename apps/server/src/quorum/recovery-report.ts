@@ -32,6 +32,7 @@ export function recoveryReport({ source, losses, awaited, steps, lineage }: Rebu
   const lines = [
     `The metadata of node ${source.id} ends at offset ${image.offset}${time}.`,
     `At that point, ${inSync} of ${counted(json.partitions, "partition")} had an in-sync replica here.`,
+    ...(lineage.source ? ["Stopped voters count as lost. If one starts with its directory, its logs are kept."] : []),
     ...[...new Set(awaited.flatMap(({ brokers }) => brokers))].flatMap((id) =>
       section(
         `Broker ${id} has replicas of these partitions. They wait for it, and the most complete replica leads. Start ` +
@@ -44,7 +45,6 @@ export function recoveryReport({ source, losses, awaited, steps, lineage }: Rebu
       byTopic(json.without_replica),
     ),
     ...section("Recent records may be lost, because the replica here was out of sync:", byTopic(json.out_of_sync)),
-    ...(lineage.source && losses.length > 0 ? ["", "If another voter has its directory, its replicas are used."] : []),
     ...section("Damaged:", damage),
     ...section("May also be lost:", [
       "If the cluster ran on without this node: all later records, and changes to topics, users, passwords and ACLs.",

@@ -98,11 +98,11 @@ test("ND5 up continues an interrupted first start, but not a cluster that has lo
 
 test("BK7 bundle restores marked or copied host data once, unless a host has run in it", TIMEOUT, async () => {
   const root = temporary();
-  const hosts = ["a.example", "b.example"];
+  const hosts = [1, 2].map((id) => `127.94.0.${id}`);
   const nodesIn = (out: string) => hostNodesOf(out, { hosts });
   const renew = async (out: string) => (await writeBundle({ out })).includes(RESTORED);
   const backup = join(root, "backup");
-  await writeBundle({ out: backup, host: hosts });
+  await writeBundle({ out: backup, host: hosts, port: "2600" });
   await fill(nodesIn(backup));
   expect(await renew(backup)).toBe(false);
 

@@ -107,7 +107,9 @@ export async function writeBundle(raw: RawBundleOptions): Promise<string> {
       "  vitrine host DIR",
       "  vitrine brokers balance --data-dir DIR\n",
     ].join("\n");
-  return known === null ? instructions(plan, raw.out) : [...restored, renewalInstructions(raw.out)].join("\n");
+  if (restored.length > 0)
+    return `${restored.join("\n")}\nTo install it, stop all hosts, and copy each one's directory from ${raw.out} to it.\n`;
+  return known === null ? instructions(plan, raw.out) : renewalInstructions(raw.out);
 }
 
 function readSettings(path: string): Settings {

@@ -32,6 +32,7 @@ const ProblemKind = Type.Enum([
   "records-rejected",
   "requests-rejected",
   "producers-forgotten",
+  "history-conflict",
   "records-lost",
   "records-expiring",
   "transaction-blocking",

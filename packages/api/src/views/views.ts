@@ -171,6 +171,8 @@ export interface NodeFields {
   readonly untracked_fetches: number | null;
   /** Those of its fault rules that disturb clients, each a `Disruption` as JSON. */
   readonly disruptions: readonly string[] | null;
+  /** The voters that it finds on a later history, which has served since a rebuild or restore. */
+  readonly superseding_voters: readonly number[] | null;
 }
 
 export const nodeColumns = columns<NodeFields>()([
@@ -209,6 +211,7 @@ export const nodeColumns = columns<NodeFields>()([
   "forgotten_producers",
   "untracked_fetches",
   "disruptions",
+  "superseding_voters",
 ]);
 
 /**

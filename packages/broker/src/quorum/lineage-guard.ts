@@ -78,7 +78,7 @@ export class LineageGuard {
     const [own, history] = [this.#own(), lineageOf(body as Tagged)];
     const isConflict = lineagesConflict(own, history);
     if (isConflict && !lineagesConflict(own, this.#responses.get(from)?.history ?? null))
-      logger("error", `ignoring node ${from}, whose metadata log has a different history; start all the voters`);
+      logger("error", `ignoring node ${from}, whose metadata log has a different history; see that node's log`);
     this.#responses.set(from, { history, atMs: nowMs });
     if (this.#adopted && (!this.isAdopting || votersOf(this.#adopted, this.#facts(own!).peers).length === 0))
       this.#adopted = null;

@@ -26,7 +26,8 @@ export interface History extends Lineage {
 
 /** Raft rejects a request with this cluster ID without changing its state, and the response carries the history. */
 export const OTHER_CLUSTER = { clusterId: "another history" };
-export const PROBE = newVoteRequest({ ...OTHER_CLUSTER, topics: metadataTopicWith(newVoteRequestPartitionData()) });
+export const probeFrom = (replicaId: number) =>
+  newVoteRequest({ ...OTHER_CLUSTER, topics: metadataTopicWith(newVoteRequestPartitionData({ replicaId })) });
 
 /** `hasBatches`: the log continues after its snapshot. */
 export function historyOf({ lineage, image }: { lineage: Lineage; image: MetadataImage }, hasBatches: boolean) {

@@ -88,6 +88,7 @@ export interface NodeMetrics {
   readonly diskFree: number | null;
   readonly certificateExpiryMs?: number | null;
   readonly strayLogs?: number;
+  readonly supersedingVoters?: readonly number[];
   readonly faultRules?: number;
   readonly forgottenProducers?: number;
   readonly untrackedFetches?: number;

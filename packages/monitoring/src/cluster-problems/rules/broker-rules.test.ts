@@ -57,6 +57,7 @@ test.each<[string, Partial<NodeFacts>, string, string]>([
   ["PB9", { certificate_expiry: 5_000 }, "warning", "critical"],
   ["PB72", { isDrained: true }, "ok", "warning"],
   ["PB72", { isDrained: true, roles: ["broker", "controller"] }, "ok", "ok"],
+  ["PB90", { superseding_voters: [3] }, "critical", "critical"],
   ["PB25", { stray_logs: 2 }, "warning", "warning"],
   ["PB42", { untracked_fetches: 1 }, "unknown", "unknown"],
   ["PB41", { forgotten_producers: 1 }, "warning", "warning"],

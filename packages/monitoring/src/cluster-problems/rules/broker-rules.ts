@@ -29,6 +29,7 @@ export interface NodeFacts extends Pick<
   | "forgotten_producers"
 > {
   readonly fault_rules?: number | null;
+  readonly superseding_voters?: readonly number[] | null;
   readonly untracked_fetches?: number | null;
   readonly diskFault: DiskFault | undefined;
   /** Its reports do not reach the gateway. */
@@ -102,6 +103,16 @@ export function* brokerFindings(facts: BrokerFacts, nowMs: number): Generator<Fi
       nextStep: "Start or reconnect the unavailable controllers.",
       audience: everyViewer,
       pendingMs: facts.isStarting ? SUSTAINED_MS : 0,
+    };
+  for (const id of new Set(facts.nodes.flatMap((node) => (hasExited(node) ? [] : (node.superseding_voters ?? [])))))
+    yield {
+      kind: "history-conflict",
+      resource: broker(id),
+      severity: "critical",
+      title: `The cluster continues a history that node ${id} has replaced`,
+      evidence: ["That node has served since a rebuild or restore. The records of only one history can be kept"],
+      nextStep: "Stop all the other voters, then start them. They exit, and print how to keep either history.",
+      audience: everyViewer,
     };
   for (const node of facts.nodes) yield* nodeFindings(node, nowMs);
   yield* certificateFindings(CLUSTER, "the gateway", facts.gatewayCertificateExpiryMs, nowMs);
@@ -338,7 +349,9 @@ function* topicFindings(
     severity: "critical",
     title: `Topic ${name} has ${count} ${isOffline ? "offline" : "below min.insync.replicas"}`,
     evidence: [isOffline ? "Reads and writes fail without a leader" : "Writes with acks=all get NOT_ENOUGH_REPLICAS"],
-    nextStep: `Restore the replicas on ${brokers.length === 1 ? "broker" : "brokers"} ${brokers.join(", ")}.`,
+    nextStep:
+      `Restore the replicas on ${brokers.length === 1 ? "broker" : "brokers"} ${brokers.join(", ")}.` +
+      (isOffline ? " Start each broker, with an empty log directory only if its data is lost." : ""),
     audience: topicViewers(name),
     pendingMs: BRIEF_MS,
     causes: [

@@ -238,6 +238,7 @@ export class BrokerPositionFeed implements PositionFeed {
       commit_ms: metrics.commitMs,
       write_ms: this.#writes.second(metrics.writeStages),
       certificate_expiry: metrics.certificateExpiryMs ?? null,
+      superseding_voters: metrics.supersedingVoters ?? null,
       stray_logs: metrics.strayLogs ?? null,
       fault_rules: metrics.faultRules ?? null,
       forgotten_producers: metrics.forgottenProducers ?? null,

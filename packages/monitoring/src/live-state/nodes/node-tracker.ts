@@ -58,6 +58,7 @@ export const NO_REPORT = {
   fault_rules: null,
   forgotten_producers: null,
   untracked_fetches: null,
+  superseding_voters: null,
   disruptions: null,
 };
 
