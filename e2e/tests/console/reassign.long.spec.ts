@@ -65,3 +65,20 @@ test("a move that would fail writes starts only after a confirmation", async ({ 
   await page.getByTestId("reassign-start").click();
   await expect.poll(async () => (await describeTopic(cluster, "strict")).partitions[0]!.replicas).toEqual([3, 2]);
 });
+
+test("replication that a drain has lowered is a problem, whose link leads to the plan that restores it", async ({
+  ui,
+}) => {
+  const { page, cluster } = ui;
+  await createTopic(cluster, "lowered", { assignments: { 0: [1, 2, 3] } });
+  await ui.open("/reassignments?goal=empty&broker=2&topic=lowered&fewer=1");
+  await expect(page.getByTestId("reassign-lowered-0")).toBeVisible();
+  await page.getByTestId("reassign-start").click();
+  await untilIsr(cluster, "lowered", 2);
+  await ui.open("");
+  const problem = page.getByTestId("problem").filter({ hasText: "Replication was lowered for a drain" });
+  await problem.getByTestId("problem-link").click();
+  await expect(page.getByTestId("reassign-text")).toContainText("replication factor of 1 partition is restored");
+  await page.getByTestId("reassign-start").click();
+  await untilIsr(cluster, "lowered", 3);
+});

@@ -10,7 +10,7 @@ test("a plan waits for the metadata of a reassignment that the controller has ju
   // The metadata stays one record behind the controller until someone waits for it.
   const engine = {
     call: (apiKey: number) => Promise.resolve({ ok: true, body: responses.get(apiKey) }),
-    topics: () => [{ name: "orders", partitions: [{ partition: 0, leader: 1, isr: [1], replicas }] }],
+    topics: () => [{ name: "orders", partitions: [{ partition: 0, leader: 1, isr: [1], elr: [], replicas }] }],
     brokers: () => [1, 2, 3].map((id) => ({ id, rack: null, fenced: false })),
     broker: () => undefined,
     async reloadMetadata() {
@@ -30,7 +30,7 @@ function attached(isReachable: boolean): Reassignments {
     isAttached: true,
     call: (apiKey: number) =>
       Promise.resolve({ ok: true, body: apiKey === ApiKey.DescribeLogDirs ? undefined : { errorCode: 0, topics: [] } }),
-    topics: () => [{ name: "orders", partitions: [{ partition: 0, leader: 1, isr: [1], replicas }] }],
+    topics: () => [{ name: "orders", partitions: [{ partition: 0, leader: 1, isr: [1], elr: [], replicas }] }],
     brokers: () => [1, 2, 3].map((id) => ({ id, rack: null, fenced: false })),
     broker: () => undefined,
     async reloadMetadata() {
