@@ -77,6 +77,7 @@ test("replication that a drain has lowered is a problem, whose link leads to the
   await untilIsr(cluster, "lowered", 2);
   await ui.open("");
   const problem = page.getByTestId("problem").filter({ hasText: "Replication was lowered for a drain" });
+  await expect(page.getByText(/partitions? (is|are) in sync/).first()).toBeVisible();
   await problem.getByTestId("problem-link").click();
   await expect(page.getByTestId("reassign-text")).toContainText("replication factor of 1 partition is restored");
   await page.getByTestId("reassign-start").click();
