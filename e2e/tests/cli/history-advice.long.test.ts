@@ -1,10 +1,10 @@
 /** Follows the advice of restored and rebuilt hosts. The hosts are loopback addresses, and the tests share them. */
 import { randomInt } from "node:crypto";
-import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { tlsFetch } from "@vitrine/security/authentication";
-import { afterAll, beforeEach, expect, test, vi } from "vitest";
+import { afterAll, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { commandLine, type Started } from "../../fixtures/cluster/command-line.ts";
 
 vi.setConfig({ testTimeout: 400_000 });
@@ -38,11 +38,11 @@ function setData(ids: number[], from?: string): void {
   for (const id of ids) replace(join(host(id), "data"), from && join(from, host(id), "data"));
 }
 
-async function call(method: string, path: string, json?: unknown, id = 2): Promise<string> {
+async function call(method: string, path: string, json?: unknown, to = port + 12): Promise<string> {
   const read = (name: string) => readFileSync(join(dir, "bundle/operator/security", name), "utf8");
   const authorization = `Basic ${btoa(`admin:${JSON.parse(read("admin.json")).password}`)}`;
   const init = { method, headers: { authorization }, ...(json !== undefined && { body: JSON.stringify(json) }) };
-  const response = await tlsFetch({ ca: read("ca.pem") })(`https://${host(id)}:${port + 12}${path}`, init);
+  const response = await tlsFetch({ ca: read("ca.pem") })(`https://${host(2)}:${to}${path}`, init);
   if (!response.ok) throw new Error(await response.text());
   return response.text();
 }
@@ -179,23 +179,33 @@ test("R19 a host keeps the committed records that a majority of older copies lac
   await expectComplete();
 });
 
-test("QV32 a voter from before a rebuild can give up its directory", async () => {
-  await kill(3);
-  setData([3], "older");
-  start(3);
+test("PB90 QV31 QV32 voters from before a rebuild report it, and rejoin with or without their logs", async () => {
+  await kill(...ALL);
+  setData([2, 3], "older");
+  start(2, 3);
+  await untilReady(2, 3);
+  start(1);
+  const gateway = cli.start(["gateway", "--config", join(host(2), "gateway.json")]);
+  onTestFinished(() => void gateway.child.kill());
+  await expect.poll(() => call("GET", "/cluster/problems", undefined, port), POLL).toContain("history-conflict");
+  await kill(2, 3);
+  start(2, 3);
+  await follow(await exitOf(2));
   await follow(await exitOf(3), 0, "--accept-loss");
   expect(existsSync(join(dir, host(3), "data"))).toBe(false);
-  start(3);
+  start(2, 3, 4);
   await expectComplete();
 });
 
-test("a host that has another's directory, and has lost its own, starts empty", async () => {
-  await kill(3);
-  replace(join(host(3), "data"), join("older", host(2), "data"));
-  start(3);
-  expect(await exitOf(3)).toMatch(/belongs to node 2.*move this one away/);
+test("a host that has lost its directory returns another's, and starts empty", async () => {
+  await kill(2, 3);
+  const [own, other] = [join(dir, host(3), "data"), join(dir, host(2), "data")];
   setData([3]);
+  renameSync(other, own);
   start(3);
+  expect(await exitOf(3)).toMatch(/belongs to node 2.*return this one to its node/);
+  renameSync(own, other);
+  start(2, 3);
   await expectComplete();
 });
 

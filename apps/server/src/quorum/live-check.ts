@@ -59,6 +59,6 @@ export function checkNoneIsNewer(rebuilt: History, running: RunningVoters): void
   if (id !== undefined)
     throw new Error(
       `node ${id} is running and may have newer data, so the cluster was not rebuilt. Stop that node, and run this ` +
-        "command on its directory instead. To give up its data, move its log directory away, and add --accept-loss here",
+        "command on its directory instead. To give up its data, move its log directory away, and add --accept-loss",
     );
 }

@@ -108,7 +108,7 @@ export async function writeBundle(raw: RawBundleOptions): Promise<string> {
       "  vitrine brokers balance --data-dir DIR\n",
     ].join("\n");
   if (restored.length > 0)
-    return `${restored.join("\n")}\nTo install it, stop all hosts, and copy each one's directory from ${raw.out} to it.\n`;
+    return `${restored.join("\n")}\nTo install it, stop all hosts, and give each its directory from ${raw.out}.\n`;
   return known === null ? instructions(plan, raw.out) : renewalInstructions(raw.out);
 }
 

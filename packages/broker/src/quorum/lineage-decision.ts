@@ -71,7 +71,7 @@ export function conflictMessage(nodeId: NodeId, { own, peers }: LineageFacts, ot
     ? `To rejoin them with its partition logs, run \`${recover} --rejoin\`, and start it again`
     : `To give up its records and join them, run \`${recover} --rejoin --accept-loss\`, and start it again`;
   if (own.isUnused)
-    return `node ${nodeId} was ${originOf(own)}, but ${voters} still have the cluster's data, so it stays out. ${rejoin}`;
+    return `node ${nodeId} was ${originOf(own)}, but ${voters} have the cluster's data, so it stays out. ${rejoin}`;
   const reason =
     other.generation > own.generation
       ? `the cluster was ${originOf(other)} without the data of node ${nodeId}, and ${voters} continue from there`
