@@ -12,7 +12,7 @@ export function commandFor(command: string, dataDir: string): string {
 /** `path` is a node's directory or configuration file. */
 export const recoverCommand = (path: string) => `${INSTALLATION.command} recover ${quoted(resolve(path))}`;
 
-function quoted(path: string): string {
+export function quoted(path: string): string {
   if (/["$`!]/.test(path)) return `'${path.replaceAll("'", String.raw`'\''`)}'`;
   return /[^\w./:\\-]/.test(path) ? `"${path}"` : path;
 }

@@ -30,7 +30,8 @@ export async function listBrokers(api: ClusterApi, options: CommonOptions): Prom
 
 export async function addBroker(api: ClusterApi, options: CommonOptions): Promise<void> {
   const added = await api.json<{ id: number }>("POST", "/brokers");
-  await print(options, added, `Broker ${added.id} has joined. \`vitrine brokers balance\` moves replicas onto it.`);
+  const next = commandLine("balance --execute", options);
+  await print(options, added, `Broker ${added.id} has joined. \`${next}\` moves replicas onto it.`);
 }
 
 export async function balance(api: ClusterApi, options: MoveOptions): Promise<void> {
@@ -50,7 +51,8 @@ export async function balance(api: ClusterApi, options: MoveOptions): Promise<vo
 
 export async function drain(api: ClusterApi, id: number, options: MoveOptions, removes: boolean): Promise<void> {
   const path = `/brokers/${id}/drain`;
-  const kept = `Broker ${id} accepts replicas again. \`vitrine brokers balance\` restores its replicas and leaders.`;
+  const next = commandLine("balance --execute", options);
+  const kept = `Broker ${id} accepts replicas again. \`${next}\` restores its replicas and leaders.`;
   if (options.cancel) return print(options, await api.json("DELETE", path, { query: { force: options.force } }), kept);
   const { throttle, fewerReplicas = false, force } = options;
   const json = { fewer_replicas: fewerReplicas, ...(force && { force }), ...(throttle !== undefined && { throttle }) };

@@ -78,9 +78,9 @@ export async function bundleStatus(dataDir: string, lock: LockFile | null, isJso
     serving.length < hosts.length ||
     hosts.some(({ gateway }) => !gateway.ready) ||
     (partitions?.under_replicated ?? 0) > 0;
-  // Data commands do not read a bundle's directory.
+  // The URL makes the commands work in the directory of a stopped host too.
   const url = (probes.find(({ gatewayError }) => gatewayError === null) ?? probes[0])?.host.gatewayUrl;
-  const commandLine = (command: string) => commandFor(`${command} --url ${url}`, "data");
+  const commandLine = (command: string) => commandFor(`${command} --url ${url}`, dataDir);
   const ownState = source.hosts.includes(source.own!) ? "is not ready" : "was removed from the cluster";
   const lines = [
     `The cluster of ${dataDir} is ${state}: ${serving.length} of ${hosts.length} brokers are ready.`,
@@ -93,7 +93,7 @@ export async function bundleStatus(dataDir: string, lock: LockFile | null, isJso
       : []),
     ...statusOfReleases(releases),
     ...expiryLines(expiry).map((line) => `  Expires    ${escapeText(line)}`),
-    ...faultLines(faults, (gateway) => commandFor(`faults clear --url ${gateway}`, "data")),
+    ...faultLines(faults, (gateway) => commandFor(`faults clear --url ${gateway}`, dataDir)),
     ...healthLines(health, commandLine, isDegraded ? "No other problems." : undefined),
   ];
   process.stdout.write(`${lines.join("\n")}\n`);

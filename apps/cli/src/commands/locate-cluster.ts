@@ -1,7 +1,10 @@
 /** Finds the HTTP address and credentials of the cluster that a command should use. */
-import { resolve } from "node:path";
+import { existsSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { errorMessageOf } from "@vitrine/core";
 import { inspectLock, runningPids, readLock } from "@vitrine/app-server/cluster-lock";
-import { commandFor } from "@vitrine/app-server/command-name";
+import { commandFor, quoted } from "@vitrine/app-server/command-name";
+import { isBundleDirectory } from "@vitrine/app-server/is-bundle-directory";
 import { type Outcome, failure } from "@vitrine/app-server/outcome";
 import type { ReadyReport } from "@vitrine/app-server/ready-file";
 import type { ClusterLocation } from "@vitrine/app-server/cluster-api";
@@ -10,6 +13,7 @@ import type { ClusterLocation } from "@vitrine/app-server/cluster-api";
 export const ISSUED_TOKEN = /^vitrine_(?:api|page)_/;
 
 type Environment = Readonly<Record<string, string | undefined>>;
+type Gateway = Pick<ReadyReport, "gateway" | "token" | "security">;
 
 /** The options added by `withClusterOptions`. */
 export interface ClusterOptions {
@@ -21,7 +25,7 @@ export interface ClusterOptions {
 }
 
 /** Precedence: `--url`, `--data-dir`, `VITRINE_URL`, the default data directory. */
-export function locateCluster(options: ClusterOptions, env = process.env): Outcome<ClusterLocation> {
+export function locateCluster(options: ClusterOptions, env = process.env, known?: Gateway): Outcome<ClusterLocation> {
   const dataDir = options.dataDir ?? "data";
   const given = options.url ?? (options.dataDir === undefined ? env.VITRINE_URL || undefined : undefined);
   if (given === undefined) return locateLocal(dataDir, options, env);
@@ -33,7 +37,7 @@ export function locateCluster(options: ClusterOptions, env = process.env): Outco
     return failure(`${source} must not contain a user name or password; pass --user or --token.`);
   const url = `${parsed.origin}${parsed.pathname.replace(/\/+$/, "")}`;
   // A data directory's credentials are only ever sent to that directory's own gateway.
-  const local = readLock(dataDir)?.ready;
+  const local = known ?? readLock(dataDir)?.ready;
   const ready = local?.gateway === url ? local : null;
   const token = options.token ?? (env.VITRINE_TOKEN || (ready?.token ?? null));
   return {
@@ -42,12 +46,28 @@ export function locateCluster(options: ClusterOptions, env = process.env): Outco
   };
 }
 
+/** Also accepts a bundle's directory. Without `--url`, a host's directory selects only that host. */
+export async function locateClusterOrBundle(options: ClusterOptions): Promise<Outcome<ClusterLocation>> {
+  const { dataDir, url } = options;
+  if (dataDir === undefined || !isBundleDirectory(dataDir) || (url === undefined && isHostDirectory(dataDir)))
+    return locateCluster(options);
+  const { gatewayOfBundle } = await import("@vitrine/app-server/bundle-directory");
+  const found = await gatewayOfBundle(dataDir, url).catch(errorMessageOf);
+  if (typeof found === "string") return url === undefined ? failure(found) : locateCluster(options);
+  return found === null
+    ? locateCluster(options)
+    : locateCluster({ ...options, url: found.gateway }, process.env, found);
+}
+
+const isHostDirectory = (dir: string) => isBundleDirectory(dir) && existsSync(join(dir, "broker.json"));
+
 function locateLocal(dataDir: string, options: ClusterOptions, env: Environment): Outcome<ClusterLocation> {
   const lock = inspectLock(dataDir);
   if (!lock.ok) return lock;
+  const start = isHostDirectory(dataDir) ? commandFor(`host ${quoted(dataDir)}`, "data") : commandFor("up", dataDir);
   if (lock.value === null || runningPids([lock.value]).length === 0)
     return failure(
-      `No cluster is running in ${resolve(dataDir)}. Start one with \`${commandFor("up", dataDir)}\`, ` +
+      `No cluster is running in ${resolve(dataDir)}. Start one with \`${start}\`, ` +
         "or select another with --data-dir, --url or VITRINE_URL.",
     );
   const { ready } = lock.value;
@@ -66,7 +86,7 @@ function locateLocal(dataDir: string, options: ClusterOptions, env: Environment)
 function securityOf(
   options: ClusterOptions,
   env: Environment,
-  ready: ReadyReport | null,
+  ready: Gateway | null,
 ): Pick<ClusterLocation, "login" | "caFile"> {
   const local = ready?.security;
   const caFile = options.caFile ?? (local?.ca_file || env.VITRINE_CA_FILE || undefined);

@@ -6,7 +6,7 @@ import { ClusterApi } from "@vitrine/app-server/cluster-api";
 import { CommandError, EXIT } from "@vitrine/app-server/command-error";
 import { escapeText } from "@vitrine/app-server/terminal-text";
 import { fetchFor } from "./credentials.ts";
-import { type ClusterOptions, locateCluster } from "./locate-cluster.ts";
+import { type ClusterOptions, locateClusterOrBundle } from "./locate-cluster.ts";
 
 export interface CommonOptions extends ClusterOptions {
   readonly json?: boolean;
@@ -61,7 +61,7 @@ export const isAbort = (error: unknown): boolean => error instanceof Error && er
 
 export function runCommand(options: CommonOptions, command: (api: ClusterApi) => Promise<void>): Promise<void> {
   return runAction(async () => {
-    const location = locateCluster(options);
+    const location = await locateClusterOrBundle(options);
     if (!location.ok) throw new CommandError(location.message, EXIT.unreachable);
     await command(new ClusterApi(location.value, await fetchFor(location.value)));
   });

@@ -147,8 +147,9 @@ export class HostSupervisor {
     if (this.#stopping) return;
     const { node } = this;
     const { reason } = node.row().exit!;
-    if (!this.#wasNodeReady)
-      return this.#nodeStarted.resolve(node.failedWith ?? `${node.name} exited during start-up (${reason})`);
+    // A node that stops deliberately, as after a conflict of histories, has not crashed.
+    const failure = `${node.name} exited during start-up (${reason.replace(/^crashed: Error: /, "")})`;
+    if (!this.#wasNodeReady) return this.#nodeStarted.resolve(node.failedWith ?? failure);
     const delayMs = node.restartDelayMs();
     this.#reportRestart(node.name, reason === "asked" ? "it received a signal" : reason, delayMs);
     setTimeout(() => this.#stopping || node.start(), delayMs);

@@ -6,6 +6,7 @@ import { errorMessageOf } from "@vitrine/core";
 import { nodeFetch } from "@vitrine/security/authentication";
 import { readGatewayConfig } from "../gateway/gateway-config.ts";
 import { hostPort } from "../layout/layout.ts";
+import { readAdminFile } from "../node/security/admin-file.ts";
 import { errorCodeOf } from "../outcome.ts";
 import { isAdvertisable } from "../up/up-options.ts";
 import { type Bundle, hostsOf, portsOf } from "./bundle-plan.ts";
@@ -54,6 +55,19 @@ export async function openBundleDirectory(given: string): Promise<BundleDirector
     ...(own ? [own] : []),
   ];
   return { path, bundle, hosts, members, own, fetch, send };
+}
+
+/** The gateway at `url` or else a ready one, with the directory's credentials; null if `url` is not the cluster's. */
+export async function gatewayOfBundle(dir: string, url: string | undefined) {
+  const { path, hosts, send } = await openBundleDirectory(dir);
+  const urls = hosts.map(({ gatewayUrl }) => gatewayUrl);
+  if (url !== undefined && !urls.includes(url)) return null;
+  const signal = AbortSignal.timeout(DISCOVERY_TIMEOUT_MS);
+  const ifReady = async (one: string) => (await send(`${one}/readyz`, { signal })).text().then(() => one);
+  const gateway = url ?? (await Promise.any(urls.map(ifReady)).catch(() => urls[0]!));
+  const { admin, trust, clientProperties } = securityFiles(path);
+  const security = { ...readAdminFile(admin), ca_file: trust, client_properties: clientProperties };
+  return { gateway, token: "", security };
 }
 
 function addressesOf(bundle: Bundle): BundleHost[] {
