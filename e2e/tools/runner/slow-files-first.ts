@@ -11,6 +11,7 @@ const SLOW_FILES = [
   "connect-outages",
   "sql-failures",
   "damaged-files",
+  "hurried-operator",
   "standalone",
   "streams-failures",
   "three-hosts",
