@@ -99,6 +99,13 @@ test("PB2, PB7: partitions are symptoms of their broker, and a lost quorum names
   ]);
 });
 
+test("PB2, PB10: the advice for partitions that wait for a lost host is on the listed problem", () => {
+  const facts = { nodes: [node(1), node(2), node(4, { state: "fenced" })], degraded: [topic("a", [1, 2, 4], [])] };
+  expect(listAfter(60_000, facts).problems).toMatchObject([
+    { title: "Broker 4 is fenced", severity: "critical", next_step: expect.stringContaining("an empty log directory") },
+  ]);
+});
+
 test("PB3: a viewer gets the list of a cluster without the hidden topics", () => {
   const viewer: Visibility = { seesCluster: false, seesClusterConfig: false, canSee: (_type, name) => name === "open" };
   expect(listAfter(0, outage, viewer)).toEqual(listAfter(0, { ...outage, degraded: outage.degraded.slice(1) }));

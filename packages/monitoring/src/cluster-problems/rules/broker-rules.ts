@@ -197,7 +197,10 @@ const NODE_STATES = {
   stopped: ["Its process was stopped", "Start it."],
   frozen: ["Its process is suspended", "Resume it."],
   isolated: ["It is cut off from the other nodes", "Reconnect it."],
-  fenced: ["It is not an active member of the cluster, so it leads no partitions", "Check its process and network."],
+  fenced: [
+    "It is not an active member of the cluster, so it leads no partitions",
+    "Check its process and network. If its data is permanently lost, start it with an empty log directory.",
+  ],
   starting: ["It has not joined the cluster yet", "Check its log if this continues."],
   stopping: ["Its shutdown has not finished", "Check its log if this continues."],
 } as const;
@@ -297,9 +300,10 @@ function* replicaFindings({ nodes, degraded, adding, setAside }: BrokerFacts): G
   for (const { name, partitions, minInsyncReplicas } of degraded) {
     const isSetAside = ({ partition }: PartitionInfo) => setAside.has(partitionKey(name, partition));
     // Their replicas have no leader to catch up with, and the loss has the next step.
-    for (const { partition, replicas, isr } of partitions.filter((at) => !isSetAside(at)))
+    for (const { partition, leader, replicas, isr } of partitions.filter((at) => !isSetAside(at)))
       for (const id of replicas) {
         if (isr.includes(id) || adding.get(partitionKey(name, partition))?.includes(id)) continue;
+        if (leader < 0 && !gone.has(id) && replicas.some((other) => gone.has(other))) continue;
         const topics = outOfSync.get(id) ?? new Map<string, number>();
         outOfSync.set(id, topics.set(name, (topics.get(name) ?? 0) + 1));
       }
@@ -349,9 +353,7 @@ function* topicFindings(
     severity: "critical",
     title: `Topic ${name} has ${count} ${isOffline ? "offline" : "below min.insync.replicas"}`,
     evidence: [isOffline ? "Reads and writes fail without a leader" : "Writes with acks=all get NOT_ENOUGH_REPLICAS"],
-    nextStep:
-      `Restore the replicas on ${brokers.length === 1 ? "broker" : "brokers"} ${brokers.join(", ")}.` +
-      (isOffline ? " Start each broker, with an empty log directory only if its data is lost." : ""),
+    nextStep: `Restore the replicas on ${brokers.length === 1 ? "broker" : "brokers"} ${brokers.join(", ")}.`,
     audience: topicViewers(name),
     pendingMs: BRIEF_MS,
     causes: [
