@@ -26,7 +26,8 @@ export function planRejoin(
       "the voters that respond cannot replace this node's metadata, so it was kept; start all the voters",
     );
   }
-  if (acceptLoss && !own.isUnused) return { type: "set-aside", dir, to: `${dir}.${wallMs}.orphan` };
+  if (acceptLoss && !(own.isUnused && keepsLogs(own, other)))
+    return { type: "set-aside", dir, to: `${dir}.${wallMs}.orphan` };
   if (!keepsLogs(own, other)) throw new Error(conflictMessage(id, facts, other, recoverCommand(path)));
   const isOlderCopy = own.isUnused === true && own.cause !== "recover";
   return { type: "set-metadata-aside", dir, to: `${dir}/metadata.${wallMs}.replaced`, isOlderCopy };

@@ -10,6 +10,7 @@ import { openDataDirectory } from "../data-directory/data-directory.ts";
 import type { Outcome } from "../outcome.ts";
 import { addVoters } from "./add-voters.ts";
 import { planGrowth, planRebuild, type StoppedNode } from "./plans.ts";
+import { planRejoin } from "./rejoin.ts";
 import { applyStep, readNode } from "./steps.ts";
 
 const IDS = [1, 2, 3];
@@ -99,4 +100,16 @@ test.each([
 test("QV13 a surviving majority is not rebuilt", () => {
   const nodes = [stopped(1, null), stopped(2, stored(4)), stopped(3, stored(9))];
   expect(planRebuild(nodes, IDS, 0)).toMatchObject({ message: expect.stringContaining("no rebuild is needed") });
+});
+
+test.each([
+  ["a new, empty cluster", { generation: 0, createdMs: 2 }],
+  ["a backup that has served", { generation: 1, createdMs: 2, cause: "backup" as const }],
+])("QV31 QV32 a rebuilt node needs --accept-loss to join %s", (_name, other) => {
+  const { image, lineage } = valueOf(planRebuild([stopped(1, stored(9))], IDS, 3, { isOneNode: true }));
+  const node = { ...stopped(1, { image, lineage }), lastChangeMs: null };
+  const peers = new Map([2, 3].map((id) => [id, other]));
+  const plan = (acceptLoss: boolean) => planRejoin({ path: "1", voters: IDS }, node, peers, { acceptLoss, wallMs: 4 });
+  expect(() => plan(false)).toThrow(/--accept-loss.*To continue from this node's records/);
+  expect(plan(true)?.type).toBe("set-aside");
 });

@@ -59,6 +59,9 @@ export function mayHaveNewerData(node: History, unused: History): boolean {
 
 /** Whether the partition logs of `own` can join `other`, whose leader epochs then reveal any difference (QV31). */
 export function keepsLogs(own: History, other: History): boolean {
+  // Unlike a backup, a rebuilt directory is the only copy of its source's records.
+  if (own.isUnused && own.cause === "recover" && own.source && lineagesConflict(own.source, other))
+    return keepsLogs(own.source, other);
   return own.isUnused === true || (other.generation > own.generation && (other.isUnused || other.cause !== "backup"));
 }
 
@@ -70,7 +73,7 @@ export function conflictMessage(nodeId: NodeId, { own, peers }: LineageFacts, ot
   const rejoin = keepsLogs(own, other)
     ? `To rejoin them with its partition logs, run \`${recover} --rejoin\`, and start it again`
     : `To give up its records and join them, run \`${recover} --rejoin --accept-loss\`, and start it again`;
-  if (own.isUnused)
+  if (own.isUnused && keepsLogs(own, other))
     return `node ${nodeId} was ${originOf(own)}, but ${voters} have the cluster's data, so it stays out. ${rejoin}`;
   const reason =
     other.generation > own.generation
