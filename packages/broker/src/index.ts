@@ -17,6 +17,6 @@ export { decodeDeadLetterPrincipal, encodeDeadLetterPrincipal } from "./authoriz
 export { apiTokenRequest, dismissLossesRequest, userChangeRequest } from "./controller/account-requests.ts";
 export { authorizerSettings } from "./authorization/authorizer-settings.ts";
 export * from "./quorum/lineage-decision.ts";
-export { type History, historyOf, lineageOf, lineagesConflict, probeFrom } from "./quorum/lineage.ts";
+export { assignmentHashOf, type History, historyOf, lineageOf, lineagesConflict, probeFrom } from "./quorum/lineage.ts";
 export { replaceMetadata, replayMetadata, type StoredMetadata } from "./quorum/stored-metadata.ts";
 export { isExemptFromFaults } from "./faults/fault-gate.ts";

@@ -4,7 +4,7 @@ import { rebuildImage } from "@vitrine/metadata";
 import { ApiKey, jsonTag, LINEAGE_TAG, newElectLeadersRequest, type VoteResponse } from "@vitrine/protocol/types";
 import { type DurableState, MemoryLogStore, METADATA_LOG } from "@vitrine/storage/log";
 import { expect, test } from "vitest";
-import { lineageOf, probeFrom, replaceMetadata } from "../src/index.ts";
+import { assignmentHashOf, lineageOf, probeFrom, replaceMetadata } from "../src/index.ts";
 import { partitionLogKey } from "../src/replicas/partitions.ts";
 import { AdminClient } from "./admin-client.ts";
 import { SmallCluster } from "./small-cluster.ts";
@@ -50,7 +50,7 @@ function setUp(seed: number, { voters = [1, 2, 3], added = [4] } = {}) {
       },
       { remote: [...voters, ...added].filter((other) => other !== id), expected: added, lossTimeMs: 1 },
     );
-    const source = { generation: 0, createdMs, endOffset: before.offset };
+    const source = { generation: 0, createdMs, endOffset: before.offset, assignmentHash: assignmentHashOf(before) };
     store.onEvent(() => {});
     replaceMetadata(store, { image, lineage: { generation: 1, createdMs: 1, cause, source } }, 1);
     store.submitWrites();
@@ -136,7 +136,9 @@ test.each(SEEDS)("DG33 old voters report a rebuild if they serve, and otherwise 
 });
 
 test.each(SEEDS)("DG35 M133 the most complete replica leads, however late it starts (seed %i)", (seed) => {
-  const { cluster, admin, pass, kill, write, rebuilt, start, stopped, state } = setUp(seed, { added: [4, 5] });
+  const { cluster, admin, pass, kill, write, rebuilt, start, rejoined, stopped, state } = setUp(seed, {
+    added: [4, 5],
+  });
   const topics = { shared: [1, 2, 4], remote: [2, 3, 4], both: [5, 4, 1], solo: [4] };
   const names = Object.keys(topics);
   for (const [name, replicas] of Object.entries(topics)) admin.createTopic(name, [replicas]);
@@ -149,9 +151,33 @@ test.each(SEEDS)("DG35 M133 the most complete replica leads, however late it sta
   kill(2, 3, ...(isLate ? [4] : []));
   start({ 1: rebuilt(1, "recover"), 2: "empty", 3: "empty", 5: "own" });
   if (isLate) start({ 4: "own" });
+  expect([
+    stopped(),
+    cluster
+      .broker(4)
+      .image.topicsById.values()
+      .some(({ name }) => name === "later"),
+  ]).toEqual([[4], true]);
+  const intact = { ...rejoined(4), earlierIncarnations: [cluster.broker(4).image.brokers.get(4)!.incarnationId] };
+  start({ 4: intact });
   expect([stopped(), cluster.broker(1).image.losses.size, admin.holders("later")]).toEqual([[], 0, [4]]);
   expect(names.map(state)).toEqual(Object.values(topics).map(({ length }) => ["ab", length]));
 });
+
+test.each(SEEDS)(
+  "DG35 an added broker with newer metadata but the same replicas adopts a rebuild (seed %i)",
+  (seed) => {
+    const { admin, pass, kill, write, rebuilt, start, stopped, state } = setUp(seed);
+    admin.createTopic("shared", [[1, 2, 4]]);
+    write("a", "shared");
+    kill(1);
+    pass(8_000);
+    write("b", "shared");
+    kill(2, 3, 4);
+    start({ 1: rebuilt(1, "recover"), 2: "empty", 3: "empty", 4: "own" });
+    expect([stopped(), state("shared")]).toEqual([[], ["ab", 3]]);
+  },
+);
 
 test("M133 an added broker that returns empty loses only what no other has, and that is listed", () => {
   const { cluster, admin, kill, write, rebuilt, start, state } = setUp(1);

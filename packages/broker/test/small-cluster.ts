@@ -205,6 +205,8 @@ export class SmallCluster {
       ...this.#storeOptions,
       auto: (run) => this.#at(0.05, run, id),
     });
+    // Only real directories record them.
+    if (disk && "earlierIncarnations" in disk) Object.assign(store, { earlierIncarnations: disk.earlierIncarnations });
     let wakeUp = 0;
     const broker = new Broker({
       config: {

@@ -1,5 +1,5 @@
 /** Plans offline changes of the quorum (SPEC.md). No I/O. */
-import { type History, historyOf, lineagesConflict, type StoredMetadata } from "@vitrine/broker";
+import { assignmentHashOf, type History, historyOf, lineagesConflict, type StoredMetadata } from "@vitrine/broker";
 import { partitionKey } from "@vitrine/core";
 import { type LogEnd, rebuildImage } from "@vitrine/metadata";
 import { failure, type Outcome } from "../outcome.ts";
@@ -79,9 +79,10 @@ export function planRebuild(
     (id, topicId, partition) => kept.get(id)?.logs.get(partitionKey(topicId, partition)) ?? null,
     { ageMs, remote, expected, ...(!isRestore && { lossTimeMs: wallMs }) },
   );
+  const assignmentHash = assignmentHashOf(source.metadata.image);
   const origin: Partial<History> = {
     cause: isRestore ? "backup" : "recover",
-    ...((isRestore || isOneNode) && { source: { generation, createdMs, endOffset } }),
+    ...((isRestore || isOneNode) && { source: { generation, createdMs, endOffset, assignmentHash } }),
   };
   // Repeating a rebuild does not make its data any newer.
   const lineage = { ...(isRepeated ? source.metadata.lineage : origin), generation: generation + 1, createdMs: wallMs };

@@ -11,6 +11,7 @@ export interface LineageFacts {
   /** This process has had a quorum. */
   readonly hasServed?: boolean;
   readonly isStarting?: boolean;
+  readonly assignmentHash?: () => number;
 }
 
 export type LineageDecision =
@@ -39,6 +40,9 @@ export function decideLineage(facts: LineageFacts): LineageDecision {
     return hasMajority(peer) || (isVoter && !hasServed && peer.generation > own.generation);
   });
   if (!other) return { type: "continue" };
+  // Adopting would erase the only metadata that lists the newer partitions.
+  if (mayHaveNewerData(own, other) && facts.assignmentHash?.() !== other.source?.assignmentHash)
+    return { type: "stop", other };
   const isSurvivor = other.cause === "recover" && other.source && !lineagesConflict(other.source, own);
   // Every voter took part in the first election, so after it this directory has been replaced by another.
   return { type: isSurvivor && (other.isUnused || !isVoter) ? "adopt" : "stop", other };
@@ -80,8 +84,9 @@ export function conflictMessage(nodeId: NodeId, { own, peers }: LineageFacts, ot
       ? `the cluster was ${originOf(other)} without the data of node ${nodeId}, and ${voters} continue from there`
       : `the metadata log of node ${nodeId} has a different history than that of ${voters}`;
   return (
-    `${reason}. This node's data is kept. ${rejoin}. To continue from this node's records instead, and give up ` +
-    `theirs, stop all nodes, move the log directories of those voters away, and run \`${recover}\``
+    `${reason}. This node's data is kept, but partitions that their metadata lacks are not served. ${rejoin}. ` +
+    "To continue from this node's records instead, and give up theirs, stop all nodes, move the log directories of " +
+    `those voters away, and run \`${recover}\``
   );
 }
 

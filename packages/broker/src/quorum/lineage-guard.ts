@@ -3,8 +3,8 @@ import type { NodeId } from "@vitrine/core";
 import { jsonTag, LINEAGE_TAG } from "@vitrine/protocol/types";
 import { METADATA_LOG } from "@vitrine/storage/log";
 import type { Runtime } from "../runtime/runtime.ts";
-import { conflictMessage, decideLineage, type LineageFacts, votersOf } from "./lineage-decision.ts";
-import { type History, historyOf, lineageOf, lineagesConflict, type Tagged } from "./lineage.ts";
+import { conflictMessage, decideLineage, type LineageFacts, mayHaveNewerData, votersOf } from "./lineage-decision.ts";
+import { assignmentHashOf, type History, historyOf, lineageOf, lineagesConflict, type Tagged } from "./lineage.ts";
 import type { MetadataLog } from "./metadata-log.ts";
 
 /** A node without a leader queries every voter several times within this period. */
@@ -74,7 +74,7 @@ export class LineageGuard {
 
   /** Only responses can stop this node, because they come from the voters in its own configuration. */
   acceptsResponse(from: NodeId, body: unknown): boolean {
-    const { config, logger, nowMs } = this.#runtime;
+    const { config, logger, nowMs, store } = this.#runtime;
     const [own, history] = [this.#own(), lineageOf(body as Tagged)];
     const isConflict = lineagesConflict(own, history);
     if (isConflict && !lineagesConflict(own, this.#responses.get(from)?.history ?? null))
@@ -83,9 +83,12 @@ export class LineageGuard {
     if (this.#adopted && (!this.isAdopting || votersOf(this.#adopted, this.#facts(own!).peers).length === 0))
       this.#adopted = null;
     if (!isConflict || this.#adopted || this.#options.hasQuorum()) return this.accepts(body);
-    const facts = this.#facts(own!);
+    const facts = { ...this.#facts(own!), assignmentHash: () => assignmentHashOf(this.#metadata.image) };
     const decision = decideLineage(facts);
     if (!("other" in decision)) return false;
+    // The assignments are known only after the replay.
+    const isReplaying = this.#metadata.position < (store.logs.get(METADATA_LOG)?.highWatermark ?? 0);
+    if (isReplaying && decision.type === "adopt" && mayHaveNewerData(own!, decision.other)) return false;
     if (!config.roles.broker && !config.roles.controller)
       this.#options.onFatal("the cluster was rebuilt or restored; start this gateway again");
     else if (decision.type === "stop")

@@ -2,6 +2,7 @@
  * Identifies one history of the metadata log (DG30). The cluster ID cannot, because it is configured: voters that have
  * lost their disks start a new log under the same ID, with the same offsets and epochs.
  */
+import { javaStringHash } from "@vitrine/core";
 import type { MetadataImage, MetadataRecord } from "@vitrine/metadata";
 import { jsonTag, LINEAGE_TAG, newVoteRequest, newVoteRequestPartitionData, tagJson } from "@vitrine/protocol/types";
 import type { Batch } from "@vitrine/storage/log";
@@ -14,7 +15,7 @@ export interface Lineage {
   readonly createdMs: number;
   readonly cause?: "backup" | "recover" | undefined;
   /** The log that it was built from. Absent if `recover` had all nodes within reach. */
-  readonly source?: { readonly generation: number; readonly createdMs: number; readonly endOffset: number } | undefined;
+  readonly source?: (Lineage & { readonly endOffset: number; readonly assignmentHash?: number }) | undefined;
 }
 
 /** A node's position in its lineage. A node of 0.4.0 reports neither field. */
@@ -33,6 +34,14 @@ export const probeFrom = (replicaId: number) =>
 export function historyOf({ lineage, image }: { lineage: Lineage; image: MetadataImage }, hasBatches: boolean) {
   const isUnused = lineage.generation > 0 && !hasBatches && image.brokers.values().every(({ fenced }) => fenced);
   return { ...lineage, isUnused, endOffset: image.offset };
+}
+
+/** Identifies which brokers have which partitions, in any order. */
+export function assignmentHashOf({ topicsById }: MetadataImage): number {
+  const replicas = [...topicsById.values()].flatMap(({ id, partitions }) =>
+    [...partitions].flatMap(([index, partition]) => partition.replicas.map((broker) => `${id} ${index} ${broker}`)),
+  );
+  return javaStringHash(replicas.toSorted().join());
 }
 
 /** A snapshot of an earlier release has replaced the first batch. */
