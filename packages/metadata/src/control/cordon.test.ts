@@ -94,11 +94,11 @@ test("M172 topics and partitions that a cordon keeps below the default factor re
   cluster.create("before", { replicationFactor: 2 });
   cordon(cluster, 3);
   cluster.create("default", { numPartitions: 1 });
-  cluster.create("capped", { replicationFactor: 2 });
+  for (const name of ["chosen", "_schemas"]) cluster.create(name, { replicationFactor: 2 });
   cluster.create("single", { replicationFactor: 1 });
   cluster.createWith("manual", [[1, 2]]);
   const names = [...cluster.image.topicsByName.keys()];
-  expect(names.filter((name) => stored(cluster, name).intendedReplication === 3)).toEqual(["default", "capped"]);
+  expect(names.filter((name) => stored(cluster, name).intendedReplication === 3)).toEqual(["default", "_schemas"]);
   const request = newCreatePartitionsRequest({ topics: [{ name: "default", count: 2, assignments: null }] });
   cluster.run({ type: "createPartitions", request });
   expect(stored(cluster, "default", 1).intendedReplication).toBe(3);

@@ -3,7 +3,7 @@
  * atomically per topic.
  */
 import type { NodeId, PartitionIndex, Rejection } from "@vitrine/core";
-import { ZERO_UUID, checkTopicName, errorCode, metricTopicName, randomUuid } from "@vitrine/core";
+import { ZERO_UUID, checkTopicName, errorCode, isHiddenTopic, metricTopicName, randomUuid } from "@vitrine/core";
 import type { Command, ReplyOf } from "../controller-types.ts";
 import { CONFIG_SOURCE_CODES, topicConfigEntries } from "../configs/describe-configs.ts";
 import { type MetadataImage, uncordonedBrokers } from "../image/image.ts";
@@ -80,10 +80,11 @@ function createOne(
   const records: MetadataRecord[] = [topicRecord({ name: requested.name, topicId })];
   for (const [name, value] of configs)
     records.push(configRecord({ resourceType: TOPIC_RESOURCE, resourceName: requested.name, name, value }));
-  // Services and users ask for as many replicas as the cordons allow, so an explicit factor counts too (M172).
+  // Services request as many replicas as the cordons allow. A user's explicit factor is final (M172).
+  const isDefault = requested.replicationFactor === -1 || isHiddenTopic(requested.name, draft.image.topicsByName);
   const isCapped = requested.assignments.length === 0 && assigned[0]?.length === uncordonedBrokers(draft.image).length;
   const { size } = draft.image.brokers;
-  const intended = isCapped ? Math.min(size, defaultReplicationFactor(control, size)) : 0;
+  const intended = isDefault && isCapped ? Math.min(size, defaultReplicationFactor(control, size)) : 0;
   for (const [partitionId, replicas] of assigned.entries()) {
     const record = newPartitionRecord(draft.image, topicId, partitionId, replicas, intended);
     if (!record) return errorResult(requested.name, noActiveReplicaError(requested, partitionId));
