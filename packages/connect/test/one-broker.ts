@@ -29,6 +29,7 @@ export interface OneBroker {
 export interface TestValue {
   readonly key?: string;
   readonly value: unknown;
+  readonly headers?: readonly { readonly key: string; readonly value: Uint8Array }[];
 }
 
 export function startBroker(settings: Readonly<Record<string, string>> = {}): Promise<OneBroker> {
@@ -87,10 +88,10 @@ async function start(
     engine,
     async write(name, records) {
       const topic = await new Admin(engine).ensureTopic({ name, partitions: 1, replicationFactor: 1, configs: {} });
-      const made = records.map(({ key, value }) => ({
+      const made = records.map(({ key, value, headers = [] }) => ({
         key: key === undefined ? null : Buffer.from(key),
         value: value === null ? null : Buffer.from(typeof value === "string" ? value : JSON.stringify(value)),
-        headers: [],
+        headers,
         timestampMs: Date.now(),
       }));
       const outcome = await producer.send({ topic, partition: 0, acks: "all", timeoutMs: 5_000 }, made);

@@ -72,3 +72,11 @@ test.each(["", ", TIMESTAMP = 't'"])("late records are reported, and the advice 
   await client.run(`UNSET 'auto.offset.reset'; ${/`(.*)`/.exec(message)![1]} ${create}`);
   await reaches(`SELECT n, WINDOWSTART > ${Date.now() + HOUR_MS} FROM views ORDER BY WINDOWSTART`, 1, false, 1, true);
 });
+
+test("SU23 a producer's header does not move event time ahead, also after a repartition step", async () => {
+  const { client, reaches } = begin();
+  const header = { key: "vitrine.timestamp", value: Buffer.from(String(Date.now() + 9 * HOUR_MS)) };
+  await cluster.write("visits", [{ key: "u", value: { page: "home" }, headers: [header, header] }]);
+  await client.run(VISITS + COUNT.replace("GROUP", "WINDOW TUMBLING (SIZE 1 MINUTE) GROUP"));
+  await reaches(`SELECT n, WINDOWSTART <= ${Date.now()} FROM views`, 1, true);
+});

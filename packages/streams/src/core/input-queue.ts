@@ -83,9 +83,10 @@ export class InputQueue {
   #read(input: InputRecord): Head | null {
     const { topic, partition } = this;
     const { offset } = input;
-    const { headers, timestampMs: storedMs } = originalTimeOf(input);
     const source = { topic, partition, offset, rawKey: input.key, rawValue: input.value };
     const { task } = this.source;
+    const limitMs = this.#plan.isRepartition ? Infinity : Math.max(task.streamTimeMs, task.acceptedMs);
+    const { headers, timestampMs: storedMs } = originalTimeOf(input, limitMs);
     if (storedMs > task.acceptedMs) task.acceptedMs = storedMs;
     try {
       const key = this.#deserialize(this.#plan.key, input.key, true, headers);

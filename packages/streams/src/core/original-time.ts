@@ -8,11 +8,11 @@ export function restamped(record: OutputRecord, nowMs: number): OutputRecord {
   return { ...record, timestampMs: nowMs, headers: [...record.headers, header] };
 }
 
-/** Undoes `restamped`. */
-export function originalTimeOf(record: OutputRecord): Pick<OutputRecord, "timestampMs" | "headers"> {
-  const header = record.headers.at(-1);
-  if (header?.key !== HEADER || header.value === null) return record;
-  const timestampMs = Number(new TextDecoder().decode(header.value));
-  const isValid = Number.isSafeInteger(timestampMs) && timestampMs > record.timestampMs;
-  return isValid ? { timestampMs, headers: record.headers.slice(0, -1) } : record;
+/** Undoes `restamped`. Any producer can write the header, so it counts only up to `limitMs`, and is not forwarded. */
+export function originalTimeOf(record: OutputRecord, limitMs: number): Pick<OutputRecord, "timestampMs" | "headers"> {
+  const value = record.headers.findLast(({ key }) => key === HEADER)?.value;
+  if (value === undefined) return record;
+  const claimedMs = Number(value && new TextDecoder().decode(value));
+  const timestampMs = Math.max(record.timestampMs, Number.isSafeInteger(claimedMs) ? Math.min(claimedMs, limitMs) : -1);
+  return { timestampMs, headers: record.headers.filter(({ key }) => key !== HEADER) };
 }

@@ -21,6 +21,7 @@ export interface SourcePlan extends NodeBase {
   readonly offsetReset: "earliest" | "latest" | "none" | null;
   /** Its records come first among records with equal timestamps (ST2). */
   readonly isTable: boolean;
+  readonly isRepartition?: boolean;
 }
 
 export interface ProcessorPlan extends NodeBase {

@@ -95,6 +95,7 @@ export class Task {
   limitRestore(committed: TaskProgress | null | undefined): void {
     const { clock } = this.#state;
     this.#committed = committed;
+    this.#state.acceptedMs = committed?.metadata.get(ACCEPTED_KEY) ?? -1;
     this.#state.streamTimeMs = committed?.streamTimeMs ?? -1;
     clock.watermarkMs = Math.min(this.#state.streamTimeMs, committed?.metadata.get(WATERMARK_KEY) ?? Infinity);
     clock.historyFromMs = committed?.metadata.get(HISTORY_KEY) ?? clock.watermarkMs;
@@ -105,7 +106,6 @@ export class Task {
   start(inputs: readonly TaskInput[], progress: TaskProgress | null): void {
     const state = this.#state;
     for (const [name, value] of progress?.metadata ?? []) state.metadata.set(name, value);
-    state.acceptedMs = state.metadata.get(ACCEPTED_KEY) ?? -1;
     this.limitRestore(progress);
     for (const store of state.stores.values()) store.expire?.();
     state.clock.isRestoring = false;

@@ -93,7 +93,12 @@ export class TopologyGraph {
     const resolve = (topic: string) => (this.repartitionTopics.has(topic) ? internal(topic) : topic);
     const planOf = (name: string): NodePlan => {
       const node = this.nodes.get(name)!;
-      if (node.kind === "source") return { ...node, topics: node.topics.map(resolve) };
+      if (node.kind === "source")
+        return {
+          ...node,
+          topics: node.topics.map(resolve),
+          isRepartition: this.repartitionTopics.has(node.topics[0]!),
+        };
       return node.kind === "sink" && typeof node.topic === "string" ? { ...node, topic: resolve(node.topic) } : node;
     };
     const topicsOf = (nodes: NodePlan[]) => nodes.flatMap((node) => (node.kind === "source" ? node.topics : []));

@@ -18,8 +18,8 @@ export function stampedForBroker(record: OutputRecord, kind: StoreKind, nowMs: n
   return { key, value, timestampMs: nowMs, headers: headers.length === 0 ? [header] : [...headers, header] };
 }
 
-export function eventTimeOf(record: OutputRecord): number {
+export function eventTimeOf(record: OutputRecord, reachedMs = -1): number {
   const header = record.headers.at(-1);
-  if (header?.key !== HEADER || header.value?.length !== 8) return originalTimeOf(record).timestampMs;
+  if (header?.key !== HEADER || header.value?.length !== 8) return originalTimeOf(record, reachedMs).timestampMs;
   return new DataView(header.value.buffer, header.value.byteOffset).getFloat64(0);
 }

@@ -171,8 +171,8 @@ export class LocalTask {
       const store = task.stores.get(log.storeName)!;
       for (const record of records) {
         const { key, value } = record;
-        if (key !== null)
-          store.restore(toBinaryString(key), value === null ? null : toBinaryString(value), eventTimeOf(record));
+        const timeMs = eventTimeOf(record, task.reachedMs);
+        if (key !== null) store.restore(toBinaryString(key), value === null ? null : toBinaryString(value), timeMs);
       }
       store.expire?.();
     }
