@@ -1,4 +1,5 @@
 /** Queues with the manual's commands, the command line, `vitrine move`, and recovery by an operator. */
+import { randomBytes } from "node:crypto";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { RawProducer } from "../../references/clients/raw-producer.ts";
 import { type RunningCluster, startCluster } from "../../fixtures/cluster/cluster.ts";
@@ -85,4 +86,15 @@ test("QU3 a queue whose topic of another name was recreated explains how to resu
   expect(await queue.call("POST", "/receive")).toMatchObject({ status: 404, body: { hint } });
   await queue.create({ topic: "recreated" });
   await queue.expectState({ waiting: 1, settings: { max_deliveries: 3 } });
+});
+
+test("QD4 a job from a fast clock is redriven from a dead letter without a copy", async () => {
+  const queue = await new QueueClient(cluster, "ahead").create();
+  await callJson(cluster, "PATCH", "/topics/ahead.dead/config", { "max.message.bytes": "1000" });
+  const value = randomBytes(2_000).toString("hex");
+  await callJson(cluster, "POST", "/topics/ahead/records", { value, timestamp: Date.now() + 1_800_000 });
+  await queue.settle((await queue.take(1))[0]!, "reject");
+  await queue.expectState({ dead: 1 });
+  expect((await queue.call("POST", "/redrive")).body).toMatchObject({ redriven: 1 });
+  expect(await queue.take(1)).toMatchObject([{ value }]);
 });

@@ -171,6 +171,7 @@ export class DeadLetters implements BrokerPart {
       groupId,
       topic: partition.topicName,
       partition: partition.log.descriptor.partition,
+      ...(partition.log.maxTimestampMs > runtime.clock.wallMs() && { topicId: partition.topicId }),
       letters,
       omission,
       timestampMs: Math.floor(runtime.clock.wallMs()),

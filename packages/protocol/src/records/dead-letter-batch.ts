@@ -18,6 +18,8 @@ interface Letter {
 export interface DeadLetterSpec {
   readonly groupId: string;
   readonly topic: string;
+  /** Set if timestamps cannot show whether the topic was recreated after the failure (DL3). */
+  readonly topicId?: string;
   readonly partition: number;
   /** At least one, ascending. */
   readonly letters: readonly Letter[];
@@ -89,7 +91,7 @@ function* originalsOf(
 }
 
 export function deadLetter(
-  spec: Pick<DeadLetterSpec, "groupId" | "topic" | "partition" | "timestampMs">,
+  spec: Pick<DeadLetterSpec, "groupId" | "topic" | "topicId" | "partition" | "timestampMs">,
   letter: Letter,
   original: StoredRecord | DeadLetterOmission,
 ): RecordToWrite {
@@ -102,6 +104,7 @@ export function deadLetter(
     errorHeader("delivery.count", letter.deliveryCount),
     errorHeader("message", letter.reason),
   ];
+  if (typeof original === "string" && spec.topicId) context.push(errorHeader("topic.id", spec.topicId));
   if (typeof original === "string")
     return { key: null, value: null, headers: [...context, errorHeader("omitted", original)], timestampMs };
   // A record that was copied back from a dead-letter topic may still have the headers of its earlier failure.

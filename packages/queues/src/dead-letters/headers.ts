@@ -14,6 +14,7 @@ export interface DeadLetter {
   readonly record: StoredRecord;
   readonly partition: number;
   readonly source: JobSource;
+  readonly topicId?: string | null;
   readonly deliveryCount: number;
   readonly reason: string | null;
 }
@@ -30,7 +31,8 @@ export function parseDeadLetter(queue: string, partition: number, record: Stored
   const [topic, sourcePartition, offset] = [text("topic"), integer("partition"), integer("offset")];
   if (topic === null || sourcePartition === null || sourcePartition >= 2 ** 31 || offset === null) return null;
   const source = { topic, partition: sourcePartition, offset };
-  return { record, partition, source, deliveryCount: integer("delivery.count") ?? 0, reason: text("message") };
+  const deliveryCount = integer("delivery.count") ?? 0;
+  return { record, partition, source, topicId: text("topic.id"), deliveryCount, reason: text("message") };
 }
 
 export function withoutDeadLetterHeaders(headers: readonly RecordHeader[]): RecordHeader[] {

@@ -80,8 +80,8 @@ export async function recoverJob(engine: Engine, target: DeadLetterTarget, lette
   // A queue that reads uncommitted records delivers jobs beyond the last stable offset.
   const chunk = await fetchAt(engine, { topic, partition, offset, bytes: 1, retryMs: RETRY_MS }, "uncommitted");
   const original = chunk.records.find((candidate) => candidate.offset === offset);
-  // A record that is newer than its dead letter belongs to a recreated topic.
-  if (original !== undefined && original.timestampMs <= record.timestampMs + CLOCK_SKEW_MS)
+  // Without a matching topic id, a record that is newer than its dead letter belongs to a recreated topic.
+  if (original && (letter.topicId === topic.topicId || original.timestampMs <= record.timestampMs + CLOCK_SKEW_MS))
     return { topic, job: { ...original, headers: withoutDeadLetterHeaders(original.headers) } };
   const where = `offset ${offset} of ${topic.name}-${partition}`;
   return { error: `the dead letter has no copy of the job, and the job is no longer readable at ${where}` };
