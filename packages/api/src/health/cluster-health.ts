@@ -35,6 +35,8 @@ export interface HealthInput {
   readonly quorum: { readonly has: boolean; readonly voters: readonly number[] };
   readonly losses?: readonly LossSummary[];
   readonly disruptions?: readonly Disruption[];
+  /** The topics whose replication a drain has lowered. */
+  readonly lowered?: readonly string[];
   /** Wall clock, for "down for 41 s". */
   readonly nowMs: number;
 }
@@ -179,12 +181,13 @@ function statusMessage(
   const online = brokers === 1 ? "the broker is online" : `all ${brokers} brokers are online`;
   const partitions = health.partitions - (internal?.partitions ?? 0);
   if (partitions === 0) return `${HEALTHY}${online}, no topics yet`;
-  return `${HEALTHY}${online}, ${replicationText(partitions, health.singleReplica - (internal?.singleReplica ?? 0))}`;
+  return `${HEALTHY}${online}, ${replicationText(partitions, input)}`;
 }
 
 /** A single replica is a valid choice, so it does not lower the level, but it is not a replicated partition. */
-function replicationText(partitions: number, singleReplica: number): string {
-  const replicated = partitionsAre(partitions - singleReplica, "fully replicated");
+function replicationText(partitions: number, { health, internal, lowered = [] }: HealthInput): string {
+  const singleReplica = health.singleReplica - (internal?.singleReplica ?? 0);
+  const replicated = partitionsAre(partitions - singleReplica, lowered.length > 0 ? "in sync" : "fully replicated");
   if (singleReplica === 0) return replicated;
   const single = `${counted(singleReplica, "partition")} ${singleReplica === 1 ? "has" : "have"} a single replica`;
   return singleReplica === partitions ? single : `${replicated}, ${single}`;

@@ -282,6 +282,10 @@ export function replicationFactorOf(partition: Assignment | undefined): number {
   return (partition?.replicas.length ?? 0) - (partition?.adding?.length ?? 0);
 }
 
+export function isLowered(partition: Assignment & { readonly intendedReplication?: number }): boolean {
+  return (partition.intendedReplication ?? 0) > replicationFactorOf(partition);
+}
+
 export function isUnderReplicated(partition: Assignment): boolean {
   return partition.isr.length < replicationFactorOf(partition);
 }

@@ -4,6 +4,7 @@ import {
   deadNodes,
   type ClusterInfo,
   groupColumns,
+  isLowered,
   type LiveTables,
   type LossSummary,
   METRICS_SAMPLES,
@@ -15,7 +16,7 @@ import {
 } from "@vitrine/api";
 import { CLUSTER_COLOUR, CLUSTER_NAME, INTERNAL_TOPICS, isHiddenGroup } from "@vitrine/core";
 import type { NodeId } from "@vitrine/core";
-import type { Engine } from "@vitrine/kafka-client/engine";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import type { FailoverTracker } from "./events/failover-tracker.ts";
 import { controllerEpochOf } from "./metadata-rows.ts";
 import type { Disruptions } from "./nodes/disruptions.ts";
@@ -47,6 +48,7 @@ const UNKNOWN_PAST: HealthStatus = {
 export class ClusterSummary {
   readonly #parts: SummaryParts;
   readonly #samples: string[] = [];
+  #lowered = { second: -1, topics: [] as TopicInfo[] };
   #lagSum = { version: 0, lag: 0 };
 
   constructor(parts: SummaryParts) {
@@ -68,15 +70,21 @@ export class ClusterSummary {
       isCertain: ofTopic.some(({ state }) => state === "certain"),
     }));
     const disruptions = this.#parts.disruptions.all(rows);
+    // This visits every partition, so it runs once a second.
+    const second = Math.floor(nowMs / 1_000);
+    if (this.#lowered.second !== second)
+      this.#lowered = { second, topics: [...engine.topics()].filter(({ partitions }) => partitions.some(isLowered)) };
+    const lowered = this.#lowered.topics.map(({ name }) => name);
     // No view serves these. The status of a restricted viewer is computed from them.
     tables.setInfo("disruptions", disruptions);
+    tables.setInfo("lowered", lowered);
     tables.setInfo("losses", losses);
     const hidden = this.#parts.sums.internal();
     const internal = hidden.counts(deadNodes(rows));
     const status =
       this.#parts.isQuorumUnknown === true
         ? UNKNOWN_PAST
-        : evaluateCluster({ nodes: rows, health, internal, quorum, losses, disruptions, nowMs });
+        : evaluateCluster({ nodes: rows, health, internal, quorum, losses, lowered, disruptions, nowMs });
     const counts = countsOf(rows, health, topics);
     const controller = engine.controllerId();
     const info: ClusterInfo = {

@@ -39,8 +39,7 @@ export function summarizeHealth(
   if (level === "ok") return { level, label: "Healthy", text: verdict.text };
   const count = current === null ? 0 : problemRows(current.problems).length + current.omitted;
   const label = level === "unknown" ? "Unknown" : count > 0 ? plural(count, "problem") : "Degraded";
-  const isLowered = current?.problems.some(({ kind }) => kind === "replication-lowered");
-  const brokers = withoutHealthy(isLowered ? verdict.text.replace("fully replicated", "in sync") : verdict.text);
+  const brokers = withoutHealthy(verdict.text);
   if (count === 0 || (count === 1 && verdict.level === level)) return { level, label, text: brokers };
   const lead = level === "unknown" ? `The state of ${plural(count, "component")} is unknown` : label;
   return { level, label, text: `${lead}. ${brokers}` };

@@ -1,6 +1,6 @@
 /** Drains that have stopped, and the replication that drains have lowered (PB85, PB86). */
-import { replicationFactorOf } from "@vitrine/api";
-import type { BrokerInfo, PartitionInfo, TopicInfo } from "@vitrine/kafka-client/engine";
+import { isLowered, replicationFactorOf } from "@vitrine/api";
+import type { BrokerInfo, TopicInfo } from "@vitrine/kafka-client/engine";
 import { broker } from "./broker-rules.ts";
 import { amount, CLUSTER, clusterViewers, type Finding, SUSTAINED_MS, topicViewers } from "./finding.ts";
 
@@ -8,7 +8,6 @@ type Brokers = readonly Pick<BrokerInfo, "id" | "fenced" | "cordoned">[];
 type Topics = readonly Pick<TopicInfo, "name" | "partitions">[];
 
 const BALANCE = "vitrine brokers balance --execute";
-const isLowered = (one: PartitionInfo) => one.intendedReplication && one.intendedReplication > replicationFactorOf(one);
 
 export function* drainFindings(brokers: Brokers, topics: Topics): Generator<Finding> {
   const [open, closed] = [brokers.filter((one) => !one.cordoned), brokers.filter((one) => one.cordoned)];

@@ -53,9 +53,11 @@ export function visibleClusterInfo(visibility: Visibility, tables: LiveTables, i
     const losses = recorded.filter(({ topic }) => visibility.canSee("topic", topic));
     const internal = hidden.counts(deadNodes(nodes));
     const disruptions = (tables.info("disruptions").value as Disruption[] | null) ?? [];
+    const lowered = ((tables.info("lowered").value ?? []) as string[]).filter((one) => visibility.canSee("topic", one));
+    const { quorum } = info;
     const status = info.health_unknown
       ? info.verdict
-      : evaluateCluster({ nodes, health, internal, quorum: info.quorum, losses, disruptions, nowMs: Date.now() });
+      : evaluateCluster({ nodes, health, internal, quorum, losses, lowered, disruptions, nowMs: Date.now() });
     const load = (info.internal_load ?? []).map(({ id }) => ({ id, ...hidden.loadOf(id) }));
     return { ...info, verdict: status, internal_load: load, failover: null, counts: countsOf(nodes, health, topics) };
   }
