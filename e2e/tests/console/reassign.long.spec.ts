@@ -83,3 +83,20 @@ test("replication that a drain has lowered is a problem, whose link leads to the
   await page.getByTestId("reassign-start").click();
   await untilIsr(cluster, "lowered", 3);
 });
+
+test("a cancellation that would fail writes is explained, and can be forced", async ({ ui }) => {
+  const { page, cluster } = ui;
+  await createTopic(cluster, "waiting", { assignments: { 0: [1, 2] }, config: { "min.insync.replicas": "2" } });
+  await cluster.control("/brokers/2/stop");
+  await untilIsr(cluster, "waiting", 1);
+  const body = JSON.stringify({ partitions: [{ topic: "waiting", partition: 0, replicas: [2, 3] }] });
+  await cluster.fetch("/reassignments", { method: "POST", body });
+  await untilIsr(cluster, "waiting", 2);
+  await ui.open("/reassignments");
+  await page.getByTestId("reassign-cancel").click();
+  await expect(page.getByText("start any stopped broker")).toBeVisible();
+  await page.getByRole("button", { name: "Force" }).click();
+  await expect(page.getByTestId("reassign-under-way")).toBeHidden();
+  await cluster.control("/brokers/2/restart");
+  await untilIsr(cluster, "waiting", 2);
+});

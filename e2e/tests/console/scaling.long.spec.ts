@@ -48,6 +48,15 @@ test("a broker is added on Overview, takes its share after a preview, and is dra
   await ui.open();
   await remove("1 kB");
   await expect(drain).toContainText("Draining");
+  // As if another removal had finished during the drain, so that this broker has to stay.
+  await card.getByRole("button", { name: "Remove" }).click();
+  await expect(dialog.getByTestId("move-confirm")).toBeEnabled();
+  const json = { type: "about:blank", status: 409, title: "Too few brokers", detail: "broker 4 has to stay" };
+  await page.route(/\/brokers\/4(\?|$)/, (route) => route.fulfill({ status: 409, json }));
+  await dialog.getByTestId("move-confirm").click();
+  await expect(page.getByText("The change of broker 4 did not finish")).toBeVisible();
+  await expect(drain).toBeHidden();
+  await page.unrouteAll();
   await remove("");
   await expect(card).toBeHidden();
   await expect(page.getByText("Broker 4 was removed", { exact: true })).toBeVisible();

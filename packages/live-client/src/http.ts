@@ -142,7 +142,7 @@ export class HttpClient extends HttpCalls {
 
   /** Cancels all reassignments, or those of one topic or partition. The original replicas remain. */
   cancelReassignments(
-    only: { readonly topic?: string; readonly partition?: number } = {},
+    only: { readonly topic?: string; readonly partition?: number; readonly force?: boolean } = {},
   ): Promise<CancelledReassignments> {
     return this.json("DELETE", "/reassignments", { query: only });
   }

@@ -32,6 +32,7 @@ export function ReassignmentProgress({ query }: { query: UseQueryResult<OngoingR
   const cancel = useDialogMutation({
     refresh: ["reassignments"],
     request: () => http.cancelReassignments(),
+    forced: () => http.cancelReassignments({ force: true }),
     done: ({ cancelled }) =>
       cancelled.length === 0 ? "Throttle removed" : `Cancelled the reassignment of ${countOwn(cancelled, "partition")}`,
     onDone: () => undefined,

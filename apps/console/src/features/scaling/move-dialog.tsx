@@ -126,7 +126,12 @@ async function removeIfDrained(broker: number, json: DrainBody): Promise<boolean
   const { state } = await liveHttp.json<BrokerDrain>("GET", `/brokers/${broker}/drain`);
   if (state === "stalled") await liveHttp.json("PUT", `/brokers/${broker}/drain`, { json });
   if (state !== "drained") return state === "none";
-  await liveHttp.text("DELETE", `/brokers/${broker}`);
+  await liveHttp.text("DELETE", `/brokers/${broker}`).catch(async (error: unknown) => {
+    // After another removal, this broker has to stay.
+    const obstacle = await liveHttp.text("DELETE", `/brokers/${broker}`, { query: DRY_RUN }).catch(statusOf);
+    if (obstacle === 409) await liveHttp.json("DELETE", `/brokers/${broker}/drain`);
+    if (obstacle !== 404) throw error;
+  });
   toast.success(`Broker ${broker} was removed`);
   return true;
 }

@@ -51,6 +51,7 @@ function Controls({ node: { id, replicas, state } }: { node: NodeFields }) {
   const cancel = useDialogMutation({
     refresh: ["reassignments"],
     request: () => http.json("DELETE", path),
+    forced: () => http.json("DELETE", path, { query: { force: 1 } }),
     done: () => `Broker ${id} accepts replicas again. "Balance replicas" restores its share.`,
     onDone: () => undefined,
   });
