@@ -57,15 +57,21 @@ describeWith(compiler, "reads that fail with EIO", () => {
   });
 
   test("DF15 after a permanent error, the node starts once the loss is accepted", async () => {
-    writeFileSync(
-      flag,
-      names().findLast((name) => /^data-delete.*\.db$/.test(name))!,
-    );
+    const failing = names().findLast((name) => /^data-delete.*\.db$/.test(name))!;
+    {
+      await using before = await start();
+      // Its retention gives it a file of its own.
+      await createTopic(before, "other", { config: { "retention.ms": "7777777" } });
+      await produce(before, "other", "kept");
+    }
+    writeFileSync(flag, failing);
+    const [command] = /vitrine verify --accept-loss[^`]*/.exec(await start().then(() => "", String))!;
     const vitrine = await commandLine(() => ({ env }));
-    const { stderr } = await vitrine.run(["verify", "--accept-loss", "--data-dir", join(dataDir, "broker-1")]);
+    const { stderr } = await vitrine.shell(`npx ${command}`, root);
     expect(stderr).toContain(".unreadable.orphan");
     await using cluster = await start();
     await createTopic(cluster, "later");
     expect(await produce(cluster, "later", "e")).toBe(0);
+    expect(await valuesOf(cluster, "other")).toEqual(["kept"]);
   });
 });

@@ -7,6 +7,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
 import { codeBlocks, commandLine, type Started } from "../../fixtures/cluster/command-line.ts";
 import { createTopic, produce, valuesOf } from "../../fixtures/cluster/topics.ts";
+import { tlsFetch } from "@vitrine/security/authentication";
 
 const { run, start } = await commandLine(() => ({}));
 
@@ -97,9 +98,19 @@ test("ND2 ND6 hosts reject each other's data, and wait if all have lost theirs",
       what: () => `${text} in\n${hosts.map(({ stdout, stderr }) => stdout() + stderr()).join("\n")}`,
       timeoutMs: 120_000,
     });
+  const call = async (path: string, init: { method?: string; body?: string } = {}) => {
+    const read = (name: string) => readFileSync(join(out, "operator/security", name), "utf8");
+    const headers = { authorization: `Basic ${btoa(`admin:${JSON.parse(read("admin.json")).password}`)}` };
+    const url = `https://${names[1]}:${Number(port) + 12}/topics/orders${path}`;
+    return (await tlsFetch({ ca: read("ca.pem") })(url, { ...init, headers })).text();
+  };
+  const expectKept = () => expect.poll(() => call("/values"), { timeout: 60_000 }).toContain("kept");
   try {
     startAll();
     await untilAll("The host is ready.");
+    await call("", { method: "PUT", body: '{"partitions":1}' });
+    await call("/values", { method: "POST", body: '["kept"]' });
+    await expectKept();
     await stopAll();
     swap(dataOf(0), dataOf(1));
     expect(await run(["host", join(out, names[0]!)])).toMatchObject({
@@ -116,6 +127,7 @@ test("ND2 ND6 hosts reject each other's data, and wait if all have lost theirs",
     await waitFor(() => names.every(isWaiting), { what: "the nodes to wait" });
     renameSync(`${dataOf(0)}.lost`, dataOf(0));
     await untilAll("The host is ready.");
+    await expectKept();
   } finally {
     await stopAll();
   }

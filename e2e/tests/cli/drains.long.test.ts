@@ -75,6 +75,23 @@ test("the manual's repair of absent replicas ends with all replicas", SLOW, asyn
   expect(await factors()).toEqual([3]);
 });
 
+test("a rejected cancellation succeeds once the stopped broker is started, as its hint says", SLOW, async () => {
+  await createTopic(cluster, "hinted", { assignments: { 0: [1, 2] }, config: { "min.insync.replicas": "2" } });
+  await produce(cluster, "hinted", "kept");
+  const partition = async () => (await describeTopic(cluster, "hinted")).partitions[0]!;
+  await cluster.control("/brokers/2/stop");
+  // The move waits for broker 2, while broker 3 keeps the partition writable.
+  await reassign({ partitions: [{ topic: "hinted", partition: 0, replicas: [2, 3] }] });
+  await expect.poll(async () => new Set((await partition()).isr), POLL).toEqual(new Set([1, 3]));
+  expect((await attempt("brokers balance --cancel")).stderr).toMatch(/start any stopped broker/i);
+  await produce(cluster, "hinted", "later");
+  await cluster.control("/brokers/2/restart");
+  await expect.poll(async () => (await partition()).isr, POLL).toContain(2);
+  await vitrine("brokers balance --cancel");
+  await expect.poll(() => valuesOf(cluster, "hinted"), POLL).toEqual(["kept", "later"]);
+  await vitrine("wait --allow-downtime");
+});
+
 test("M172 a plan that is sent back is remembered, until the factor is accepted or set", SLOW, async () => {
   const sendBack = async (body: object) => reassign((await reassign(body, "?dry_run=1")).body);
   for (const topic of ["set", "accepted"]) await createTopic(cluster, topic);

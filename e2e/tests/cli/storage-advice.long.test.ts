@@ -6,6 +6,7 @@ import { afterAll, beforeAll, beforeEach, expect, test, vi } from "vitest";
 import { startCluster } from "../../fixtures/cluster/cluster.ts";
 import { commandLine } from "../../fixtures/cluster/command-line.ts";
 import { createTopic, produce, valuesOf } from "../../fixtures/cluster/topics.ts";
+import { freePorts } from "../../fixtures/system/free-ports.ts";
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 
@@ -78,4 +79,19 @@ test.each([[UP], [["verify", dataDir]]])("the printed command gives up only the 
   const [command] = /vitrine verify --accept-loss[^`\n]*/.exec(await adviceOf(args))!;
   expect(await shell(`npx ${command}`, root)).toMatchObject({ code: 0 });
   await expectReadable("kept");
+});
+
+const ports = await freePorts(4);
+const MEMBER = { KAFKA_CONTROLLER_QUORUM_VOTERS: [1, 2, 3].map((id) => `${id}@127.0.0.1:${ports[id]}`).join() };
+
+test.each([
+  ["not 7; use that ID", { KAFKA_NODE_ID: "7" }],
+  ["use that ID", { CLUSTER_ID: "MkU3OEVBNTcwNTJENDM2Qk" }],
+  ["Restore the previous settings", { KAFKA_NODE_ID: "1", ...MEMBER }],
+])("a container with another identity leaves the volume intact: %s", async (advice, variables) => {
+  const listeners = `PLAINTEXT://127.0.0.1:${ports[0]},CONTROLLER://127.0.0.1:${ports[1]}`;
+  const env = { KAFKA_LOG_DIRS: dataDir, KAFKA_LISTENERS: listeners, ...variables };
+  const { stdout, stderr } = await (await commandLine(() => ({ env }))).run(["container"]);
+  expect(stdout + stderr).toContain(advice);
+  await expectReadable("kept", "other");
 });

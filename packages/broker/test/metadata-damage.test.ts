@@ -3,7 +3,9 @@ import { type NodeId, Offset } from "@vitrine/core";
 import { type DurableState, emptyDisk, METADATA_LOG } from "@vitrine/storage/log";
 import { snapshotRecords } from "@vitrine/metadata";
 import { ApiKey, newDeleteTopicsRequest } from "@vitrine/protocol/types";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
+import { applyRecord } from "../../metadata/src/image/apply.ts";
+import { ImageDraft } from "../../metadata/src/image/image-draft.ts";
 import { buildSnapshot } from "../src/quorum/metadata-batches.ts";
 import { AdminClient, call } from "./admin-client.ts";
 import { GroupClient } from "./group-client.ts";
@@ -178,5 +180,41 @@ test.each([[[1]], [[3]], [[1, 2]]])("DG11 R64 nodes %j fetch records again that 
   for (const id of damaged) store(id).disk.damage(METADATA_LOG, { from: Offset(0), upTo: Offset(1) });
   restart();
   expect(NODES.filter((id) => cluster.broker(id).safeguards().metadataRepairs > 0)).toEqual(damaged);
+  expect(admin.read("t")).toEqual(["a"]);
+});
+
+/** Topic "t" has the record "a". */
+function onlyController() {
+  const cluster = new SmallCluster({ "default.replication.factor": "1" }, { voters: [1] });
+  const admin = new AdminClient(cluster);
+  admin.createTopic("t", [[1]]);
+  expect(admin.produce("t", "a")).toBe(0);
+  cluster.pass(1_500);
+  const start = (disk?: DurableState) => {
+    cluster.kill(1);
+    cluster.restart(1, disk && { disk });
+    cluster.pass(6_000);
+  };
+  return { admin, start, disk: cluster.nodes.get(1)!.store.disk };
+}
+
+test("the only controller has its records again after the advised return to a copy", () => {
+  const { admin, start, disk } = onlyController();
+  const copy = disk.committed;
+  disk.damage(METADATA_LOG, { from: Offset(0), upTo: Offset(1) });
+  expect(start).toThrow("restore a backup");
+  start(copy);
+  expect(admin.read("t")).toEqual(["a"]);
+});
+
+test("a start that rejects metadata of a newer version leaves the data for that version", () => {
+  const { admin, start } = onlyController();
+  // This release stands in for the newer one, and for one start does not know a record type.
+  const unknown = vi.spyOn(ImageDraft.prototype, "setPartition").mockImplementation(function (this: ImageDraft) {
+    applyRecord(this, { type: "FutureRecord" } as never);
+  });
+  expect(start).toThrow("start that version");
+  unknown.mockRestore();
+  start();
   expect(admin.read("t")).toEqual(["a"]);
 });

@@ -1,8 +1,14 @@
 import { type NodeId, Offset, randomUuid, seededRandom } from "@vitrine/core";
 import { splitBatches } from "@vitrine/protocol";
-import { ApiKey, DAMAGED_RANGE_TAG, newElectLeadersRequest, tagNumbers } from "@vitrine/protocol/types";
+import {
+  ApiKey,
+  DAMAGED_RANGE_TAG,
+  newDeleteRecordsRequest,
+  newElectLeadersRequest,
+  tagNumbers,
+} from "@vitrine/protocol/types";
 import { METADATA_LOG } from "@vitrine/storage/log";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { GroupClient } from "./group-client.ts";
 import { SmallCluster } from "./small-cluster.ts";
 import { TestClient, type TopicOptions } from "./test-client.ts";
@@ -234,5 +240,35 @@ test.each([{ replicas: [1] }, { replicas: NODES }])(
     cluster.restart(1, { wiped });
     cluster.pass(6_000);
     expect([wiped, state().isr.length, client.values("t")]).toEqual([replicas.length > 1, replicas.length, VALUES]);
+  },
+);
+
+test.each(["restore the file", "delete the records before the damage", "force the loss"])(
+  "DR8 if the aborted transactions before the damage are unreadable, the advice works: %s",
+  (advice) => {
+    const { cluster, client, damage, disk, scrub, acceptLoss } = begin(VALUES, { replicas: [1] });
+    const intact = disk(1).committed;
+    const log = client.logOf("t");
+    const read = log.readCold.bind(log);
+    // The read that looks for aborted transactions meets the damage too.
+    vi.spyOn(log, "readCold").mockImplementation((id, spec) =>
+      read(id, spec.from === 3 && spec.upTo === 4 ? { ...spec, from: Offset(4), upTo: Offset(5) } : spec),
+    );
+    damage(1, 4, 6);
+    scrub();
+    expect(acceptLoss(false)).toMatchObject({ ok: false, message: expect.stringContaining(advice) });
+    const [restores, forces] = [advice.startsWith("restore"), advice.startsWith("force")];
+    if (restores) {
+      cluster.kill(1);
+      cluster.restart(1, { disk: intact });
+    } else if (!forces) {
+      const topics = [{ name: "t", partitions: [{ partitionIndex: 0, offset: 4 }] }];
+      client.call(1, ApiKey.DeleteRecords, 2, newDeleteRecordsRequest({ topics, timeoutMs: 2_000 }));
+      cluster.pass(61_000);
+    }
+    if (!restores) expect(acceptLoss(forces).ok).toBe(true);
+    cluster.pass(6_000);
+    const from = restores || forces ? 0 : 4;
+    expect(client.values("t", from)).toEqual(restores ? VALUES : VALUES.toSpliced(4, 2).slice(from));
   },
 );

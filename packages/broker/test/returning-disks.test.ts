@@ -97,7 +97,9 @@ test("M154 a replica outside the ISR leads if it has all the records of the only
 });
 
 test("F7 M141 committed records that the partition has continued without are kept, and reported with offsets", () => {
-  const { cluster, write, restart, losses, copyBetweenWrites, diskOf } = setUp([3, 2], { "min.insync.replicas": "1" });
+  const { cluster, admin, write, restart, losses, copyBetweenWrites, diskOf } = setUp([3, 2], {
+    "min.insync.replicas": "1",
+  });
   const copy = copyBetweenWrites();
   cluster.pass(3_000);
   restart([3, 1], copy);
@@ -107,6 +109,15 @@ test("F7 M141 committed records that the partition has continued without are kep
   expect(losses()).toMatchObject([{ cause: "diverged", brokerId: 2, fromOffset: 1, toOffset: 2, isCertain: true }]);
   const kept = [...diskOf(2).logs.values()].find(({ descriptor }) => descriptor.topicName === "t")!;
   expect(Buffer.from(kept.batches.at(-1)!.bytes).includes("signed")).toBe(true);
+
+  // The advice of the listed loss, and then that of the log, which deletes the diverged replica.
+  write("signed");
+  expect(cluster.logger.join()).toContain("reassign the replica to another broker and back");
+  for (const replicas of [[3, 1], [3, 2], [2]]) {
+    expect(admin.reassign("t", replicas)).toBe("NONE");
+    cluster.pass(3_000);
+  }
+  expect([admin.holders("t"), admin.read("t")]).toEqual([[2], ["draft", "other", "signed"]]);
 });
 
 test("R67 an older copy and a lagging voter do not outvote the only complete metadata log", () => {
