@@ -155,7 +155,7 @@ test("QV18 QV32 an intact host keeps its records although a restored majority ha
   await expectComplete();
 });
 
-test("R19 a host keeps the committed records that a majority of older copies lacks", async () => {
+test.each(["gives up", "keeps"])("R19 a host %s the records that a majority of older copies lacks", async (choice) => {
   await kill(2, 3);
   for (const id of [2, 3]) replace(join("older", host(id)), host(id));
   start(2, 3);
@@ -172,6 +172,12 @@ test("R19 a host keeps the committed records that a majority of older copies lac
   }
   start(1);
   expect(await exitOf(1)).toContain("committed records would be lost");
+  if (choice === "gives up") {
+    setData([1, 4]);
+    start(1, 4);
+    written = written.slice(0, -1);
+    return expectComplete();
+  }
   await kill(2, 3);
   setData([2, 3]);
   expect(await run("recover", host(1), "--yes")).toMatch(/^0/);
@@ -195,6 +201,37 @@ test("PB90 QV31 QV32 voters from before a rebuild report it, and rejoin with or 
   expect(existsSync(join(dir, host(3), "data"))).toBe(false);
   start(2, 3, 4);
   await expectComplete();
+});
+
+test("QV17 QV31 the host with newer data is rebuilt instead, and interrupted rejoins are harmless", async () => {
+  await kill(2, 3);
+  setData([2, 3], "monday");
+  expect(await run("recover", host(2), "--yes")).toMatch(/^1.*node 1 is running.*on its directory instead/s);
+  await kill(1);
+  expect(await run("recover", host(1), "--yes")).toMatch(/^0/);
+  start(1, 2, 3);
+  for (const id of [2, 3]) {
+    await follow(await exitOf(id), 0, "--dry-run");
+    // The state after a crash between the rename and the second opening of the store.
+    renameSync(join(dir, host(id), "data/metadata.db"), join(dir, host(id), "data/metadata.1.replaced"));
+  }
+  await follow(await exitOf(2));
+  start(2, 3);
+  await expectComplete();
+});
+
+test("DG35 an added host with a topic that the rebuild lacks exits, and rejoins with its records", async () => {
+  await kill(1);
+  await expect.poll(() => call("PUT", "/topics/later", { assignments: { 0: [4] } }), POLL).toBeDefined();
+  await call("POST", "/topics/later/values", [1]);
+  await kill(...ALL);
+  setData([2, 3]);
+  expect(await run("recover", host(1), "--yes")).toMatch(/^0/);
+  start(...ALL);
+  await follow(await exitOf(4));
+  start(4);
+  await expectComplete();
+  expect(ALL.map((id) => nodes.get(id)!.stdout()).join()).not.toMatch(/(added|shared)-0 in an unclean/);
 });
 
 test("a host that has lost its directory returns another's, and starts empty", async () => {
