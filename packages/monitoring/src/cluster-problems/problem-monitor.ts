@@ -228,7 +228,7 @@ export class ProblemMonitor implements ProblemSource {
     this.#restore();
     if (!live.engine.isAttached && brokers.nodes.some(({ state }) => state === "online")) lookups.pollReleases();
     yield* this.#moves.findings(copies(live), nowMs, live.engine.isAttached ? [] : brokers.nodes);
-    if (!live.engine.isAttached) yield* drainFindings(live.engine.brokers(), [...live.engine.topics()]);
+    if (!live.engine.isAttached) yield* drainFindings(live.engine.brokers(), [...live.engine.topics()], brokers.nodes);
     yield* releaseFindings(lookups.releases);
     yield* lossFindings(live.engine.losses?.list() ?? [], nowMs);
     if (live.selfId !== null && live.engine.brokers().length > 1)

@@ -1,15 +1,17 @@
 /** Drains that have stopped, and the replication that drains have lowered (PB85, PB86). */
 import { isLowered, replicationFactorOf } from "@vitrine/api";
+import { MOVE_RESERVE_BYTES } from "@vitrine/core";
 import type { BrokerInfo, TopicInfo } from "@vitrine/kafka-client/engine";
 import { broker } from "./broker-rules.ts";
 import { amount, CLUSTER, clusterViewers, type Finding, SUSTAINED_MS, topicViewers } from "./finding.ts";
 
 type Brokers = readonly Pick<BrokerInfo, "id" | "fenced" | "cordoned">[];
 type Topics = readonly Pick<TopicInfo, "name" | "partitions">[];
+type Disks = readonly { readonly id: number; readonly disk_free: number | null }[];
 
 const BALANCE = "vitrine brokers balance --execute";
 
-export function* drainFindings(brokers: Brokers, topics: Topics): Generator<Finding> {
+export function* drainFindings(brokers: Brokers, topics: Topics, disks: Disks): Generator<Finding> {
   const [open, closed] = [brokers.filter((one) => !one.cordoned), brokers.filter((one) => one.cordoned)];
   for (const { id } of closed) {
     const held = topics.flatMap(({ partitions }) => partitions.filter(({ replicas }) => replicas.includes(id)));
@@ -37,10 +39,13 @@ export function* drainFindings(brokers: Brokers, topics: Topics): Generator<Find
     return { text, audience: topicViewers(name) };
   });
   if (needed === 0) return;
-  const easiestFirst = [...open, ...closed].toSorted((a, b) => Number(a.fenced) - Number(b.fenced));
+  const isFull = (id: number) => (disks.find((one) => one.id === id)?.disk_free ?? Infinity) < MOVE_RESERVE_BYTES;
+  const effortOf = ({ id, fenced }: Brokers[number]) => Number(fenced || isFull(id));
+  const easiestFirst = [...open, ...closed].toSorted((a, b) => effortOf(a) - effortOf(b));
   const steps = needed > brokers.length ? [`add ${amount(needed - brokers.length, "broker")}`] : [];
   for (const { id, fenced, cordoned } of easiestFirst.slice(0, needed)) {
     if (fenced) steps.push(`start broker ${id}`);
+    if (isFull(id)) steps.push(`free disk space on broker ${id}`);
     if (cordoned) steps.push(`run vitrine brokers drain ${id} --cancel`);
   }
   const restore = [...steps, `run ${BALANCE}`].join(", then ");
