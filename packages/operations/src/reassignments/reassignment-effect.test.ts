@@ -62,3 +62,9 @@ test("a plan states internal partitions separately, and its totals include them"
   expect(effect.brokers[2]).toMatchObject({ replicas_after: 4, internal: { replicas_before: 0, replicas_after: 2 } });
   expect(ownShare(effect.brokers[2]!)).toMatchObject({ replicas_after: 2, preferred_after: 2 });
 });
+
+test.each([1, 2])("two replicas are reported to have no spare only if both must be in sync: minimum %i", (minIsr) => {
+  const partitions = [{ ...input.partitions[0]!, replicas: [1, 2, 3], isr: [1, 2, 3], minIsr }];
+  const [risk] = effectOf({ ...input, partitions, after: new Map([["t/0", [1, 2]]]) }).effect.risks;
+  expect([risk!.kind, risk!.text.includes("fail writes")]).toEqual(["fewer-replicas", minIsr === 2]);
+});

@@ -12,7 +12,7 @@ import type { BrokerSizes } from "./replica-sizes.ts";
 export interface EffectInput {
   readonly brokers: readonly PlanBroker[];
   /** The current state of every partition. */
-  readonly partitions: readonly (PlanPartition & { readonly leader: number })[];
+  readonly partitions: readonly (PlanPartition & { readonly leader: number; readonly minIsr?: number })[];
   /** The target replicas of the partitions that change, by `partitionKey`. */
   readonly after: ReadonlyMap<string, readonly number[]>;
   readonly sizes: ReadonlyMap<number, BrokerSizes>;
@@ -57,7 +57,7 @@ export function effectOf(input: EffectInput): { partitions: PlannedPartition[]; 
 
 interface Change {
   readonly key: string;
-  readonly partition: PlanPartition;
+  readonly partition: EffectInput["partitions"][number];
   readonly replicas: readonly number[];
   /** Null if no broker with a replica responds. */
   readonly sizeBytes: number | null;
@@ -131,11 +131,11 @@ function risksOf({ brokers, inProgress }: EffectInput, changes: readonly Change[
     const found = changes.filter(holds);
     if (found.length > 0) risks.push({ kind, text: `${countOf(found, "partition")} ${text}` });
   };
-  count(
-    "fewer-replicas",
-    "will have fewer replicas and tolerate fewer broker failures.",
-    ({ replicas, partition }) => replicas.length > 1 && replicas.length < partition.replicas.length,
-  );
+  const shrinks = ({ replicas, partition }: Change) =>
+    replicas.length > 1 && replicas.length < partition.replicas.length;
+  const hasNoSpare = changes.some((one) => shrinks(one) && one.replicas.length <= (one.partition.minIsr ?? 1));
+  const consequence = hasNoSpare ? " One stopped broker can then fail writes with acks=all." : "";
+  count("fewer-replicas", `will have fewer replicas and tolerate fewer broker failures.${consequence}`, shrinks);
   count(
     "single-copy",
     "will have a single replica: a disk failure would lose the data.",
