@@ -46,7 +46,16 @@ export async function balance(api: ClusterApi, options: MoveOptions): Promise<vo
   if (!options.execute) return warn("This is a preview; pass --execute to apply it.");
   const undo = commandLine("balance --cancel", options);
   await runPlan(api, plan, throttle, (left) => report(undo, left, left.partitions, left.internal_partitions), force);
+  const remaining = await retrying(() => preview(api, "POST", "/reassignments", { spread: true }));
+  const undone = copiesOf(plan).intersection(copiesOf(remaining)).size;
+  if (undone > 0) throw new CommandError(`The balance was cancelled with ${counted(undone, "move")} left.`);
   if (!options.json) await write("No moves remain.\n");
+}
+
+/** Identifies the moves that add a replica, by the state that they start from. */
+function copiesOf({ partitions }: ReassignmentPlan): Set<string> {
+  const copies = partitions.filter(({ replicas, before }) => replicas.some((id) => !before.includes(id)));
+  return new Set(copies.map(({ topic, partition, before }) => `${topic}/${partition}/${before.join()}`));
 }
 
 export async function drain(api: ClusterApi, id: number, options: MoveOptions, removes: boolean): Promise<void> {
