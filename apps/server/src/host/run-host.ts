@@ -6,6 +6,7 @@ import { readIfExists } from "../data-directory/atomic-file.ts";
 import { takeLock } from "../data-directory/cluster-lock.ts";
 import { lostDirectoryNotice } from "../data-directory/established.ts";
 import { planGateway } from "../gateway/gateway-plan.ts";
+import { INSTALLATION } from "../installation.ts";
 import { isListenerVariable } from "../layout/broker-listeners.ts";
 import { hostPort, LEADER_RETURN } from "../layout/layout.ts";
 import { withoutPortAdvice } from "../layout/ports.ts";
@@ -19,6 +20,7 @@ import { securityFiles } from "../secure/security-files.ts";
 import type { RawServerOptions } from "../server-options.ts";
 import { childEnv } from "../supervisor/child-env.ts";
 import { waitForLeftovers } from "../supervisor/process-identity.ts";
+import { prepareConsole } from "../up/console-build.ts";
 import { onShutdown } from "../up/shutdown-triggers.ts";
 import { serviceLines } from "../up/summary.ts";
 import { hostReport } from "./host-report.ts";
@@ -53,6 +55,7 @@ async function superviseDirectory(dataDir: string, raw: RawServerOptions): Promi
   const lock = takeLock(dataDir);
   if ("heldBy" in lock) return failCommand(`${dataDir} is in use by process ${lock.heldBy}; stop that process first.`);
 
+  const consoleBuild = prepareConsole(INSTALLATION);
   let isReady = false;
   const report = () => hostReport(supervisor, config, gateway.value, dataDir);
   const record = () => lock.recordProcesses(supervisor.pids, isReady ? report() : null);
@@ -69,6 +72,7 @@ async function superviseDirectory(dataDir: string, raw: RawServerOptions): Promi
   await waitForLeftovers(lock.leftovers);
   const stop = onShutdown(async () => {
     print("Shutting down ...");
+    consoleBuild.stop();
     await supervisor.stop();
     lock.release();
   });
@@ -96,6 +100,8 @@ async function superviseDirectory(dataDir: string, raw: RawServerOptions): Promi
   const ready = report();
   const kafka = ready.brokers.map((broker) => `  Kafka      ${broker.kafka}`);
   print(["The host is ready.", `  Console    ${ready.gateway}`, ...kafka, ...serviceLines(ready)].join("\n"));
+  const buildError = await consoleBuild.run();
+  if (buildError !== null && !stop.begun) print(buildError);
 }
 
 /** The defaults are variables, so that they also apply to the files of earlier releases. */
