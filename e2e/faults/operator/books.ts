@@ -10,7 +10,7 @@ const TOPICS = {
   // Each host has the only copy of some records, so advice to discard its directory loses them.
   notes: { partitions: 5, replication: 1 },
 };
-const WRITE_INTERVAL_MS = 400;
+const WRITE_INTERVAL_MS = 1_000;
 /** Makes the partitions large enough that a throttled move can be interrupted. */
 const BALLAST = { records: 4, value: "x".repeat(400_000) };
 
