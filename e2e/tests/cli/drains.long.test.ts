@@ -8,7 +8,7 @@ import { callJson } from "../../fixtures/http/json-call.ts";
 
 const SLOW = { timeout: 90_000 };
 const POLL = { timeout: 40_000, interval: 500 };
-const { run } = await commandLine(() => ({}));
+const { run, start } = await commandLine(() => ({}));
 
 let cluster: RunningCluster;
 beforeAll(async () => {
@@ -127,6 +127,18 @@ test("PB85 a drain whose moves were cancelled is listed, and can be finished", S
   await expect.poll(async () => (await describeTopic(cluster, "large")).partitions[0]!.replicas, POLL).toEqual([4, 1]);
   expect(await follow("or finish it")).toContain("Broker 4 is drained");
   await follow("or keep it");
+});
+
+test("a balance that is cancelled before it has restored a replica fails", SLOW, async () => {
+  const [kept] = (await describeTopic(cluster, "large")).partitions[0]!.replicas;
+  await reassign({ topics: ["large"], empty: [1, 2, 3, 4, 5].filter((id) => id !== kept), fewer_replicas: true });
+  await expect.poll(problems, POLL).toContain("large has");
+  const balance = start(["brokers", "balance", "--execute", "--throttle", "1", "--data-dir", cluster.dataDir]);
+  await expect.poll(balance.stderr, POLL).toContain("left");
+  await vitrine("brokers balance --cancel");
+  expect(await balance.finished).toMatchObject({ code: 1, stderr: expect.stringContaining("was cancelled") });
+  await follow("To restore it");
+  expect(await factors("large")).toEqual([2]);
 });
 
 test("simultaneous removals succeed when enough brokers remain, even if one runs twice", SLOW, async () => {
