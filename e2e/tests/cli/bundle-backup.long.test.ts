@@ -89,6 +89,9 @@ test("BK1 BK3 BK7 a backup under load restores partitions, offsets and settings 
   load.isRunning = false;
   await writer;
   expect(saved.code, saved.stderr).toBe(0);
+  // The printed steps are those of the manual, which run below.
+  for (const steps of [saved.stdout, restore])
+    expect(steps).toMatch(/cp -a .*monday"? bundle\s.* bundle --out bundle/s);
 
   const identity = () =>
     ["security/ca.pem", "cluster-secret"].map((name) => readFileSync(join(dir, first, name), "utf8"));
