@@ -11,3 +11,8 @@ export function counted(count: number, noun: string): string {
 export function detachedPrefix(text: string, charsMax: number): string {
   return text.slice(0, charsMax).split("").join("");
 }
+
+/** Quotes a shell argument if necessary. */
+export function shellWord(text: string): string {
+  return /^[A-Za-z0-9_.:@=,/+-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
+}

@@ -65,6 +65,7 @@ async function readHealth(send: typeof fetch, url: string): Promise<Health> {
 }
 
 const NEXT_COMMAND = /vitrine (topics accept-loss \S+ --partition \w+|brokers \w+(?: \d+)?(?: --[a-z-]+)*)/g;
+const RESET_COMMAND = /vitrine (groups reset (?:[\w.:@=,/+-]+|'[^']*'(?:\\''[^']*')*) --topic [\w.:,-]+ --to \d+)$/;
 
 /** `commandLine` completes a suggested command, so that it cannot reach another cluster when it is pasted. */
 export function healthLines(
@@ -80,7 +81,7 @@ export function healthLines(
   const lines = rows.flatMap((problem) => [
     `${problem.severity.padEnd(11)}${problem.title} (since ${new Date(problem.since).toISOString()})`,
     ...[
-      ...problem.evidence,
+      ...problem.evidence.map((line) => line.replace(RESET_COMMAND, quoted)),
       ...problem.symptoms.map(({ title }) => (problem.foldedIds ? title : `Symptom: ${title}`)),
       ...more(problem.symptoms_omitted),
       `Next step: ${problem.next_step.replace(NEXT_COMMAND, quoted)}`,

@@ -2,6 +2,7 @@
  * Builds the Kafka CLI commands that are equivalent to the console's dialogs. `servers` is the value of
  * `--bootstrap-server`.
  */
+import { shellWord } from "@vitrine/core";
 import { currentUser } from "../access/session.ts";
 
 /** A config resource. Without `name`, it is the default for all entities of the type. */
@@ -18,11 +19,6 @@ function tool(name: string, servers: string, options: readonly string[]): string
 export function connectionOptions(servers: string): string {
   const credentials = currentUser() === null ? "" : " --command-config client.properties";
   return `--bootstrap-server ${servers || "localhost:9092"}${credentials}`;
-}
-
-/** Quotes a shell argument if necessary. */
-export function shellWord(text: string): string {
-  return /^[A-Za-z0-9_.:@=,/+-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }
 
 /** `kafka-configs.sh --alter`; a null value deletes the config. */

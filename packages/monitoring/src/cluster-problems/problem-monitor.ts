@@ -230,7 +230,7 @@ export class ProblemMonitor implements ProblemSource {
     yield* this.#moves.findings(copies(live), nowMs, live.engine.isAttached ? [] : brokers.nodes);
     if (!live.engine.isAttached) yield* drainFindings(live.engine.brokers(), [...live.engine.topics()], brokers.nodes);
     yield* releaseFindings(lookups.releases);
-    yield* lossFindings(live.engine.losses?.list() ?? [], nowMs);
+    yield* lossFindings(live.engine.losses?.list() ?? [], [...live.groups.groups()], nowMs);
     if (live.selfId !== null && live.engine.brokers().length > 1)
       yield unknown(
         "partial",

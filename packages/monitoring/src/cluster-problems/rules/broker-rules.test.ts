@@ -150,7 +150,7 @@ test("PB22: a partition that a set-aside file keeps offline is a symptom of the 
   const losses = [{ topicId: ZERO_UUID, topic: "a", losses: [{ ...loss, state: "offline" as const }] }];
   const tracker = new ProblemTracker();
   for (const nowMs of [0, 10_000])
-    tracker.update([...brokerFindings(facts, nowMs), ...lossFindings(losses, nowMs)], nowMs);
+    tracker.update([...brokerFindings(facts, nowMs), ...lossFindings(losses, [], nowMs)], nowMs);
   expect(tracker.list(undefined).problems).toMatchObject([
     { kind: "data-loss", symptoms: [{ kind: "partitions-offline" }] },
   ]);

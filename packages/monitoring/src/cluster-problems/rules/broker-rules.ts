@@ -100,7 +100,9 @@ export function* brokerFindings(facts: BrokerFacts, nowMs: number): Generator<Fi
         ...missing.map((node) => `${upperFirst(typeOf(node))} ${node.id} is ${node.state}`),
         "A majority of the controllers is unreachable, so there are no elections or metadata changes",
       ],
-      nextStep: "Start or reconnect the unavailable controllers.",
+      nextStep:
+        "Start or reconnect the unavailable controllers. Only if a majority has lost its directories, stop all nodes " +
+        "and run vitrine recover with the directory of a surviving controller.",
       audience: everyViewer,
       pendingMs: facts.isStarting ? SUSTAINED_MS : 0,
     };

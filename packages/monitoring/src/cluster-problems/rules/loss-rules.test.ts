@@ -22,10 +22,10 @@ const topic = (name: string, ...changes: Partial<LossInfo>[]): TopicLosses => ({
   losses: changes.map((change) => ({ ...LOSS, ...change })),
 });
 
-function listOf(topics: readonly TopicLosses[], viewer?: Visibility) {
+function listOf(topics: readonly TopicLosses[], viewer?: Visibility, groups: Parameters<typeof lossFindings>[1] = []) {
   const tracker = new ProblemTracker();
   const nowMs = TIME_MS + 60_000;
-  tracker.update(lossFindings(topics, nowMs), nowMs);
+  tracker.update(lossFindings(topics, groups, nowMs), nowMs);
   return tracker.list(viewer);
 }
 
@@ -84,4 +84,35 @@ test.each([0, 1, 2])("PB3, PB23: a viewer of %i topics gets the list of a cluste
   const viewer: Visibility = { seesCluster: true, seesClusterConfig: true, canSee: (_type, name) => name !== "secret" };
   const open = [topic("a", {}), topic("b", {})].slice(0, count);
   expect(listOf([topic("secret", { state: "certain" }), ...open], viewer)).toEqual(listOf(open));
+});
+
+test("PB22: the text omits a range within another, unless it is more certain", () => {
+  const [problem] = listOf([topic("a", {}, { fromOffset: 0 })]).problems;
+  expect(problem!.title).toBe("Topic a may have lost records: offsets 0 and later of partition 0");
+  expect([problem!.evidence.join().includes("offsets 20"), problem!.losses!.length]).toEqual([false, 2]);
+  expect(listOf([topic("a", { state: "certain" }, { fromOffset: 0 })]).problems[0]!.evidence).toHaveLength(2);
+});
+
+test.each([["a"], ["a", "b"]])("PB22: a loss after a dismissal has a new id (%#)", (...names) => {
+  const idAt = (timeMs: number) => listOf(names.map((name) => topic(name, { timeMs }))).problems[0]!.id;
+  expect(idAt(1)).toBe(idAt(1));
+  expect(idAt(2)).not.toBe(idAt(1));
+});
+
+const group = (id: string, ...offsets: number[]) => ({
+  id,
+  commits: new Map([["a", new Map(offsets.map((offset, at) => [at, { offset, commitMs: 0, metadata: "" }]))]]),
+});
+
+test("PB3, PB22: visible groups past a reused offset get a command that only rewinds", () => {
+  const viewer: Visibility = { seesCluster: true, seesClusterConfig: true, canSee: (_type, name) => name !== "secret" };
+  const a = topic("a", { fromOffset: 5 }, {}, { partition: 1 }, { partition: 2 }, { partition: 3, cause: "accepted" });
+  const groups = [group("g", 5, 21, 99, 99), group("it's", 30, 20), group("behind", 1, 1), group("secret", 99)];
+  for (const topics of [[a], [a, topic("b", {})]])
+    expect(
+      listOf(topics, viewer, groups).problems[0]!.evidence.flatMap((line) => line.split(" run ").slice(1)),
+    ).toEqual([
+      "vitrine groups reset g --topic a:1,2 --to 20",
+      String.raw`vitrine groups reset 'it'\''s' --topic a:0 --to 5`,
+    ]);
 });

@@ -1,8 +1,11 @@
 /** The losses of records that the controller has recorded (PB22 to PB24). */
 import { type DataLoss, describeLostOffsets, durationText, type ProblemResource } from "@vitrine/api";
-import { upperFirst } from "@vitrine/core";
+import { shellWord, upperFirst } from "@vitrine/core";
 import type { LossInfo, TopicLosses } from "@vitrine/kafka-client/engine";
-import { amount, CLUSTER, type Finding, findingKey, topicViewers } from "./finding.ts";
+import type { TrackedGroup } from "@vitrine/monitoring/live-state";
+import { amount, CLUSTER, type Evidence, type Finding, findingKey, topicViewers } from "./finding.ts";
+
+type Groups = readonly Pick<TrackedGroup, "id" | "commits">[];
 
 const RANGES_PER_LINE = 8;
 
@@ -25,7 +28,9 @@ const REPAIRS: ReadonlyMap<string, string> = new Map([
   ["__transaction_state", "Restart transactional producers, and abort any hanging transaction"],
   ["_schemas", "Import the lost schemas with their ids before any others are registered"],
 ]);
-const REPAIR = "Produce any missing records again, and check the consumers' offsets";
+const REPAIR =
+  "Reset consumers that had read lost offsets, or they can skip new records. Restart producers that fail with an " +
+  "out-of-order sequence number, and produce any missing records again";
 
 export function dataLossOf(topic: string, loss: LossInfo): DataLoss {
   const { partition, fromOffset, toOffset, state, cause, brokerId, timeMs } = loss;
@@ -33,17 +38,48 @@ export function dataLossOf(topic: string, loss: LossInfo): DataLoss {
   return { topic, partition, ...offsets, state, cause, broker: brokerId, time: timeMs };
 }
 
-export function* lossFindings(recorded: readonly TopicLosses[], nowMs: number): Generator<Finding> {
+export function* lossFindings(recorded: readonly TopicLosses[], groups: Groups, nowMs: number): Generator<Finding> {
   const topics = recorded.map(({ topic, losses }) =>
     losses.map((loss) => dataLossOf(topic, loss)).sort((a, b) => STATES[a.state].rank - STATES[b.state].rank),
   );
-  for (const [key, affected] of Map.groupBy(topics, (losses) => eventOf(latestOf(losses)).key)) {
+  for (const affected of Map.groupBy(topics, (losses) => eventOf(latestOf(losses)).key).values()) {
     const latest = affected.map(latestOf);
     // An operator accepts each loss separately.
     const isShared = affected.length > 1 && latest[0]!.cause !== "accepted";
-    if (isShared) yield eventFinding(latest, affected.flat());
-    for (const losses of affected) yield topicFinding(losses, isShared ? [key] : [], nowMs);
+    const resets = affected.map((losses) => [...resetAdvice(losses, groups)]);
+    const events = isShared ? [eventFinding(latest, affected.flat(), resets.flat())] : [];
+    yield* events;
+    const causes = events.map(({ kind, resource, part }) => findingKey(kind, resource, part));
+    for (const [at, losses] of affected.entries()) yield topicFinding(losses, causes, resets[at]!, nowMs);
   }
+}
+
+/** For one topic. A commit after the loss counts too, because it may follow the skipped records. */
+function* resetAdvice(losses: readonly DataLoss[], groups: Groups): Generator<Evidence> {
+  const { topic } = losses[0]!;
+  const reused = losses.filter(({ cause }) => cause !== "accepted" && cause !== "set-aside");
+  const descending = reused.toSorted((a, b) => b.first_offset - a.first_offset);
+  const lowest = [...new Map(descending.map((loss) => [loss.partition, loss.first_offset]))];
+  for (const { id, commits } of groups.filter((group) => group.commits.has(topic))) {
+    const passed = lowest.filter(([partition, offset]) => (commits.get(topic)?.get(partition)?.offset ?? 0) > offset);
+    for (const [offset, rows] of Map.groupBy(passed, ([, first]) => first))
+      yield {
+        text:
+          `Group ${id} may miss new records at reused offsets. Unless it was reset after the loss, stop it and run ` +
+          `vitrine groups reset ${shellWord(id)} --topic ${topic}:${rows.map(([at]) => at).join()} --to ${offset}`,
+        audience: (viewer) => viewer.canSee("group", id) && viewer.canSee("topic", topic),
+      };
+  }
+}
+
+/** Omits each range that lies within another of the same partition and state. */
+function outermost(losses: readonly DataLoss[]): DataLoss[] {
+  const byPartition = Map.groupBy(losses, ({ partition }) => partition);
+  const covers = (a: DataLoss, b: DataLoss) =>
+    a.state === b.state &&
+    a.first_offset < b.first_offset &&
+    (a.last_offset ?? Infinity) >= (b.last_offset ?? Infinity);
+  return losses.filter((loss) => !byPartition.get(loss.partition)!.some((other) => covers(other, loss)));
 }
 
 /** The loss that determines a topic's event: one that keeps a partition offline, or else the newest. */
@@ -57,8 +93,8 @@ function eventOf({ cause, broker, state }: DataLoss) {
   return { resource, part, key: findingKey("data-loss", resource, part) };
 }
 
-/** Its text and severity do not depend on the topics, because a viewer may see only some of them. */
-function eventFinding(latest: readonly DataLoss[], losses: readonly DataLoss[]): Finding {
+/** Its title and severity do not depend on the topics, because a viewer may see only some of them. */
+function eventFinding(latest: readonly DataLoss[], losses: readonly DataLoss[], evidence: Evidence[]): Finding {
   const first = latest[0]!;
   const { resource, part } = eventOf(first);
   const isOffline = first.state === "offline";
@@ -66,11 +102,11 @@ function eventFinding(latest: readonly DataLoss[], losses: readonly DataLoss[]):
   return {
     kind: "data-loss",
     resource,
-    part,
+    part: isOffline ? part : `${part}/${earliestMs(latest)}`,
     severity: isOffline ? "critical" : "warning",
     sinceMs: earliestMs(latest),
     title: `Several topics ${isOffline ? "are offline" : "may be missing records"}: ${event}`,
-    evidence: [],
+    evidence,
     nextStep: isOffline
       ? restoreStep(first.broker, "TOPIC --partition N for each partition")
       : `${REPAIR}. Then dismiss this problem, which dismisses the losses of all its topics.`,
@@ -80,20 +116,23 @@ function eventFinding(latest: readonly DataLoss[], losses: readonly DataLoss[]):
 }
 
 /** `losses` has the most severe first. */
-function topicFinding(losses: readonly DataLoss[], causes: readonly string[], nowMs: number): Finding {
-  const worst = losses[0]!;
+function topicFinding(losses: readonly DataLoss[], causes: string[], resets: Evidence[], nowMs: number): Finding {
+  const ranges = outermost(losses);
+  const worst = ranges[0]!;
   const { topic, state } = worst;
   const what = {
     offline: "has a damaged file that may hold the only copy of records",
     certain: "has lost records",
     possible: "may have lost records",
   }[state];
-  const more = losses.length > 1 ? `, and ${amount(losses.length - 1, "more range")}` : "";
-  const lines = Map.groupBy(losses, (loss) => `${loss.state}/${loss.cause}/${loss.broker}`);
+  const more = ranges.length > 1 ? `, and ${amount(ranges.length - 1, "more range")}` : "";
+  const lines = Map.groupBy(ranges, (loss) => `${loss.state}/${loss.cause}/${loss.broker}`);
   const consequence = CONSEQUENCES.get(topic);
   return {
     kind: "data-loss",
     resource: { type: "topic", name: topic },
+    // A loss after a dismissal gets a new id, so that repeating the dismissal does not hide it.
+    part: state === "offline" ? "" : String(earliestMs(losses)),
     severity: state === "possible" ? "warning" : "critical",
     sinceMs: earliestMs(losses),
     // A symptom may be shown by its title alone, so the title has offsets too.
@@ -101,6 +140,7 @@ function topicFinding(losses: readonly DataLoss[], causes: readonly string[], no
     evidence: [
       ...(consequence === undefined ? [] : [consequence]),
       ...lines.values().map((line) => evidenceLine(line, nowMs)),
+      ...resets,
     ],
     nextStep:
       state === "offline"

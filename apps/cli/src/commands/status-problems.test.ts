@@ -1,0 +1,22 @@
+import type { ClusterProblem } from "@vitrine/api";
+import { shellWord } from "@vitrine/core";
+import { expect, test } from "vitest";
+import { healthLines } from "./status-problems.ts";
+
+test.each(["billing", "it's $mine"])("the reset command of group %s is completed", (group) => {
+  const command = `groups reset ${shellWord(group)} --topic a.b:1,3 --to 0`;
+  const problem: ClusterProblem = {
+    id: "1",
+    kind: "data-loss",
+    severity: "warning",
+    resource: { type: "topic", name: "a.b" },
+    since: 0,
+    title: "",
+    evidence: [`run vitrine ${command}`],
+    next_step: "",
+    symptoms: [],
+    symptoms_omitted: 0,
+  };
+  const lines = healthLines({ status: "warning", problems: [problem], omitted: 0 }, (text) => `v ${text} --url u`);
+  expect(lines.join("\n")).toContain(`run \`v ${command} --url u\``);
+});
