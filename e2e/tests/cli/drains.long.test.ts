@@ -30,6 +30,7 @@ const reassign = (body: object, query = "") =>
 async function vitrine(command: string): Promise<string> {
   const { code, stdout, stderr } = await attempt(command);
   expect(code, stdout + stderr).toBe(0);
+  expect(stderr).not.toContain("has not recorded");
   return stdout;
 }
 

@@ -61,7 +61,7 @@ function copiesOf({ partitions }: ReassignmentPlan): Set<string> {
 export async function drain(api: ClusterApi, id: number, options: MoveOptions, removes: boolean): Promise<void> {
   const path = `/brokers/${id}/drain`;
   const next = commandLine("balance --execute", options);
-  const kept = `Broker ${id} accepts replicas again. \`${next}\` restores its replicas and leaders.`;
+  const kept = `Broker ${id} accepts replicas again. \`${next}\` moves replicas and leaders back onto it.`;
   if (options.cancel) return print(options, await api.json("DELETE", path, { query: { force: options.force } }), kept);
   const { throttle, fewerReplicas = false, force } = options;
   const json = { fewer_replicas: fewerReplicas, ...(force && { force }), ...(throttle !== undefined && { throttle }) };
@@ -80,6 +80,16 @@ export async function drain(api: ClusterApi, id: number, options: MoveOptions, r
   );
   if (!options.json) await write(`Broker ${id} is ${removes ? "removed from the cluster" : "drained"}.\n`);
   if (keepsFiles) warn(`Warning: ${CREDENTIALS_WARNING}`);
+  if (plan.partitions.some(({ replicas, before }) => replicas.length < before.length) && !(await remembersFactors(api)))
+    warn("Warning: The cluster has not recorded the earlier replication factors. Set them again on the Reassign page.");
+}
+
+/** A controller of 0.4.0 records none, and a gateway of 0.4.0 rejects the request. */
+function remembersFactors(api: ClusterApi): Promise<boolean> {
+  return preview(api, "POST", "/reassignments", { accept_replication: true }).then(
+    ({ partitions }) => partitions.length > 0,
+    (error: unknown) => !hasStatus(error, 400, 422),
+  );
 }
 
 /** A first request waits for a controller election, but not for a wrong address. */
