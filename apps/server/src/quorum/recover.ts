@@ -23,6 +23,10 @@ interface RecoverOptions {
   readonly acceptLoss?: boolean;
 }
 
+const CLIENT_STEPS =
+  "Lost offsets are reused, so consumers can skip new records. Stop the clients now. Once the cluster serves, reset " +
+  "the groups that its status lists, with the commands shown there, and start the clients again.";
+
 export async function recover(given: string, options: RecoverOptions): Promise<void> {
   const { dryRun, yes, rejoin, json = false, acceptLoss = false } = options;
   const { print, progress, warn, fail } = byteProgress(json);
@@ -79,7 +83,8 @@ export async function recover(given: string, options: RecoverOptions): Promise<v
     const plan = planRebuild(stopped, voters, Date.now(), { isOneNode: config !== null, intactVoters });
     if (!plan.ok) throw new Error(plan.message);
     if (!acceptLoss) checkNoneIsNewer(plan.value.lineage, running);
-    const report = recoveryReport(plan.value, damage);
+    const silentVoters = config ? voters.filter((id) => id !== first.id && !running.has(id)) : [];
+    const report = recoveryReport(plan.value, damage, silentVoters);
     print({ event: "plan", ...report.json }, report.text, process.stdout);
     if (dryRun) return;
     if (!(await isConfirmed()))
@@ -90,7 +95,7 @@ export async function recover(given: string, options: RecoverOptions): Promise<v
         ? `Start it with: ${commandFor("up", path)}`
         : "Start this node first, and then all the others: with their log directories where those survive, and " +
           "otherwise with empty ones. It serves once every voter runs.";
-    print({ event: "done", dir: path }, `The cluster is rebuilt. ${next}\n`, process.stdout);
+    print({ event: "done", dir: path }, `The cluster is rebuilt. ${next}\n${CLIENT_STEPS}\n`, process.stdout);
   } catch (error) {
     fail(`Cannot ${rejoin ? "rejoin" : "rebuild"} from ${path}: ${errorMessageOf(error).replace(/\.$/, "")}.`);
   } finally {

@@ -12,7 +12,7 @@ const CONSEQUENCES = new Map([
 ]);
 
 /** `damage` has the findings of the checksum verification. */
-export function recoveryReport({ source, losses, awaited, steps, lineage }: Rebuild, damage: readonly string[]) {
+export function recoveryReport({ source, losses, awaited, steps }: Rebuild, damage: string[], silentVoters: number[]) {
   const { image } = source.metadata;
   const ofKind = (wanted: PartitionLoss["kind"]) =>
     losses.flatMap(({ kind, ...partition }) => (kind === wanted ? [partition] : []));
@@ -32,7 +32,11 @@ export function recoveryReport({ source, losses, awaited, steps, lineage }: Rebu
   const lines = [
     `The metadata of node ${source.id} ends at offset ${image.offset}${time}.`,
     `At that point, ${inSync} of ${counted(json.partitions, "partition")} had an in-sync replica here.`,
-    ...(lineage.source ? ["Stopped voters count as lost. If one starts with its directory, its logs are kept."] : []),
+    ...section(
+      "These voters did not respond, and are presumed lost. If they are only stopped, start them instead: no rebuild " +
+        "is needed. After a rebuild, one that starts with its directory keeps its logs:",
+      silentVoters.map((id) => `Node ${id}`),
+    ),
     ...[...new Set(awaited.flatMap(({ brokers }) => brokers))].flatMap((id) =>
       section(
         `Broker ${id} has replicas of these partitions. They wait for it, and the most complete replica leads. Start ` +
@@ -41,7 +45,8 @@ export function recoveryReport({ source, losses, awaited, steps, lineage }: Rebu
       ),
     ),
     ...section(
-      "Lost, because no replica is here. These partitions restart empty, at offset 0:",
+      'Lost, because no replica is here (status reports "Possibly lost", because their end offsets are unknown). ' +
+        "These partitions restart empty, at offset 0:",
       byTopic(json.without_replica),
     ),
     ...section("Recent records may be lost, because the replica here was out of sync:", byTopic(json.out_of_sync)),

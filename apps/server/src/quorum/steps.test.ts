@@ -10,6 +10,7 @@ import { openDataDirectory } from "../data-directory/data-directory.ts";
 import type { Outcome } from "../outcome.ts";
 import { addVoters } from "./add-voters.ts";
 import { planGrowth, planRebuild, type StoppedNode } from "./plans.ts";
+import { recoveryReport } from "./recovery-report.ts";
 import { planRejoin } from "./rejoin.ts";
 import { applyStep, readNode } from "./steps.ts";
 
@@ -95,6 +96,14 @@ test.each([
 ])("QV10 %s outranks a longer log of another history", (_name, metadata) => {
   const { source, steps } = valueOf(planRebuild([stopped(1, stored(50)), stopped(2, metadata)], IDS, 0));
   expect([source.id, steps[0]]).toMatchObject([2, { type: "set-aside", dir: "1" }]);
+});
+
+test("the preview names the voters that are presumed lost", () => {
+  const plan = valueOf(planRebuild([stopped(1, stored(9))], IDS, 3, { isOneNode: true }));
+  expect(recoveryReport(plan, [], [2, 3]).text).toMatch(
+    /presumed lost.*no rebuild is needed.*\n {2}Node 2\n {2}Node 3\n/,
+  );
+  expect(recoveryReport(plan, [], []).text).not.toContain("presumed lost");
 });
 
 test("QV13 a surviving majority is not rebuilt", () => {
