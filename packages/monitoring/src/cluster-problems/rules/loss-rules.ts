@@ -42,15 +42,14 @@ export function* lossFindings(recorded: readonly TopicLosses[], groups: Groups, 
   const topics = recorded.map(({ topic, losses }) =>
     losses.map((loss) => dataLossOf(topic, loss)).sort((a, b) => STATES[a.state].rank - STATES[b.state].rank),
   );
-  for (const affected of Map.groupBy(topics, (losses) => eventOf(latestOf(losses)).key).values()) {
+  for (const [key, affected] of Map.groupBy(topics, (losses) => eventOf(latestOf(losses)).key)) {
     const latest = affected.map(latestOf);
     // An operator accepts each loss separately.
     const isShared = affected.length > 1 && latest[0]!.cause !== "accepted";
     const resets = affected.map((losses) => [...resetAdvice(losses, groups)]);
-    const events = isShared ? [eventFinding(latest, affected.flat(), resets.flat())] : [];
-    yield* events;
-    const causes = events.map(({ kind, resource, part }) => findingKey(kind, resource, part));
-    for (const [at, losses] of affected.entries()) yield topicFinding(losses, causes, resets[at]!, nowMs);
+    if (isShared) yield eventFinding(latest, affected.flat(), resets.flat());
+    for (const [at, losses] of affected.entries())
+      yield topicFinding(losses, isShared ? [key] : [], resets[at]!, nowMs);
   }
 }
 
@@ -102,7 +101,7 @@ function eventFinding(latest: readonly DataLoss[], losses: readonly DataLoss[], 
   return {
     kind: "data-loss",
     resource,
-    part: isOffline ? part : `${part}/${earliestMs(latest)}`,
+    part,
     severity: isOffline ? "critical" : "warning",
     sinceMs: earliestMs(latest),
     title: `Several topics ${isOffline ? "are offline" : "may be missing records"}: ${event}`,
@@ -131,8 +130,6 @@ function topicFinding(losses: readonly DataLoss[], causes: string[], resets: Evi
   return {
     kind: "data-loss",
     resource: { type: "topic", name: topic },
-    // A loss after a dismissal gets a new id, so that repeating the dismissal does not hide it.
-    part: state === "offline" ? "" : String(earliestMs(losses)),
     severity: state === "possible" ? "warning" : "critical",
     sinceMs: earliestMs(losses),
     // A symptom may be shown by its title alone, so the title has offsets too.
