@@ -105,7 +105,7 @@ test("a drain chooses the broker with room", () => {
   expect(planReplicas({ ...goalOf(partitions, []), others: [], goal, room })).toMatchObject({ replicas: [[3]] });
 });
 
-test("a move is rejected exactly if writes work before it, but not at its start or when the copies have ended", async () => {
+test("a move is rejected exactly if writes work before it, but not at its start or its end", async () => {
   await fc.assert(
     fc.property(someBrokers, someBrokers, someBrokers, fc.integer({ min: 1, max: 3 }), (from, to, live, minIsr) => {
       let [replicas, isr] = [from, from.filter((id) => live.includes(id))];

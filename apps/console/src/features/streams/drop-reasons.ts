@@ -8,7 +8,8 @@ const reasons: ReadonlyMap<string, DropReason> = new Map(
     late: {
       label: "Late",
       explanation:
-        "The record arrived after its window and grace period had ended, measured in stream time. Increase the grace period, or check the record timestamps. If a clock was set back, process the input again.",
+        "The record arrived after its window and grace period had ended, measured in stream time. Increase the " +
+        "grace period, or check the record timestamps. If a clock was set back, process the input again.",
     },
     null_key: {
       label: "Null key",

@@ -394,7 +394,8 @@ function damageFinding(name: string, replicas: readonly ReplicaDamage[]): Findin
     title: `Topic ${name} has damaged records${lost ? " without a good copy" : ""}`,
     evidence: replicas.map((at) => `${amount(at.offsets, "offset")} of ${name}-${at.partition} on broker ${at.broker}`),
     nextStep: lost
-      ? `Start any stopped replica, restore the data file, or run vitrine topics accept-loss ${name} --partition ${lost.partition}.`
+      ? "Start any stopped replica, restore the data file, or run " +
+        `vitrine topics accept-loss ${name} --partition ${lost.partition}.`
       : "Check the broker's disk. The records are being copied from another replica.",
     audience: topicViewers(name),
   };

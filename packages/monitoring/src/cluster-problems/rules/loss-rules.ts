@@ -64,7 +64,7 @@ function* resetAdvice(losses: readonly DataLoss[], groups: Groups): Generator<Ev
     for (const [offset, rows] of Map.groupBy(passed, ([, first]) => first))
       yield {
         text:
-          `Group ${id} may miss new records at reused offsets. Unless it was reset after the loss, stop it and run ` +
+          `Group ${id} may miss new records at reused offsets. To read them, possibly again, stop it and run ` +
           `vitrine groups reset ${shellWord(id)} --topic ${topic}:${rows.map(([at]) => at).join()} --to ${offset}`,
         audience: (viewer) => viewer.canSee("group", id) && viewer.canSee("topic", topic),
       };
