@@ -110,7 +110,7 @@ async function finished(child: ChildProcess, temporary: string, distDir: string)
       resolve(
         code === 0
           ? install(temporary, distDir)
-          : `The console could not be built: ${lastLine(output) || `vite exited with code ${code}`}`,
+          : `The console could not be built: ${errorLine(output) ?? `vite exited with code ${code}`}`,
       ),
     );
   });
@@ -142,14 +142,9 @@ function viteEntry(consoleApp: string): string | null {
   }
 }
 
-function lastLine(text: string): string {
-  return (
-    text
-      .trim()
-      .split("\n")
-      .findLast((line) => line.trim() !== "")
-      ?.trim() ?? ""
-  );
+function errorLine(output: string): string | undefined {
+  const lines = output.split("\n").map((line) => line.trim());
+  return lines.find((line) => line.includes("Error:")) ?? lines.findLast((line) => line !== "");
 }
 
 /** Lowers the build's CPU priority, so that it does not slow down the brokers. */
