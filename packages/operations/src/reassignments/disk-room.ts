@@ -57,7 +57,8 @@ export class DiskRoom {
 
   describe(id: number): string {
     const { freeBytes, reserveBytes = 0, incomingBytes } = this.#disks.get(id)!;
-    return `${megabytes(freeBytes)} free, ${megabytes(reserveBytes)} reserved, ${megabytes(incomingBytes)} to copy`;
+    const incoming = incomingBytes > 0 ? `, ${megabytes(incomingBytes)} to copy` : "";
+    return `${megabytes(freeBytes)} free, ${megabytes(reserveBytes)} reserved${incoming}`;
   }
 
   #missingBytes({ topic, partition }: PlacedPartition, id: number): number {

@@ -38,7 +38,7 @@ function Share({ share, max }: { share: BrokerShare; max: number }) {
         {share.rack !== null && <span className="block truncate text-2xs text-ink-3">{share.rack}</span>}
         {!share.active && (
           <Status tone="warn" className="text-2xs">
-            {share.bytes_before === null ? "inactive" : "no new replicas"}
+            {share.bytes_before === null ? "inactive" : "excluded"}
           </Status>
         )}
       </span>
