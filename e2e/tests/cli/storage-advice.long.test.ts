@@ -3,7 +3,7 @@ import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync }
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from "vitest";
-import { startCluster } from "../../fixtures/cluster/cluster.ts";
+import { startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
 import { commandLine } from "../../fixtures/cluster/command-line.ts";
 import { createTopic, produce, valuesOf } from "../../fixtures/cluster/topics.ts";
 import { freePorts } from "../../fixtures/system/free-ports.ts";
@@ -79,6 +79,23 @@ test.each([[UP], [["verify", dataDir]]])("the printed command gives up only the 
   const [command] = /vitrine verify --accept-loss[^`\n]*/.exec(await adviceOf(args))!;
   expect(await shell(`npx ${command}`, root)).toMatchObject({ code: 0 });
   await expectReadable("kept");
+});
+
+test("the printed reset lets a group read the new records at lost offsets", async () => {
+  const consume = async () =>
+    (await run(["consume", "other", "--group", "billing", "--exit-at-end", "--data-dir", dataDir])).stdout;
+  {
+    await using cluster = await up();
+    await cluster.fetch("/groups/billing/offsets", { method: "PUT", body: '{"other":{"0":2}}' });
+  }
+  remove(join(dataDir, otherFile()));
+  await run(["verify", "--accept-loss", dataDir]);
+  await using cluster = await up();
+  for (const value of ["a", "b", "c"]) await produce(cluster, "other", value);
+  const advice = async () => /vitrine groups reset[^`]*/.exec((await run(["status", "--data-dir", dataDir])).stdout);
+  const [command] = await waitFor(advice, { what: "the reset command" });
+  expect(await shell(`npx ${command}`, root)).toMatchObject({ code: 0 });
+  expect(await consume()).toBe("a\nb\nc\n");
 });
 
 const ports = await freePorts(4);

@@ -2,10 +2,10 @@
 import { type DataLoss, describeLostOffsets, durationText, type ProblemResource } from "@vitrine/api";
 import { shellWord, upperFirst } from "@vitrine/core";
 import type { LossInfo, TopicLosses } from "@vitrine/kafka-client/engine";
-import type { TrackedGroup } from "@vitrine/monitoring/live-state";
 import { amount, CLUSTER, type Evidence, type Finding, findingKey, topicViewers } from "./finding.ts";
 
-type Groups = readonly Pick<TrackedGroup, "id" | "commits">[];
+type Commits = ReadonlyMap<string, ReadonlyMap<number, { readonly offset: number }>>;
+type Groups = readonly { readonly id: string; readonly commits: Commits }[];
 
 const RANGES_PER_LINE = 8;
 
@@ -64,7 +64,8 @@ function* resetAdvice(losses: readonly DataLoss[], groups: Groups): Generator<Ev
     for (const [offset, rows] of Map.groupBy(passed, ([, first]) => first))
       yield {
         text:
-          `Group ${id} may miss new records at reused offsets. To read them, possibly again, stop it and run ` +
+          `Group ${id} may miss new records at reused offsets. A reset can repeat records. ` +
+          "Unless it was reset after the loss, stop it and run " +
           `vitrine groups reset ${shellWord(id)} --topic ${topic}:${rows.map(([at]) => at).join()} --to ${offset}`,
         audience: (viewer) => viewer.canSee("group", id) && viewer.canSee("topic", topic),
       };
