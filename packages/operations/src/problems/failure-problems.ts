@@ -22,7 +22,7 @@ const AUTHORIZATION_HINT =
 const HINTS: Partial<Record<ErrorName, string>> = {
   NON_EMPTY_GROUP:
     "stop the group's members first (GET /groups/{group} lists them), or leave with " +
-    "DELETE /groups/{group}/members/{member}",
+    "DELETE /groups/{group}/members/{member} ; a killed member stays until its session times out",
   GROUP_ID_NOT_FOUND: "GET /groups lists the existing groups",
   UNKNOWN_MEMBER_ID:
     "the group has active members, which commit their own offsets: stop them first, or commit as one of them",
