@@ -64,7 +64,8 @@ async function readHealth(send: typeof fetch, url: string): Promise<Health> {
   }
 }
 
-const NEXT_COMMAND = /vitrine (topics accept-loss \S+ --partition \w+|brokers \w+(?: \d+)?(?: --[a-z-]+)*)/g;
+const NEXT_COMMAND =
+  /vitrine (topics accept-loss \S+ --partition \w+|faults remove \d+|brokers \w+(?: \d+)?(?: --[a-z-]+)*)/g;
 const RESET_COMMAND = /vitrine (groups reset (?:[\w.:@=,/+-]+|'[^']*'(?:\\''[^']*')*) --topic [\w.:,-]+ --to \d+)$/;
 
 /** `commandLine` completes a suggested command, so that it cannot reach another cluster when it is pasted. */
