@@ -9,7 +9,7 @@ import { buildForRequire } from "./build-for-require.ts";
 import { buildStreams, STREAMS_ENTRY } from "./build-streams.ts";
 import { emitDeclarations } from "./declarations.ts";
 import { ROOT } from "./root.ts";
-import { stripSpaces } from "./strip-spaces.ts";
+import { stripSemicolons, stripSpaces } from "./strip-spaces.ts";
 import { thirdPartyNotices } from "./third-party.ts";
 import { toolScript } from "./tool-script.ts";
 
@@ -28,7 +28,10 @@ export async function buildPackage(outDir: string): Promise<void> {
   const files = [...(await build(outDir, null)), ...(await buildStreams(outDir))];
   for (const [name, source] of Object.entries(LIBRARY_ENTRIES)) await buildForRequire(outDir, name, source);
   for (const name of readdirSync(outDir).filter((file) => /\.c?js$/.test(file)))
-    writeFileSync(join(outDir, name), stripSpaces(name, readFileSync(join(outDir, name), "utf8")));
+    writeFileSync(
+      join(outDir, name),
+      stripSemicolons(name, stripSpaces(name, readFileSync(join(outDir, name), "utf8"))),
+    );
   emitDeclarations([...Object.values(LIBRARY_ENTRIES), STREAMS_ENTRY], join(outDir, "types"));
   process.stderr.write("building the console ...\n");
   buildConsole(join(outDir, "console"));

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { stripSpaces } from "./strip-spaces.ts";
+import { stripSemicolons, stripSpaces } from "./strip-spaces.ts";
 
 test.each([
   ["function add(a, b) {\n\treturn a + +b;\n}\n", "function add(a,b){\nreturn a+ +b;\n}\n"],
@@ -16,4 +16,13 @@ test.each([
 
 test("rejects invalid code", () => {
   expect(() => stripSpaces("file.js", "const = ;")).toThrow("file.js is not valid JavaScript");
+});
+
+test.each([
+  ["a();\nif(b){\nthrow c;\n}", "a()\nif(b){\nthrow c\n}"],
+  ["a();\n[b]=c;\n(d)();", null],
+  ["{\nwhile(a());\n}", null],
+  ["a(`b;\n}`);", null],
+])("only implied semicolons are removed from %j", (code, expected) => {
+  expect(stripSemicolons("a.js", code)).toBe(expected ?? code);
 });

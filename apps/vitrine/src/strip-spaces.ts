@@ -11,6 +11,8 @@ const AROUND_OPERATORS = /(?<=[\w$]) (?=[-+*%<>!^])|(?<=[-+*%<>^]) (?=[\w$])/;
 const OPTIONAL_SPACES = new RegExp(`${AROUND_PUNCTUATION.source}|${AROUND_OPERATORS.source}`, "g");
 /** The bundler precedes each module with its path. The name of a dependency is enough to find the file. */
 const INSTALL_DIRECTORY = /^\/\/ \S*node_modules\//gm;
+/** None of these can continue the statement on the line before. */
+const IMPLIED_SEMICOLON = /;\n(?:\}|(?:const|let|var|if|for|return|throw|function)\b)/y;
 
 /** Keeps every name and line number. Throws if the result is a different program. */
 export function stripSpaces(fileName: string, code: string): string {
@@ -24,6 +26,22 @@ export function stripSpaces(fileName: string, code: string): string {
   stripped += strip(code.slice(position));
   if (normalize(fileName, stripped) !== normalize(fileName, code))
     throw new Error(`Removing spaces changed the meaning of ${fileName}; correct OPTIONAL_SPACES in strip-spaces.ts`);
+  return stripped;
+}
+
+/** Removes the semicolons that the parser inserts again. Call it after `stripSpaces`, whose guarantees it shares. */
+export function stripSemicolons(fileName: string, code: string): string {
+  const ends: number[] = [];
+  const add = ({ end }: Span) => {
+    IMPLIED_SEMICOLON.lastIndex = end - 1;
+    if (IMPLIED_SEMICOLON.test(code)) ends.push(end);
+  };
+  const statements = { ExpressionStatement: add, ReturnStatement: add, ThrowStatement: add, VariableDeclaration: add };
+  new Visitor(statements).visit(parseSync(fileName, code).program);
+  ends.sort((a, b) => a - b);
+  const stripped = [...ends, Infinity].map((end, at) => code.slice(ends[at - 1] ?? 0, end - 1)).join("");
+  if (normalize(fileName, stripped) !== normalize(fileName, code))
+    throw new Error(`Removing semicolons changed the meaning of ${fileName}; correct IMPLIED_SEMICOLON`);
   return stripped;
 }
 
