@@ -12,7 +12,7 @@ import { checkRemovable, drainBroker, removeBroker, runPlan } from "@vitrine/app
 import { megabytes } from "@vitrine/app-server/byte-progress";
 import { type ClusterApi, hasStatus, retrying } from "@vitrine/app-server/cluster-api";
 import { CommandError } from "@vitrine/app-server/command-error";
-import { commandFor } from "@vitrine/app-server/command-name";
+import { commandFor, quoted } from "@vitrine/app-server/command-name";
 import { table } from "@vitrine/app-server/terminal-text";
 import { type CommonOptions, print, warn, write } from "./run-command.ts";
 
@@ -114,7 +114,11 @@ function planText({ effect: { text, bytes, brokers, risks } }: ReassignmentPlan)
 }
 
 function commandLine(command: string, { url, user, caFile, dataDir = "data" }: CommonOptions): string {
-  const given = [url && `--url "${url}"`, user && `--user "${user}"`, caFile && `--ca-file "${caFile}"`];
+  const given = [
+    url && `--url ${quoted(url)}`,
+    user && `--user ${quoted(user)}`,
+    caFile && `--ca-file ${quoted(caFile)}`,
+  ];
   return commandFor(["brokers", command, ...given.filter(Boolean)].join(" "), dataDir);
 }
 
