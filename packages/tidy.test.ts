@@ -152,7 +152,9 @@ const withoutComments = (source: string) =>
 const commentsOf = (source: string) => (source.match(/\/\*[\s\S]*?\*\/|(?:^|\s)\/\/.*$/gm) ?? []).join("\n");
 /** The rule ids at the start of test titles and assertion messages. */
 const titlesOf = (source: string) =>
-  (source.match(/(?<=["`])(?:[A-Z]{1,2}\d{1,2}:? )+(?=[a-zA-Z%$])/g) ?? []).join("\n");
+  (source.match(/(?<=["`])(?:[A-Z]{1,2}\d{1,2}:? )+(?=[a-zA-Z%$])|(?:[ (][A-Z]{1,2}\d+,?){2,}\)["`]/g) ?? []).join(
+    "\n",
+  );
 const importsOf = (source: string) =>
   [...source.matchAll(/\bfrom\s+"([^"]+)"|\bimport\("([^"]+)"\)/g)].map((match) => match[1] ?? match[2]!);
 
@@ -359,7 +361,7 @@ describe("tidy", () => {
       if (isGenerated(path) || path.startsWith("apps/docs/")) continue;
       const content = text(path);
       const citations = SOURCE.test(path)
-        ? [...commentsOf(content).matchAll(cited), ...titlesOf(content).matchAll(/[A-Z]{1,2}\d{1,2}/g)]
+        ? [...commentsOf(content).matchAll(cited), ...titlesOf(content).matchAll(/[A-Z]{1,2}\d+/g)]
         : [...content.matchAll(cited)];
       for (const [rule] of citations) if (!rules.has(rule)) wrong.push(`${path} cites ${rule}, which no SPEC.md has`);
     }

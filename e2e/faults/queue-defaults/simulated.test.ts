@@ -170,7 +170,7 @@ test.each(SEEDS)("with default settings, exactly the poison jobs become dead let
 });
 
 // The jitter of the default backoff usually separates jobs before their last attempt.
-test.each(SEEDS)("SP29 QW1 WK10 jobs that share every attempt with a crashing one survive: seed %d", async (seed) => {
+test.each(SEEDS)("jobs that share every attempt with a crashing one survive: seed %d (SP29 QW1 WK10)", async (seed) => {
   const dead = await simulate(seed, { max_deliveries: 2, backoff_ms: 0 }, async (deployment) => {
     const healthy = Array.from({ length: CONCURRENCY }, (_, id): Work => ({
       id,

@@ -5,7 +5,7 @@ import { startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
 import { createTopic, describeTopic } from "../../fixtures/cluster/topics.ts";
 import { CompactedTopic, EAGER_CLEANER, EAGER_TOPIC } from "../../fixtures/workloads/compacted-topic.ts";
 
-test("PG1 F22 PB40 after a long absence, a leader has no deleted key, aborted record or unended transaction", async () => {
+test("after a long absence, a leader has no deleted key, aborted record or unended transaction (PG1 F22 PB40)", async () => {
   // Compaction keeps the last batch and marker of a producer until it expires.
   const expiry = { VITRINE_SET_PRODUCER_ID_EXPIRATION_MS: "1", VITRINE_SET_LOG_RETENTION_CHECK_INTERVAL_MS: "100" };
   await using cluster = await startCluster({ env: { ...EAGER_CLEANER, ...expiry } });

@@ -86,7 +86,7 @@ test("M140 PB22 a sole broker's lost WAL is a problem across restarts, until it 
   expect(await lossesOf(cluster)).toEqual([]);
 });
 
-test("M32 DF20 PB26 a damaged file keeps its only replica offline, until it is put back or given up", async () => {
+test("a damaged file keeps its only replica offline, until it is put back or given up (M32 DF20 PB26)", async () => {
   const { dataDir, node, copy } = directories();
   const start = () => startCluster({ dataDir, args: ["--brokers", "2", "--controllers", "1"] });
   const damage = () => {

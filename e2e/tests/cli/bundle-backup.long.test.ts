@@ -55,7 +55,7 @@ async function until(path: string, expected: RegExp): Promise<string> {
 
 const untilComplete = () => until("/cluster", /"brokers_active":3,.*"under_replicated":0,"leaderless":0/);
 
-test("BK1 BK3 BK7 a backup under load restores partitions, offsets and settings after all hosts are lost", async ({
+test("a backup under load restores partitions, offsets and settings after all hosts are lost (BK1 BK3 BK7)", async ({
   skip,
 }) => {
   skip(process.platform !== "linux", "needs several loopback addresses");

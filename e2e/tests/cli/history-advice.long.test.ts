@@ -185,7 +185,7 @@ test.each(["gives up", "keeps"])("R19 a host %s the records that a majority of o
   await expectComplete();
 });
 
-test("PB90 QV31 QV32 voters from before a rebuild report it, and rejoin with or without their logs", async () => {
+test("voters from before a rebuild report it, and rejoin with or without their logs (PB90 QV31 QV32)", async () => {
   await kill(...ALL);
   setData([2, 3], "older");
   start(2, 3);

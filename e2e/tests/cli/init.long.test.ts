@@ -173,7 +173,7 @@ async function sqlWarnings(url: string, send = fetch): Promise<string[]> {
   return warnings;
 }
 
-test("IN11 IN13 IN14 IN15 a failed start, a kill and an edit neither repeat nor lose SQL statements", async () => {
+test("a failed start, a kill and an edit neither repeat nor lose SQL statements (IN11 IN13 IN14 IN15)", async () => {
   const dataDir = join(dir, "sql");
   const args = ["--brokers", "1", "--init", initFile("pipeline.yaml", codeBlocks("init.md", "yaml")[1]!)];
   const up = ["up", "--port", "0", "--data-dir", dataDir, ...args];

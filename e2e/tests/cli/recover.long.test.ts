@@ -31,7 +31,7 @@ function adminOf(cluster: RunningCluster) {
   return { ...admin, send, topics, untilInSync: () => waitFor(isInSync, { what: "all replicas to be in sync" }) };
 }
 
-test("QV1 QV4 QV5 QV6 QV15 DG33 an earlier release's secured cluster grows, and is rebuilt from one node", async () => {
+test("an earlier release's secured cluster grows, and is rebuilt from one node (QV1 QV4 QV5 QV6 QV15 DG33)", async () => {
   const root = mkdtempSync(join(tmpdir(), "vitrine-recover-"));
   onTestFinished(() => rmSync(root, { recursive: true, force: true }));
   const dataDir = join(root, "data");

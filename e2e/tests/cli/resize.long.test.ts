@@ -25,7 +25,7 @@ async function vitrine({ dataDir }: RunningCluster, ...args: string[]): Promise<
 const idsOf = (nodes: readonly { id: number }[]) => nodes.map(({ id }) => id);
 const processesOf = async (cluster: RunningCluster) => idsOf((await cluster.json<ClusterReply>("/cluster")).processes);
 
-test("UR2 UR3 UR5 a secured cluster keeps its changed brokers in status, a backup and a restart", SLOW, async () => {
+test("a secured cluster keeps its changed brokers in status, a backup and a restart (UR2 UR3 UR5)", SLOW, async () => {
   const [dataDir, backup] = [join(root, "data"), join(root, "backup")];
   const options = { secure: true, args: ["--brokers", "1"] };
   {
@@ -54,7 +54,7 @@ test("UR2 UR3 UR5 a secured cluster keeps its changed brokers in status, a backu
   }
 });
 
-test("UR1 UR3 UR4 a rejected change leaves the brokers as they are", SLOW, async () => {
+test("a rejected change leaves the brokers as they are (UR1 UR3 UR4)", SLOW, async () => {
   await using cluster = await startCluster({ args: ["--brokers", "1", "--restart", "on-crash"] });
   const headers = { authorization: `Bearer ${cluster.ready.token}` };
   const remove = (id: number) => cluster.fetch(`/brokers/${id}`, { method: "DELETE", headers });

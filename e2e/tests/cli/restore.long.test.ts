@@ -51,7 +51,7 @@ async function writeIdempotently(cluster: RunningCluster, firstValue: number) {
   return writer.written[0]!;
 }
 
-test("QV20 BK5 M131 each restore of a backup reports a gap to readers, and issues new producer ids", async () => {
+test("each restore of a backup reports a gap to readers, and issues new producer ids (QV20 BK5 M131)", async () => {
   const { dataDir, backUp, restore } = directories();
   const start = () => startCluster({ dataDir, args: ["--brokers", "1"] });
   const write = (cluster: RunningCluster, from: number, count: number) =>

@@ -55,7 +55,7 @@ withProgram("postgres", (program) => {
   }
 
   test.each(CONVERTERS)(
-    `IO49 IO100 IO103 CP8 CP14 CP21 %s: the copy follows migrations (seed ${SEED})`,
+    `%s: the copy follows migrations (seed ${SEED}) (IO49 IO100 IO103 CP8 CP14 CP21)`,
     async (format) => {
       const name = format.toLowerCase();
       const [source, sink] = [`from-${name}`, `to-${name}`];

@@ -49,7 +49,7 @@ for (const major of POSTGRES_VERSIONS)
       await task.put(topic.map(({ value }, offset) => ({ value, offset })).slice(from)).finally(() => task.stop());
     }
 
-    test("IO160 IO161 IO162 CP24 a replica is equal after repeated snapshots, reads, changes and records", async () => {
+    test("a replica is equal after repeated snapshots, reads, changes and records (IO160 IO161 IO162 CP24)", async () => {
       const schema = `${ORDINARY_SCHEMA}; ${TABLE}`;
       const [db, copy] = [await CdcDatabase.create(server, schema), await CdcDatabase.create(server, schema)];
       await copy.execute("TRUNCATE types, keyless_types, teams, staff, audit, seats");

@@ -48,7 +48,7 @@ withProgram("postgres", (program) =>
         expected.set(run, expectedRecords(records.map(comparedRecord), usedDifferences));
     }, 600_000);
 
-    test.each([...RUNS.keys()])("IO54 IO56 IO57 same topics, keys, values, headers and schemas: %s", (run) => {
+    test.each([...RUNS.keys()])("same topics, keys, values, headers and schemas: %s (IO54 IO56 IO57)", (run) => {
       const byTopic = (records: readonly PrintedRecord[]) => Object.groupBy(records, ({ topic }) => topic);
       expect(differencesOf(byTopic(actual.get(run)!), byTopic(expected.get(run)!))).toEqual([]);
       const streamed = (records: readonly PrintedRecord[]) =>

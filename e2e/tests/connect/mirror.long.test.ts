@@ -42,7 +42,7 @@ async function recordsOf(cluster: RunningCluster, topic: string): Promise<Read[]
   );
 }
 
-test("IO90 IO91 IO92 records are copied to the same partitions, and a group resumes without missing any", async () => {
+test("records are copied to the same partitions, and a group resumes without missing any (IO90 IO91 IO92)", async () => {
   await createTopic(west, "orders", { partitions: PARTITIONS, replication: 1 });
   const write = async (from: number, to: number) => {
     const records = Array.from({ length: to - from }, (_, i) => ({ key: `k${from + i}`, value: from + i }));

@@ -212,7 +212,7 @@ describe("a shared group", () => {
   });
 });
 
-test("GM41 GM42 GM43 latest means the time of joining, also after a rebalance and for partitions added later", async () => {
+test("latest means the time of joining, also after a rebalance and for partitions added later (GM41 GM42 GM43)", async () => {
   const group = "/groups/newcomers";
   const join = (member: string) =>
     call<MemberReply>("POST", `${group}/members`, { topics: ["news"], member, from: "latest" });

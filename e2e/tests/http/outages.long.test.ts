@@ -12,7 +12,7 @@ const rowsOf = async ({ cluster }: TestCluster) => (await cluster.json<ClusterRe
 const statesOf = async (vitrine: TestCluster) => (await rowsOf(vitrine)).map(({ state }) => state);
 
 test.each([false, true])(
-  "FO2 FO4 UW5 three brokers return from an outage (secured: %s)",
+  "three brokers return from an outage (secured: %s) (FO2 FO4 UW5)",
 
   async (secure) => {
     await using vitrine = await startTestCluster(3, secure);

@@ -41,7 +41,7 @@ describeWith(namespaces(), "a cluster of containers", () => {
   const synced = (container: Container) => until(container, async () => (await syncCheck(container)).exitCode === 0);
   const curl = async (url: string) => (await host.run(["curl", "-s", url])).output;
 
-  test("CM2 CM3 CM9 CM12 the manual's cluster keeps its records when a container is replaced with an empty one", async () => {
+  test("the manual's cluster keeps its records when a container is replaced with an empty one (CM2 CM3 CM9 CM12)", async () => {
     const declared = {
       VITRINE_INIT: "{topics: [{name: orders, partitions: 3, records: [{value: seed}]}]}",
       VITRINE_CONSOLE: "true",

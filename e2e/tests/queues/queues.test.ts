@@ -25,7 +25,7 @@ describe.concurrent("jobs", () => {
   redriveContract(() => cluster);
   singleJobContract(() => cluster);
 
-  test("QU2 QU3 QU6 concurrent first receives at every process create the queue once, and share its jobs", async () => {
+  test("concurrent first receives at every process create the queue once, and share its jobs (QU2 QU3 QU6)", async () => {
     await createTopic(cluster, "first", SPREAD);
     const written = await writeNumbered(cluster, "first", { partitions: 3, from: 0, count: 40 });
     const workers = [queueOf("first"), ...atBrokers("first")].map(async (worker) => {
@@ -224,7 +224,7 @@ describe.concurrent("jobs", () => {
   });
 });
 
-test("QU8 QU14 QU18 after a kill, receipts stay valid, other partitions serve, and unknown counts are null", async () => {
+test("after a kill, receipts stay valid, other partitions serve, and unknown counts are null (QU8 QU14 QU18)", async () => {
   await createTopic(cluster, "failover", { assignments: { 0: [1, 2, 3] } });
   await createTopic(cluster, "partial", { assignments: { 0: [1], 1: [2] } });
   const [replicated, partial] = await Promise.all([queueOf("failover").create(), queueOf("partial").create()]);

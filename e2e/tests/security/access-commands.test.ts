@@ -95,7 +95,7 @@ test("a role change keeps other ACLs, and is in effect on every broker when it r
   expect(await cluster.json("/acls?principal=dana")).toMatchObject({ data: [deny] });
 });
 
-test("US1 US7 US9 a disabled user is rejected on every port, and its queue reports it until it is transferred", async () => {
+test("a disabled user is rejected on every port, and its queue reports it until it is transferred (US1 US7 US9)", async () => {
   const morgan = await cluster.createUser("morgan", { role: "operator" });
   await morgan.fetch("/queues/receipts", { method: "PUT" });
   expect(vitrine("users delete morgan", IN_TERMINAL)).toMatchObject({

@@ -191,7 +191,7 @@ describe.each(SERVERS)("$name", ({ name: server, open }) => {
   test.each([
     ["page token", {}, FOR_PAGES],
     ["key-limited token", { keys: ["ann"] }, FOR_KEY_LIMITS],
-  ])("HS1 HS3 HS9 exactly the listed routes accept a %s, also through the gateway", async (_kind, limit, listed) => {
+  ])("exactly the listed routes accept a %s, also through the gateway (HS1 HS3 HS9)", async (_kind, limit, listed) => {
     const headers = await pageToken(limit);
     const proxy = PROXIES.get(server);
     // A response to HEAD has no body with the reason for its 403.

@@ -131,7 +131,7 @@ function layoutOf(topic: string, name: FormatName, columns: readonly Field[]): T
 }
 
 describeWith(findPython(), "Python", ({ program }) => {
-  test("XF2, XF6, XF12 to XF15: each side reads what the other writes, through a secured registry", async () => {
+  test("each side reads what the other writes, through a secured registry (XF2, XF6, XF12 to XF15)", async () => {
     await using cluster = await startCluster({ secure: true, args: ["--brokers", "1"] });
     const { username, password, ca_file: caFile } = cluster.security;
     const [url, user] = [cluster.ready.schema_registry, `${username}:${password}`];

@@ -25,7 +25,7 @@ const canonical = (digits: string) => ({
 });
 
 describeWith(findPython(), "pull queries compared with DuckDB", ({ program }) => {
-  test("XV6 XV7 XQ1 XQ6 XQ7 XQ11 XQ12 XQ13 filters, joins, groups, orders and subqueries", async () => {
+  test("filters, joins, groups, orders and subqueries (XV6 XV7 XQ1 XQ6 XQ7 XQ11 XQ12 XQ13)", async () => {
     await using cluster = await startCluster({ args: ["--brokers", "1"] });
     const post = async (path: string, body: string, headers = {}) => {
       const response = await cluster.fetch(path, { method: "POST", body, headers });

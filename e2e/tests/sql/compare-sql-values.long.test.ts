@@ -100,7 +100,7 @@ describeWith(
   javaProgram("../../references/comparisons/sql/SqlValuesReference.java"),
   "SQL values and the JDK",
   ({ classPath }) => {
-    test("XE4, XE7, XE9, XE23: seeded operations have Java's results", async () => {
+    test("seeded operations have Java's results (XE4 XE7 XE9 XE23)", async () => {
       const samples = await Promise.all(CASES.map((arbitrary) => fc.sample(arbitrary, { seed: 31, numRuns: 1_500 })));
       const cases = samples.flat();
       const input = cases.map(([operation]) => operation).join("\n");

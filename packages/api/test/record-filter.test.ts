@@ -70,7 +70,7 @@ test.each([
   ['"not"', true],
   ["value", false],
   ["order", false],
-])("FL1 FL2 FL3 FL4 %s: %s", (text, found) => expect(finds(text)).toBe(found));
+])("%s: %s (FL1 FL2 FL3 FL4)", (text, found) => expect(finds(text)).toBe(found));
 
 test("FL3 non-JSON data has no properties, and a tombstone has no value", () => {
   const text = { ...order, value: () => "plain alice" };

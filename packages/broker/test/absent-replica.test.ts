@@ -79,7 +79,7 @@ function withHeldTombstone() {
   return t;
 }
 
-test("PG1 PG3 PG5 a tombstone waits for an absent replica, and then goes without another write", () => {
+test("a tombstone waits for an absent replica, and then goes without another write (PG1 PG3 PG5)", () => {
   const { cluster, stored, start, heldFor, recopies } = withHeldTombstone();
   const compactions = () => cluster.logger.filter((line) => line.includes("compacted up to")).length;
   const before = compactions();

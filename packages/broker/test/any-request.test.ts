@@ -42,7 +42,7 @@ function withKnownNames(message: MessageTable, version: number, known: Known, ra
   return struct(message.fields, sampleMessage(message, version, random) as object);
 }
 
-test("B55 B56 B58 random client requests cause no internal error, and immediate responses can be encoded", () => {
+test("random client requests cause no internal error, and immediate responses can be encoded (B55 B56 B58)", () => {
   const cluster = new SmallCluster();
   createTopic(cluster, "constructor", 2);
   const { memberId } = new GroupClient(cluster, "toString").alone();

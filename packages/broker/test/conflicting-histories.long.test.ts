@@ -79,7 +79,7 @@ function setUp(seed: number, { voters = [1, 2, 3], added = [4] } = {}) {
   return { cluster, admin, disk, probe, pass, kill, write, rebuilt, start, rejoined, stopped, state };
 }
 
-test.each(SEEDS)("DG32 DG34 DG36 one node does not stop the others, whichever restart (seed %i)", (seed) => {
+test.each(SEEDS)("one node does not stop the others, whichever restart (seed %i) (DG32 DG34 DG36)", (seed) => {
   const { cluster, probe, pass, kill, write, rebuilt, start, rejoined, stopped, state } = setUp(seed);
   const odd = rebuilt(3, seed % 2 ? "backup" : "recover");
   kill(3);

@@ -58,7 +58,7 @@ function start({ isController = false, tailBytesMax = 1 << 20, properties = {} }
 }
 
 test.for([false, true])(
-  "DH5 to DH10, R50 to R52 a stalled broker gives up leadership and recovers; controller: %s",
+  "a stalled broker gives up leadership and recovers; controller: %s (DH5 to DH10, R50 to R52)",
   (isController) => {
     const { cluster, client, sick, others, partition, readiness, stall, send, electPreferred } = start({
       isController,
@@ -92,7 +92,7 @@ test.for([false, true])(
 );
 
 test.for([false, true])(
-  "DH7 DH8 R51 a full broker gives up leadership and stays in sync; controller: %s",
+  "a full broker gives up leadership and stays in sync; controller: %s (DH7 DH8 R51)",
   (isController) => {
     const { cluster, client, sick, others, partition, readiness, fill, electPreferred } = start({ isController });
     fill(sick);
@@ -118,7 +118,7 @@ test("DH3 DH7 a broker whose reads hang gives up leadership", () => {
   expect(client.values("led")).toHaveLength(3);
 });
 
-test("DH5 DH6 P14 a stall of a shared disk changes no metadata", () => {
+test("a stall of a shared disk changes no metadata (DH5 DH6 P14)", () => {
   const { cluster, stall, send } = start();
   const before = cluster.broker(1).image.offset;
   const resumes = ALL.map((id) => stall(id));

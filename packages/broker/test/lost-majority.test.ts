@@ -48,7 +48,7 @@ test("DG31 DG33 a survivor that meets a new cluster keeps its data, and stops wi
   expect(disk(3).logs.get(METADATA_LOG)).toEqual(before.logs.get(METADATA_LOG));
 });
 
-test("M130 M131 M132 DG33 a rebuild from a stale survivor reuses no epoch, and keeps an old node out", () => {
+test("a rebuild from a stale survivor reuses no epoch, and keeps an old node out (M130 M131 M132 DG33)", () => {
   const { cluster, admin, kill, startEmpty, disk } = setUp();
   admin.createTopic("elsewhere", [[1, 2]]);
   kill([3]);

@@ -71,7 +71,7 @@ test("DG4 the setting deletes the stray logs that it names, and no others", () =
   expect(["named", "other", "live"].map((name) => admin.holders(name))).toEqual([[], NODES, NODES]);
 });
 
-test("DG2 DG5 DG6 rolled-back metadata deletes no newer topic, offset or replica", () => {
+test("rolled-back metadata deletes no newer topic, offset or replica (DG2 DG5 DG6)", () => {
   const { cluster, admin, restart, create } = setUp();
   const group = new GroupClient(cluster, "g");
   const move = (to: NodeId) => {
@@ -110,7 +110,7 @@ test("DG6 restarting as advised brings back a partition whose log is newer than 
 });
 
 test.each(["this", "an earlier"])(
-  "DG1 DG2 DG3 a broker learns of removals from a snapshot of %s release",
+  "a broker learns of removals from a snapshot of %s release (DG1 DG2 DG3)",
   (release) => {
     const { cluster, admin, store, settle, create, strays } = setUp();
     create("deleted");
@@ -141,7 +141,7 @@ test.each([
   ["intact", "stale", "missing"],
   ["stale", "missing", "suspect"],
   ["suspect", "suspect", "suspect"],
-])("R62 R63 DG12 the best copy wins among %s, %s and %s metadata", (...kinds) => {
+])("the best copy wins among %s, %s and %s metadata (R62 R63 DG12)", (...kinds) => {
   const { admin, restart, create, strays } = setUp();
   const old = restart();
   create("t");

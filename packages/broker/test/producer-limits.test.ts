@@ -47,7 +47,7 @@ function withOpenTransaction() {
   return started;
 }
 
-test("DG40 DG41 DG42 ids beyond the limit are counted, logged once, and recent until they would have expired", () => {
+test("ids beyond the limit are counted, logged once, and recent until they would have expired (DG40 DG41 DG42)", () => {
   const { cluster, write, describe, warnings } = start({ "producer.id.expiration.ms": "5000" });
   const report = (id = 1) => cluster.broker(id).safeguards().producers;
   const setLimit = (idsMax: number) => {

@@ -59,7 +59,7 @@ test.each([
   expect(warnings).toEqual([expect.stringContaining("broker 3 has"), expect.stringContaining("[3] warn this broker")]);
 });
 
-test("B11 M141 M142 a sole replica from an earlier process's copy is a possible loss until it is dismissed", () => {
+test("a sole replica from an earlier process's copy is a possible loss until it is dismissed (B11 M141 M142)", () => {
   const { cluster, admin, diskOf, write, restart, losses } = setUp([3]);
   write("first");
   const copy = new Map([[3, diskOf(3)]]);

@@ -110,7 +110,7 @@ test("SH11 unknown topics, partitions and groups get errors that clients retry",
   expect(b.fetch({ groupId: "other", maxWaitMs: 60_000 })).toEqual(["UNKNOWN_TOPIC_OR_PARTITION"]);
 });
 
-test("SH22 SH23 SH24 a backlog on disk is read once, in small pieces, and is not starved", () => {
+test("a backlog on disk is read once, in small pieces, and is not starved (SH22 SH23 SH24)", () => {
   const { queue, a, b } = start({ partitions: 2 }, COLD);
   queue.write(
     Array.from({ length: 40 }, () => 2),

@@ -88,7 +88,7 @@ test("SH41 a lock that could not be written is reported as unconfirmed", () => {
   expect(tagJson(rowsOf(queue.result(queue.send(RECEIVE)))[0]!, QUEUE_TAG)).toMatchObject({ isUnconfirmed: true });
 });
 
-test.for(["producer", "gzip"])("SH50 SP70 SP71 a producer's delay holds until it ends: compression %s", (codec) => {
+test.for(["producer", "gzip"])("a producer's delay holds until it ends: compression %s (SH50 SP70 SP71)", (codec) => {
   const queue = start({ topicConfigs: { "compression.type": codec } });
   add(queue, [HOUR_MS, HOUR_MS, 500, "soon", -1]);
   expect(new TestConsumer(queue, "a").fetch()).toEqual(["3-4 x1"]);

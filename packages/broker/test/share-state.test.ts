@@ -79,7 +79,7 @@ test("SH13 a group's partitions share their reads, and changes queue behind the 
 });
 
 test.for(["before", "after"] as const)(
-  "SH14 SH15 SH31 while writes fail %s they apply, acquisition stops, and expiry does not undo an accept (KAFKA-19436)",
+  "while writes fail %s they apply, acquisition stops, and expiry undoes no accept (KAFKA-19436, SH14 SH15 SH31)",
   (when) => {
     const configs = { "share.record.lock.duration.ms": "1000" };
     const { cluster, queue, a } = start({ configs }, { "share.coordinator.write.timeout.ms": "1600" });
@@ -115,7 +115,7 @@ test("SH15 a write to a frozen coordinator is sent to its successor without wait
   expect(queue.storedStartOffset()).toBe(1);
 });
 
-test("SH14 SH16 SH32 a leader that misses a reset is fenced by its next write or confirmation", () => {
+test("a leader that misses a reset is fenced by its next write or confirmation (SH14 SH16 SH32)", () => {
   const { cluster, queue, a } = start();
   queue.write([3]);
   a.fetch();

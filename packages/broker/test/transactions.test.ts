@@ -51,7 +51,7 @@ describe.each([
   ["transactions v2", 2],
   ["the older flow", 1],
 ] as const)("%s", (_name, version) => {
-  test("B80 B81 B84 committed records become visible in all partitions, and aborted ones never do", () => {
+  test("committed records become visible in all partitions, and aborted ones never do (B80 B81 B84)", () => {
     const [a, b] = [newTopic(), newTopic()];
     const producer = new TransactionalClient(cluster, `both-${version}`, version);
     expect(producer.init()).toBe("NONE");

@@ -95,7 +95,7 @@ test("CN35 a write error fails the task immediately, even during a poll", async 
   await one.connectors.remove("nowhere");
 });
 
-test("CN32 CN33 CN34 a sink delivers each record once, and sends failed ones to the dead letter queue", async () => {
+test("a sink delivers each record once, and sends failed ones to the dead letter queue (CN32 CN33 CN34)", async () => {
   const file = testFile();
   await cluster.write("orders", [
     { value: { id: 1 } },
@@ -237,7 +237,7 @@ test("CN22 concurrent patches are all applied", async () => {
   await one.connectors.remove("patched");
 });
 
-test("CN4 CN24 CN43 paused tasks do nothing, stopped ones are gone, and only then offsets may be changed", async () => {
+test("paused tasks do nothing, stopped ones are gone, and only then offsets may be changed (CN4 CN24 CN43)", async () => {
   const offsets = new ConnectorOffsets(one.worker);
   expect(await offsets.reset("numbers")).toMatchObject({ ok: false, kind: "state" });
   await one.connectors.setTarget("numbers", "PAUSED");

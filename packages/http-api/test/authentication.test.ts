@@ -120,7 +120,7 @@ test("HA6: a session ends when idle, when old, at sign-out and when displaced by
   expect([await status(other), await status(first)]).toEqual([200, 401]);
 });
 
-test("HA6, HA10, HA11: a password change ends sessions and page tokens, but not API tokens", async () => {
+test("a password change ends sessions and page tokens, but not API tokens (HA6 HA10 HA11)", async () => {
   const [own, other] = [{ ...(await signIn("alice")), ...OWN_PAGE }, await signIn("alice")];
   const api = await issue("/tokens", { name: "backend" }, own);
   const page = await issue("/page-tokens", { topics: ["orders"] }, api.headers);

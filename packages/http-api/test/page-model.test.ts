@@ -31,7 +31,7 @@ interface Reader {
 }
 
 test.each(SEEDS)(
-  "PC2 PC4 PC7 WB5 WB8 WB9 every subscriber sees exactly its records, seed %d",
+  "every subscriber sees exactly its records, seed %d (PC2 PC4 PC7 WB5 WB8 WB9)",
   async (seed) => {
     const random = seededRandom(seed);
     const below = (end: number) => randomBelow(random, end);

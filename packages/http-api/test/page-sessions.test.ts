@@ -75,7 +75,7 @@ describe.each([
     expect([got, states]).toEqual([new Set(range(0, 500).map((row) => `7-${row}`)), new Set(["live"])]);
   });
 
-  test("PC7 WB9 HA25 a new room works after one renewal, and a foreign one fails after one", async () => {
+  test("a new room works after one renewal, and a foreign one fails after one (PC7 WB9 HA25)", async () => {
     const [topic, rooms] = [await site.newTopic(), ["old"]];
     const { client, tokens } = await site.page(() => ({ ...ALL, subject: "ann", keys: rooms }), network);
     const [old, added, foreign] = [collector(), collector(), collector()];
@@ -182,7 +182,7 @@ describe.each([
     ]);
   });
 
-  test("WB2 WB3 WB5 writes whose responses are lost are stored once and in order, also a large one", async () => {
+  test("writes whose responses are lost are stored once and in order, also a large one (WB2 WB3 WB5)", async () => {
     const topic = await site.newTopic();
     const page = await site.page(() => ALL, network);
     const stored = async () =>

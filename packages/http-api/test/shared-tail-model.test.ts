@@ -56,7 +56,7 @@ function textOf(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString();
 }
 
-test.each(SEEDS)("TL2, TL6, TL9, TL13: each reader receives what a private consumer does (seed %i)", async (seed) => {
+test.each(SEEDS)("each reader receives what a private consumer does (seed %i) (TL2 TL6 TL9 TL13)", async (seed) => {
   const [random, network] = [seededRandom(seed), seededRandom(-seed)];
   const below = (count: number) => random.nextUint32() % count;
   const pick = <Item>(items: readonly Item[]) => items[below(items.length)]!;

@@ -77,7 +77,7 @@ test("WP2 a batch above max.message.bytes is split, and only a call that is too 
 });
 
 test.each(["reconnect", "silence", "close()"])(
-  "WB2 WB7 WP3 WP4 pipelined calls are written once after a %s",
+  "pipelined calls are written once after a %s (WB2 WB7 WP3 WP4)",
   async (event) => {
     const { page, batches, hold, sockets, sent } = await setUp();
     const [cluster, release] = [page(), hold()];

@@ -27,7 +27,7 @@ test.each([
   { logs: "equal logs", ends: [7, 7, 7], line: "1 isr 1,2,3 elr - last -" },
   { logs: "a leader that is behind", ends: [5, 7, 7], line: "2 isr 2,3 elr - last -" },
   { logs: "one complete log", ends: [5, 6, 7], line: "3 isr 3 elr - last -" },
-])("M150 M151 M152 after a full restart with $logs, only the most complete ones stay in the ISR", ({ ends, line }) => {
+])("after a full restart with $logs, only the longest ones stay in the ISR (M150 M151 M152)", ({ ends, line }) => {
   const { cluster, start } = setUp([1, 2, 3]);
   cluster.failOver();
   const [first, second, third] = ends.map((end, index) => start(index + 1, end));

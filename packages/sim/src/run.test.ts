@@ -13,7 +13,7 @@ test("S80 profile disk-faults damages logs, and all are repaired", () => {
   expect(Math.max(...reports.map(({ damagedLogs }) => damagedLogs))).toBeGreaterThan(1);
 });
 
-test("S87 S88 S89 profile returning-disk injects its faults, and nothing is lost", () => {
+test("profile returning-disk injects its faults, and nothing is lost (S87 S88 S89)", () => {
   const reports = [2, 3, 4].map((seed) => runSeed({ seed, profile: "returning-disk" }));
   expect(reports.map(({ failure }) => failure)).toEqual([null, null, null]);
   expect(Math.max(...reports.map(({ returnedDisks }) => returnedDisks))).toBeGreaterThan(1);

@@ -44,7 +44,7 @@ function intercepted(engine: Engine, intercept: Call): Engine {
   });
 }
 
-test("XC10 XC11 XC13 a query starts at the end, resumes after a restart, and leaves nothing behind", async () => {
+test("a query starts at the end, resumes after a restart, and leaves nothing behind (XC10 XC11 XC13)", async () => {
   const work: boolean[] = [];
   const first = startService(cluster.engine, "life", { onWork: (hasWork) => work.push(hasWork) });
   expect(await first.client.run("SHOW STREAMS")).toMatchObject({ sources: [] });
@@ -129,7 +129,7 @@ test("XC1 XC2 two servers write concurrently, and lost responses apply nothing t
   expect(await two.client.sourceNames()).toEqual([]);
 });
 
-test("XC3 XC4 XC13 a stored version 1 log runs, finishes its cleanup, and halts at a newer command", async () => {
+test("a stored version 1 log runs, finishes its cleanup, and halts at a newer command (XC3 XC4 XC13)", async () => {
   const log = readFileSync(new URL("commands-v1.ndjson", import.meta.url), "utf8")
     .trim()
     .split("\n");
@@ -339,7 +339,7 @@ test("XC14 XC18 readers and page tokens change nothing, and learn nothing about 
   expect(JSON.stringify(await root.run("DESCRIBE p_out"))).toContain("4711");
 });
 
-test("XC14 XC15 XC16 statements and queries have their user's permissions", async () => {
+test("statements and queries have their user's permissions (XC14 XC15 XC16)", async () => {
   const others = [allow("alice", "ALL", "A_OUT"), allow("bob", "DESCRIBE", "a_in"), allow("bob", "READ", "A_OUT")];
   const granted = authorizerOf([...others, allow("alice", "READ", "a_in")]);
   let authorizer = granted;

@@ -44,7 +44,7 @@ function cluster(brokers: number) {
   return { ...directory, nodes: nodesOf(directory.path, directory.cluster), lines, prepare };
 }
 
-test("QV20 QV21 QV22 a restore with a missing node can be repeated after each step", TIMEOUT, async () => {
+test("a restore with a missing node can be repeated after each step (QV20 QV21 QV22)", TIMEOUT, async () => {
   const { path, nodes } = cluster(3);
   await fill(nodes.slice(1));
   for (const limit of [1, 2]) {

@@ -75,7 +75,7 @@ test.each([
   expect(planGrowth(stopped(1, metadata), [stopped(2, stored(4))]).ok).toBe(false);
 });
 
-test("QV10 QV11 QV12 QV14 a rebuild can be repeated after each step", TIMEOUT, async () => {
+test("a rebuild can be repeated after each step (QV10 QV11 QV12 QV14)", TIMEOUT, async () => {
   const { path, read } = await onDisk(stored(50, 2), stored(4), stored(9));
   // The first plan starts with the rename, and the later ones have the three installs.
   for (const [wallMs, limit] of [1, 1, 2, 3].entries()) {

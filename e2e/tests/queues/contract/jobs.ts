@@ -11,7 +11,7 @@ export function queueContract(served: () => Served, brokers: "vitrine" | "kafka"
   const { queueOf, filledQueue, expectAudited } = queuesAt(served);
   const counted = (count: number) => (brokers === "vitrine" ? count : null);
 
-  test("QU3 QU6 QK5 QK8 workers get exactly what they request, once, and can repeat an accept", async () => {
+  test("workers get exactly what they request, once, and can repeat an accept (QU3 QU6 QK5 QK8)", async () => {
     await createTopic(served(), "shared", { partitions: 3 });
     const written = await writeNumbered(served(), "shared", { partitions: 3, from: 0, count: 60 });
     const queue = queueOf("shared");
@@ -56,7 +56,7 @@ export function queueContract(served: () => Served, brokers: "vitrine" | "kafka"
     });
   });
 
-  test("QU5 QK10 QK11 a queue in use can be changed, purged, deleted and created again", async () => {
+  test("a queue in use can be changed, purged, deleted and created again (QU5 QK10 QK11)", async () => {
     const queue = await filledQueue("reused", 5, { dead_letter_topic: "reused-failures" });
     const [job] = await queue.take(1);
     const settings = { lock_ms: 45_000, max_deliveries: 3, max_in_flight: 150 };

@@ -61,7 +61,7 @@ export function kafkaLimits(served: () => Served, bootstrapServers: () => string
     await queue.expectState({ lag: 0, settings: { dead_letter_topic: null } });
   });
 
-  test("QK3 QK8 QK10 another gateway has its own receipts, prevents a purge, and releases its jobs when it stops", async () => {
+  test("another gateway has its own receipts, prevents a purge, and releases its jobs when it stops (QK3 QK8 QK10)", async () => {
     const queue = await filledQueue("two-gateways", 2);
     const own = await queue.take(1);
     const other = await attachTo(bootstrapServers());

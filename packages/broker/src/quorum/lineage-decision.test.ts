@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { decideLineage } from "./lineage-decision.ts";
 import type { History } from "./lineage.ts";
 
-test("DG32 DG33 DG34 DG36 a minority neither stops a serving majority nor starts a history beside it", () => {
+test("a minority neither stops a serving majority nor starts a history beside it (DG32 DG33 DG34 DG36)", () => {
   const random = seededRandom(1);
   const pick = <Item>(...items: Item[]) => items[random.nextUint32() % items.length]!;
   const intact = () => ({ generation: 1, createdMs: 1, endOffset: pick(10, 11, 12) });

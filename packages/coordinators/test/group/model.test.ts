@@ -45,7 +45,7 @@ const ENTERED_FROM: Readonly<Record<string, readonly string[]>> = {
   Dead: ["Empty", "PreparingRebalance", "CompletingRebalance", "Stable", "Dead"],
 };
 
-test("GC1 GC2 GC61 one generation at a time, the leader is a member, one response per request, no lost commit", async () => {
+test("one generation at a time, the leader is a member, one response per request, no lost commit (GC1 GC2 GC61)", async () => {
   let acknowledged = 0;
   let changes = 0;
   await fc.assert(

@@ -51,7 +51,7 @@ function randomUpdate(below: (bound: number) => number, stored: StoredPartition)
   return next(state, { ranges, startOffset: state.startOffset + (below(5) === 0 ? below(40) : 0) });
 }
 
-test("GC121 GC122 GC123 pages match the model after any update, compaction, rewrite or partial append", () => {
+test("pages match the model after any update, compaction, rewrite or partial append (GC121 GC122 GC123)", () => {
   for (let seed = 1; seed <= 8; seed++) {
     const random = seededRandom(seed);
     const below = (bound: number) => randomBelow(random, bound);

@@ -106,7 +106,7 @@ describe("offsets in transactions", () => {
     expect(group.coordinator.newest(record!)).toMatchObject({ value: { offset: 5, topicId: ZERO_UUID } });
   });
 
-  test("GC55 GC57 GC61 random histories agree with a plain list", async () => {
+  test("random histories agree with a plain list (GC55 GC57 GC61)", async () => {
     const producer = fc.nat(2);
     const step = fc.oneof(
       fc.record({ do: fc.constant("commit" as const) }),

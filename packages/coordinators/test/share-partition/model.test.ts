@@ -192,7 +192,7 @@ class Comparison {
   }
 }
 
-it("SP1 SP2 SP7 SP51 SP60 random operations have the results of a model with one object per offset", () => {
+it("random operations have the results of a model with one object per offset (SP1 SP2 SP7 SP51 SP60)", () => {
   for (let seed = 1; seed <= SEEDS; seed++) {
     const comparison = new Comparison(seed);
     expect(() => {

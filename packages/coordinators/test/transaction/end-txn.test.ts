@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { producerOf, TestTransactions } from "./test-transactions.ts";
 
-test("TC1 TC20 TC31 TC33 a transaction from its beginning to its end", () => {
+test("a transaction from its beginning to its end (TC1 TC20 TC31 TC33)", () => {
   const t = new TestTransactions();
   const producer = t.begin();
   expect(t.add(producer, { t: [0, 1] })).toBe("NONE");

@@ -57,7 +57,7 @@ test.each([
   ["in v2", 2, 0],
   ["before v2, near the last epoch", 0, 32_763],
   ["in v2, near the last epoch", 2, 32_763],
-])("TC1 TC4 TC61 a transaction commits in all partitions or in none, %s", async (_name, version, epoch) => {
+])("a transaction commits in all partitions or in none, %s (TC1 TC4 TC61)", async (_name, version, epoch) => {
   let committed = 0;
   let aborted = 0;
   await fc.assert(

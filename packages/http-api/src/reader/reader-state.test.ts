@@ -42,7 +42,7 @@ function randomSource(below: (end: number) => number, start: Positions, onPoll: 
   };
 }
 
-test.each([1, 2, 3])("RD1 RD2 RD3 RD4 RD5 RD7 RD8: each record is taken once and in order (seed %i)", (seed) => {
+test.each([1, 2, 3])("each record is taken once and in order (seed %i) (RD1 RD2 RD3 RD4 RD5 RD7 RD8)", (seed) => {
   const random = seededRandom(seed + Number(process.env["VITRINE_TEST_SEED"] ?? 0));
   const below = (end: number) => randomBelow(random, end);
   let cursor = [0, 0];

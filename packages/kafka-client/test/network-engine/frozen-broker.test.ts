@@ -53,7 +53,7 @@ async function listen(respond: (apiKey: number, die: () => void) => unknown) {
   return { host: "127.0.0.1", port: (server.address() as AddressInfo).port, rack: null };
 }
 
-test("MD13, MD14, MD15: requests that wait for a frozen controller delay neither heartbeats nor its removal", async () => {
+test("requests that wait for a frozen controller delay neither heartbeats nor its removal (MD13 MD14 MD15)", async () => {
   const partitions = [newDescribeQuorumResponsePartitionData({ leaderId: 2 })];
   const responses = new Map<number, unknown>([
     [ApiKey.ApiVersions, newApiVersionsResponse({ apiKeys })],

@@ -101,7 +101,7 @@ const idsOf = (input: Partial<FlowInput>, query?: Query) => graphOf(input, query
 const edgesOf = (input?: Partial<FlowInput>) =>
   graphOf(input).edges.map(({ from, kind, to, rate, lag }) => `${from} ${kind} ${to} ${rate} ${lag}`);
 
-test("FW6 FW7 FW8 a stage's producers, group and internal topics fold into one node", () => {
+test("a stage's producers, group and internal topics fold into one node (FW6 FW7 FW8)", () => {
   expect(edgesOf()).toEqual([
     "connector:shop write topic:orders 7 null",
     "producer:till (ann) write topic:orders 1 null",

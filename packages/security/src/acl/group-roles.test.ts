@@ -19,7 +19,7 @@ const anyAcl: fc.Arbitrary<Acl> = fc.record({
   host: fc.constant("*"),
 });
 
-test("AC12, AC17, AC18 groups and a former name decide like the same ACLs of the user, also in exported rules", async () => {
+test("groups and a former name decide like the same ACLs of the user, also in exported rules (AC12 AC17 AC18)", async () => {
   const inputs = fc.tuple(fc.array(anyAcl), fc.subarray([...ROLES]), fc.boolean(), anyAcl);
   const property = fc.property(inputs, ([acls, roles, allowIfNoAcl, { operation, resourceType, resourceName }]) => {
     const decisions = (authorizer: Authorizer, principal: Principal) => [

@@ -148,7 +148,7 @@ describe("the session", () => {
     return session.verified(verification, nowMs);
   };
 
-  test("SA1 SA3 SA6 SA7 which requests are allowed when", () => {
+  test("which requests are allowed when (SA1 SA3 SA6 SA7)", () => {
     const session = newSession();
     const routes = () => (["other", "authenticate", "api-versions"] as const).map((kind) => session.route(kind, 0));
     expect(routes()).toEqual(["unauthenticated", "unauthenticated", "serve"]);
@@ -171,7 +171,7 @@ describe("the session", () => {
     expect([...routes(), session.route("handshake", 9e9)]).toEqual(["serve", "superfluous", "serve", "superfluous"]);
   });
 
-  test("SA2 SA5 SA9 failures are final", () => {
+  test("failures are final (SA2 SA5 SA9)", () => {
     expect(newSession().handshake("GSSAPI", false, 0)?.error).toBe("UNSUPPORTED_SASL_MECHANISM");
     for (const verification of [accepted("ANONYMOUS"), { type: "invalid", message: "no" } as const]) {
       const session = newSession();

@@ -69,7 +69,7 @@ function check(lines: string, evaluate = run): void {
 }
 
 describe("expressions", () => {
-  test("XE1, XE2, XE3: literals and constants", () => {
+  test("literals and constants (XE1 XE2 XE3)", () => {
     check(`
       -2147483648 ==> INTEGER -2147483648
       2147483648 ==> BIGINT 2147483648
@@ -120,7 +120,7 @@ describe("expressions", () => {
       CAST(MS AS TIMESTAMP) ==> rejected: cannot cast BIGINT to TIMESTAMP; use FROM_UNIXTIME`);
   });
 
-  test("XE4, XE5, XE6, XE18: coercion", () => {
+  test("coercion (XE4 XE5 XE6 XE18)", () => {
     check(`
       I INTO DOUBLE ==> DOUBLE 7.0
       I INTO STRING ==> rejected: the expression must be STRING, but is INTEGER
@@ -143,7 +143,7 @@ describe("expressions", () => {
       MAP(B := 1) ==> rejected: a map key cannot be BYTES`);
   });
 
-  test("XE7, XE8, XE9, XE10: arithmetic and concatenation", () => {
+  test("arithmetic and concatenation (XE7 XE8 XE9 XE10)", () => {
     check(`
       -I / 2 ==> INTEGER -3
       -I % 4 ==> INTEGER -3
@@ -182,7 +182,7 @@ describe("expressions", () => {
     expect(() => evaluate(["x".repeat(LENGTH_MAX / 2 + 1)])).toThrow(/the limit is/);
   });
 
-  test("XE11, XE12, XE13: comparisons", () => {
+  test("comparisons (XE11 XE12 XE13)", () => {
     check(`
       NI = 1 OR NI <> 1 OR NI < 1 OR 1 >= NI OR NULL = NULL ==> false
       NI BETWEEN 0 AND 1 OR NI IN (1, NULL) OR NS LIKE '%' OR I IN (NULL) ==> false
@@ -219,7 +219,7 @@ describe("expressions", () => {
     expect(evaluate(["a".repeat(10_000), `${"%a".repeat(100)}%b%`])).toBe(false);
   });
 
-  test("XE15, XE16, XE17: logic, CASE and elements", () => {
+  test("logic, CASE and elements (XE15 XE16 XE17)", () => {
     check(`
       ARRAY[NB AND TRUE, NB AND FALSE, NB OR TRUE, FALSE OR NB, NOT NB] ==> ARRAY<BOOLEAN> [null,false,true,null,null]
       (I = 7 OR I / 0 = 1) AND NOT (I = 0 AND I / 0 = 1) ==> true

@@ -149,7 +149,7 @@ describe("text formats", () => {
     ["DELIMITED", "a INT, b INT", "1,2,", /found more/],
     ["DELIMITED", "a STRING, b INT", '"a"b,2', /closing quote/],
     ["KAFKA", "a INT", "12345", /4 bytes for INTEGER, found 5/],
-  ])("XF1, XF3, XF4, XF6, XF7: %s reads (%s) from %s", (name, columns, text, expected) => {
+  ])("%s reads (%s) from %s (XF1 XF3 XF4 XF6 XF7)", (name, columns, text, expected) => {
     const { read } = codecOf(name, columns);
     if (!(expected instanceof RegExp)) return expect(read(text)).toEqual(expected);
     expect(() => read(text)).toThrow(ValueError);

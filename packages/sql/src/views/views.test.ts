@@ -370,7 +370,7 @@ describe("the copy", () => {
 });
 
 describe("subscriptions", () => {
-  test("XV10 XV11 XV12 XV15 changes during a snapshot are neither lost nor repeated", async () => {
+  test("changes during a snapshot are neither lost nor repeated (XV10 XV11 XV12 XV15)", async () => {
     await create("board");
     await write("board", [...numbered(1_200, 0), ["k0", null]]);
     const [slow, fast] = [reader("BOARD"), reader("BOARD")];

@@ -17,7 +17,7 @@ test.each<[CalendarUnit, string, string, string]>([
   ["week", "UTC", "1970-01-01T00:00Z", "1970-01-05T00:00Z"],
   ["month", "Asia/Kathmandu", "2024-02-01T00:00+05:45", "2024-03-01T00:00+05:45"],
   ["quarter", "Europe/Paris", "2024-10-01T00:00+02:00", "2025-01-01T00:00+01:00"],
-])("SK1 SK2 SK3: a %s in %s from %s", (unit, zone, start, end) => {
+])("a %s in %s from %s (SK1 SK2 SK3)", (unit, zone, start, end) => {
   const windows = CalendarWindows.ofUnitWithNoGrace(unit, zone);
   const window = { startMs: Date.parse(start), endMs: Date.parse(end) };
   expect([windows.windowOf(window.startMs), windows.windowOf(window.endMs - 1)]).toEqual([window, window]);

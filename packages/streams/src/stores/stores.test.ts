@@ -112,7 +112,7 @@ describe.each([
   const retentionMs = maxBytes > 0 ? 100 * RETENTION_MS : RETENTION_MS;
   const segmentOf = (timeMs: number) => Math.floor(timeMs / (retentionMs / 2));
 
-  test("SS1 SS3 SS7 a key-value store matches its model", async () => {
+  test("a key-value store matches its model (SS1 SS3 SS7)", async () => {
     await check((steps) => {
       const subject = setUp(defineKeyValueStore("store", { ...SERDES, caching }), budgetOf(maxBytes));
       const model = new Map<string, string>();
@@ -140,7 +140,7 @@ describe.each([
   });
 
   test.each([false, true])(
-    "SS1 SS7 SS8 SS10 a window store matches its model (duplicates: %s)",
+    "a window store matches its model (duplicates: %s) (SS1 SS7 SS8 SS10)",
     async (retainDuplicates) => {
       await check((steps) => {
         const spec = { ...SERDES, caching, retentionMs, windowSizeMs: 10, retainDuplicates, isTimeOrdered: true };
@@ -184,7 +184,7 @@ describe.each([
     },
   );
 
-  test("SS1 SS7 SS8 a session store matches its model", async () => {
+  test("a session store matches its model (SS1 SS7 SS8)", async () => {
     await check((steps) => {
       const definition = defineSessionStore("store", { ...SERDES, caching, retentionMs, isTimeOrdered: true });
       const subject = setUp(definition, budgetOf(maxBytes));
@@ -219,7 +219,7 @@ describe.each([
   });
 });
 
-test("SS7 SS11 SS12 a versioned store matches its model", async () => {
+test("a versioned store matches its model (SS7 SS11 SS12)", async () => {
   await check((steps) => {
     const subject = setUp(defineVersionedStore("store", { ...SERDES, historyRetentionMs: RETENTION_MS }));
     let model: { key: string; timestampMs: number; value: string | null }[] = [];

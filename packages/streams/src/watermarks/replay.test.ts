@@ -142,7 +142,7 @@ function rowsOf(records: readonly OutputRecord[]): string[] {
   return [...rows].flatMap(([key, value]) => (value === null ? [] : `${key} ${value}`)).toSorted();
 }
 
-test.each(TOPOLOGIES)("SM1 to SM8, SM12: replaying equals processing live, for %s", (_title, define) => {
+test.each(TOPOLOGIES)("replaying equals processing live, for %s (SM1 to SM8, SM12)", (_title, define) => {
   const builder = new StreamsBuilder();
   define(builder).to("out");
   const topology = builder.build();

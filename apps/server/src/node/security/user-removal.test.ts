@@ -228,7 +228,7 @@ async function runSeed(seed: number): Promise<string[]> {
   return Array.from(ended, ({ kind }) => kind);
 }
 
-test("US1 US2 US4 deleting or disabling a user, or revoking a token, never increases what a credential can do", async () => {
+test("deleting or disabling a user, or revoking a token, never increases what a credential can do (US1 US2 US4)", async () => {
   const ended: string[] = [];
   for (let seed = 1; seed <= SEEDS; seed++) ended.push(...(await runSeed(seed)));
   const logins = ["JWT", "session", "API token", "page token", "stream", "OAUTHBEARER"];

@@ -37,7 +37,7 @@ test.each([
   expect(state.acquire("orders/0").identity).toMatchObject(identity);
 });
 
-test("PR15 PR16 PR17 after a failed write, the rest is cancelled and a new epoch is required", () => {
+test("after a failed write, the rest is cancelled and a new epoch is required (PR15 PR16 PR17)", () => {
   const state = opened();
   state.onFailure(failureOf("REQUEST_TIMED_OUT", "lost"));
   expect(state.writeRejection()).toMatchObject({ error: "REQUEST_TIMED_OUT", sideEffects: "none" });
