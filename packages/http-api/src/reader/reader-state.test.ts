@@ -62,7 +62,7 @@ test.each([1, 2, 3])("each record is taken once and in order (seed %i) (RD1 RD2 
     isLive = event.type === "caught-up";
     reader.take(until);
     expect(offsetsOf(reader.positions())).toEqual(cursor);
-    expect(reader.phase === "live").toBe(isLive);
+    seen.add(event.type);
   };
   const complete = (request: Request) => {
     seen.add(request.type);
@@ -83,9 +83,22 @@ test.each([1, 2, 3])("each record is taken once and in order (seed %i) (RD1 RD2 
       inFlight ??= request;
       if (event !== null && action < 27) take(event);
     }
-    seen.add(reader.phase);
   }
-  expect([...seen].toSorted().join(" ")).toBe("after-gap catching-up live load recreated rejoin resume seek waiting");
+  expect([...seen].toSorted().join(" ")).toBe("caught-up gap load records rejoin resume seek");
+});
+
+test("caught-up is reported again only after another event or a seek (RD3)", () => {
+  const end: TailEvent = { type: "caught-up" };
+  const gap: TailEvent = { type: "gap", partition: 0, from: 1, to: 5, reason: "retention", next: at(5) };
+  const reader = readerOf(sourceOf(0, end, end, batch(0, 0, 1), end, gap, end));
+  for (const type of ["caught-up", "records", "caught-up", "gap", "caught-up"]) {
+    expect(reader.peek()?.type).toBe(type);
+    reader.take();
+  }
+  reader.seek({ from: "latest" });
+  reader.nextRequest();
+  reader.completed(sourceOf(5, end));
+  expect(reader.peek()).toBe(end);
 });
 
 test("an ended reader stays so, although it seeks or its source opens", () => {
@@ -97,7 +110,7 @@ test("an ended reader stays so, although it seeks or its source opens", () => {
   closed.nextRequest();
   closed.end();
   closed.completed(sourceOf(0, batch(0, 0, 1)));
-  for (const one of [failed, closed]) expect([one.peek(), one.nextRequest(), one.phase]).toEqual([null, null, "ended"]);
+  for (const one of [failed, closed]) expect([one.peek(), one.nextRequest(), one.isEnded]).toEqual([null, null, true]);
 });
 
 test.each([

@@ -29,12 +29,12 @@ export type Request =
   | { readonly type: "resume" | "rejoin"; readonly start: ReturnType<typeof cursorAt> }
   | { readonly type: "load"; readonly source: Source };
 
-type Phase = "waiting" | "catching-up" | "live" | "after-gap" | "recreated" | "ended";
-
 export class ReaderState {
-  /** The phase is kept, and nothing more is polled or requested (RD8). */
+  /** The held event is kept, and nothing more is polled or requested (RD8). */
   isPaused = false;
-  #phase: Phase = "waiting";
+  #isEnded = false;
+  /** The last event that was taken since a seek is `caught-up`. */
+  #isLive = false;
   #source: Source | null = null;
   #due: Request | null;
   #inFlight: Request | null = null;
@@ -49,8 +49,8 @@ export class ReaderState {
     this.#due = { type: "seek", start };
   }
 
-  get phase(): Phase {
-    return this.#phase;
+  get isEnded(): boolean {
+    return this.#isEnded;
   }
 
   get source(): Source | null {
@@ -78,7 +78,9 @@ export class ReaderState {
   take(until = Infinity): void {
     const event = this.#held;
     invariant(event !== null && until >= this.#taken, "RD11: a reader took an event or a record twice");
-    this.#enter(phaseAfter(event));
+    this.#release();
+    this.#isLive = event.type === "caught-up";
+    if (event.type === "error") this.#isEnded = true;
     if (event.type !== "records" || until >= event.records.length) return;
     this.#held = event;
     this.#taken = until;
@@ -108,29 +110,29 @@ export class ReaderState {
     this.#inFlight = null;
     if (source === null) return;
     this.#source = source;
-    if (this.#phase === "ended" || this.#due?.type === "seek") return;
-    if (request.type === "seek") this.#enter("catching-up");
-    else if (request.type !== "load") checkHandover(request.start.positions, source.positions());
+    if (this.#isEnded || this.#due?.type === "seek") return;
+    if (request.type === "resume" || request.type === "rejoin")
+      checkHandover(request.start.positions, source.positions());
   }
 
   /** Discards what was not taken, also the result of the request in flight (RD7). */
   seek(start: TailStart): void {
-    if (this.#phase === "ended") return;
-    this.#enter("waiting");
+    this.#release();
+    this.#isLive = false;
     this.#due = { type: "seek", start };
     this.#lastPartition = -1;
   }
 
   end(): void {
-    this.#enter("ended");
+    this.#release();
+    this.#isEnded = true;
   }
 
   #isReady(): boolean {
-    return this.#inFlight === null && !this.isPaused && this.#phase !== "ended";
+    return this.#inFlight === null && !this.isPaused && !this.#isEnded;
   }
 
-  #enter(phase: Phase): void {
-    this.#phase = phase;
+  #release(): void {
     this.#held = null;
     this.#taken = 0;
   }
@@ -139,7 +141,7 @@ export class ReaderState {
     if (event.type === "caught-up") {
       if (source.mayRejoin?.() === true) this.#due = { type: "rejoin", start: cursorAt(source.positions()) };
       // Each source reports the end of the log when the reader switches to it (RD3).
-      if (this.#phase === "live") return;
+      if (this.#isLive) return;
     } else if (event.type !== "error") {
       if (event.type === "records") checkOrder(event, event.partition === this.#lastPartition ? this.#lastOffset : 0);
       this.#lastPartition = event.partition;
@@ -156,19 +158,6 @@ export function cursorAt(positions: Positions): Extract<TailStart, { from: "curs
 /** The epoch of the batch's end is never lower than a record's own, so it cannot suggest a false truncation. */
 export function positionBefore({ records, next }: RecordsEvent, index: number): Position {
   return index < records.length ? { offset: records[index]!.offset, epoch: next.epoch } : next;
-}
-
-function phaseAfter(event: TailEvent): Phase {
-  switch (event.type) {
-    case "records":
-      return "catching-up";
-    case "caught-up":
-      return "live";
-    case "gap":
-      return event.reason === "topic_recreated" ? "recreated" : "after-gap";
-    case "error":
-      return "ended";
-  }
 }
 
 function checkOrder({ partition, records, next }: RecordsEvent, from: number): void {

@@ -139,7 +139,7 @@ export class TailReader extends ReaderState {
   readonly #deliver = (): void => {
     const transport = this.#transport;
     try {
-      if (this.phase === "ended") {
+      if (this.isEnded) {
         this.#transport = null;
         transport?.ended(this.#problem);
       } else if (!this.isPaused) transport?.deliver();
@@ -150,7 +150,7 @@ export class TailReader extends ReaderState {
 
   /** Ends only this reader. A bug is also logged and counted (RD9). */
   #fail(error: unknown): void {
-    if (this.phase === "ended") return;
+    if (this.isEnded) return;
     if (expectedProblem(error) === null) this.#context.tails.all.onError(error);
     this.#problem = toProblem(error);
     this.close();
@@ -159,7 +159,7 @@ export class TailReader extends ReaderState {
   async #settle(work: Promise<unknown>): Promise<void> {
     await work.catch((error: unknown) => this.#fail(error));
     // A source may have opened after the reader ended.
-    if (this.phase === "ended") this.close();
+    if (this.isEnded) this.close();
     else this.notify();
   }
 
