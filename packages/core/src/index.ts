@@ -27,6 +27,7 @@ export * from "./lag.ts";
 export * from "./lag-probe.ts";
 export * from "./listener-names.ts";
 export type * from "./logger.ts";
+export * from "./lru-map.ts";
 export type * from "./node-reports.ts";
 export * from "./offset.ts";
 export * from "./position.ts";

@@ -2,7 +2,7 @@
 import { createHmac, randomBytes } from "node:crypto";
 import { aclOfRow, grantOfRow, httpProblem, type SessionReply, type SessionUser } from "@vitrine/api";
 import { nodeAuthorization, principalOfNodeAuthorization } from "@vitrine/security/authentication";
-import { canonicalAddress, NODE_PRINCIPAL, type Principal, principalKey, readPrincipal } from "@vitrine/core";
+import { canonicalAddress, LruMap, NODE_PRINCIPAL, type Principal, principalKey, readPrincipal } from "@vitrine/core";
 import { authorizerOfRules, type DeniedOperation, type Permissions, permissionsOf } from "@vitrine/security";
 import { challengeFor, credentialsIn } from "./credentials.ts";
 import { type Authentication, type HttpSecurity, type Identity, type Unauthenticated, UNSECURED } from "./security.ts";
@@ -73,8 +73,10 @@ class Delegation {
   readonly #nowMs: () => number;
   /** Keeps credentials out of the cache keys. */
   readonly #hashKey = randomBytes(32);
-  /** By slot, oldest first. All passwords of one user at one address share a slot. */
-  readonly #cache = new Map<string, { readonly key: string; readonly identity: Identity; readonly untilMs: number }>();
+  /** By slot. All passwords of one user at one address share a slot. */
+  readonly #cache = new LruMap<string, { readonly key: string; readonly identity: Identity; readonly untilMs: number }>(
+    CACHED_MAX,
+  );
   readonly #lookups = new Map<string, { readonly source: string; readonly result: Promise<Authentication> }>();
   /** The endpoint that responded last is tried first. */
   #preferredUrl: string | undefined;
@@ -117,7 +119,6 @@ class Delegation {
   #remember(slot: string, key: string, result: Authentication): Authentication {
     this.#cache.delete(slot);
     if (!("problem" in result)) this.#cache.set(slot, { key, identity: result, untilMs: this.#nowMs() + CACHE_MS });
-    if (this.#cache.size > CACHED_MAX) this.#cache.delete(this.#cache.keys().next().value!);
     return result;
   }
 

@@ -2,6 +2,7 @@
  * Limits failed logins, by address and by user (SPEC.md). An attempt is counted as a failure when it begins and is
  * refunded if it succeeds, so that parallel attempts cannot exceed the limit.
  */
+import { LruMap } from "@vitrine/core";
 
 interface Limit {
   /** Failures that are allowed at once. */
@@ -33,12 +34,12 @@ const USER_CHARACTERS_MAX = 256;
 
 export class LoginLimiter {
   /** For each key, the time at which all its failures have expired. */
-  readonly #clearAtMs = new Map<string, number>();
+  readonly #clearAtMs = new LruMap<string, number>(KEYS_MAX);
   /** Pairs of user and address that have logged in. */
-  readonly #known = new Map<string, true>();
+  readonly #known = new LruMap<string, true>(KEYS_MAX);
   /** Passwords that have been counted as a failure, by `repeatKey`. */
-  readonly #counted = new Map<string, true>();
-  readonly #rotations = new Map<string, { readonly untilMs: number; failuresLeft: number }>();
+  readonly #counted = new LruMap<string, true>(KEYS_MAX);
+  readonly #rotations = new LruMap<string, { readonly untilMs: number; failuresLeft: number }>(KEYS_MAX);
 
   /**
    * Returns 0 and counts the attempt, or returns how long the caller must wait and counts nothing. `passwordId` is a
@@ -65,12 +66,12 @@ export class LoginLimiter {
       const clearAtMs = this.#clearAtMs.get(key);
       if (clearAtMs !== undefined) this.#clearAtMs.set(key, clearAtMs - refillMs);
     }
-    setLatest(this.#known, pairKey(user, address), true);
+    this.#known.set(pairKey(user, address), true);
   }
 
   /** Call after `begin` returned 0 and the password was not accepted. */
   failed(address: string, passwordId: string): void {
-    setLatest(this.#counted, repeatKey(address, passwordId), true);
+    this.#counted.set(repeatKey(address, passwordId), true);
   }
 
   /** Decides on a SCRAM proof. Wrong proofs all differ, so an old password is indistinguishable from a guess (AC23). */
@@ -89,7 +90,7 @@ export class LoginLimiter {
     const holdMs = this.#waitMs(limits, nowMs);
     if (holdMs > HOLD_MS_MAX) return { waitMs: holdMs - HOLD_MS_MAX };
     if (isCorrect) {
-      setLatest(this.#known, pairKey(user, address), true);
+      this.#known.set(pairKey(user, address), true);
       return { holdMs: 0 };
     }
     if (isAllowed && limits.includes(allowance)) rotation.failuresLeft--;
@@ -99,7 +100,7 @@ export class LoginLimiter {
 
   /** Call when a user's SCRAM credential was replaced or deleted (AC24). */
   passwordChanged(user: string, nowMs: number): void {
-    setLatest(this.#rotations, userKey(user), { untilMs: nowMs + ROTATION_MS, failuresLeft: ROTATION_FAILURES });
+    this.#rotations.set(userKey(user), { untilMs: nowMs + ROTATION_MS, failuresLeft: ROTATION_FAILURES });
   }
 
   #debtMs(key: string, nowMs: number): number {
@@ -114,8 +115,7 @@ export class LoginLimiter {
   }
 
   #count(limits: Limits, nowMs: number): void {
-    for (const [key, { refillMs }] of limits)
-      setLatest(this.#clearAtMs, key, nowMs + this.#debtMs(key, nowMs) + refillMs);
+    for (const [key, { refillMs }] of limits) this.#clearAtMs.set(key, nowMs + this.#debtMs(key, nowMs) + refillMs);
   }
 
   #limitsOf(user: string, address: string): Limits {
@@ -129,9 +129,3 @@ export class LoginLimiter {
 const userKey = (user: string) => `user ${user.slice(0, USER_CHARACTERS_MAX)}`;
 const pairKey = (user: string, address: string) => `pair ${address} ${userKey(user)}`;
 const repeatKey = (address: string, passwordId: string) => `repeat ${address} ${passwordId}`;
-
-function setLatest<Value>(map: Map<string, Value>, key: string, value: Value): void {
-  map.delete(key);
-  map.set(key, value);
-  if (map.size > KEYS_MAX) map.delete(map.keys().next().value!);
-}

@@ -1,5 +1,6 @@
 import { foldFrame, newClusterView, restartSequence } from "@vitrine/api";
 import type { ClusterView, ViewFrame } from "@vitrine/api";
+import { LruMap } from "@vitrine/core";
 import { createStore } from "zustand/vanilla";
 import { eventLog } from "./event-log.ts";
 
@@ -24,8 +25,7 @@ export interface LiveState {
   readonly eventTotal: number;
 }
 
-const views = new Map<string, ClusterView>();
-const maxViews = 64; // the limit of one connection; the oldest view is evicted
+const views = new LruMap<string, ClusterView>(64); // the limit of one connection
 
 export const liveStore = createStore<LiveState>(() => ({
   flush: 0,
@@ -47,13 +47,7 @@ export function viewState(name: string): ClusterView | null {
   const known = views.get(name);
   if (known) return known;
   const created = newClusterView(name);
-  if (created === null) return null;
-  if (views.size >= maxViews) {
-    const oldest = views.keys().next();
-    if (!oldest.done) views.delete(oldest.value);
-  }
-  views.set(name, created);
-  return created;
+  return created === null ? null : views.put(name, created);
 }
 
 /** Drops the rows of a view that the user may no longer see. */

@@ -4,10 +4,11 @@
 import type { Socket } from "node:net";
 import {
   ANONYMOUS,
+  type ConnectedClient,
   CONNECTION_CLOSED,
+  LruMap,
   NO_RESOURCE,
   principalText,
-  type ConnectedClient,
   type ReturnedError,
 } from "@vitrine/core";
 
@@ -22,15 +23,12 @@ export function shortText(text: string): string {
 
 /** Recently rejected clients. Repeated rejections of one client share a row with a count. */
 export class RejectedClients {
-  /** Least recently rejected first. */
-  readonly #byReason = new Map<string, ConnectedClient>();
+  readonly #byReason = new LruMap<string, ConnectedClient>(REJECTED_MAX);
 
   add(client: ConnectedClient): void {
     const key = `${hostOf(client.remote)}\n${client.clientId ?? ""}\n${client.refusal ?? ""}`;
     const before = this.#byReason.get(key);
-    this.#byReason.delete(key);
     this.#byReason.set(key, { ...client, refusals: client.refusals + (before?.refusals ?? 0) });
-    if (this.#byReason.size > REJECTED_MAX) this.#byReason.delete(this.#byReason.keys().next().value!);
   }
 
   list(): readonly ConnectedClient[] {

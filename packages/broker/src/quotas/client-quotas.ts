@@ -2,9 +2,9 @@
  * Tracks each client's quota usage and computes its throttle time. Pure: time is passed in. Clients without a quota are
  * not tracked, and nothing is tracked while no quota is defined.
  */
+import { LruMap } from "@vitrine/core";
 import type { MetadataDelta, MetadataImage } from "@vitrine/metadata";
 import { ClientLimits, QUOTA_NAMES, type QuotaClient, type QuotaName } from "./client-limits.ts";
-import { LruMap } from "./lru-map.ts";
 import { SampledRate, throttleTimeMs, type RateWindows } from "./sampled-rate.ts";
 import { TokenBucket } from "./token-bucket.ts";
 
@@ -27,8 +27,8 @@ export interface MutationBudget {
 
 export class ClientQuotas {
   readonly #settings: QuotaSettings;
-  readonly #rates = new Map<QuotaName, LruMap<SampledRate>>();
-  readonly #buckets = new LruMap<TokenBucket>(CLIENTS_MAX);
+  readonly #rates = new Map<QuotaName, LruMap<string, SampledRate>>();
+  readonly #buckets = new LruMap<string, TokenBucket>(CLIENTS_MAX);
   #limits = new ClientLimits(new Map());
   #isActive = false;
 
@@ -122,7 +122,7 @@ export class ClientQuotas {
 
   #rateOf(name: QuotaName, sharedBy: string): SampledRate {
     let rates = this.#rates.get(name);
-    if (!rates) this.#rates.set(name, (rates = new LruMap<SampledRate>(CLIENTS_MAX)));
+    if (!rates) this.#rates.set(name, (rates = new LruMap<string, SampledRate>(CLIENTS_MAX)));
     return rates.of(sharedBy, () => new SampledRate(this.#settings.windows));
   }
 }

@@ -11,10 +11,9 @@
  * - Q16: no wait is longer than one quota window.
  * - Q17: new limits apply immediately. Connections above a lowered `max.connections` are closed, longest idle first.
  */
-import { canonicalAddress } from "@vitrine/core";
+import { canonicalAddress, LruMap } from "@vitrine/core";
 import type { MetadataImage } from "@vitrine/metadata";
 import { quotaKey } from "@vitrine/metadata";
-import { LruMap } from "./lru-map.ts";
 import { SampledRate, throttleTimeMs, type RateWindows } from "./sampled-rate.ts";
 
 /** Whether a connection is admitted. */
@@ -36,7 +35,7 @@ export class ConnectionQuotas {
   readonly #windows: RateWindows;
   readonly #setting: (name: string) => string | undefined;
   readonly #rate: SampledRate;
-  readonly #rates = new LruMap<SampledRate>(ADDRESSES_MAX);
+  readonly #rates = new LruMap<string, SampledRate>(ADDRESSES_MAX);
   /** The number of admitted connections per address. */
   readonly #counts = new Map<string, number>();
   readonly #listeners = new Set<() => void>();

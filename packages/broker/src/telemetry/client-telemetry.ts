@@ -2,7 +2,7 @@
  * The broker side of client metrics (KIP-714). It specifies what each client pushes and when, and rejects pushes that
  * are too early, too large or for another subscription, checking in Kafka's order. Pure: monotonic time is passed in.
  */
-import { type ErrorName, randomUuid, type Random, type Uuid, ZERO_UUID } from "@vitrine/core";
+import { type ErrorName, LruMap, type Random, randomUuid, type Uuid, ZERO_UUID } from "@vitrine/core";
 import type { MetadataDelta, MetadataImage } from "@vitrine/metadata";
 import { COMPRESSIONS, crc32c } from "@vitrine/protocol";
 import type { PushTelemetryRequest } from "@vitrine/protocol/types";
@@ -35,8 +35,7 @@ export class ClientTelemetry {
   readonly pushed = new PushedMetrics();
   readonly #random: Random;
   readonly #maxBytes: number;
-  /** Least recently active first. */
-  readonly #instances = new Map<Uuid, Instance>();
+  readonly #instances = new LruMap<Uuid, Instance>(INSTANCES_MAX);
   #subscriptions: Subscriptions;
   #version = 0;
 
@@ -95,7 +94,6 @@ export class ClientTelemetry {
 
   #instance(id: Uuid, attributes: ClientAttributes): Instance {
     let instance = this.#instances.get(id);
-    this.#instances.delete(id);
     if (instance?.version !== this.#version) {
       const subscription = this.#subscriptions.of({ ...attributes, client_instance_id: id });
       instance = {
@@ -108,9 +106,7 @@ export class ClientTelemetry {
         lastError: "NONE",
       };
     }
-    this.#instances.set(id, instance);
-    if (this.#instances.size > INSTANCES_MAX) this.#instances.delete(this.#instances.keys().next().value!);
-    return instance;
+    return this.#instances.put(id, instance);
   }
 }
 

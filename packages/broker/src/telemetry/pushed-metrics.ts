@@ -2,7 +2,7 @@
  * The metrics that clients pushed recently, for the console and /metrics. Bounded per client and in total.
  * Client-supplied strings are truncated and treated as plain text.
  */
-import type { Uuid, PushedSeries, PushingClient } from "@vitrine/core";
+import { LruMap, type PushedSeries, type PushingClient, type Uuid } from "@vitrine/core";
 import type { ClientMetric } from "@vitrine/protocol";
 
 interface Held extends PushingClient {
@@ -20,8 +20,7 @@ const REPORTS_MISSED = 3;
 const RETENTION_MS_MIN = 60_000;
 
 export class PushedMetrics {
-  /** Least recently active first. */
-  readonly #clients = new Map<Uuid, Held>();
+  readonly #clients = new LruMap<Uuid, Held>(CLIENTS_MAX);
 
   take(
     client: Pick<PushingClient, "instanceId" | "clientId" | "host" | "remote">,
@@ -41,7 +40,6 @@ export class PushedMetrics {
       const points = [...(old?.points ?? []), isSum ? value / seconds : value].slice(-POINTS_MAX);
       series.set(key, { metric, attributes, kind, total: isSum ? (old?.total ?? 0) + value : value, points });
     }
-    this.#clients.delete(client.instanceId);
     this.#clients.set(client.instanceId, {
       ...client,
       clientId: truncate(client.clientId),
@@ -50,7 +48,6 @@ export class PushedMetrics {
       endMs: at.nowMs + Math.max(RETENTION_MS_MIN, REPORTS_MISSED * at.intervalMs),
       series: [...series.values()],
     });
-    if (this.#clients.size > CLIENTS_MAX) this.#clients.delete(this.#clients.keys().next().value!);
   }
 
   /** The clients that have not expired. */

@@ -3,7 +3,7 @@
  * one batch may be rejected with a retriable error and a later batch accepted. As its producer's first batch it could
  * have any sequence number, and the retried earlier batch could then never be appended (KAFKA-14402).
  */
-import type { BatchMetadata } from "@vitrine/core";
+import { type BatchMetadata, LruMap } from "@vitrine/core";
 import type { LogKey } from "@vitrine/storage/log";
 import type { Partition } from "@vitrine/replication";
 
@@ -20,7 +20,7 @@ export type ProducerIdAndEpoch = Pick<BatchMetadata, "producerId" | "producerEpo
 const ENTRIES_MAX = 10_000;
 
 export class FirstSequences {
-  readonly #entries = new Map<string, FirstSequence>();
+  readonly #entries = new LruMap<string, FirstSequence>(ENTRIES_MAX);
 
   /** Records a received batch, unless its producer has already written to the partition. */
   arrived(partition: Partition, meta: BatchMetadata): void {
@@ -33,7 +33,6 @@ export class FirstSequences {
       return;
     }
     this.#entries.set(key, { partition, leaderEpoch, lowestSequence: meta.baseSequence });
-    if (this.#entries.size > ENTRIES_MAX) this.#entries.delete(this.#entries.keys().next().value!);
   }
 
   /**

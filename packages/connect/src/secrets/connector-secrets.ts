@@ -1,4 +1,5 @@
 /** Keeps connector secrets out of a secured worker's responses, statuses and log (CN60 to CN62). */
+import { LruMap } from "@vitrine/core";
 import type { Settings } from "../cluster/connector-table.ts";
 import type { ResolvedSettings } from "../config/config-providers.ts";
 import type { SettingFault } from "../plugin/connector.ts";
@@ -38,8 +39,7 @@ const SECRETS_MAX = 500;
 export class MaskedSecrets implements ConnectorSecrets {
   readonly #catalog: Pick<PluginCatalog, "find">;
   readonly #ofWorker: readonly string[];
-  /** Least recently started first. */
-  readonly #ofConnectors = new Map<string, readonly string[]>();
+  readonly #ofConnectors = new LruMap<string, readonly string[]>(CONNECTORS_MAX);
 
   constructor(catalog: Pick<PluginCatalog, "find">, workerSettings: Settings) {
     this.#catalog = catalog;
@@ -79,9 +79,7 @@ export class MaskedSecrets implements ConnectorSecrets {
 
   remember(connector: string, given: Settings, resolved: Settings): void {
     const secrets = new Set([...this.#secretsOf(given, resolved), ...(this.#ofConnectors.get(connector) ?? [])]);
-    this.#ofConnectors.delete(connector);
     this.#ofConnectors.set(connector, [...secrets].slice(0, SECRETS_MAX));
-    if (this.#ofConnectors.size > CONNECTORS_MAX) this.#ofConnectors.delete(this.#ofConnectors.keys().next().value!);
   }
 
   redact(text: string, connector?: string): string {

@@ -4,7 +4,7 @@
  */
 import { randomBytes } from "node:crypto";
 import type { JoinGroupBody } from "@vitrine/api";
-import { ownValue, type TopicPartition } from "@vitrine/core";
+import { LruMap, ownValue, type TopicPartition } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin, fail } from "@vitrine/kafka-client";
 import { SharedLimit } from "../access/shared-limit.ts";
@@ -33,7 +33,7 @@ export class MemberSessions {
   readonly #engine: Engine;
   readonly #takeSlot: () => () => void;
   readonly #sessions = new Map<string, MemberSession>();
-  readonly #departed = new Map<string, string>();
+  readonly #departed = new LruMap<string, string>(DEPARTED_MAX);
 
   constructor(engine: Engine, takeSlot: () => () => void) {
     this.#engine = engine;
@@ -96,10 +96,7 @@ export class MemberSessions {
   #forget(key: string, reason: string): void {
     // A session that ends during construction is registered after this, and fails on its next use.
     this.#sessions.delete(key);
-    this.#departed.delete(key);
     this.#departed.set(key, reason);
-    if (this.#departed.size > DEPARTED_MAX)
-      for (const oldest of this.#departed.keys()) if (this.#departed.delete(oldest)) break;
   }
 
   async #explainMissing(group: string, member: string): Promise<string> {

@@ -1,5 +1,6 @@
 /** Validates an identity provider's bearer tokens, with a cache and a limit on concurrent checks. */
 import { hash } from "node:crypto";
+import { LruMap } from "@vitrine/core";
 import type { JwtResult, JwtValidator } from "@vitrine/security/authentication";
 
 /** Short, so that a withdrawn signing key takes effect. */
@@ -9,7 +10,7 @@ const PENDING_MAX = 200;
 
 export class JwtChecks {
   readonly #validate: JwtValidator;
-  readonly #cache = new Map<string, { readonly result: JwtResult; readonly untilMs: number }>();
+  readonly #cache = new LruMap<string, { readonly result: JwtResult; readonly untilMs: number }>(CACHED_MAX);
   readonly #pending = new Map<string, Promise<JwtResult>>();
 
   constructor(validate: JwtValidator) {
@@ -27,7 +28,6 @@ export class JwtChecks {
     const pending = this.#validate(token).then((result) => {
       this.#pending.delete(key);
       if (!result.ok) return result;
-      if (this.#cache.size >= CACHED_MAX) this.#cache.delete(this.#cache.keys().next().value!);
       this.#cache.set(key, { result, untilMs: Math.min(result.expiresMs, Date.now() + CACHE_MS) });
       return result;
     });

@@ -1,5 +1,6 @@
 /** Verifies passwords at a bounded cost: with a cache, a queue and a limit on failures (HA3 to HA5). */
 import { createHmac, randomBytes } from "node:crypto";
+import { LruMap } from "@vitrine/core";
 import type { Unauthenticated } from "@vitrine/http-server";
 import type { LoginLimiter } from "@vitrine/security";
 import type { Accounts, Login } from "./accounts.ts";
@@ -26,8 +27,8 @@ export class PasswordChecks {
   readonly #limiter: LoginLimiter;
   readonly #logFailure: FailureLog;
   readonly #hmacKey = randomBytes(32);
-  /** Correct passwords by their HMAC, oldest first. */
-  readonly #cache = new Map<string, { readonly login: Login; readonly untilMs: number }>();
+  /** Correct passwords by their HMAC. */
+  readonly #cache = new LruMap<string, { readonly login: Login; readonly untilMs: number }>(CACHED_MAX);
   /** The HMAC of a connection's last password, if that was correct. */
   readonly #lastCorrect = new WeakMap<object, string>();
   /** Checks that are running or waiting, by address and HMAC. */
@@ -102,7 +103,6 @@ export class PasswordChecks {
         return WRONG_PASSWORD;
       }
       const login = { user, fingerprint };
-      if (this.#cache.size >= CACHED_MAX) this.#cache.delete(this.#cache.keys().next().value!);
       this.#cache.set(key, { login, untilMs: performance.now() + CACHE_MS });
       return login;
     } catch (error) {

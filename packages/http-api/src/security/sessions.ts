@@ -1,5 +1,6 @@
 /** Browser sessions and the single-use tickets that open them. They are held in memory, by hash (HA6, HA9). */
 import { hash, randomBytes } from "node:crypto";
+import { LruMap } from "@vitrine/core";
 import type { Login } from "./accounts.ts";
 
 export interface Session {
@@ -23,9 +24,9 @@ const ENTRIES_MAX = 10_000;
 export const ENTRIES_PER_USER_MAX = 100;
 
 export class Sessions {
-  readonly #sessions = new Map<string, Entry>();
+  readonly #sessions = new LruMap<string, Entry>(ENTRIES_MAX);
   /** `expiresMs` is that of the session to be opened. */
-  readonly #tickets = new Map<string, Entry>();
+  readonly #tickets = new LruMap<string, Entry>(ENTRIES_MAX);
 
   /** Returns the session's secret, for the cookie. */
   open(login: Login, notAfterMs = Infinity): string {
@@ -72,7 +73,6 @@ function add(entries: Map<string, Entry>, entry: Entry): string {
     if (hasExpired(other, nowMs)) entries.delete(key);
     else if (other.login.user === entry.login.user) ofUser.push(key);
   if (ofUser.length >= ENTRIES_PER_USER_MAX) entries.delete(ofUser[0]!);
-  if (entries.size >= ENTRIES_MAX) entries.delete(entries.keys().next().value!);
   const secret = randomBytes(32).toString("base64url");
   entries.set(keyOf(secret), entry);
   return secret;

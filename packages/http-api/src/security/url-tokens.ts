@@ -1,6 +1,7 @@
 /** The rate limits of tokens in URLs, and the counts of their rejections (HA28). */
 import { hash } from "node:crypto";
 import { httpProblem } from "@vitrine/api";
+import { LruMap } from "@vitrine/core";
 import type { Authentication, Identity } from "@vitrine/http-server";
 import { throwProblem } from "@vitrine/operations";
 import { Sampler } from "../subscriptions/sampler.ts";
@@ -15,17 +16,13 @@ export class UrlTokens {
   rejectedCount = 0;
   throttledCount = 0;
   slowedCount = 0;
-  /** Least recently used first. */
-  readonly #buckets = new Map<string, Sampler>();
+  readonly #buckets = new LruMap<string, Sampler>(BUCKETS_MAX);
 
   /** Charges a request with a verified token. That also pays for its first record. */
   admit(token: string, identity: Identity, perSecond = DEFAULT_RATE_PER_SECOND): Authentication {
     // Without the signature, whose base64 has several spellings.
     const key = hash("sha256", token.split(".")[0]!, "base64");
-    const bucket = this.#buckets.get(key) ?? new Sampler(perSecond, BURST_SECONDS);
-    this.#buckets.delete(key);
-    this.#buckets.set(key, bucket);
-    if (this.#buckets.size > BUCKETS_MAX) this.#buckets.delete(this.#buckets.keys().next().value!);
+    const bucket = this.#buckets.of(key, () => new Sampler(perSecond, BURST_SECONDS));
     if (!bucket.take(performance.now())) return this.#reject(perSecond, bucket);
     let [records, isSlowed] = [0, false];
     const admitRecord = () => {

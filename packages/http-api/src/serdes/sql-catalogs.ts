@@ -1,5 +1,6 @@
 /** Reads SQL's command topics on demand, so that looking at a topic does not start the SQL service (RS3). */
 import { DEFAULT_SERDES, type TopicSerdes } from "@vitrine/api";
+import { LruMap } from "@vitrine/core";
 import { fetchFromLeader } from "@vitrine/kafka-client";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { DeclaredSerdes } from "./declared-serdes.ts";
@@ -43,8 +44,8 @@ class Catalog {
 }
 
 export class SqlCatalogs {
-  /** By command topic, least recently used first. */
-  readonly #catalogs = new Map<string, Catalog>();
+  /** By command topic. */
+  readonly #catalogs = new LruMap<string, Catalog>(CATALOGS_MAX);
 
   /** Reflects every statement that completed before the call. It sends no request if SQL was never used. */
   async serdesOf(engine: Engine, topic: string): Promise<TopicSerdes> {
@@ -61,10 +62,6 @@ export class SqlCatalogs {
 
   #catalogOf(commands: TopicInfo): Catalog {
     const known = this.#catalogs.get(commands.name);
-    const catalog = known?.topicId === commands.topicId ? known : new Catalog(commands);
-    this.#catalogs.delete(commands.name);
-    this.#catalogs.set(commands.name, catalog);
-    if (this.#catalogs.size > CATALOGS_MAX) this.#catalogs.delete(this.#catalogs.keys().next().value!);
-    return catalog;
+    return this.#catalogs.put(commands.name, known?.topicId === commands.topicId ? known : new Catalog(commands));
   }
 }

@@ -3,14 +3,14 @@
  * Such a topic gets a substitute id. It never reaches a broker, because the gateway names topics in its requests. Pure.
  */
 import { createHash } from "node:crypto";
-import { type Uuid, uuidFromBytes, ZERO_UUID } from "@vitrine/core";
+import { LruMap, type Uuid, uuidFromBytes, ZERO_UUID } from "@vitrine/core";
 
 /** The number of deleted names to remember. The oldest is evicted first. */
 const DELETED_MAX = 10_000;
 
 export class TopicIdentities {
   /** By topic name: the id of the deleted topic, from which the substitute id of the next one is derived. */
-  readonly #deleted = new Map<string, Uuid>();
+  readonly #deleted = new LruMap<string, Uuid>(DELETED_MAX);
 
   /** `reported`: the id in the Metadata response. `held`: the id of the topic with this name in the previous one. */
   idOf(clusterId: string | null, name: string, reported: Uuid, held: Uuid | undefined): Uuid {
@@ -21,9 +21,7 @@ export class TopicIdentities {
   }
 
   noteDeleted(name: string, id: Uuid): void {
-    this.#deleted.delete(name);
     this.#deleted.set(name, id);
-    if (this.#deleted.size > DELETED_MAX) this.#deleted.delete(this.#deleted.keys().next().value!);
   }
 
   /** Derived, not random: cursors stay valid across restarts of the gateway, and between gateways. */

@@ -4,6 +4,7 @@
  * sent only if the leader has earlier records of that producer, or may have had them before it dropped its state.
  */
 import { setTimeout as sleep } from "node:timers/promises";
+import { LruMap } from "@vitrine/core";
 import { failureOf } from "../failure.ts";
 import { lookUpProducer, type ProducerLookup } from "./look-up-producer.ts";
 import { mayHaveExpiredProducers } from "./producer-expiry.ts";
@@ -22,8 +23,8 @@ const FIRST_REQUEST_WAIT_MS = 1_000;
 type Identity = WriteIdentity & { readonly kind: "producer" };
 
 export class ProducerSequences {
-  /** The sequence after the last write that succeeded through this process, least recently used first. */
-  readonly #next = new Map<string, number>();
+  /** The sequence after the last write that succeeded through this process. */
+  readonly #next = new LruMap<string, number>(CACHED_MAX);
   /** Writes with sequence 0 that are in flight. */
   readonly #first = new Map<string, Promise<ProduceOutcome>>();
 
@@ -46,7 +47,7 @@ export class ProducerSequences {
       }
     }
     const sending = write.send({ producerId, producerEpoch: epoch, baseSequence: sequence }).then((outcome) => {
-      if (outcome.ok) this.#remember(key, (sequence + records.length) % SEQUENCES);
+      if (outcome.ok) this.#next.set(key, (sequence + records.length) % SEQUENCES);
       return outcome;
     });
     if (sequence === 0) this.#first.set(key, sending);
@@ -55,12 +56,6 @@ export class ProducerSequences {
     if (error === null) return outcome;
     const state = await lookUpProducer(engine, delivery, producerId, performance.now() + DETAILS_MS);
     return (error === "INVALID_PRODUCER_EPOCH" ? fenced : gap)(identity, delivery, state);
-  }
-
-  #remember(key: string, next: number): void {
-    this.#next.delete(key);
-    this.#next.set(key, next);
-    if (this.#next.size > CACHED_MAX) this.#next.delete(this.#next.keys().next().value!);
   }
 }
 

@@ -1,13 +1,10 @@
 /** The coordinators that served an engine's last requests, so that a request needs no FindCoordinator of its own. */
-import type { NodeId } from "@vitrine/core";
+import { LruMap, type NodeId } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 
 const ENTRIES_MAX = 1_000;
 
-/**
- * One cache per engine, and so per caller, because lookups need authorization. The least recently used entry comes
- * first.
- */
+/** One cache per engine, and so per caller, because lookups need authorization. */
 const caches = new WeakMap<Engine, Map<string, NodeId>>();
 
 /** Null if there is no entry, or if its broker is down: a request to a frozen broker would only time out. */
@@ -18,9 +15,8 @@ export function cachedCoordinator(engine: Engine, key: string): NodeId | null {
 
 /** Null removes the entry. */
 export function cacheCoordinator(engine: Engine, key: string, node: NodeId | null): void {
-  const cache = caches.get(engine) ?? new Map<string, NodeId>();
+  const cache = caches.get(engine) ?? new LruMap<string, NodeId>(ENTRIES_MAX);
   caches.set(engine, cache);
-  cache.delete(key);
-  if (node !== null) cache.set(key, node);
-  if (cache.size > ENTRIES_MAX) cache.delete(cache.keys().next().value!);
+  if (node === null) cache.delete(key);
+  else cache.set(key, node);
 }

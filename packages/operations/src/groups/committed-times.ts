@@ -4,7 +4,7 @@
  * has no record (compacted, or a marker), the next record is used. The same read detects when only transaction markers
  * follow the offset, so that no record is waiting.
  */
-import { LAG_PROBE_RACK_ID, type NodeId, type Ends, nextUnreadOffset, lagOf } from "@vitrine/core";
+import { type Ends, LAG_PROBE_RACK_ID, lagOf, LruMap, nextUnreadOffset, type NodeId } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { fetchFromLeader } from "@vitrine/kafka-client";
 
@@ -25,10 +25,10 @@ const CACHED_MAX = 20_000;
 
 export class CommittedTimes {
   readonly #engine: Engine;
-  /** Timestamps by topic id, partition and offset, least recently used first. Null if the batch has no timestamp. */
-  readonly #timestamps = new Map<string, number | null>();
+  /** Timestamps by topic id, partition and offset. Null if the batch has no timestamp. */
+  readonly #timestamps = new LruMap<string, number | null>(CACHED_MAX);
   /** Topic id, partition, offset and leader epoch to the end of the record-free range that starts at that offset. */
-  readonly #emptyUntil = new Map<string, number>();
+  readonly #emptyUntil = new LruMap<string, number>(CACHED_MAX);
 
   readonly #isolation: "committed" | "uncommitted";
 
@@ -42,10 +42,7 @@ export class CommittedTimes {
   known(query: TimeQuery): number | null | undefined {
     const key = this.#key(query);
     const time = key === null ? undefined : this.#timestamps.get(key);
-    if (key !== null && time !== undefined) {
-      this.#timestamps.delete(key);
-      this.#timestamps.set(key, time);
-    }
+    if (key !== null && time !== undefined) this.#timestamps.set(key, time);
     return time;
   }
 
@@ -111,9 +108,9 @@ export class CommittedTimes {
       if (chunk === undefined || chunk.error !== "NONE") continue;
       const record = chunk.records[0];
       const emptyUntil = record?.offset ?? chunk.next.offset;
-      if (emptyUntil > query.offset) setBounded(this.#emptyUntil, this.#rangeKey(query, topic), emptyUntil);
+      if (emptyUntil > query.offset) remember(this.#emptyUntil, this.#rangeKey(query, topic), emptyUntil);
       if (record !== undefined)
-        setBounded(this.#timestamps, this.#key(query), record.timestampMs < 0 ? null : record.timestampMs);
+        remember(this.#timestamps, this.#key(query), record.timestampMs < 0 ? null : record.timestampMs);
       else if (chunk.end > emptyUntil) missed.push(query);
     }
     return missed;
@@ -132,10 +129,8 @@ export class CommittedTimes {
   }
 }
 
-function setBounded<Value>(cache: Map<string, Value>, key: string | null, value: Value): void {
-  if (key === null) return;
-  cache.set(key, value);
-  if (cache.size > CACHED_MAX) for (const oldest of cache.keys()) if (cache.delete(oldest)) break;
+function remember<Value>(cache: Map<string, Value>, key: string | null, value: Value): void {
+  if (key !== null) cache.set(key, value);
 }
 
 /** A fetch has one offset per partition, so further offsets of the same partition go into later fetches. */

@@ -1,4 +1,5 @@
 /** Counts dead jobs. A dead-letter topic may hold other records too, so it is read once and the counts are cached. */
+import { LruMap } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { KafkaError } from "@vitrine/kafka-client";
 import { handledCount } from "./handled.ts";
@@ -26,7 +27,7 @@ interface Segment {
  * By topic id, partition and queue, least recently used first; the segments are ascending. Committed records do not
  * change, so callers share it. Each caller is still authorized, by its requests for the offsets.
  */
-const cache = new Map<string, readonly Segment[]>();
+const cache = new LruMap<string, readonly Segment[]>(CACHED_PARTITIONS_MAX);
 
 /**
  * The dead letters that have not been redriven. Each call reads a bounded part of what is new, and counts every unread
@@ -57,9 +58,7 @@ export async function countRanges(engine: Engine, queue: string, topic: TopicInf
     }
     total += segments.reduce((count, segment) => count - (segment.to - segment.from - segment.count), 0);
     total += range.to - range.from - handledCount(range);
-    cache.delete(key);
     cache.set(key, compact(segments));
-    if (cache.size > CACHED_PARTITIONS_MAX) cache.delete(cache.keys().next().value!);
   }
   // Compaction may have removed handled dead letters.
   return Math.max(0, total);

@@ -1,4 +1,5 @@
 /** The registry state with parsed schemas and effective settings, from which decisions and responses are made. */
+import { LruMap } from "@vitrine/core";
 import type { ResolvedReference, SchemaReference } from "@vitrine/formats/schema";
 import type { RunTask } from "../budget/tasks.ts";
 import { contextOf, GLOBAL_CONTEXT, subjectIn, wholeContext } from "../qualified-subject.ts";
@@ -27,7 +28,7 @@ interface FoundSchema {
 export class Registry {
   readonly state = new RegistryState();
   /** A cache by immutable content. The oldest entry is evicted first. */
-  readonly #parsed = new Map<SchemaContent, InspectedSchema | string>();
+  readonly #parsed = new LruMap<SchemaContent, InspectedSchema | string>(PARSED_MAX);
   readonly #sources = new WeakMap<SchemaContent, SchemaSource>();
   #runTask: RunTask = runUnbounded;
 
@@ -64,12 +65,7 @@ export class Registry {
 
   /** A cached `parse`, for registered schemas. */
   parsed(context: string, content: SchemaContent): InspectedSchema | string {
-    const known = this.#parsed.get(content);
-    if (known !== undefined) return known;
-    const parsed = this.parse(context, content);
-    this.#parsed.set(content, parsed);
-    if (this.#parsed.size > PARSED_MAX) this.#parsed.delete(this.#parsed.keys().next().value!);
-    return parsed;
+    return this.#parsed.get(content) ?? this.#parsed.put(content, this.parse(context, content));
   }
 
   contentOf({ subject, id }: SchemaVersion): SchemaContent {

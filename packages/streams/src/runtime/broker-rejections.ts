@@ -3,6 +3,7 @@
  * limits are inferred from the rejections, because an application need not be allowed to read configs.
  */
 import { createHash } from "node:crypto";
+import { LruMap } from "@vitrine/core";
 import type { Failure } from "@vitrine/kafka-client";
 import type { OutputRecord } from "../core/task-host.ts";
 import { toBinaryString } from "../serdes/binary-string.ts";
@@ -22,7 +23,7 @@ export class BrokerRejections {
   #behindMaxMs = Infinity;
   #needsKey = false;
   /** The broker's messages for the records that no limit explains. */
-  readonly #messages = new Map<string, string>();
+  readonly #messages = new LruMap<string, string>(FINGERPRINTS_MAX);
   #unmatchedCount = 0;
 
   /** Returns false if processing the input again is futile. */
@@ -34,10 +35,7 @@ export class BrokerRejections {
     // The error code is the whole batch's, and only the message is about this record.
     else if (error === "INVALID_TIMESTAMP" && /timestamp/i.test(message))
       this.#addTimeLimit(record.timestampMs, message, nowMs);
-    else {
-      if (this.#messages.size === FINGERPRINTS_MAX) this.#messages.delete(this.#messages.keys().next().value!);
-      this.#messages.set(fingerprintOf(record), `${error}: ${message}`);
-    }
+    else this.#messages.set(fingerprintOf(record), `${error}: ${message}`);
     return ++this.#unmatchedCount <= UNMATCHED_MAX;
   }
 

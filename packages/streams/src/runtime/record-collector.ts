@@ -1,5 +1,5 @@
 /** Collects the output of all tasks by partition, and rejects the records that a broker would (SU10, SU11). */
-import { errorMessageOf } from "@vitrine/core";
+import { errorMessageOf, LruMap } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { Admin, checkName, type Failure, maxMessageBytesOf, untilMetadata } from "@vitrine/kafka-client";
 import { partitionOfBytes, sizeOfBytes } from "@vitrine/protocol";
@@ -40,7 +40,7 @@ export class RecordCollector {
   /** Records for topics that have to be looked up first. */
   readonly #held = new Map<string, [PartitionChoice | null, OutputRecord][]>();
   /** Why a lookup failed, by topic. */
-  readonly #unavailable = new Map<string, string>();
+  readonly #unavailable = new LruMap<string, string>(UNAVAILABLE_TOPICS_MAX);
   /** By topic. */
   readonly #rejections = new Map<string, BrokerRejections>();
   readonly #deadLetterTopic: string;
@@ -203,8 +203,6 @@ export class RecordCollector {
     }
     if (error === "NONE" || error === "LEADER_NOT_AVAILABLE")
       throw new RetriableError(`the metadata of topic ${name} is not available yet`);
-    if (this.#unavailable.size >= UNAVAILABLE_TOPICS_MAX)
-      this.#unavailable.delete(this.#unavailable.keys().next().value!);
     this.#unavailable.set(
       name,
       error === "TOPIC_AUTHORIZATION_FAILED"

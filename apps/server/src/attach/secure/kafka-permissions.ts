@@ -2,7 +2,14 @@
  * One user's permissions on an attached cluster. `allows` guards cached state, so it needs Kafka's confirmation.
  * `authorize` guards requests that Kafka checks again, so it rejects only what Kafka is known to deny.
  */
-import { type AclOperation, type AclResourceType, isInternalTopic, type Principal, principalText } from "@vitrine/core";
+import {
+  type AclOperation,
+  type AclResourceType,
+  isInternalTopic,
+  LruMap,
+  type Principal,
+  principalText,
+} from "@vitrine/core";
 import { authorizerOfRules, type Decision, type PermissionRules, type Permissions } from "@vitrine/security";
 import {
   type Access,
@@ -35,11 +42,11 @@ export class KafkaPermissions implements Permissions {
   readonly #principal: Principal;
   readonly #reader: AccessReader;
   readonly #nowMs: () => number;
-  /** Names that are in use but may not be listed, with their last use; least recently used first. */
+  /** Names that are in use but may not be listed, with their last use. */
   readonly #tracked: Readonly<Record<NamedType, Map<string, number>>> = {
-    TOPIC: new Map(),
-    GROUP: new Map(),
-    TRANSACTIONAL_ID: new Map(),
+    TOPIC: new LruMap(TRACKED_MAX),
+    GROUP: new LruMap(TRACKED_MAX),
+    TRANSACTIONAL_ID: new LruMap(TRACKED_MAX),
   };
   readonly #batches = new Map<NamedType, Batch>();
   #access = NO_ACCESS;
@@ -131,10 +138,7 @@ export class KafkaPermissions implements Permissions {
   #track(type: NamedType, name: string): boolean {
     const isValid = type === "TOPIC" ? TOPIC_NAME.test(name) && !isInternalTopic(name) : name !== "";
     if (!isValid || name.length > NAME_CHARACTERS_MAX) return false;
-    const tracked = this.#tracked[type];
-    tracked.delete(name);
-    tracked.set(name, this.#nowMs());
-    if (tracked.size > TRACKED_MAX) tracked.delete(tracked.keys().next().value!);
+    this.#tracked[type].set(name, this.#nowMs());
     return true;
   }
 

@@ -2,6 +2,7 @@
  * Matches topics against subscription regular expressions. They use RE2 syntax and run in linear time. The regex
  * compiler is injected, because its library takes longer to load than a broker takes to start.
  */
+import { LruMap } from "@vitrine/core";
 
 /** Whether the expression matches the entire topic name. */
 export type TopicRegex = (topicName: string) => boolean;
@@ -23,7 +24,7 @@ interface CachedRegex {
 
 export class TopicRegexes {
   readonly #compile: CompileTopicRegex;
-  readonly #cache = new Map<string, CachedRegex>();
+  readonly #cache = new LruMap<string, CachedRegex>(CACHE_SIZE_MAX);
 
   constructor(compile: CompileTopicRegex) {
     this.#compile = compile;
@@ -56,12 +57,6 @@ export class TopicRegexes {
     if (regex.length > LENGTH_MAX) return `it has more than ${LENGTH_MAX} characters`;
     const compiled = this.#compile(regex);
     if (!compiled.ok) return compiled.reason;
-    for (const oldest of this.#cache.keys()) {
-      if (this.#cache.size < CACHE_SIZE_MAX) break;
-      this.#cache.delete(oldest);
-    }
-    const cached: CachedRegex = { matches: compiled.matches, results: new Map() };
-    this.#cache.set(regex, cached);
-    return cached;
+    return this.#cache.put(regex, { matches: compiled.matches, results: new Map() });
   }
 }

@@ -3,6 +3,7 @@
  * accepts a producer's batches only in sequence, so a queue holds its sequencer exclusively while it has records. The
  * partition's next queue reuses that sequencer, which keeps the leader's producer state small.
  */
+import { LruMap } from "@vitrine/core";
 import type { BatchIdentity, ProduceOutcome } from "../delivery.ts";
 
 /** Sequences wrap around to 0 here. */
@@ -70,7 +71,7 @@ export class SequencerPool {
   isIdempotent = true;
   readonly newProducerId: () => number;
   /** Unused sequencers, by topic id and partition. */
-  readonly #free = new Map<string, Sequencer[]>();
+  readonly #free = new LruMap<string, Sequencer[]>(PARTITIONS_MAX);
 
   constructor(newProducerId: () => number) {
     this.newProducerId = newProducerId;
@@ -87,6 +88,5 @@ export class SequencerPool {
     const free = this.#free.get(partitionKey);
     if (free !== undefined) free.push(sequencer);
     else this.#free.set(partitionKey, [sequencer]);
-    if (this.#free.size > PARTITIONS_MAX) this.#free.delete(this.#free.keys().next().value!);
   }
 }

@@ -1,4 +1,4 @@
-import { partitionKey, type PartitionPositions } from "@vitrine/core";
+import { LruMap, partitionKey, type PartitionPositions } from "@vitrine/core";
 import { LiveTables, maskOf, partitionColumns, type Row } from "@vitrine/api";
 import type { PartitionInfo } from "@vitrine/kafka-client/engine";
 
@@ -36,7 +36,7 @@ export class PartitionTracker {
   readonly #tables: LiveTables;
   readonly #entries = new Map<string, Entry>();
   /** Reports that are ahead of the local metadata, applied when it catches up. At the limit, the oldest is dropped. */
-  readonly #early = new Map<string, ShownPositions>();
+  readonly #early = new LruMap<string, ShownPositions>(EARLY_MAX);
   /** The former leaders' reports, whose rates are shown until their successors have measured their own. */
   readonly #handovers = new Map<string, { readonly former: ShownPositions; secondsLeft: number }>();
 
@@ -65,7 +65,7 @@ export class PartitionTracker {
   setPositions(topic: string, partition: number, positions: ShownPositions): void {
     const key = partitionKey(topic, partition);
     const entry = this.#entries.get(key);
-    if (entry === undefined || positions.leaderEpoch > entry.info.leaderEpoch) this.#storeEarly(key, positions);
+    if (entry === undefined || positions.leaderEpoch > entry.info.leaderEpoch) this.#early.set(key, positions);
     else if (positions.leaderEpoch >= (entry.positions?.leaderEpoch ?? 0)) {
       const former = entry.positions;
       if (former !== null && former.inMsgs > 0 && positions.leaderEpoch > former.leaderEpoch)
@@ -104,12 +104,6 @@ export class PartitionTracker {
     this.#handovers.delete(key);
     this.#early.delete(key);
     this.#tables.remove("partitions", key);
-  }
-
-  #storeEarly(key: string, positions: ShownPositions): void {
-    this.#early.delete(key);
-    this.#early.set(key, positions);
-    if (this.#early.size > EARLY_MAX) for (const oldest of this.#early.keys()) if (this.#early.delete(oldest)) break;
   }
 
   #show(key: string): void {

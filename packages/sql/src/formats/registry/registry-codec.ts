@@ -1,5 +1,5 @@
 /** AVRO, JSON_SR and PROTOBUF in Confluent's wire format. Each record is read with the schema that it names (XF12). */
-import { schemaIdHeader } from "@vitrine/core";
+import { LruMap, schemaIdHeader } from "@vitrine/core";
 import { formats, StreamsError } from "@vitrine/streams/shared-serdes";
 import { ValueError } from "../../language/errors.ts";
 import type { Value } from "../../values/value.ts";
@@ -7,7 +7,7 @@ import type { RowCodec } from "../codec.ts";
 import type { Wrapping } from "../wrapping.ts";
 import { type RegistryAccess, requireRegistry, runBlocking } from "./connection.ts";
 import type { RecordSchema } from "./record-schema.ts";
-import { cache, lookUpSchema, type SchemaId } from "./schema-cache.ts";
+import { CACHED_MAX, lookUpSchema, type SchemaId } from "./schema-cache.ts";
 import { type SchemaWriter, subjectOf, type TopicPart } from "./schema-format.ts";
 import { chooseWriter, parseSchema, schemaFormatOf } from "./schemas.ts";
 
@@ -22,7 +22,7 @@ export function registryCodec(access: RegistryAccess, part: TopicPart, wrapping:
   const { type, wanted, toRow, toValue } = wrapping;
   const registry = requireRegistry(access, `the format ${format.name}`);
   const { frameOf, framed } = formats();
-  const readers = new Map<SchemaId, (payload: Uint8Array) => Value>();
+  const readers = new LruMap<SchemaId, (payload: Uint8Array) => Value>(CACHED_MAX);
   let writer = registry.nonBlocking?.writers.get(subjectOf(part));
 
   function readerOf(id: SchemaId): (payload: Uint8Array) => Value {
@@ -67,7 +67,7 @@ export function registryCodec(access: RegistryAccess, part: TopicPart, wrapping:
         throw new ValueError(`the bytes have no schema id, which ${format.name} needs; check the format with PRINT`);
       const id = frame.schema;
       try {
-        return toRow((readers.get(id) ?? cache(readers, id, readerOf(id)))(frame.payload));
+        return toRow((readers.get(id) ?? readers.put(id, readerOf(id)))(frame.payload));
       } catch (error) {
         throw explained(`cannot read data of schema ${id}`, error);
       }

@@ -1,5 +1,5 @@
 /** The schemas that records name. All queries share one thread, so none may block it for a lookup (XF17). */
-import { schemaIdHeader } from "@vitrine/core";
+import { LruMap, schemaIdHeader } from "@vitrine/core";
 import type { Header } from "@vitrine/streams";
 import { formats, PendingError, RetriableError, StreamsError } from "@vitrine/streams/shared-serdes";
 import type { TopicLayout } from "../../catalog/definitions.ts";
@@ -12,7 +12,7 @@ import { schemaWithId } from "./schemas.ts";
 export type SchemaId = number | string;
 
 /** Entries of each cache. The records of a topic share a few schemas. */
-const CACHED_MAX = 1_000;
+export const CACHED_MAX = 1_000;
 /** More than the keys and values of one poll, each of which may name another id. */
 const PREFETCHED_MAX = 50_000;
 /** The lookup of an unknown id is not repeated for each record. */
@@ -24,20 +24,14 @@ const [ID_PREFIX_BYTES, GUID_PREFIX_BYTES] = [5, 17];
 
 type Outcome = { readonly schema: RecordSchema } | { readonly error: unknown; readonly expiresMs: number };
 
-const lookups = new WeakMap<RegistryAddress, Map<SchemaId, Outcome | Promise<Outcome>>>();
+const lookups = new WeakMap<RegistryAddress, LruMap<SchemaId, Outcome | Promise<Outcome>>>();
 
 /** By the address of one query, so that other queries evict nothing that it has yet to decode. */
-const lastOutcomes = new WeakMap<RegistryAddress, Map<SchemaId, Outcome>>();
-
-export function cache<Entry>(entries: Map<SchemaId, Entry>, id: SchemaId, entry: Entry, sizeMax = CACHED_MAX): Entry {
-  if (!entries.delete(id) && entries.size >= sizeMax) entries.delete(entries.keys().next().value!);
-  entries.set(id, entry);
-  return entry;
-}
+const lastOutcomes = new WeakMap<RegistryAddress, LruMap<SchemaId, Outcome>>();
 
 function lookupsOf(registry: RegistryAddress) {
   const shared = registry.shared ?? registry;
-  if (!lookups.has(shared)) lookups.set(shared, new Map());
+  if (!lookups.has(shared)) lookups.set(shared, new LruMap(CACHED_MAX));
   return lookups.get(shared)!;
 }
 
@@ -58,7 +52,7 @@ function failureOf(cause: unknown): Outcome {
 
 /** Queries that need the same schema share one request. */
 function load(registry: RegistryAddress, id: SchemaId): Outcome | Promise<Outcome> {
-  const remember = (lookup: Outcome | Promise<Outcome>) => cache(lookupsOf(registry), keyOf(registry, id), lookup);
+  const remember = (lookup: Outcome | Promise<Outcome>) => lookupsOf(registry).put(keyOf(registry, id), lookup);
   return (
     knownLookup(registry, id) ??
     remember(
@@ -81,10 +75,10 @@ function loadBlocking(registry: RegistryAddress, id: SchemaId): Outcome | Promis
   const known = knownLookup(registry, id);
   if (known !== undefined && !(known instanceof Promise)) return known;
   try {
-    return cache(lookupsOf(registry), id, { schema: runBlocking(registry, schemaWithId(id)) });
+    return lookupsOf(registry).put(id, { schema: runBlocking(registry, schemaWithId(id)) });
   } catch (error) {
     if (error instanceof StreamsError) throw error;
-    return cache(lookupsOf(registry), id, failureOf(error));
+    return lookupsOf(registry).put(id, failureOf(error));
   }
 }
 
@@ -135,7 +129,7 @@ export async function prefetchSchemas(
     const outcome = await load(registry, id);
     if ("error" in outcome && outcome.error instanceof StreamsError) throw outcome.error;
     if (registry.readers === undefined) continue;
-    if (!lastOutcomes.has(registry)) lastOutcomes.set(registry, new Map());
-    cache(lastOutcomes.get(registry)!, id, outcome, PREFETCHED_MAX);
+    if (!lastOutcomes.has(registry)) lastOutcomes.set(registry, new LruMap(PREFETCHED_MAX));
+    lastOutcomes.get(registry)!.set(id, outcome);
   }
 }

@@ -1,5 +1,5 @@
 /** A serde in Confluent's wire format: it chooses a value's schema, and identifies it in the bytes. */
-import { schemaIdHeader } from "@vitrine/core";
+import { LruMap, schemaIdHeader } from "@vitrine/core";
 import {
   type Exchange,
   type FetchedSchema,
@@ -39,8 +39,8 @@ class ValueType {
   readonly schema: Schema | null;
   readonly message: string | null;
   /** By topic. */
-  readonly keyWriters = new Map<string, Writer>();
-  readonly valueWriters = new Map<string, Writer>();
+  readonly keyWriters = new LruMap<string, Writer>(CACHED_MAX);
+  readonly valueWriters = new LruMap<string, Writer>(CACHED_MAX);
 
   constructor(schema: Schema | null, message: string | null) {
     this.schema = schema;
@@ -52,7 +52,7 @@ interface Reader {
   readonly writer: Schema;
   readonly reader: ParsedSchema;
   /** By message. */
-  readonly types: Map<string | null, ValueType>;
+  readonly types: LruMap<string | null, ValueType>;
 }
 
 type Options = RegistrySerdeOptions & Pick<ProtobufSerdeOptions, "message">;
@@ -62,7 +62,7 @@ export class RegistrySerde<T> implements Serde<T> {
   readonly #options: Options;
   readonly #client: RegistryClient;
   readonly #subjectOf: SubjectOf;
-  readonly #readers = new Map<number | string, Reader>();
+  readonly #readers = new LruMap<number | string, Reader>(CACHED_MAX);
   /** Without a schema in the options, an object retains the type that it was read with, as a `GenericRecord` does. */
   readonly #origins = new WeakMap<object, ValueType>();
   #configured: ValueType | null = null;
@@ -79,7 +79,7 @@ export class RegistrySerde<T> implements Serde<T> {
   serialize(value: NonNullable<T>, { topic, isKey }: SerdeContext): Uint8Array {
     const type = this.#origins.get(value) ?? this.#configuredType();
     const writers = isKey ? type.keyWriters : type.valueWriters;
-    const writer = writers.get(topic) ?? cache(writers, topic, this.#writer(type, topic, isKey));
+    const writer = writers.get(topic) ?? writers.put(topic, this.#writer(type, topic, isKey));
     try {
       return formats().framed(writer.id, writer.encode(value));
     } catch (error) {
@@ -92,14 +92,14 @@ export class RegistrySerde<T> implements Serde<T> {
     if (frame === null)
       throw new TypeError(`serdes.${this.#format.serde}() found no schema id; use the serde of the topic's format`);
     const id = frame.schema;
-    const { writer, reader, types } = this.#readers.get(id) ?? cache(this.#readers, id, this.#reader(id));
+    const { writer, reader, types } = this.#readers.get(id) ?? this.#readers.put(id, this.#reader(id));
     try {
       const { value, name } = this.#format.decode(writer.parsed, reader, frame.payload);
       const { schema, message } = this.#configuredType();
       if (message !== null && name !== message)
         throw new Error(`it is a ${name}, not a ${message}; to read any message, set neither schema nor message`);
       if (schema === null && typeof value === "object" && value !== null)
-        this.#origins.set(value, types.get(name) ?? cache(types, name, new ValueType(writer, name)));
+        this.#origins.set(value, types.get(name) ?? types.put(name, new ValueType(writer, name)));
       return value as T;
     } catch (error) {
       throw explained(`the data of schema ${id} cannot be read`, error);
@@ -180,7 +180,7 @@ export class RegistrySerde<T> implements Serde<T> {
       const parsed = this.#parse(found);
       const body = { schemaType: found.type, schema: found.text, references: found.directReferences };
       const isSame = own === undefined || (own.text === parsed.text && found.references.length === 0);
-      return { writer: { parsed, body }, reader: isSame ? parsed : own, types: new Map() };
+      return { writer: { parsed, body }, reader: isSame ? parsed : own, types: new LruMap(CACHED_MAX) };
     } catch (error) {
       const fix = isNotFound(error) ? "; check that the record was written with this registry" : "";
       throw explained(`serdes.${this.#format.serde}() cannot load schema ${id}`, error, Error, fix);
@@ -204,10 +204,4 @@ function explained(
 ): Error {
   if (cause instanceof StreamsError) return cause;
   return new Class(`${what}: ${formats().truncated((cause as Error).message)}${fix}`, { cause });
-}
-
-function cache<Key, Value>(entries: Map<Key, Value>, key: Key, value: Value): Value {
-  if (entries.size >= CACHED_MAX) entries.delete(entries.keys().next().value!);
-  entries.set(key, value);
-  return value;
 }

@@ -1,0 +1,27 @@
+/**
+ * A bounded map that evicts the least recently used entry, and iterates from that one. Each write counts as a use, so
+ * do not write while iterating. `of` counts too, but `get` does not, which keeps it as cheap as that of a `Map`.
+ */
+export class LruMap<Key, Value> extends Map<Key, Value> {
+  readonly #sizeMax: number;
+
+  constructor(sizeMax: number) {
+    super();
+    this.#sizeMax = sizeMax;
+  }
+
+  override set(key: Key, value: Value): this {
+    if (!this.delete(key) && this.size >= this.#sizeMax) this.delete(this.keys().next().value!);
+    return super.set(key, value);
+  }
+
+  /** Like `set`, but returns the value. */
+  put(key: Key, value: Value): Value {
+    this.set(key, value);
+    return value;
+  }
+
+  of(key: Key, make: () => Value): Value {
+    return this.put(key, this.get(key) ?? make());
+  }
+}
