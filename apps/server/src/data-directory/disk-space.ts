@@ -1,6 +1,7 @@
 /** Makes room for a start on a full disk, and warns about a nearly full one, on which writes are rejected. */
 import { readdirSync, statfsSync } from "node:fs";
 import { join } from "node:path";
+import { diskSpaceText } from "@vitrine/core";
 import { FREE_BYTES_MIN, FREE_MEBIBYTES_TO_RESUME, spaceOf } from "@vitrine/storage/log";
 import { releaseBallast } from "@vitrine/storage/sqlite/identity";
 import { NODE_ENTRY } from "./node-directory.ts";
@@ -30,7 +31,7 @@ export function checkDiskSpace({ path }: { readonly path: string }, ephemeral: b
 
 /** The warning never suggests deleting Vitrine's files, since they all contain records. */
 export function lowDiskSpaceWarning(path: string, freeBytes: number, ephemeral: boolean): string {
-  const free = `Only ${Math.floor(freeBytes / MEBIBYTE)} MB are free on the disk that holds ${path}`;
+  const free = `Only ${diskSpaceText(freeBytes)} are free on the disk that holds ${path}`;
   const until = `writes are rejected until ${FREE_MEBIBYTES_TO_RESUME} MB are free, but reads still work`;
   const remedy = ephemeral
     ? "free some space, or set TMPDIR to a directory on another disk"

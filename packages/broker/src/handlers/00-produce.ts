@@ -14,6 +14,7 @@
  *   and the coordinator verifies it; from v12 the broker adds it (KIP-890).
  */
 import {
+  diskSpaceText,
   errorCode,
   type ErrorName,
   holdsOf,
@@ -309,7 +310,7 @@ function targetOf(
     return {
       error: "KAFKA_STORAGE_ERROR",
       message:
-        `the disk of this broker is nearly full (${Math.floor(health.freeBytes / 2 ** 20)} MB free): writes ` +
+        `the disk of this broker is nearly full (${diskSpaceText(health.freeBytes)} free): writes ` +
         `are rejected until ${FREE_MEBIBYTES_TO_RESUME} MB are free; reads still work`,
     };
   return partition;

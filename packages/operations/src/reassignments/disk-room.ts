@@ -1,5 +1,5 @@
 /** The space that each broker's disk has for new replicas, after its reserve and the copies in progress. Pure. */
-import { partitionKey } from "@vitrine/core";
+import { diskSpaceText, partitionKey } from "@vitrine/core";
 import type { PlacedPartition } from "./broker-load.ts";
 import type { BrokerSizes } from "./replica-sizes.ts";
 
@@ -7,8 +7,6 @@ type Replicated = PlacedPartition & { readonly leader: number; readonly isr: rea
 
 /** Brokers measure a disk that they share at different times. */
 const SAME_DISK_BYTES = 64 * 2 ** 20;
-
-const megabytes = (bytes: number) => `${Math.round(bytes / 2 ** 20)} MB`;
 
 /** The size at the leader, which is the source of the copy, or else at another in-sync replica. */
 export function sizeOf({ topic, partition, leader, isr }: Replicated, sizes: ReadonlyMap<number, BrokerSizes>) {
@@ -57,8 +55,8 @@ export class DiskRoom {
 
   describe(id: number): string {
     const { freeBytes, reserveBytes = 0, incomingBytes } = this.#disks.get(id)!;
-    const incoming = incomingBytes > 0 ? `, ${megabytes(incomingBytes)} to copy` : "";
-    return `${megabytes(freeBytes)} free, ${megabytes(reserveBytes)} reserved${incoming}`;
+    const incoming = incomingBytes > 0 ? `, ${diskSpaceText(incomingBytes)} to copy` : "";
+    return `${diskSpaceText(freeBytes)} free, ${diskSpaceText(reserveBytes)} reserved${incoming}`;
   }
 
   #missingBytes({ topic, partition }: PlacedPartition, id: number): number {

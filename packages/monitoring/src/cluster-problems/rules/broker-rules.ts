@@ -1,6 +1,13 @@
 /** Problems of nodes, the quorum, disks, certificates and replicas (PB6 to PB10, PB25, PB41, PB70, PB72). */
 import { durationText, type NodeFields, type ProblemResource, type ReplicaDamage } from "@vitrine/api";
-import { describeDiskFault, type DiskFault, partitionKey, upperFirst, releaseLines } from "@vitrine/core";
+import {
+  describeDiskFault,
+  type DiskFault,
+  diskSpaceText,
+  partitionKey,
+  releaseLines,
+  upperFirst,
+} from "@vitrine/core";
 import type { Outage, PartitionInfo, TopicInfo } from "@vitrine/kafka-client/engine";
 import type { Releases } from "@vitrine/kafka-client";
 import {
@@ -209,7 +216,7 @@ const NODE_STATES = {
 
 function* diskFindings({ id, diskFault, disk_free: free, disk_used: used }: NodeFacts): Generator<Finding> {
   const resource = broker(id);
-  const space = free === null ? [] : [{ text: `${Math.floor(free / 1024 ** 2)} MB free`, audience: clusterViewers }];
+  const space = free === null ? [] : [{ text: `${diskSpaceText(free)} free`, audience: clusterViewers }];
   const freeSpace = "Enlarge the disk, shorten retention, or move partitions to other brokers.";
   if (diskFault !== undefined)
     yield {

@@ -1,5 +1,5 @@
 /** Reassignments that make no progress (PB71). */
-import { countedWithInternal, MOVE_RESERVE_BYTES } from "@vitrine/core";
+import { countedWithInternal, diskSpaceText, MOVE_RESERVE_BYTES } from "@vitrine/core";
 import { clusterViewers, type Finding } from "./finding.ts";
 import { broker, faultsOf, type NodeFacts } from "./broker-rules.ts";
 
@@ -27,7 +27,7 @@ export class MoveRules {
           resource: broker(id),
           severity: "warning",
           title: `The reassignment to broker ${id} is paused for lack of disk space`,
-          evidence: [`Copies wait while less than ${MOVE_RESERVE_BYTES / 2 ** 20} MB are free`],
+          evidence: [`Copies wait while less than ${diskSpaceText(MOVE_RESERVE_BYTES)} are free`],
           nextStep: `Free space on broker ${id}, or cancel all moves with vitrine brokers balance --cancel.`,
           audience: clusterViewers,
         };

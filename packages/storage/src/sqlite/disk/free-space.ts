@@ -3,7 +3,7 @@
  * is space for it.
  */
 import { statfs } from "node:fs/promises";
-import { alignedDelayMs, type Logger } from "@vitrine/core";
+import { alignedDelayMs, diskSpaceText, type Logger } from "@vitrine/core";
 import { type FileSystemBlocks, RESUME_FACTOR, spaceOf } from "@vitrine/storage/log";
 import { writeBallast } from "./ballast.ts";
 import type { ResolvedOptions } from "../options.ts";
@@ -128,8 +128,8 @@ export class FreeSpace {
       this.nearlyFull = true;
       this.#logger(
         "warn",
-        `Only ${Math.floor(this.freeBytes / MEBIBYTE)} MB are free for ${dir} (minimum: ` +
-          `${Math.floor(freeBytesMin / MEBIBYTE)} MB): produce requests are rejected; reads still work. Free ` +
+        `Only ${diskSpaceText(this.freeBytes)} are free for ${dir} (minimum: ` +
+          `${diskSpaceText(freeBytesMin)}): produce requests are rejected; reads still work. Free ` +
           "space on that disk without changing this directory.",
       );
     } else if (this.nearlyFull && this.freeBytes >= freeBytesMin * RESUME_FACTOR) {
