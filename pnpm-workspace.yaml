@@ -31,6 +31,7 @@ catalog:
   "@redis/client": 6.4.0
   "@sparticuz/chromium": 158.0.1
   "@seriousme/openapi-schema-validator": 2.11.0
+  "@stryker-mutator/instrumenter": 10.3.0
   "@tailwindcss/vite": 4.3.5
   "@tanstack/react-query": 5.109.0
   "@tanstack/react-router": 1.171.0

@@ -1,0 +1,66 @@
+/** Decides whether the tests detect a mutant. */
+import type { Batch, Coverage } from "./coverage.ts";
+import type { Mutant } from "./mutants.ts";
+import { NO_MUTANT } from "./shared-state.ts";
+import type { RunResult, TestRunner } from "./test-runner.ts";
+
+export type Verdict =
+  | { readonly status: "detected" | "timed-out"; readonly by: string }
+  | { readonly status: "survived"; readonly testsRun: number; readonly testsReaching: number }
+  | { readonly status: "not-reached" };
+
+type Runner = Pick<TestRunner, "run" | "stop">;
+
+const countTests = (batches: readonly Batch[]) => batches.reduce((sum, { testIds }) => sum + testIds.length, 0);
+
+function runBatch(runner: Runner, { file, testIds, durationMs }: Batch, mutantId: number): Promise<RunResult> {
+  return runner.run({ file, testIds, mutantId }, 8000 + 4 * durationMs);
+}
+
+/** Returns a failure only if the same tests pass without the mutant. */
+async function findFailure(runner: Runner, coverage: Coverage, batch: Batch, mutant: Mutant, reloads: boolean) {
+  const result = await runBatch(runner, batch, mutant.id);
+  if (result.outcome === "passed") return undefined;
+  if (reloads) runner.stop();
+  if ((await runBatch(runner, batch, NO_MUTANT)).outcome === "passed") return result;
+
+  // A mutant has damaged a module's state, or a test depends on an earlier test of its file.
+  const runInNewProcess = async (mutantId: number) => {
+    runner.stop();
+    return runBatch(runner, coverage.wholeFile(batch.file), mutantId);
+  };
+  const repeated = await runInNewProcess(mutant.id);
+  if (repeated.outcome !== "passed" && (await runInNewProcess(NO_MUTANT)).outcome === "passed") return repeated;
+  runner.stop();
+  return undefined;
+}
+
+/** Starts no further tests after those that took `budgetMs` without a mutant. */
+export async function judge(runner: Runner, coverage: Coverage, mutant: Mutant, budgetMs: number): Promise<Verdict> {
+  const attempt = async (batches: readonly Batch[], reloads: boolean): Promise<Verdict> => {
+    let [spentMs, testsRun] = [0, 0];
+    if (reloads) runner.stop();
+    for (const batch of batches) {
+      if (spentMs >= budgetMs) break;
+      const result = await findFailure(runner, coverage, batch, mutant, reloads);
+      if (result !== undefined) {
+        coverage.recordDetection(mutant.file, batch.file);
+        return {
+          status: result.outcome === "failed" ? "detected" : "timed-out",
+          by: `${batch.file}: ${result.failure}`,
+        };
+      }
+      spentMs += batch.durationMs;
+      testsRun += batch.testIds.length;
+    }
+    if (reloads) runner.stop();
+    return { status: "survived", testsRun, testsReaching: countTests(batches) };
+  };
+
+  const batches = coverage.batchesFor(mutant.file, mutant.probes);
+  if (batches.length === 0) return { status: "not-reached" };
+  const verdict = await attempt(batches, false);
+  if (verdict.status !== "survived" || !mutant.probes.some((it) => coverage.reachedOnLoad.has(it))) return verdict;
+  // The mutant may change a module's constant. That takes effect only when it loads, and any test may depend on it.
+  return attempt(coverage.batchesFor(mutant.file, "all"), true);
+}

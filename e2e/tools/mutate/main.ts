@@ -1,0 +1,153 @@
+/** `pnpm mutate`: plants small bugs in the source, and lists those that the unit tests do not detect. */
+import { readFileSync, writeFileSync } from "node:fs";
+import { availableParallelism } from "node:os";
+import { join } from "node:path";
+import { parseArgs } from "node:util";
+import { runCommand } from "../run-command.ts";
+import { Coverage } from "./coverage.ts";
+import { judge } from "./judge.ts";
+import { MutantCollection, sampleOf } from "./mutants.ts";
+import { changeOf, formatChanges, formatScores, isDetected, type JudgedMutant, scoresOf } from "./report.ts";
+import { createSandbox } from "./sandbox.ts";
+import { selectLines, selectTestFiles } from "./selection.ts";
+import { NO_MUTANT } from "./shared-state.ts";
+import { TestRunner } from "./test-runner.ts";
+
+const DEFAULT_SECONDS = 20;
+const PROGRESS_INTERVAL_MS = 10_000;
+const FILE_TIMEOUT_MS = 10 * 60_000;
+
+const USAGE = `pnpm mutate [PATH ...] [OPTION ...]
+
+Plants small bugs (mutants) in a copy of the source, one at a time, and lists those that no unit test detects.
+A PATH is a folder, a file, FILE:LINE or FILE:FIRST-LAST. Without one, the lines changed since HEAD are mutated.
+
+  --since COMMIT  only the lines that changed since COMMIT, including uncommitted changes
+  --tests PATH    the unit tests in this file or folder; can be repeated. The default is the tests of the mutated
+                  packages and of those that depend on them, and all of these run once first
+  --sample N      try only N randomly chosen mutants
+  --seed N        chooses the sample (default 1)
+  --seconds N     a mutant survives once it has passed N seconds of tests, nearest first (default ${DEFAULT_SECONDS})
+  --unreached     run no mutants; list the code that no test reaches, and conditions that always have one value
+  --workers N     test processes (default: one for each core)
+  --json          print one JSON object; progress goes to standard error
+
+Exit code: 0 all detected, 1 some survived, 2 invalid arguments or tests that cannot run.`;
+
+function readArguments() {
+  const flag = { type: "boolean", default: false } as const;
+  const text = { type: "string" } as const;
+  const numbers = { sample: text, seed: text, seconds: text, workers: text };
+  const { values, positionals } = parseArgs({
+    allowPositionals: true,
+    options: { ...numbers, since: text, tests: { ...text, multiple: true }, unreached: flag, json: flag, help: flag },
+  });
+  if (values.help) {
+    console.log(USAGE);
+    process.exit(0);
+  }
+  const count = (name: keyof typeof numbers, fallback: number) => {
+    const value = values[name];
+    if (value === undefined || /^[1-9]\d{0,9}$/.test(value)) return Number(value ?? fallback);
+    throw new Error(`--${name} is '${value}'; use a positive integer`);
+  };
+  const lines = selectLines(positionals, values.since);
+  return {
+    ...values,
+    lines,
+    testFiles: selectTestFiles(values.tests ?? [], lines),
+    sample: count("sample", Infinity),
+    seed: count("seed", 1),
+    seconds: count("seconds", DEFAULT_SECONDS),
+    workers: count("workers", availableParallelism()),
+  };
+}
+
+function fail(message: string): never {
+  console.error(message);
+  process.exit(2);
+}
+
+/** Returns the function to call after each item. */
+function showProgress(activity: string, total: number): () => void {
+  let [done, shownAtMs] = [0, performance.now()];
+  console.error(`${activity}: 0 of ${total}`);
+  return () => {
+    done += 1;
+    if (performance.now() - shownAtMs < PROGRESS_INTERVAL_MS) return;
+    shownAtMs = performance.now();
+    console.error(`${activity}: ${done} of ${total}`);
+  };
+}
+
+const options = await Promise.resolve()
+  .then(readArguments)
+  .catch((error: Error) => fail(`${error.message.trim()}\nSee \`pnpm mutate --help\`.`));
+// An exit runs the handlers that end the test processes and remove the sandbox.
+for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => process.exit(130));
+
+const sandbox = createSandbox();
+const collection = new MutantCollection();
+const instrumented = showProgress("Instrumenting files", options.lines.size);
+for (const [file, ranges] of options.lines) {
+  const path = join(sandbox, file);
+  const source = await collection
+    .instrument(file, readFileSync(path, "utf8"), ranges)
+    .catch((error: Error) => fail(`Cannot instrument ${file}: ${error.message}`));
+  writeFileSync(path, source);
+  instrumented();
+}
+const { mutants, messageTexts, stateSlots } = collection;
+
+async function forEachWithRunner<Item>(
+  mode: "record" | "detect",
+  items: readonly Item[],
+  work: (runner: TestRunner, item: Item) => Promise<void>,
+): Promise<void> {
+  const finished = showProgress(mode === "record" ? "Running test files" : "Trying mutants", items.length);
+  const remaining = items.values();
+  const workers = Array.from({ length: Math.min(options.workers, items.length) }, async () => {
+    const runner = new TestRunner(sandbox, stateSlots, mode);
+    for (const item of remaining) await work(runner, item).then(finished);
+    runner.stop();
+  });
+  await Promise.all(workers);
+}
+
+const coverage = new Coverage();
+const failedWithoutMutant: string[] = [];
+const results: JudgedMutant[] = [];
+if (mutants.length > 0) {
+  // Loading the configuration builds the threads' bundles, which the test processes would otherwise all do at once.
+  const built = await runCommand("node", ["vitest.config.ts"], { cwd: sandbox });
+  if (built.exitCode !== 0) fail(`The instrumented source does not build:\n${built.output}`);
+  let passedTests = 0;
+  await forEachWithRunner("record", options.testFiles, async (runner, file) => {
+    const result = await runner.run({ file, mutantId: NO_MUTANT }, FILE_TIMEOUT_MS);
+    coverage.add(file, result);
+    passedTests += result.tests.length;
+    if (result.outcome === "passed") return;
+    failedWithoutMutant.push(`${file}: ${result.failure}`);
+    console.error(`Left out, because it fails without a mutant: ${failedWithoutMutant.at(-1)}`);
+  });
+  if (passedTests === 0) fail("No test passes without a mutant; fix the tests, or choose others with --tests.");
+  if (!options.unreached)
+    await forEachWithRunner("detect", sampleOf(mutants, options.sample, options.seed), async (runner, mutant) => {
+      results.push({ ...changeOf(mutant), ...(await judge(runner, coverage, mutant, options.seconds * 1000)) });
+    });
+}
+
+const isReached = (probe: number) => coverage.reached.has(probe);
+const unreached = mutants.filter(({ differingProbes }) => !differingProbes.some(isReached)).map(changeOf);
+const listed = options.unreached ? unreached : results.filter((result) => !isDetected(result));
+if (options.json) {
+  const counts = { mutants: mutants.length, messageTexts, scores: scoresOf(results) };
+  console.log(JSON.stringify({ ...counts, failedWithoutMutant, results, unreached }));
+} else if (mutants.length === 0) console.log("These lines have no mutants. Give a path, or --since COMMIT.");
+else {
+  console.log(`${formatChanges(listed)}\n`);
+  console.log(`Mutants: ${mutants.length}. Unreached: ${unreached.length}. Message texts left out: ${messageTexts}.`);
+  if (failedWithoutMutant.length > 0) console.log(`Test files that fail without one: ${failedWithoutMutant.length}.`);
+  if (!options.unreached) console.log(formatScores(results));
+}
+process.exitCode = listed.length === 0 ? 0 : 1;
