@@ -21,6 +21,16 @@ const SILENT_LOGGER = new Proxy({}, { get: () => () => false }) as ConstructorPa
 const MAY_HAVE_EFFECT = /[\w>.)\]]\(|\+\+|--|[^=!<>]=[^=]|\b(?:await|delete|yield)\b/;
 const SQL = /\b(?:SELECT|INSERT|UPDATE|DELETE|CREATE|ALTER|FROM|WHERE|PRAGMA)\b|^.(?:select|insert|update) /;
 
+/** The bundler finds threads, assets and lazy modules by the literal text of these expressions. */
+const BUNDLED_PATHS = {
+  shouldIgnore(path: unknown): string | undefined {
+    const { type, arguments: args } = (path as { node: { type: string; arguments?: { object?: { type: string } }[] } })
+      .node;
+    const isAdjacentFile = type === "NewExpression" && args?.[1]?.object?.type === "MetaProperty";
+    return isAdjacentFile || type === "ImportExpression" ? "a path for the bundler" : undefined;
+  },
+};
+
 /** Messages are often built far from their `throw` or log call, so they are recognized as prose: three words. */
 export function isMessageText(literal: string): boolean {
   const text = literal.replaceAll(/\$\{[^}]*\}/g, "X");
@@ -39,7 +49,7 @@ export class MutantCollection {
   async instrument(file: string, content: string, ranges: readonly LineRange[]): Promise<string> {
     const { files, mutants } = await new Instrumenter(SILENT_LOGGER).instrument(
       [{ name: file, content, mutate: true }],
-      { plugins: null, excludedMutations: [], ignorers: [], noHeader: true },
+      { plugins: null, excludedMutations: [], ignorers: [BUNDLED_PATHS], noHeader: true },
     );
     const firstId = this.#nextId;
     this.#nextId += mutants.length;
@@ -57,10 +67,10 @@ export class MutantCollection {
       .replaceAll(/stryCov_\w+\(([\d", ]+)\)/g, (_, ids: string) => `mutationProbe(${place(ids)})`);
 
     const lineStarts = [0, ...[...content.matchAll(/\n/g)].map(({ index }) => index + 1)];
-    for (const { id, location, mutatorName, replacement } of mutants) {
+    for (const { id, location, mutatorName, replacement, status } of mutants) {
       const { start, end } = location;
       const line = start.line + 1;
-      if (!ranges.some(([first, last]) => first <= line && line <= last)) continue;
+      if (status === "Ignored" || !ranges.some(([first, last]) => first <= line && line <= last)) continue;
       const original = content.slice(lineStarts[start.line]! + start.column, lineStarts[end.line]! + end.column);
       if (mutatorName === "StringLiteral" && isMessageText(original)) {
         this.messageTexts += 1;
