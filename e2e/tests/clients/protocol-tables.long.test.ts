@@ -1,6 +1,7 @@
 /** Compares the protocol tables with the message definitions and error codes in Apache Kafka's jars. */
 import { execFileSync } from "node:child_process";
 import { ERRORS } from "@vitrine/core";
+import { API_TABLE } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
 import { structOf } from "../../../packages/protocol/generate/shape.ts";
 import { APIS, SCHEMAS } from "../../../packages/protocol/messages/index.ts";
@@ -51,9 +52,16 @@ describeWith(javaProgram("ProtocolFacts.java"), "the protocol tables match Apach
   const tables = new Map<string, MessageTable>();
   for (const api of APIS) tables.set(api.request.name, api.request).set(api.response.name, api.response);
   for (const { tables: group } of SCHEMAS) for (const table of group) tables.set(table.name, table);
-  const valid = messages.filter((fact) => fact.validVersions !== "none");
+  const valid = messages.filter((fact) => fact.validVersions !== "none" && tables.has(fact.name));
 
-  test("there is a table for every message and no other", () => {
+  test("every API has Kafka's key, name and versions, also one without a table", () => {
+    const requests = messages.filter((fact) => fact.type === "request" && fact.validVersions !== "none");
+    expect(new Map(API_TABLE.map(({ key, name, min, max }) => [key, [`${name}Request`, { min, max }]]))).toEqual(
+      new Map(requests.map((fact) => [fact.apiKey, [fact.name, parseRange(fact.validVersions)]])),
+    );
+  });
+
+  test("every table is a message of Kafka", () => {
     expect([...tables.keys()].sort()).toEqual(valid.map((fact) => fact.name).sort());
   });
 
@@ -68,7 +76,7 @@ describeWith(javaProgram("ProtocolFacts.java"), "the protocol tables match Apach
   });
 
   test("listeners and unstable versions", () => {
-    for (const fact of messages.filter((entry) => entry.type === "request" && entry.validVersions !== "none")) {
+    for (const fact of valid.filter((entry) => entry.type === "request")) {
       const api = APIS.find((entry) => entry.key === fact.apiKey)!;
       expect([...api.listeners]).toEqual([...(fact.listeners ?? [])].sort());
       expect(api.unstable).toBe(fact.latestVersionUnstable ?? false);

@@ -6,7 +6,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { API_TABLE, type ApiRow, CLIENT_ADVERTISED, isServed } from "@vitrine/protocol/types";
+import { API_TABLE, CLIENT_ADVERTISED, isServed } from "@vitrine/protocol/types";
 import { HANDLERS } from "../../../packages/broker/src/handlers/index.ts";
 import { readSentRequests } from "../../references/clients/sent-requests.ts";
 import { ROOT } from "../run-command.ts";
@@ -52,7 +52,7 @@ function withoutHandler(): string {
 }
 
 /** The clients that sent this request and got a response, with the versions they chose. */
-function testedWith(row: ApiRow): string {
+function testedWith(row: { readonly key: number; readonly name: string }): string {
   const versions = new Map<string, Set<number>>();
   for (const { client, requests } of Object.values(readSentRequests()).flat())
     for (const version of requests[row.name] ?? [])

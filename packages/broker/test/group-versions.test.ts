@@ -1,6 +1,7 @@
 import { ZERO_UUID, type NodeId, type Uuid } from "@vitrine/core";
 import {
   ApiKey,
+  apiName,
   CLIENT_ADVERTISED,
   newHeartbeatRequest,
   newJoinGroupRequest,
@@ -31,7 +32,7 @@ const NODES: readonly NodeId[] = [1, 2, 3];
 
 describe("request versions", () => {
   test("streams groups are not advertised", () => {
-    expect(CLIENT_ADVERTISED.has(ApiKey.StreamsGroupHeartbeat)).toBe(false);
+    expect([apiName(88), CLIENT_ADVERTISED.has(88)]).toEqual(["StreamsGroupHeartbeat", false]);
   });
 
   test("JoinGroup before v7 returns no null protocol name, and LeaveGroup before v3 has one member", () => {

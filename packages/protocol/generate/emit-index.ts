@@ -48,7 +48,7 @@ export function emitCodecs(apis: readonly ApiTable[], schemas: readonly SchemaFi
     ["METADATA_CODECS", "Records of the metadata log.", ["metadata"]],
     ["KEY_CODECS", "Record keys of the coordinators' topics. The leading version field is the record type.", ["key"]],
     ["VALUE_CODECS", "Record values of the coordinators' topics.", ["value"]],
-    ["DATA_CODECS", "Messages inside other messages, control records and files.", ["data", "header", "storage"]],
+    ["DATA_CODECS", "Messages inside other messages, headers and control records.", ["data", "header"]],
   ];
   for (const [constant, doc, kinds] of groups) {
     out += `\n/** ${doc} */\nexport const ${constant} = {\n`;

@@ -30,14 +30,9 @@ import { createAclsApi } from "./30-create-acls.ts";
 import { deleteAclsApi } from "./31-delete-acls.ts";
 import { describeConfigsApi } from "./32-describe-configs.ts";
 import { alterConfigsApi } from "./33-alter-configs.ts";
-import { alterReplicaLogDirsApi } from "./34-alter-replica-log-dirs.ts";
 import { describeLogDirsApi } from "./35-describe-log-dirs.ts";
 import { saslAuthenticateApi } from "./36-sasl-authenticate.ts";
 import { createPartitionsApi } from "./37-create-partitions.ts";
-import { createDelegationTokenApi } from "./38-create-delegation-token.ts";
-import { renewDelegationTokenApi } from "./39-renew-delegation-token.ts";
-import { expireDelegationTokenApi } from "./40-expire-delegation-token.ts";
-import { describeDelegationTokenApi } from "./41-describe-delegation-token.ts";
 import { deleteGroupsApi } from "./42-delete-groups.ts";
 import { electLeadersApi } from "./43-elect-leaders.ts";
 import { incrementalAlterConfigsApi } from "./44-incremental-alter-configs.ts";
@@ -54,7 +49,6 @@ import { endQuorumEpochApi } from "./54-end-quorum-epoch.ts";
 import { describeQuorumApi } from "./55-describe-quorum.ts";
 import { alterPartitionApi } from "./56-alter-partition.ts";
 import { updateFeaturesApi } from "./57-update-features.ts";
-import { envelopeApi } from "./58-envelope.ts";
 import { fetchSnapshotApi } from "./59-fetch-snapshot.ts";
 import { describeClusterApi } from "./60-describe-cluster.ts";
 import { describeProducersApi } from "./61-describe-producers.ts";
@@ -66,26 +60,17 @@ import { listTransactionsApi } from "./66-list-transactions.ts";
 import { allocateProducerIdsApi } from "./67-allocate-producer-ids.ts";
 import { consumerGroupHeartbeatApi } from "./68-consumer-group-heartbeat.ts";
 import { consumerGroupDescribeApi } from "./69-consumer-group-describe.ts";
-import { controllerRegistrationApi } from "./70-controller-registration.ts";
 import { getTelemetrySubscriptionsApi } from "./71-get-telemetry-subscriptions.ts";
 import { pushTelemetryApi } from "./72-push-telemetry.ts";
-import { assignReplicasToDirsApi } from "./73-assign-replicas-to-dirs.ts";
 import { listConfigResourcesApi } from "./74-list-config-resources.ts";
 import { describeTopicPartitionsApi } from "./75-describe-topic-partitions.ts";
 import { shareGroupHeartbeatApi } from "./76-share-group-heartbeat.ts";
 import { shareGroupDescribeApi } from "./77-share-group-describe.ts";
 import { shareFetchApi } from "./78-share-fetch.ts";
 import { shareAcknowledgeApi } from "./79-share-acknowledge.ts";
-import { addRaftVoterApi } from "./80-add-raft-voter.ts";
-import { removeRaftVoterApi } from "./81-remove-raft-voter.ts";
-import { updateRaftVoterApi } from "./82-update-raft-voter.ts";
-import { initializeShareGroupStateApi } from "./83-initialize-share-group-state.ts";
 import { readShareGroupStateApi } from "./84-read-share-group-state.ts";
 import { writeShareGroupStateApi } from "./85-write-share-group-state.ts";
 import { deleteShareGroupStateApi } from "./86-delete-share-group-state.ts";
-import { readShareGroupStateSummaryApi } from "./87-read-share-group-state-summary.ts";
-import { streamsGroupHeartbeatApi } from "./88-streams-group-heartbeat.ts";
-import { streamsGroupDescribeApi } from "./89-streams-group-describe.ts";
 import { describeShareGroupOffsetsApi } from "./90-describe-share-group-offsets.ts";
 import { alterShareGroupOffsetsApi } from "./91-alter-share-group-offsets.ts";
 import { deleteShareGroupOffsetsApi } from "./92-delete-share-group-offsets.ts";
@@ -94,14 +79,10 @@ import * as headers from "./headers.ts";
 import * as groupClassic from "./records/group-classic.ts";
 import * as groupConsumer from "./records/group-consumer.ts";
 import * as groupShare from "./records/group-share.ts";
-import * as groupStreams from "./records/group-streams.ts";
 import * as metadataBrokers from "./records/metadata-brokers.ts";
 import * as metadataTopics from "./records/metadata-topics.ts";
 import * as metadataSecurity from "./records/metadata-security.ts";
 import * as metadataOther from "./records/metadata-other.ts";
-import * as quorumState from "./records/quorum-state.ts";
-import * as shareCoordinator from "./records/share-coordinator.ts";
-import * as storage from "./records/storage.ts";
 import * as transactionCoordinator from "./records/transaction-coordinator.ts";
 
 export const APIS: readonly ApiTable[] = [
@@ -135,14 +116,9 @@ export const APIS: readonly ApiTable[] = [
   deleteAclsApi,
   describeConfigsApi,
   alterConfigsApi,
-  alterReplicaLogDirsApi,
   describeLogDirsApi,
   saslAuthenticateApi,
   createPartitionsApi,
-  createDelegationTokenApi,
-  renewDelegationTokenApi,
-  expireDelegationTokenApi,
-  describeDelegationTokenApi,
   deleteGroupsApi,
   electLeadersApi,
   incrementalAlterConfigsApi,
@@ -159,7 +135,6 @@ export const APIS: readonly ApiTable[] = [
   describeQuorumApi,
   alterPartitionApi,
   updateFeaturesApi,
-  envelopeApi,
   fetchSnapshotApi,
   describeClusterApi,
   describeProducersApi,
@@ -171,26 +146,17 @@ export const APIS: readonly ApiTable[] = [
   allocateProducerIdsApi,
   consumerGroupHeartbeatApi,
   consumerGroupDescribeApi,
-  controllerRegistrationApi,
   getTelemetrySubscriptionsApi,
   pushTelemetryApi,
-  assignReplicasToDirsApi,
   listConfigResourcesApi,
   describeTopicPartitionsApi,
   shareGroupHeartbeatApi,
   shareGroupDescribeApi,
   shareFetchApi,
   shareAcknowledgeApi,
-  addRaftVoterApi,
-  removeRaftVoterApi,
-  updateRaftVoterApi,
-  initializeShareGroupStateApi,
   readShareGroupStateApi,
   writeShareGroupStateApi,
   deleteShareGroupStateApi,
-  readShareGroupStateSummaryApi,
-  streamsGroupHeartbeatApi,
-  streamsGroupDescribeApi,
   describeShareGroupOffsetsApi,
   alterShareGroupOffsetsApi,
   deleteShareGroupOffsetsApi,
@@ -203,14 +169,10 @@ export const SCHEMAS: readonly SchemaFile[] = [
   { file: "records-group-classic", tables: inOrder(groupClassic) },
   { file: "records-group-consumer", tables: inOrder(groupConsumer) },
   { file: "records-group-share", tables: inOrder(groupShare) },
-  { file: "records-group-streams", tables: inOrder(groupStreams) },
   { file: "records-metadata-brokers", tables: inOrder(metadataBrokers) },
   { file: "records-metadata-topics", tables: inOrder(metadataTopics) },
   { file: "records-metadata-security", tables: inOrder(metadataSecurity) },
   { file: "records-metadata-other", tables: inOrder(metadataOther) },
-  { file: "records-quorum-state", tables: inOrder(quorumState) },
-  { file: "records-share-coordinator", tables: inOrder(shareCoordinator) },
-  { file: "records-storage", tables: inOrder(storage) },
   { file: "records-transaction-coordinator", tables: inOrder(transactionCoordinator) },
 ];
 

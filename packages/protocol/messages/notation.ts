@@ -92,11 +92,8 @@ export interface ApiTable {
   readonly response: MessageTable;
 }
 
-/**
- * `key` and `value`: records of the coordinators' topics. `metadata`: the metadata log. `storage`: the tiered storage
- * topic.
- */
-type SchemaKind = "header" | "data" | "key" | "value" | "metadata" | "storage";
+/** `key` and `value`: records of the coordinators' topics. `metadata`: the metadata log. */
+type SchemaKind = "header" | "data" | "key" | "value" | "metadata";
 
 /** The tables that share one generated file. */
 export interface SchemaFile {

@@ -1,6 +1,6 @@
 import { API_ROWS, ApiKey, type RequestMap, type ResponseMap } from "./gen/api-map.ts";
 
-/** An API key that has a valid version. */
+/** An API key that has a codec. */
 export type ApiKeyNumber = keyof RequestMap;
 export type ApiName = keyof typeof ApiKey;
 /** Request type of a key: `RequestOf<typeof ApiKey.Fetch>`. */
@@ -8,7 +8,7 @@ export type RequestOf<K extends ApiKeyNumber> = RequestMap[K];
 /** Response type of a key. */
 export type ResponseOf<K extends ApiKeyNumber> = ResponseMap[K];
 
-export interface ApiRow {
+interface ApiRow {
   readonly key: ApiKeyNumber;
   readonly name: ApiName;
   /** Versions the codec reads and writes, both inclusive. */
@@ -22,20 +22,42 @@ export interface ApiRow {
   readonly on: readonly ("broker" | "controller")[];
 }
 
-/** Every key, ascending. */
-export const API_TABLE: readonly ApiRow[] = API_ROWS;
+/** Vitrine neither sends nor serves these, so they have no codec. Errors and lists of a broker's APIs name them. */
+const WITHOUT_CODEC = [
+  { key: 34, name: "AlterReplicaLogDirs", min: 1, max: 2 },
+  { key: 38, name: "CreateDelegationToken", min: 1, max: 3 },
+  { key: 39, name: "RenewDelegationToken", min: 1, max: 2 },
+  { key: 40, name: "ExpireDelegationToken", min: 1, max: 2 },
+  { key: 41, name: "DescribeDelegationToken", min: 1, max: 3 },
+  { key: 58, name: "Envelope", min: 0, max: 0 },
+  { key: 70, name: "ControllerRegistration", min: 0, max: 0 },
+  { key: 73, name: "AssignReplicasToDirs", min: 0, max: 0 },
+  { key: 80, name: "AddRaftVoter", min: 0, max: 1 },
+  { key: 81, name: "RemoveRaftVoter", min: 0, max: 0 },
+  { key: 82, name: "UpdateRaftVoter", min: 0, max: 0 },
+  { key: 83, name: "InitializeShareGroupState", min: 0, max: 0 },
+  { key: 87, name: "ReadShareGroupStateSummary", min: 0, max: 1 },
+  { key: 88, name: "StreamsGroupHeartbeat", min: 0, max: 0 },
+  { key: 89, name: "StreamsGroupDescribe", min: 0, max: 0 },
+];
+
+/** Every key of Kafka, those with a codec first. */
+export const API_TABLE: readonly (VersionSpan & { readonly key: number; readonly name: string })[] = [
+  ...API_ROWS,
+  ...WITHOUT_CODEC,
+];
 
 const byKey: (ApiRow | undefined)[] = [];
-for (const row of API_TABLE) byKey[row.key] = row;
+for (const row of API_ROWS) byKey[row.key] = row;
 
-/** Looks up an API key from the wire; undefined if it is unassigned. */
+/** Looks up an API key from the wire; undefined if it has no codec. */
 export function apiRow(key: number): ApiRow | undefined {
   return byKey[key];
 }
 
 /** The name for logs: `Fetch`, or `key 99` for an unassigned key. */
 export function apiName(key: number): string {
-  return byKey[key]?.name ?? `key ${key}`;
+  return (byKey[key] ?? WITHOUT_CODEC.find((row) => row.key === key))?.name ?? `key ${key}`;
 }
 
 export interface VersionSpan {

@@ -6,10 +6,10 @@ import { seededRandom } from "@vitrine/core";
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { APIS } from "../messages/index.ts";
-import { API_TABLE } from "../src/api-keys.ts";
 import { splitBatches } from "../src/batch.ts";
 import { decodeRequest, decodeResponse, peekRequest, REQUEST_ELEMENTS_MAX } from "../src/decode.ts";
 import { encodeRequest } from "../src/encode.ts";
+import { API_ROWS } from "../src/gen/api-map.ts";
 import { API_CODECS } from "../src/gen/codecs.ts";
 import { ProtocolError } from "../src/protocol-error.ts";
 import { buildBatch } from "../src/records/build.ts";
@@ -55,7 +55,7 @@ function mutate(bytes: Uint8Array, changes: readonly Mutation[]): Uint8Array {
   return out;
 }
 
-const anyRow = fc.constantFrom(...API_TABLE);
+const anyRow = fc.constantFrom(...API_ROWS);
 
 /** A valid request of any key and version, without its length prefix. */
 const goodFrame = fc.tuple(anyRow, fc.nat(), fc.integer()).map(([row, pick, seed]) => {
@@ -153,7 +153,7 @@ describe("request and response frames", () => {
   });
 
   test("every key of the tables is covered by the codec", () => {
-    expect(API_CODECS.map(({ key }) => key)).toEqual(API_TABLE.map(({ key }) => key));
+    expect(API_CODECS.map(({ key }) => key)).toEqual(API_ROWS.map(({ key }) => key));
   });
 });
 

@@ -29,14 +29,9 @@ import type { CreateAclsRequest, CreateAclsResponse } from "./30-create-acls.typ
 import type { DeleteAclsRequest, DeleteAclsResponse } from "./31-delete-acls.types.ts";
 import type { DescribeConfigsRequest, DescribeConfigsResponse } from "./32-describe-configs.types.ts";
 import type { AlterConfigsRequest, AlterConfigsResponse } from "./33-alter-configs.types.ts";
-import type { AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse } from "./34-alter-replica-log-dirs.types.ts";
 import type { DescribeLogDirsRequest, DescribeLogDirsResponse } from "./35-describe-log-dirs.types.ts";
 import type { SaslAuthenticateRequest, SaslAuthenticateResponse } from "./36-sasl-authenticate.types.ts";
 import type { CreatePartitionsRequest, CreatePartitionsResponse } from "./37-create-partitions.types.ts";
-import type { CreateDelegationTokenRequest, CreateDelegationTokenResponse } from "./38-create-delegation-token.types.ts";
-import type { RenewDelegationTokenRequest, RenewDelegationTokenResponse } from "./39-renew-delegation-token.types.ts";
-import type { ExpireDelegationTokenRequest, ExpireDelegationTokenResponse } from "./40-expire-delegation-token.types.ts";
-import type { DescribeDelegationTokenRequest, DescribeDelegationTokenResponse } from "./41-describe-delegation-token.types.ts";
 import type { DeleteGroupsRequest, DeleteGroupsResponse } from "./42-delete-groups.types.ts";
 import type { ElectLeadersRequest, ElectLeadersResponse } from "./43-elect-leaders.types.ts";
 import type { IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse } from "./44-incremental-alter-configs.types.ts";
@@ -53,7 +48,6 @@ import type { EndQuorumEpochRequest, EndQuorumEpochResponse } from "./54-end-quo
 import type { DescribeQuorumRequest, DescribeQuorumResponse } from "./55-describe-quorum.types.ts";
 import type { AlterPartitionRequest, AlterPartitionResponse } from "./56-alter-partition.types.ts";
 import type { UpdateFeaturesRequest, UpdateFeaturesResponse } from "./57-update-features.types.ts";
-import type { EnvelopeRequest, EnvelopeResponse } from "./58-envelope.types.ts";
 import type { FetchSnapshotRequest, FetchSnapshotResponse } from "./59-fetch-snapshot.types.ts";
 import type { DescribeClusterRequest, DescribeClusterResponse } from "./60-describe-cluster.types.ts";
 import type { DescribeProducersRequest, DescribeProducersResponse } from "./61-describe-producers.types.ts";
@@ -65,26 +59,17 @@ import type { ListTransactionsRequest, ListTransactionsResponse } from "./66-lis
 import type { AllocateProducerIdsRequest, AllocateProducerIdsResponse } from "./67-allocate-producer-ids.types.ts";
 import type { ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse } from "./68-consumer-group-heartbeat.types.ts";
 import type { ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse } from "./69-consumer-group-describe.types.ts";
-import type { ControllerRegistrationRequest, ControllerRegistrationResponse } from "./70-controller-registration.types.ts";
 import type { GetTelemetrySubscriptionsRequest, GetTelemetrySubscriptionsResponse } from "./71-get-telemetry-subscriptions.types.ts";
 import type { PushTelemetryRequest, PushTelemetryResponse } from "./72-push-telemetry.types.ts";
-import type { AssignReplicasToDirsRequest, AssignReplicasToDirsResponse } from "./73-assign-replicas-to-dirs.types.ts";
 import type { ListConfigResourcesRequest, ListConfigResourcesResponse } from "./74-list-config-resources.types.ts";
 import type { DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse } from "./75-describe-topic-partitions.types.ts";
 import type { ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse } from "./76-share-group-heartbeat.types.ts";
 import type { ShareGroupDescribeRequest, ShareGroupDescribeResponse } from "./77-share-group-describe.types.ts";
 import type { ShareFetchRequest, ShareFetchResponse } from "./78-share-fetch.types.ts";
 import type { ShareAcknowledgeRequest, ShareAcknowledgeResponse } from "./79-share-acknowledge.types.ts";
-import type { AddRaftVoterRequest, AddRaftVoterResponse } from "./80-add-raft-voter.types.ts";
-import type { RemoveRaftVoterRequest, RemoveRaftVoterResponse } from "./81-remove-raft-voter.types.ts";
-import type { UpdateRaftVoterRequest, UpdateRaftVoterResponse } from "./82-update-raft-voter.types.ts";
-import type { InitializeShareGroupStateRequest, InitializeShareGroupStateResponse } from "./83-initialize-share-group-state.types.ts";
 import type { ReadShareGroupStateRequest, ReadShareGroupStateResponse } from "./84-read-share-group-state.types.ts";
 import type { WriteShareGroupStateRequest, WriteShareGroupStateResponse } from "./85-write-share-group-state.types.ts";
 import type { DeleteShareGroupStateRequest, DeleteShareGroupStateResponse } from "./86-delete-share-group-state.types.ts";
-import type { ReadShareGroupStateSummaryRequest, ReadShareGroupStateSummaryResponse } from "./87-read-share-group-state-summary.types.ts";
-import type { StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponse } from "./88-streams-group-heartbeat.types.ts";
-import type { StreamsGroupDescribeRequest, StreamsGroupDescribeResponse } from "./89-streams-group-describe.types.ts";
 import type { DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse } from "./90-describe-share-group-offsets.types.ts";
 import type { AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse } from "./91-alter-share-group-offsets.types.ts";
 import type { DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse } from "./92-delete-share-group-offsets.types.ts";
@@ -120,14 +105,9 @@ export const API_ROWS = [
   { key: 31, name: "DeleteAcls", min: 1, max: 3, flexibleSince: 2, unstable: false, on: ["broker", "controller"] },
   { key: 32, name: "DescribeConfigs", min: 1, max: 4, flexibleSince: 4, unstable: false, on: ["broker", "controller"] },
   { key: 33, name: "AlterConfigs", min: 0, max: 2, flexibleSince: 2, unstable: false, on: ["broker", "controller"] },
-  { key: 34, name: "AlterReplicaLogDirs", min: 1, max: 2, flexibleSince: 2, unstable: false, on: ["broker"] },
   { key: 35, name: "DescribeLogDirs", min: 1, max: 5, flexibleSince: 2, unstable: false, on: ["broker"] },
   { key: 36, name: "SaslAuthenticate", min: 0, max: 2, flexibleSince: 2, unstable: false, on: ["broker", "controller"] },
   { key: 37, name: "CreatePartitions", min: 0, max: 3, flexibleSince: 2, unstable: false, on: ["broker", "controller"] },
-  { key: 38, name: "CreateDelegationToken", min: 1, max: 3, flexibleSince: 2, unstable: false, on: ["broker", "controller"] },
-  { key: 39, name: "RenewDelegationToken", min: 1, max: 2, flexibleSince: 2, unstable: false, on: ["broker", "controller"] },
-  { key: 40, name: "ExpireDelegationToken", min: 1, max: 2, flexibleSince: 2, unstable: false, on: ["broker", "controller"] },
-  { key: 41, name: "DescribeDelegationToken", min: 1, max: 3, flexibleSince: 2, unstable: false, on: ["broker", "controller"] },
   { key: 42, name: "DeleteGroups", min: 0, max: 2, flexibleSince: 2, unstable: false, on: ["broker"] },
   { key: 43, name: "ElectLeaders", min: 0, max: 2, flexibleSince: 2, unstable: false, on: ["broker", "controller"] },
   { key: 44, name: "IncrementalAlterConfigs", min: 0, max: 1, flexibleSince: 1, unstable: false, on: ["broker", "controller"] },
@@ -144,7 +124,6 @@ export const API_ROWS = [
   { key: 55, name: "DescribeQuorum", min: 0, max: 2, flexibleSince: 0, unstable: false, on: ["broker", "controller"] },
   { key: 56, name: "AlterPartition", min: 2, max: 3, flexibleSince: 0, unstable: false, on: ["controller"] },
   { key: 57, name: "UpdateFeatures", min: 0, max: 2, flexibleSince: 0, unstable: false, on: ["broker", "controller"] },
-  { key: 58, name: "Envelope", min: 0, max: 0, flexibleSince: 0, unstable: false, on: ["controller"] },
   { key: 59, name: "FetchSnapshot", min: 0, max: 1, flexibleSince: 0, unstable: false, on: ["controller"] },
   { key: 60, name: "DescribeCluster", min: 0, max: 2, flexibleSince: 0, unstable: false, on: ["broker", "controller"] },
   { key: 61, name: "DescribeProducers", min: 0, max: 0, flexibleSince: 0, unstable: false, on: ["broker"] },
@@ -156,26 +135,17 @@ export const API_ROWS = [
   { key: 67, name: "AllocateProducerIds", min: 0, max: 0, flexibleSince: 0, unstable: false, on: ["controller"] },
   { key: 68, name: "ConsumerGroupHeartbeat", min: 0, max: 1, flexibleSince: 0, unstable: false, on: ["broker"] },
   { key: 69, name: "ConsumerGroupDescribe", min: 0, max: 1, flexibleSince: 0, unstable: false, on: ["broker"] },
-  { key: 70, name: "ControllerRegistration", min: 0, max: 0, flexibleSince: 0, unstable: false, on: ["controller"] },
   { key: 71, name: "GetTelemetrySubscriptions", min: 0, max: 0, flexibleSince: 0, unstable: false, on: ["broker"] },
   { key: 72, name: "PushTelemetry", min: 0, max: 0, flexibleSince: 0, unstable: false, on: ["broker"] },
-  { key: 73, name: "AssignReplicasToDirs", min: 0, max: 0, flexibleSince: 0, unstable: false, on: ["controller"] },
   { key: 74, name: "ListConfigResources", min: 0, max: 1, flexibleSince: 0, unstable: false, on: ["broker"] },
   { key: 75, name: "DescribeTopicPartitions", min: 0, max: 0, flexibleSince: 0, unstable: false, on: ["broker"] },
   { key: 76, name: "ShareGroupHeartbeat", min: 1, max: 1, flexibleSince: 0, unstable: false, on: ["broker"] },
   { key: 77, name: "ShareGroupDescribe", min: 1, max: 1, flexibleSince: 0, unstable: false, on: ["broker"] },
   { key: 78, name: "ShareFetch", min: 1, max: 2, flexibleSince: 0, unstable: false, on: ["broker"] },
   { key: 79, name: "ShareAcknowledge", min: 1, max: 2, flexibleSince: 0, unstable: false, on: ["broker"] },
-  { key: 80, name: "AddRaftVoter", min: 0, max: 1, flexibleSince: 0, unstable: false, on: ["broker", "controller"] },
-  { key: 81, name: "RemoveRaftVoter", min: 0, max: 0, flexibleSince: 0, unstable: false, on: ["broker", "controller"] },
-  { key: 82, name: "UpdateRaftVoter", min: 0, max: 0, flexibleSince: 0, unstable: false, on: ["controller"] },
-  { key: 83, name: "InitializeShareGroupState", min: 0, max: 0, flexibleSince: 0, unstable: false, on: ["broker"] },
   { key: 84, name: "ReadShareGroupState", min: 0, max: 0, flexibleSince: 0, unstable: false, on: ["broker"] },
   { key: 85, name: "WriteShareGroupState", min: 0, max: 1, flexibleSince: 0, unstable: false, on: ["broker"] },
   { key: 86, name: "DeleteShareGroupState", min: 0, max: 0, flexibleSince: 0, unstable: false, on: ["broker"] },
-  { key: 87, name: "ReadShareGroupStateSummary", min: 0, max: 1, flexibleSince: 0, unstable: false, on: ["broker"] },
-  { key: 88, name: "StreamsGroupHeartbeat", min: 0, max: 0, flexibleSince: 0, unstable: false, on: ["broker"] },
-  { key: 89, name: "StreamsGroupDescribe", min: 0, max: 0, flexibleSince: 0, unstable: false, on: ["broker"] },
   { key: 90, name: "DescribeShareGroupOffsets", min: 0, max: 1, flexibleSince: 0, unstable: false, on: ["broker"] },
   { key: 91, name: "AlterShareGroupOffsets", min: 0, max: 0, flexibleSince: 0, unstable: false, on: ["broker"] },
   { key: 92, name: "DeleteShareGroupOffsets", min: 0, max: 0, flexibleSince: 0, unstable: false, on: ["broker"] },
@@ -213,14 +183,9 @@ export const ApiKey = {
   DeleteAcls: 31,
   DescribeConfigs: 32,
   AlterConfigs: 33,
-  AlterReplicaLogDirs: 34,
   DescribeLogDirs: 35,
   SaslAuthenticate: 36,
   CreatePartitions: 37,
-  CreateDelegationToken: 38,
-  RenewDelegationToken: 39,
-  ExpireDelegationToken: 40,
-  DescribeDelegationToken: 41,
   DeleteGroups: 42,
   ElectLeaders: 43,
   IncrementalAlterConfigs: 44,
@@ -237,7 +202,6 @@ export const ApiKey = {
   DescribeQuorum: 55,
   AlterPartition: 56,
   UpdateFeatures: 57,
-  Envelope: 58,
   FetchSnapshot: 59,
   DescribeCluster: 60,
   DescribeProducers: 61,
@@ -249,26 +213,17 @@ export const ApiKey = {
   AllocateProducerIds: 67,
   ConsumerGroupHeartbeat: 68,
   ConsumerGroupDescribe: 69,
-  ControllerRegistration: 70,
   GetTelemetrySubscriptions: 71,
   PushTelemetry: 72,
-  AssignReplicasToDirs: 73,
   ListConfigResources: 74,
   DescribeTopicPartitions: 75,
   ShareGroupHeartbeat: 76,
   ShareGroupDescribe: 77,
   ShareFetch: 78,
   ShareAcknowledge: 79,
-  AddRaftVoter: 80,
-  RemoveRaftVoter: 81,
-  UpdateRaftVoter: 82,
-  InitializeShareGroupState: 83,
   ReadShareGroupState: 84,
   WriteShareGroupState: 85,
   DeleteShareGroupState: 86,
-  ReadShareGroupStateSummary: 87,
-  StreamsGroupHeartbeat: 88,
-  StreamsGroupDescribe: 89,
   DescribeShareGroupOffsets: 90,
   AlterShareGroupOffsets: 91,
   DeleteShareGroupOffsets: 92,
@@ -305,14 +260,9 @@ export interface RequestMap {
   31: DeleteAclsRequest;
   32: DescribeConfigsRequest;
   33: AlterConfigsRequest;
-  34: AlterReplicaLogDirsRequest;
   35: DescribeLogDirsRequest;
   36: SaslAuthenticateRequest;
   37: CreatePartitionsRequest;
-  38: CreateDelegationTokenRequest;
-  39: RenewDelegationTokenRequest;
-  40: ExpireDelegationTokenRequest;
-  41: DescribeDelegationTokenRequest;
   42: DeleteGroupsRequest;
   43: ElectLeadersRequest;
   44: IncrementalAlterConfigsRequest;
@@ -329,7 +279,6 @@ export interface RequestMap {
   55: DescribeQuorumRequest;
   56: AlterPartitionRequest;
   57: UpdateFeaturesRequest;
-  58: EnvelopeRequest;
   59: FetchSnapshotRequest;
   60: DescribeClusterRequest;
   61: DescribeProducersRequest;
@@ -341,26 +290,17 @@ export interface RequestMap {
   67: AllocateProducerIdsRequest;
   68: ConsumerGroupHeartbeatRequest;
   69: ConsumerGroupDescribeRequest;
-  70: ControllerRegistrationRequest;
   71: GetTelemetrySubscriptionsRequest;
   72: PushTelemetryRequest;
-  73: AssignReplicasToDirsRequest;
   74: ListConfigResourcesRequest;
   75: DescribeTopicPartitionsRequest;
   76: ShareGroupHeartbeatRequest;
   77: ShareGroupDescribeRequest;
   78: ShareFetchRequest;
   79: ShareAcknowledgeRequest;
-  80: AddRaftVoterRequest;
-  81: RemoveRaftVoterRequest;
-  82: UpdateRaftVoterRequest;
-  83: InitializeShareGroupStateRequest;
   84: ReadShareGroupStateRequest;
   85: WriteShareGroupStateRequest;
   86: DeleteShareGroupStateRequest;
-  87: ReadShareGroupStateSummaryRequest;
-  88: StreamsGroupHeartbeatRequest;
-  89: StreamsGroupDescribeRequest;
   90: DescribeShareGroupOffsetsRequest;
   91: AlterShareGroupOffsetsRequest;
   92: DeleteShareGroupOffsetsRequest;
@@ -397,14 +337,9 @@ export interface ResponseMap {
   31: DeleteAclsResponse;
   32: DescribeConfigsResponse;
   33: AlterConfigsResponse;
-  34: AlterReplicaLogDirsResponse;
   35: DescribeLogDirsResponse;
   36: SaslAuthenticateResponse;
   37: CreatePartitionsResponse;
-  38: CreateDelegationTokenResponse;
-  39: RenewDelegationTokenResponse;
-  40: ExpireDelegationTokenResponse;
-  41: DescribeDelegationTokenResponse;
   42: DeleteGroupsResponse;
   43: ElectLeadersResponse;
   44: IncrementalAlterConfigsResponse;
@@ -421,7 +356,6 @@ export interface ResponseMap {
   55: DescribeQuorumResponse;
   56: AlterPartitionResponse;
   57: UpdateFeaturesResponse;
-  58: EnvelopeResponse;
   59: FetchSnapshotResponse;
   60: DescribeClusterResponse;
   61: DescribeProducersResponse;
@@ -433,26 +367,17 @@ export interface ResponseMap {
   67: AllocateProducerIdsResponse;
   68: ConsumerGroupHeartbeatResponse;
   69: ConsumerGroupDescribeResponse;
-  70: ControllerRegistrationResponse;
   71: GetTelemetrySubscriptionsResponse;
   72: PushTelemetryResponse;
-  73: AssignReplicasToDirsResponse;
   74: ListConfigResourcesResponse;
   75: DescribeTopicPartitionsResponse;
   76: ShareGroupHeartbeatResponse;
   77: ShareGroupDescribeResponse;
   78: ShareFetchResponse;
   79: ShareAcknowledgeResponse;
-  80: AddRaftVoterResponse;
-  81: RemoveRaftVoterResponse;
-  82: UpdateRaftVoterResponse;
-  83: InitializeShareGroupStateResponse;
   84: ReadShareGroupStateResponse;
   85: WriteShareGroupStateResponse;
   86: DeleteShareGroupStateResponse;
-  87: ReadShareGroupStateSummaryResponse;
-  88: StreamsGroupHeartbeatResponse;
-  89: StreamsGroupDescribeResponse;
   90: DescribeShareGroupOffsetsResponse;
   91: AlterShareGroupOffsetsResponse;
   92: DeleteShareGroupOffsetsResponse;

@@ -236,11 +236,6 @@ export function layoutOf(apiKey: number, version: number): readonly MessageLevel
     { request: {"lists":[],"keys":{}}, response: {"lists":[],"keys":{}}, make: types.newAlterConfigsResponse, fail: null },
     { request: {"lists":["resources"],"keys":{"resourceType":"resourceType","key":"resourceName"}}, response: {"lists":["responses"],"keys":{"resourceType":"resourceType","key":"resourceName"}}, make: types.newAlterConfigsResponseAlterConfigsResourceResponse, fail: (error) => types.newAlterConfigsResponseAlterConfigsResourceResponse({ errorCode: error.errorCode, errorMessage: error.errorMessage }) },
   ];
-  if (apiKey === 34 && version >= 1) return [
-    { request: {"lists":[],"keys":{}}, response: {"lists":[],"keys":{}}, make: types.newAlterReplicaLogDirsResponse, fail: null },
-    { request: {"lists":["dirs"],"keys":{}}, response: {"lists":["results"],"keys":{"topic":"topicName"}}, make: types.newAlterReplicaLogDirsResponseAlterReplicaLogDirTopicResult, fail: null },
-    { request: {"lists":["topics"],"keys":{"topic":"name"}}, response: {"lists":["partitions"],"keys":{"partition":"partitionIndex"}}, make: types.newAlterReplicaLogDirsResponseAlterReplicaLogDirPartitionResult, fail: (error) => types.newAlterReplicaLogDirsResponseAlterReplicaLogDirPartitionResult({ errorCode: error.errorCode }) },
-  ];
   if (apiKey === 35 && version >= 3) return [
     { request: {"lists":[],"keys":{}}, response: {"lists":[],"keys":{}}, make: types.newDescribeLogDirsResponse, fail: (error) => types.newDescribeLogDirsResponse({ errorCode: error.errorCode }) },
     { request: {"lists":[],"keys":{}}, response: {"lists":["results"],"keys":{}}, make: types.newDescribeLogDirsResponseDescribeLogDirsResult, fail: (error) => types.newDescribeLogDirsResponseDescribeLogDirsResult({ errorCode: error.errorCode }) },
@@ -255,18 +250,6 @@ export function layoutOf(apiKey: number, version: number): readonly MessageLevel
   if (apiKey === 37 && version >= 0) return [
     { request: {"lists":[],"keys":{}}, response: {"lists":[],"keys":{}}, make: types.newCreatePartitionsResponse, fail: null },
     { request: {"lists":["topics"],"keys":{"topic":"name"}}, response: {"lists":["results"],"keys":{"topic":"name"}}, make: types.newCreatePartitionsResponseCreatePartitionsTopicResult, fail: (error) => types.newCreatePartitionsResponseCreatePartitionsTopicResult({ errorCode: error.errorCode, errorMessage: error.errorMessage }) },
-  ];
-  if (apiKey === 38 && version >= 1) return [
-    { request: {"lists":[],"keys":{}}, response: {"lists":[],"keys":{}}, make: types.newCreateDelegationTokenResponse, fail: (error) => types.newCreateDelegationTokenResponse({ errorCode: error.errorCode }) },
-  ];
-  if (apiKey === 39 && version >= 1) return [
-    { request: {"lists":[],"keys":{}}, response: {"lists":[],"keys":{}}, make: types.newRenewDelegationTokenResponse, fail: (error) => types.newRenewDelegationTokenResponse({ errorCode: error.errorCode }) },
-  ];
-  if (apiKey === 40 && version >= 1) return [
-    { request: {"lists":[],"keys":{}}, response: {"lists":[],"keys":{}}, make: types.newExpireDelegationTokenResponse, fail: (error) => types.newExpireDelegationTokenResponse({ errorCode: error.errorCode }) },
-  ];
-  if (apiKey === 41 && version >= 1) return [
-    { request: {"lists":[],"keys":{}}, response: {"lists":[],"keys":{}}, make: types.newDescribeDelegationTokenResponse, fail: (error) => types.newDescribeDelegationTokenResponse({ errorCode: error.errorCode }) },
   ];
   if (apiKey === 42 && version >= 0) return [
     { request: {"lists":[],"keys":{}}, response: {"lists":[],"keys":{}}, make: types.newDeleteGroupsResponse, fail: null },
@@ -384,17 +367,6 @@ export function layoutOf(apiKey: number, version: number): readonly MessageLevel
     { request: {"lists":["topics"],"keys":{"topicId":"topicId"}}, response: {"lists":["responses"],"keys":{"topicId":"topicId"}}, make: types.newShareAcknowledgeResponseShareAcknowledgeTopicResponse, fail: null },
     { request: {"lists":["partitions"],"keys":{"partition":"partitionIndex"}}, response: {"lists":["partitions"],"keys":{"partition":"partitionIndex"}}, make: types.newShareAcknowledgeResponsePartitionData, fail: (error) => types.newShareAcknowledgeResponsePartitionData({ errorCode: error.errorCode, errorMessage: error.errorMessage }) },
   ];
-  if (apiKey === 80 && version >= 0) return [
-    { request: {"lists":[],"keys":{}}, response: {"lists":[],"keys":{}}, make: types.newAddRaftVoterResponse, fail: (error) => types.newAddRaftVoterResponse({ errorCode: error.errorCode, errorMessage: error.errorMessage }) },
-  ];
-  if (apiKey === 81 && version >= 0) return [
-    { request: {"lists":[],"keys":{}}, response: {"lists":[],"keys":{}}, make: types.newRemoveRaftVoterResponse, fail: (error) => types.newRemoveRaftVoterResponse({ errorCode: error.errorCode, errorMessage: error.errorMessage }) },
-  ];
-  if (apiKey === 83 && version >= 0) return [
-    { request: {"lists":[],"keys":{"group":"groupId"}}, response: {"lists":[],"keys":{}}, make: types.newInitializeShareGroupStateResponse, fail: null },
-    { request: {"lists":["topics"],"keys":{"topicId":"topicId"}}, response: {"lists":["results"],"keys":{"topicId":"topicId"}}, make: types.newInitializeShareGroupStateResponseInitializeStateResult, fail: null },
-    { request: {"lists":["partitions"],"keys":{"partition":"partition"}}, response: {"lists":["partitions"],"keys":{"partition":"partition"}}, make: types.newInitializeShareGroupStateResponsePartitionResult, fail: (error) => types.newInitializeShareGroupStateResponsePartitionResult({ errorCode: error.errorCode, errorMessage: error.errorMessage }) },
-  ];
   if (apiKey === 84 && version >= 0) return [
     { request: {"lists":[],"keys":{"group":"groupId"}}, response: {"lists":[],"keys":{}}, make: types.newReadShareGroupStateResponse, fail: null },
     { request: {"lists":["topics"],"keys":{"topicId":"topicId"}}, response: {"lists":["results"],"keys":{"topicId":"topicId"}}, make: types.newReadShareGroupStateResponseReadStateResult, fail: null },
@@ -409,18 +381,6 @@ export function layoutOf(apiKey: number, version: number): readonly MessageLevel
     { request: {"lists":[],"keys":{"group":"groupId"}}, response: {"lists":[],"keys":{}}, make: types.newDeleteShareGroupStateResponse, fail: null },
     { request: {"lists":["topics"],"keys":{"topicId":"topicId"}}, response: {"lists":["results"],"keys":{"topicId":"topicId"}}, make: types.newDeleteShareGroupStateResponseDeleteStateResult, fail: null },
     { request: {"lists":["partitions"],"keys":{"partition":"partition"}}, response: {"lists":["partitions"],"keys":{"partition":"partition"}}, make: types.newDeleteShareGroupStateResponsePartitionResult, fail: (error) => types.newDeleteShareGroupStateResponsePartitionResult({ errorCode: error.errorCode, errorMessage: error.errorMessage }) },
-  ];
-  if (apiKey === 87 && version >= 0) return [
-    { request: {"lists":[],"keys":{"group":"groupId"}}, response: {"lists":[],"keys":{}}, make: types.newReadShareGroupStateSummaryResponse, fail: null },
-    { request: {"lists":["topics"],"keys":{"topicId":"topicId"}}, response: {"lists":["results"],"keys":{"topicId":"topicId"}}, make: types.newReadShareGroupStateSummaryResponseReadStateSummaryResult, fail: null },
-    { request: {"lists":["partitions"],"keys":{"partition":"partition"}}, response: {"lists":["partitions"],"keys":{"partition":"partition"}}, make: types.newReadShareGroupStateSummaryResponsePartitionResult, fail: (error) => types.newReadShareGroupStateSummaryResponsePartitionResult({ errorCode: error.errorCode, errorMessage: error.errorMessage, startOffset: -1 }) },
-  ];
-  if (apiKey === 88 && version >= 0) return [
-    { request: {"lists":[],"keys":{"group":"groupId","memberId":"memberId"}}, response: {"lists":[],"keys":{}}, make: types.newStreamsGroupHeartbeatResponse, fail: (error) => types.newStreamsGroupHeartbeatResponse({ errorCode: error.errorCode, errorMessage: error.errorMessage }) },
-  ];
-  if (apiKey === 89 && version >= 0) return [
-    { request: {"lists":[],"keys":{}}, response: {"lists":[],"keys":{}}, make: types.newStreamsGroupDescribeResponse, fail: null },
-    { request: {"lists":["groupIds"],"keys":{"group":""}}, response: {"lists":["groups"],"keys":{"group":"groupId"}}, make: types.newStreamsGroupDescribeResponseDescribedGroup, fail: (error) => types.newStreamsGroupDescribeResponseDescribedGroup({ errorCode: error.errorCode, errorMessage: error.errorMessage }) },
   ];
   if (apiKey === 90 && version >= 0) return [
     { request: {"lists":[],"keys":{}}, response: {"lists":[],"keys":{}}, make: types.newDescribeShareGroupOffsetsResponse, fail: null },

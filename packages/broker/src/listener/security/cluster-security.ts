@@ -73,10 +73,7 @@ function claimedNodeIds(apiKey: number, body: unknown): readonly number[] {
     case ApiKey.BrokerHeartbeat:
     case ApiKey.AlterPartition:
     case ApiKey.AllocateProducerIds:
-    case ApiKey.AssignReplicasToDirs:
       return [(body as { readonly brokerId: number }).brokerId];
-    case ApiKey.ControllerRegistration:
-      return [(body as RequestOf<typeof ApiKey.ControllerRegistration>).controllerId];
     default:
       return [];
   }
