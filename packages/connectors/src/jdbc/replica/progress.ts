@@ -2,6 +2,11 @@
 import type { TopicOffset } from "@vitrine/connect/plugin";
 import type { ReplicaEvent } from "../../replica-event.ts";
 
+export interface Delivery {
+  readonly event: ReplicaEvent;
+  readonly original: TopicOffset;
+}
+
 /** That of the last applied event. It is stored in the target, in the transaction that applies the event. */
 export interface Progress {
   readonly topicId: string | null;
@@ -25,4 +30,21 @@ export function progressAfter(
   // A task that was replaced may still write rows of its own read.
   if (read.id !== last.read.id || read.index <= last.read.index) return "repeat";
   return read.index === last.read.index + 1 ? { ...next, read } : "gap";
+}
+
+/** The events of one table that are new, and the progress after them; or the offset before which some are missing. */
+export function newEvents(
+  last: Progress | undefined,
+  deliveries: readonly Delivery[],
+): { events: ReplicaEvent[]; progress: Progress | undefined } | { gapOffset: number } {
+  const events: ReplicaEvent[] = [];
+  let progress = last;
+  for (const { event, original } of deliveries) {
+    const next = progressAfter(progress, event.source, original);
+    if (next === "gap") return { gapOffset: original.offset };
+    if (next === "repeat") continue;
+    progress = next;
+    events.push(event);
+  }
+  return { events, progress };
 }

@@ -1,16 +1,9 @@
 /** The target database of a replica: its guards, its stored progress, and one transaction per call (IO161 to IO163). */
-import type { TopicOffset } from "@vitrine/connect/plugin";
 import type { Client, QueryResult } from "pg";
-import type { ReplicaEvent } from "../../replica-event.ts";
 import { type Column, qualified } from "../database.ts";
-import { type Progress, progressAfter } from "./progress.ts";
+import { type Delivery, newEvents, type Progress } from "./progress.ts";
 import { type ReplicaTable, statementsFor } from "./statements.ts";
 import { type UnvalidatedCheck, violatedCheck } from "./unvalidated-checks.ts";
-
-export interface Delivery {
-  readonly event: ReplicaEvent;
-  readonly original: TopicOffset;
-}
 
 /** The target cannot take the events until an operator acts. */
 export class ReplicaError extends Error {}
@@ -99,24 +92,19 @@ async function applyTo(client: Client, sqlName: string, deliveries: readonly Del
     ownRows: row.kind === "p" ? sqlName : `ONLY ${sqlName}`,
     generated: new Map(JSON.parse(row.columns ?? "[]") as [string, Column["generated"]][]),
   };
-  let progress = row.progress === null ? undefined : (JSON.parse(row.progress) as Progress);
-  if (progress === undefined && (await client.query(`SELECT FROM ${table.ownRows} LIMIT 1`)).rowCount !== 0)
+  const stored = row.progress === null ? undefined : (JSON.parse(row.progress) as Progress);
+  if (stored === undefined && (await client.query(`SELECT FROM ${table.ownRows} LIMIT 1`)).rowCount !== 0)
     throw new ReplicaError(
       `the table ${sqlName} has rows that are not from the topic ${topic}; correct connection.url, or empty the ` +
         "table and restart the task",
     );
-  const events: ReplicaEvent[] = [];
-  for (const { event, original } of deliveries) {
-    const next = progressAfter(progress, event.source, original);
-    if (next === "gap")
-      throw new ReplicaError(
-        `records of ${sqlName} before offset ${original.offset} of ${topic} are missing; stop the source connector, ` +
-          "delete the topic, reset the source's offsets, and start both connectors again",
-      );
-    if (next === "repeat") continue;
-    progress = next;
-    events.push(event);
-  }
+  const found = newEvents(stored, deliveries);
+  if ("gapOffset" in found)
+    throw new ReplicaError(
+      `records of ${sqlName} before offset ${found.gapOffset} of ${topic} are missing; stop the source connector, ` +
+        "delete the topic, reset the source's offsets, and start both connectors again",
+    );
+  const { events, progress } = found;
   if (events.length === 0) return 0;
   const statements = statementsFor(table, events);
   const results = await client.query(statements.map(({ text }) => text).join(";")).catch((error: Error) => {

@@ -7,7 +7,8 @@ import type { ReplicaEvent } from "../../replica-event.ts";
 import { type PostgresAddress, describeAddress, parseConnectionUrl } from "../connection-url.ts";
 import { classifyError, databaseError } from "../open-database.ts";
 import { type Account, connectPostgres } from "../postgres-connection.ts";
-import { type Delivery, ReplicaError, applyAll, prepareTarget } from "./replica-target.ts";
+import type { Delivery } from "./progress.ts";
+import { ReplicaError, applyAll, prepareTarget } from "./replica-target.ts";
 
 /** Emptying a large table takes longer than any other write. */
 const TIMEOUT_SECONDS = "3600";

@@ -4,7 +4,7 @@ import { documented } from "../../../test/documented.ts";
 import { hadEnded, readCut } from "../../postgres/consistency/read-cut.ts";
 import { postgresSource } from "../../postgres/postgres-source.ts";
 import { jdbcSink } from "../sink/jdbc-sink.ts";
-import { type Progress, progressAfter } from "./progress.ts";
+import { type Delivery, newEvents, type Progress, progressAfter } from "./progress.ts";
 
 const LAST: Progress = { topicId: "a", offset: 10, position: "5", read: { id: "x", index: 3 } };
 
@@ -23,6 +23,27 @@ test.each([
   expect(progressAfter(LAST, { position, read }, { topic: "t", partition: 0, topicId, offset })).toEqual(
     outcome === "new" ? { topicId, offset, position, read: read ?? LAST.read } : outcome,
   );
+});
+
+function delivery(offset: number, position: string, read: Progress["read"] | null = null): Delivery {
+  const source = { schema: "public", table: "t", slot: "s", position, read };
+  return {
+    event: { op: read ? "r" : "c", before: null, after: { id: position }, key: [], source },
+    original: { topic: "t", partition: 0, topicId: "a", offset },
+  };
+}
+
+test("each change of a batch applies once, also after repeats of Kafka and of the source (IO162)", () => {
+  const batch = ["5", "6", "7", "6", "7", "8", "8"].map((position, at) => delivery(10 + at, position));
+  expect(newEvents(LAST, batch)).toMatchObject({
+    events: ["6", "7", "8"].map((id) => ({ after: { id } })),
+    progress: { offset: 15, position: "8" },
+  });
+});
+
+test("a batch with a missing row is rejected whole (IO162)", () => {
+  const batch = [4, 6].map((index, at) => delivery(11 + at, "5", { id: "x", index }));
+  expect(newEvents(LAST, batch)).toEqual({ gapOffset: 12 });
 });
 
 test("CP24 a read contains the transactions that had ended, also where their ids wrap around", () => {
