@@ -90,6 +90,15 @@ test("HA28: each token's requests and records are limited, and the rejections ar
   expect(await counted("throttles")).toBe(before + 3);
 });
 
+test.each(["URL", "page"])("a %s token has no second spelling with a rate limit of its own (HA28)", async (kind) => {
+  const [{ token }, init] = kind === "URL" ? [writer, POST] : [await pageToken(), {}];
+  expect((await send({ token }, RECORDS, init)).status).toBeLessThan(300);
+  const [start, last] = [token.slice(0, -1), token.charCodeAt(token.length - 1)];
+  // Base64 decoders ignore padding, other characters, and the last two bits.
+  for (const spelling of [`${token}=`, `${token}.`, `${token}~`, start + String.fromCharCode(last + 1)])
+    expect((await send({ token: spelling }, RECORDS, init)).status, spelling).toBe(401);
+});
+
 test.each([
   ["its rate allows the rest", { records: 112, taken: 112, failed: 0 }],
   ["its token is revoked", { taken: 110, error: { status: 401 } }],

@@ -20,8 +20,8 @@ export class UrlTokens {
 
   /** Charges a request with a verified token. That also pays for its first record. */
   admit(token: string, identity: Identity, perSecond = DEFAULT_RATE_PER_SECOND): Authentication {
-    // Without the signature, whose base64 has several spellings.
-    const key = hash("sha256", token.split(".")[0]!, "base64");
+    // Secrets and signatures are verified as text, so a token has only one spelling.
+    const key = hash("sha256", token, "base64");
     const bucket = this.#buckets.of(key, () => new Sampler(perSecond, BURST_SECONDS));
     if (!bucket.take(performance.now())) return this.#reject(perSecond, bucket);
     let [records, isSlowed] = [0, false];
