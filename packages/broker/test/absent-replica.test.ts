@@ -102,6 +102,23 @@ test("PG2 restarted replicas and a new leader keep it too", () => {
   expect([stored(1), stored(2), heldFor()]).toEqual([[null], [null], [3]]);
 });
 
+test("a tombstone stays while a replica is being repaired, although that has compacted past it (PG2)", () => {
+  const { cluster, client, admin, write, age, disk, stored, heldFor } = begin({ "delete.retention.ms": "10000" });
+  write("ada", null);
+  age();
+  expect(NODES.map((id) => stored(id))).toEqual([[null], [null], [null]]);
+  disk(3).damage(client.logOf("t", 3).descriptor.key, { from: Offset(0), upTo: Offset(1) });
+  disk(3).scrub();
+  // The repair waits for space.
+  disk(3).setNearlyFull(true, 1_000);
+  cluster.pass(10_000);
+  age();
+  expect([stored(1), stored(2), heldFor()]).toEqual([[null], [null], [3]]);
+  disk(3).setNearlyFull(false);
+  cluster.pass(10_000);
+  expect([stored(1), stored(2), heldFor(), admin.partition("t").isr.length]).toEqual([[], [], [], 3]);
+});
+
 test("PG1 a reassignment away from the absent broker releases it, and one to that broker holds the next", () => {
   const { cluster, admin, stored, heldFor, write, age } = withHeldTombstone();
   admin.reassign("t", [1, 2]);

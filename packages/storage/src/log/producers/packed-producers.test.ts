@@ -86,6 +86,20 @@ test("L39 packing and restarts do not change what is known of any producer", asy
   );
 });
 
+test.each([
+  [0, 0],
+  [1, 0],
+  [2, Infinity],
+])("packing and a restart keep a transaction open until its marker is committed: at %d", (highWatermark, open) => {
+  const state = new ProducerState();
+  const marker = { ...metaAt(1, 7), isTransactional: true, isControl: true };
+  state.append({ ...metaAt(0, 7), isTransactional: true }, Offset(0));
+  state.append(marker, Offset(1), { commits: true, coordinatorEpoch: 0 });
+  state.pack(0, highWatermark);
+  const restarted = new ProducerState(state.unpacked, () => {}, { blocks: state.blocks, highWatermark });
+  expect(restarted.transactions.firstOffset).toBe(open);
+});
+
 test("L39 a remembered key takes at most 40 bytes, and its retry is a duplicate", () => {
   const { producers, write } = budgeted(new ProducerBudget(0));
   const keys = Array.from({ length: 30_000 }, (_, n) => keyed(n));
