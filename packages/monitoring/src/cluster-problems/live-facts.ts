@@ -20,7 +20,7 @@ import { isHiddenIn, isHiddenTopic, partitionKey } from "@vitrine/core";
 import type { LiveCluster, TrackedGroup } from "@vitrine/monitoring/live-state";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import type { BrokerFacts } from "./rules/broker-rules.ts";
-import { clientOf } from "./rules/client-advice.ts";
+import { clientOf, CLIENTS } from "./rules/clients.ts";
 import { BRIEF_MS } from "./rules/finding.ts";
 import type { GroupFacts, Position, Readers, TopicRetention } from "./rules/group-facts.ts";
 import type { Copy } from "./rules/move-rules.ts";
@@ -108,7 +108,7 @@ export function* groupFacts(
       for (const [name, partitions] of Object.entries(assigned))
         for (const at of partitions) owners.set(name, (owners.get(name) ?? new Map<number, string>()).set(at, member));
     // An HTTP member commits its start offset, unless that is the log start.
-    const isHttp = members.every((member) => clientOf(member) === "http");
+    const isHttp = members.every((member) => clientOf(member) === CLIENTS.http);
     const positions: Position[] = [];
     let isIncomplete = false;
     for (const [name, ofTopic] of owners) {

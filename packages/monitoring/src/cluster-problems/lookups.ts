@@ -3,7 +3,7 @@ import { type ContainedErrors, partitionKey } from "@vitrine/core";
 import { Admin, readReleases, type Releases } from "@vitrine/kafka-client";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { CommittedTimes, expectedProblem, partitionProducers } from "@vitrine/operations";
-import type { Wait } from "./rules/wait.ts";
+import { nextOffset, type Wait } from "./rules/wait.ts";
 import { ReadBackoff } from "./rules/read-backoff.ts";
 import type { Hold } from "./rules/transaction-rules.ts";
 
@@ -49,8 +49,8 @@ export class Lookups {
       // In rotation, so that partitions that cannot be read do not starve the others.
       const first = (this.#round++ % Math.ceil(waits.length / RECORDS_PER_ROUND)) * RECORDS_PER_ROUND;
       const queries = waits.slice(first, first + RECORDS_PER_ROUND).map((wait) => {
-        const { topic, partition, committed, logStart } = wait.at;
-        return { wait, topic: topic.name, partition, offset: Math.max(committed, logStart, wait.next?.offset ?? 0) };
+        const { topic, partition } = wait.at;
+        return { wait, topic: topic.name, partition, offset: nextOffset(wait) };
       });
       const times = new CommittedTimes(this.#admin.engine, "committed");
       await times.read(queries);

@@ -252,7 +252,7 @@ export class ProblemMonitor implements ProblemSource {
     for (const id of owners.keys()) this.#activate(id);
     const visited = [...schedule.active(), ...schedule.due(nowMs)];
     const groups = groupFacts(live, visited, lookups.topicDefaults, this.#expired.of, nowMs);
-    yield* this.#groups.findings(groups, owners, nowMs, this.#transactions, schedule.allowsDormant);
+    yield* this.#groups.findings(groups, owners, nowMs, this.#transactions);
     const unchecked = this.#groups.unchecked(() => live.engine.topics(), nowMs);
     if (unchecked.length > 0)
       yield {

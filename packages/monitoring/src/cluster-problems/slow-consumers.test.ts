@@ -145,7 +145,7 @@ test("PB11: commits in another partition neither hide a stuck one nor make the g
   expect([listed, [...texts]]).toEqual([["warning group-stalled"], ["Busy", "Stalled:"]]);
 });
 
-test("PB42, PB44: an HTTP member that stops polling is reported without fetches, and in its own terms", () => {
+test("an HTTP member that stops polling is reported without fetches, and in its own terms (PB42, PB44)", () => {
   const { pass, join, problems } = cluster();
   const consumer = join("billing", { client_id: "vitrine-http", protocols: ["range", "RoundRobinAssigner"] });
   expect(pass(70)).toEqual(["warning group-stalled"]);
@@ -218,18 +218,15 @@ test("PB46: a reset is healthy, and the third return to the same records is not"
   expect(recover()).toEqual([]);
 });
 
-test.each([
-  [0, 290],
-  [1_000, 60],
-])("PB47: a KafkaJS batch from offset %d is busy for %d s, and then stalled", (start, seconds) => {
+test.each([0, 1_000])("PB44: a KafkaJS batch from offset %d is busy for 5 min, and then stalled", (start) => {
   const { pass, join } = cluster();
   const consumer = join("billing", KAFKAJS);
   consumer.fetch(start, false);
-  expect([pass(seconds), consumer.row().verdict_text.slice(0, 4)]).toEqual([[], "Busy"]);
+  expect([pass(290), consumer.row().verdict_text.slice(0, 4)]).toEqual([[], "Busy"]);
   expect(pass(15)).toEqual(["warning group-stalled"]);
 });
 
-test("PB12, PB28: ever longer batches are busy and then falling behind, but not stalled", () => {
+test("ever longer batches are busy and then falling behind, but not stalled (PB12, PB28)", () => {
   const { pass, join } = cluster();
   const consumer = join("billing", KAFKAJS);
   consumer.fetch(1_000, false);

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { CLIENTS } from "./clients.ts";
 import { EarlyExits } from "./early-exits.ts";
 
 /** One member after another, with default timeouts, each for the given seconds. The last one stays. */
@@ -7,7 +8,15 @@ function countAfter(...tenuresS: number[]): number {
   let nowMs = 0;
   exits.update({ generation: 0, members: [], topics: [] }, false, nowMs);
   for (const [id, seconds] of tenuresS.entries()) {
-    const members = [{ id: String(id), isAssigned: true, sessionTimeoutMs: 45_000, rebalanceTimeoutMs: 300_000 }];
+    const members = [
+      {
+        id: String(id),
+        client: CLIENTS.kafka,
+        isAssigned: true,
+        sessionTimeoutMs: 45_000,
+        rebalanceTimeoutMs: 300_000,
+      },
+    ];
     for (let second = 0; second < seconds; second++)
       exits.update({ generation: id, members, topics: ["orders"] }, false, (nowMs += 1_000));
   }

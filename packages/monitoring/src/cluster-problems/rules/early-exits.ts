@@ -1,23 +1,9 @@
-/** Counts the members of one group that ended without getting far, as in a crash loop or a rebalance storm (PB32). */
+/** Why a group's members leave, and how many did so early, as in a crash loop or a rebalance storm (PB32, PB43). */
 import { SmallMap } from "@vitrine/core";
-import type { ClientKind } from "./client-advice.ts";
-
-export interface Member {
-  readonly id: string;
-  readonly client?: ClientKind;
-  readonly isAssigned: boolean;
-  /** 0 if unknown. */
-  readonly sessionTimeoutMs: number;
-  readonly rebalanceTimeoutMs: number;
-}
-
-export interface Membership {
-  /** Always 0 on an attached cluster. */
-  readonly generation: number;
-  readonly members: readonly Member[];
-  /** The topics of its members, or of the last one that joined. Empty if unknown. */
-  readonly topics: readonly string[];
-}
+import { CLIENTS } from "./clients.ts";
+import { SUSTAINED_MS } from "./finding.ts";
+import type { GroupFacts, Member, Membership } from "./group-facts.ts";
+import { pausedSinceMs, type Wait } from "./wait.ts";
 
 interface Departures {
   /** A member has left records of a topic in which the group has never committed. */
@@ -51,14 +37,14 @@ export class EarlyExits {
     null;
   /** The last known subscription. */
   topics = NO_TOPICS;
-  client: ClientKind = "kafka";
-  generation: number | null = null;
+  client = CLIENTS.kafka;
+  #generation: number | null = null;
   #tenures = new SmallMap<string, Tenure>();
 
   update({ generation, members, topics }: Membership, hasAdvanced: boolean, nowMs: number, known?: Departures): void {
     const before = this.#tenures;
     // A group that is first seen in its first generation has usually just been created.
-    const startMs = this.generation === null && generation !== 1 ? -Infinity : nowMs;
+    const startMs = this.#generation === null && generation !== 1 ? -Infinity : nowMs;
     this.#tenures = new SmallMap(
       members.map((member) => {
         const assignedMs = before.get(member.id)?.assignedMs ?? (member.isAssigned ? startMs : null);
@@ -67,13 +53,12 @@ export class EarlyExits {
     );
     if (topics.length > 0) this.topics = topics;
     this.client = members[0]?.client ?? this.client;
-    const exited = before
-      .values()
-      .find((one) => !this.#tenures.has(one.member.id) && (known?.hasLeftRecords || isEarly(one, nowMs)));
+    const left = [...before.values()].filter(({ member }) => !this.#tenures.has(member.id));
+    const exited = left.find((one) => known?.hasLeftRecords || isEarly(one, nowMs));
     // A member that comes and goes between two updates leaves only two generations behind.
     const isEmpty = before.size === 0 && members.length === 0;
-    const unseen = isEmpty ? Math.max(0, Math.floor((generation - (this.generation ?? generation)) / 2)) : 0;
-    this.generation = generation;
+    const unseen = isEmpty ? Math.max(0, Math.floor((generation - (this.#generation ?? generation)) / 2)) : 0;
+    this.#generation = generation;
     // Members that leave together are one deployment.
     this.added = exited ? 1 : unseen;
     if (hasAdvanced || this.#hasEnded(nowMs)) this.series = null;
@@ -84,12 +69,21 @@ export class EarlyExits {
     series.lastMs = nowMs;
     series.longestMs = Math.max(series.longestMs, heldMs);
     // KafkaJS exhausts its retries of a failing handler in about the same time, so only an expired session counts.
-    if (exited && (this.client !== "kafkajs" || known?.expiryOf(exited.member.id)))
+    if (exited && (this.client.hasBackgroundHeartbeat || known?.expiryOf(exited.member.id)))
       series.isTimeout ||= follows(heldMs, processingTimeoutOf(exited.member));
   }
 
+  /** Adds the last update to a partition's restarts (PB27). */
+  restartsAt({ at, restarts }: Wait, hasReturned: boolean, nowMs: number): Wait["restarts"] {
+    const isSubscribed = at.member !== null || this.topics.length === 0 || this.topics.includes(at.topic.name);
+    if (!isSubscribed || at.commitMs === null) return undefined;
+    const exits = this.#isSettled(at.member, nowMs) ? 0 : this.added;
+    if (exits === 0 && !hasReturned) return restarts;
+    return { starts: (restarts?.starts ?? 0) + Number(hasReturned), exits: (restarts?.exits ?? 0) + exits };
+  }
+
   /** Whether the member has had its assignment for too long to be part of the exits. */
-  isSettled(member: string | null, nowMs: number): boolean {
+  #isSettled(member: string | null, nowMs: number): boolean {
     const assignedMs = member === null ? null : this.#tenures.get(member)?.assignedMs;
     return nowMs - (assignedMs ?? nowMs) > (this.series?.longestMs ?? 0) + EARLY_MS;
   }
@@ -97,22 +91,29 @@ export class EarlyExits {
   #hasEnded(nowMs: number): boolean {
     if (this.series === null) return false;
     if (nowMs - this.series.lastMs >= RESTART_DELAY_MAX_MS) return true;
-    return this.#tenures.size > 0 && this.#tenures.keys().every((member) => this.isSettled(member, nowMs));
+    return this.#tenures.size > 0 && this.#tenures.keys().every((member) => this.#isSettled(member, nowMs));
   }
 }
 
 /** A process that dies stays a member until its session expires, and one that is stuck until max.poll.interval.ms. */
-function isEarly(tenure: Tenure, nowMs: number): boolean {
-  const heldMs = nowMs - (tenure.assignedMs ?? nowMs);
-  const delaysMs = [
-    0,
-    tenure.member.sessionTimeoutMs || DEFAULT_SESSION_TIMEOUT_MS,
-    processingTimeoutOf(tenure.member),
-  ];
-  return delaysMs.some((delayMs) => follows(heldMs, delayMs));
+function isEarly({ member, assignedMs }: Tenure, nowMs: number): boolean {
+  const delaysMs = [0, member.sessionTimeoutMs || DEFAULT_SESSION_TIMEOUT_MS, processingTimeoutOf(member)];
+  return delaysMs.some((delayMs) => follows(nowMs - (assignedMs ?? nowMs), delayMs));
 }
 
-/** KafkaJS sends heartbeats only between two records, so its session timeout limits the work on one. */
-export const processingTimeoutOf = ({ client, sessionTimeoutMs, rebalanceTimeoutMs }: Member) =>
-  (client === "kafkajs" ? sessionTimeoutMs : rebalanceTimeoutMs) || DEFAULT_REBALANCE_TIMEOUT_MS;
+/** librdkafka gives no reason when it leaves, so the length of the pause shows that it was its timeout. */
+export function noteDeparture(wait: Wait, { atMs, expiryOf }: GroupFacts): void {
+  const owner = wait.owner!;
+  const [timeoutMs, expiry] = [processingTimeoutOf(owner), expiryOf(owner.id)];
+  const excessMs = atMs - (wait.at.commitMs === null ? wait.sinceMs : pausedSinceMs(wait)) - timeoutMs;
+  // The pause is measured from a commit, which may be seconds before or after the last poll.
+  const isDue =
+    excessMs >= -Math.min(SUSTAINED_MS, timeoutMs / 2) && (expiry !== undefined || excessMs <= SUSTAINED_MS);
+  wait.owner = undefined;
+  if (isDue && owner.client.hasBackgroundHeartbeat) wait.departure = "processing-timeout";
+  else if (wait.departure !== "processing-timeout") wait.departure = expiry ?? "exit";
+}
+
+const processingTimeoutOf = ({ client, sessionTimeoutMs, rebalanceTimeoutMs }: Member) =>
+  (client.hasBackgroundHeartbeat ? rebalanceTimeoutMs : sessionTimeoutMs) || DEFAULT_REBALANCE_TIMEOUT_MS;
 const follows = (heldMs: number, delayMs: number) => heldMs >= delayMs - NOTICE_MS && heldMs <= delayMs + EARLY_MS;

@@ -3,7 +3,7 @@ import { CRASH_LOOP_STARTS, RESTART_DELAY_MAX_MS } from "./early-exits.ts";
 import type { Finding } from "./finding.ts";
 import type { Position } from "./group-facts.ts";
 import { type Context, onTopic } from "./group-finding.ts";
-import { STALLED_MS } from "./usual-pauses.ts";
+import { STALLED_MS } from "./group-activity.ts";
 import { waitKey } from "./wait.ts";
 
 export interface CommitTrail {

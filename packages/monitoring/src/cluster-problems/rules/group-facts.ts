@@ -1,6 +1,6 @@
 /** What the group rules know about one group at one time. */
 import type { GroupMemberInfo } from "@vitrine/api";
-import type { Membership } from "./early-exits.ts";
+import type { Client } from "./clients.ts";
 
 export interface TopicRetention {
   readonly name: string;
@@ -38,6 +38,23 @@ export interface MixedSubscriptions {
   /** One member for each subscription. */
   readonly services: readonly GroupMemberInfo[];
   readonly unread: readonly { readonly topic: string; readonly partitions: readonly number[] }[];
+}
+
+export interface Member {
+  readonly id: string;
+  readonly client: Client;
+  readonly isAssigned: boolean;
+  /** 0 if unknown. */
+  readonly sessionTimeoutMs: number;
+  readonly rebalanceTimeoutMs: number;
+}
+
+export interface Membership {
+  /** Always 0 on an attached cluster. */
+  readonly generation: number;
+  readonly members: readonly Member[];
+  /** The topics of its members, or of the last one that joined. Empty if unknown. */
+  readonly topics: readonly string[];
 }
 
 export interface GroupFacts {

@@ -1,10 +1,10 @@
 /** The parts that all findings about a group share. */
 import type { GroupAlarm, ProblemResource } from "@vitrine/api";
-import { type Audience, type Finding, findingKey } from "./finding.ts";
+import { type Audience, type Finding, findingKey, NO_QUORUM, topicOutages } from "./finding.ts";
 import type { GroupFacts } from "./group-facts.ts";
 import type { GroupProgress } from "./group-progress.ts";
 import type { TransactionRules } from "./transaction-rules.ts";
-import type { Wait } from "./wait.ts";
+import { nextOffset, type Wait } from "./wait.ts";
 
 /** The connector, query or Streams application that consumes as a group. */
 export interface GroupOwner {
@@ -41,16 +41,18 @@ export function progressOf({ id }: GroupFacts, status: GroupAlarm["status"], top
   return { group: id, status, topic, partitions: waits.map(({ at }) => at.partition) };
 }
 
-export function nextRecord({ at, next }: Wait) {
-  return { topic: at.topic.name, partition: at.partition, offset: Math.max(next?.offset ?? at.committed, at.logStart) };
+export function nextRecord(wait: Wait) {
+  return { topic: wait.at.topic.name, partition: wait.at.partition, offset: nextOffset(wait) };
 }
+
+export const outagesOf = (...topics: string[]) => [...topicOutages([...topics, "__consumer_offsets"]), NO_QUORUM];
 
 const CANDIDATES_MAX = 200;
 
 /** A consumer that fails in one partition starves its others, and their offsets look the same (PB12). */
 export function candidatesOf(group: GroupFacts, waits: Iterable<Wait>, unstartedTopics: Iterable<string>) {
   const all = [
-    ...[...waits].filter((wait) => nextRecord(wait).offset < wait.at.end).map(nextRecord),
+    ...[...waits].filter((wait) => nextOffset(wait) < wait.at.end).map(nextRecord),
     ...[...unstartedTopics].flatMap((topic) => group.unstarted(topic).map(({ partition }) => ({ topic, partition }))),
   ];
   const distinct = new Map(all.map(({ topic, partition }) => [`${topic}/${partition}`, { topic, partition }]));

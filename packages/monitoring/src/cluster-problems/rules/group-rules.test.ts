@@ -140,7 +140,7 @@ test("PB12: each stall is raised after a minute with its record, and clears at t
   }
 });
 
-test("PB12, PB14: markers neither stall a group nor count as lost", () => {
+test("markers neither stall a group nor count as lost (PB12, PB14)", () => {
   const scene = caughtUp();
   scene.log.push(undefined, undefined, undefined);
   scene.run(300, { produce: 0 });
@@ -407,7 +407,7 @@ test.each([
   expect(scene.run(5)).toEqual(expected);
 });
 
-test("PB37: a group has the same problems whether or not it is packed between evaluations", () => {
+test("PB37: a group has the same problems whether or not it is dormant between evaluations", () => {
   const problemsOf = (seed: number, suspends: boolean) => {
     const [scene, random] = [new Scene(), seededRandom(seed)];
     scene.members = 0;
@@ -425,7 +425,7 @@ test("PB37: a group has the same problems whether or not it is packed between ev
   for (let seed = 1; seed <= 20; seed++) expect(problemsOf(seed, true)).toEqual(problemsOf(seed, false));
 });
 
-test("PB11, PB28: a steady cycle of 80 s, two batches behind, is reported only in its first pause", () => {
+test("a steady cycle of 80 s, two batches behind, is reported only in its first pause (PB11, PB28)", () => {
   const scene = new Scene();
   scene.run(160, { commitEveryS: 80, step: 10 });
   scene.run(800, { commitEveryS: 80, step: 800 });

@@ -2,14 +2,12 @@
 import { durationText } from "@vitrine/api";
 import { amount, type Finding, findingKey } from "./finding.ts";
 import { type Context, nextRecord, onTopic, progressOf } from "./group-finding.ts";
+import { isAtRisk } from "./retention-rules.ts";
 import { lagAt, oldestUnreadMs, type Wait } from "./wait.ts";
 
-export function* expiring(
-  { group, progress, subject, owner }: Context,
-  topic: string,
-  all: readonly Wait[],
-): Generator<Finding> {
-  const waits = all.filter((wait) => progress.isAtRisk(wait, group.atMs));
+export function* expiring(context: Context, topic: string, all: readonly Wait[]): Generator<Finding> {
+  const { group, progress, subject, owner } = context;
+  const waits = all.filter((wait) => isAtRisk(wait, progress.activity, group.atMs));
   if (waits[0] === undefined) return;
   const { retentionMs, retentionBytes } = waits[0].at.topic;
   const oldestMs = waits.reduce((oldest, wait) => Math.min(oldest, oldestUnreadMs(wait) ?? oldest), group.atMs);
@@ -56,6 +54,10 @@ export function* losses({ group, progress, subject }: Context): Generator<Findin
       nextStep:
         "Extend the topic's retention and produce the records again if you need them, then dismiss this." +
         (group.members === 0 ? " Delete the group if it is no longer used." : ""),
-      dismiss: () => progress.dismissLoss(topicId),
+      dismiss: () => {
+        progress.losses.delete(topicId);
+        // Retention keeps overtaking an abandoned group, so this holds until the group has members or commits.
+        for (const wait of progress.waits) wait.isLossDismissed ||= wait.at.topic.topicId === topicId;
+      },
     };
 }

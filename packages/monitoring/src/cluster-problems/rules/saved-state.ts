@@ -18,6 +18,7 @@ const SavedLoss = Type.Object({
   sinceMs: Type.Number(),
   seenMs: Type.Number(),
 });
+export type SavedLoss = Static<typeof SavedLoss>;
 
 const SavedGroup = Type.Object({
   /** How it was seen running. */

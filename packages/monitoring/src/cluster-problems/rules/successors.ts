@@ -1,6 +1,6 @@
 /** Recognizes the earlier groups of an application that generates a new group id at each start (PB45). */
 import type { GroupFacts } from "./group-facts.ts";
-import type { GroupProgress } from "./group-progress.ts";
+import type { GroupActivity } from "./group-activity.ts";
 
 /** A UUID, a hexadecimal string, or a word of at least four characters with a digit, such as a time or a process id. */
 const GENERATED = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|\b[a-f]{6,}\b|(?=[a-z]{0,32}\d)[\da-z]{4,}/gi;
@@ -13,7 +13,7 @@ export class Successors {
   readonly #startsMs = new Map<string, number>();
 
   /** Returns the topics in which a later group has replaced this one. */
-  update({ id, members, membership, readers }: GroupFacts, active: GroupProgress["active"]): string[] {
+  update({ id, members, membership, readers }: GroupFacts, active: GroupActivity["span"]): string[] {
     const pattern = active === null ? id : id.replaceAll(GENERATED, "*");
     if (active === null || pattern === id) return [];
     if (this.#startsMs.size >= APPLICATIONS_MAX) this.#startsMs.clear();

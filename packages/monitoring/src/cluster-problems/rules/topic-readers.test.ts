@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { CLIENTS } from "./clients.ts";
 import type { GroupFacts, Position, Readers } from "./group-facts.ts";
 import { GroupRules } from "./group-rules.ts";
 import { ProblemTracker } from "./problem-tracker.ts";
@@ -65,7 +66,13 @@ class Scene {
       members: ids.length,
       membership: {
         generation: 0,
-        members: ids.map((id) => ({ id, isAssigned: true, sessionTimeoutMs: 0, rebalanceTimeoutMs: 0 })),
+        members: ids.map((id) => ({
+          id,
+          client: CLIENTS.kafka,
+          isAssigned: true,
+          sessionTimeoutMs: 0,
+          rebalanceTimeoutMs: 0,
+        })),
         topics: Object.values(members).flat(),
       },
       isRebalancing: ids.some((id) => members[id]!.length === 0),
@@ -202,7 +209,7 @@ test("PB36: a dismissal drops the topic until it has a subscriber again, and sil
   expect(scene.run([60, MIXED], [12, { a: ORDERS }])).toEqual(STOPPED);
 });
 
-test("PB31 PB36: a restart forgets neither the different subscriptions nor the stop", () => {
+test("a restart forgets neither the different subscriptions nor the stop (PB31 PB36)", () => {
   const scene = new Scene();
   scene.run([60, MIXED]);
   scene.restart();

@@ -28,8 +28,6 @@ type TopicState =
   /** `sinceMs` is -Infinity once it outlasts the members. */
   | { readonly kind: "dropped"; readonly sinceMs: number };
 
-type Group = Omit<GroupFacts, "positions">;
-
 /** Kubernetes reports a rollout as failed after this long without progress. */
 const ROLLOUT_MAX_MS = 600_000;
 const LASTING: PartlyRead = { kind: "partly-read", readers: [], rolloutUntilMs: -Infinity, unanimousMs: null };
@@ -37,7 +35,7 @@ const DROPPED: TopicState = { kind: "dropped", sinceMs: -Infinity };
 
 export class TopicReaders {
   #topics = new SmallMap<string, TopicState>();
-  updatedMs = Infinity;
+  #updatedMs = Infinity;
 
   constructor({ leftOver = [], partlyRead = [], abandoned = [] }: SavedGroup, nowMs: number) {
     for (const topic of leftOver) this.#topics.set(topic, DROPPED);
@@ -64,6 +62,11 @@ export class TopicReaders {
     return this.#topics.get(topic)?.kind === "dropped";
   }
 
+  /** Whether it has or had subscribers of its own, about which the other members' commits show nothing. */
+  isReadSeparately(topic: string): boolean {
+    return (this.#topics.get(topic)?.kind ?? "read") !== "read";
+  }
+
   abandonment(topic: string): Abandoned | undefined {
     const state = this.#topics.get(topic);
     return state?.kind === "abandoned" ? state : undefined;
@@ -74,8 +77,8 @@ export class TopicReaders {
     this.#topics.set(topic, DROPPED);
   }
 
-  update(group: Group, positions: GroupFacts["positions"]): void {
-    if (group.members === 0) this.#updateEmpty(positions);
+  update(group: GroupFacts): void {
+    if (group.members === 0) this.#updateEmpty(group.positions);
     else {
       const before = this.#topics;
       this.#topics = new SmallMap();
@@ -84,7 +87,7 @@ export class TopicReaders {
         if (state) this.#topics.set(topic, state);
       }
     }
-    this.updatedMs = group.atMs;
+    this.#updatedMs = group.atMs;
   }
 
   #updateEmpty(positions: GroupFacts["positions"]): void {
@@ -94,12 +97,12 @@ export class TopicReaders {
       else if (state.kind === "dropped" && state.sinceMs > -Infinity) this.#topics.delete(topic);
     // A consumer that commits without joining may take a topic up again.
     for (const { topic, commitMs } of positions)
-      if ((commitMs ?? 0) > this.updatedMs && (this.isDropped(topic.name) || this.abandonment(topic.name)))
+      if ((commitMs ?? 0) > this.#updatedMs && (this.isDropped(topic.name) || this.abandonment(topic.name)))
         this.#topics.delete(topic.name);
   }
 }
 
-function next(state: TopicState | undefined, readers: Readers, group: Group): TopicState | undefined {
+function next(state: TopicState | undefined, readers: Readers, group: GroupFacts): TopicState | undefined {
   const { atMs } = group;
   if (readers === "unknown") return state;
   if (readers === "none") return withoutReaders(state, group);
@@ -112,7 +115,7 @@ function next(state: TopicState | undefined, readers: Readers, group: Group): To
 }
 
 /** The members that do not subscribe to it may only be restarting. */
-function readByAll(state: TopicState | undefined, { atMs, membership }: Group): TopicState {
+function readByAll(state: TopicState | undefined, { atMs, membership }: GroupFacts): TopicState {
   if (state?.kind === "read") return state;
   if (state === undefined || state.kind === "dropped") return { kind: "read", sinceMs: atMs };
   const partly = state.kind === "abandoned" ? LASTING : state;
@@ -121,7 +124,7 @@ function readByAll(state: TopicState | undefined, { atMs, membership }: Group): 
   return { ...partly, readers: membership.members.map(({ id }) => id), unanimousMs };
 }
 
-function withoutReaders(state: TopicState | undefined, { atMs, membership, expiryOf }: Group): TopicState {
+function withoutReaders(state: TopicState | undefined, { atMs, membership, expiryOf }: GroupFacts): TopicState {
   const dropped = { kind: "dropped", sinceMs: atMs } as const;
   if (state === undefined) return dropped;
   switch (state.kind) {
