@@ -59,7 +59,7 @@ export const FINDINGS: readonly Finding[] = [
   {
     tests: ["0041_fetch_max_bytes"],
     reason:
-      "In one attempt on an overloaded machine, Vitrine stored two batches of a non-idempotent producer out of order. No record was lost or duplicated. The cause is unknown.",
+      "In one attempt on an overloaded machine, Vitrine stored two batches of a non-idempotent producer out of order. No record was lost or duplicated. The likely cause also affects Apache Kafka: a leader that learns of a new topic late rejects the first batches, and later ones overtake their retries. With the leader paused, that reordered 1 of 12 topics on Vitrine and 3 of 12 on Apache Kafka, and none of 6 on either with `enable.idempotence=true`.",
   },
   {
     tests: ["0113_cooperative_rebalance"],
