@@ -3,7 +3,7 @@ import { parseArgs } from "node:util";
 import { measureCpuUse } from "./runner/cpu-use.ts";
 import { runSuites } from "./runner/suites.ts";
 import { applySkipPolicy, countResults, formatFileTimes, formatSummary } from "./runner/test-result.ts";
-import { findTestFiles, subjectsOf, type Tier, tierOf } from "./runner/tiers.ts";
+import { BUDGET_MINUTES, findTestFiles, subjectsOf, type Tier, tierOf } from "./runner/tiers.ts";
 
 const SLOWEST_FILES = 10;
 const ALL_FILES = findTestFiles();
@@ -13,7 +13,7 @@ const USAGE = `pnpm test [full | long] [SUBJECT ...] [--skip-quick] [--no-skips]
 
   pnpm test       fast unit tests, the curl tour, a Kafka client, and a browser that kills a broker
   pnpm test full  also static checks, slow unit tests, real clusters, earlier data, the package and other clients
-  pnpm test long  everything else: Apache Kafka, connector servers and longer fault runs
+  pnpm test long  everything else: Apache Kafka, other connectors and longer fault runs
 
 A subject is a suite (check, unit, sim, processes, browser), a package, a file's name without its extensions, or a
 folder of e2e/tests: ${[...LONG_FOLDERS].join(", ")}.
@@ -62,6 +62,9 @@ const counts = countResults(results);
 if (flags.json) console.log(JSON.stringify({ ...counts, results }));
 else {
   console.log(`== CPU time: ${cpuUse()}`);
+  const minutes = Math.ceil(process.uptime() / 60);
+  const budgetMinutes = BUDGET_MINUTES[selection.tiers.at(-1)!] - (flags["skip-quick"] ? BUDGET_MINUTES.quick : 0);
+  if (minutes > budgetMinutes) console.log(`== This run took ${minutes} min, over its budget of ${budgetMinutes} min`);
   console.log(formatFileTimes(results, flags.times ? Infinity : SLOWEST_FILES));
   console.log(formatSummary(results));
 }

@@ -7,6 +7,9 @@ import { ROOT } from "../run-command.ts";
 export const TIERS = ["quick", "full", "long"] as const;
 export type Tier = (typeof TIERS)[number];
 
+/** On two slow cores. The budget of `full` includes `quick`. */
+export const BUDGET_MINUTES: Readonly<Record<Tier, number>> = { quick: 5, full: 35, long: 120 };
+
 export type SuiteName = "check" | "unit" | "sim" | "processes" | "browser";
 
 /** The curl tour, a Kafka client, and a browser that kills a broker. */
