@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { documentedConfigurations } from "@vitrine/connectors/documented";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type RunningCluster, startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
-import { ConnectClient } from "../../fixtures/connect/connect.ts";
+import { ConnectClient, killConnectWorker } from "../../fixtures/connect/connect.ts";
 import { vitrineEntry } from "../../fixtures/cluster/vitrine-entry.ts";
 import { ROOT } from "../../tools/run-command.ts";
 
@@ -150,8 +150,7 @@ test("a file-to-file pipeline survives a worker crash and a cluster restart", as
   });
   await connect.create("to", { ...text, "connector.class": "FileStreamSink", file: file("to.txt"), topics: "copied" });
   await waitFor(() => linesOf("to.txt").length === 2, { what: "two lines", timeoutMs: 40_000 });
-  const [worker] = (await processesOf(cluster.ready.pid)).filter(({ command }) => command.includes("connect-main"));
-  process.kill(worker!.pid, "SIGKILL");
+  killConnectWorker(cluster);
   appendFileSync(file("from.txt"), "c\n");
   // The worker must restart without a request.
   await waitFor(() => linesOf("to.txt").includes("c"), { what: "the line after the death", timeoutMs: 40_000 });
@@ -187,9 +186,3 @@ test("a source encodes with the cluster's registry, and HTTP and a sink decode t
     expect(await records.text()).toContain(format === "Protobuf" ? line.replace(/\d{16,}/, '"$&"') : line);
   }
 });
-
-/** Lists a process's children (Linux). */
-async function processesOf(parent: number): Promise<{ readonly pid: number; readonly command: string }[]> {
-  const pids = readFileSync(`/proc/${parent}/task/${parent}/children`, "utf8").trim().split(" ").map(Number);
-  return pids.map((pid) => ({ pid, command: readFileSync(`/proc/${pid}/cmdline`, "utf8") }));
-}

@@ -11,6 +11,7 @@ const SLOW_FILES = [
   "connect-outages",
   "sql-failures",
   "damaged-files",
+  "history-advice",
   "hurried-operator",
   "standalone",
   "streams-failures",
@@ -28,6 +29,7 @@ const SLOW_FILES = [
   "durability",
   "restarts",
   "move",
+  "stream-processing",
 ];
 
 /** In a fresh clone vitest sorts by file size, so a short file with long tests would run last, and alone. */

@@ -1,5 +1,13 @@
 import { expect, test } from "vitest";
-import { findTestFiles, MAIN_JOB_FILES, SLOW_UNIT_FILES, STATIC_CHECK_FILES, suiteOf } from "./tiers.ts";
+import {
+  findTestFiles,
+  MAIN_JOB_FILES,
+  SLOW_UNIT_FILES,
+  STATIC_CHECK_FILES,
+  subjectsOf,
+  suiteOf,
+  tierOf,
+} from "./tiers.ts";
 
 test("every test file is in exactly one tier, and the lists name only files that exist", () => {
   const files = findTestFiles();
@@ -8,4 +16,11 @@ test("every test file is in exactly one tier, and the lists name only files that
   expect(assigned.filter((path, at) => !files.includes(path) || assigned.indexOf(path) !== at)).toEqual([]);
   expect(SLOW_UNIT_FILES.filter((path) => suiteOf(path) !== "unit")).toEqual([]);
   expect(MAIN_JOB_FILES.filter((path) => suiteOf(path) === "unit")).toEqual([]);
+});
+
+test("every folder of end-to-end tests has a file in the full tier", () => {
+  const files = findTestFiles().filter((path) => path.startsWith("e2e/tests/"));
+  const folders = [...Map.groupBy(files, (path) => subjectsOf(path)[1])];
+  const untested = folders.filter(([, paths]) => !paths.map(tierOf).includes("full"));
+  expect(untested.map(([folder]) => folder)).toEqual([]);
 });

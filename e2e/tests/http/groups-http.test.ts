@@ -329,7 +329,8 @@ test("B59 an exception in a timer or socket callback is counted, and the broker 
   process.kill(broker!.pid, "SIGUSR2");
   await waitFor(async () => (await containedErrors(cluster)).length > 0, { what: "the error to be counted" });
   expect(await containedErrors(cluster)).toEqual(['vitrine_contained_errors_total{lost="callback"} 1']);
-  expect((await fetch(`${broker!.http}/readyz`)).status).toBe(200);
+  const readiness = await fetch(`${broker!.http}/readyz`);
+  expect(readiness.status, await readiness.text()).toBe(200);
 });
 
 describe("the client library", () => {
