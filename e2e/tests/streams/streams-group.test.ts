@@ -129,6 +129,22 @@ describe.concurrent("a streams group", () => {
     expect(other.error).toMatch(/its topology has other sub-topologies, source topics or stores/);
   });
 
+  test.for([
+    { times: 5, outcome: "runs" },
+    { times: 6, outcome: "fails" },
+  ])("an instance that is fenced in $times unfinished rebalances $outcome (SG34)", async ({ times, outcome }) => {
+    const id = `fenced-${times}`;
+    await createTopic(`${id}.in`, 1);
+    await cluster.json("/faults", {
+      method: "POST",
+      headers: { authorization: `Bearer ${cluster.ready.token}`, "content-type": "application/json" },
+      body: JSON.stringify({ request: "SyncGroup", group: id, error: "FENCED_INSTANCE_ID", times }),
+    });
+    const a = await join(planOf(id), "a");
+    await until("a task or an error", () => a.active.length === 1 || a.error !== "");
+    expect(a.error === "" ? "runs" : "fails", a.error).toBe(outcome);
+  });
+
   test("SG9, SG32 an instance rejoins after a poll timeout, and gets tasks for new partitions", async () => {
     await createTopic("evicted.in", 1);
     const a = await join(planOf("evicted"), "a", { consumer: { heartbeatIntervalMs: 50, maxPollIntervalMs: 1_000 } });

@@ -34,6 +34,8 @@ const PROTOCOL = "vitrine-streams";
 const CHECK_INTERVAL_MS = 250;
 /** Members learn of a rebalance from heartbeats, so this bounds how long one takes. */
 const HEARTBEAT_INTERVAL_MS = 500;
+/** The coordinator of an overloaded cluster can move several times before a rebalance finishes. */
+const FENCING_RETRIES_MAX = 5;
 const METADATA_TIMEOUT_MS = 10_000;
 /** The rest of the consumer's revocation timeout is a margin for giving the tasks up before it releases them. */
 const REVOKE_SHARE = 0.9;
@@ -86,7 +88,7 @@ export class StreamsGroup {
   #warmup: readonly string[] = [];
   /** The member id with which the last assignment was received. */
   #syncedMemberId: string | null = null;
-  #hasRetriedFencing = false;
+  #fencingRetries = 0;
   #timer: NodeJS.Timeout | undefined;
   #lastCheckMs = 0;
   #hasFailed = false;
@@ -219,7 +221,7 @@ export class StreamsGroup {
     const isFirst = memberId !== this.#syncedMemberId;
     consumer.pause(added);
     this.#syncedMemberId = memberId;
-    this.#hasRetriedFencing = false;
+    this.#fencingRetries = 0;
     const data = readAssignmentData(userData);
     const isInherited = typeof data === "string" || data.memberId !== memberId;
     if (typeof data === "string" || "error" in data || data.topologyId !== this.#topologyId) {
@@ -303,10 +305,8 @@ export class StreamsGroup {
     if (error === null) return this.rejoin(reason);
     const { groupId, memberId, instanceId } = this.#consumer.groupMetadata();
     // A new coordinator does not know a member id from an unfinished rebalance, and reports it as fenced (SG34).
-    if (error === "FENCED_INSTANCE_ID" && memberId !== this.#syncedMemberId && !this.#hasRetriedFencing) {
-      this.#hasRetriedFencing = true;
-      return this.rejoin(reason);
-    }
+    const mayBeSpurious = error === "FENCED_INSTANCE_ID" && memberId !== this.#syncedMemberId;
+    if (mayBeSpurious && this.#fencingRetries++ < FENCING_RETRIES_MAX) return this.rejoin(reason);
     this.#onLost(reason);
     if (error === "FENCED_INSTANCE_ID")
       throw new StreamsError(
