@@ -34,15 +34,15 @@ const totalMs = (tests: RunResult["tests"]) => tests.reduce((sum, test) => sum +
 
 export class Coverage {
   readonly reached = new Set<number>();
-  /** Reached while modules were loading. */
-  readonly reachedOnLoad = new Set<number>();
+  /** The others were reached only while modules were loading. */
+  readonly reachedAfterLoading = new Set<number>();
   readonly #files = new Map<string, CoveredFile>();
   readonly #detections = new Map<string, number>();
 
   add(file: string, { tests, durationMs }: RunResult): void {
     const setupProbes = new Set<number>();
     for (const { probes } of tests) {
-      for (const probe of probes!.loading) this.reachedOnLoad.add(probe);
+      for (const probe of [...probes!.before, ...probes!.during]) this.reachedAfterLoading.add(probe);
       for (const probe of [...probes!.loading, ...probes!.before]) setupProbes.add(probe);
       for (const probe of probes!.during) this.reached.add(probe);
     }

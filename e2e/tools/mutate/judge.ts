@@ -60,7 +60,8 @@ export async function judge(runner: Runner, coverage: Coverage, mutant: Mutant, 
   const batches = coverage.batchesFor(mutant.file, mutant.probes);
   if (batches.length === 0) return { status: "not-reached" };
   const verdict = await attempt(batches, false);
-  if (verdict.status !== "survived" || !mutant.probes.some((it) => coverage.reachedOnLoad.has(it))) return verdict;
-  // The mutant may change a module's constant. That takes effect only when it loads, and any test may depend on it.
+  const mayBeConstant = mutant.isOutsideFunctions || !mutant.probes.some((it) => coverage.reachedAfterLoading.has(it));
+  if (verdict.status !== "survived" || !mayBeConstant) return verdict;
+  // A changed constant takes effect only when its module loads, and any test may depend on it.
   return attempt(coverage.batchesFor(mutant.file, "all"), true);
 }

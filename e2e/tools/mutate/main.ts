@@ -6,7 +6,7 @@ import { parseArgs } from "node:util";
 import { runCommand } from "../run-command.ts";
 import { Coverage } from "./coverage.ts";
 import { judge } from "./judge.ts";
-import { MutantCollection, sampleOf } from "./mutants.ts";
+import { keepOnly, MutantCollection, sampleOf } from "./mutants.ts";
 import { changeOf, formatChanges, formatScores, isDetected, type JudgedMutant, scoresOf } from "./report.ts";
 import { createSandbox } from "./sandbox.ts";
 import { selectLines, selectTestFiles } from "./selection.ts";
@@ -88,16 +88,19 @@ for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => p
 
 const sandbox = createSandbox();
 const collection = new MutantCollection();
+const sources = new Map<string, string>();
 const instrumented = showProgress("Instrumenting files", options.lines.size);
 for (const [file, ranges] of options.lines) {
-  const path = join(sandbox, file);
   const source = await collection
-    .instrument(file, readFileSync(path, "utf8"), ranges)
+    .instrument(file, readFileSync(join(sandbox, file), "utf8"), ranges)
     .catch((error: Error) => fail(`Cannot instrument ${file}: ${error.message}`));
-  writeFileSync(path, source);
+  sources.set(file, source);
   instrumented();
 }
 const { mutants, messageTexts, stateSlots } = collection;
+const sample = sampleOf(mutants, options.sample, options.seed);
+for (const [file, ofFile] of Map.groupBy(sample, (mutant) => mutant.file))
+  writeFileSync(join(sandbox, file), keepOnly(ofFile, sources.get(file)!));
 
 async function forEachWithRunner<Item>(
   mode: "record" | "detect",
@@ -132,13 +135,13 @@ if (mutants.length > 0) {
   });
   if (passedTests === 0) fail("No test passes without a mutant; fix the tests, or choose others with --tests.");
   if (!options.unreached)
-    await forEachWithRunner("detect", sampleOf(mutants, options.sample, options.seed), async (runner, mutant) => {
+    await forEachWithRunner("detect", sample, async (runner, mutant) => {
       results.push({ ...changeOf(mutant), ...(await judge(runner, coverage, mutant, options.seconds * 1000)) });
     });
 }
 
 const isReached = (probe: number) => coverage.reached.has(probe);
-const unreached = mutants.filter(({ differingProbes }) => !differingProbes.some(isReached)).map(changeOf);
+const unreached = sample.filter(({ differingProbes }) => !differingProbes.some(isReached)).map(changeOf);
 const listed = options.unreached ? unreached : results.filter((result) => !isDetected(result));
 if (options.json) {
   const counts = { mutants: mutants.length, messageTexts, scores: scoresOf(results) };
@@ -146,8 +149,8 @@ if (options.json) {
 } else if (mutants.length === 0) console.log("These lines have no mutants. Give a path, or --since COMMIT.");
 else {
   console.log(`${formatChanges(listed)}\n`);
-  console.log(`Mutants: ${mutants.length}. Unreached: ${unreached.length}. Message texts left out: ${messageTexts}.`);
+  console.log(`Mutants: ${mutants.length}. Message texts left out: ${messageTexts}.`);
   if (failedWithoutMutant.length > 0) console.log(`Test files that fail without one: ${failedWithoutMutant.length}.`);
-  if (!options.unreached) console.log(formatScores(results));
+  console.log(options.unreached ? `${unreached.length} of ${sample.length} unreached` : formatScores(results));
 }
 process.exitCode = listed.length === 0 ? 0 : 1;

@@ -9,6 +9,7 @@ export interface Mutant {
   readonly file: string;
   readonly line: number;
   readonly column: number;
+  readonly isOutsideFunctions: boolean;
   readonly original: string;
   readonly replacement: string;
   /** The probes at which the mutant may have another value than the original. */
@@ -21,15 +22,17 @@ const SILENT_LOGGER = new Proxy({}, { get: () => () => false }) as ConstructorPa
 const MAY_HAVE_EFFECT = /[\w>.)\]]\(|\+\+|--|[^=!<>]=[^=]|\b(?:await|delete|yield)\b/;
 const SQL = /\b(?:SELECT|INSERT|UPDATE|DELETE|CREATE|ALTER|FROM|WHERE|PRAGMA)\b|^.(?:select|insert|update) /;
 
+/** The part of Babel's `NodePath` that is used here. */
+interface SyntaxPath {
+  readonly node: { type: string; start: number; arguments?: { object?: { type: string } }[] };
+  getFunctionParent(): SyntaxPath | null;
+}
+
 /** The bundler finds threads, assets and lazy modules by the literal text of these expressions. */
-const BUNDLED_PATHS = {
-  shouldIgnore(path: unknown): string | undefined {
-    const { type, arguments: args } = (path as { node: { type: string; arguments?: { object?: { type: string } }[] } })
-      .node;
-    const isAdjacentFile = type === "NewExpression" && args?.[1]?.object?.type === "MetaProperty";
-    return isAdjacentFile || type === "ImportExpression" ? "a path for the bundler" : undefined;
-  },
-};
+function isReadByBundler({ node }: SyntaxPath): boolean {
+  const isAdjacentFile = node.type === "NewExpression" && node.arguments?.[1]?.object?.type === "MetaProperty";
+  return isAdjacentFile || node.type === "ImportExpression";
+}
 
 /** Messages are often built far from their `throw` or log call, so they are recognized as prose: three words. */
 export function isMessageText(literal: string): boolean {
@@ -37,6 +40,8 @@ export function isMessageText(literal: string): boolean {
   const words = text.match(/(?<=^.| )[A-Za-z][a-z']+(?=[,.:;]?(?: |.$))/g) ?? [];
   return words.length >= 3 && !SQL.test(text);
 }
+
+const probesFrom = (first: number) => Array.from({ length: PROBES_PER_PLACE }, (_, index) => first + index);
 
 /** Numbers the mutants and probes of all files of a run. */
 export class MutantCollection {
@@ -47,9 +52,16 @@ export class MutantCollection {
 
   /** Collects the mutants that begin within `ranges`, and returns the instrumented source. */
   async instrument(file: string, content: string, ranges: readonly LineRange[]): Promise<string> {
+    const startsOutsideFunctions = new Set<number>();
+    // The instrumenter calls this for every node.
+    const shouldIgnore = (visited: unknown) => {
+      const path = visited as SyntaxPath;
+      if (path.getFunctionParent() === null) startsOutsideFunctions.add(path.node.start);
+      return isReadByBundler(path) ? "a path for the bundler" : undefined;
+    };
     const { files, mutants } = await new Instrumenter(SILENT_LOGGER).instrument(
       [{ name: file, content, mutate: true }],
-      { plugins: null, excludedMutations: [], ignorers: [BUNDLED_PATHS], noHeader: true },
+      { plugins: null, excludedMutations: [], ignorers: [{ shouldIgnore }], noHeader: true },
     );
     const firstId = this.#nextId;
     this.#nextId += mutants.length;
@@ -71,25 +83,37 @@ export class MutantCollection {
       const { start, end } = location;
       const line = start.line + 1;
       if (status === "Ignored" || !ranges.some(([first, last]) => first <= line && line <= last)) continue;
-      const original = content.slice(lineStarts[start.line]! + start.column, lineStarts[end.line]! + end.column);
+      const offset = lineStarts[start.line]! + start.column;
+      const original = content.slice(offset, lineStarts[end.line]! + end.column);
       if (mutatorName === "StringLiteral" && isMessageText(original)) {
         this.messageTexts += 1;
         continue;
       }
       const first = firstProbes.get(id);
       if (first === undefined) throw new Error(`The instrumenter placed no counter for the mutant at ${file}:${line}`);
-      const all = [first, first + 1, first + 2];
+      const all = probesFrom(first);
       const same = mutatorName === "ConditionalExpression" ? ["true", "false"].indexOf(replacement) : -1;
       const differingProbes = all.filter((_, index) => index !== same);
       const probes = MAY_HAVE_EFFECT.test(original) ? all : differingProbes;
-      const position = { file, line, column: start.column + 1 };
+      const position = { file, line, column: start.column + 1, isOutsideFunctions: startsOutsideFunctions.has(offset) };
       this.mutants.push({ id: firstId + Number(id), ...position, original, replacement, differingProbes, probes });
     }
     return instrumented + RUNTIME;
   }
 }
 
-/** A uniform sample, in the order of the source. It does not depend on line numbers, so an edit changes little of it. */
+/** Removes the switches and probes of all other mutants, which would only slow down the tests. */
+export function keepOnly(mutants: readonly Mutant[], instrumented: string): string {
+  const ids = new Set(mutants.map(({ id }) => id));
+  const probes = new Set(mutants.flatMap((mutant) => mutant.probes));
+  return instrumented
+    .replaceAll(/mutationState\(\)\[0\] === (\d+)/g, (text, id: string) => (ids.has(Number(id)) ? text : "false"))
+    .replaceAll(/mutationProbe\((\d+)/g, (text, first: string) =>
+      probesFrom(Number(first)).some((probe) => probes.has(probe)) ? text : "(0",
+    );
+}
+
+/** A uniform sample, in source order. It does not depend on line numbers, so an edit changes little of it. */
 export function sampleOf(mutants: readonly Mutant[], size: number, seed: number): Mutant[] {
   const occurrences = new Map<string, number>();
   const ranked = mutants.map((mutant) => {
