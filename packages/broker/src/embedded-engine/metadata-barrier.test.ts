@@ -29,6 +29,6 @@ test.each([
     metadataPosition: inTurn(positions),
   };
   const result = catchUp(engine as unknown as Engine);
-  await vi.runAllTimersAsync();
+  await vi.advanceTimersByTimeAsync(10_000);
   expect(await result).toBe(isCurrent);
 });
