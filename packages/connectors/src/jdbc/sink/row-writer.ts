@@ -9,6 +9,8 @@ export class RowWriter {
   readonly #database: Database;
   readonly #skipsDuplicates: boolean;
   readonly #moved: MovedRows;
+  /** Key changes that this transaction has completed. The same one may happen again, with other values. */
+  readonly #completedMoves = new Set<string>();
 
   constructor(database: Database, options: SinkOptions, moved: MovedRows) {
     this.#database = database;
@@ -19,6 +21,7 @@ export class RowWriter {
   /** Returns the steps that were not applied, because their values are unavailable and no row has them. */
   async write(steps: readonly RowStep[]): Promise<ReadonlySet<RowStep>> {
     const missing = new Set<RowStep>();
+    this.#completedMoves.clear();
     await this.#database.begin();
     try {
       for (let from = 0, to = 1; from < steps.length; from = to++) {
@@ -27,16 +30,15 @@ export class RowWriter {
           while (to < steps.length && isBatchable(steps[to]!) && haveSameStatement(step, steps[to]!)) to += 1;
           await this.#writeBatch(steps.slice(from, to));
         } else if (!(await this.#writeOne(step))) missing.add(step);
+        for (const one of steps.slice(from, to))
+          if (one.otherKey !== null && one.type !== "delete") this.#completedMoves.add(moveId(one));
       }
       await this.#database.execute("COMMIT");
     } catch (error) {
       await this.#database.execute("ROLLBACK").catch(() => undefined);
       throw error;
     }
-    // The same key change may happen again, with other values.
-    for (const step of steps)
-      if (step.otherKey !== null && step.type !== "delete")
-        this.#moved.delete(rowId(step.table, [...step.otherKey, ...keyOf(step)]));
+    for (const id of this.#completedMoves) this.#moved.delete(id);
     return missing;
   }
 
@@ -62,8 +64,8 @@ export class RowWriter {
 
   /** Takes the values that the record lacks from the row that a key change deleted, or leaves them in the table. */
   async #writeIncomplete(step: RowStep): Promise<boolean> {
-    const { type, table, kept, otherKey } = step;
-    const old = otherKey === null ? undefined : this.#moved.get(rowId(table, [...otherKey, ...keyOf(step)]));
+    const { type, kept, otherKey } = step;
+    const old = otherKey === null || this.#completedMoves.has(moveId(step)) ? undefined : this.#moved.get(moveId(step));
     if (old && kept.every(({ name }) => old.has(name))) {
       const values = [...step.values, ...kept.map(({ name }) => old.get(name)!)];
       await this.#writeBatch([{ ...step, columns: [...step.columns, ...kept], values }]);
@@ -90,7 +92,9 @@ export class RowWriter {
     const [row] = await select(nameList(table.columns), oldKey);
     if (row === undefined) return;
     const values = new Map(table.columns.map(({ name }, index) => [name, row[index]!]));
-    this.#moved.set(rowId(table, [...oldKey, ...newKey]), values);
+    const id = rowId(table, [...oldKey, ...newKey]);
+    this.#moved.set(id, values);
+    this.#completedMoves.delete(id);
     await this.#writeBatch([step]);
   }
 
@@ -108,6 +112,9 @@ export class RowWriter {
     return (await this.#database.execute(`UPDATE ${table.sqlName} SET ${assignments} WHERE ${condition}`, bound)) > 0;
   }
 }
+
+/** The old and the new key, from the second half of a key change. */
+const moveId = (step: RowStep) => rowId(step.table, [...step.otherKey!, ...keyOf(step)]);
 
 function isBatchable({ type, kept, otherKey, columns }: RowStep): boolean {
   if (type === "delete") return otherKey === null;
