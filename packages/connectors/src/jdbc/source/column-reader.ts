@@ -24,6 +24,7 @@ export interface ReaderOptions {
 const DAY_US = 86_400_000_000n;
 /** Every decimal with this many digits survives the conversion to a double. */
 const DOUBLE_DIGITS = 15;
+const FLOAT_TEXT = /^(?:NaN|-?Infinity|-?\d+(?:\.\d+)?(?:e[+-]\d+)?)$/;
 
 export const compact = (value: bigint) => (Number.isSafeInteger(Number(value)) ? Number(value) : value);
 
@@ -44,7 +45,8 @@ const float = (type: "float32" | "float64"): ColumnReader => ({
   read(value) {
     const number = Number(value);
     if (typeof value === "bigint" && !isSameNumber(String(value), String(number))) fail("exact as a double");
-    return Number.isNaN(number) && value !== "NaN" ? fail("a number") : number;
+    // SQLite keeps text such as "" or "0x10" in a REAL column, which Number() would convert.
+    return typeof value === "number" || FLOAT_TEXT.test(String(value)) ? number : fail("a number");
   },
 });
 const TEXT: ColumnReader = {
