@@ -57,7 +57,8 @@ const INFINITE_TIMESTAMPS = new Map([
   [9_223_372_036_825_200n, "infinity"],
   [-9_223_372_036_832_400n, "-infinity"],
 ]);
-const UNBOUNDED_BITS = 2_147_483_647;
+/** Debezium gives an unbounded column the length 2^31 - 1. */
+const PADDED_BITS_MAX = 2 ** 23;
 
 export function bytesOf(value: ConnectValue): Uint8Array {
   if (value instanceof Uint8Array) return value;
@@ -94,7 +95,7 @@ const variableDecimal: Decoder = (value) =>
 const bits: Decoder = (value, length) => {
   const digits = [...bytesOf(value)].map((byte) => byte.toString(2).padStart(8, "0")).toReversed();
   const significant = digits.join("").replace(/^0+/, "");
-  return length === UNBOUNDED_BITS || length > 2 ** 23 ? significant : significant.padStart(length, "0");
+  return length > PADDED_BITS_MAX ? significant : significant.padStart(length, "0");
 };
 
 const point: Decoder = (value) => (isMembers(value) ? `(${Number(value["x"])},${Number(value["y"])})` : value);
@@ -109,7 +110,7 @@ const geometry: Decoder = (value) => {
 
 /** JSON has NaN and the infinities as strings. */
 const float = (value: ConnectValue) => (typeof value === "string" ? Number(value) : value);
-const float32: Decoder = (value) => shortestFloat32(Number(float(value)));
+const float32: Decoder = (value) => shortestFloat32(Number(value));
 const isoText: Decoder = (value) => (typeof value === "string" ? value.replace(/Z$/, "") : value);
 
 const PLAIN = new Map<string, Definition>([

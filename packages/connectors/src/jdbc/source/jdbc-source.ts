@@ -54,7 +54,7 @@ class JdbcSourceTask implements SourceTask {
     this.#reading = null;
     if (records.length > 0) return records;
     const dueMs = Math.min(this.#listingDueMs, this.#nextTable()?.dueMs ?? Infinity);
-    await pause(Math.max(0, dueMs - performance.now()), signal);
+    await pause(dueMs - performance.now(), signal);
     return undefined;
   }
 

@@ -81,7 +81,7 @@ export function selectTables(listed: readonly ListedTable[], database: string, c
 /** SQL's `%` and `_` as a regular expression. */
 function likePattern(like: string): string {
   return like.replaceAll(/\\(.)|[^\p{L}\p{N}]/gu, (match, escaped?: string) => {
-    if (escaped === undefined && (match === "%" || match === "_")) return match === "%" ? ".*" : ".";
+    if (match === "%" || match === "_") return match === "%" ? ".*" : ".";
     return `\\x{${(escaped ?? match).codePointAt(0)!.toString(16)}}`;
   });
 }
