@@ -32,6 +32,7 @@ export interface TestPostgres {
   readonly port: number;
   /** A connection that is closed with the test. */
   connect(database?: string): Promise<pg.Client>;
+  restart(): Promise<void>;
 }
 
 /** Runs a server for the tests of the enclosing file or `describe`. They are skipped if PostgreSQL is missing. */
@@ -45,6 +46,7 @@ export function usePostgres(): TestPostgres {
     get port() {
       return server!.port;
     },
+    restart: () => server!.end("SIGINT").then(() => server!.start()),
     async connect(database = "postgres") {
       const client = new pg.Client({ host: "127.0.0.1", port: server!.port, user: "vitrine", database });
       // The next query reports it.
