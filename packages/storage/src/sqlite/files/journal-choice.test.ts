@@ -22,3 +22,8 @@ test("L83: preferring the WAL for readers discards the earlier samples", () => {
   choice.preferWal();
   expect(after(choice, 1, 4 * MEBIBYTE)).toBe("wal");
 });
+
+test("L83: commits are large from a mean of 400 KiB", () => {
+  const choice = new JournalChoice("wal");
+  expect([after(choice, 16, 400 * 1024), after(choice, 16, 400 * 1024 - 1)]).toEqual(["rollback", "wal"]);
+});

@@ -2,6 +2,7 @@ import { holdMemory, MemoryHolds, Offset, registerMemory } from "@vitrine/core";
 import type { Batch, DiskReport, LogOp, ReadSpec, Ticket } from "@vitrine/storage/log";
 import { expect, test } from "vitest";
 import { makeBatch } from "../../../test/sqlite/batches.ts";
+import { MIB, numbers, range } from "../../../test/sqlite/local-storage.ts";
 import { descriptor, openInFreshDir } from "../../../test/sqlite/open-store.ts";
 import { PREDICTIONS_MAX, READ_BYTES_MIN, ReadAhead } from "./read-ahead.ts";
 
@@ -16,11 +17,12 @@ class Harness {
   readonly reports: DiskReport[] = [];
   readonly freed: number[] = [];
   readonly deferred: (() => void)[] = [];
+  expiries = 0;
   readonly readAhead = new ReadAhead({
     read: (id, _key, spec) => void this.pending.push({ id, spec }),
     report: (report) => void this.reports.push(report),
     defer: (task) => void this.deferred.push(task),
-    scheduleExpiry: () => {},
+    scheduleExpiry: () => void this.expiries++,
   });
 
   get pendingOffsets(): number[] {
@@ -35,9 +37,9 @@ class Harness {
   }
 
   /** Completes the newest disk read. */
-  complete(): this {
+  complete(sizeBytes = READ_BYTES_MIN): this {
     const { id, spec } = this.pending.pop()!;
-    const batch = batchAt(spec.from);
+    const batch = makeBatch({ baseOffset: spec.from, sizeBytes });
     registerMemory(batch.bytes.buffer, () => this.freed.push(spec.from));
     holdMemory(batch.bytes.buffer, spec.holds);
     this.readAhead.onReport({ type: "read", id, batches: [batch] });
@@ -97,6 +99,56 @@ test("L101 predictions are limited, and expired ones free their memory", () => {
   harness.readAhead.expire();
   while (harness.pending.length > 0) harness.complete();
   expect(harness.freed).toHaveLength(PREDICTIONS_MAX);
+});
+
+test.each([
+  [READ_BYTES_MIN - 1, {}, []],
+  [2 * MIB, { maxBytes: 2 * MIB }, [2]],
+  [2 * MIB + 1, {}, []],
+  [READ_BYTES_MIN, { maxBytes: 2 * MIB + 1 }, []],
+  [READ_BYTES_MIN, { upTo: Offset(2) }, []],
+])("L101 after two reads of %d bytes with %j, the offsets %j are read ahead", (sizeBytes, spec, offsets) => {
+  const harness = new Harness();
+  for (const from of [0, 1]) {
+    harness.read(from, spec);
+    harness.complete(sizeBytes);
+  }
+  expect(harness.pendingOffsets).toEqual(offsets);
+});
+
+test("L101 an empty read-ahead is not served, and failures and damage reach the caller", () => {
+  const harness = new Harness().readEach(0, 1);
+  harness.readAhead.onReport({ type: "read", id: harness.pending.pop()!.id, batches: [] });
+  expect(harness.readEach(2).pendingOffsets).toEqual([]);
+  harness.read(3);
+  const reports: DiskReport[] = [
+    { type: "damaged", key, range: range(3, 4), reason: "" },
+    { type: "read-failed", id: 3, error: "KAFKA_STORAGE_ERROR", reason: "" },
+  ];
+  for (const report of reports) harness.readAhead.onReport(report);
+  expect(harness.reports.slice(3)).toEqual(reports);
+});
+
+test("L101 a prediction serves one read of its own log, despite appends and changes to other logs", () => {
+  const harness = new Harness().readEach(0, 1).readEach(10);
+  const other = descriptor(1).key;
+  harness.read(11);
+  const ops: LogOp[] = [
+    { type: "remove", key: other },
+    { type: "append", key, batch: batchAt(99) },
+  ];
+  harness.readAhead.onWrite({ ticket: 1 as Ticket, ops, bytes: 0 });
+  harness.complete().readAhead.onCommitted(1 as Ticket);
+  harness.readAhead.read(7, other, { ...harness.pending[0]!.spec, holds: new MemoryHolds() });
+  for (const from of [2, 2]) harness.read(from);
+  expect(harness.pending).toMatchObject([{ spec: { from: 2 } }, { spec: { from: 12 } }, { id: 7 }, { id: 2 }]);
+});
+
+test("L101 one expiry is scheduled while there are predictions, which count even if they are not started", () => {
+  const harness = new Harness().readEach(...numbers(0, 10 * PREDICTIONS_MAX, 10), 500, 501);
+  expect([harness.expiries, harness.pendingOffsets]).toEqual([1, []]);
+  for (let count = 0; count < 2; count++) harness.readAhead.expire();
+  expect(harness.expiries).toBe(2);
 });
 
 const offset = Offset(2);
