@@ -58,6 +58,7 @@ export const SLOW_UNIT_FILES: readonly string[] = [
   "packages/connectors/src/postgres/database/publication.test.ts",
   "packages/connectors/src/postgres/database/snapshot-reader.test.ts",
   "packages/connectors/src/postgres/incremental/incremental-snapshots.test.ts",
+  "packages/connectors/src/postgres/incremental/signal-topic.test.ts",
   "packages/connectors/src/postgres/postgres-task.test.ts",
   "packages/connectors/src/postgres/standby.test.ts",
   "packages/connectors/src/registry-converters/registry-converters.test.ts",

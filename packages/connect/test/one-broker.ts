@@ -1,8 +1,9 @@
-/** A complete broker in a test's process, with real groups and logs, but without a disk or a port. */
+/** A complete broker in a test's process, with real groups and logs, but without a disk. */
 import { Broker, type PeerNetwork, type Scheduler } from "@vitrine/broker";
 import { type Random, randomUuid, seededRandom, ANONYMOUS } from "@vitrine/core";
 import type { SharedEngine } from "@vitrine/kafka-client/engine";
 import { embeddedEngine } from "@vitrine/broker/embedded-engine";
+import { type Listener, listen } from "@vitrine/broker/listener";
 import { Admin, Producer } from "@vitrine/kafka-client";
 import { type DurableState, MemoryLogStore } from "@vitrine/storage/log";
 
@@ -36,13 +37,27 @@ export function startBroker(settings: Readonly<Record<string, string>> = {}): Pr
   return start(settings, seededRandom(5));
 }
 
+/** For code that connects by itself. */
+export async function startListeningBroker(): Promise<Pick<OneBroker, "write" | "stop"> & { listener: Listener }> {
+  const listener: Listener = await listen({
+    listener: "client",
+    name: "CLIENT",
+    host: "127.0.0.1",
+    port: 0,
+    handler: { submit: (...request) => one.broker.submit(...request) },
+  });
+  const one = await start({}, seededRandom(5), undefined, listener.port);
+  return { ...one, listener, stop: () => listener.close().then(() => one.stop()) };
+}
+
 async function start(
   settings: Readonly<Record<string, string>>,
   random: Random,
   disk?: DurableState,
+  port = 1,
 ): Promise<OneBroker> {
   const nowMs = () => performance.now();
-  const at = { host: "127.0.0.1", port: 1 };
+  const at = { host: "127.0.0.1", port };
   const store = new MemoryLogStore(disk ?? randomUuid(random), {
     format: recordFormat,
     auto: (run) => void setImmediate(run),
