@@ -112,7 +112,7 @@ function sampleBytes(random: Random, end: number, length = below(random, end)): 
 }
 
 /** Evaluates the generator's default expression. */
-function defaultValue(message: MessageTable, field: FieldTable): unknown {
+export function defaultValue(message: MessageTable, field: FieldTable): unknown {
   if (field.default !== "null" && !field.isArray && !isPrimitive(field.type)) {
     const struct = structOf(message, field.type);
     return Object.fromEntries(struct.fields.map((inner) => [inner.name, defaultValue(message, inner)]));
