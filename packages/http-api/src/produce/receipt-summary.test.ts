@@ -59,3 +59,22 @@ test("the summary stays bounded and counts every record, despite alternating par
       .every(({ n }) => rejected(n)),
   ).toBe(true);
 });
+
+test("a line never spans a record with another outcome, and has its first warning", () => {
+  const sums = new ReceiptSummary();
+  const write = (n: number, offset: number) =>
+    sums.written(n, { partition: 0, offset, timestamp: null, warning: `w${n}` });
+  sums.rejected(0, problem("no key"));
+  write(1, 0);
+  sums.rejected(2, problem("no key"));
+  write(3, 1);
+  write(4, 2);
+  expect(linesOf(sums)).toMatchObject([{ n: 0 }, { n: 1 }, { n: 2 }, { n: 3, records: 2, warning: "w3" }]);
+});
+
+test("the line for all further errors reports an unknown outcome if one of them has it", () => {
+  const sums = new ReceiptSummary();
+  const unknown = { ...problem("lost"), side_effects: "possible" } as const;
+  for (let n = 0; n < 1_003; n++) sums.rejected(n, n === 1_001 ? unknown : problem(`line ${n}`));
+  expect(sums.receipts().at(-1)).toStrictEqual({ n: 1_000, error: unknown, last_n: 1_002, records: 3 });
+});

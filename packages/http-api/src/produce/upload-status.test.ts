@@ -32,3 +32,36 @@ test.each([
   const due = ticks.find((tick) => status.tick({ records: 0, bytes: bytesAt(tick), isWaitingForSender: true }, false));
   expect(due === undefined ? null : due * TICK_MS).toBe(expectedMs);
 });
+
+const problemWith = (status: number, retriable = false) => ({
+  ...kafkaProblem("INVALID_RECORD", "why"),
+  status,
+  retriable,
+});
+
+test.each([
+  [0, [problemWith(422), problemWith(413)], null, { status: 422, side_effects: "none" }],
+  [1, [problemWith(422)], null, null],
+  [1, [problemWith(422)], problemWith(400), { status: 400, side_effects: "applied", detail: "why" }],
+  [0, [problemWith(500), problemWith(507)], problemWith(400), { status: 500, detail: "why" }],
+  [7, [problemWith(404, true)], null, { status: 503, detail: expect.stringMatching(/7.*why/) as string }],
+  [
+    0,
+    [{ ...problemWith(504), side_effects: "possible" as const }, problemWith(422)],
+    null,
+    { status: 503, side_effects: "possible" },
+  ],
+])("an outage decides the status, then a broken body, then invalid records (%#)", (taken, failures, cut, expected) => {
+  const status = new UploadStatus();
+  status.taken = taken;
+  for (const failure of failures) status.rejected(failure);
+  expect([status.problem(cut)]).toMatchObject([expected]);
+});
+
+test("records that arrive after the wait do not postpone the status (UP5)", () => {
+  const status = new UploadStatus();
+  const tick = (records: number) => status.tick({ records, bytes: 5_000 + records, isWaitingForSender: true }, false);
+  for (let ms = 0; ms <= 1_000; ms += TICK_MS) expect(tick(2)).toBe(false);
+  status.taken = 2;
+  expect(tick(9)).toBe(true);
+});
