@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { ProblemError } from "@vitrine/operations";
-import { parseRecordLine, parseRecordsBody } from "./envelope.ts";
+import { jsonValue, parseRecordLine, parseRecordsBody } from "./envelope.ts";
 
 const NOW = 1_763_631_000_000;
 
@@ -114,4 +114,60 @@ test("a line of a stream is one envelope, never a list", () => {
   expect(Buffer.from(parseRecordLine(Buffer.from(' {"value":1}\r'), NOW).record.value!).toString()).toBe("1");
   expect(() => parseRecordLine(Buffer.from("[]"), NOW)).toThrow(ProblemError);
   expect(({} as { a?: unknown }).a).toBeUndefined();
+});
+
+test("optional fields may be null, and numbers may have all their digits", () => {
+  expect(read('{"value":1,"headers":null,"timestamp":null,"partition":null,"tombstone":false}')).toEqual([plain]);
+  expect(read('[{"value":1,"timestamp":0,"partition":999999999},{"value":1,"timestamp":"9007199254740991"}]')).toEqual([
+    { ...plain, ts: 0, partition: 999_999_999 },
+    { ...plain, ts: Number.MAX_SAFE_INTEGER },
+  ]);
+});
+
+test("an envelope notes its location, its key's JSON, and whether it has its own timestamp", () => {
+  const records = [{ key: "k", timestamp: 1 }, { key_b64: "" }, { key: null }, {}].map((one) => ({ ...one, value: 1 }));
+  const parsed = parseRecordsBody(Buffer.from(JSON.stringify({ records })), NOW);
+  expect(parsed.map(({ pointer, keyJson, record }) => ({ pointer, keyJson, own: record.hasOwnTimestamp }))).toEqual([
+    { pointer: "/records/0", keyJson: Buffer.from('"k"'), own: true },
+    { pointer: "/records/1", keyJson: null },
+    { pointer: "/records/2" },
+    { pointer: "/records/3" },
+  ]);
+});
+
+test.each([
+  [{ records: {} }, "/records"],
+  [{ key: "a", key_b64: "" }, "/key_b64"],
+  [{ key_b64: 1234 }, "/key_b64"],
+  [{ value_text: 1 }, "/value_text"],
+  [{ value_text: "a", value_b64: "" }, "/value_b64"],
+  [{ value_text: "a", tombstone: true }, "/tombstone"],
+  [{ tombstone: "true" }, "/tombstone"],
+  [{ value: 1, headers: ["ab"] }, "/headers/0"],
+  [{ value: 1, headers: [["a"]] }, "/headers/0"],
+  [{ value: 1, headers: [[1, "b"]] }, "/headers/0"],
+  [{ value: 1, headers: [["a", "", "base64", ""]] }, "/headers/0"],
+  [{ value: 1, timestamp: 2 ** 53 }, "/timestamp"],
+  [{ value: 1, timestamp: "1969-12-31T23:59:59Z" }, "/timestamp"],
+  [{ value: 1, timestamp: "0x10" }, "/timestamp"],
+  [{ value: 1, partition: 1.5 }, "/partition"],
+  [{ ["/~".padEnd(101, "x")]: 1 }, "/~1~0".padEnd(103, "x")],
+])("the invalid field of %j is named by a JSON Pointer", (envelope, pointer) => {
+  expect(rejection(JSON.stringify(envelope))).toMatchObject({
+    type: "/problems/invalid-envelope",
+    errors: [{ pointer }],
+  });
+});
+
+test("a hint names the format that the body appears to have", () => {
+  for (const name of ["encoding", "p", "o", "ts", "k", "h", "v", "enc"])
+    expect(rejection(`{"${name}":1}`).errors?.[0]?.hint).toContain("download=ndjson");
+  expect([rejection(" id,name").hint, rejection("{id}").hint]).toEqual([
+    expect.stringContaining("text/csv"),
+    undefined,
+  ]);
+});
+
+test.each([" 1", "1\n"])("the value %j is stored without its whitespace", (text) => {
+  expect(jsonValue(Buffer.from(text))).toEqual(Buffer.from("1"));
 });

@@ -5,10 +5,13 @@ import {
   JsonSyntaxError,
   isJson,
   lineAndColumn,
+  opensArray,
   scanText,
+  scanValue,
   walkArray,
   walkObject,
 } from "./json-scanner.ts";
+import { firstNotUtf8 } from "./not-utf8.ts";
 
 const bytes = (text: string) => Buffer.from(text);
 
@@ -143,4 +146,52 @@ test("cached property names match JSON.parse, whatever names preceded them", asy
     }),
     { numRuns: 1_000 },
   );
+});
+
+const ALL_SYNTAX = String.raw`[ -0.10e+25, 9E-1,{ "a" : true ,"":{ } }, "\"\\\/\b\f\n\r\t\u0aF9",[ ],false,null ]`;
+const DOCUMENTS = [ALL_SYNTAX, '{ "a" : 1 , "b":0}', "[ ]", "{ }", "-0.5e+1", " false ", '"a"'];
+
+function outcomeOf(scan: () => unknown): unknown {
+  try {
+    return scan();
+  } catch (error) {
+    if (!(error instanceof JsonSyntaxError)) throw error;
+    return `${error.at} ${error.message}`;
+  }
+}
+
+test.each(DOCUMENTS)("agrees with JSON.parse on every ASCII character at every position of %s", (json) => {
+  const texts = Array.from(json).flatMap((_, at) =>
+    Array.from({ length: 128 }, (_code, code) => json.slice(0, at) + String.fromCharCode(code) + json.slice(at + 1)),
+  );
+  expect(texts.filter((text) => isJson(bytes(text)) !== parses(text))).toEqual([]);
+});
+
+test.each([...DOCUMENTS, "[1 2]", '{"a":1 "b":2}'])("nothing beyond the given end of %s is read", (json) => {
+  const text = bytes(json.trim());
+  const walk = json.startsWith("[") ? walkArray : json.startsWith("{") ? walkObject : scanValue;
+  for (let end = 1; end <= text.length; end++) {
+    const expected = outcomeOf(() => scanValue(text.subarray(0, end), 0, end));
+    expect(outcomeOf(() => scanValue(text, 0, end))).toBe(expected);
+    expect(outcomeOf(() => walk(text, 0, end, () => {}))).toBe(expected);
+  }
+});
+
+test("only an array that is valid up to the end of its text is open", () => {
+  expect([" [1,", "[1]", "[x,", "{"].filter((text) => opensArray(bytes(text)))).toEqual([" [1,"]);
+});
+
+test("the first invalid byte is found after characters of every length", async () => {
+  const valid = fc.string({ unit: fc.constantFrom("a", "À", "\u0800", "€", "\u{10000}"), maxLength: 8 });
+  await fc.assert(
+    fc.property(valid, fc.constantFrom("80", "c3", "e282", "f09d84", "ff"), valid, (before, invalid, rest) => {
+      const text = Buffer.concat([bytes(` "${before}`), Buffer.from(invalid, "hex"), bytes(`${rest}"`)]);
+      expect(firstNotUtf8(text.subarray(2, -1))).toBe(bytes(before).length);
+      expect(outcomeOf(() => scanText(text, 1))).toMatch(new RegExp(`^${bytes(before).length + 2} `));
+    }),
+  );
+});
+
+test("a line break belongs to the line that it ends", () => {
+  expect(lineAndColumn(bytes("a\nb\n"), 3)).toEqual({ line: 2, column: 2 });
 });

@@ -1,7 +1,10 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
+import { problemFrom } from "../../test/write-fixtures.ts";
+import { arrayBodySplitter } from "./array-body-splitter.ts";
 import { LineBodySplitter } from "./line-body-splitter.ts";
 import type { LineBodyOptions } from "./line-body-splitter.ts";
+import { LineEnds } from "./line-ends.ts";
 
 const TEXT: LineBodyOptions = { mode: "lines", content: "text", ends: null, charset: null, recordBytes: 1_000 };
 const NDJSON: LineBodyOptions = { ...TEXT, content: "json", ends: "first" };
@@ -81,4 +84,57 @@ test("UP7: an oversized line is not buffered, and what is left of it is still ov
   const bytes = Buffer.from(`\n\ufeff[${"1,".repeat(2_000)}1]\n2`);
   const chunks = Array.from(bytes, (byte) => Buffer.of(byte));
   expect(cut(NDJSON, chunks).map((line) => line.length)).toEqual([0, NDJSON.recordBytes + 1, 1]);
+});
+
+test("the first line ending decides whether CR ends a line, also with empty chunks", async () => {
+  await fc.assert(
+    fc.property(fc.array(fc.string({ unit: fc.constantFrom("a", "\r", "\n"), maxLength: 4 })), (start) => {
+      const [ends, chunks] = [new LineEnds("first"), [...start, "a"]];
+      const text = chunks.join("");
+      const expected = /^a*\r(?!\n)/.test(text) ? text.replaceAll(/\r\n?/g, "\n") : text;
+      expect(Buffer.concat(chunks.map((chunk) => ends.push(Buffer.from(chunk)))).toString()).toBe(expected);
+    }),
+    { numRuns: 500 },
+  );
+});
+
+test.each<[LineBodyOptions, string[], string[]]>([
+  [TEXT, ["one\r"], ["one\r"]],
+  [TEXT, ["10%\r50%", "\n"], ["10%\r50%"]],
+  [TEXT, ["[\n1]"], ["[", "1]"]],
+  [NDJSON, ["1234\n", "[\n"], ["1234", "["]],
+  [{ ...NDJSON, recordBytes: 2 }, ["[1,\n"], ["[1,"]],
+  [NDJSON, ["\u0eff\n\uffff\n\ufefe"], ["\u0eff", "\uffff", "\ufefe"]],
+])("text that only resembles a mistake or a byte-order mark is split as usual (%#)", (options, chunks, lines) => {
+  expect(
+    cut(
+      options,
+      chunks.map((chunk) => Buffer.from(chunk)),
+    ),
+  ).toEqual(lines);
+});
+
+test("a line fails above the limit, and ends the upload above 64 times the limit (UP7)", async () => {
+  const splitter = new LineBodySplitter(TEXT);
+  const check = (length: number) => problemFrom(() => splitter.checked(Buffer.alloc(length)));
+  expect([await check(1_000), await check(1_001)]).toMatchObject([null, { type: "/problems/record-too-large" }]);
+  splitter.push(Buffer.alloc(64_000, "a"));
+  expect(splitter.overflow).toBe(false);
+  expect(await problemFrom(() => splitter.push(Buffer.from("a\rb")))).toMatchObject({
+    type: "/problems/lines-end-in-cr",
+  });
+  expect(splitter.overflow).toBe(true);
+});
+
+test("split=array needs an array of at most 200,000 elements", async () => {
+  const split = async (text: string) => {
+    const splitter = arrayBodySplitter(null);
+    expect(splitter.push(Buffer.from(text))).toEqual([]);
+    return (await splitter.end()).length;
+  };
+  expect(await split(`[0${",0".repeat(199_999)}]`)).toBe(200_000);
+  expect(await problemFrom(() => split(`[0${",0".repeat(200_000)}]`))).toMatchObject({
+    type: "/problems/body-too-large",
+  });
+  expect(await problemFrom(() => split("{}"))).toMatchObject({ type: "/problems/not-an-array" });
 });

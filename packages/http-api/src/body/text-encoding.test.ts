@@ -75,3 +75,24 @@ test.each([
   expect(problem?.detail).toContain(named);
   expect(problem?.hint).toContain(way);
 });
+
+test.each([
+  ["0000feff", null, "unsupported-charset"],
+  ["504b0304", null, "no-text"],
+  ["61006200", "utf-8", "not-utf-8"],
+  ["61006200", "utf8", "not-utf-8"],
+  ["61006200", "ascii", "not-utf-8"],
+  ["fffe61", null, "wrong-encoding"],
+])("the bytes %s with the charset %s have the problem type %s", (hex, charset, slug) => {
+  expect(problemOf(() => toUtf8(Buffer.from(hex, "hex"), charset))?.type).toBe(`/problems/${slug}`);
+});
+
+test.each([
+  ["00000000", null, "00000000"],
+  ["80008000", null, "80008000"],
+  ["61006200", "latin1", "61006200"],
+  ["efbbbfff", "latin1", "ff"],
+  ["fffefffe", null, "efbbbf"],
+])("the bytes %s with the charset %s lose nothing but one byte-order mark", (hex, charset, converted) => {
+  expect(Buffer.from(toUtf8(Buffer.from(hex, "hex"), charset)).toString("hex")).toBe(converted);
+});

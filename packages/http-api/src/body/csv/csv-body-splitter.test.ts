@@ -1,6 +1,7 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ProblemError } from "@vitrine/operations";
+import { problemFrom, range } from "../../../test/write-fixtures.ts";
 import { CsvBodySplitter } from "./csv-body-splitter.ts";
 import type { CsvOptions } from "./csv-body-splitter.ts";
 
@@ -218,4 +219,57 @@ test("a row of separators only is bounded", async () => {
     '{"a":"1","b":"2"}',
     expect.stringContaining("413 the row starting at line 3"),
   ]);
+});
+
+test.each<[string, Partial<CsvOptions>, string, number | undefined]>([
+  ['a,b\n1,"x\r\ny"\n1,2,,4\n', {}, "wrong-cell-count", 4],
+  ["\na,a\n1,2\n", {}, "column-names", 2],
+  ["a,b\n", { headerLine: 3 }, "column-names", undefined],
+  ["a,b\n1,2\n", { key: "c" }, "unknown-column", undefined],
+  ["a;b,c\n1;2,3\n", {}, "unclear-csv", undefined],
+  ['a,b\n1,2\n3,"4', {}, "invalid-csv", 3],
+  ["a,b\n1,ë\n", {}, "not-utf-8", 2],
+  [`a,b\n1,${"x".repeat(30)}\n`, { recordBytes: 10 }, "record-too-large", 2],
+])("the problem of %j has a type and a line for programs", async (text, options, slug, line) => {
+  const splitter = new CsvBodySplitter({ ...PLAIN, ...options });
+  const problem = await problemFrom(async () => {
+    for (const row of [...(await splitter.push(Buffer.from(text, "latin1"))), ...(await splitter.end())])
+      row.columns.record(row);
+  });
+  expect([problem?.type, problem?.["line"]]).toEqual([`/problems/${slug}`, line]);
+  expect(problem?.hint ?? "").not.toContain("--data-binary");
+});
+
+test.each([
+  ["a,b", true, true],
+  ["a,b", false, false],
+  ["a,b\r", true, false],
+  ["a,b\n", true, false],
+  ["", true, false],
+])("only a header without a line break gets a warning: %j, header: %s", async (text, named, isWarned) => {
+  const splitter = new CsvBodySplitter({ ...PLAIN, named });
+  await splitter.push(Buffer.from(text));
+  expect(await splitter.flush()).toHaveLength(named ? 0 : 1);
+  expect([await splitter.end(), splitter.warning !== null]).toEqual([[], isWarned]);
+});
+
+test("the size limit applies to each row, and an endless row fails before the body ends", async () => {
+  expect(await read(["a,b\n", ...range(50).map(() => "1,2\n")], { recordBytes: 10 })).toHaveLength(50);
+  const splitter = new CsvBodySplitter({ ...PLAIN, recordBytes: 10 });
+  await splitter.push(Buffer.alloc(40, "x"));
+  expect(await problemFrom(() => splitter.push(Buffer.from("x")))).toMatchObject({ status: 413 });
+});
+
+test("an error lists at most 50 column names of 100 characters, and suggests only separators that help", async () => {
+  const [unknown] = await read(
+    [
+      `${range(60)
+        .map((at) => String(at).padEnd(200, "x"))
+        .join()}\n`,
+    ],
+    { key: "x".repeat(200) },
+  );
+  expect([unknown!.match(/x{90,}/g)!.length, /x{101}/.test(unknown!)]).toEqual([51, false]);
+  expect(await read(["a;b|c\n1;2|3\n"])).toEqual([expect.not.stringMatching(/=comma|=tab/)]);
+  expect(await read(["note\nwell; yes\n"])).toEqual([expect.stringMatching(/separator=comma$/)]);
 });

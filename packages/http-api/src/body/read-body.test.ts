@@ -1,0 +1,143 @@
+import type { IncomingMessage } from "node:http";
+import { PassThrough } from "node:stream";
+import { brotliCompressSync, deflateSync, gzipSync, zstdCompressSync } from "node:zlib";
+import { kafkaProblem } from "@vitrine/api";
+import Type from "typebox";
+import { expect, test } from "vitest";
+import { after, problemFrom, useFakeClock } from "../../test/write-fixtures.ts";
+import { mediaType } from "./media-type.ts";
+import { abortBody, bufferedBody, IncompleteBodyError, readBody, rejectBody, throwIfInterrupted } from "./read-body.ts";
+import { readJson } from "./read-json.ts";
+
+const LIMITS = { bytesMax: 5, idleMs: 60_000 };
+const HELLO = Buffer.from("hello");
+const CUT = { status: 400, type: "/problems/body-cut" };
+const closing = (problem: object) => ({ problem, headers: { connection: "close" } });
+const TOO_LARGE = closing({ status: 413, type: "/problems/body-too-large" });
+
+/** Without a body, the request stays open. */
+function requestOf(headers: Record<string, string | number> = {}, body?: Buffer | string) {
+  const request = Object.assign(new PassThrough(), { headers, socket: new PassThrough() });
+  if (body !== undefined) request.end(body);
+  return request as unknown as PassThrough & IncomingMessage;
+}
+
+test.each([
+  ["identity", HELLO],
+  ["X-Gzip", gzipSync(HELLO)],
+  ["zstd", zstdCompressSync(HELLO)],
+  ["deflate, identity, br", brotliCompressSync(deflateSync(HELLO))],
+])("the size limit applies after decoding %s", async (coding, body) => {
+  const read = (bytesMax: number) =>
+    readBody(requestOf({ "content-encoding": coding, "content-length": body.length }, body), { ...LIMITS, bytesMax });
+  expect([await read(5), await read(500)]).toEqual([HELLO, HELLO]);
+  await expect(read(4)).rejects.toMatchObject(TOO_LARGE);
+});
+
+test.each(["gzip", "deflate", "br", "zstd", "gzip, gzip"])("corrupt %s data is not worth a retry", async (coding) => {
+  const request = requestOf({ "content-encoding": coding }, Buffer.alloc(20, 0xff));
+  await expect(readBody(request, LIMITS)).rejects.toMatchObject(closing({ ...CUT, retriable: false }));
+});
+
+test.each(["gzip, gzip, gzip", "lz4, gzip"])("the coding %s is rejected before the body is read", async (coding) => {
+  const request = requestOf({ "content-encoding": coding }, HELLO);
+  await expect(readBody(request, LIMITS)).rejects.toMatchObject({
+    problem: { status: 415, type: "/problems/unsupported-coding" },
+    headers: { "accept-encoding": "gzip, deflate, br, zstd" },
+  });
+  expect(request.read()).toEqual(HELLO);
+});
+
+test.each(["identity", "gzip"])("a connection that closes during a body in %s is worth a retry", async (coding) => {
+  for (const error of [undefined, Object.assign(new Error("reset"), { code: "ECONNRESET" })]) {
+    const request = requestOf({ "content-encoding": coding });
+    const problem = problemFrom(() => readBody(request, LIMITS));
+    request.destroy(error);
+    expect(await problem).toMatchObject({ ...CUT, retriable: true });
+  }
+});
+
+test("Content-Length decides without waiting for the end of the body", async () => {
+  await expect(readBody(requestOf({ "content-length": 6 }), LIMITS)).rejects.toMatchObject(TOO_LARGE);
+  const request = requestOf({ "content-length": 5 });
+  request.write("he");
+  const body = readBody(request, LIMITS);
+  request.write("llo");
+  expect([await body, abortBody(request.socket, "too late")]).toEqual([HELLO, false]);
+});
+
+test("a body that has arrived is read synchronously, unless it is too large or rejected", () => {
+  const [whole, rejected] = [requestOf({ "content-length": 5 }, HELLO), requestOf({ "content-length": 5 }, HELLO)];
+  rejectBody(rejected, kafkaProblem("INVALID_RECORD", "rejected"));
+  expect([bufferedBody(whole, 4), bufferedBody(rejected, 5), bufferedBody(whole, 5)]).toEqual([null, null, HELLO]);
+  expect(whole.readableFlowing).toBe(true);
+});
+
+test("reading ends when the sender is idle, or the body is aborted or rejected", async () => {
+  useFakeClock();
+  const [idle, aborted, rejected] = [requestOf(), requestOf(), requestOf()];
+  const problems = Promise.all([idle, aborted, rejected].map((one) => problemFrom(() => readBody(one, LIMITS))));
+  const problem = kafkaProblem("TOPIC_AUTHORIZATION_FAILED", "revoked");
+  rejectBody(rejected, problem);
+  expect([abortBody(aborted.socket, "bad chunk"), await after(59_999, problems)]).toEqual([true, "pending"]);
+  const cutBy = (reason: string) => ({ ...CUT, detail: expect.stringContaining(reason) as string });
+  expect(await after(1, problems)).toMatchObject([cutBy("60 s"), cutBy("bad chunk"), problem]);
+  await expect(readBody(rejected.end(HELLO), LIMITS)).rejects.toMatchObject(closing(problem));
+  throwIfInterrupted(idle);
+  idle.socket.destroy();
+  expect(() => throwIfInterrupted(idle)).toThrow(IncompleteBodyError);
+  expect(() => throwIfInterrupted(rejected)).toThrow("revoked");
+});
+
+test.each([
+  [" Text/CSV ", null, null],
+  ['Text/CSV ; Header="Absent" ; CHARSET=UTF-8', "utf-8", "absent"],
+  ['text/csv; x charset=a; header="a"b;', null, null],
+])("the content type %j is read without regard to case", (text, charset, header) => {
+  expect(mediaType(text)).toEqual({ name: "text/csv", charset, header });
+});
+
+const CLOSED = { additionalProperties: false };
+const SCHEMA = Type.Object(
+  { count: Type.Optional(Type.Number()), inner: Type.Optional(Type.Object({}, CLOSED)) },
+  CLOSED,
+);
+const json = (body: string | Buffer, type = "", options = {}) =>
+  readJson(requestOf({ "content-type": type }, body), SCHEMA, { idleMs: 60_000, ...options });
+
+test.each(["application/merge-patch+json", "application/x-www-form-urlencoded", "text/json", "text/plain"])(
+  "a body of type %s is read as JSON",
+  async (type) => {
+    const read = (body: string) => json(body, type, { empty: {} });
+    expect([await read('{"count":1}'), await read("")]).toEqual([{ count: 1 }, {}]);
+  },
+);
+
+test("a JSON body needs a JSON type and has at most 1 MiB", async () => {
+  expect(await problemFrom(() => json("{}", "text/csv"))).toMatchObject({ type: "/problems/unsupported-media-type" });
+  expect(await json("{}".padEnd(2 ** 20))).toEqual({});
+  await expect(json("{}".padEnd(2 ** 20 + 1))).rejects.toMatchObject(TOO_LARGE);
+});
+
+const INVALID_JSON = { status: 400, type: "/problems/invalid-json" };
+const at = (pointer: string) => ({ status: 422, type: "/problems/invalid-body", errors: [{ pointer }] });
+
+test.each([
+  ["", INVALID_JSON, /^$/],
+  ["retention.ms=1", INVALID_JSON, /"retention.ms"/],
+  ["{\n a=1}", { ...INVALID_JSON, byte: 3, line: 2, column: 2 }, /^$/],
+  ["{} {}", { byte: 3 }, /x-ndjson/],
+  ["{} []", { byte: 3 }, /x-ndjson/],
+  ["{} 1", { byte: 3 }, /^$/],
+  [Buffer.from("{Zoë}", "latin1"), { byte: 3, detail: expect.stringMatching(/UTF-8.*{Zoë}/) as string }, /charset=/],
+  ["[]", at(""), /^$/],
+  ['{"count":"1"}', at("/count"), /^$/],
+  ['{"cuont":1}', at("/cuont"), /count\?/],
+  ['{"a/b~":1}', at("/a~1b~0"), /count, inner/],
+  ['{"inner":{"cuont":1}}', at("/inner/cuont"), /^$/],
+  ['{"constructor":1}', { status: 400, type: "/problems/forbidden-member" }, /^$/],
+])("the JSON body %s is rejected with its position, and a hint if one applies", async (body, fields, hint) => {
+  const problem = await problemFrom(() => json(body));
+  expect(problem).toMatchObject(fields);
+  expect(problem?.hint ?? "").toMatch(hint);
+});

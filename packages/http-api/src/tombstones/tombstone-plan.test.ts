@@ -1,0 +1,176 @@
+/** Which partitions a plan chooses. `test/tombstone-lookup.test.ts` covers its waits and limits. */
+import { crc32 } from "node:zlib";
+import type { Identity } from "@vitrine/http-server";
+import { ApiKey, buildBatch, partitionOfKey } from "@vitrine/protocol";
+import { expect, test, vi } from "vitest";
+import { noRecords } from "../../test/memory-engine.ts";
+import { TOPIC, TransactionalEngine } from "../../test/transactional-engine.ts";
+import { after, IDENTITY, pass, range, recordOf, useFakeClock } from "../../test/write-fixtures.ts";
+import { INDEXED_KEYS_MAX } from "../shared-tail/key-lookup.ts";
+import { CleanupPolicy } from "./cleanup-policy.ts";
+import { findKeys } from "./find-keys.ts";
+import { StreamTombstones } from "./stream-tombstones.ts";
+import { needsPlan, type PlanOptions, planTombstones } from "./tombstone-plan.ts";
+
+/** Keys that murmur2 places in partition 0 of 3, and CRC32 in partition 1. */
+const [ANN, BOB] = range(200)
+  .map(String)
+  .filter((key) => partitionOfKey(Buffer.from(key), 3) === 0 && crc32(key) % 3 === 1) as [string, string];
+const placed = (value: string | null, key: string | null = ANN, partition: number | null = null) => ({
+  record: recordOf(value, key),
+  partition,
+});
+const [TOMBSTONE, VALUE] = [placed(null), placed("1")];
+const FOLLOW = { followsKeys: true };
+
+/** `logs` has the keys in each partition. */
+function setUp(logs: readonly (readonly (string | null)[])[], identity = IDENTITY) {
+  useFakeClock();
+  const engine = new TransactionalEngine();
+  engine.create(TOPIC, logs.length, { "cleanup.policy": "compact" });
+  for (const [partition, keys] of logs.entries()) for (const key of keys) engine.write(partition, [key]);
+  const caller = { identity, services: { engine, cleanupPolicy: new CleanupPolicy(engine) } };
+  const plan = async (body: readonly (typeof VALUE)[], options: Partial<PlanOptions> = {}) => {
+    const planned = planTombstones(caller, engine.topic(TOPIC)!, body, { timeoutMs: 1_000, ...options });
+    await pass(3_000);
+    const { envelopes, warning } = (await planned).apply(body);
+    return { partitions: envelopes.map(({ partition }) => partition), warning };
+  };
+  const find = (keys: readonly string[]) => after(1_000, findKeys(engine, engine.topic(TOPIC)!, keys, 1_000));
+  return { engine, caller, plan, find };
+}
+
+const warned = (about: string | RegExp) => expect.stringMatching(about) as string;
+
+test("only a keyed tombstone without a partition and the JSON value null need a plan (TB1)", () => {
+  const others = [placed(null, null), placed(null, ANN, 0), placed("nope"), placed("nulls"), VALUE];
+  expect([TOMBSTONE, placed("null"), ...others].filter(needsPlan)).toEqual([TOMBSTONE, placed("null")]);
+});
+
+test("a tombstone also goes to the existing partitions that its body writes the key to (TB2)", async () => {
+  const { plan } = setUp([[], [null], [ANN]]);
+  const body = [placed("1", null), placed("1", BOB), placed(null, ANN, 1), placed("1", ANN, 3), TOMBSTONE];
+  expect(await plan(body)).toEqual({ partitions: [null, null, 1, 3, 1, 2] });
+});
+
+test("an unchecked partition gets the tombstone once if the key hashes to it, and a warning otherwise", async () => {
+  const { engine, plan } = setUp([[], [], [ANN]]);
+  engine.setLeader(TOPIC, 0, -1);
+  expect(await plan([TOMBSTONE])).toEqual({ partitions: [0, 2] });
+  expect(await plan([VALUE, TOMBSTONE])).toEqual({ partitions: [null, 0, 2] });
+  engine.setLeader(TOPIC, 1, -1);
+  expect((await plan([placed("null"), TOMBSTONE])).warning).toMatch(/partition 1 .* 1000 ms/);
+});
+
+test.each([
+  [11, /partitions (\d+, ){9}\d+ /],
+  [12, / 11 partitions /],
+])("a warning about a topic with %i partitions lists at most ten", async (count, listed) => {
+  const { engine, plan } = setUp(range(count).map(() => []));
+  for (const partition of range(count)) engine.setLeader(TOPIC, partition, -1);
+  expect((await plan([TOMBSTONE])).warning).toMatch(listed);
+});
+
+test.each([
+  [[[]], [TOMBSTONE], {}, { partitions: [null] }],
+  [[[], []], [placed("1", null), placed("1", ANN, 1)], {}, { partitions: [null, 1] }],
+  [[[], [], [ANN]], [VALUE, TOMBSTONE], { obstacle: "busy" }, { partitions: [0, 0], warning: warned("busy") }],
+])("a plan without a choice sends no request (%#)", async (logs, body, options, result) => {
+  const { engine, plan } = setUp(logs);
+  expect([await plan(body, { ...FOLLOW, ...options }), engine.calls]).toEqual([result, []]);
+});
+
+test("a token that may read only some keys locates those, and follows none (TB5)", async () => {
+  const grants = [{ operations: ["READ"], topics: [TOPIC], keyLimit: { keys: [ANN], prefixes: [] } }];
+  const { plan } = setUp([[], [], [ANN, BOB]], { ...IDENTITY, recordLimit: { grants } } as unknown as Identity);
+  expect(await plan([TOMBSTONE, placed(null, BOB)])).toEqual({ partitions: [2, 0], warning: warned("READ") });
+  expect(await plan([VALUE], FOLLOW)).toEqual({ partitions: [0], warning: warned("READ") });
+});
+
+test.each([
+  ["no evidence", [[], [], []], 0, true],
+  ["keys by murmur2", [[BOB], [], []], 0, false],
+  ["keys by CRC32, and records without a key", [[], [BOB], [null, ""]], 1, false],
+  ["mostly keys by CRC32", [[BOB], [BOB, BOB], []], 1, true],
+  ["one holder", [[], [], [ANN]], 2, false],
+  ["two holders", [[ANN], [ANN, BOB], []], 1, true],
+  ["an old holder against the recent keys", [[], [BOB], [ANN, ...range(20).map(() => null)]], 2, true],
+])("follow_keys chooses a partition from %s (TB9)", async (_, logs, partition, isUncertain) => {
+  const { plan } = setUp(logs);
+  const result = { partitions: [partition, partition], warning: isUncertain ? warned(TOPIC) : undefined };
+  expect(await plan([VALUE, TOMBSTONE], { ...FOLLOW, locatesKeys: false })).toEqual(result);
+});
+
+test("follow_keys sees earlier writes, and its choice is the fallback of a tombstone (TB3, TB9)", async () => {
+  const { engine, plan } = setUp([[], [], []]);
+  const earlierWrites = async () => engine.write(1, [BOB], true);
+  expect(await plan([TOMBSTONE], { ...FOLLOW, earlierWrites })).toEqual({ partitions: [1] });
+});
+
+test("a stream's wait for its own writes does not count as time for lookups (TB6)", async () => {
+  const { engine, caller } = setUp([[], [], [ANN]]);
+  const [stream, options] = [
+    new StreamTombstones(),
+    { timeoutMs: 1_000, earlierWrites: async () => void vi.advanceTimersByTime(60_000) },
+  ];
+  for (let chunk = 0; chunk < 2; chunk++) {
+    const planned = stream.plan(caller, engine.topic(TOPIC)!, [TOMBSTONE], options);
+    await pass(1);
+    await pass(100);
+    expect((await planned).partitionsOf(TOMBSTONE)).toEqual([2]);
+  }
+});
+
+test("a lookup reads a long log only until it has found every key", async () => {
+  const { engine, find } = setUp([[ANN], [BOB]]);
+  const batch = buildBatch(range(500).map(() => recordOf("1", BOB)));
+  for (let count = 0; count < 20; count++) engine.store(TOPIC, batch);
+  const partitionsByKey = new Map([
+    [ANN, new Set([0])],
+    [BOB, new Set([0, 1])],
+  ]);
+  expect(await find([ANN, BOB])).toEqual({ partitionsByKey, unchecked: [], unreplicated: [] });
+  const fetchCount = engine.count(ApiKey.Fetch);
+  expect(await find([BOB])).toMatchObject({ unchecked: [] });
+  expect(engine.count(ApiKey.Fetch) - fetchCount).toBeLessThan(fetchCount);
+});
+
+test("keys are looked up in groups in a large log, but in one scan on Apache Kafka", async () => {
+  const keys = range(INDEXED_KEYS_MAX + 1).map(String);
+  const { engine, find } = setUp([[]]);
+  // Compaction has removed the earlier offsets.
+  engine.log(0).end = keys.length * 2_000;
+  engine.write(0, keys);
+  const fetchCounts = [];
+  for (const isAttached of [true, false]) {
+    Object.assign(engine, { isAttached }).calls.length = 0;
+    const partitionsByKey = new Map(keys.map((key) => [key, new Set([0])]));
+    expect(await find(keys)).toEqual({ partitionsByKey, unchecked: [], unreplicated: [] });
+    fetchCounts.push(engine.count(ApiKey.Fetch));
+  }
+  expect(fetchCounts[1]).toBeGreaterThan(fetchCounts[0]!);
+});
+
+test.each<[string, (engine: TransactionalEngine) => unknown]>([
+  ["has an unreadable batch", (engine) => engine.store(TOPIC, noRecords())],
+  ["denies the fetch", (engine) => engine.denied.add("")],
+  ["has no end offset", (engine) => engine.learning.set(`${TOPIC}-0`, 0)],
+])("a partition that %s is unchecked (TB7)", async (_, damage) => {
+  const { engine, find } = setUp([[BOB]]);
+  damage(engine);
+  expect(await find([ANN])).toMatchObject({ unchecked: [0], unreplicated: [] });
+  // The lookup must return its turn, which all tests share.
+  await pass(5_000);
+});
+
+test("the broker's default cleanup policy is read again after 10 s", async () => {
+  const { engine, caller } = setUp([]);
+  engine.create("plain");
+  const counts = [];
+  for (const ms of [5_000, 9_999, 1]) {
+    await pass(ms);
+    expect(await caller.services.cleanupPolicy.isCompacted(engine.topic("plain")!)).toBe(false);
+    counts.push(engine.count(ApiKey.DescribeConfigs));
+  }
+  expect(counts).toEqual([1, 1, 2]);
+});
