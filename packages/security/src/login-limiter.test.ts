@@ -86,3 +86,25 @@ test("AC24 a rotation's allowance for many addresses ends", () => {
   expect(admitted(100_000, (attempt) => guess("carol", attempt, attempt * 50))).toBe(100_000);
   expect([guesses("carol", 6_000_000), guesses("bob", 86_400_000)]).toEqual([120, 120]);
 });
+
+test("repeats have their own limit per address, and one that succeeds refunds no guess (AC22)", () => {
+  const limiter = new LoginLimiter();
+  const repeat = (address: string, password: string) => {
+    limiter.failed(address, password);
+    return limiter.begin("alice", address, 0, password);
+  };
+  expect(["a", "b"].map((address) => admitted(500, (attempt) => repeat(address, `old${attempt}`)))).toEqual([100, 100]);
+  expect(admitted(50, () => limiter.begin("alice", "a", 0))).toBe(10);
+  limiter.succeeded("alice", "a", "old0");
+  expect(limiter.begin("alice", "a", 0)).toBe(2_000);
+});
+
+test("a correct proof makes its client known, and each address has its own limit (AC20, AC21)", () => {
+  const limiter = new LoginLimiter();
+  limiter.proof("alice", "home", true, 0);
+  admitted(500, (attempt) => limiter.begin(`user${attempt}`, "home", 0));
+  expect([limiter.begin("alice", "home", 0), limiter.begin("bob", "home", 0), limiter.begin("bob", "b", 0)]).toEqual([
+    0, 200, 0,
+  ]);
+  expect(admitted(50, (attempt) => limiter.begin("x".repeat(256) + attempt, "c", 0))).toBe(10);
+});

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { aclError, aclMistake, matchesFilter } from "./acl-filter.ts";
 import { Authorizer } from "./authorizer.ts";
 import { DenialLog, mergeDenials } from "./denial-log.ts";
-import { authorizerOfRules, isAdministrator, permissionsOf } from "./permissions.ts";
+import { authorizerOfRules, isAdministrator, permissionsOf, UNRESTRICTED } from "./permissions.ts";
 import { aclsOfRole, roleOf, ROLES } from "./roles.ts";
 
 const alice: Principal = { type: "User", name: "alice", host: "10.0.0.1" };
@@ -272,4 +272,47 @@ test.each([
     null,
     null,
   ]);
+});
+
+test.each([
+  ["viewer", "TOPIC", ["READ", "DESCRIBE_CONFIGS"]],
+  ["viewer", "GROUP", ["DESCRIBE", "DESCRIBE_CONFIGS", "not vitrine-connect"]],
+  ["viewer", "TRANSACTIONAL_ID", ["DESCRIBE"]],
+  ["viewer", "SUBJECT", ["READ"]],
+  ["operator", "TOPIC", ["ALL", "not connect-configs", "not connect-offsets", "not connect-status"]],
+] as const)("the role %s has its ACLs for the type %s (AC14)", (role, type, expected) => {
+  const acls = aclsOfRole(role, "User:alice");
+  const ofType = acls.filter(({ resourceType }) => resourceType === type);
+  const texts = ofType.map((one) => (one.permission === "DENY" ? `not ${one.resourceName}` : one.operation));
+  expect(texts).toEqual(expect.arrayContaining([...expected]));
+  expect(
+    roleOf(
+      acls.filter((one) => !ofType.includes(one)),
+      "User:alice",
+    ),
+  ).toBe(type === "SUBJECT" ? role : null);
+});
+
+test("a principal with half of a full log still displaces the oldest denial, and long names are cut (AC13)", () => {
+  const log = new DenialLog();
+  const deny = (name: string, topic: string) =>
+    permissionsOf(
+      { ...alice, name },
+      () => authorizer([acl("t")]),
+      (denied) => log.add(denied, "HTTP", 0),
+    ).authorize("READ", "TOPIC", topic);
+  for (let at = 0; at <= 500; at++) deny(at <= 250 ? "b".repeat(600) : "alice", String(at).padEnd(600));
+  deny("alice", "t");
+  expect(log.list()[0]).toMatchObject({
+    principal: "User:".padEnd(500, "b"),
+    resourceName: "1".padEnd(500),
+    host: alice.host,
+  });
+  expect(log.list().at(-1)!.resourceName.trim()).toBe("500");
+});
+
+test("without an authorizer everything is allowed, also by the exported rules", () => {
+  expect(UNRESTRICTED.allowsAll("READ", "TOPIC")).toBe(true);
+  const exported = authorizerOfRules(alice, UNRESTRICTED.rules());
+  expect(exported.decide(alice, "READ", "TOPIC", "t")).toEqual(UNRESTRICTED.authorize("READ", "TOPIC", "t"));
 });

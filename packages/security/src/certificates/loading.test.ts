@@ -1,5 +1,5 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
-import { mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdtempSync, renameSync, rmSync, symlinkSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as fc from "fast-check";
@@ -7,7 +7,10 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { DerError } from "./der.ts";
 import { commonNameOf, ReloadingTls, subjectOf } from "./index.ts";
 import { createAuthority, issueCertificate } from "./issue.ts";
-import { loadTls } from "./stores.ts";
+import { verifyServerChain } from "./server-chain.ts";
+import { readStoreFile } from "./store-content.ts";
+import { clientIdentity, loadTls, trustedCertificates } from "./stores.ts";
+import { protocolOptions, TlsSettingError } from "./tls-settings.ts";
 
 const authority = await createAuthority("test CA");
 const issue = (commonName: string, validDays = 30) =>
@@ -46,6 +49,8 @@ test("PEM is read from a file in any order, inline without line breaks, and with
 
 test.each([
   [Buffer.from("feedfeed00000002", "hex"), "keytool -importkeystore -srckeystore store"],
+  [Buffer.from("cececece00000002", "hex"), "keytool -importkeystore"],
+  [null, "set ssl.keystore.location"],
   ["", "neither PEM nor PKCS #12"],
   [first.certificate, "has no private key"],
   [first.key + second.certificate, "no certificate for its private key"],
@@ -141,4 +146,138 @@ test("a damaged certificate yields a bounded name or a DerError", async () => {
     }),
     { numRuns: 2_000 },
   );
+});
+
+const DAY_MS = 86_400_000;
+const settingsOf = (values: Record<string, string>) => (name: string) => new Map(Object.entries(values)).get(name);
+const inlineOf = ({ key, certificate }: typeof first, trusted = "") => ({
+  "ssl.keystore.key": key,
+  "ssl.keystore.certificate.chain": certificate,
+  "ssl.truststore.certificates": trusted,
+});
+
+function fileWith(content: string | Buffer): string {
+  const dir = mkdtempSync(join(tmpdir(), "vitrine-tls-"));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  writeFileSync(join(dir, "store"), content);
+  return join(dir, "store");
+}
+
+test("a store is a regular file of at most 4 MiB", () => {
+  const path = fileWith("");
+  truncateSync(path, 2 ** 22);
+  expect(readStoreFile("store", path).length).toBe(2 ** 22);
+  truncateSync(path, 2 ** 22 + 1);
+  for (const other of [path, join(path, "..")]) expect(() => readStoreFile("store", other)).toThrow("regular file");
+  expect(() => readStoreFile("store", `${path}-missing`)).toThrow("ENOENT");
+});
+
+test("a client's stores are optional, and inline PEM overrides a file", () => {
+  const read = (values: Record<string, string>) => ({
+    ...clientIdentity(settingsOf(values)),
+    ca: trustedCertificates(settingsOf(values)),
+  });
+  // OpenSSL's traditional format, whose encryption is in header lines.
+  const key = createPrivateKey(first.key).export({
+    type: "sec1",
+    format: "pem",
+    cipher: "aes-128-cbc",
+    passphrase: "pw",
+  });
+  const files = {
+    "ssl.keystore.location": fileWith(key.toString() + first.certificate),
+    "ssl.keystore.password": "pw",
+    "ssl.truststore.location": fileWith(new X509Certificate(authority.certificate).raw),
+  };
+  expect(read({})).toEqual({ ca: null });
+  expect(read(files)).toEqual({ key: first.key, cert: first.certificate, ca: authority.certificate });
+  const ca = authority.certificate + first.certificate;
+  const inline = { "ssl.keystore.key": second.key + second.certificate, "ssl.truststore.certificates": ca };
+  expect(read({ ...files, ...inline })).toEqual({ key: second.key, cert: second.certificate, ca });
+  expect(load(inline).options.ca).toBe(ca);
+  expect(() => read({ "ssl.truststore.certificates": "text" })).toThrow("no certificates");
+});
+
+test("both TLS versions are enabled if each has a cipher suite, and AES-128 is preferred", () => {
+  const both = { minVersion: "TLSv1.2", maxVersion: "TLSv1.3", honorCipherOrder: true };
+  expect(protocolOptions(settingsOf({}))).toEqual({
+    ...both,
+    ciphers: expect.stringMatching(/^TLS_AES_128_GCM_SHA256:TLS_/) as string,
+  });
+  const suites = settingsOf({ "ssl.cipher.suites": "TLS_AES_256_GCM_SHA384, TLS_RSA_WITH_AES_128_CBC_SHA" });
+  expect(protocolOptions(suites)).toEqual({ ...both, ciphers: "TLS_AES_256_GCM_SHA384:AES128-SHA" });
+});
+
+test("new settings apply if they differ, pass the listener's check and do not remove the trust store", () => {
+  const events: string[] = [];
+  const open = (own: typeof first) =>
+    new ReloadingTls({
+      name: "listener X",
+      settings: settingsOf(inlineOf(own)),
+      logger: (level) => events.push(level),
+      check({ certificate }) {
+        if (certificate.ca) throw new TlsSettingError("unsuitable");
+      },
+    });
+  expect(() => open(authority)).toThrow("unsuitable");
+  const source = open(first);
+  source.close();
+  const unsubscribe = source.onChange(() => events.push("changed"));
+  const eventsOf = (...stores: Parameters<typeof inlineOf>) => {
+    source.reconfigure(settingsOf(inlineOf(...stores)));
+    return events.splice(0);
+  };
+  expect([eventsOf(first), eventsOf(authority)]).toEqual([[], ["error"]]);
+  expect([eventsOf(first, authority.certificate), eventsOf(second)]).toEqual([["info", "changed"], ["error"]]);
+  unsubscribe();
+  expect([eventsOf(second, authority.certificate), source.chainExpiresMs]).toEqual([["info"], source.expiresMs]);
+});
+
+test("a listener warns once a day in its certificate's last 14 days, until it is closed", async () => {
+  const startMs = new X509Certificate(first.certificate).validToDate.getTime() - 14 * DAY_MS;
+  vi.useFakeTimers({ now: startMs });
+  onTestFinished(() => void vi.useRealTimers());
+  const lines: string[] = [];
+  const logger = (level: string) => lines.push(`${level} ${(Date.now() - startMs) / DAY_MS}`);
+  const options = { name: "listener X", settings: settingsOf(inlineOf(first)), logger, pollMs: DAY_MS / 2 };
+  const source = new ReloadingTls(options);
+  await vi.advanceTimersByTimeAsync(2 * DAY_MS);
+  // The close finds a poll in progress.
+  vi.advanceTimersByTime(DAY_MS / 2);
+  source.close();
+  await vi.advanceTimersByTimeAsync(2 * DAY_MS);
+  new ReloadingTls(options).close();
+  expect(lines).toEqual(["warn 0.5", "warn 1.5", "warn 4.5"]);
+});
+
+test("a server's chain needs a known root, a current certificate and the purpose of a server", async () => {
+  const verify = ({ key, certificate }: typeof first, ...others: (typeof first)[]) =>
+    verifyServerChain(
+      createPrivateKey(key),
+      new X509Certificate(certificate),
+      others.map((one) => new X509Certificate(one.certificate)),
+    );
+  expect(await verify(first, second, authority, authority)).toEqual({
+    ok: true,
+    keyStore: first.key + first.certificate,
+    roots: authority.certificate,
+  });
+  const client = await issueCertificate(authority, { commonName: "client", hosts: [] });
+  expect(await verify(client, authority)).toEqual({ ok: false, reason: expect.stringContaining("purpose") as string });
+  expect(await verify(first)).toMatchObject({ ok: false, outdated: undefined });
+  expect(await verify(expired, authority)).toHaveProperty("outdated.subject", "CN=old");
+  const lasting = await issue("lasting", 5_000);
+  onTestFinished(() => void vi.useRealTimers());
+  const { validFromDate, validToDate } = new X509Certificate(authority.certificate);
+  vi.setSystemTime(validToDate);
+  expect(await verify(lasting, authority)).toHaveProperty("outdated.subject", "CN=test CA");
+  vi.setSystemTime(validFromDate.getTime() - 1);
+  expect(await verify(lasting, authority)).toHaveProperty("outdated.subject", "CN=lasting");
+});
+
+test("an issued certificate names each host once, and lasts 825 days plus an hour for slow clocks", async () => {
+  const { certificate } = await issueCertificate(authority, { commonName: "a", hosts: ["a", "127.0.0.1", "a"] });
+  const { subjectAltName, validFromDate, validToDate, serialNumber } = new X509Certificate(certificate);
+  expect([subjectAltName, serialNumber.length]).toEqual(["DNS:a, IP Address:127.0.0.1", 32]);
+  expect(validToDate.getTime() - validFromDate.getTime()).toBe(825 * DAY_MS + 3_600_000);
 });

@@ -106,6 +106,48 @@ describe("mechanisms", () => {
     expect(server.receive(BEARER)).toMatchObject({ type: "failed", message: "invalid token" });
   });
 
+  test.each([
+    [`x${FIRST}`, "failed"],
+    [`${FIRST},`, "failed"],
+    ["n,,n=a\0,r=x", "failed"],
+    [`${FIRST},tokenauth=true,other=1`, "failed"],
+    [`${FIRST},tokenauth=truest,other=12`, "challenge"],
+    [FIRST.padEnd(8_192, "x"), "challenge"],
+    [FIRST.padEnd(8_193, "x"), "failed"],
+  ])("a first SCRAM message follows the grammar, within 8,192 characters (%#)", (message, type) => {
+    expect(new ScramServer(PORTS).receive(message).type).toBe(type);
+  });
+
+  test("a final SCRAM message has nothing around it, and its proof covers its extensions and has no extra bytes", () => {
+    for (const message of [`x${FINAL}`, `${FINAL},`]) expect(scramAfterFirst().receive(message).type).toBe("failed");
+    for (const message of [FINAL.replace(",p=", ",other=12,p="), FINAL.replace(/=$/, "A")])
+      expect(scramAfterFirst().receive(message)).toMatchObject({ claim: { type: "proof", isCorrect: false } });
+  });
+
+  // A bar stands for the separator.
+  test.each([
+    [`n,,|${"key=value|".repeat(63)}auth=bearer  t||`, "verify"],
+    [`n,,|auth=Bearer t|${"key=value|".repeat(64)}|`, "failed"],
+    ...["xn,,", "n,,x", "n,,|auth=Bearer u", "n,,|1a=b", "n,,|a=b\0"].map((head) => [
+      `${head}|auth=Bearer t||`,
+      "failed",
+    ]),
+    ...["a=b", "auth=Bearer t u", "auth=auth=Bearer t"].map((pair) => [`n,,|${pair}||`, "failed"]),
+  ])("an OAUTHBEARER message has one token among at most 64 valid pairs (SA25, %#)", (message, type) => {
+    expect(new OAuthBearerServer().receive(message.replaceAll("|", "\u0001")).type).toBe(type);
+  });
+
+  test.each<[string, SaslVerification, object]>([
+    ["", accepted(), { type: "done" }],
+    ["a=old", accepted("user", { sso: { groups: [], formerName: "old" } }), { type: "done" }],
+    ["a=us=er", accepted("us=er"), { type: "failed" }],
+    ["a=user", { type: "limited", message: "wait" }, { type: "failed", message: "wait" }],
+  ])("the authorization id %j must be a valid name of the token's user", (id, verification, step) => {
+    const server = new OAuthBearerServer();
+    server.receive(BEARER.replace(",,", `,${id},`));
+    expect(server.verified(verification)).toMatchObject(step);
+  });
+
   test("no mutation of a message throws, succeeds without verification, or is a correct proof", async () => {
     const insert = fc.string({ unit: fc.constantFrom(...",=\0\u0001 anrp2C\n\ud800".split("")), maxLength: 6 });
     const targets: [string, () => ServerMechanism][] = [
@@ -171,6 +213,36 @@ describe("the session", () => {
     expect([...routes(), session.route("handshake", 9e9)]).toEqual(["serve", "superfluous", "serve", "superfluous"]);
   });
 
+  test("a session is authenticated only between exchanges, and until a failure", () => {
+    for (const mechanism of ["PLAIN", "GSSAPI"]) {
+      const session = newSession(5_000);
+      expect([session.isAuthenticated, session.expectsBareToken]).toEqual([false, false]);
+      logIn(session, 0);
+      expect([session.isAuthenticated, session.route("handshake", 0)]).toEqual([true, "exchange"]);
+      session.handshake(mechanism, false, 0);
+      expect(session.isAuthenticated).toBe(false);
+      expect(() => session.handshake("PLAIN", false, 0)).toThrow("SASL");
+      expect(() => session.verified(accepted(), 0)).toThrow("SASL");
+    }
+  });
+
+  test("ApiVersions may be repeated after UNSUPPORTED_VERSION", () => {
+    const session = newSession();
+    session.route("api-versions", 0);
+    session.forgetApiVersions();
+    expect(session.route("api-versions", 0)).toBe("serve");
+  });
+
+  test("a challenge does not block the connection, and the mechanism can reject a verified claim", () => {
+    const session = new SaslSession(new Map([["SCRAM", { start: () => new ScramServer(PORTS), sessionMaxMs: 0 }]]));
+    expect(() => session.receive(FIRST)).toThrow("SASL");
+    session.handshake("SCRAM", false, 0);
+    expect([session.receive(FIRST).type, session.isBlocked]).toEqual(["challenge", false]);
+    session.receive(FINAL.replace("dHzb", "dHzc"));
+    expect(() => session.receive(FINAL)).toThrow("SASL");
+    expect(session.verified(accepted(), 0).type).toBe("failed");
+  });
+
   test("failures are final (SA2 SA5 SA9)", () => {
     expect(newSession().handshake("GSSAPI", false, 0)?.error).toBe("UNSUPPORTED_SASL_MECHANISM");
     for (const verification of [accepted("ANONYMOUS"), { type: "invalid", message: "no" } as const]) {
@@ -219,6 +291,11 @@ describe("principal mapping", () => {
   test.each([
     ["", "CN=a,O=b", "CN=a,O=b"],
     ["RULE:^CN=(.*?),OU=x$/$1/, RULE:^CN=(.*?),O=(.*)$/$1@$2/U,DEFAULT", "CN=a,O=b", "A@B"],
+    [" ", "CN=a", "CN=a"],
+    ["RULE:cn=a/x/ , DEFAULT , RULE:.*/y/", "CN=a", "CN=a"],
+    ["RULE:CN=(?<name>\\w+)(?<rest>,.*)?/${name}${rest}$2/", "CN=Ann", "Ann"],
+    [`RULE:${"(.)".repeat(11)}/$11/`, "CN=abcdefgh", "h"],
+    ["RULE:a.*?/x/", "abacd", "xbxcd"],
     ["RULE:CN=a/x/", "CN=a,O=b", null],
     [String.raw`RULE:(?i)cn=(a)\/b/$10\$1$2/L`, "CN=A/b", "a0$1$2"],
   ])("SA30 SA31 %j maps %j to %j", (rules, name, user) => {
@@ -234,5 +311,8 @@ describe("principal mapping", () => {
     "RULE:a/$/",
     String.raw`RULE:\p{Alpha}/x/`,
     "RULE:[a&&b]/x/",
+    "RULE:[]a]/x/",
+    "RULE:[^]a]/x/",
+    "RULE:(a)/$1$/",
   ])("SA32 %j is rejected", (rules) => expect(parsePrincipalMapping(rules).ok).toBe(false));
 });

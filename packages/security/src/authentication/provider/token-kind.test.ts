@@ -20,6 +20,9 @@ const SERVICES: Record<string, Claims> = {
   Auth0: { sub: "R477@clients", azp: "R477", gty: "client-credentials" },
   "Auth0 with RFC 9068": { sub: "R477@clients", client_id: "R477" },
   Okta: { ...OKTA, sub: "0oa4" },
+  "Keycloak with only a host": { ...KEYCLOAK, clientHost: "h", client_id: "billing" },
+  "Keycloak with only an address": { ...KEYCLOAK, clientAddress: "h", client_id: "billing" },
+  "two client claims": { sub: "billing", client_id: "billing", azp: "other" },
   Cognito: { sub: "1h57", client_id: "1h57", token_use: "access" },
 };
 
@@ -34,6 +37,10 @@ const PEOPLE: Record<string, Claims> = {
   Auth0: { sub: "auth0|645e", azp: "R477", scope: "openid", gty: "password" },
   "Auth0, named like a client": { sub: "samlp|idp|R477@clients", azp: "R477" },
   Okta: { ...OKTA, sub: "dana", uid: "00u4" },
+  "Entra ID without scopes": { ...ENTRA, sub: "AAkz", azp: "b76d" },
+  "Entra ID without a client": { tid: "f8cd", oid: "44a1", sub: "44a1" },
+  "an object id without a tenant": { uti: "qlQf", oid: "44a1", sub: "44a1", azp: "b76d" },
+  "Keycloak with an address but no client id": { ...KEYCLOAK, ...ADDRESS, client_id: "" },
   Dex: { sub: "CgRkYW5h", nonce: "n", at_hash: "w6BL" },
 };
 
@@ -64,6 +71,12 @@ test.each<[string, TokenKind, unknown, Claims]>([
   ["Cognito", "ID", undefined, { sub: "7f3a", token_use: "id" }],
   ["PingAM", "ID", "JWT", { sub: "dana", tokenName: "id_token" }],
   ["a hybrid flow", "ID", "JWT", { sub: "7f3a", c_hash: "LDkt" }],
+  ["a hybrid flow with a scope", "access", "JWT", { c_hash: "LDkt", scope: "kafka" }],
+  ["PingAM", "refresh", "JWT", { tokenName: "refresh_token" }],
+  ["only the claim", "logout", "JWT", { typ: "Logout" }],
+  ["only the header", "ID", "id+jwt", {}],
+  ["only the long header", "ID", "id_token+jwt", {}],
+  ["only the header", "refresh", "rt+jwt", {}],
   ["only the event", "logout", undefined, LOGOUT],
   ["only the header", "logout", "application/Logout+JWT", { sub: "7f3a" }],
   ["RFC 8417", "security event", "secevent+jwt", { sub: "7f3a" }],
