@@ -61,3 +61,9 @@ test.each<[unknown, string]>([
 ])("the body %j is rejected with a JSON Pointer", async (body, pointer) => {
   expect(await problemFrom(() => parse(body))).toMatchObject({ status: 422, errors: [{ pointer }] });
 });
+
+test("a repeated field is rejected, so that none of its records are dropped", async () => {
+  const records = '"records":[{"topic":"a","value":1}]';
+  const problem = await problemFrom(() => parseTransactionBody(Buffer.from(`{${records},${records}}`), 0));
+  expect(problem).toMatchObject({ status: 422, errors: [{ pointer: "/records" }] });
+});

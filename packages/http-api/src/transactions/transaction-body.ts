@@ -40,6 +40,7 @@ export function parseTransactionBody(bytes: Uint8Array, now: number): Transactio
     walkObject(bytes, text.start, text.end, (name, value) => {
       if (!PARTS.includes(name))
         throw invalidEnvelope(`/${name.slice(0, 100)}`, "is not a known field; use records, offsets or members");
+      if (parts.has(name)) throw invalidEnvelope(`/${name}`, "is specified twice");
       parts.set(name, value);
     });
     const [records, offsets, members] = PARTS.map((name) => parts.get(name));
