@@ -171,3 +171,9 @@ test("a hint names the format that the body appears to have", () => {
 test.each([" 1", "1\n"])("the value %j is stored without its whitespace", (text) => {
   expect(jsonValue(Buffer.from(text))).toEqual(Buffer.from("1"));
 });
+
+test("base64 needs no padding, but a last character that completes no byte is rejected", () => {
+  const values = ["", "YQ", "YQ==", "YWI", "YWJj"].map((text) => read(`{"value_b64":"${text}"}`)[0]!.value);
+  expect(values).toEqual(["", "a", "a", "ab", "abc"]);
+  for (const text of ["Y", "hello", "YWJjZ=="]) expect(rejection(`{"value_b64":"${text}"}`).status).toBe(422);
+});

@@ -287,7 +287,9 @@ class EnvelopeReader {
 
   #base64(name: string, span: Span): Uint8Array {
     const text = this.#string(name, span);
-    if (!/^[A-Za-z0-9+/_-]*={0,2}$/.test(text))
+    const digits = /^([A-Za-z0-9+/_-]*)={0,2}$/.exec(text)?.[1];
+    // Node would drop a last digit that completes no byte.
+    if (digits === undefined || digits.length % 4 === 1)
       throw invalidEnvelope(`${this.#pointer}/${name}`, "is not valid base64");
     return Buffer.from(text, "base64");
   }
