@@ -22,7 +22,6 @@ const problem = (detail: string) => kafkaProblem("INVALID_RECORD", detail);
 
 test("adjacent records in a partition are summarized in one line, and a single record has a plain receipt", () => {
   const sums = new ReceiptSummary();
-  expect(sums.isEmpty).toBe(true);
   for (let n = 5; n < 100; n++) sums.written(n, { partition: 2, offset: n + 10, timestamp: null });
   sums.rejected(100, problem("no key"));
   sums.rejected(101, problem("no key"));

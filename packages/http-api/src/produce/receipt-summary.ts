@@ -34,10 +34,6 @@ export class ReceiptSummary implements ReceiptSink {
   readonly #moreWritten = new Map<number, WrittenRow>();
   #moreRejected: RejectedRow | null = null;
 
-  get isEmpty(): boolean {
-    return this.#written.length === 0 && this.#rejected.length === 0;
-  }
-
   written(n: number, { partition, offset, warning }: RecordMetadata): void {
     const last = this.#written.at(-1);
     const follows = last?.partition === partition && last.lastN + 1 === n && last.lastOffset + 1 === offset;
