@@ -59,7 +59,7 @@ const covers = ({ resourceType, resourceName, patternType }: Grant, [, type, nam
 const names = (grant: Grant, action: Action) => covers(grant, action) && [action[0], "ALL"].includes(grant.operation);
 const permits = (grant: Grant, action: Action) =>
   names(grant, action) || (action[0] === "DESCRIBE" && names(grant, ["READ", action[1], action[2]]));
-/** AC8 */
+/** A subject falls back on its topic (AC8). */
 const withTopic = (action: Action): Action[] =>
   action[1] === "SUBJECT" && action[2] === "ab-key" ? [action, [action[0], "TOPIC", "ab"]] : [action];
 
