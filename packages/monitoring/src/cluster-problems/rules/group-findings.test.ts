@@ -120,6 +120,7 @@ test("a group that keeps restarting before its first commit is reported until it
   expect([at(0), at(4)]).toEqual([[], []]);
   const [finding] = at(6);
   expect(finding).toMatchObject({ record: { offset: 30 }, evidence: [expect.stringContaining("70 offsets")] });
+  expect([finding?.progress?.status, scene.rules.suspend("billing")]).toEqual(["restarting", false]);
   finding!.dismiss!();
   expect(at(8)).toEqual([]);
 });
@@ -179,3 +180,39 @@ test.each([
     expect(scene.at([14], [{ ...brief, committed }])).toHaveLength(count);
   },
 );
+
+test("a crash loop has its own advice, and keeps its group awake (PB27)", () => {
+  const scene = new Scene();
+  for (const start of [0, 40, 80, 120]) {
+    scene.at([start], [A]);
+    scene.at([start + 30], [NO_MEMBER]);
+  }
+  expect(scene.at([200], [NO_MEMBER])[0]?.nextStep).toContain("3 times");
+  expect(scene.rules.suspend("billing")).toBe(false);
+});
+
+test.each([
+  ["one offset that may be a marker", { logStart: 11 }],
+  ["records that a brief run may have read", { logStart: 30, committed: 30 }],
+])("the deletion of %s is not a loss (PB14)", (_, after) => {
+  const scene = new Scene();
+  scene.at([10], [NO_MEMBER]);
+  expect(scene.at([11], [after])).toEqual([]);
+});
+
+test("old records of a compacted topic are not expiring (PB15)", () => {
+  const compacted = { ...topic, canLoseRecords: false, retentionMs: 1_000 };
+  expect(new Scene().at([0, 10, 11, 14], [{ topic: compacted }])).toEqual([]);
+});
+
+test("a stall whose next record has not been read is pending for 2 min (PB12)", () => {
+  expect(new Scene().at([0, 65], [A])).toMatchObject([{ pendingMs: 120_000 }]);
+});
+
+test("a stall becomes a loss when its records are deleted, which also clears after a restart (PB14)", () => {
+  const scene = new Scene();
+  scene.at([0, 10, 65], [A]);
+  expect(scene.at([66], [{ ...A, logStart: 100 }])).toMatchObject([{ kind: "records-lost" }]);
+  scene.restart();
+  expect(scene.at([2 * DAY_S], [{ ...A, logStart: 100, committed: 100 }])).toEqual([]);
+});
