@@ -61,7 +61,7 @@ export class MutantCollection {
     };
     const { files, mutants } = await new Instrumenter(SILENT_LOGGER).instrument(
       [{ name: file, content, mutate: true }],
-      { plugins: null, excludedMutations: [], ignorers: [{ shouldIgnore }], noHeader: true },
+      { plugins: null, legacyDecorators: false, excludedMutations: [], ignorers: [{ shouldIgnore }], noHeader: true },
     );
     const firstId = this.#nextId;
     this.#nextId += mutants.length;
