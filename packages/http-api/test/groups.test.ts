@@ -14,6 +14,8 @@ describe("reset targets", () => {
     [{ to: "15m" }, { to: "time", timestampMs: NOW - 900_000 }],
     [{ to: "PT15M" }, { to: "time", timestampMs: NOW - 900_000 }],
     [{ to: "P1DT2H" }, { to: "time", timestampMs: NOW - 26 * 3_600_000 }],
+    [{ to: "P10DT11H12M13S" }, { to: "time", timestampMs: Date.parse("2026-11-09T21:47:47Z") }],
+    [{ to: "P99999D" }, { to: "time", timestampMs: 0 }],
     [{ shift: -10 }, { to: "shift", by: -10 }],
   ])("%j", (body, target) => {
     expect(resetTarget(body, NOW)).toEqual(target);
@@ -24,6 +26,11 @@ describe("reset targets", () => {
     [{ to: "earliest", shift: 1 }],
     [{ to: "somewhere" }],
     [{ to: "PT" }],
+    [{ to: "P" }],
+    [{ to: "-P1D" }],
+    [{ to: "P1D2" }],
+    [{ to: "-42" }],
+    [{ to: "2026-11-20" }],
     [{ to: "2026-99-99T00:00:00Z" }],
   ])("%j is invalid", (body) => {
     expect(() => resetTarget(body, NOW)).toThrow(/\/to|\/shift/);

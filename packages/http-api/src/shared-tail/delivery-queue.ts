@@ -69,7 +69,8 @@ function runSlice(): void {
 }
 
 function recordWork(startMs: number, endMs: number): void {
-  if (startMs - load.windowStartMs >= WINDOW_MS) {
+  // The clock goes back when a test's fake clock ends.
+  if (Math.abs(startMs - load.windowStartMs) >= WINDOW_MS) {
     load.windowStartMs = startMs;
     load.workedMs = 0;
   }

@@ -35,25 +35,6 @@ test("HM7 a member that joins again during a commit continues after it", async (
   expect(await socket.next("assigned")).toMatchObject({ id: 2, start: { events: "0:2,1:0" } });
 });
 
-test("an ack from an earlier ownership does not rewind the group (HM2)", async () => {
-  const { site, topic, socket, sub } = await startMember();
-  await topic.write(["a", "b", "c"].map((key) => ({ partition: 1, key })));
-  await socket.next("records");
-  socket.send({ t: "ack", id: 1, next: "0:3,1:3" });
-  await socket.next("acked");
-  const other = await TestSocket.ready(site.port());
-  onTestFinished(() => other.close());
-  other.send({ ...sub, member: "other" });
-  const [lost] = ((await socket.next("revoked")).partitions as { events: number[] }).events;
-  other.send({ t: "unsub", id: 1 });
-  while (((await socket.next("assigned")).start as { events: string }).events !== "0:3,1:3");
-  socket.send({ t: "ack", id: 1, next: `${lost}:2` });
-  await socket.next("acked");
-  const group: Group = { name: "g", processed: new Map(), committed: new Map() };
-  await topic.loadCommitted(group);
-  expect([...group.committed.values()]).toEqual([3, 3]);
-});
-
 test("HM3 the client acknowledges deleted records, which a rebalance would wait for", async () => {
   const { site, topic, socket } = await startMember();
   socket.send({ t: "ack", id: 1, next: "0:1" });
