@@ -192,6 +192,11 @@ export class RecordTail {
   /** The next event if one is available now, else null. */
   poll(): TailEvent | null {
     if (this.#isClosed) return null;
+    // A reader that collects records for a while gets them together, so the end is checked again.
+    if (this.#options.prefetchBytes !== undefined && this.#events[0]?.type === "caught-up") {
+      this.#events.shift();
+      this.#isCaughtUp = false;
+    }
     if (this.#events.length === 0) this.#followTopic();
     if (this.#events.length === 0) this.#add(this.#consumer.pollBuffered({ maxBatches: 1 })[0]);
     const event = this.#events.shift() ?? null;
