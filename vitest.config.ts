@@ -20,8 +20,12 @@ const TIMER_COUNTING_FILES = [
   "packages/live-client/src/queues/worker.test.ts",
   "packages/streams/src/async/async-mapper.test.ts",
 ];
-/** This file needs a module's own timer to be fake, so no earlier file may have started it. */
-const ISOLATED_FILES = [...TIMER_COUNTING_FILES, "packages/http-api/src/access/access-watch.test.ts"];
+/** These files need a module's own timer to be fake, so no earlier file may have started it. */
+const ISOLATED_FILES = [
+  ...TIMER_COUNTING_FILES,
+  "packages/http-api/src/access/access-watch.test.ts",
+  "packages/http-api/src/subscriptions/session-access.test.ts",
+];
 
 /** Node loads the sources itself. Vite's runner turns each use of an import into getter calls, which slows hot code. */
 const experimental = { viteModuleRunner: false, nodeLoader: false };

@@ -1,6 +1,9 @@
 import { seededRandom } from "@vitrine/core";
 import type { LogRecord } from "@vitrine/kafka-client";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
+import { logRecord, positionsAt } from "../../test/log-records.ts";
+import { readRecord } from "../read/record-json.ts";
 import { LatestTable } from "./latest-table.ts";
 
 function finish<Result>(work: Generator<void, Result>): Result {
@@ -19,4 +22,44 @@ test("LV7: keys are in the order of a Map that has followed the partition", () =
     finish(table.encode());
     expect(finish(table.snapshot(new Map())).map((record) => record.key)).toEqual([...followed]);
   }
+});
+
+test("the newest of a key's retained last records wins, then the lowest partition, and all are counted (LV1)", async () => {
+  const anyWrite = fc.record({
+    partition: fc.nat(2),
+    timestampMs: fc.nat(2),
+    key: fc.constantFrom("a", "bb", null),
+    value: fc.constantFrom("1", "22", null),
+    isEncoded: fc.boolean(),
+  });
+  const property = fc.property(fc.array(anyWrite, { minLength: 6 }), fc.nat(5), (writes, logStart) => {
+    const table = new LatestTable();
+    const log = writes.map((write, offset) => ({ ...write, offset }));
+    for (const write of log) {
+      table.add(write.partition, [logRecord(write)]);
+      if (write.isEncoded) finish(table.encode());
+    }
+    finish(table.encode());
+    const retained = log
+      .filter(
+        (one) =>
+          one.key !== null &&
+          one === log.findLast(({ key, partition }) => key === one.key && partition === one.partition),
+      )
+      .filter(({ partition, offset }) => partition > 0 || offset >= logStart)
+      .toSorted((a, b) => b.timestampMs - a.timestampMs || a.partition - b.partition)
+      .map((one) => ({
+        key: one.key!,
+        json: one.value === null ? "" : readRecord(logRecord(one), one.partition, "auto"),
+      }));
+    const winners = ["a", "bb"].flatMap((key) => retained.find((one) => one.key === key)?.json || []);
+    expect(
+      finish(table.snapshot(positionsAt(logStart)))
+        .map(({ json }) => json)
+        .toSorted(),
+    ).toEqual(winners.toSorted());
+    finish(table.encode());
+    expect(table.sizeBytes).toBe(retained.reduce((sum, { key, json }) => sum + 200 + key.length + json.length, 0));
+  });
+  await fc.assert(property, { numRuns: 200 });
 });

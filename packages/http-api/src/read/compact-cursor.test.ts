@@ -23,3 +23,12 @@ test.each([
 test.each(["b:", "b:!", "b:gA", "0:1", "b:AAA~", "b:AAAA~dW5kX2,0:1"])("%j is an invalid compact cursor", (text) => {
   expect(decodeCompactCursor(text)).toBeNull();
 });
+
+test("a position is three varints of safe integers, and nothing else", () => {
+  const textOf = (...bytes: number[]) => `b:${Buffer.from(bytes).toString("base64url")}`;
+  const [cursor, text] = [new Map([[127, { offset: 128, epoch: -1 }]]), textOf(127, 128, 1, 0)];
+  expect([encodeCompactCursor(cursor), decodeCompactCursor(text)]).toStrictEqual([text, cursor]);
+  const tooLarge = textOf(0, ...Buffer.alloc(7, 128), 16, 0);
+  for (const invalid of [textOf(0, 0), textOf(0, 0, 0, 128), tooLarge, `${text}!`, `!${text}`])
+    expect(decodeCompactCursor(invalid)).toBeNull();
+});

@@ -1,6 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
+import { logRecord } from "../../test/log-records.ts";
 import { JsonBytes } from "./json-bytes.ts";
 import { readRecord, wireLines, wireRecord } from "./record-json.ts";
 
@@ -76,4 +77,22 @@ test("integers are formatted as in JSON", async () => {
       expect(written(value)).toBe(JSON.stringify(value));
     }),
   );
+});
+
+const SCHEMA = { id: 7, type: "AVRO", subject: "s", version: 1, name: "S" } as const;
+
+test.each([
+  [
+    { decodedKey: { fault: "why" }, schemaError: "how" },
+    { key_schema_fault: "why", schema_fault: "how" },
+  ],
+  [
+    { decodedKey: { json: "2", schema: SCHEMA }, schema: SCHEMA },
+    { key_json: 2, key_schema: SCHEMA, schema: SCHEMA },
+  ],
+  [{ decodedKey: { json: "2", window: { start: 3 } } }, { key_json: 2, key_window: { start: 3 } }],
+  [{ value: Buffer.from("1\n") }, { text: "1\n" }],
+])("decoding results and inexact JSON have fields of their own (%#)", (given, fields) => {
+  const plain = { partition: 4, offset: 0, timestamp: 1, key: null, headers: [], value: 1, encoding: "json" };
+  expect(JSON.parse(readRecord({ ...logRecord(), ...given }, 4, "auto"))).toEqual({ ...plain, ...fields });
 });

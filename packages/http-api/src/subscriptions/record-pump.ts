@@ -103,8 +103,8 @@ export class RecordPump implements Transport {
   }
 
   /** Later frames carry `gen`, the client's number for this seek. */
-  seek(start: TailStart, gen: number | undefined): void {
-    this.#gen = gen === undefined ? "" : `,"gen":${gen}`;
+  seek(start: TailStart, gen: number): void {
+    this.#gen = `,"gen":${gen}`;
     this.#variant = this.#head + this.#gen;
     this.#dueMs = 0;
     this.#decoded = null;
