@@ -11,10 +11,10 @@ function setUp(mayRenew = false) {
   const queue = new WriteQueue(() => `id${ids++}`);
   const outcomes: unknown[] = [];
   const settle = (outcome: unknown) => void outcomes.push(outcome);
-  const add = (padding = "") =>
-    queue.add("t", {
+  const add = (padding = "", topic = "t", startMs = 0) =>
+    queue.add(topic, {
       write: { body: `${++number}${padding}` },
-      startMs: 0,
+      startMs,
       number,
       mayRenew,
       settle,
@@ -165,4 +165,116 @@ test("WB10 the calls of one user are not sent for the next", () => {
     { ...changed, side_effects: "none" },
   ]);
   expect(bodiesOf(take())).toEqual(["3"]);
+});
+
+test("a topic has four frames in flight and a connection 16, and the longest wait goes first (WB1)", () => {
+  const { add, take, settleFrame, frame } = setUp();
+  const counts = [10, 20, 30, 40].map((nowMs) => {
+    add();
+    return take(nowMs).length;
+  });
+  for (let at = 0; at < 14; at++) add("", `t${at}`);
+  expect([counts, take(50).length]).toEqual([[1, 1, 1, 0], 12]);
+  settleFrame(frame);
+  const [fifth] = take(60);
+  add();
+  settleFrame(fifth!);
+  expect([fifth, ...take(70)]).toMatchObject([{ topic: "t" }, { topic: "t12" }]);
+});
+
+test.each([
+  [[125_000, 125_000], [["socket", 2]]],
+  [[125_000, 125_001], [["socket", 1]]],
+  [[250_000], [["socket", 1]]],
+  [[250_001, 1], [["http", 1]]],
+])("calls of %j characters start with the frames %j (WB3)", (lengths, frames) => {
+  const { add, takeFramed, settleFrame, frame } = setUp();
+  settleFrame(frame);
+  for (const length of lengths) add(" ".repeat(length - 1));
+  expect(takeFramed().map(({ route, calls }) => [route, calls.length])).toEqual(frames);
+});
+
+test("a request waits for the frames in flight, and outlives the socket (WB3)", () => {
+  const { queue, add, take, respond, frame } = setUp();
+  add(" ".repeat(250_000));
+  expect(take(10)).toEqual([]);
+  expect(respond(frame).producer).toEqual({ id: "id0", seq: 1 });
+  queue.onSocketLost();
+  expect(take(20)).toEqual([]);
+});
+
+test.each(["", "a/b", "x".repeat(250), 7])(
+  "calls for an invalid topic are plain requests, one at a time (%#)",
+  (topic) => {
+    const { add, take, outcomes } = setUp();
+    for (let count = 0; count < 2; count++) {
+      add("", topic as string);
+      expect([take(), outcomes]).toEqual([[], ["posted"]]);
+    }
+  },
+);
+
+test("the error of a topic's first, empty frame fails its calls, and that of a later frame only its own", () => {
+  const { queue, add, take, frame, outcomes } = setUp();
+  for (const topic of ["u", "u", "t"]) add("", topic);
+  for (const { id } of [...take(), frame, frame]) queue.onResponse({ t: "error", id, problem: DENIED });
+  expect([outcomes, bodiesOf(take())]).toEqual([[DENIED, DENIED, DENIED], ["4"]]);
+});
+
+test.each([
+  [{ problem: { ...DENIED, status: 422 } }, "none"],
+  [{ problem: { ...DENIED, side_effects: "possible" } }, "possible"],
+  [{ problem: DENIED, ...WRITTEN }, "possible"],
+])("only a 403 that wrote nothing waits for a new token (WB9, %#)", (result, sideEffects) => {
+  const { settleFrame, frame, outcomes } = setUp(true);
+  settleFrame(frame, result);
+  expect(outcomes).toEqual([{ ...result.problem, side_effects: sideEffects }]);
+});
+
+test("a 403 is final if a later frame is resent (WB9)", () => {
+  const { queue, add, take, settleFrame, frame, outcomes } = setUp(true);
+  add();
+  take(10);
+  settleFrame(frame, { problem: DENIED });
+  queue.onSocketLost();
+  expect(outcomes).toEqual([DENIED]);
+});
+
+test("calls around a renewal share no frame, and only the earlier ones fail for another user (WB10)", () => {
+  const { queue, add, take, settleFrame, frame, outcomes } = setUp(true);
+  for (let count = 0; count < 3; count++) add();
+  const frames = [10, 20].flatMap((nowMs) => take(nowMs, { renewedAt: 3 }));
+  expect(bodiesOf(frames)).toEqual(["2", "3,4"]);
+  for (const denied of [frames[1]!, frame]) settleFrame(denied, { problem: DENIED });
+  queue.onCallerChanged(2);
+  const retried = take(30);
+  settleFrame(retried[0]!, { problem: DENIED });
+  expect([bodiesOf(retried), outcomes]).toMatchObject([["3,4"], [{ type: "/problems/user-changed" }, DENIED, DENIED]]);
+});
+
+test("each timeout counts from its own start, and a frame that timed out is not taken back (WB4)", () => {
+  const { queue, add, takeFramed, settleFrame, frame, outcomes } = setUp();
+  settleFrame(frame);
+  add(" ".repeat(19));
+  const [framed] = takeFramed(100);
+  add("", "t", 200);
+  const counts = [40_109, 40_110, 40_199, 40_200].map((nowMs) => {
+    queue.expire(nowMs);
+    return outcomes.length;
+  });
+  queue.unframe(framed!);
+  expect([counts, takeFramed(50_000)]).toEqual([[1, 2, 2, 3], []]);
+});
+
+test.each([
+  [999, WRITTEN, "1001"],
+  [1_000, WRITTEN, ""],
+  [1_000, { problem: DENIED }, "1,1002"],
+])("beside %d other topics, only an idle topic beyond the 1,000th is forgotten (%#)", (others, result, bodies) => {
+  const { queue, add, take, respond, frame } = setUp(true);
+  for (let at = 0; at < others; at++) add("", `/${at}`);
+  respond(frame, result);
+  add();
+  queue.takeDenied()?.();
+  expect(bodiesOf(take())).toEqual([bodies]);
 });

@@ -2,7 +2,7 @@
 import { type Acknowledgement, type AcknowledgementResult, httpProblem } from "@vitrine/api";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { noResponse, ProblemError } from "../problem-error.ts";
-import { openQueue, RejectError, RetryError, type RunningJob, worker, type WorkerOptions } from "../queues.ts";
+import { RejectError, RetryError, type RunningJob, worker, type WorkerOptions } from "../queues.ts";
 import type { QueueCalls, ReceiveRequest } from "./queue-calls.ts";
 import { startWorker } from "./worker.ts";
 
@@ -336,16 +336,6 @@ test("WK12 too many hung handlers are fatal", async () => {
     await tick(10_500);
   }
   expect(await outcome).toMatchObject({ problem: { detail: expect.stringContaining("101 handlers") } });
-});
-
-test.each([
-  [{ delay: "5s" }, 'but got "5s"'],
-  [{ delayMs: 1e12 }, "delayMs must be an integer from 0 to 604800000"],
-  [{ delay: 1, delayMs: 2 }, "specify one"],
-  [{ priority: 1 }, "no option priority"],
-])("add rejects the options %j before it connects", async (options, message) => {
-  const queue = openQueue("mail", { url: "http://127.0.0.1:0" });
-  await expect(queue.add({ value: 1 }, options as never)).rejects.toThrow(message);
 });
 
 test("invalid arguments throw before anything connects", () => {

@@ -54,3 +54,45 @@ test("an older record from another partition does not bring back a deleted key",
   table.add([recordOf(1, null, 1, 20), recordOf(1, 10, 0, 10)]);
   expect(table.values()).toEqual(new Map());
 });
+
+test.each([
+  [0, 19, 2],
+  [1, 19, 1],
+  [1, 20, 2],
+])("after a record of partition 0 at 20 ms, one of partition %d at %d ms gives value %d", (partition, ms, value) => {
+  const table = new KeyTable<number>();
+  table.add([recordOf(7, 1, 0, 20), recordOf(7, 2, partition, ms), { ...recordOf(0, 0), key: null }]);
+  expect(table.values()).toEqual(new Map([["7", value]]));
+});
+
+test("the tombstones of the last 10,000 deleted keys are remembered", () => {
+  const table = new KeyTable<number>();
+  const tombstones = range(10_002).map((key) => recordOf(key, null, 1, 20));
+  table.add([...tombstones.toSpliced(6, 0, recordOf(5, 0, 1)), recordOf(0, 0), recordOf(1, 0)]);
+  expect([...table.values().keys()]).toEqual(["5", "0"]);
+});
+
+test("only records below their own partition's log start expire (CS11)", () => {
+  const table = new KeyTable<number>();
+  table.add(range(4).map((offset) => ({ ...recordOf(offset, offset, offset % 2), offset })));
+  for (const [logStart, hasExpired, left] of [
+    [1, true, [1, 2, 3]],
+    [2, false, [1, 2, 3]],
+    [3, true, [1, 3]],
+  ] as const) {
+    table.setLogStart(0, logStart);
+    table.setLogStart(1, 0);
+    expect([table.dropExpired(), [...table.values().values()]]).toEqual([hasExpired, left]);
+  }
+});
+
+test("a snapshot can be cloned up to the limit, or as a copy (CS8)", () => {
+  const valuesOf = (size: number, isCopy?: boolean) => {
+    const table = new KeyTable<number>(2);
+    table.add(range(size).map((key) => recordOf(key, 0)));
+    return table.values(isCopy);
+  };
+  expect([structuredClone(valuesOf(2)).size, structuredClone(valuesOf(3, true)).size]).toEqual([2, 3]);
+  expect(() => structuredClone(valuesOf(3))).toThrow(DOMException);
+  expect(valuesOf(3).constructor).toBe(Map);
+});

@@ -50,3 +50,77 @@ test("PC12 with any timestamps, each partition is a gapless run that starts wher
     }),
   );
 });
+
+/** Topics t and u, each with offsets 4 and 5 of two partitions. */
+function filledList() {
+  const list = new RecordList<number>(100);
+  for (const topic of ["t", "u"]) {
+    list.start({ topic, cursor: "0:4", hasEarlier: true });
+    for (const partition of [0, 1]) list.add([4, 5].map((offset) => ({ ...recordOf(partition, offset, 0), topic })));
+  }
+  return list;
+}
+
+const contentOf = (list: RecordList<number>, topic = "t") => [
+  list.records.flatMap((one) => (one.topic === topic ? `${one.partition}:${one.offset}` : [])).join(),
+  new Map(list.beginLoading()).get(topic),
+];
+const truncation = (to: number) => ({ topic: "t", partition: 0, from: 6, to, reason: "truncated" });
+
+test.each<[string, (list: RecordList<number>) => void, string, string | undefined]>([
+  ["a truncation within the list", (list) => list.discard(truncation(5)), "0:4,1:4,1:5", "0:4,1:4"],
+  ["a truncation before the list", (list) => list.discard(truncation(2)), "1:4,1:5", "0:2,1:4"],
+  ["one deleted partition", (list) => list.forget("t", new Set([0])), "1:4,1:5", "1:4"],
+  ["a deleted topic", (list) => list.forget("t", new Set([0, 1])), "", undefined],
+  [
+    "a later start",
+    (list) => list.start({ topic: "t", cursor: "0:6", hasEarlier: false }),
+    "0:4,0:5,1:4,1:5",
+    "0:4,1:4",
+  ],
+  [
+    "a page that completes a partition",
+    (list) => list.addEarlier("t", { records: [], earlier: "1:3" }),
+    "0:4,0:5,1:4,1:5",
+    "0:0,1:3",
+  ],
+])("%s moves the end of the earlier records along, and leaves other topics alone", (_name, change, ...content) => {
+  const list = filledList();
+  change(list);
+  expect([contentOf(list), contentOf(list, "u"), list.hasEarlier]).toEqual([content, contentOf(filledList()), true]);
+});
+
+test("a topic without records starts over only at the beginning of a log", () => {
+  const list = filledList();
+  for (const [cursor, hasEarlier, before] of [
+    ["0:4", true, "0:4"],
+    ["0:9", true, "0:4"],
+    ["0:0", false, undefined],
+  ] as const) {
+    list.start({ topic: "v", cursor, hasEarlier });
+    expect(contentOf(list, "v")).toEqual(["", before]);
+  }
+});
+
+test.each([
+  [null, "0:5,1:7,2:3"],
+  ["0:1,1:2", "0:5,1:2,2:0"],
+])("a first page with the earlier cursor %s is trimmed", (earlier, before) => {
+  const list = new RecordList<number>(2);
+  list.seed("t", {
+    records: [recordOf(0, 4, 1), recordOf(1, 7, 2), recordOf(1, 8, 3)],
+    cursor: "0:5,1:9,2:3",
+    earlier,
+  });
+  expect(contentOf(list)).toEqual(["1:7,1:8", before]);
+});
+
+test("a loaded page raises the limit by its size, and a failed load restores it", () => {
+  const list = new RecordList<number>(2);
+  list.start({ topic: "t", cursor: "0:4", hasEarlier: true });
+  list.addEarlier("t", { records: [recordOf(0, 3, 0)], earlier: "0:3" });
+  list.beginLoading();
+  list.add([4, 5, 6].map((offset) => recordOf(0, offset, 0)));
+  list.endLoading();
+  expect(contentOf(list)).toEqual(["0:4,0:5,0:6", "0:4"]);
+});

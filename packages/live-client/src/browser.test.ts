@@ -1,0 +1,273 @@
+import { CLOSE_UNAUTHENTICATED } from "@vitrine/api";
+import { describe, expect, test, vi } from "vitest";
+import {
+  around,
+  countingTokens,
+  problem,
+  recordsFrame,
+  request,
+  requests,
+  scriptNetwork,
+  socket,
+  sockets,
+  tick,
+  URL_A,
+  URL_B,
+} from "../test/scripted-network.ts";
+import { connect } from "./browser.ts";
+
+scriptNetwork();
+
+test.each([
+  [undefined, URL_A],
+  ["./x//", `${URL_A}/app/x`],
+  ["https://b.invalid/v/?q", "https://b.invalid/v"],
+])("in a page, the address %s is %s", (address, url) => {
+  vi.stubGlobal("location", new URL(`${URL_A}/app/`));
+  expect(connect(address).url).toBe(url);
+});
+
+test.each(["localhost:8080", "ws://a", "xhttp://a", "a.b/c", "http://"])("the address %s is rejected", (address) => {
+  expect(() => connect(address)).toThrow(`got ${address}`);
+});
+
+test("the connection opens at first use, reports its states, and never opens after close (PC1, PC11)", async () => {
+  const client = connect(URL_A, { token: countingTokens() });
+  const states: string[] = [];
+  await client.renewToken();
+  await tick();
+  expect(sockets).toEqual([]);
+  client.onStatus(({ state, reason }) => states.push([state, reason].join(" ").trim()));
+  for (const reason of ["one", "two"]) {
+    await tick(500);
+    await socket().drop(CLOSE_UNAUTHENTICATED, reason);
+  }
+  await tick(500);
+  client.close();
+  client.subscribe("a", () => {});
+  await tick();
+  expect(states).toEqual([
+    "connecting",
+    "waiting one",
+    "connecting one",
+    "unauthorized two",
+    "unauthorized two",
+    "closed two",
+  ]);
+  expect(sockets).toHaveLength(3);
+});
+
+test.each([
+  [undefined, false],
+  [URL_A, false],
+  [URL_B, true],
+])("an unreachable server is logged once, for a page at %s with the flag: %s", async (origin, hasFlag) => {
+  vi.stubGlobal("location", origin && new URL(origin));
+  const warn = vi.spyOn(console, "warn").mockReturnValue();
+  connect(URL_A).onStatus(() => {});
+  for (const count of [0, 0, 0, 1, 1]) {
+    await socket().drop(4000);
+    expect(warn).toHaveBeenCalledTimes(count);
+    await tick(4_000);
+  }
+  expect(/--allow-origin (\S+)\?/.exec(String(warn.mock.lastCall))?.[1]).toBe(
+    hasFlag ? `records:${origin}` : undefined,
+  );
+});
+
+test.each([4000, CLOSE_UNAUTHENTICATED])(
+  "a server that has responded is not logged as unreachable (%d)",
+  async (code) => {
+    const warn = vi.spyOn(console, "warn");
+    connect(URL_A, { token: countingTokens() }).onStatus(() => {});
+    await tick();
+    if (code === 4000) expect(await socket().welcome()).toMatchObject({ client: "vitrine-browser" });
+    for (let count = 0; count < 4; count++)
+      await socket()
+        .drop(code)
+        .then(() => tick(2_000));
+    expect(warn).not.toHaveBeenCalled();
+  },
+);
+
+test.each([
+  ["fixed", 2],
+  [countingTokens(), 0],
+])(
+  "a rejection fails current and later subscriptions only without a token callback (PC15, %#)",
+  async (token, length) => {
+    const [client, onError] = [connect(URL_A, { token }), vi.fn()];
+    client.subscribe("a", () => {}, { onError });
+    await tick();
+    await socket().drop(4403, "banned");
+    expect(onError).toHaveBeenCalledTimes(length / 2);
+    client.subscribe("b", () => {}, { onError });
+    await tick();
+    const error = { type: "/problems/connection-refused", detail: expect.stringContaining("banned") };
+    expect(onError.mock.calls.flat()).toMatchObject(Array.from({ length }, () => error));
+  },
+);
+
+test("a subscription with invalid options logs its error, unless it is closed first", async () => {
+  const error = vi.spyOn(console, "error").mockReturnValue();
+  const [open, closed] = [77, 88].map((from) => connect(URL_A).subscribe("a", () => {}, { from }));
+  open!.pause();
+  open!.resume();
+  closed!.close();
+  await tick();
+  expect([open!.cursor(), error.mock.calls]).toEqual([null, [[expect.stringContaining("77")]]]);
+});
+
+test("renewToken() reconnects, and resets the subscriptions if it fails (PC8)", async () => {
+  const [token, onReset] = [countingTokens(), vi.fn()];
+  const client = connect(URL_A, { token });
+  client.subscribe("a", () => {}, { onReset });
+  await tick();
+  await client.renewToken();
+  expect([socket().protocols[1], onReset.mock.calls.length]).toEqual(["vitrine.bearer.t2", 0]);
+  token.mockRejectedValue(new Error("signed out"));
+  await expect(client.renewToken()).rejects.toMatchObject({
+    problem: { status: 401, type: "/problems/no-token", retriable: true },
+  });
+  expect(onReset).toHaveBeenCalledOnce();
+});
+
+test("renewToken() does nothing without a token, and close() stops the batches that have arrived", async () => {
+  const client = connect(URL_A);
+  const onRecords = vi.fn(() => client.close());
+  client.subscribe("a", onRecords, { partitions: [0] });
+  await client.renewToken();
+  await socket().welcome();
+  await socket().emit(
+    { t: "gap", id: 1 },
+    { t: "caught_up", id: 1, next: "0:0" },
+    recordsFrame(1, [0]),
+    recordsFrame(1, [1]),
+  );
+  expect([sockets.length, onRecords.mock.calls.length, socket().take()]).toMatchObject([1, 1, [{ partitions: [0] }]]);
+});
+
+test.each([true, false])(
+  "a group member gets records without a cursor, and optionally (%s) its assignment and gaps",
+  async (hasOptions) => {
+    const seen = vi.fn();
+    const options = { member: "m", from: "latest" } as const;
+    connect(URL_A).joinGroup("g", "ab", seen, hasOptions ? { ...options, onAssigned: seen, onGap: seen } : undefined);
+    await socket().welcome();
+    await socket().emit(
+      { t: "assigned", id: 1, partitions: { ab: [0] } },
+      { t: "gap", id: 1, to: 7 },
+      recordsFrame(1, [7]),
+    );
+    expect(socket().take()).toMatchObject([{ group: "g", topics: ["ab"], ...(hasOptions && options) }]);
+    expect(seen.mock.calls).toMatchObject(
+      [[{ ab: [0] }], [{ to: 7 }], [[{ value: 7 }], { cursor: null }]].slice(hasOptions ? 0 : 2),
+    );
+  },
+);
+
+test.each([
+  [
+    "watchTopics",
+    "topics",
+    { name: "t", partitions: 1, rf: 2, records: 3, size: 4, in_msgs: 5, internal: true },
+    { name: "t", partitions: 1, replicationFactor: 2, records: 3, sizeBytes: 4, recordsPerSecond: 5, internal: true },
+  ],
+  [
+    "watchGroups",
+    "groups",
+    { id: "g", state: "Stable", members: 1, topics: ["t"], lag: 2, verdict_text: "ok" },
+    { id: "g", state: "Stable", members: 1, topics: ["t"], lag: 2, verdict: "ok" },
+  ],
+] as const)("%s reads its columns by name", async (method, view, cells, row) => {
+  const listener = vi.fn();
+  connect(URL_A)[method](listener);
+  await socket().welcome();
+  await socket().emit({ t: "snap", id: 1, cols: Object.keys(cells), rows: [Object.values(cells)] });
+  expect([socket().take(), listener.mock.calls]).toEqual([[{ t: "sub", id: 1, view }], [[[row]]]]);
+});
+
+test("watched rows are sorted, deltas change them, and a snapshot replaces them", async () => {
+  const lists: string[] = [];
+  connect(URL_A).watchTopics((topics) => lists.push(topics.map(({ name }) => name).join("")));
+  const frame = (t: string, ...names: string[]) => ({ t, id: 1, cols: ["name"], rows: names.map((name) => [name]) });
+  await socket().welcome();
+  await socket().emit(
+    frame("snap", "c", "a"),
+    frame("event"),
+    frame("delta", "b"),
+    { ...frame("delta"), gone: ["a"] },
+    frame("snap", "d"),
+  );
+  expect(lists).toEqual(["ac", "abc", "bc", "d"]);
+});
+
+describe("a watched table", () => {
+  const event = (type: string, data = {}) => `event: ${type}\ndata: ${JSON.stringify(data)}\n\n`;
+  const rows = (values: number[], fields = {}) =>
+    event("rows", { rows: values.map((n) => [n]), keys: values, ...fields });
+  const SNAPSHOT = event("columns", { columns: [{ name: "n" }], expires_by: "n" }) + rows([1, 2]) + event("caught-up");
+
+  async function watch(client = connect(URL_A)) {
+    const [listener, onCurrent, onError] = [vi.fn(), vi.fn(), vi.fn()];
+    const stop = client.watchTable("a/b", listener, { onCurrent, onError });
+    await tick();
+    await request().write(SNAPSHOT);
+    return { client, stop, listener, onError, currents: () => onCurrent.mock.calls.flat() };
+  }
+
+  test("drops expired rows, and is not current while it is stale or being replaced", async () => {
+    const { listener, currents } = await watch();
+    expect([request().line, request().init.headers]).toEqual(["GET /sql/tables/a%2Fb/changes", {}]);
+    for (const chunk of [
+      rows([], { expired_before: 2 }),
+      event("stale"),
+      event("caught-up"),
+      event("reset"),
+      event("caught-up"),
+    ])
+      await request().write(chunk);
+    expect(listener.mock.calls.map(([table]) => table)).toEqual([[{ n: 1 }, { n: 2 }], [{ n: 2 }], []]);
+    expect(currents()).toEqual([true, false, true, false, true]);
+  });
+
+  test("is requested again after 45 s of silence, with a backoff that catching up resets", async () => {
+    const { listener } = await watch();
+    await tick(10_000);
+    await request().write(": heartbeat\n");
+    expect(await around(45_000, () => request().isAborted)).toEqual([false, true]);
+    await tick(250);
+    await request().write(SNAPSHOT.replace(event("caught-up"), ""));
+    expect(listener).toHaveBeenCalledOnce();
+    await request().write(event("caught-up"));
+    await request().end();
+    expect(await around(250, () => requests.length)).toEqual([2, 3]);
+  });
+
+  test.each(["stop", "close"])("ends silently on %s", async (how) => {
+    const { client, stop, currents, onError } = await watch();
+    if (how === "stop") stop();
+    else client.close();
+    await tick(1_000);
+    expect([requests.length, request().isAborted, currents(), onError.mock.calls]).toEqual([1, true, [true], []]);
+  });
+
+  test("ends if its listener throws", async () => {
+    const { listener, currents, onError } = await watch();
+    listener.mockImplementation(() => expect.unreachable());
+    await request().write(rows([3]));
+    expect([request().isAborted, currents(), onError.mock.calls]).toMatchObject([
+      true,
+      [true, false],
+      [[{ type: "/problems/handler-failed" }]],
+    ]);
+  });
+
+  test.each([{}, { token: "fixed" }])("ends on 401 with the options %j", async (options) => {
+    const { onError } = await watch(connect(URL_A, options));
+    await request().end();
+    await tick(250);
+    await request().reject(problem(401));
+    expect(onError.mock.calls).toEqual([[problem(401)]]);
+  });
+});
