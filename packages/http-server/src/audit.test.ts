@@ -60,3 +60,22 @@ test("HS6 only a node assertion names another address, and only a node another p
   expect(await recorded({ ...DANA, method: "node" }, assertion)).toEqual({ ...named, principal: "User:dana" });
   expect(await recorded(node, assertion)).toEqual(named);
 });
+
+test("an entry has the status and a bounded path, and a route retains its own hooks (HS4)", async () => {
+  const [app, seen] = [createServer({}), [] as unknown[]];
+  guardRequests(app, { access: {}, reject() {} });
+  auditRoutes(app, () => ({ noteAction: (...entry) => void seen.push(entry) }));
+  const hook = (name: string) => async () => void seen.push(name);
+  app.put("/*", { onRequest: hook("request"), onSend: hook("send"), onResponse: hook("response") }, () => "");
+  app.post("/", (_request, reply) => reply.code(400).send());
+  app.options("/", (request) => {
+    recordChanges(request, "alter-schemas", []);
+    return "";
+  });
+  await app.inject({ method: "PUT", url: "/x".repeat(151) });
+  await app.inject({ method: "POST", url: "/" });
+  expect((await app.inject({ method: "OPTIONS", url: "/" })).statusCode).toBe(200);
+  const change = { of: "request", name: `PUT ${"/x".repeat(150)}`, field: "status", before: null, after: "200" };
+  expect(seen).toEqual(["request", "send", ["http-request", [change]], "response"]);
+  expect(app.routes.map(({ config }) => config.hasDefaultAudit)).toEqual([true, true, undefined]);
+});

@@ -1,6 +1,7 @@
+import type { IncomingMessage } from "node:http";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { challengeFor, cookieValue, credentialsIn } from "./credentials.ts";
+import { challengeFor, cookieValue, credentialsIn, hideUrlToken, urlTokenOf } from "./credentials.ts";
 
 const basic = (text: string | Buffer) => ({ authorization: `Basic ${Buffer.from(text).toString("base64")}` });
 const upgrade = (offered: string) => ({ upgrade: "WebSocket", "sec-websocket-protocol": offered });
@@ -43,4 +44,15 @@ test("browsers get no Basic challenge", () => {
   expect(challengeFor({ accept: "*/*", "sec-fetch-mode": "cors" })).toMatch(/^Basic /);
   for (const headers of [{ "sec-fetch-site": "same-origin" }, { origin: "http://a" }, { accept: "text/html" }])
     expect(challengeFor(headers)).toMatch(/^Bearer /);
+});
+
+test.each([
+  ["/?access_token=t", "/", "t"],
+  ["/a?x=1&access_token=t&y=2&access_token=u", "/a?x=1&y=2", "t"],
+  ["/a?my_access_token=t", "/a?my_access_token=t", undefined],
+  ["/a&access_token=t", "/a&access_token=t", undefined],
+])("the target %s is routed as %s, with the token %s (HS13)", (url, routed, token) => {
+  const request = { url } as IncomingMessage;
+  hideUrlToken(request);
+  expect([request.url, urlTokenOf(request)]).toEqual([routed, token]);
 });

@@ -1,9 +1,10 @@
 import { once } from "node:events";
 import { setImmediate } from "node:timers/promises";
+import { httpProblem } from "@vitrine/api";
 import type { InjectOptions } from "fastify";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { type GuardOptions, guardRequests } from "./guard.ts";
-import { UNSECURED } from "./security.ts";
+import { ADMINISTRATOR_ONLY, PROCESS_CONTROL, UNSECURED } from "./security.ts";
 import { createServer } from "./server.ts";
 
 const PAGE = "http://localhost:5173";
@@ -75,4 +76,74 @@ test.each([
 ] as const)("a read-only server responds to %s %s with %d", async (method, url, status) => {
   const app = serve({ rejectWrite: (_request, reply) => void reply.code(403).send() });
   expect((await app.inject({ method, url })).statusCode).toBe(status);
+});
+
+test("every response has the security headers, except that a program's POST has only nosniff", async () => {
+  const app = serve({ access: {} });
+  const headersOf = async (method: "GET" | "POST", headers = {}) =>
+    (await app.inject({ method, url: "/search", headers })).headers;
+  for (const headers of [await headersOf("GET"), await headersOf("POST", { origin: "http://localhost" })])
+    expect(headers).toMatchObject({
+      "content-security-policy": expect.stringContaining("script-src 'self';"),
+      "x-content-type-options": "nosniff",
+      "referrer-policy": "no-referrer",
+      "cross-origin-resource-policy": "same-origin",
+      "cross-origin-opener-policy": "same-origin",
+    });
+  const plain = await headersOf("POST", { "sec-fetch-site": "none" });
+  expect([plain["x-content-type-options"], plain["x-frame-options"], plain.vary]).toEqual([
+    "nosniff",
+    undefined,
+    undefined,
+  ]);
+});
+
+test("a secured server does not serve a route that declares no permission", async () => {
+  const app = serve({ security: { authenticate: () => UNSECURED } });
+  expect((await app.inject({ method: "POST", url: "/search" })).body).toBe("/problems/no-permission-declared");
+  expect((await app.inject({ url: "/none", headers: { "sec-fetch-site": "none" } })).statusCode).toBe(404);
+});
+
+test("a signed-out caller has no permissions, and the start-up token only controls processes", async () => {
+  const failure = { problem: httpProblem({ status: 401, slug: "no", title: "", detail: "" }) };
+  const app = serve({ security: { authenticate: () => failure }, hasStartupToken: ({ from }) => from === "owner" });
+  for (const [url, permission] of [
+    ["/public", "public"],
+    ["/control", PROCESS_CONTROL],
+    ["/admin", ADMINISTRATOR_ONLY],
+  ] as const)
+    app.get(url, { config: { permission } }, ({ principal, identity, authenticationFailure }) => [
+      principal,
+      identity.method,
+      identity.permissions.allows("READ", "TOPIC", "t"),
+      authenticationFailure,
+    ]);
+  const get = (url: string, from = "owner") => app.inject({ url, headers: { from } });
+  expect((await get("/public")).json()).toMatchObject([{ scope: [] }, "none", false, failure]);
+  expect((await get("/control")).json()).toMatchObject([{ name: "start-up-token" }, "node", true, null]);
+  expect([(await get("/control", "other")).statusCode, (await get("/admin")).statusCode]).toEqual([401, 401]);
+});
+
+test("a records-only origin is limited on a server without security (HS11)", async () => {
+  const app = serve({ access: { allowedOrigins: [`records:${PAGE}`] } });
+  app.get("/topics/:topic", { config: { permission: [{ operation: "READ", on: "TOPIC", param: "topic" }] } }, () => "");
+  for (const [url, status] of [
+    ["/topics/a", 200],
+    ["/topics/_schemas", 403],
+    ["/name", 403],
+  ] as const)
+    expect((await app.inject({ url, headers: { origin: PAGE } })).statusCode).toBe(status);
+});
+
+test.each([
+  ["GET", "/name", "if-none-match", 200],
+  ["GET", "/name", "if-unmodified-since", 412],
+  ["PUT", "/name", "if-match", 412],
+  ["PUT", "/versioned", "if-match", 200],
+  ["PUT", "/versioned", "if-none-match", 412],
+  ["PUT", "/none", "if-match", 404],
+] as const)("%s %s with %s gets %d", async (method, url, name, status) => {
+  const app = serve().put("/versioned", { schema: { headers: { properties: { "if-match": {} } } } }, () => "");
+  const { statusCode, body } = await app.inject({ method, url, headers: { [name]: "*" } });
+  expect([statusCode, body === "/problems/unsupported-precondition"]).toEqual([status, status === 412]);
 });

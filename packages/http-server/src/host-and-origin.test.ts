@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { accessRules, checkHostAndOrigin, isRecordsOnlyPage } from "./host-and-origin.ts";
+import { accessRules, checkHostAndOrigin, isFromOwnPage, isRecordsOnlyPage } from "./host-and-origin.ts";
 
 const rules = accessRules({ allowedHosts: ["vitrine.lan"], allowedOrigins: ["http://localhost:5173"] });
 
@@ -142,4 +142,46 @@ test.each([
   const headers = { host: "kafka.shop.test", origin };
   const problem = checkHostAndOrigin(shop, { method: "POST", headers, upgrade: false });
   expect(problem ? "none" : isRecordsOnlyPage(shop, headers) ? "records" : "all").toBe(expected);
+});
+
+test.each([
+  [undefined, undefined, false],
+  [undefined, "same-origin", true],
+  ["HTTP://Vitrine.lan", undefined, true],
+  ["http://other.test", undefined, false],
+  ["http://proxy.test", "same-origin", true],
+  ["http://vitrine.lan", "same-site", false],
+  ["http://vitrine.lan", "cross-site", false],
+])("the origin %s with Sec-Fetch-Site %s is the server's own page: %s", (origin, site, expected) => {
+  expect(isFromOwnPage({ host: "vitrine.LAN:80", origin, "sec-fetch-site": site })).toBe(expected);
+});
+
+test("an empty origin does not match a missing host", () => {
+  expect(isFromOwnPage({ origin: "http://" })).toBe(false);
+});
+
+test.each([
+  ["HEAD", "navigate", true],
+  ["POST", "navigate", false],
+  ["GET", "no-cors", false],
+])("a sibling site's %s request in the mode %s counts as a link: %s", (method, mode, isLink) => {
+  const headers = { host: "localhost", "sec-fetch-site": "same-site", "sec-fetch-mode": mode };
+  expect(checkHostAndOrigin(rules, { method, headers, upgrade: false })?.type).toBe(
+    isLink ? undefined : "/problems/foreign-origin",
+  );
+});
+
+test.each([
+  ["http://vitrine.lan", "localhost", "reverse proxy"],
+  ["https://vitrine.lan", "localhost", "reverse proxy"],
+  ["http://vitrine.lan:81", "vitrine.lan", "records:http://vitrine.lan:81"],
+  ["http://localhost:81", "vitrine.lan", "records:http://localhost:81"],
+  ["http://shop.test", "localhost", "records:http://shop.test"],
+  ["null", "localhost", "file"],
+  ["x".repeat(201), "localhost", `"${"x".repeat(200)}"`],
+])("a rejected origin gets the advice that fits it (%#)", (origin, host, advice) => {
+  expect(checkHostAndOrigin(rules, { method: "GET", headers: { origin, host }, upgrade: false })).toMatchObject({
+    type: "/problems/foreign-origin",
+    detail: expect.stringContaining(advice),
+  });
 });

@@ -1,7 +1,7 @@
 import { connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { createServiceServer } from "./service-server.ts";
+import { allowedMethods, createServiceServer, isBodyTooLarge, requestPath } from "./service-server.ts";
 
 const app = createServiceServer({
   access: {},
@@ -60,4 +60,41 @@ test("a body that is too large gets 413, and its connection serves the next requ
 
 test("input that is not HTTP gets an empty 400", async () => {
   expect(await send("nonsense\r\n\r\n")).toBe("HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n");
+});
+
+test("a 413 closes the connection if the client has requested that", async () => {
+  expect(await send(request("PUT /a", "connection: close", " ".repeat(101)))).toMatch(
+    /^HTTP\/1.1 413.*connection: close/is,
+  );
+  expect(isBodyTooLarge(new Error("other"))).toBe(false);
+});
+
+test("a service routes its own form of a path, and has its own error codes", async () => {
+  const service = createServiceServer({
+    access: {},
+    errorCodes: new Map([[421, 42_101]]),
+    bodyBytesMax: 100,
+    contentType: "application/json",
+    serialize: JSON.stringify,
+    routedPath: (path) => path.toLowerCase(),
+  });
+  const methods = ["GET", "POST", "PUT", "PATCH", "DELETE"];
+  service.route({ method: methods, url: "/all/:name", handler: () => "" }).put("/one", () => "");
+  service.setNotFoundHandler((unrouted) => [requestPath(unrouted), allowedMethods(unrouted)]);
+  for (const [path, allowed] of [
+    [`/ALL/${"x".repeat(10_000)}`, methods],
+    ["/One", ["PUT"]],
+    ["/all//a", []],
+  ] as const)
+    expect((await service.inject({ method: "OPTIONS", url: `${path}?q` })).json()).toEqual([path, allowed]);
+  for (const [headers, code, ending] of [
+    [{ host: "other.test" }, 42_101, /hosts\)$/],
+    [{ "if-match": "*" }, 412, /if-match.*: remove/],
+  ] as const) {
+    const response = await service.inject({ url: "/all/a", headers });
+    expect([response.headers["content-type"], response.json()]).toEqual([
+      "application/json",
+      { error_code: code, message: expect.stringMatching(ending) },
+    ]);
+  }
 });

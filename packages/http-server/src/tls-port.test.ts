@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, type Socket } from "node:net";
+import { text } from "node:stream/consumers";
 import type { TLSSocket } from "node:tls";
 import { tlsFetch } from "@vitrine/security/authentication";
 import { createAuthority, issueCertificate } from "@vitrine/security/certificates/issue";
@@ -45,4 +46,27 @@ test("a handshake that times out is closed, whatever the handler of client error
   const socket = { destroy: vi.fn<TLSSocket["destroy"]>(), end: () => {} };
   app.server.emit("tlsClientError", new Error("TLS handshake timeout"), socket);
   expect(socket.destroy).toHaveBeenCalled();
+});
+
+test.each([
+  ["GET / HTTP/1.1\r\nHost:[::1]:9\r\nAccept:text/html\r\n\r\n", "307"],
+  ["POST / HTTP/1.1\r\nhost: a\r\naccept: text/html\r\n\r\nGET / ", "400"],
+  ["GET / HTTP/1.0\r\naccept: text/html\r\n\r\n", "400"],
+  ["", undefined],
+])("the plain request %j gets the status %s", async (request, status) => {
+  expect((await text(connect(port, "127.0.0.1").end(request))).split(" ")[1]).toBe(status);
+});
+
+test.each([
+  ["GET", true],
+  ["\x16", false],
+])("after the bytes %j, the port closes a connection instead of leaving it to TLS: %s", async (start, isClosed) => {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  const client = connect({ port, host: "127.0.0.1", allowHalfOpen: true });
+  const [accepted] = (await once(app.server, "connection")) as [Socket];
+  client.write(start);
+  await once(accepted, "readable");
+  vi.advanceTimersByTime(HANDSHAKE_MS);
+  expect(accepted.destroyed).toBe(isClosed);
+  client.destroy();
 });
