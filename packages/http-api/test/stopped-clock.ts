@@ -1,4 +1,4 @@
-/** A clock that moves only when the test says so. `setImmediate` stays real, because the process's queues rely on it. */
+/** A clock that moves only when the test says so. `setImmediate` stays real, because shared queues rely on it. */
 import { onTestFinished, vi } from "vitest";
 
 const DAY_MS = 86_400_000;

@@ -53,7 +53,7 @@ test("exact keys are looked up without a table, and deleted ones are left out (L
   expect([await read("", { keys: ["a", "b"], prefixes: [] }), await resumesAt()]).toEqual(["a4", 0]);
 });
 
-test("callers share a round, which ends at the offsets of their request although writes continue (LV2 LV3)", async () => {
+test("callers share a round, which ends at their request's offsets although writes continue (LV2 LV3)", async () => {
   const { engine, read, afterEachFetch } = start();
   afterEachFetch(() => append(engine, [{ key: "d" }]));
   expect([await Promise.all([read(), read()]), engine.count(ApiKey.ListOffsets)]).toEqual([["abc3", "abc3"], 2]);

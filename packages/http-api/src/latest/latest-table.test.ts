@@ -24,7 +24,7 @@ test("LV7: keys are in the order of a Map that has followed the partition", () =
   }
 });
 
-test("the newest of a key's retained last records wins, then the lowest partition, and all are counted (LV1)", async () => {
+test("a key's newest retained record wins, then the lowest partition, and all are counted (LV1)", async () => {
   const anyWrite = fc.record({
     partition: fc.nat(2),
     timestampMs: fc.nat(2),

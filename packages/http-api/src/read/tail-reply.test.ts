@@ -108,7 +108,7 @@ describe("formats", () => {
       expect((await follow(kind, { value_format })).take().includes(btoa("x"))).toBe(value_format === "base64");
   });
 
-  test("each server-sent event has the cursor of the selected partitions, and a quiet stream gets comments", async () => {
+  test("each SSE event has the cursor of the selected partitions, and a quiet stream gets comments", async () => {
     const { follow, engine } = start(2);
     const raw = await follow(SSE, { partitions: "0" }, { "last-event-id": FIRST_RECORD_ID });
     const id = (cursor: string) => `id: ${cursor}${engine.mark(TOPIC)}\n`;

@@ -73,7 +73,7 @@ test("a reader that was not admitted tries again after a second, and then stops 
   expect([engine.count(ApiKey.Fetch), seen.filter((one) => one !== "caught-up")]).toEqual([1, [0, 1, 2, 3]]);
 });
 
-test("only leaving the shared tail for a consumer counts as a fallback, and an error event ends the reader", async () => {
+test("only leaving the shared tail for a consumer is a fallback, and an error event ends the reader", async () => {
   const { gateway, engine, tails, open } = start();
   const first = await open();
   const { seen, ended, reader } = await open();
