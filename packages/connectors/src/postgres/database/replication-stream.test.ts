@@ -57,7 +57,7 @@ async function open() {
   };
   const keepalive = (lsn: bigint, reply = 0) =>
     connection.emit("copyData", { chunk: bytes("k", lsn, 0n, int(reply, 2)) });
-  return { ...rest, stream, send, keepalive, read: (max = Infinity) => stream.read(max, NEVER, null) };
+  return { ...rest, stream, send, keepalive, read: (max = Infinity) => stream.read(max, NEVER, 60_000) };
 }
 
 test("changes are decoded with their table and transaction", async () => {
@@ -99,7 +99,7 @@ test("a read ends without items at its deadline or signal", async () => {
   const { stream } = await open();
   const reading = stream.read(1, NEVER, 100).then((items) => [items, Date.now() - EPOCH_MS]);
   await vi.advanceTimersByTimeAsync(200);
-  expect([await reading, await stream.read(1, AbortSignal.abort(), null)]).toEqual([[[], 100], []]);
+  expect([await reading, await stream.read(1, AbortSignal.abort(), 100)]).toEqual([[[], 100], []]);
 });
 
 test.each([

@@ -75,11 +75,11 @@ export class ReplicationStream {
   }
 
   /** Returns up to `max` items, waiting for the first until `signal` or `waitMs`. Throws if the connection is lost. */
-  async read(max: number, signal: AbortSignal, waitMs: number | null): Promise<(RowChange | Progress)[]> {
+  async read(max: number, signal: AbortSignal, waitMs: number): Promise<(RowChange | Progress)[]> {
     if (this.#queue.length === 0 && this.#failure === null) {
       const { promise, resolve } = Promise.withResolvers<void>();
       this.#wakeReader = resolve;
-      const timer = waitMs === null ? undefined : setTimeout(resolve, waitMs);
+      const timer = setTimeout(resolve, waitMs);
       await firstOf([promise], signal);
       clearTimeout(timer);
     }
