@@ -133,6 +133,37 @@ describe("streaming", () => {
     await commit();
   });
 
+  test("a pause during the read of a table repeats the read (CP23)", async () => {
+    const task = await running({ ...OFTEN, "snapshot.fetch.size": "1" });
+    await db.run(`${tables("u")}, (2)`);
+    expect(await task.next()).toEqual(["r u 1"]);
+    const pausing = new AbortController();
+    const polled = task.source.poll(pausing.signal);
+    pausing.abort();
+    expect([await polled, task.source.checkpoint()]).toEqual([[], null]);
+    await db.untilNoRow("SELECT FROM pg_replication_slots WHERE active");
+    expect(await task.next(2)).toEqual(["r u 1", "r u 2"]);
+  });
+
+  test("only a connector with a position takes the default slot that another name has used (IO59)", async () => {
+    const offset = await stopped();
+    const claims = JSON.stringify([{ slot: "debezium", connector: "earlier", tables: [] }]);
+    await db.run(`COMMENT ON PUBLICATION dbz_publication IS 'Read by Vitrine Connect: ${claims}'`);
+    expect(await failureOf({})).toContain("connector earlier");
+    expect(await (await start({}, offset)).next()).toEqual(["c t 2"]);
+  });
+
+  test("a server that does not answer pings is reported until it does", async () => {
+    const task = await running();
+    const intervals = vi.spyOn(globalThis, "setInterval");
+    onTestFinished(() => intervals.mockRestore());
+    await task.streaming();
+    const [ping] = intervals.mock.calls.findLast(([, intervalMs]) => intervalMs === 10_000)!;
+    for (let count = 0; count < 4; count++) ping();
+    expect(task.connectionProblems.at(-1)).toEqual(naming("127.0.0.1"));
+    await task.until(() => task.connectionProblems.at(-1) === null);
+  });
+
   test("context headers are added on request, and unknown signal channels are reported", async () => {
     await db.run(tables("t"));
     const task = await start({
@@ -246,6 +277,14 @@ describe("snapshot modes (IO50)", () => {
     expect(await second.next(2)).toEqual(["r u 1", "d t 1"]);
   });
 
+  test("only a repeated snapshot of a table without a key is a problem (CP25)", async () => {
+    await db.run(KEYLESS);
+    const first = await start(mode("always"));
+    expect([await first.next(), first.problems]).toEqual([["r log 1"], []]);
+    const second = await start(mode("always"), first.offset);
+    expect([await second.next(), second.problems]).toEqual([["r log 1"], [naming("public.log", "repeated")]]);
+  });
+
   test("a replica gets no change that its repeated snapshot contains (CP24)", async () => {
     const task = await start(mode("replica"), { ...(await stopped()), snapshot: true });
     expect(await task.next(3)).toEqual(["t t", "r t 1", "r t 2"]);
@@ -274,6 +313,7 @@ describe("snapshot modes (IO50)", () => {
 
   test("an error of PostgreSQL is followed by its fix", async () => {
     await db.run(tables("t"), "ALTER TABLE t ENABLE ROW LEVEL SECURITY; GRANT SELECT ON t TO reader");
+    expect(await failureOf({ "publication.autocreate.mode": "disabled" })).toMatch(/=filtered$/);
     expect(await failureOf({ ...READER, ...mode("initial_only") })).toMatch(/row-level security.*BYPASSRLS/);
   });
 });

@@ -225,7 +225,7 @@ test("the read of an empty table ends without records", async () => {
   expect([await read(), outcomes()]).toEqual([[""], [""]]);
 });
 
-test("a repeated snapshot needs a repair of filled tables without a key, and a gap one of all (CP15 CP25)", async () => {
+test("a repeated snapshot affects filled tables without a key, and a gap all tables (CP15 CP25)", async () => {
   await db.run(KEYLESS, KEYLESS.replaceAll("log", "void"), "TRUNCATE void", tables("t"));
   const { open, outcomes, keeper } = await watching(REREADS);
   expect(outcomes()).toEqual(["", "", ""]);

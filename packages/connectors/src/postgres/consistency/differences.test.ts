@@ -204,6 +204,7 @@ test.each<Case>([
   ["added while one partition is rewritten", TWO, split(ADDED, MOVED, EMPTY), "outdated"],
   ["added with the first partition", partitioned(), split(ADDED, BORN), "outdated"],
   ["added with a new type and not sent", T, MOODY, "", sent("note")],
+  ["added with a new type before any change", T, MOODY, "", { typesNow: LABELS }],
   ["added with a new type and sent", T, MOODY, "outdated", sent("mood")],
   ["added with a known type and sent", T, MOODY, "", { ...sent("mood"), typesBefore: LABELS }],
   ["added with a plain type and sent", T, MOODY, "", sighting({ kind: "column", name: "mood" })],

@@ -106,7 +106,7 @@ test.each<[string, TableFacts, RegExp | null, Settings?]>([
   expect(problemsOf(one, settings)).toEqual(expected === null ? [] : [expect.stringMatching(expected)]);
 });
 
-test("an identity matters only for updates and deletes, and its generated columns only since PostgreSQL 18 (CP2)", () => {
+test("an identity matters only for updates and deletes, and generated columns since version 18 (CP2)", () => {
   const count = (operations: string[]) =>
     problemsOf(withMember(BARE), { "skipped.operations": "c,u,d" }, { operations }).length;
   expect([["c", "t"], ["u"], ["d"]].map(count)).toEqual([0, 1, 1]);

@@ -56,7 +56,8 @@ test("the snapshot of a new slot has the rows of the slot's start (IO50)", async
 
 test("only published and included columns and rows are read, also by a user's statement (CP1)", async () => {
   await db.run(
-    "CREATE TABLE t (id int PRIMARY KEY, secret text, note text NOT NULL); INSERT INTO t VALUES (1, 's', 'a'), (2, 's', 'b')",
+    "CREATE TABLE t (id int PRIMARY KEY, secret text, note text NOT NULL)",
+    "INSERT INTO t VALUES (1, 's', 'a'), (2, 's', 'b')",
     "CREATE PUBLICATION pub FOR TABLE t (id, note) WHERE (id < 2)",
   );
   const rows = async (...args: Parameters<typeof read>) => (await read(...args)).map((one) => eventOf(one).after);

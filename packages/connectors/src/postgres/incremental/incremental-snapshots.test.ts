@@ -34,7 +34,8 @@ describe("chunks (IS2)", () => {
 
   test("published rows are read in key order, up to the largest key at the start", async () => {
     await db.run(
-      "CREATE TABLE t (a int, secret int, b int, PRIMARY KEY (b, a)); INSERT INTO t SELECT n, 0, n % 2 FROM generate_series(1, 7) n",
+      "CREATE TABLE t (a int, secret int, b int, PRIMARY KEY (b, a))",
+      "INSERT INTO t SELECT n, 0, n % 2 FROM generate_series(1, 7) n",
       "CREATE TABLE heir () INHERITS (t); INSERT INTO heir VALUES (0, 0, 0)",
       "CREATE PUBLICATION dbz_publication FOR TABLE ONLY t (a, b) WHERE (a < 4 OR a = 6)",
     );
@@ -59,7 +60,8 @@ describe("chunks (IS2)", () => {
 
   test("an excluded column is read only if it identifies rows", async () => {
     await db.run(
-      "CREATE TABLE t (id int PRIMARY KEY, code int NOT NULL UNIQUE, secret int, n int); INSERT INTO t VALUES (1, 2, 3, 4)",
+      "CREATE TABLE t (id int PRIMARY KEY, code int NOT NULL UNIQUE, secret int, n int)",
+      "INSERT INTO t VALUES (1, 2, 3, 4)",
       "ALTER TABLE t REPLICA IDENTITY USING INDEX t_code_key; GRANT SELECT (id, code, n) ON t TO reader",
       PUBLISH,
     );

@@ -144,6 +144,7 @@ test("requests have their filters and count their rows, within 256 KiB (IS5)", (
 test("the signal topic's offsets are stored without requests too (IS5)", () => {
   const progress = { tables: [], paused: false, kafka: { topic: "signals", offsets: [{ offset: 3 }] } };
   expect(progressOf(storedProgress(progress))).toEqual(progress);
+  expect(afterSignal(progress, { type: "pause-snapshot" }, []).paused).toBe(false);
 });
 
 test("Debezium's watermarks are no signals, and data is optional (IS1)", () => {
