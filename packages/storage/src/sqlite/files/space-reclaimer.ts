@@ -7,7 +7,6 @@
  */
 import { statfsSync } from "node:fs";
 import { RESUME_FACTOR, spaceOf } from "@vitrine/storage/log";
-import { METADATA_SHARD } from "./file-names.ts";
 import type { BatchKey } from "./shard-file.ts";
 import type { Shards } from "./shards.ts";
 
@@ -104,9 +103,9 @@ export class SpaceReclaimer {
   #findCandidates(live: ReadonlyMap<number, number>, nowMs: number): void {
     const before = this.#candidates;
     this.#candidates = new Map();
-    for (const { fileNo, shard } of this.#shards.sealedFiles) {
+    for (const { fileNo } of this.#shards.sealedFiles) {
       const liveBytes = live.get(fileNo) ?? 0;
-      if (shard === METADATA_SHARD || liveBytes === 0 || this.#shards.isDamaged(fileNo)) continue;
+      if (liveBytes === 0 || this.#shards.isDamaged(fileNo)) continue;
       // The file size is a cheap upper bound on the size of its batches.
       const isWorthIt =
         fileNo === this.#emptied ||

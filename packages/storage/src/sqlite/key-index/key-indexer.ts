@@ -6,7 +6,7 @@ import { existsSync } from "node:fs";
 import { basename } from "node:path";
 import type { Logger } from "@vitrine/core";
 import type { LogKey } from "@vitrine/storage/log";
-import { keyIndexPath, METADATA_FILE_NO, parseDataFileName } from "../files/file-names.ts";
+import { keyIndexPath, parseDataFileName } from "../files/file-names.ts";
 import type { IndexStep } from "../transfer/messages.ts";
 import type { ReadPool } from "../reading/read-pool.ts";
 
@@ -65,8 +65,8 @@ export class KeyIndexer {
   /** Queues all files except each shard's newest, which is still active. */
   update(files: readonly DataFile[]): void {
     for (const file of files.toSorted((a, b) => a.fileNo - b.fileNo)) {
-      const shard = file.fileNo === METADATA_FILE_NO ? null : parseDataFileName(basename(file.path))?.shard;
-      if (shard === undefined || shard === null) continue;
+      const shard = parseDataFileName(basename(file.path))?.shard;
+      if (shard === undefined) continue;
       const before = this.#activeFiles.get(shard);
       // A sealed file that was put back may still be being copied, so it is indexed after the next start.
       if (before && before.fileNo > file.fileNo) continue;

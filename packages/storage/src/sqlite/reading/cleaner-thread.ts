@@ -72,7 +72,7 @@ function indexKeys({ path, omitted }: IndexMessage): IndexStep {
     indexing?.abandon();
     failure = error instanceof Error ? error.message : String(error);
   }
-  if (isDone || failure !== null) indexing = null;
+  if (isDone) indexing = null;
   return { isDone, tookMs: performance.now() - beganMs, failure };
 }
 
