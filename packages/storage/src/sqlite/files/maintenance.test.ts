@@ -16,6 +16,7 @@ import {
 } from "../../../test/sqlite/local-storage.ts";
 import { descriptor } from "../../../test/sqlite/open-store.ts";
 import { loadStates } from "../recovery/load-logs.ts";
+import { describeDirectory } from "../recovery/open-directory.ts";
 import { TimestampRepair } from "../recovery/timestamp-repair.ts";
 import { isPacked } from "../writing/segments.ts";
 import { FileAccess } from "./file-access.ts";
@@ -316,4 +317,16 @@ test("nothing is copied forward until the timestamp repair has finished, which s
   expect([local.storage.maintain(), local.state().segments[0]!.fileNo]).toEqual([true, 1]);
   step.mockReturnValue(false);
   expect([fileNosOf(local.maintain()), step.mock.calls.map(([budgetMs]) => budgetMs)]).toEqual([[2], [250, 10, 10]]);
+});
+
+test("start-up packs the epoch rows of an earlier release, keeps its producers, and skips unknown logs", () => {
+  const local = new LocalStorage().append(batchesAt([20]));
+  const { statements, db } = local.activeFile();
+  for (const id of [1, 99]) for (const epoch of numbers(0, 9)) statements.insertEpoch.run(id, epoch, epoch);
+  statements.saveProducer.run(1, 7, 0, Date.now(), "[[0,0,0,20,20,5]]", 20, null);
+  const { logs } = describeDirectory(local.opened);
+  local.storage.packAtStart();
+  expect(describeDirectory(local.opened).logs).toEqual(logs);
+  const rows = db.prepare("SELECT count(*) FROM leader_epochs GROUP BY partition_id").pluck().all();
+  expect([rows, db.inTransaction]).toEqual([[2, 9], false]);
 });

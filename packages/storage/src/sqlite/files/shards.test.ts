@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, truncateSync, writeFileSync } from "node:fs";
 import { expect, test, vi } from "vitest";
-import { failing, LocalStorage, LOG, numbers } from "../../../test/sqlite/local-storage.ts";
+import { failing, LocalStorage, LOG, MIB, numbers } from "../../../test/sqlite/local-storage.ts";
 import { LockWait } from "../disk/foreign-locks.ts";
 import { ShardFile } from "./shard-file.ts";
 import { listDataFiles } from "./shards.ts";
@@ -95,4 +95,12 @@ test("start-up keeps only the finished key indexes of sealed files (L81)", () =>
   shards.closeAll();
   shards.openAll([shards.files.get(2)!], 5, new LockWait({ dir, lockWaitMs: 0 }, () => {}));
   expect([paths.filter(existsSync), shards.writable("a", 1).fileNo]).toEqual([[paths[0]], 6]);
+});
+
+test("a new file has the page size that its predecessor's batches call for, and a failed write is not hidden", () => {
+  const local = new LocalStorage();
+  local.activeFile().recordBatch(4 * MIB);
+  expect(local.rotate().activeFile().db.pragma("page_size", { simple: true })).toBe(32_768);
+  vi.spyOn(local.activeFile(), "checkpoint").mockImplementation(failing("SQLITE_IOERR_WRITE"));
+  expect(() => local.rotate()).toThrow("injected");
 });

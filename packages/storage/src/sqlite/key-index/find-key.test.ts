@@ -1,4 +1,4 @@
-import { existsSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, readlinkSync, writeFileSync } from "node:fs";
 import { Offset } from "@vitrine/core";
 import { hashOfKeyText } from "@vitrine/protocol";
 import type { KeySearch } from "@vitrine/storage/log";
@@ -17,6 +17,7 @@ import { keyIndexPath } from "../files/file-names.ts";
 import { DamagedRange } from "../reading/extent-reader.ts";
 import { findKey, PROBE_BYTES } from "./find-key.ts";
 import { KeyIndexBuilder } from "./key-index-builder.ts";
+import { KeyIndexWriter } from "./key-index.ts";
 import { RecentKeys } from "./recent-keys.ts";
 
 const hash = hashOfKeyText("a");
@@ -129,4 +130,23 @@ test("a search names the files that it read for lack of an index, unless indexin
   find(local, {}, undefined, unindexed);
   find(local, { ...range(1, 2), contentVersion: 1 }, undefined, unindexed);
   expect([...unindexed]).toEqual([2]);
+});
+
+test.skipIf(process.platform !== "linux")("no valid, unusable, damaged or abandoned index stays open", () => {
+  const local = indexFiles(new LocalStorage().append([batchWithKeys(0, ["a"])]));
+  const path = local.shards.pathOf(1);
+  find(local, {});
+  new KeyIndexWriter(path, 0, []).finish();
+  find(local, {});
+  writeFileSync(keyIndexPath(path), "damaged");
+  find(local, {});
+  new KeyIndexWriter(path, 0, []).abandon();
+  const isIndex = (fd: string) => {
+    try {
+      return readlinkSync(`/proc/self/fd/${fd}`).startsWith(keyIndexPath(path));
+    } catch {
+      return false;
+    }
+  };
+  expect(readdirSync("/proc/self/fd").filter(isIndex)).toEqual([]);
 });

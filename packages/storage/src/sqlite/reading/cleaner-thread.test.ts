@@ -102,7 +102,7 @@ test("keys are searched and read, and leave memory when their file is deleted or
     () => pool.forgetFiles([1]),
     () => indexStep(local.shards.pathOf(1), [key, "removed"]),
   ]) {
-    await forget();
+    await Promise.resolve(forget());
     for (const indexed of [0, 2])
       expect(await search(local, { contentVersion: 1 })).toEqual({
         type: "key-found",

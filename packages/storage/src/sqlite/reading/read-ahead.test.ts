@@ -22,7 +22,7 @@ class Harness {
     read: (id, _key, spec) => void this.pending.push({ id, spec }),
     report: (report) => void this.reports.push(report),
     defer: (task) => void this.deferred.push(task),
-    scheduleExpiry: () => void this.expiries++,
+    scheduleExpiry: () => this.expiries++,
   });
 
   get pendingOffsets(): number[] {

@@ -127,3 +127,19 @@ test.each([0, 30_000])(
     expect([29_999, 1].map(restartsAfter)).toEqual([indexMs > 0, true]);
   },
 );
+
+test("a held query requests indexing once, and an abandoned stager runs and reports nothing more", async () => {
+  const { stager, ports, start, write, index, requests } = staging("always");
+  await start();
+  write(1);
+  const query = vi.fn<HeldQuery>();
+  for (const upTo of [1, 2, 2]) {
+    stager.whenIndexed(LOG.key, upTo, query);
+    expect(requests()).toBe(upTo - 1);
+  }
+  const abandoned = stager.abandon();
+  expect(write(2)).toBe(false);
+  await abandoned;
+  index(1);
+  expect([query.mock.calls, ports.onCommitted.mock.calls]).toEqual([[[true]], []]);
+});

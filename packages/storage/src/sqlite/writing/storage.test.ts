@@ -1,11 +1,16 @@
 import { existsSync, renameSync } from "node:fs";
 import { join } from "node:path";
+import { Offset, ZERO_UUID } from "@vitrine/core";
+import type { LogOp } from "@vitrine/storage/log";
 import { describe, expect, test, vi } from "vitest";
-import { batchesAt, failing, LocalStorage, LOG, range, useFakeClock } from "../../../test/sqlite/local-storage.ts";
+import { makeBatch } from "../../../test/sqlite/batches.ts";
+import { batchesAt, failing, KIB, LocalStorage, LOG, range, useFakeClock } from "../../../test/sqlite/local-storage.ts";
 import { descriptor } from "../../../test/sqlite/open-store.ts";
+import { Checkpointer } from "../files/checkpointer.ts";
 import { DAMAGE_FILE, REBUILD_REQUEST_FILE } from "../files/file-names.ts";
 import { readJsonFile } from "../files/json-file.ts";
 import { ShardFile } from "../files/shard-file.ts";
+import { describeDirectory } from "../recovery/open-directory.ts";
 
 const { key } = LOG;
 const damageIn = (fileNo: number) => ({ fileNo, path: "", range: range(0, 1), cause: "injected" });
@@ -172,4 +177,59 @@ test("a reader that fails gets the pending layouts, and a file that was put back
 test("commits check for a due rotation after each sixteenth of the file size", () => {
   const local = new LocalStorage({ segmentBytes: 16 * 400 });
   expect([0, 1, 2, 3].map((at) => local.append(batchesAt([at])).state().fileNo)).toEqual([1, 2, 2, 3]);
+});
+
+test("damage in a commit does not seal a file that has committed its part, which would get it twice", () => {
+  const other = descriptor(1, "other");
+  const local = new LocalStorage().commit({ type: "create", descriptor: other });
+  vi.spyOn(local.activeFile(other), "commit").mockImplementationOnce(failing("SQLITE_CORRUPT"));
+  local.commit(
+    ...[LOG, other].map((log): LogOp => ({ type: "append", key: log.key, batch: makeBatch({ baseOffset: 0 }) })),
+  );
+  expect([LOG, other].map((log) => [local.state(log).fileNo, local.baseOffsets(log)])).toEqual([
+    [1, [0]],
+    [3, [0]],
+  ]);
+});
+
+test.each([
+  ["SQLITE_BUSY", { fileNo: 3, journal: "wal" }],
+  ["SQLITE_FULL", { fileNo: 2, journal: "rollback" }],
+])("after %s in a file with a rollback journal, the commit goes to %o (L83)", (code, file) => {
+  const local = new LocalStorage();
+  vi.spyOn(local.activeFile(), "wantedJournal", "get").mockReturnValue("rollback");
+  vi.spyOn(local.rotate().maintain().activeFile(), "commit").mockImplementationOnce(failing(code));
+  expect(local.append(batchesAt([0])).activeFile()).toMatchObject(file);
+  expect([local.baseOffsets(), local.maintain().shards.sealedFiles]).toEqual([[0], []]);
+});
+
+test.each([
+  [40, [0]],
+  [-40, []],
+])("a page limit of %d is lifted with the ballast only if it is positive", (pagesMax, offsets) => {
+  const local = new LocalStorage({ pagesMax, fullRetryMs: 100 });
+  skipPauses();
+  expect(local.append(batchesAt([0], { sizeBytes: 200 * KIB })).baseOffsets()).toEqual(offsets);
+});
+
+test("a snapshot replaces the stored one, even with a lower offset, and the vote is stored with it", () => {
+  const local = new LocalStorage();
+  const state = { leaderEpoch: 1, leaderId: 2, votedId: 3, votedDirectoryId: ZERO_UUID };
+  for (const offset of [5, 4]) {
+    const snapshot = { endOffset: Offset(offset), epoch: 1, bytes: Uint8Array.of(offset) };
+    local.commit({ type: "snapshot", snapshot }, { type: "quorum-state", state });
+  }
+  const { snapshot, quorumState } = describeDirectory(local.opened);
+  expect([snapshot!.endOffset, [...snapshot!.bytes], quorumState]).toEqual([4, [4], state]);
+});
+
+test("commits count towards a checkpoint, and a sealed file's connection is released", () => {
+  const local = new LocalStorage();
+  const recordCommit = vi.spyOn(Checkpointer.prototype, "recordCommit");
+  const release = vi.spyOn(Checkpointer.prototype, "release");
+  const path = local
+    .append(batchesAt([0]))
+    .rotate()
+    .shards.pathOf(1);
+  expect([recordCommit.mock.calls, release.mock.calls]).toMatchObject([[[{ path }, 200]], [[path]]]);
 });
