@@ -1,6 +1,6 @@
 /** Runs test files in a child process, which is replaced after it hangs or crashes. */
 import { type ChildProcess, fork } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { chmodSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TaskMeta } from "vitest";
@@ -81,6 +81,8 @@ export class TestRunner {
   #start() {
     // Killed tests do not remove their files.
     const temporaryDir = mkdtempSync(join(tmpdir(), "mutant-"));
+    // Under root, a test starts PostgreSQL as another user.
+    chmodSync(temporaryDir, 0o711);
     const child = fork(join(import.meta.dirname, "test-process.ts"), this.#args, {
       cwd: this.#sandbox,
       env: { ...process.env, TMPDIR: temporaryDir, NODE_COMPILE_CACHE: join(ROOT, "node_modules/.cache/mutate") },
