@@ -186,11 +186,12 @@ test("a batch that violates a constraint is repeated in the source's order", asy
 });
 
 test("a key change is applied after the earlier changes of its old key", async () => {
-  const { sink, rows } = await start();
+  const { sink, rows, commit } = await start();
   await sink.put(event("c", 1, { v: "stale" }));
   const create = movedFrom(1, 2, { v: UNAVAILABLE }, { lsn: 3, partition: 1 });
   await sink.put(create, event("u", 1, { v: "current" }, { lsn: 2 }), movedTo(1, 2, { lsn: 3, offset: 1 }));
   expect(await rows()).toEqual(["2|current"]);
+  expect(await commit()).toEqual([END, END]);
 });
 
 test("a column that was dropped meanwhile is added again", async () => {

@@ -78,10 +78,11 @@ test("a database without tables is a problem", async () => {
 
 test("each table belongs to exactly one task", async () => {
   const { url } = await sqliteDatabase(tables("a", "b", "c", "d", "e"));
-  let topics = "";
+  const shares: string[] = [];
   for (const [index, own] of (await plan({}, 3)).entries())
-    topics += (await (await start(url, {}, own, index)).run(100)).topics;
-  expect(topics.split("").toSorted().join("")).toBe("abcde");
+    shares.push((await (await start(url, {}, own, index)).run(100)).topics);
+  expect(shares).not.toContain("abcde");
+  expect(shares.join("").split("").toSorted().join("")).toBe("abcde");
 });
 
 test.each<[Settings, number]>([

@@ -81,6 +81,16 @@ describe.each(bothDialects(server))("$dialect", ({ create }) => {
     expect(await ids()).toEqual(mode === "timestamp" ? [4] : [3, 4]);
   });
 
+  test.each([
+    [{ incrementing: 3 }, [1, 2, 3, 4]],
+    [{ incrementing: 3, table_id: "other" }, [1, 2, 3, 4]],
+    [{ timestamp: Date.UTC(2020, 0, 2) }, [4]],
+  ])("a query that gains a position column skips no row after %j", async (offset, expected) => {
+    const { state, ids } = await start(create(FILLED), "timestamp+incrementing", { query: "SELECT * FROM t;\n" });
+    state.offset = offset;
+    expect(await ids()).toEqual(expected);
+  });
+
   test("bulk reads every row whatever the offset, and stores none", async () => {
     const { state, poll, ids } = await start(create(FILLED), "bulk");
     expect((await poll()).map(({ sourceOffset }) => sourceOffset)).toEqual([{}, {}, {}, {}]);
