@@ -1,14 +1,19 @@
 /** Directories of earlier versions, in which a batch header without a timestamp hid its records' timestamps. */
-import { readdirSync } from "node:fs";
+import { readdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Offset } from "@vitrine/core";
-import type { Batch, PartitionLog } from "@vitrine/storage/log";
 import { BATCH_AT, buildBatch, sealBatch } from "@vitrine/protocol";
+import { type Batch, encodeAppendTime, type PartitionLog } from "@vitrine/storage/log";
 import Database from "better-sqlite3";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
+import { batchesAt, LocalStorage, MIB, numbers, useFakeClock } from "../../../test/sqlite/local-storage.ts";
 import { descriptor, openInFreshDir, type TestStore } from "../../../test/sqlite/open-store.ts";
+import { crashedCopy } from "../../../test/sqlite/stopped-copy.ts";
+import { listDataFiles } from "../files/shards.ts";
 import { batchOf } from "../writing/batch-header.ts";
+import { inspectFile } from "./inspect-file.ts";
 import { TIMES_VERSION, timesVersionOf } from "./times-version.ts";
+import { needsTimestampRepair, TimestampRepair } from "./timestamp-repair.ts";
 
 let dir: string;
 const open = openInFreshDir((fresh) => (dir = fresh));
@@ -99,3 +104,57 @@ test.each([
     await after.close();
   },
 );
+
+/** Makes the given files old. The step repairs one window, and takes each batch's time from `timeOf`. */
+function repairOf(local: LocalStorage, fileNos: readonly number[], timeOf: (offset: number) => number) {
+  const { shards, storage } = local;
+  for (const no of [0, ...fileNos])
+    local.execute(no, "UPDATE batches SET max_timestamp_ms = 1000; PRAGMA user_version=0");
+  const repair = new TimestampRepair(shards, storage.writer, (bytes) => timeOf(batchOf(bytes).meta.baseOffset));
+  return (budgetMs = 0) => repair.step(budgetMs, () => storage.commitOpen());
+}
+
+test.each([
+  [501, 100, 500],
+  [3, 2 * MIB, 2],
+])("of %i batches of %i bytes, a step without time repairs %i", (count, sizeBytes, first) => {
+  useFakeClock();
+  const local = new LocalStorage().append(batchesAt(numbers(0, count), { sizeBytes, timestampMs: -1 }));
+  const seen: number[] = [];
+  const step = repairOf(local, [1], (offset) => seen.push(offset));
+  expect([step(), seen.length, needsTimestampRepair(local.shards)]).toEqual([true, first, true]);
+  expect([step(1), seen, needsTimestampRepair(local.shards)]).toEqual([false, numbers(0, count), false]);
+  expect(timesVersionOf(local.activeFile().db)).toBe(TIMES_VERSION);
+});
+
+test("old files are repaired oldest first, and each range durably gets its own newest time", () => {
+  const local = new LocalStorage();
+  for (const from of [0, 2, 4, 6]) local.append(batchesAt([from, from + 1], { timestampMs: -1 })).rotate();
+  local.append(batchesAt([8, 9], { timestampMs: -1 })).execute(3, "UPDATE batches SET max_timestamp_ms = 1000");
+  const times = [50, 40, 80, 90, 99, 99, 99, 99, 70, 60];
+  const seen: number[] = [];
+  const step = repairOf(local, [1, 2, 4, 5], (offset) => seen.push(offset) && times[offset]!);
+  writeFileSync(local.shards.pathOf(4), "junk".repeat(500));
+  expect([step(Infinity), seen]).toEqual([false, [0, 1, 2, 3, 8, 9]]);
+  expect(statSync(`${local.shards.pathOf(1)}-wal`, { throwIfNoEntry: false })?.size ?? 0).toBe(0);
+  const segments = [50, 90, -1, -1].map((maxTimestampMs) => ({ maxTimestampMs }));
+  const { logs } = inspectFile(listDataFiles(crashedCopy(local))[0]!);
+  expect(logs).toMatchObject([{ segments, tailMaxTimestampMs: 70, maxTimestampMs: 90 }]);
+});
+
+test("a batch without any time counts as written when its shard's next file began", () => {
+  useFakeClock();
+  const local = new LocalStorage();
+  for (const offset of [0, 1, 2]) {
+    local
+      .append(batchesAt([offset], { timestampMs: -1 }))
+      .commit({ type: "create", descriptor: descriptor(1, "compact") });
+    vi.setSystemTime(5_000 + offset);
+    if (offset < 2) local.rotate();
+  }
+  repairOf(local, [1, 3, 4], () => -1)(Infinity);
+  const times = [1, 3, 4].map((no) =>
+    local.shards.file(no)!.db.prepare("SELECT max_timestamp_ms FROM batches").pluck().get(),
+  );
+  expect(times).toEqual([5_000, 5_001, 5_002].map(encodeAppendTime));
+});
