@@ -1,7 +1,6 @@
 /** The storage thread's objects on real files in the test's own thread, so that every step is synchronous. */
-import { Offset } from "@vitrine/core";
 import { buildBatch } from "@vitrine/protocol";
-import type { AbortedTransaction, Batch, LogOp, OffsetRange, Ticket } from "@vitrine/storage/log";
+import type { AbortedTransaction, Batch, LogOp, Ticket } from "@vitrine/storage/log";
 import Database from "better-sqlite3";
 import { onTestFinished, vi } from "vitest";
 import { rotate } from "../../src/sqlite/files/file-maintenance.ts";
@@ -21,6 +20,8 @@ import type { Storage } from "../../src/sqlite/writing/storage.ts";
 import { type BatchSpec, makeBatch } from "./batches.ts";
 import { execute } from "./damaged-directory.ts";
 import { descriptor, freshDir, removeDir } from "./open-store.ts";
+
+export { aborted, numbers, range } from "../log/offsets.ts";
 
 export const LOG = descriptor();
 export const KIB = 1024;
@@ -139,14 +140,6 @@ export function failing(sqliteCode: string): () => never {
   };
 }
 
-export function range(from: number, upTo: number): OffsetRange {
-  return { from: Offset(from), upTo: Offset(upTo) };
-}
-
-export function numbers(from: number, upTo: number, step = 1): number[] {
-  return Array.from({ length: Math.ceil((upTo - from) / step) }, (_, at) => from + at * step);
-}
-
 export function batchesAt(offsets: readonly number[], spec: Omit<BatchSpec, "baseOffset"> = {}): Batch[] {
   return offsets.map((baseOffset) => makeBatch({ baseOffset, ...spec }));
 }
@@ -160,10 +153,6 @@ export function batchWithKeys(
   const value = Buffer.alloc(valueBytes);
   const records = keys.map((key) => ({ key: key === null ? null : Buffer.from(key), value, timestampMs: 1000 }));
   return batchOf(buildBatch(records, { baseOffset, leaderEpoch: 0, ...options }));
-}
-
-export function aborted(first: number, marker: number, stable = marker + 1, producerId = 7): AbortedTransaction {
-  return { producerId, firstOffset: Offset(first), lastOffset: Offset(marker), lastStableOffset: Offset(stable) };
 }
 
 export function abortOp(transaction: AbortedTransaction, { key } = LOG): LogOp & { readonly type: "aborted" } {

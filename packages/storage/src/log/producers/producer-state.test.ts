@@ -1,7 +1,8 @@
 import { Offset } from "@vitrine/core";
 import * as fc from "fast-check";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { testBatch } from "../../../test/log/batches.ts";
+import { numbers } from "../../../test/log/offsets.ts";
 import { nextSequence, ProducerState } from "./producer-state.ts";
 
 const PID = 7;
@@ -212,4 +213,68 @@ describe("producer state", () => {
     producers.clear();
     expect(producers.takeChanges()).toEqual({ changed: [], removed: [PID] });
   });
+});
+
+test("control batches and batches without a sequence number bypass the sequence", () => {
+  const producers = written(2);
+  expect([meta(2, 9, { isControl: true }), meta(2, -1)].map((batch) => producers.check(batch))).toEqual([OK, OK]);
+  producers.append(meta(2, -1), Offset(0));
+  expect(producers.check(meta(3, 2))).toEqual(OK);
+  producers.append({ ...meta(3, -1, { records: 3 }), isTransactional: true }, Offset(0));
+  expect(producers.get(PID)!.batches[2]).toMatchObject({ baseSequence: -1, lastSequence: -1 });
+  for (const batch of [meta(6, -1), meta(6, 0, { producerEpoch: 1 })])
+    expect(producers.check(batch)).toEqual({ kind: "error", error: "INVALID_TXN_STATE" });
+  producers.clear();
+  expect([producers.size, producers.transactions.firstOffset]).toEqual([0, Infinity]);
+});
+
+test.each([
+  [32_766, "INVALID_PRODUCER_EPOCH"],
+  [32_767, "ok"],
+])("a marker that does not bump the epoch %i is %s (L72)", (producerEpoch, result) => {
+  const producers = new ProducerState();
+  producers.append({ ...meta(0, 0, { producerEpoch }), isTransactional: true }, Offset(0));
+  expect(producers.checkMarker({ producerId: PID, producerEpoch, coordinatorEpoch: 0, transactionVersion: 2 })).toBe(
+    result,
+  );
+});
+
+test.each([
+  [20, 10, 5],
+  [101, 0, 1],
+])("of %i batches with the high watermark at %i, those from %i are kept (L35)", (count, highWatermark, from) => {
+  expect(
+    written(count, highWatermark)
+      .get(PID)!
+      .batches.map(({ baseOffset }) => baseOffset),
+  ).toEqual(numbers(from, count));
+});
+
+test("a truncation or a restart at any offset of a transactional history restores the state there (L35)", () => {
+  /** `w` writes, `m` is a marker, and capitals bump the epoch. */
+  const history = "mwwMwmmWwM";
+  const stateAt = (end: number, highWatermark: number) => {
+    const producers = new ProducerState();
+    let producerEpoch = 0;
+    for (const [offset, step] of history.slice(0, end).split("").entries()) {
+      if (step < "a") producerEpoch++;
+      const isControl = step.toLowerCase() === "m";
+      const batch = { ...meta(offset, offset, { producerEpoch, isControl }), isTransactional: true, producerId: 0 };
+      producers.append(batch, Offset(0), isControl ? { commits: true, coordinatorEpoch: offset } : null);
+    }
+    producers.transactions.onHighWatermark(Offset(highWatermark));
+    return producers;
+  };
+  for (const end of numbers(0, history.length + 1))
+    for (const highWatermark of numbers(0, end + 1)) {
+      const [expected, truncated] = [stateAt(end, highWatermark), stateAt(history.length, highWatermark)];
+      truncated.takeChanges();
+      truncated.truncateFromEnd(Offset(end), Offset(highWatermark));
+      expect(truncated.takeChanges().changed).toHaveLength(end % history.length === 0 ? 0 : 1);
+      for (const { entries, transactions } of [
+        truncated,
+        new ProducerState(expected.entries, () => {}, { highWatermark }),
+      ])
+        expect([entries, transactions.firstOffset]).toEqual([expected.entries, expected.transactions.firstOffset]);
+    }
 });

@@ -1,6 +1,6 @@
 import { Offset } from "@vitrine/core";
 import * as fc from "fast-check";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { EpochCache, type EpochEntry } from "./epoch-cache.ts";
 
 const entries = (...pairs: [number, number][]): EpochEntry[] =>
@@ -128,4 +128,32 @@ describe("epoch cache", () => {
       }),
     );
   });
+});
+
+test.each([
+  [1, 9],
+  [2, 5],
+])("stored entries must increase: epoch %i at %i cannot follow epoch 1 at 5", (epoch, start) => {
+  expect(
+    () =>
+      new EpochCache([
+        { epoch: 1, startOffset: Offset(5) },
+        { epoch, startOffset: Offset(start) },
+      ]),
+  ).toThrow(Error);
+});
+
+test("an offset belongs to the last epoch that began at or before it, and only real changes are reported", () => {
+  const onChange = vi.fn<() => void>();
+  const epochs = new EpochCache(
+    [2, 4].map((epoch) => ({ epoch, startOffset: Offset(epoch) })),
+    onChange,
+  );
+  expect([1, 2, 3, 4].map((offset) => epochs.epochAt(offset))).toEqual([-1, 2, 2, 4]);
+  epochs.assign(4, Offset(4));
+  epochs.truncateFromStart(Offset(2));
+  epochs.truncateFromEnd(Offset(5));
+  epochs.clear();
+  epochs.clear();
+  expect(onChange).toHaveBeenCalledOnce();
 });

@@ -1,10 +1,14 @@
-import { Offset, Uuid } from "@vitrine/core";
-import { expect, test } from "vitest";
-import { testBatch } from "../../../test/log/batches.ts";
+import { Offset, Uuid, ZERO_UUID } from "@vitrine/core";
+import { expect, test, vi } from "vitest";
+import { appendAll, testBatch } from "../../../test/log/batches.ts";
+import { aborted, range } from "../../../test/log/offsets.ts";
 import { descriptorOf } from "../../../test/log/store-driver.ts";
-import { ROW_BYTES } from "./batch-rows.ts";
+import { emptyDisk, MemoryDisk } from "../memory/memory-disk.ts";
 import { MemoryLogStore } from "../memory/memory-log.ts";
-import type { LogEvent, PartitionLog } from "../partition-log.ts";
+import { emptyStoredLog } from "../memory/stored-log.ts";
+import type { LogEvent, PartitionLog, Ticket } from "../partition-log.ts";
+import { ROW_BYTES } from "./batch-rows.ts";
+import { QueuedStore } from "./queued-store.ts";
 
 const PAYLOAD = "x".repeat(39);
 /** The memory used by a batch with that payload. */
@@ -164,4 +168,104 @@ test("L48 high watermarks do not trigger a write, and are included in the next o
   disk.commitNext();
   const again = new MemoryLogStore(disk.crash());
   expect(again.logs.get(log.descriptor.key)!.highWatermark).toBe(1);
+});
+
+/** The test sends the disk's reports. */
+function scriptedStore() {
+  const disk = new MemoryDisk(emptyDisk(ZERO_UUID));
+  const onReport = vi.spyOn(disk, "onReport");
+  const store = new QueuedStore(disk, { tailBytesMax: 0 });
+  const events: LogEvent[] = [];
+  store.onEvent((event) => events.push(event));
+  return { store, disk, events, log: store.create(descriptorOf(0)), report: onReport.mock.calls[0]![0] };
+}
+
+test("a report may cover several tickets, but none twice or early, and a size counts only for the last", () => {
+  const { store, log, events, report } = scriptedStore();
+  const { key } = log.descriptor;
+  for (const offset of [0, 1, 2]) {
+    append(log, offset);
+    store.submitWrites();
+  }
+  const sizes = [{ key, ticket: 1 as Ticket, sizeBytes: 5, maxTimestampMs: 0 }];
+  const commit = (ticket: number) => report({ type: "committed", ticket: ticket as Ticket, sizes });
+  commit(2);
+  for (const ticket of [2, 4]) expect(() => commit(ticket)).toThrow(`ticket ${ticket}`);
+  expect([log.durableEndOffset, log.sizeBytes, store.health.uncommittedBytes]).toEqual([2, 300, 100]);
+  store.create(descriptorOf(1));
+  commit(3);
+  commit(store.submitWrites());
+  expect(events).toStrictEqual(
+    [key, key, descriptorOf(1).key].map((each, at) => ({ type: "committed", ticket: 2 + at, logs: [each] })),
+  );
+});
+
+test("a failure report takes the store offline, and ends its writes", () => {
+  const { store, disk, log, report } = scriptedStore();
+  append(log, 0);
+  expect([store.checkpointPending, store.lostMetadata, store.earlierIncarnations]).toEqual([true, false, []]);
+  report({ type: "damaged", key: descriptorOf(9).key, range: range(0, 1), reason: "of a removed log" });
+  report({ type: "failed", reason: "EIO" });
+  expect([store.health.state, store.checkpointPending, store.submitWrites(), disk.pendingTickets]).toEqual([
+    "offline",
+    false,
+    0,
+    [],
+  ]);
+});
+
+test.each([{ topicName: "renamed" }, { retentionClass: "compact" }])(
+  "a log's new description is stored: %j",
+  async (change) => {
+    const { store, disk, log } = openStore(1);
+    append(log, 0);
+    const descriptor = { ...log.descriptor, ...change };
+    expect(store.create(descriptor).descriptor).toEqual(descriptor);
+    store.submitWrites();
+    log.setHighWatermark(Offset(1));
+    await store.close(1);
+    expect(disk.committed.logs.get(descriptor.key)).toMatchObject({ descriptor, highWatermark: 1 });
+  },
+);
+
+test("a removed log's state reaches neither its successor nor the producer budget", () => {
+  const { store, disk, log } = openStore(1);
+  appendAll(log, { baseOffset: 0, records: 2, producerId: 1, baseSequence: 0 });
+  store.submitWrites();
+  disk.settle();
+  expect([store, new MemoryLogStore(disk.committed)].map(({ producerBudget }) => producerBudget.ids)).toEqual([1, 1]);
+  log.setHighWatermark(Offset(1));
+  store.remove(log.descriptor.key);
+  expect(store.checkpointPending).toBe(false);
+  log.setLogStartOffset(Offset(1));
+  store.create(log.descriptor);
+  store.submitWrites();
+  disk.settle();
+  expect([[...disk.committed.logs.values()], store.producerBudget.ids]).toEqual([[emptyStoredLog(log.descriptor)], 0]);
+});
+
+test("the memory of recent batches counts each buffer once", () => {
+  const { store, disk, log } = openStore(9);
+  expect(store.recentBatchesBytes()).toBe(0);
+  append(log, 0);
+  const firstBytes = store.recentBatchesBytes();
+  vi.spyOn(disk, "adopt").mockReturnValue(new Uint8Array(5_000).subarray(0, 100));
+  append(log, 1, 2);
+  Object.assign(disk, { reusableBytes: 7 });
+  expect([firstBytes, store.recentBatchesBytes() - firstBytes]).toEqual([100 + 16 * (ROW_BYTES - 8), 5_007]);
+});
+
+test("a read that found a gap continues on disk if the tail has moved, and drops what was truncated", () => {
+  const { store, disk, log, events, report } = scriptedStore();
+  append(log, 0, 1, 2);
+  const read = vi.spyOn(disk, "read").mockImplementation(() => {});
+  log.readCold(1, { ...range(0, 9), maxBytes: 999, includesAborted: true });
+  store.submitWrites();
+  disk.settle();
+  report({ type: "read", id: 1, batches: [] });
+  expect(read.mock.calls.map(([, , spec]) => spec)).toMatchObject([range(0, 0), range(0, 3)]);
+  log.truncateTo(Offset(2));
+  const batches = [1, 2].map((baseOffset) => testBatch({ baseOffset }));
+  report({ type: "read", id: 1, batches, aborted: [aborted(0, 1, 0), aborted(0, 2)] });
+  expect(events.at(-1)).toEqual({ type: "read", id: 1, batches: batches.slice(0, 1), aborted: [aborted(0, 1, 0)] });
 });

@@ -2,6 +2,7 @@ import { Offset } from "@vitrine/core";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { testBatch } from "../../../test/log/batches.ts";
+import { numbers, range } from "../../../test/log/offsets.ts";
 import type { Batch } from "../types.ts";
 import { ROW_BYTES } from "./batch-rows.ts";
 import { RecentBatches } from "./recent-batches.ts";
@@ -128,4 +129,59 @@ test.each([
   recent.push(batches.at(-1)!, 2);
   const read = recent.read({ from: recent.start, upTo: Offset(end + 1), maxBytes: Infinity });
   expect(read).toEqual(batches.slice(-retained - 1));
+});
+
+/** Each batch has 100 bytes of a buffer of `bufferBytes`, and its offset as its age. */
+function pushAll(recent: RecentBatches, from: number, upTo: number, bufferBytes = 100): RecentBatches {
+  for (const baseOffset of numbers(from, upTo))
+    recent.push({ ...testBatch({ baseOffset }), bytes: new Uint8Array(bufferBytes).subarray(0, 100) }, baseOffset);
+  return recent;
+}
+
+test.each([
+  [1, 16],
+  [17, 32],
+  [33, 64],
+  [2_049, 3_072],
+])("%i batches take %i rows", (count, capacity) => {
+  expect(pushAll(new RecentBatches(Offset(0)), 0, count).capacity).toBe(capacity);
+});
+
+test.each([
+  [96, 256, 192],
+  [95, 256, 95],
+  [32, 255, 192],
+  [31, 255, 31],
+  [0, 0, 16],
+])("the last %i of 256 batches, old below %i, keep %i of their 192 rows", (count, oldBelow, capacity) => {
+  const recent = pushAll(new RecentBatches(Offset(0)), 0, 256);
+  recent.dropBelow(Offset(256 - count));
+  const copiedBytes = recent.evictOld(oldBelow, Offset(0), 0);
+  expect([recent.capacity, copiedBytes]).toEqual([capacity, capacity < 192 ? count * ROW_BYTES : 0]);
+  expect(recent.read({ ...range(0, 999), maxBytes: 1e9 }).map(({ meta }) => meta.baseOffset)).toEqual(
+    numbers(256 - count, 256),
+  );
+});
+
+test.each([
+  [128, 64],
+  [32, 64],
+  [31, 31],
+])("with %i batches, the next chunk has %i rows: the spare one's if it fits", (count, rows) => {
+  const recent = pushAll(new RecentBatches(Offset(0)), 0, 256);
+  recent.dropBelow(Offset(256 - count));
+  expect(pushAll(recent, 256, 257).capacity).toBe(128 + rows);
+});
+
+test("an old batch that fills less than a quarter of its buffer is copied once, also at a reused offset (L79)", () => {
+  const recent = pushAll(pushAll(new RecentBatches(Offset(0)), 0, 1, 400), 1, 40, 401);
+  const copied = (oldBelow: number) => recent.evictOld(oldBelow, Offset(0), 0) / 100;
+  expect([20, 20, 40].map(copied)).toEqual([19, 0, 20]);
+  recent.truncateTo(Offset(38));
+  pushAll(recent, 38, 40, 401);
+  expect(copied(40)).toBe(2);
+  recent.restart(Offset(0));
+  pushAll(recent, 0, 9, 401);
+  expect([recent.evictOld(3, Offset(9), 0), recent.start]).toEqual([0, 3]);
+  expect([recent.evictOld(9, Offset(9), 2 * (100 + ROW_BYTES)), recent.start]).toEqual([200, 7]);
 });
