@@ -112,10 +112,14 @@ export class Retention {
   }
 
   #beginLookup(partition: Partition, setting: "retention.ms" | "retention.bytes"): (offset: Offset | null) => void {
+    const before = this.#partitions.topicConfig(partition.topicName);
     this.#pendingLookups += 1;
     return (offset) => {
       this.#pendingLookups -= 1;
       if (offset === null) return;
+      // The limit may have been raised or lifted during the lookup (B24).
+      const { values, cleanupPolicy } = this.#partitions.topicConfig(partition.topicName);
+      if (values.get(setting) !== before.values.get(setting) || !cleanupPolicy.delete) return;
       // The size limit protects the disk, so unfinished queue jobs cannot postpone it.
       if (setting === "retention.bytes") this.#deleteBefore(partition, offset, setting);
       else this.#deleteExpired(partition, Math.min(offset, partition.log.highWatermark));
