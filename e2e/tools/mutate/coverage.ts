@@ -18,7 +18,7 @@ interface CoveredFile {
 }
 
 /** The cost of a run that has no tests. */
-const RUN_OVERHEAD_MS = 20;
+const RUN_OVERHEAD_MS = 80;
 
 function includesSorted(sorted: Uint32Array, value: number): boolean {
   let [low, high] = [0, sorted.length];
@@ -36,10 +36,12 @@ export class Coverage {
   readonly reached = new Set<number>();
   /** The others were reached only while modules were loading. */
   readonly reachedAfterLoading = new Set<number>();
+  isIncomplete = false;
   readonly #files = new Map<string, CoveredFile>();
   readonly #detections = new Map<string, number>();
 
-  add(file: string, { tests, durationMs }: RunResult): void {
+  add(file: string, { outcome, tests, durationMs }: RunResult): void {
+    this.isIncomplete ||= outcome !== "passed";
     const setupProbes = new Set<number>();
     for (const { probes } of tests) {
       for (const probe of [...probes!.before, ...probes!.during]) this.reachedAfterLoading.add(probe);

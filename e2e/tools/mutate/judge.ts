@@ -11,6 +11,9 @@ export type Verdict =
 
 type Runner = Pick<TestRunner, "run" | "stop">;
 
+/** A new process first loads the sources, which must not use up the time of the mutant that it tries. */
+const COUNTED_LOAD_MAX_MS = 500;
+
 const countTests = (batches: readonly Batch[]) => batches.reduce((sum, { testIds }) => sum + testIds.length, 0);
 
 function runBatch(runner: Runner, { file, testIds, durationMs }: Batch, mutantId: number): Promise<RunResult> {
@@ -35,13 +38,14 @@ async function findFailure(runner: Runner, coverage: Coverage, batch: Batch, mut
   return undefined;
 }
 
-/** Starts no further tests after those that took `budgetMs` without a mutant. */
+/** Starts no further tests after `budgetMs`. */
 export async function judge(runner: Runner, coverage: Coverage, mutant: Mutant, budgetMs: number): Promise<Verdict> {
   const attempt = async (batches: readonly Batch[], reloads: boolean): Promise<Verdict> => {
     let [spentMs, testsRun] = [0, 0];
     if (reloads) runner.stop();
     for (const batch of batches) {
       if (spentMs >= budgetMs) break;
+      const startMs = performance.now();
       const result = await findFailure(runner, coverage, batch, mutant, reloads);
       if (result !== undefined) {
         coverage.recordDetection(mutant.file, batch.file);
@@ -50,7 +54,7 @@ export async function judge(runner: Runner, coverage: Coverage, mutant: Mutant, 
           by: `${batch.file}: ${result.failure}`,
         };
       }
-      spentMs += batch.durationMs;
+      spentMs += Math.min(Math.ceil(performance.now() - startMs), batch.durationMs + COUNTED_LOAD_MAX_MS);
       testsRun += batch.testIds.length;
     }
     if (reloads) runner.stop();
@@ -58,7 +62,9 @@ export async function judge(runner: Runner, coverage: Coverage, mutant: Mutant, 
   };
 
   const batches = coverage.batchesFor(mutant.file, mutant.probes);
-  if (batches.length === 0) return { status: "not-reached" };
+  // A file that fails without a mutant reports no probes, and may have been the one that loaded the module.
+  const mayBeHidden = mutant.isOutsideFunctions && coverage.isIncomplete;
+  if (batches.length === 0 && !mayBeHidden) return { status: "not-reached" };
   const verdict = await attempt(batches, false);
   const mayBeConstant = mutant.isOutsideFunctions || !mutant.probes.some((it) => coverage.reachedAfterLoading.has(it));
   if (verdict.status !== "survived" || !mayBeConstant) return verdict;
