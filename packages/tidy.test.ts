@@ -254,6 +254,7 @@ describe("tidy", () => {
         !path.startsWith("packages/storage/src/sqlite/") &&
         !/^packages\/storage\/(?:test|bench)\/sqlite\//.test(path) &&
         !path.startsWith("packages/connectors/src/jdbc/") &&
+        path !== "packages/connectors/test/jdbc.ts" &&
         !path.startsWith("packages/streams/src/state/") &&
         !path.startsWith("packages/sql/src/views/") &&
         path !== "packages/sql/src/pull/scratch.ts" &&

@@ -46,7 +46,7 @@ export async function postgresDatabase(server: TestPostgres, setup = ""): Promis
   const types = { getTypeParser: () => String };
   return {
     url: `postgresql://vitrine@127.0.0.1:${server.port}/postgres?sslmode=disable`,
-    run: async (sql) => void (await client.query(sql)),
+    run: (sql) => client.query(sql).then(() => undefined),
     rows: async (text) => (await client.query({ text, types, rowMode: "array" })).rows.map(rowText),
   };
 }

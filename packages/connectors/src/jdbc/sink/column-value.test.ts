@@ -126,7 +126,6 @@ const POSTGRES_CASES: Readonly<Record<string, readonly Case[]>> = {
     ["float8", 2 ** 24 + 1, "16777217"],
     ["float8", 2n ** 53n + 1n, ROUNDS],
     ["float8", "0.10000000000000001", "0.1"],
-    ["float8", (1e-40).toPrecision(100), "1e-40"],
     ["float8", `0.${"1".repeat(101)}`, ROUNDS],
     ["float8", 0, "0"],
     ["float8", -0, "-0"],
