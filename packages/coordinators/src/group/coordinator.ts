@@ -35,7 +35,6 @@ import { alterShareOffsets, deleteShareOffsets, describeShareOffsets } from "./c
 import { readShareState, writeShareState } from "./commands/share-state.ts";
 import { syncGroup } from "./commands/sync-group.ts";
 import type { ConsumerGroup } from "./consumer-group/consumer-group.ts";
-import { deleteConsumers } from "./consumer-group/migration.ts";
 import { onMemberTimeout, startConsumers } from "./consumer-group/member-expiry.ts";
 import { TopicRegexes, type CompileTopicRegex } from "./consumer-group/topic-regexes.ts";
 import type { DecisionContext, Command, CommandType, Decision, DeletedTopic } from "./coordinator-types.ts";
@@ -278,7 +277,6 @@ export class GroupCoordinator {
     const groupId = "groupId" in command ? command.groupId : (command as Command<"joinGroup">).request.groupId;
     const group = this.#shard.durable.consumers.get(groupId);
     if (!group || group.members.size > 0 || command.type !== "joinGroup") return group ?? null;
-    if (draft.context.writeError === null) deleteConsumers(draft, group);
     return draft.context.writeError === null ? null : group;
   }
 

@@ -372,3 +372,19 @@ describe("protocol migration", () => {
     expect([group.group.type, classic.has.length]).toEqual(["classic", 6]);
   });
 });
+
+test.each([
+  ["stale", 10_000, "UNKNOWN_MEMBER_ID"],
+  ["", 1, "INVALID_SESSION_TIMEOUT"],
+])(
+  "an empty consumer group survives a rejected JoinGroup with the id %j (GC82)",
+  (memberId, sessionTimeoutMs, error) => {
+    const group = new ConsumerTest();
+    const a = group.consumer("a");
+    a.beat();
+    a.leave();
+    group.commit(7);
+    expect(errorOf(group.joined(group.join(memberId, { sessionTimeoutMs }))!)).toBe(error);
+    expect(group.group).toMatchObject({ type: "consumer", offsets: [{ offset: 7 }] });
+  },
+);

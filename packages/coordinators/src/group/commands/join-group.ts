@@ -2,6 +2,7 @@
 import type { GroupMetadataValue, JoinGroupRequest } from "@vitrine/protocol/types";
 import type { ClassicGroup } from "../classic-group.ts";
 import { NO_ASSIGNMENT, hasSameProtocols, type ClassicMember, type MemberProtocol } from "../classic-member.ts";
+import { deleteConsumers } from "../consumer-group/migration.ts";
 import type { Client, Command, Token } from "../coordinator-types.ts";
 import {
   respondToJoin,
@@ -46,6 +47,9 @@ export function joinGroup(draft: Draft, { token, request, client }: Command<"joi
   if (!known && memberId !== "") return draft.respond(token, joinError("UNKNOWN_MEMBER_ID", memberId));
   if (!known && groups.size >= GROUPS_MAX)
     return draft.respond(token, joinError("COORDINATOR_NOT_AVAILABLE", memberId));
+  // Only now, because after a rejected request the offsets would be left without a group.
+  const emptyConsumerGroup = draft.shard.durable.consumers.get(groupId);
+  if (emptyConsumerGroup) deleteConsumers(draft, emptyConsumerGroup);
   const group = known ?? draft.newGroup(groupId);
   const join: Join = {
     token,
