@@ -91,7 +91,8 @@ export class VoterProgress {
   #replica(nodeId: NodeId): ReplicaProgress {
     let replica = this.#replicas.get(nodeId);
     if (!replica) {
-      if (this.#replicas.size - this.#voters.length >= this.#observersMax) this.#forgetOldestObserver();
+      const otherVoterCount = this.#voters.length - 1;
+      if (this.#replicas.size - otherVoterCount >= this.#observersMax) this.#forgetOldestObserver();
       replica = newProgress(false);
       this.#replicas.set(nodeId, replica);
     }
