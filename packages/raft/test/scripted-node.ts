@@ -1,7 +1,17 @@
 /** One node whose peers are scripted by the test. */
 import { Offset, ZERO_UUID, type ErrorName, type Uuid } from "@vitrine/core";
 import { expect } from "vitest";
-import type { FetchRequest, RaftEffect, RaftRequest, RaftResponse, VoteRequest } from "../src/index.ts";
+import type {
+  BeginQuorumEpochRequest,
+  FetchRequest,
+  FetchResponse,
+  RaftEffect,
+  RaftEvent,
+  RaftRequest,
+  RaftResponse,
+  SendFailure,
+  VoteRequest,
+} from "../src/index.ts";
 import { makeBatch } from "./batches.ts";
 import { TestNode, type Reply, type Envelope, type NodeOptions, type Wire } from "./test-node.ts";
 
@@ -33,6 +43,43 @@ export class ScriptedNode {
 
   get view() {
     return this.node.raft!.view();
+  }
+
+  get raft() {
+    return this.node.raft!;
+  }
+
+  step(event: RaftEvent): void {
+    this.node.step(event, this.nowMs);
+  }
+
+  /** Fails the latest request of this type that was sent to node `to`. */
+  fail(to: number, type: RaftRequest["type"], reason: SendFailure = "timeout"): void {
+    const sent = this.wire.sent.findLast((envelope) => envelope.to === to && envelope.request.type === type)!;
+    this.node.failed(sent, reason, this.nowMs);
+  }
+
+  /** The requests that the action causes, each as `vote 2`. */
+  sentBy(action: () => unknown): string[] {
+    const before = this.wire.sent.length;
+    action();
+    this.commit();
+    return this.wire.sent.slice(before).map(({ request, to }) => `${request.type} ${to}`);
+  }
+
+  /** Follows node 2 in epoch 1, and stores this many committed records. */
+  replicate(count: number): this {
+    const texts = Array.from({ length: count }, (_, at) => ({ at, epoch: 1, text: "r" }));
+    this.request(begin({ leaderId: 2, epoch: 1 }));
+    this.respond(2, fetched({ epoch: 1, leaderId: 2, texts, highWatermark: count }));
+    this.commit();
+    return this;
+  }
+
+  restart(): this {
+    this.node.crash(0);
+    this.node.start(this.nowMs);
+    return this;
   }
 
   tick(ms = 0): void {
@@ -110,7 +157,7 @@ export function vote(options: { granted: boolean; epoch: number; leaderId?: numb
   return { type: "vote", error: "NONE", leaderEpoch: epoch, leaderId, voteGranted: granted };
 }
 
-export function begin(options: { leaderId: number; epoch: number }): RaftRequest {
+export function begin(options: { leaderId: number; epoch: number }): BeginQuorumEpochRequest {
   const { leaderId, epoch } = options;
   return {
     type: "beginQuorumEpoch",
@@ -145,7 +192,7 @@ export function fetched(options: {
   texts?: readonly { at: number; epoch: number; text: string }[];
   diverging?: { epoch: number; endOffset: number };
   error?: ErrorName;
-}): RaftResponse {
+}): FetchResponse {
   return {
     type: "fetch",
     error: options.error ?? "NONE",
