@@ -1,97 +1,9 @@
-import { Uuid } from "@vitrine/core";
-import type { LogKey } from "@vitrine/storage/log";
 import { expect, test } from "vitest";
-import { Disk } from "../../test/disk.ts";
-import { hasValidCrc, makeBatch, makeMarker } from "../../test/test-batch.ts";
+import { hasValidCrc } from "../../test/test-batch.ts";
+import { manyRecords, planned, records, Replica, requested, response, session, waiting } from "../../test/test-plan.ts";
 import { DiskLatency } from "../disk-latency.ts";
-import { FetchPlan, type PlannedFetchResponse } from "./fetch-plan.ts";
-import { FetchPlans } from "./fetch-plans.ts";
-import { Partition } from "../partition.ts";
-import { partitionKey, type PlannedFetch } from "./planned-fetch.ts";
 import { DEFAULT_REPLICATION_SETTINGS as settings } from "../settings.ts";
-
-const TOPIC = Uuid("AAAAAAAAAAAAAAAAAAAAAQ");
-
-class Replica {
-  readonly disk = new Disk(1);
-  readonly #store = this.disk.open();
-
-  partition(index: number, leader = 2, leaderEpoch = 1): Partition {
-    const log = this.#store.create({
-      key: `${TOPIC}-${index}` as LogKey,
-      topicId: TOPIC,
-      partition: index,
-      topicName: "t",
-      retentionClass: "d",
-    });
-    const partition = new Partition({
-      topicId: TOPIC,
-      topicName: "t",
-      index,
-      localId: 1,
-      log,
-      settings,
-      markerBatch: makeMarker,
-      effects: [],
-    });
-    this.follow(partition, leader, leaderEpoch);
-    return partition;
-  }
-
-  follow(partition: Partition, leader: number, leaderEpoch: number): void {
-    const assignment = {
-      leader,
-      leaderEpoch,
-      partitionEpoch: leaderEpoch,
-      replicas: [1, 2, 3],
-      isr: [leader],
-      elr: [],
-      leaderRecoveryState: 0,
-    };
-    partition.applyMetadata(assignment, { liveness: new Map(), minIsr: 1, nowMs: 0 });
-  }
-
-  commit(): void {
-    this.disk.submitWrites();
-    this.disk.commit();
-  }
-}
-
-function planned(...indexes: number[]) {
-  const replica = new Replica();
-  const partitions = indexes.map((index) => replica.partition(index));
-  const disk = new DiskLatency();
-  const plan = new FetchPlan(2, settings, disk);
-  for (const partition of partitions) plan.add(partition);
-  const commit = () => {
-    replica.commit();
-    for (const partition of partitions) plan.onCommitted(partition);
-  };
-  return { replica, disk, plan, partitions, commit };
-}
-
-type Item = Partial<Omit<PlannedFetchResponse["partitions"][number], "key">> & { index: number };
-
-function response(sessionId: number, ...items: Item[]): PlannedFetchResponse {
-  const data = { error: "NONE", highWatermark: 0, logStartOffset: 0, divergingEpoch: null, records: null } as const;
-  return {
-    error: "NONE",
-    sessionId,
-    partitions: items.map(({ index, ...item }) => ({ ...data, ...item, key: partitionKey({ topicId: TOPIC, index }) })),
-  };
-}
-
-const records = (baseOffset: number) => makeBatch({ value: 7, baseOffset, leaderEpoch: 1 }).bytes;
-/** Large enough to make the follower fetch ahead. */
-const manyRecords = (baseOffset: number) =>
-  makeBatch({ value: 7, baseOffset, leaderEpoch: 1, sizeBytes: 16_384 }).bytes;
-const requested = (request: PlannedFetch | null) =>
-  request?.partitions.map(({ partitionIndex, fetchOffset, durableEndOffset }) => [
-    partitionIndex,
-    fetchOffset,
-    durableEndOffset,
-  ]);
-const session = (request: PlannedFetch | null) => request && [request.sessionId, request.sessionEpoch];
+import { FetchPlans } from "./fetch-plans.ts";
 
 test("F12 after a large response, the follower fetches ahead, then waits for its disk, then long-polls", () => {
   const { commit, plan } = planned(0);
@@ -157,15 +69,6 @@ test("F12 a disk counts as slow by its reported latency, unless the CPUs are sat
   };
   expect([commits(0.5, 0.1), commits(5, 0.1), commits(5, 4), commits(5, 0.1)]).toEqual([false, true, false, true]);
 });
-
-/** A plan with an open session, whose second request is parked at the leader. */
-function waiting(...indexes: number[]) {
-  const all = planned(...indexes);
-  all.plan.next(0);
-  all.plan.onResponse(1, response(9, ...indexes.map((index) => ({ index }))), hasValidCrc, 0);
-  expect([requested(all.plan.next(0)), all.plan.next(0)]).toEqual([[], null]);
-  return all;
-}
 
 test("F13 added partitions overtake a parked request, and the new request lists only them", () => {
   const { replica, plan, partitions } = waiting(0, 1);
@@ -331,4 +234,103 @@ test("F15 a partition that gets a stale response and is removed before the next 
   plan.remove(partitions[0]!);
   replica.commit();
   expect(plan.next(3)?.forgotten.map(({ partitionIndex }) => partitionIndex)).toEqual([0]);
+});
+
+test.each([
+  ["INVALID_FETCH_SESSION_EPOCH", null],
+  ["FETCH_SESSION_TOPIC_ID_ERROR", null],
+  ["UNKNOWN_SERVER_ERROR", 20],
+  ["no response", 20],
+] as const)(
+  "after %s, the session restarts with the backoff %s, although the disk is busy (F14)",
+  (error, backoffMs) => {
+    const { plan } = waiting(0);
+    plan.onResponse(2, response(9, { index: 0, records: manyRecords(0) }), hasValidCrc, 0);
+    plan.next(0);
+    if (error === "no response") plan.onFailure(3, 0);
+    else plan.onResponse(3, { ...response(0), error }, hasValidCrc, 0);
+    expect([plan.nextDeadlineMs, session(plan.next(backoffMs ?? 0))]).toEqual([backoffMs, [9, 0]]);
+  },
+);
+
+test("errors of overtaken and completed requests are ignored (F13)", () => {
+  const { replica, plan } = waiting(0);
+  plan.add(replica.partition(1));
+  plan.next(0);
+  for (const requestId of [1, 2])
+    plan.onResponse(requestId, { ...response(0), error: "UNKNOWN_SERVER_ERROR" }, hasValidCrc, 0);
+  plan.onFailure(1, 0);
+  expect(plan.next(0)).toBeNull();
+  plan.onResponse(3, response(9), hasValidCrc, 0);
+  expect(session(plan.next(0))).toEqual([9, 3]);
+});
+
+test("a pause that ends while a request is parked overtakes it (F14)", () => {
+  const { replica, plan, commit } = waiting(0);
+  plan.add(replica.partition(1));
+  plan.next(0);
+  plan.onResponse(2, response(9, { index: 0, error: "UNKNOWN_LEADER_EPOCH" }), hasValidCrc, 0);
+  commit();
+  expect([plan.changedCount, plan.nextDeadlineMs, plan.next(19)]).toEqual([0, 20, null]);
+  expect(plan.next(20)).toMatchObject({ partitions: [{ partitionIndex: 0 }], forgotten: [] });
+});
+
+test("without a session, every request lists all partitions, and an overtaken one is abandoned (F15)", () => {
+  const { replica, plan, partitions } = planned(...Array.from({ length: 251 }, (_, index) => index));
+  plan.next(0);
+  plan.onResponse(1, response(0), hasValidCrc, 0);
+  expect(plan.next(0)?.maxWaitMs).toBe(500);
+  plan.add(replica.partition(251));
+  const next = plan.next(0);
+  expect([session(next), next?.partitions.length, plan.size]).toEqual([[0, 0], 252, 252]);
+  plan.onResponse(2, response(0, { index: 0, records: records(0) }), hasValidCrc, 0);
+  expect(partitions[0]!.log.logEndOffset).toBe(0);
+});
+
+test("a partition that has failed leaves the plan", () => {
+  const { plan } = waiting(0);
+  plan.onResponse(2, response(9, { index: 0, records: manyRecords(0) }), hasValidCrc, 0);
+  plan.next(0);
+  plan.onResponse(3, response(9, { index: 0, error: "OFFSET_OUT_OF_RANGE" }), hasValidCrc, 0);
+  expect([plan.size, plan.changedCount, plan.next(0)]).toEqual([0, 0, null]);
+});
+
+test("throttled partitions are fetched when their own pauses end, and their bytes are counted", () => {
+  const counted: number[] = [];
+  const plans = new FetchPlans(settings, {
+    isActive: true,
+    pauseMs: ({ index }, nowMs) => Math.max(0, 100 * index - nowMs),
+    recordFetched: (_partition, bytes) => void counted.push(bytes),
+  });
+  const replica = new Replica();
+  const partitions = [1, 2, 3].map((index) => replica.partition(index));
+  for (const partition of partitions) plans.sync(partition);
+  expect([plans.next(0), plans.nextDeadlineMs]).toEqual([[], 100]);
+  expect(plans.next(100).map(requested)).toEqual([[[1, 0, 0]]]);
+  plans.onFailure({ leader: 2, requestId: 1 }, 100);
+  expect(plans.nextDeadlineMs).toBe(120);
+  plans.remove(partitions[0]!);
+  expect(plans.nextDeadlineMs).toBe(200);
+  plans.remove(partitions[2]!);
+  expect(plans.next(200)).toMatchObject([{ partitions: [{ partitionIndex: 2 }], forgotten: [] }]);
+  plans.onResponse({ leader: 2, requestId: 2 }, response(9, { index: 2, records: records(0) }), hasValidCrc, 200);
+  expect([counted, plans.nextDeadlineMs]).toEqual([[records(0).length], null]);
+});
+
+test("a replica under repair is not fetched, and only a new leader epoch cancels a backoff (DR6, F14)", () => {
+  const replica = new Replica();
+  const plans = new FetchPlans(settings);
+  const partition = replica.partition(0);
+  const requestsAfterSync = () => {
+    plans.sync(partition);
+    return plans.next(0).length;
+  };
+  partition.isRepairing = true;
+  expect(requestsAfterSync()).toBe(0);
+  partition.isRepairing = false;
+  expect(requestsAfterSync()).toBe(1);
+  plans.onFailure({ leader: 2, requestId: 1 }, 0);
+  expect(requestsAfterSync()).toBe(0);
+  replica.follow(partition, 2, 2);
+  expect(requestsAfterSync()).toBe(1);
 });

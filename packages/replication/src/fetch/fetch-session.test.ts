@@ -213,3 +213,64 @@ test("F13 a superseded request serves no position of its successor, and watches 
   cache.touch("log 1");
   expect([indexes(second), woken]).toEqual([[], []]);
 });
+
+test("session ids are unique and never 0, and a request without partitions gets none", () => {
+  const ids = [0, 5, 5, 6];
+  const cache = new FetchSessions({ newSessionId: () => ids.shift()! });
+  const contexts = [[], [spec(0)], [spec(1)]].map((partitions) => begun(cache, { partitions }));
+  expect(contexts.map((context) => responded(context).sessionId)).toEqual([0, 5, 6]);
+  expect([cache.partitionsOf(6), cache.partitionsOf(7)]).toEqual([[spec(1)], null]);
+  expect([contexts[1]!.throttledSessionId, begun(cache, { sessionId: 5, sessionEpoch: 1 }).throttledSessionId]).toEqual(
+    [0, 5],
+  );
+  const none = contexts[0]!;
+  expect([none.isEmpty, none.isSuperseded, none.isCurrentSpec(spec(0)), none.isHighWatermarkDue(spec(0), 1)]).toEqual([
+    true,
+    false,
+    true,
+    false,
+  ]);
+});
+
+test("the least recently used session is evicted, but not an active follower's (F18)", () => {
+  const cache = sessions({ slots: 2 });
+  for (let i = 0; i < 3; i++) begun(cache, { partitions: [spec(0)] });
+  begun(cache, { sessionId: 101, sessionEpoch: 1 });
+  begun(cache, { partitions: [spec(0)] }, 1000);
+  expect([101, 102, 103].filter((id) => cache.partitionsOf(id))).toEqual([101, 103]);
+});
+
+test.each([true, false])(
+  "an unsent high watermark is due if the session awaits it: %s (F20)",
+  (awaitsHighWatermark) => {
+    const context = begun(sessions(), { awaitsHighWatermark, partitions: [spec(0)] });
+    expect(context.isHighWatermarkDue(spec(0), 0)).toBe(awaitsHighWatermark);
+    responded(context, summary(0));
+    expect([5, 6].map((offset) => context.isHighWatermarkDue(spec(0), offset))).toEqual([false, awaitsHighWatermark]);
+    expect(context.isHighWatermarkDue(spec(1), 6)).toBe(false);
+  },
+);
+
+test("a session is woken by its next request, and by a log only while it watches that log (F19)", () => {
+  const woken: string[] = [];
+  const cache = sessions({ onChange: (changeKey) => void woken.push(changeKey) });
+  const contexts = [0, 1, 2, 3].map(() => begun(cache, { partitions: [spec(0)] }));
+  for (const context of contexts) context.watch(spec(0), "log");
+  const emptied = begun(cache, { sessionId: 101, sessionEpoch: 1, forgotten: [spec(0), spec(9)] });
+  begun(cache, { sessionId: 102, sessionEpoch: -1 });
+  contexts[2]!.watch(spec(0), "recreated log");
+  cache.touch("log");
+  expect(woken.map((key) => contexts.findIndex(({ changeKey }) => changeKey === key))).toEqual([0, 1, 3]);
+  expect([emptied.isEmpty, indexes(emptied), emptied.isCurrentSpec(spec(0))]).toEqual([true, [], false]);
+  expect(responded(emptied, summary(0)).results).toHaveLength(1);
+});
+
+test("idle partitions are visited again on demand for consumers, and in a new broker epoch for followers", () => {
+  const woken: string[] = [];
+  const cache = sessions({ onChange: (changeKey) => void woken.push(changeKey) });
+  const contexts = [true, false].map((isFollower) => begun(cache, { isFollower, partitions: [spec(0)] }));
+  for (const context of contexts) responded(context, summary(0));
+  cache.touchConsumers();
+  expect([contexts.map(indexes), woken]).toEqual([[[], [0]], [contexts[1]!.changeKey]]);
+  expect(indexes(begun(cache, { sessionId: 101, sessionEpoch: 1, brokerEpoch: 3 }))).toEqual([0]);
+});
