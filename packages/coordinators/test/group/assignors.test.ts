@@ -130,3 +130,55 @@ describe("GC73", () => {
     expect(ofMember("m0")).toEqual([[4], [4]]);
   });
 });
+
+describe.each([true, false])("uniform, homogeneous: %s (GC73)", (isHomogeneous) => {
+  const assign = (reads: string[][], before?: ReturnType<Assignor>) =>
+    assignUniformly({ members: members(reads, before), isHomogeneous, partitionCounts, racksOf });
+
+  test("drops previous partitions that are unsubscribed, deleted or owned twice", () => {
+    const had = (...partitions: number[]) =>
+      new Map([
+        [id("t"), new Set([0])],
+        [id("u"), new Set(partitions)],
+      ]);
+    const before = new Map([
+      ["m0", had(3, 2)],
+      ["m1", had(2, 0)],
+    ]);
+    expect(Object.fromEntries(ownersOf(assign([["u"], ["u"], ["u"]], before)))).toEqual({
+      "u:2": "m0",
+      "u:0": "m1",
+      "u:1": "m2",
+    });
+  });
+
+  test("balances any previous assignment, and then leaves it alone", () => {
+    const random = seededRandom(5);
+    const someTopics = () => Object.keys(sizes).filter(() => random.nextUint32() % 3 > 0);
+    let before: ReturnType<Assignor> = new Map();
+    for (let round = 0; round < 40; round++) {
+      const common = someTopics();
+      const reads = Array.from({ length: round % 7 }, () => (isHomogeneous ? common : someTopics()));
+      const now = assign(reads, before);
+      const owners = [...ownersOf(now)];
+      const load = (memberId: string) => owners.filter(([, owner]) => owner === memberId).length;
+      const movable = owners.filter(([name, owner]) =>
+        reads.some((read, at) => read.includes(name[0]!) && load(`m${at}`) + 1 < load(owner)),
+      );
+      expect(movable).toEqual([]);
+      expect(assign(reads, now)).toEqual(now);
+      before = now;
+    }
+  });
+});
+
+test("range does not depend on the order in which members joined (GC73)", () => {
+  const readers = members([["u"], ["u"], ["u"], ["u"]]).map((member, at) => ({
+    ...member,
+    instanceId: at === 2 ? "z" : null,
+  }));
+  for (const order of [readers, readers.toReversed()]) {
+    const assigned = assignRanges({ members: order, isHomogeneous: true, partitionCounts, racksOf });
+    expect([[...ownersOf(assigned).values()], assigned.get("m3")!.size]).toEqual([["m2", "m0", "m1"], 0]);
+  }
+});

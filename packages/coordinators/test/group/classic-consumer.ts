@@ -131,7 +131,7 @@ export class ClassicConsumer {
 }
 
 /** ConsumerProtocolSubscription, version 1. */
-function subscriptionOf(topics: readonly string[], owned: readonly TopicAndPartitions[]): Uint8Array {
+export function subscriptionOf(topics: readonly string[], owned: readonly TopicAndPartitions[]): Uint8Array {
   const parts: number[] = [0, 1];
   const int32 = (value: number) =>
     parts.push((value >> 24) & 255, (value >> 16) & 255, (value >> 8) & 255, value & 255);

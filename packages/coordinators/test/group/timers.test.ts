@@ -33,3 +33,13 @@ test("equal deadlines come in the order in which they were set", () => {
   for (let due = timers.takeDue(5); due !== null; due = timers.takeDue(5)) taken.push(due);
   expect(taken).toEqual(Array.from({ length: 100 }, (_, i) => i));
 });
+
+test("deadlines survive while another one is brought forward many times", () => {
+  const timers = new Timers<string>();
+  timers.schedule("postponed", 1, "postponed");
+  timers.schedule("postponed", 900, "postponed");
+  for (let deadlineMs = 800; deadlineMs >= 500; deadlineMs--) timers.schedule("early", deadlineMs, "early");
+  expect([timers.size, timers.has("early"), timers.has("other")]).toEqual([2, true, false]);
+  expect([499, 500, 899, 900].map((nowMs) => timers.takeDue(nowMs))).toEqual([null, "early", null, "postponed"]);
+  expect(timers.nextDeadlineMs()).toBeNull();
+});
