@@ -112,13 +112,7 @@ export class ReceiptQueue {
     const n = this.#count++;
     const index = submission.count++;
     const last = this.#entries.at(-1);
-    if (
-      last !== undefined &&
-      "submission" in last &&
-      last.submission === submission &&
-      last.index + last.count === index
-    )
-      last.count += 1;
+    if (last !== undefined && "submission" in last && last.submission === submission) last.count += 1;
     else this.#entries.push({ n, submission, index, count: 1 });
   }
 
