@@ -175,3 +175,28 @@ test.each([
 ])("a read with %s gets %d", async (name, status) => {
   expect((await h.send("GET", "/topics", undefined, { [name]: '"other"' })).status).toBe(status);
 });
+
+test.each([
+  ["a,b\n1,2\n", "wait=5, return=minimal", 200, "failed offsets records taken topic"],
+  ["a,b", "wait=5;return=minimal", 200, "failed hint offsets records taken topic"],
+  ["a,b\n1,2\n3\n", "return=minimal", 207, "errors failed offsets records taken topic"],
+  ['a,b\n1,2\n3,"4', "return=minimal", 400, "error failed offsets records taken topic"],
+  ["a,a\n1,2\n", "return=minimal", 400, "error failed offsets records taken topic"],
+  ["a,b\n3\n", "return=minimal", 422, expect.not.stringContaining("topic") as string],
+  ["a,b\n1,2\n", "no-return=minimal", 200, "n offset partition"],
+])("the CSV %j with Prefer: %s gets %i", async (body, prefer, status, fields) => {
+  const response = await h.send("POST", "/topics/csv/records?separator=comma", body, {
+    "content-type": "text/csv",
+    prefer,
+  });
+  expect([response.status, Object.keys(response.json).toSorted().join(" ")]).toEqual([status, fields]);
+  expect(response.headers["connection"] === "close").toBe(status === 400);
+});
+
+test.each([
+  ["a,b\n3\n", false],
+  ['a,b\n1,2\n3,"4', true],
+])("the problem of %j reports whether the body was truncated (UP4)", async (body, truncated) => {
+  const { json } = await h.send("POST", "/topics/csv/records?separator=comma", body, { "content-type": "text/csv" });
+  expect(json).toMatchObject({ truncated, records: 1, receipts: [{ n: 0 }] });
+});

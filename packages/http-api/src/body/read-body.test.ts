@@ -1,12 +1,21 @@
-import type { IncomingMessage } from "node:http";
+import type { IncomingMessage, ServerResponse } from "node:http";
 import { PassThrough } from "node:stream";
 import { brotliCompressSync, deflateSync, gzipSync, zstdCompressSync } from "node:zlib";
 import { kafkaProblem } from "@vitrine/api";
 import Type from "typebox";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { after, problemFrom, useFakeClock } from "../../test/write-fixtures.ts";
 import { mediaType } from "./media-type.ts";
-import { abortBody, bufferedBody, IncompleteBodyError, readBody, rejectBody, throwIfInterrupted } from "./read-body.ts";
+import {
+  abortBody,
+  afterReply,
+  bufferedBody,
+  IncompleteBodyError,
+  readBody,
+  rejectBody,
+  rememberReply,
+  throwIfInterrupted,
+} from "./read-body.ts";
 import { readJson } from "./read-json.ts";
 
 const LIMITS = { bytesMax: 5, idleMs: 60_000 };
@@ -73,6 +82,16 @@ test("a body that has arrived is read synchronously, unless it is too large or r
   expect(whole.readableFlowing).toBe(true);
 });
 
+test("a callback waits for the socket's current response, if it has one", () => {
+  const [socket, reply, callback] = [{}, new PassThrough(), vi.fn<() => void>()];
+  afterReply(socket, callback);
+  rememberReply(socket, reply as unknown as ServerResponse);
+  afterReply(socket, callback);
+  expect(callback).not.toHaveBeenCalled();
+  reply.emit("finish");
+  expect(callback).toHaveBeenCalledOnce();
+});
+
 test("reading ends when the sender is idle, or the body is aborted or rejected", async () => {
   useFakeClock();
   const [idle, aborted, rejected] = [requestOf(), requestOf(), requestOf()];
@@ -130,6 +149,11 @@ test.each([
   ["{} []", { byte: 3 }, /x-ndjson/],
   ["{} 1", { byte: 3 }, /^$/],
   [Buffer.from("{Zoë}", "latin1"), { byte: 3, detail: expect.stringMatching(/UTF-8.*{Zoë}/) as string }, /charset=/],
+  [
+    Buffer.from(`"${"a".repeat(20)}ë${"b".repeat(20)}"`, "latin1"),
+    { detail: expect.stringMatching(/"a{12}ëb{11}"/) as string },
+    /charset=/,
+  ],
   ["[]", at(""), /^$/],
   ['{"count":"1"}', at("/count"), /^$/],
   ['{"cuont":1}', at("/cuont"), /count\?/],
