@@ -20,10 +20,11 @@ const TIMER_COUNTING_FILES = [
   "packages/live-client/src/queues/worker.test.ts",
   "packages/streams/src/async/async-mapper.test.ts",
 ];
-/** These files need a module's own timer to be fake, so no earlier file may have started it. */
+/** These files need a module's own timer or clock to be fake, so they cannot share that module with other files. */
 const ISOLATED_FILES = [
   ...TIMER_COUNTING_FILES,
   "packages/http-api/src/access/access-watch.test.ts",
+  "packages/http-api/src/shared-tail/delivery-queue.test.ts",
   "packages/http-api/src/subscriptions/session-access.test.ts",
 ];
 

@@ -18,12 +18,13 @@ export function holdCalls(engine: Engine, apiKey: number): () => void {
   return resolve;
 }
 
-/** The request still takes effect. */
+/** Sets the innermost error codes of the response. The request still takes effect. */
 export function failCalls(engine: Engine, apiKey: number, error: ErrorName): () => void {
-  const setErrors = (value: unknown) => {
-    if (typeof value !== "object" || value === null || ArrayBuffer.isView(value)) return;
+  const setErrors = (value: unknown): boolean => {
+    if (typeof value !== "object" || value === null || ArrayBuffer.isView(value)) return false;
+    if (Object.values(value).map(setErrors).includes(true)) return true;
     if ("errorCode" in value) value.errorCode = errorCode(error);
-    for (const member of Object.values(value)) setErrors(member);
+    return "errorCode" in value;
   };
   return interceptCalls(engine, apiKey, async (send) => {
     const result = structuredClone(await send());

@@ -182,6 +182,19 @@ describe("polling", () => {
     expect(await committed()).toEqual({ "t-0": 3, "t-1": 3 });
   });
 
+  test("several gaps of a partition between two responses are reported as one", async () => {
+    const { admin, session, write } = await startMember();
+    await poll(session, { limit: 1 });
+    for (const partition of [0, 1]) await finish(admin.deleteRecords(at(partition), 3));
+    const gone = new AbortController();
+    setTimeout(() => gone.abort(), 100);
+    await finish(poll(session, { waitMs: 700, signal: gone.signal }));
+    await write("t", 0, 3);
+    await finish(admin.deleteRecords(at(0), 5));
+    const { records, gaps } = await finish(poll(session, { waitMs: 700 }));
+    expect([records, gaps.filter(({ partition }) => partition === 0)]).toMatchObject([["0:5"], [{ from: 1, to: 5 }]]);
+  });
+
   test("offsets outside the log are reported once as gaps, to a client that is still connected", async () => {
     const { admin, join } = await start();
     await finish(admin.alterOffsets("g", [at(0, 1), at(1, 9)]));
@@ -230,6 +243,14 @@ describe("committing", () => {
     expect(await session.commit([at(0, 1)])).toEqual({ t: { 0: 1 } });
   });
 
+  test("a join releases revoked partitions, and announces the new ones (HM3)", async () => {
+    const { session, join } = await startMember();
+    join({ member: "b" });
+    await advance(HEARTBEAT_MS);
+    expect(await timed(session.untilStable(5_000, signal))).toEqual([undefined, 0]);
+    expect([session.assigned, await session.commit([at(0, 1)])]).toEqual([{ t: [0] }, { t: { 0: 1 } }]);
+  });
+
   test("a rejected commit names its partition", async () => {
     const { session } = await startMember();
     const problem = await rejectionOf(session.commit([{ ...at(1), metadata: "x".repeat(5_000) }]));
@@ -275,6 +296,14 @@ describe("the members of a process", () => {
     expect(sessions.ownerOf("h", at(1))).toBeNull();
     for (const other of [at(2), { topic: "u", partition: 0 }]) expect(sessions.ownerOf("g", other)).toBeNull();
     expect(sessions.isEmpty).toBe(false);
+  });
+
+  test("a gateway's members are named after it", async () => {
+    const { engine } = await start();
+    const sessions = new MemberSessions(Object.defineProperty(engine, "selfId", { value: null }), () => () => {});
+    const { names } = sessions.join("g", { topics: ["t"] }).session;
+    expect(names).toEqual({ group: "g", member: expect.stringMatching(/^gateway-\w{10}$/), servedBy: "gateway" });
+    await finish(sessions.closeAll());
   });
 
   test("a generated name identifies the process, and a missing member's problem says where it is", async () => {

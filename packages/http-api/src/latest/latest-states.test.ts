@@ -151,3 +151,20 @@ test("no table is started while those in use exceed the total limit (LV5)", asyn
   release();
   await others;
 });
+
+test("other work gets a turn after every 250 keys that are encoded or listed", async () => {
+  const { engine, read } = start();
+  const turnsWith = async (count: number) => {
+    engine.create(TOPIC);
+    append(
+      engine,
+      Array.from({ length: count }, (_, key) => ({ key: String(key) })),
+    );
+    await settle();
+    const reading = read();
+    let turns = 0;
+    while (typeof (await Promise.race([reading, new Promise(setImmediate)])) !== "string") turns++;
+    return turns;
+  };
+  expect((await turnsWith(1_000)) - (await turnsWith(249))).toBe(8);
+});

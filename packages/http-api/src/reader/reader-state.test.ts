@@ -138,3 +138,20 @@ test.each([4, 6])("RD12: resuming offset 5 at %i is a violation", (offset) => {
   expect([reader.peek(), reader.nextRequest()?.type]).toEqual([null, "resume"]);
   expect(() => reader.completed(sourceOf(offset))).toThrow("RD12");
 });
+
+test("completing a request that was not made is a violation (RD4)", () => {
+  expect(() => readerOf(sourceOf(0)).completed(null)).toThrow("RD4");
+});
+
+test("a source that rejoins elsewhere is a violation, unless the reader has ended (RD12)", () => {
+  const rejoining = () => {
+    const reader = readerOf({ ...sourceOf(5, { type: "caught-up" }), mayRejoin: () => true });
+    expect([reader.peek()?.type, reader.nextRequest()?.type]).toEqual(["caught-up", "rejoin"]);
+    return reader;
+  };
+  expect(() => rejoining().completed(sourceOf(6))).toThrow("RD12");
+  const ended = rejoining();
+  ended.end();
+  ended.completed(sourceOf(6));
+  expect(ended.peek()).toBeNull();
+});

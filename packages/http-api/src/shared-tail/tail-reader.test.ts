@@ -148,3 +148,23 @@ test.each<[Partial<ReaderOptions>, TailStart, seen: unknown[], isSearched: boole
   expect([seen, bounds && offsetsOf(bounds.latest)]).toEqual([[...offsets, "caught-up"], isSearched ? [10_001] : null]);
   expect([tails.fallbacks, tails.privateStreams.open]).toEqual([0, 0]);
 });
+
+test.each([
+  ["is recreated", false, ["gap", 0, "caught-up"]],
+  ["gets a substitute id", true, []],
+])("a shared reader whose topic %s follows its new id (TL8 CO8)", async (_name, hasSubstituteId, events) => {
+  const { engine, open } = start();
+  append(engine, 1);
+  await open();
+  const { reader, seen } = await open();
+  seen.length = 0;
+  const topicOf = engine.topic.bind(engine);
+  vi.spyOn(engine, "topic").mockImplementation((name) => ({
+    ...topicOf(name)!,
+    ...(hasSubstituteId && { hasSubstituteId }),
+  }));
+  engine.create(TOPIC);
+  append(engine, 1);
+  await advance(500);
+  expect([seen, reader.topicId]).toEqual([events, engine.topic(TOPIC)!.topicId]);
+});

@@ -1,6 +1,6 @@
 import { ApiKey } from "@vitrine/protocol/types";
 import { describe, expect, test } from "vitest";
-import { failCalls, holdCalls } from "../../test/engine-calls.ts";
+import { failCalls, holdCalls, interceptCalls } from "../../test/engine-calls.ts";
 import { groupBroker, HEARTBEAT_MS } from "../../test/group-broker.ts";
 import { recordsOf, sessionServer, typesOf } from "../../test/session-client.ts";
 import { advance, finish } from "../../test/stopped-clock.ts";
@@ -62,6 +62,29 @@ describe("joining", () => {
     const { frames } = await join({});
     expect(frames.at(-1)).toMatchObject({ t: "error", id: 1, problem: { kafka_error, group: "g" } });
     expect([typesOf(frames).includes("assigned"), memberSlots.open]).toEqual([false, 0]);
+  });
+
+  test("the assignment waits for offsets that a transaction is committing", async () => {
+    const { engine, join } = await start();
+    const restore = failCalls(engine, ApiKey.OffsetFetch, "UNSTABLE_OFFSET_COMMIT");
+    const { client, frames } = await join({});
+    await advance(3_000, 1_000);
+    expect(typesOf([...frames, ...client.take()])).toEqual(["subbed"]);
+    restore();
+    await advance(2_000, 1_000);
+    expect(recordsOf(client.take())).toEqual(ALL);
+  });
+
+  test("an assignment that a rebalance replaces during the offset lookup is not announced", async () => {
+    const { engine, join } = await start();
+    const release = holdCalls(engine, ApiKey.OffsetFetch);
+    const { client } = await join({ member: "a" });
+    await join({ member: "b" });
+    await advance(HEARTBEAT_MS);
+    release();
+    const frames = await client.received();
+    expect(frames.filter(({ t }) => t === "assigned")).toMatchObject([{ generation: 2, start: { t: "0:0" } }]);
+    expect(recordsOf(frames)).toEqual(ALL.slice(0, 3));
   });
 
   test("a member that cannot read leaves the group", async () => {
@@ -141,6 +164,22 @@ describe("acknowledgements", () => {
     expect(await client.send(ack("0:1"))).toEqual([acked("0:1")]);
   });
 
+  test("commit: delivered sends no commit while nothing is delivered", async () => {
+    const { engine } = await startMember({ commit: "delivered" });
+    let commits = 0;
+    interceptCalls(engine, ApiKey.OffsetCommit, (send) => send().finally(() => commits++));
+    await advance(7_000, 1_000);
+    expect(commits).toBe(1);
+  });
+
+  test("an ack without a cursor includes a gap that was sent", async () => {
+    const { admin, client } = await startMember();
+    await client.send(ack("0:1"), { t: "unsub", id: 1 });
+    await finish(admin.deleteRecords({ topic: "t", partition: 0 }, 3));
+    expect(typesOf(await client.send({ ...SUB, member: "a" }))).toContain("gap");
+    expect(await client.send(ack())).toEqual([acked(expect.stringMatching(/^0:3/))]);
+  });
+
   test("commit: delivered commits what has changed every five seconds, and before leaving (HM4)", async () => {
     const { client, write, committed } = await startMember({ commit: "delivered" });
     await advance(1_000);
@@ -209,6 +248,16 @@ describe("a revoked partition is released (HM3)", () => {
     expect(typesOf(await client.send(ack("1:3")))).toEqual(["revoked", "acked"]);
     await advance(HEARTBEAT_MS);
     expect(client.take()).toMatchObject([{ t: "assigned", start: { t: "0:4@0" } }]);
+  });
+
+  test("and its deadline does not apply to a later revocation", async () => {
+    const { client, rebalance } = await startMember();
+    const other = await rebalance();
+    const deadlineMs = client.take()[0]!["deadline_ms"] as number;
+    await client.send(ack(undefined, { commit: false }));
+    await other.send({ t: "unsub", id: 1 });
+    await advance(deadlineMs, 10_000);
+    expect(typesOf(client.take())).toEqual(["revoking"]);
   });
 
   test("as lost if the coordinator has removed the member, which joins again", async () => {

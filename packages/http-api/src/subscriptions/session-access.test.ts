@@ -5,8 +5,10 @@ import { expect, test } from "vitest";
 import { groupBroker } from "../../test/group-broker.ts";
 import { memorySession, sessionServer, typesOf } from "../../test/session-client.ts";
 import { advance, finish, settle } from "../../test/stopped-clock.ts";
+import { TOPIC } from "../../test/transactional-engine.ts";
 import { keyIdsOf } from "../access/key-limit.ts";
 import { MemberSessions } from "../groups/member-sessions.ts";
+import type { SessionHost } from "./session.ts";
 
 const auth = (token = "token") => ({ t: "auth", token });
 const problemWith = (status: number) => ({ problem: httpProblem({ status, slug: "no", title: "No", detail: "no" }) });
@@ -127,3 +129,21 @@ test.each(CHANGES)(
     await finish(session.leave("the test is over"));
   },
 );
+
+test("a denial ends only the subscriptions and receives that need the permission", async () => {
+  const { connect, views, host } = memorySession();
+  const { identity, state } = user();
+  const receive = (_queue: string, { signal }: { signal: AbortSignal }) =>
+    new Promise((resolve) => signal.addEventListener("abort", () => resolve([])));
+  const client = connect({
+    identity,
+    services: () => ({ queues: { receive } }) as unknown as ReturnType<SessionHost["services"]>,
+  });
+  const subs = [{ topics: [TOPIC] }, { view: `topic:${TOPIC}` }, { view: "topics" }];
+  await client.send(...subs.map((sub, id) => ({ t: "sub", id, ...sub })), { t: "receive", id: 3, queue: "q" });
+  state.denied = [TOPIC, "q"];
+  await advance(1_000);
+  const frames = await client.send({ t: "produce", id: 4, topic: TOPIC, writes: [] });
+  expect(frames).toMatchObject([0, 1, 3, 4].map((id) => ({ t: "error", id, problem: { status: 403 } })));
+  expect([views.map(({ calls }) => calls.at(-1)), host.subscriptions.open]).toEqual([["close", "begin"], 0]);
+});

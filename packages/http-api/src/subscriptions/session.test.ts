@@ -185,7 +185,7 @@ describe("fault rules (FI14)", () => {
     const subjects: FaultSubject[] = [];
     const claim: FaultPoint["claim"] = (subject, decide) => {
       subjects.push(subject);
-      decide({ rule, wait: (delayMs, onEnd) => void (delayMs === 0 ? onEnd() : setTimeout(onEnd, delayMs)) });
+      decide({ rule, wait: (delayMs, onEnd) => (delayMs === 0 ? onEnd() : setTimeout(onEnd, delayMs)) });
     };
     return { rule, subjects, faults: { ruleCount, claim } as FaultPoint & { ruleCount: number } };
   }
