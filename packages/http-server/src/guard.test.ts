@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { setImmediate } from "node:timers/promises";
 import { httpProblem } from "@vitrine/api";
+import { authorizerOfRules, permissionsOf } from "@vitrine/security";
 import type { InjectOptions } from "fastify";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { type GuardOptions, guardRequests } from "./guard.ts";
@@ -146,4 +147,19 @@ test.each([
   const app = serve().put("/versioned", { schema: { headers: { properties: { "if-match": {} } } } }, () => "");
   const { statusCode, body } = await app.inject({ method, url, headers: { [name]: "*" } });
   expect([statusCode, body === "/problems/unsupported-precondition"]).toEqual([status, status === 412]);
+});
+
+test("without the start-up token, process control requires ALTER on the cluster", async () => {
+  const authorizer = authorizerOfRules(UNSECURED.principal, { isSuperUser: false, allowIfNoAcl: false, acls: [] });
+  const app = serve({
+    security: {
+      authenticate: () => ({ ...UNSECURED, permissions: permissionsOf(UNSECURED.principal, () => authorizer) }),
+    },
+    reject: (reply, problem) => void reply.send(problem),
+  });
+  app.get("/control", { config: { permission: PROCESS_CONTROL } }, () => ({}));
+  expect((await app.inject("/control")).json()).toMatchObject({
+    status: 403,
+    required: { operation: "ALTER", resource_type: "CLUSTER" },
+  });
 });

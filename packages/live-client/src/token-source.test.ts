@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { nextCallNumber } from "./call-order.ts";
 import { HttpClient } from "./http.ts";
 import { TokenSource } from "./token-source.ts";
 
@@ -66,4 +67,27 @@ test("a failed renewal keeps the token, unless it is discarded", async () => {
   const tokens = new TokenSource(callback.mockReturnValueOnce("ann"));
   expect([await tokens.get(), await tokens.renew()]).toEqual(["ann", "ann"]);
   await expect(tokens.renew(true)).rejects.toThrow("its request got status 401");
+});
+
+test("a new renewal or a sign-out may start another user's calls, and a shared one cannot (WB10)", async () => {
+  const tokens = new TokenSource(() => Response.json({ token: "t" }));
+  const startsUser = [false, false, true].map((isDiscarded) => {
+    const call = nextCallNumber();
+    void tokens.renew(isDiscarded);
+    return call < tokens.requestNumber;
+  });
+  expect([startsUser, await tokens.get()]).toEqual([[true, false, true], "t"]);
+});
+
+test("a token survives an earlier discard and the rejection of another, and a success resets the backoff", async () => {
+  const callback = vi.fn<() => string>(() => "");
+  const tokens = new TokenSource(callback);
+  for (let count = 0; count < 3; count++) await expect(tokens.renew(true)).rejects.toThrow("no valid token");
+  callback.mockReturnValueOnce("ann");
+  await tokens.renew(true);
+  tokens.rejected("other");
+  expect(await tokens.renew()).toBe("ann");
+  callback.mockReturnValue("bob");
+  vi.advanceTimersByTime(250);
+  expect(await tokens.get()).toBe("bob");
 });

@@ -42,3 +42,9 @@ test("after a WebSocket has worked, a restart causes no SSE probe, but a new pro
   expect(connect(choice, (tried) => (tried < 6 ? [] : ["websocket", "sse"]))).not.toContain("sse");
   expect(connect(choice, () => ["sse"]).at(-1)).toBe("sse");
 });
+
+test("a WebSocket that is replaced on purpose is followed by another", () => {
+  const choice = new TransportChoice();
+  choice.keep("websocket");
+  expect(choice.next(1)).toBe("websocket");
+});

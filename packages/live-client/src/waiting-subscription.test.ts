@@ -209,3 +209,18 @@ describe("a write after a subscription (WB8)", () => {
     expect(await writtenTopics()).toEqual(["a"]);
   });
 });
+
+test("a subscription without optional handlers passes through every event without an error", async () => {
+  const [reportError, onRecords] = [vi.fn(), vi.fn()];
+  vi.stubGlobal("reportError", reportError);
+  connectRecords(URL_A).subscribe("a", onRecords);
+  await socket().welcome({ caller: "ann" });
+  await fail(1, missing("a"));
+  await listTopics(2, "a");
+  await tick(1_000);
+  await socket().emit(subbed(3, "0:1", ["x"]), recordsFrame(3, [1], { log_start: 1 }));
+  await socket().emit(subbed(3, "0:2"));
+  await fail(3, problem(503, "no-leader", { retriable: true }));
+  await reconnect({ caller: "bob" });
+  expect([sent().at(-1), onRecords.mock.calls.length, reportError.mock.calls]).toEqual(["sub 5 a latest", 1, []]);
+});

@@ -310,3 +310,12 @@ describe("loadEarlier()", () => {
     expect(state().error).toEqual(error);
   });
 });
+
+test("a probe that starts is closed, and log starts do not concern a feed (CS11)", async () => {
+  const reportError = vi.fn();
+  vi.stubGlobal("reportError", reportError);
+  const { values } = await open();
+  await tick(5_000);
+  await socket().emit(subbed(1, "0:4"), recordsFrame(1, [4]), { ...subbed(2, "0:5"), log_start: "0:5" });
+  expect([socket().take().at(-1), values(), reportError.mock.calls]).toEqual([{ t: "unsub", id: 2 }, [4], []]);
+});
