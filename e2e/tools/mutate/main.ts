@@ -83,8 +83,15 @@ function showProgress(activity: string, total: number): () => void {
 const options = await Promise.resolve()
   .then(readArguments)
   .catch((error: Error) => fail(`${error.message.trim()}\nSee \`pnpm mutate --help\`.`));
-// An exit runs the handlers that end the test processes and remove the sandbox.
-for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => process.exit(130));
+const results: JudgedMutant[] = [];
+const survivors = () => results.filter((result) => !isDetected(result));
+
+function interrupt(): never {
+  console.error(`${formatChanges(survivors())}\nInterrupted. Mutants tried: ${results.length}.`);
+  // An exit runs the handlers that end the test processes and remove the sandbox.
+  process.exit(130);
+}
+for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, interrupt);
 
 const sandbox = createSandbox();
 const collection = new MutantCollection();
@@ -119,7 +126,6 @@ async function forEachWithRunner<Item>(
 
 const coverage = new Coverage();
 const failedWithoutMutant: string[] = [];
-const results: JudgedMutant[] = [];
 if (mutants.length > 0) {
   // Loading the configuration builds the threads' bundles, which the test processes would otherwise all do at once.
   const built = await runCommand("node", ["vitest.config.ts"], { cwd: sandbox });
@@ -142,7 +148,7 @@ if (mutants.length > 0) {
 
 const isReached = (probe: number) => coverage.reached.has(probe);
 const unreached = sample.filter(({ differingProbes }) => !differingProbes.some(isReached)).map(changeOf);
-const listed = options.unreached ? unreached : results.filter((result) => !isDetected(result));
+const listed = options.unreached ? unreached : survivors();
 if (options.json) {
   const counts = { mutants: mutants.length, messageTexts, scores: scoresOf(results) };
   console.log(JSON.stringify({ ...counts, failedWithoutMutant, results, unreached }));
