@@ -13,6 +13,8 @@ test.each<[string | undefined, string | undefined, string?]>([
   ["text/plain; v=1; q=0.9, text/csv", "text/csv"],
   ["text/csv; seq=0; q=0x", "text/csv"],
   ["text/csv;q=0", undefined],
+  ["application/json;q=0, */*", "text/plain"],
+  ["text/csv;q=0", "text/csv", "text/csv"],
   ["text/cs, tiff/*,", undefined],
   [`${",".repeat(31)}text/csv`, "text/csv"],
   [`${",".repeat(32)}text/csv`, undefined],

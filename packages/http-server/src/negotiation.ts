@@ -18,7 +18,8 @@ export function acceptedType<Type extends string>(
   const isWildcard = (range: Range) => range.type.endsWith("/*");
   const named = ranges.filter((range) => !isWildcard(range));
   const others = override === undefined ? ranges.filter(isWildcard) : parseAccept(override);
-  return best(named, offered) ?? best(others, offered);
+  const allowed = offered.filter((offer) => !named.some(({ type, quality }) => type === offer && quality === 0));
+  return best(named, offered) ?? best(others, override === undefined ? allowed : offered);
 }
 
 function parseAccept(header: string): Range[] {
@@ -31,12 +32,12 @@ function parseAccept(header: string): Range[] {
       const q = parameters.map((piece) => /^q=([\d.]+)$/.exec(piece)?.[1]).find((value) => value !== undefined);
       return { type: type ?? "", quality: q === undefined ? 1 : Number(q) };
     })
-    .filter((range) => range.type !== "" && range.quality > 0)
+    .filter((range) => range.type !== "" && range.quality >= 0)
     .toSorted((a, b) => b.quality - a.quality);
 }
 
 function best<Type extends string>(ranges: readonly Range[], offered: readonly Type[]): Type | undefined {
-  for (const { type } of ranges) {
+  for (const { type } of ranges.filter(({ quality }) => quality > 0)) {
     const found = offered.find(
       (offer) => type === "*/*" || offer === type || (type.endsWith("/*") && offer.startsWith(type.slice(0, -1))),
     );
