@@ -13,7 +13,7 @@ function logOnDisk() {
   const store = new MemoryLogStore(topicId, { tailBytesMax: 0 });
   const key = `${topicId}-0` as LogKey;
   const log = store.create({ key, topicId, partition: 0, topicName: "t", retentionClass: "delete" });
-  const reads = new ColdReads();
+  const reads = new ColdReads(() => true);
   store.onEvent((event) => "id" in event && reads.deliver(event));
   const bytes = buildBatch([{ key: null, value: new Uint8Array(9), timestampMs: 1 }]);
   const meta = readBatchMetadata(bytes);

@@ -35,7 +35,7 @@ export class ColdReads {
   readonly #exists: (log: PartitionLog) => boolean;
 
   /** `exists`: false for a removed log, whose reads fail on a healthy disk too. */
-  constructor(exists: (log: PartitionLog) => boolean = () => true) {
+  constructor(exists: (log: PartitionLog) => boolean) {
     this.#exists = exists;
   }
 

@@ -218,11 +218,10 @@ function toProducerBatch(meta: BatchMetadata): ProducerBatch {
 }
 
 function prune<Item>(items: Item[], highWatermark: Offset, offsetOf: (item: Item) => Offset): Item[] {
-  const keep = items.length - PRODUCER_BATCHES_RETAINED;
-  if (keep <= 0) return items;
+  if (items.length <= PRODUCER_BATCHES_RETAINED) return items;
   // Retain everything above the high watermark and the five entries before it, which a truncation would restore.
   let from = items.findLastIndex((item) => offsetOf(item) < highWatermark) - PRODUCER_BATCHES_RETAINED + 1;
-  from = Math.max(0, Math.min(from, keep), items.length - PRODUCER_BATCHES_MAX);
+  from = Math.max(0, from, items.length - PRODUCER_BATCHES_MAX);
   return from === 0 ? items : items.slice(from);
 }
 

@@ -31,8 +31,8 @@ export class FreeSpace {
   #ballastDueMs = 0;
   #simulatedUntilMs = 0;
   #uncheckedBytes = 0;
-  /** The free space when a transaction failed on a full disk, or -1. Cleared at the resume threshold. */
-  #fullAtBytes = -1;
+  /** Whether a transaction has failed on a full disk. Cleared at the resume threshold. */
+  #hasFailedWrite = false;
 
   readonly #statfs: (dir: string) => Promise<FileSystemBlocks>;
   /** The check in progress. */
@@ -83,12 +83,12 @@ export class FreeSpace {
   }
 
   markFull(): void {
-    if (this.#fullAtBytes < 0)
+    if (!this.#hasFailedWrite)
       this.#logger(
         "error",
         `The disk of ${this.#options.dir} is full: produce requests are rejected until space is freed.`,
       );
-    this.#fullAtBytes = this.freeBytes;
+    this.#hasFailedWrite = true;
     this.nearlyFull = true;
     void this.check();
   }
@@ -123,7 +123,6 @@ export class FreeSpace {
     } catch {
       return;
     }
-    if (this.#fullAtBytes >= 0 && this.freeBytes < freeBytesMin * RESUME_FACTOR) return;
     if (!this.nearlyFull && this.freeBytes < freeBytesMin) {
       this.nearlyFull = true;
       this.#logger(
@@ -134,7 +133,7 @@ export class FreeSpace {
       );
     } else if (this.nearlyFull && this.freeBytes >= freeBytesMin * RESUME_FACTOR) {
       this.nearlyFull = false;
-      this.#fullAtBytes = -1;
+      this.#hasFailedWrite = false;
       this.#ballastDueMs = 0;
       this.#logger("info", `Disk space is available again for ${dir}: produce requests are accepted.`);
     }
