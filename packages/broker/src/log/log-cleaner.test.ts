@@ -290,3 +290,28 @@ test("a new partition is scanned within a second, and a changed compaction setti
   );
   expect(waitsMs).toEqual([BACKOFF_MS, 1_000, 0, 0]);
 });
+
+test("what a run has reclaimed outlasts later scans", () => {
+  const { cleaner, tick, finish } = setUp();
+  tick();
+  finish({ batches: [batchAt(7)], keptBytes: 100 });
+  expect([tick(), tick(), cleaner.byTopic()]).toMatchObject(["", "8-10", [{ cleanBytes: 100, wonBytes: 700 }]]);
+});
+
+test.each([
+  [4_999, "5-10"],
+  [5_000, ""],
+])("with %i known segments, the next scan surveys %j", (length, surveyed) => {
+  const { survey, tick } = setUp(NOT_DUE);
+  const segment = {
+    baseOffset: Offset(0),
+    endOffset: Offset(5),
+    sizeBytes: 1,
+    firstTimestampMs: 1,
+    largestTimestampMs: 1,
+  };
+  survey.mockImplementationOnce((_log, _spec, onSurvey) =>
+    onSurvey({ upTo: Offset(5), segments: Array.from({ length }, () => segment) }),
+  );
+  expect([tick(), tick(BACKOFF_MS)]).toEqual(["0-10", surveyed]);
+});

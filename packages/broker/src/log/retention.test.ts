@@ -147,6 +147,10 @@ test("20 lookups or queries of holds are in flight, and a check finishes before 
   host.settle();
   // The last five of this check, and the first of the overdue one.
   expect(tick()).toBe(20);
+  host.settle();
+  tick();
+  host.settle();
+  expect([tick(), waitMs()]).toEqual([10, 300_000]);
 });
 
 test("a clock jump expires neither records nor producers", () => {

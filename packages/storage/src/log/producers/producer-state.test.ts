@@ -1,6 +1,6 @@
 import { Offset } from "@vitrine/core";
 import * as fc from "fast-check";
-import { describe, expect, test, vi } from "vitest";
+import { describe, expect, test } from "vitest";
 import { testBatch } from "../../../test/log/batches.ts";
 import { numbers } from "../../../test/log/offsets.ts";
 import { nextSequence, ProducerState } from "./producer-state.ts";

@@ -1,10 +1,11 @@
 /** DF1 */
-import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { Offset } from "@vitrine/core";
 import Database from "better-sqlite3";
 import { expect, test, vi } from "vitest";
 import { dataFile } from "../../../test/sqlite/damaged-directory.ts";
-import { batchesAt, failing, LocalStorage, LOG, numbers, range } from "../../../test/sqlite/local-storage.ts";
+import { batchesAt, failing, LocalStorage, LOG, MIB, numbers, range } from "../../../test/sqlite/local-storage.ts";
 import { openHere } from "../../../test/sqlite/open-here.ts";
 import { stoppedCopy, threeFiles } from "../../../test/sqlite/stopped-copy.ts";
 import { openFilesIn } from "../../../test/sqlite/system-calls.ts";
@@ -79,4 +80,12 @@ test("a full or locked disk costs only a warning", () => {
   mkdirSync(join(dir, DAMAGE_FILE));
   known.add(LOG.key, range(0, 1));
   expect(warn).toHaveBeenCalledTimes(3);
+});
+
+test("a start finds that a large sealed file was replaced with an earlier version", () => {
+  const local = new LocalStorage().append(batchesAt([0], { sizeBytes: MIB }));
+  const earlier = stoppedCopy(local.commit({ type: "high-watermark", key: LOG.key, offset: Offset(1) }));
+  const dir = stoppedCopy(local.append(batchesAt([1])).rotate());
+  copyFileSync(join(earlier, dataFile(1)), join(dir, dataFile(1)));
+  expect(damagedIn(dir)).toEqual([range(1, 2)]);
 });

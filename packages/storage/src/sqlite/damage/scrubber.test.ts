@@ -58,7 +58,7 @@ async function scrub({ dir = testDir(), isEmpty = false, tookMs = 0, onStep, ...
   return { ...seen, dir, saved, steps: seen.steps.join(" "), stats: scrubber.stats };
 }
 
-test("a pass checks each log up to its first known end, at the rate limit, and its time outlasts a restart", async () => {
+test("a pass checks each log up to its first known end, at the rate limit, and saves its time", async () => {
   const { dir, steps, requests, pausesMs, levels, stats, saved } = await scrub();
   expect([steps, levels]).toEqual(["a0 a1 b0 b1 c0 c1 idle", []]);
   expect(requests.slice(0, 2)).toEqual([

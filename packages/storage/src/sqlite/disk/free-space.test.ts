@@ -61,7 +61,7 @@ function monitor(options: Partial<SqliteDiskOptions> = {}) {
   return { free, disk, levels, isFullAt };
 }
 
-test("a disk is full from below the minimum up to the resume threshold, and a failed query changes nothing", async () => {
+test("a disk is full from below the minimum to the resume threshold, whatever queries fail", async () => {
   const { free, disk, levels, isFullAt } = monitor();
   expect(await isFullAt(null, 5_000, 1_000)).toEqual([false, false, false]);
   expect(await isFullAt(999, 998, null, 1_249)).toEqual([true, true, true, true]);

@@ -3,6 +3,7 @@ import fs, { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Offset, ZERO_UUID } from "@vitrine/core";
 import { expect, test, vi } from "vitest";
+import { range } from "../../../test/log/offsets.ts";
 import { dataFile, execute } from "../../../test/sqlite/damaged-directory.ts";
 import { aborted, abortOp, batchesAt, LocalStorage, LOG, testDir } from "../../../test/sqlite/local-storage.ts";
 import {
@@ -130,4 +131,12 @@ test("the successor of a damaged file knows its aborted transactions and commits
   expect(startOn(dir).layouts[0]!.segments).toMatchObject([
     { fileNo: 1, abortedFrom: 1, fileCommits: local.activeFile().commits },
   ]);
+});
+
+test("a newest file with a known damaged batch is sealed", () => {
+  const local = threeFiles().execute(3, "UPDATE batches SET bytes = x'' WHERE base_offset = 5");
+  local.storage.knownDamage.add(LOG.key, range(5, 6));
+  const started = startOn(stoppedCopy(local));
+  expect(started).toMatchObject({ logs: [{ damaged: [range(5, 6)] }], layouts: [{ tail: { fileNo: 4 } }] });
+  expect(started.levels).toContain("error");
 });

@@ -2,6 +2,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { numbers } from "../../../test/log/offsets.ts";
 import { execute } from "../../../test/sqlite/damaged-directory.ts";
 import { aborted, abortOp, batchesAt, LocalStorage, LOG } from "../../../test/sqlite/local-storage.ts";
 import { descriptor } from "../../../test/sqlite/open-store.ts";
@@ -11,6 +12,7 @@ import { CorruptData } from "../disk/disk-errors.ts";
 import { shardOfClass } from "../files/file-names.ts";
 import { FORMAT_4_TABLES } from "../files/schema.ts";
 import { listDataFiles } from "../files/shards.ts";
+import { inspectFile } from "../recovery/inspect-file.ts";
 import { SalvageSource } from "./salvage-source.ts";
 
 /** File 3, with the offsets 4 and 5 of `LOG`, an aborted transaction, two packed producers and a second log. */
@@ -86,4 +88,21 @@ test("batches are selected by their last offset, and a repeated one is damage", 
   expect(() => offsets(0, 9)).toThrow(CorruptData);
   source.close();
   expect([existsSync(`${entry.path}-shm`), openFilesIn(dir)]).toEqual([false, []]);
+});
+
+test("packed segments are returned in order, and none is trusted if their block is lost", () => {
+  const local = new LocalStorage({ segmentRowsMax: 0 });
+  for (const offset of numbers(0, 6)) local.append(batchesAt([offset])).rotate();
+  local.storage.packAtStart();
+  const entry = listDataFiles(stoppedCopy(local))[0]!;
+  const found = ["", "DELETE FROM blocks"].map((sql) => {
+    execute(entry.path, sql);
+    const source = new SalvageSource(entry, String);
+    source.close();
+    return [source.segmentsOf(1)?.map(({ fileNo }) => fileNo), inspectFile(entry).logs !== null];
+  });
+  expect(found).toEqual([
+    [numbers(1, 7), true],
+    [undefined, false],
+  ]);
 });
