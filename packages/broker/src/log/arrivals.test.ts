@@ -1,4 +1,3 @@
-/** B113 */
 import { Offset } from "@vitrine/core";
 import { expect, test } from "vitest";
 import { LogHost, type Settings } from "../../test/log-host.ts";

@@ -1,4 +1,3 @@
-/** DF1 */
 import { copyFileSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Offset } from "@vitrine/core";

@@ -1,4 +1,3 @@
-/** DF7 */
 import Database from "better-sqlite3";
 import { expect, onTestFinished, test } from "vitest";
 import { numbers } from "../../../test/sqlite/local-storage.ts";

@@ -1,4 +1,3 @@
-/** DF11, DF20 */
 import { readdirSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { expect, test } from "vitest";
