@@ -118,7 +118,7 @@ describe("mechanisms", () => {
     expect(new ScramServer(PORTS).receive(message).type).toBe(type);
   });
 
-  test("a final SCRAM message has nothing around it, and its proof covers its extensions and has no extra bytes", () => {
+  test("a final SCRAM message allows no extra bytes, and its proof covers its extensions", () => {
     for (const message of [`x${FINAL}`, `${FINAL},`]) expect(scramAfterFirst().receive(message).type).toBe("failed");
     for (const message of [FINAL.replace(",p=", ",other=12,p="), FINAL.replace(/=$/, "A")])
       expect(scramAfterFirst().receive(message)).toMatchObject({ claim: { type: "proof", isCorrect: false } });
