@@ -295,3 +295,13 @@ describe("a leader", () => {
     expect(node.view.role).toBe(role);
   });
 });
+
+test("an election lasts up to two timeouts, and the backoff doubles up to its maximum (R7)", () => {
+  const node = new ScriptedNode({ random: { nextUint32: () => 2 ** 32 - 1 } });
+  node.tick();
+  for (const backoffMs of [100, 200, 400, 800, 1_000]) {
+    expect(node.raft.nextDeadlineMs()).toBe(node.nowMs + 2_000);
+    node.tick(2_000);
+    expectPreVoteIn(node, backoffMs);
+  }
+});

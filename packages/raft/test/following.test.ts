@@ -142,3 +142,12 @@ describe("restart and failure", () => {
     expect(JSON.stringify([scripted.view, scripted.wire.sent.length])).toBe(before);
   });
 });
+
+test("a follower truncates to its own end of the diverging epoch, if that is lower (R19)", () => {
+  const scripted = new ScriptedNode().follow(3);
+  const texts = [1, 2, 2].map((epoch, at) => ({ at, epoch, text: "r" }));
+  scripted.respond(2, fetched({ epoch: 3, leaderId: 2, texts, highWatermark: 1 }));
+  scripted.commit();
+  scripted.respond(2, fetched({ epoch: 3, leaderId: 2, diverging: { epoch: 1, endOffset: 2 } }));
+  expect(scripted.wire.effects.at(-1)).toEqual({ type: "truncated", offset: 1 });
+});

@@ -109,3 +109,52 @@ test.each([
   scripted.respond(3, isUnanimous ? endorsed : rejected);
   expect(scripted.view.role).toBe(role);
 });
+
+test("a voter that has caught up does not abstain again when it lags (R40)", () => {
+  const scripted = new ScriptedNode().replicate(1);
+  fetch(scripted, 2, 1, [], 9);
+  expect(wins(scripted, 3)).toBe(true);
+});
+
+test.each([
+  [3, false],
+  [4, true],
+])("a voter with %i records, of 4 that were committed at its first fetch, votes: %s (R40)", (count, votes) => {
+  const scripted = new ScriptedNode();
+  fetch(scripted, 1, 0, [1], 4);
+  fetch(scripted, 1, 1, Array<number>(count - 1).fill(1), 9);
+  expect(wins(scripted, 2)).toBe(votes);
+});
+
+test.each([
+  [true, "candidate"],
+  [false, "unattached"],
+])("a partial log that outranks a candidate stands, and needs every voter: %s (R63)", (granted, role) => {
+  const scripted = new ScriptedNode();
+  fetch(scripted, 1, 0, [1], 4);
+  scripted.request(voteRequest({ candidateEpoch: 2 }));
+  expect(scripted.sentBy(() => scripted.tick(2_000))).toEqual(["vote 2", "vote 3"]);
+  scripted.respond(2, vote({ granted: true, epoch: 2 }));
+  expect(scripted.view.role).toBe("prospective");
+  scripted.respond(3, vote({ granted, epoch: 2 }));
+  expect(scripted.view.role).toBe(role);
+});
+
+test.each<[string, (scripted: ScriptedNode) => void]>([
+  ["is unreachable", (scripted) => scripted.fail(3, "vote", "refused")],
+  ["stays silent", (scripted) => scripted.tick(2_000)],
+])("a new cluster forms without a voter only if that %s (R66)", (_what, happen) => {
+  const scripted = new ScriptedNode();
+  scripted.tick();
+  scripted.respond(2, vote({ granted: true, epoch: 0 }));
+  expect(scripted.view.role).toBe("prospective");
+  happen(scripted);
+  expect(scripted.view.role).toBe("candidate");
+});
+
+test("an empty voter remembers a known loss, and never resumes a leadership that it has forgotten (R60)", () => {
+  const scripted = recovering();
+  for (let i = 0; i < 2; i++) scripted.request(begin({ leaderId: 1, epoch: 4 }));
+  expect(scripted.view).toMatchObject({ role: "unattached", epoch: 4 });
+  expect([scripted.restart().raft.isRecovering, scripted.view.votedId]).toEqual([true, -1]);
+});

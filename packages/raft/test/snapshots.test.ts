@@ -136,3 +136,10 @@ describe("a follower that downloads a snapshot", () => {
     expect(download([{ leaderEpoch: 2, leaderId: 3 }]).view).toMatchObject({ epoch: 2, leaderId: 3 });
   });
 });
+
+test("by default, records and snapshots are requested 1 MiB at a time", () => {
+  const node = new ScriptedNode().follow();
+  node.respond(2, { ...fetched({ epoch: 1, leaderId: 2 }), snapshotId: id() });
+  for (const type of ["fetch", "fetchSnapshot"] as const)
+    expect(node.lastSent(type)!.request).toMatchObject({ maxBytes: 2 ** 20 });
+});

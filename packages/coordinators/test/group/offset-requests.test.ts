@@ -213,3 +213,11 @@ describe("expiry (GC46)", () => {
     },
   );
 });
+
+test("a commit reports only its own group as changed", () => {
+  const group = new TestGroup();
+  for (const groupId of ["a", "b"]) {
+    Object.assign(group, { groupId }).commit(1);
+    expect([...group.coordinator.takeChanged()]).toEqual([groupId]);
+  }
+});
