@@ -4,6 +4,7 @@ import type { OffsetRange } from "@vitrine/storage/log";
 import Database from "better-sqlite3";
 import { describe, expect, test, vi } from "vitest";
 import { makeBatch } from "../../../test/sqlite/batches.ts";
+import { editRootPage } from "../../../test/sqlite/damaged-directory.ts";
 import {
   aborted,
   abortOp,
@@ -192,4 +193,12 @@ test("a change to any byte of a batch, or to its length or type, is detected (DF
   for (const other of [...changed, null as never]) expect(findRowDamage({ ...entry, bytes: other })).toMatch(/./);
   expect(findRowDamage({ ...entry, leader_epoch: null })).toMatch(/./);
   expect([findRowDamage(entry), findRowDamage({ ...entry, bytes })]).toEqual([null, null]);
+});
+
+test("a read that starts inside a batch notices that the index understates its last offset", () => {
+  const local = new LocalStorage().append(pairs([100, 102])).rotate();
+  editRootPage(local.shards.pathOf(1), "batches_by_offset", (page) => {
+    page[page.lastIndexOf(Buffer.of(100, 101)) + 1] = 100;
+  });
+  expect(read(local, 101)).toEqual([range(101, 102)]);
 });
