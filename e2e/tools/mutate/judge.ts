@@ -17,23 +17,31 @@ const COUNTED_LOAD_MAX_MS = 500;
 const countTests = (batches: readonly Batch[]) => batches.reduce((sum, { testIds }) => sum + testIds.length, 0);
 
 function runBatch(runner: Runner, { file, testIds, durationMs }: Batch, mutantId: number): Promise<RunResult> {
-  return runner.run({ file, testIds, mutantId }, 8000 + 4 * durationMs);
+  return runner.run({ file, testIds, mutantId }, 5000 + 4 * durationMs);
 }
 
-/** Returns a failure only if the same tests pass without the mutant. */
+/** Returns a failure only if it repeats, and if the same tests pass without the mutant. */
 async function findFailure(runner: Runner, coverage: Coverage, batch: Batch, mutant: Mutant, reloads: boolean) {
-  const result = await runBatch(runner, batch, mutant.id);
-  if (result.outcome === "passed") return undefined;
-  if (reloads) runner.stop();
-  if ((await runBatch(runner, batch, NO_MUTANT)).outcome === "passed") return result;
+  const first = await runBatch(runner, batch, mutant.id);
+  if (first.outcome === "passed") return undefined;
+  const needsNewProcess = reloads || first.outcome === "timed-out";
+  if (!needsNewProcess && (await runBatch(runner, batch, NO_MUTANT)).outcome === "passed") {
+    const repeated = await runBatch(runner, batch, mutant.id);
+    if (repeated.outcome !== "passed") return repeated;
+  }
 
-  // A mutant has damaged a module's state, or a test depends on an earlier test of its file.
-  const runInNewProcess = async (mutantId: number) => {
+  // An earlier run may have damaged a module's state, so both runs of this comparison get a new process.
+  const runInNewProcess = (tests: Batch, mutantId: number) => {
     runner.stop();
-    return runBatch(runner, coverage.wholeFile(batch.file), mutantId);
+    return runBatch(runner, tests, mutantId);
   };
-  const repeated = await runInNewProcess(mutant.id);
-  if (repeated.outcome !== "passed" && (await runInNewProcess(NO_MUTANT)).outcome === "passed") return repeated;
+  // The whole file is for a test that depends on an earlier one.
+  for (const tests of [batch, coverage.wholeFile(batch.file)]) {
+    const repeated = await runInNewProcess(tests, mutant.id);
+    if (repeated.outcome === "passed") break;
+    if ((await runInNewProcess(tests, NO_MUTANT)).outcome === "passed") return repeated;
+  }
+  // The modules may have been loaded with the mutant.
   runner.stop();
   return undefined;
 }

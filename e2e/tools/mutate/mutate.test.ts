@@ -138,6 +138,11 @@ describe("a verdict", () => {
     expect(await verdictOf(2, (it) => needsFirstTest(it) || it.mutantId === 2)).toMatchObject({ status: "detected" });
   });
 
+  test("does not count a failure that happens only once", async () => {
+    let runs = 0;
+    expect(await verdictOf(1, () => runs++ === 0)).toMatchObject({ status: "survived" });
+  });
+
   test("loads the modules again for a mutant of a constant", async () => {
     expect(await verdictOf(3, (_, loadedWith) => loadedWith === 3)).toMatchObject({ status: "detected" });
   });
