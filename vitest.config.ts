@@ -24,6 +24,7 @@ const TIMER_COUNTING_FILES = [
 const ISOLATED_FILES = [
   ...TIMER_COUNTING_FILES,
   "packages/http-api/src/access/access-watch.test.ts",
+  "packages/http-api/test/revocation.test.ts",
   "packages/http-api/src/shared-tail/delivery-queue.test.ts",
   "packages/http-api/src/subscriptions/session-access.test.ts",
 ];
