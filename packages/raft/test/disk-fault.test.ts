@@ -27,7 +27,7 @@ describe("a leader with a faulty disk (R51)", () => {
   test.each<[string, RaftDisk["fault"], Fetch[]]>([
     [
       "a healthy voter has fetched for the confirmation time",
-      "slow",
+      "full",
       [
         [0, 2, 1],
         [99, 2, 1],
@@ -36,7 +36,7 @@ describe("a leader with a faulty disk (R51)", () => {
     ],
     [
       "the voter has been healthy without interruption",
-      "slow",
+      "full",
       [
         [0, 2],
         [50, 2, 2, true],
@@ -46,7 +46,7 @@ describe("a leader with a faulty disk (R51)", () => {
     ],
     [
       "the most advanced voter is healthy",
-      "slow",
+      "full",
       [
         [0, 2, 2, true],
         [0, 3, 1],
@@ -98,7 +98,7 @@ describe("a follower with a faulty disk (R50, R52)", () => {
 
   test.each([
     ["stalled", ["beginQuorumEpoch"], 3],
-    ["slow", [], 2],
+    ["full", [], 2],
   ] as const)("that is %s sends only %j before a new epoch is durable", (fault, replies, fetchedFrom) => {
     const node = new ScriptedNode().replicate(1);
     report(node, fault);

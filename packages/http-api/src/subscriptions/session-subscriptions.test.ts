@@ -45,7 +45,7 @@ test("a view writes one message at a time, is blocked by unsent data, and frees 
     return sink.blocked();
   };
   expect([isBlocked(2 ** 20, 1), isBlocked(2 ** 20 + 1, 1), isBlocked(0, 0)]).toEqual([false, true, true]);
-  sink.failed(new Error("a bug"));
+  sink.failed!(new Error("a bug"));
   expect(await client.send(view(1))).toMatchObject([error(1, 500), { t: "subbed" }]);
 });
 

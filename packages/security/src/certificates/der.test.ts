@@ -84,7 +84,7 @@ function storeOf(hash: string, hmacId: string | null, keyBytes: number, aesId: s
   return sequence(der(2, hex("03")), wrapped("010701", der(4, sections)));
 }
 
-test.each([
+test.each<Parameters<typeof storeOf>>([
   ["sha1", null, 16, "02"],
   ["sha1", "07", 24, "16"],
   ["sha256", "09", 32, "2a"],
