@@ -31,6 +31,10 @@ test.each(["10:00Z", "12:00:00+02", "15:45 +05:45", "06:30:00.0-0330"])("%s is t
   expect(parseTimestamp(`2024-03-15T${time}`)).toEqual({ microseconds, hasOffset: true });
 });
 
+test.each(["25:00", "10:60", "10:00+24", "10:00+01:60"])("a timestamp at %s is out of range", (time) => {
+  expect(parseTimestamp(`2024-03-15 ${time}`)).toBeNull();
+});
+
 test.each(["infinity", "2023-02-29", "2024-13-01", "2024-03-15 1:00", "on 2024-03-15", "2024-03-15 AD"])(
   "%s is not a timestamp",
   (text) => expect(parseTimestamp(text)).toBeNull(),
@@ -42,6 +46,12 @@ test.each([
   ["00:00:00.000001000", 1n],
   ["00:00:00.0000001", null],
   ["100:00", null],
+  ["23:59:59", 86_399_000_000n],
+  ["24:00:00", 86_400_000_000n],
+  ["24:00:00.000001", null],
+  ["25:99", null],
+  ["00:60", null],
+  ["00:00:60", null],
 ])("the time %s has %s microseconds", (text, microseconds) => expect(parseTimeUs(text)).toBe(microseconds));
 
 test("numbers are the same if they have the same sign, digits and exponent", () => {

@@ -60,10 +60,12 @@ export function timestampText(epochNanoseconds: bigint, offset = ""): string {
 /** Microseconds since midnight; null: the text is not a time of day. */
 export function parseTimeUs(text: string): bigint | null {
   const [, hours, minutes = "0", seconds = "0", fraction = ""] =
-    /^(\d\d):(\d\d)(?::(\d\d)(?:\.(\d{1,6})0*)?)?$/.exec(text) ?? [];
+    /^(\d\d):([0-5]\d)(?::([0-5]\d)(?:\.(\d{1,6})0*)?)?$/.exec(text) ?? [];
   if (hours === undefined) return null;
   const whole = Number(hours) * 3600 + Number(minutes) * 60 + Number(seconds);
-  return BigInt(whole * 1_000_000 + Number(fraction.padEnd(6, "0")));
+  const microseconds = BigInt(whole * 1_000_000 + Number(fraction.padEnd(6, "0")));
+  // PostgreSQL's last time of day is 24:00:00.
+  return microseconds <= DAY_SECONDS * 1_000_000n ? microseconds : null;
 }
 
 export interface ParsedTimestamp {
@@ -72,7 +74,7 @@ export interface ParsedTimestamp {
   readonly hasOffset: boolean;
 }
 
-const TIMESTAMP = /^(\d{4,7})-(\d\d)-(\d\d)(?:[ T]([\d:.]+) ?(Z|[+-]\d\d(?::?\d\d)?)?)?( BC)?$/;
+const TIMESTAMP = /^(\d{4,7})-(\d\d)-(\d\d)(?:[ T]([\d:.]+) ?(Z|[+-](?:[01]\d|2[0-3])(?::?[0-5]\d)?)?)?( BC)?$/;
 
 /** Reads a date or timestamp as PostgreSQL and SQLite write it; null: it is neither. */
 export function parseTimestamp(text: string): ParsedTimestamp | null {
