@@ -16,10 +16,11 @@ export interface RowStep {
   /** Columns that must keep their values. */
   readonly kept: readonly TargetColumn[];
   readonly otherKey: SqlRow | null;
+  readonly lsn: RowChange["lsn"];
 }
 
 export function rowStep(change: RowChange, topic: string, table: TargetTable, options: SinkOptions): RowStep {
-  const { keys, otherKey, others, unavailable, origin } = table.hasJsonKeys ? withWholeKey(change) : change;
+  const { keys, otherKey, others, unavailable, origin, lsn } = table.hasJsonKeys ? withWholeKey(change) : change;
   const type = change.type === "write" ? options.insertMode : change.type;
   const bound = (cell: Cell) => table.column(cell.name)!.bind(cell, origin);
   const columns = keys.map(({ name }) => table.column(name)!);
@@ -44,7 +45,7 @@ export function rowStep(change: RowChange, topic: string, table: TargetTable, op
         columns.push(column);
         values.push(null);
       }
-  return { type, table, columns, keyCount: keys.length, values, kept, otherKey: otherKey?.map(bound) ?? null };
+  return { type, table, columns, keyCount: keys.length, values, kept, otherKey: otherKey?.map(bound) ?? null, lsn };
 }
 
 function withWholeKey(change: RowChange): RowChange {

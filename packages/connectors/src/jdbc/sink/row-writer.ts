@@ -11,17 +11,23 @@ export class RowWriter {
   readonly #moved: MovedRows;
   /** Key changes that this transaction has completed. The same one may happen again, with other values. */
   readonly #completedMoves = new Set<string>();
+  /** Those of them whose create came first. Their delete must not leave values for a later key change. */
+  readonly #earlyCreates = new Set<string>();
+  readonly #warn: (message: string) => void;
+  readonly #warnedTables = new Set<string>();
 
-  constructor(database: Database, options: SinkOptions, moved: MovedRows) {
+  constructor(database: Database, options: SinkOptions, moved: MovedRows, warn: (message: string) => void) {
     this.#database = database;
     this.#skipsDuplicates = options.keyMode === "kafka";
     this.#moved = moved;
+    this.#warn = warn;
   }
 
   /** Returns the steps that were not applied, because their values are unavailable and no row has them. */
   async write(steps: readonly RowStep[]): Promise<ReadonlySet<RowStep>> {
     const missing = new Set<RowStep>();
     this.#completedMoves.clear();
+    this.#earlyCreates.clear();
     await this.#database.begin();
     try {
       for (let from = 0, to = 1; from < steps.length; from = to++) {
@@ -30,8 +36,11 @@ export class RowWriter {
           while (to < steps.length && isBatchable(steps[to]!) && haveSameStatement(step, steps[to]!)) to += 1;
           await this.#writeBatch(steps.slice(from, to));
         } else if (!(await this.#writeOne(step))) missing.add(step);
-        for (const one of steps.slice(from, to))
-          if (one.otherKey !== null && one.type !== "delete") this.#completedMoves.add(moveId(one));
+        for (const one of steps.slice(from, to)) {
+          if (one.otherKey === null || one.type === "delete") continue;
+          if (this.#deletedRow(one) === undefined) this.#earlyCreates.add(moveId(one));
+          this.#completedMoves.add(moveId(one));
+        }
       }
       await this.#database.execute("COMMIT");
     } catch (error) {
@@ -65,8 +74,10 @@ export class RowWriter {
   /** Takes the values that the record lacks from the row that a key change deleted, or leaves them in the table. */
   async #writeIncomplete(step: RowStep): Promise<boolean> {
     const { type, kept, otherKey } = step;
-    const old = otherKey === null || this.#completedMoves.has(moveId(step)) ? undefined : this.#moved.get(moveId(step));
+    const old = otherKey === null ? undefined : this.#deletedRow(step);
     if (old && kept.every(({ name }) => old.has(name))) {
+      // Without a log position, `old` may be from an earlier key change, and this one's delete still to come.
+      if (step.lsn === null && (await this.#exists(step, otherKey!))) this.#warnOfOrder(step);
       const values = [...step.values, ...kept.map(({ name }) => old.get(name)!)];
       await this.#writeBatch([{ ...step, columns: [...step.columns, ...kept], values }]);
       return true;
@@ -75,26 +86,46 @@ export class RowWriter {
     // An upsert would violate the NOT NULL of a kept column even if the row exists.
     if (await this.#update(step, keyOf(step))) return true;
     // The two halves of a key change are in different partitions, and this one arrived first.
-    return otherKey !== null && this.#update(step, otherKey);
+    if (otherKey === null || !(await this.#update(step, otherKey))) return false;
+    this.#warnOfOrder(step);
+    return true;
+  }
+
+  #deletedRow(create: RowStep) {
+    return this.#completedMoves.has(moveId(create)) ? undefined : this.#moved.get(moveId(create));
+  }
+
+  #warnOfOrder({ table, kept }: RowStep): void {
+    if (this.#warnedTables.has(table.sqlName)) return;
+    this.#warnedTables.add(table.sqlName);
+    this.#warn(
+      `the table ${table.sqlName} may have stale values in ${nameList(kept)}: a key change's create could not be ` +
+        "paired with its delete; set REPLICA IDENTITY FULL on the source table, and copy it again with a snapshot",
+    );
+  }
+
+  async #exists({ table, columns, keyCount }: RowStep, key: SqlRow): Promise<boolean> {
+    const condition = equalities(this.#database, columns.slice(0, keyCount), 0).join(" AND ");
+    return (await this.#database.query(`SELECT 1 FROM ${table.sqlName} WHERE ${condition}`, key)).length > 0;
   }
 
   /** The first half of a key change. */
   async #deleteOldKey(step: RowStep, newKey: SqlRow): Promise<void> {
     const { table, values: oldKey } = step;
     const condition = equalities(this.#database, step.columns, 0).join(" AND ");
-    const select = (list: string, key: SqlRow) =>
-      this.#database.query(`SELECT ${list} FROM ${table.sqlName} WHERE ${condition}`, key);
+    const id = moveId(step);
+    const followsCreate = this.#earlyCreates.delete(id);
     // Deleting a referenced row would fail, or cascade.
-    if (table.isReferenced && (await select("1", newKey)).length === 0) {
+    if (table.isReferenced && !(await this.#exists(step, newKey))) {
       await this.#update({ ...step, values: newKey }, oldKey);
       return;
     }
-    const [row] = await select(nameList(table.columns), oldKey);
+    const select = `SELECT ${nameList(table.columns)} FROM ${table.sqlName} WHERE ${condition}`;
+    const [row] = await this.#database.query(select, oldKey);
     if (row === undefined) return;
     const values = new Map(table.columns.map(({ name }, index) => [name, row[index]!]));
-    const id = rowId(table, [...oldKey, ...newKey]);
     this.#moved.set(id, values);
-    this.#completedMoves.delete(id);
+    if (!followsCreate) this.#completedMoves.delete(id);
     await this.#writeBatch([step]);
   }
 
@@ -106,15 +137,17 @@ export class RowWriter {
     const set = columns.filter(isSet);
     const bound: SqlValue[] = [...values.filter((_, index) => isSet(columns[index]!, index)), ...key];
     const condition = equalities(this.#database, columns.slice(0, keyCount), set.length).join(" AND ");
-    if (set.length === 0)
-      return (await this.#database.query(`SELECT 1 FROM ${table.sqlName} WHERE ${condition}`, bound)).length > 0;
+    if (set.length === 0) return this.#exists(step, key);
     const assignments = equalities(this.#database, set, 0).join(", ");
     return (await this.#database.execute(`UPDATE ${table.sqlName} SET ${assignments} WHERE ${condition}`, bound)) > 0;
   }
 }
 
-/** The old and the new key, from the second half of a key change. */
-const moveId = (step: RowStep) => rowId(step.table, [...step.otherKey!, ...keyOf(step)]);
+/** The same for both halves of a key change. The log position distinguishes it from others between the same keys. */
+function moveId(step: RowStep): string {
+  const keys = step.type === "delete" ? [...keyOf(step), ...step.otherKey!] : [...step.otherKey!, ...keyOf(step)];
+  return rowId(step.table, [...keys, step.lsn]);
+}
 
 function isBatchable({ type, kept, otherKey, columns }: RowStep): boolean {
   if (type === "delete") return otherKey === null;

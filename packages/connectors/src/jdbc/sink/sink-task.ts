@@ -175,7 +175,7 @@ export class JdbcSinkTask implements SinkTask {
     return {
       database,
       shapes: new TableShapes(database, this.#options),
-      writer: new RowWriter(database, this.#options, this.#moved),
+      writer: new RowWriter(database, this.#options, this.#moved, (message) => this.#context!.log("warn", message)),
     };
   }
 
