@@ -3,7 +3,7 @@
  * the caller.
  */
 import Type from "typebox";
-import type { Static } from "typebox";
+import type { Static, TLiteral } from "typebox";
 import { literals, OffsetSchema, PartitionSchema, strictObject } from "./common.ts";
 import { PartitionsByTopic } from "./groups.ts";
 import { ReadRecord } from "./records.ts";
@@ -12,7 +12,8 @@ export const ASSIGNORS = ["range", "roundrobin", "sticky", "cooperative-sticky"]
 export type AssignorName = (typeof ASSIGNORS)[number];
 
 export const AssignorSchema = Type.Union(
-  ASSIGNORS.map((name) => Type.Literal(name)),
+  // A union of an array that is no tuple has the type `never`.
+  ASSIGNORS.map((name) => Type.Literal(name)) as [TLiteral<AssignorName>],
   {
     description:
       "offer only this assignor; by default all are offered, with range preferred, so any client can share the group",
