@@ -11,10 +11,13 @@ async function sampleStatuses(source: string, tests: string) {
   return results.map(({ status }) => status);
 }
 
-test("a module's own tests detect its mutants, and unrelated tests do not", async () => {
+test("a module's own tests detect its mutants, and unrelated tests in a simultaneous run do not", async () => {
   const source = "packages/core/src/lru-map.ts";
-  expect(await sampleStatuses(source, "packages/core/src/lru-map.test.ts")).toContain("detected");
-  const unrelated = await mutate(source, "--tests", "e2e/tools/runner/test-result.test.ts", "--sample", "6");
+  const [own, unrelated] = await Promise.all([
+    sampleStatuses(source, "packages/core/src/lru-map.test.ts"),
+    mutate(source, "--tests", "e2e/tools/runner/test-result.test.ts", "--sample", "6"),
+  ]);
+  expect(own).toContain("detected");
   expect(unrelated.output).toContain("0 of 6 detected");
   expect(unrelated.output.match(/^ {2}\d+:\d+ /gm)).toHaveLength(6);
   expect(unrelated.exitCode).toBe(1);

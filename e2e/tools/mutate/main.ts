@@ -152,7 +152,7 @@ const listed = options.unreached ? unreached : survivors();
 if (options.json) {
   const counts = { mutants: mutants.length, messageTexts, scores: scoresOf(results) };
   console.log(JSON.stringify({ ...counts, failedWithoutMutant, results, unreached }));
-} else if (mutants.length === 0) console.log("These lines have no mutants. Give a path, or --since COMMIT.");
+} else if (mutants.length === 0) console.log("No mutants. Select other lines with a path or --since COMMIT.");
 else {
   console.log(`${formatChanges(listed)}\n`);
   console.log(`Mutants: ${mutants.length}. Message texts left out: ${messageTexts}.`);

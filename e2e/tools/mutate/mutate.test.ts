@@ -102,6 +102,7 @@ describe("selection", () => {
     expect(packages).not.toContain("formats");
     expect([...selectLines(["packages/raft/"], undefined).keys()].join()).not.toMatch(/\btest\b/);
     expect(() => selectLines(["packages/raf"], undefined)).toThrow("packages/raf");
+    for (const range of [":9-2", ":9999"]) expect(() => selectLines([file + range], undefined)).toThrow(range);
     expect(() => selectTestFiles(["packages/raf"], lines)).toThrow("packages/raf");
   });
 });

@@ -19,7 +19,7 @@ function oneLine(code: string): string {
 }
 
 function reasonOf(verdict: Verdict): string {
-  if (verdict.status !== "survived") return "no test reaches it";
+  if (verdict.status !== "survived") return "no test reaches a case in which it differs";
   const { testsRun, testsReaching } = verdict;
   return testsRun < testsReaching ? `passed ${testsRun} of ${testsReaching}, the rest not run` : `passed ${testsRun}`;
 }

@@ -58,6 +58,8 @@ export function selectLines(targets: readonly string[], since: string | undefine
     const [from, to] = first === 1 ? ALL_LINES : [Number(first), Number(last ?? first)];
     const paths = sources.filter((path) => isWithin(path, parent));
     if (paths.length === 0) throw new Error(`'${parent}' has no source file; use a path from the repository's root`);
+    if (from > Math.min(to, readFileSync(join(ROOT, paths[0]!), "utf8").split("\n").length))
+      throw new Error(`'${target}' selects no line; use FILE:FIRST-LAST with lines that the file has`);
     for (const path of paths) {
       const ranges = (changed === undefined ? [ALL_LINES] : (changed.get(path) ?? []))
         .map(([start, end]): LineRange => [Math.max(start, from), Math.min(end, to)])
