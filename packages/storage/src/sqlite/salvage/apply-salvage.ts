@@ -2,11 +2,12 @@
 import { invariant } from "@vitrine/core";
 import { transact } from "../files/file-maintenance.ts";
 import type { ShardFile } from "../files/shard-file.ts";
+import type { Shards } from "../files/shards.ts";
 import type { LogState } from "../writing/log-state.ts";
 import { removeRows, saveWholeLog } from "../writing/op-writer.ts";
 import { copyBatch, saveAborted } from "../writing/replace-batches.ts";
 import type { Storage } from "../writing/storage.ts";
-import { floorOf } from "../writing/truncate-log.ts";
+import { floorOf, truncateStart } from "../writing/truncate-log.ts";
 import { type SalvagePlan, TARGET_FILE_NO } from "./plan-salvage.ts";
 import { NO_END, type SalvageSource } from "./salvage-source.ts";
 import { mergeSegments } from "../writing/segments.ts";
@@ -22,7 +23,8 @@ export function applySalvage({ shards, writer }: Storage, source: SalvageSource,
   for (const [file, group] of Map.groupBy(plans, targetOf)) {
     const states: LogState[] = [];
     transact(shards, file, writer.nextPartitionId, () => {
-      for (const plan of group) states.push(writeLog(file, source, plan, writer.logs.get(plan.state.descriptor.key)));
+      for (const plan of group)
+        states.push(writeLog(shards, file, source, plan, writer.logs.get(plan.state.descriptor.key)));
     });
     for (const state of states) writer.logs.set(state.descriptor.key, state);
     // Whatever the durability, because losses.json is about to state that these records are safe.
@@ -30,7 +32,13 @@ export function applySalvage({ shards, writer }: Storage, source: SalvageSource,
   }
 }
 
-function writeLog(file: ShardFile, source: SalvageSource, plan: SalvagePlan, known: LogState | undefined): LogState {
+function writeLog(
+  shards: Shards,
+  file: ShardFile,
+  source: SalvageSource,
+  plan: SalvagePlan,
+  known: LogState | undefined,
+): LogState {
   const { statements, fileNo } = file;
   const { id, tailFrom, logEnd, tailBytes, segments } = plan.state;
   const copy = (from: number, upTo: number, clearsUpTo: number, sizeBytes: number) => {
@@ -51,6 +59,8 @@ function writeLog(file: ShardFile, source: SalvageSource, plan: SalvagePlan, kno
   for (const row of plan.aborted) saveAborted(file, id, row);
   const located = segments.map((segment) => (segment.fileNo === TARGET_FILE_NO ? { ...segment, fileNo } : segment));
   const state = { ...plan.state, fileNo, segments: mergeSegments(located) };
+  // The log may start inside the file's first segment, whose parts can be measured only after the copy.
+  truncateStart(shards, file, state, state.logStart);
   if (known) removeRows(file, known.id);
   saveWholeLog(file, state, plan.side);
   return state;

@@ -5,6 +5,7 @@ import { aborted, abortOp, batchesAt, LocalStorage, LOG, range } from "../../../
 import { epochsOf } from "../../../test/sqlite/stopped-copy.ts";
 import { loadSideTables } from "../recovery/load-logs.ts";
 import type { LogState } from "../writing/log-state.ts";
+import { applySalvage } from "./apply-salvage.ts";
 import { planSalvage, type SalvagePlan, TARGET_FILE_NO } from "./plan-salvage.ts";
 import { SalvageSource } from "./salvage-source.ts";
 
@@ -67,15 +68,18 @@ function twoFiles(write: Write | null): LocalStorage {
   return local;
 }
 
-function planOf({ write = TAIL, damage = "", known = all(), isCurrent = true }: Scenario): SalvagePlan | null {
+function salvageOf({ write = TAIL, damage = "", known = all(), isCurrent = true }: Scenario) {
   const lost = twoFiles(write).execute(3, damage);
   const source = new SalvageSource(lost.shards.files.get(3)!, String);
   onTestFinished(() => source.close());
   const local = twoFiles((each) => each.rotate());
   known?.(local);
   const now = known && { state: local.state(), side: loadSideTables(local.activeFile()).get(1)! };
-  return planSalvage({ shards: local.shards, source, log: source.logs.get(key)!, known: now, isCurrent });
+  const plan = planSalvage({ shards: local.shards, source, log: source.logs.get(key)!, known: now, isCurrent });
+  return { local, source, plan };
 }
+
+const planOf = (scenario: Scenario) => salvageOf(scenario).plan;
 
 /** `from-upTo@file` for each segment, then the tail, then the flags. */
 function summaryOf({ state, isChange, isComplete, isAtFileEnd }: SalvagePlan): string {
@@ -113,6 +117,7 @@ test.each<[string, string, Scenario]>([
   ["a truncation", "0-2@1 2-3@2 3-4", { write: diverge(3) }],
   ["a truncation and no row", "0-1@1 1-3", { write: diverge(1, 2), damage: NO_ROW }],
   ["a later log start", "3-4@2 4-4", { write: startAt(3) }],
+  ["only deleted batches", "2-4@2 4-4 same", { write: replace(0, 2, 1), known: startAt(2) }],
   ["a later log start and no segments", "3-4@2 4-4", { write: startAt(3), damage: NO_SEGMENTS }],
   ["a log start in the tail and no row", "5-7", { write: all(TAIL, startAt(5)), damage: NO_ROW }],
   ["an unknown log", `${OLD} 4-7`, { known: null }],
@@ -139,6 +144,15 @@ test.each<[string, string, Scenario]>([
   ["a range that the log has since rewritten", "0-2@4 2-4@2 4-7", { known: replace(0, 2, 1) }],
 ])("a file with %s gives %s", (_, summary, scenario) => {
   expect(summaryOf(planOf(scenario)!)).toBe(summary);
+});
+
+test.each([
+  ["a sealed file", TAIL],
+  ["a compacted range", replace(0, 4, 1, 3)],
+])("batches of %s that the log has since deleted do not count again", (_, write) => {
+  const { local, source, plan } = salvageOf({ write, known: startAt(3) });
+  applySalvage(local.storage, source, [plan!]);
+  expect(local.state()).toMatchObject({ logStart: 3, segments: [{ fromOffset: 3, untilOffset: 4, sizeBytes: 200 }] });
 });
 
 test("an outdated copy cannot truncate the log", () => {

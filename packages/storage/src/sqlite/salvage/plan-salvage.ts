@@ -151,8 +151,10 @@ function layoutFor({ shards, source, log, known }: Salvage, sharedEnd: number): 
     sharedEnd <= Math.max(logStart, ownTailFrom) &&
     state.tailBytes === 0 &&
     state.segments.every((segment) => segment.fileNo < fileNo);
-  if (own && (!known || isOlder(known)))
-    return { logStart, segments: own, tailFrom, cleanedTo: row?.cleanedTo ?? 0, isOwn: true };
+  if (own && (!known || isOlder(known))) {
+    const segments = own.filter(({ untilOffset }) => untilOffset > logStart);
+    return { logStart, segments, tailFrom, cleanedTo: row?.cleanedTo ?? 0, isOwn: true };
+  }
 
   let segments: Segment[] = [];
   if (known) {
