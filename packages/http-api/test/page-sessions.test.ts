@@ -124,6 +124,25 @@ describe.each([
     expect(seen).toMatchObject({ values: ["bob 1", "bob 2"], resets: 1, errors: [] });
   });
 
+  test("a token that becomes limited to a key gets no further record of other keys", async () => {
+    const topic = await site.newTopic();
+    let limit = {};
+    const { client } = await site.page(() => ({ ...ALL, ...limit }), network);
+    const [all, foreign] = [collector(), collector()];
+    client.subscribe(topic, all.onRecords, all.options);
+    client.subscribe(topic, foreign.onRecords, { ...foreign.options, filter: { key: "bob" } });
+    await until(() => all.seen.isCaughtUp && foreign.seen.isCaughtUp);
+    limit = { keys: ["ann"] };
+    await client.renewToken();
+    await site.write(topic, [
+      { key: "bob", value: "bob" },
+      { key: "ann", value: "ann" },
+    ]);
+    await until(() => all.seen.values.includes("ann") && foreign.seen.errors.length > 0);
+    expect([all.seen, foreign.seen]).toMatchObject([{ values: ["ann"] }, { values: [], errors: [{ status: 403 }] }]);
+    expect((await client.history(topic, { limit: 5 })).records).toMatchObject([{ value: "ann" }]);
+  });
+
   test("PC8 a sign-out discards the feed, and the next sign-in loads it again", async () => {
     const topic = await site.newTopic();
     await site.write(topic, [{ key: "ann", value: "private" }]);
