@@ -47,6 +47,7 @@ test.each([
   ["a time after the last record", "/topics/t/records?since=1s", [], "0:10,1:10"],
   ["a cursor", "/topics/t/records?cursor=0:9@0,1:8@0", ["0:9", "1:8", "1:9"], "0:10@0,1:10@0"],
   ["some partitions", "/topics/t/records?partitions=1&offset=-2", ["1:8", "1:9"], "1:10@0"],
+  ["a position past until stays", "/topics/t/records?cursor=0:8@0,1:5@0&until=6", ["1:5"], "0:8@0,1:6@0"],
   ["until", "/topics/t/partitions/0/records?offset=4&until=6", ["0:4", "0:5"], "0:6@0"],
   [
     "a limit across partitions leaves an exact cursor",

@@ -167,13 +167,14 @@ export class LogScan implements Source {
 
   #onRecords(event: RecordsEvent): void {
     const until = this.#page.options.until ?? Infinity;
+    const start = this.#positions.get(event.partition)!;
+    if (start.offset > until) return;
     const { keys } = this.#page;
     let { records, next } = event;
     if (records.at(-1)!.offset >= until) next = { offset: until, epoch: next.epoch };
     if (keys !== null || next !== event.next)
       records = records.filter((one) => one.offset < until && isSelected(keys, one));
-    if (records.length > 0)
-      this.#events.push({ ...event, records, next, start: this.#positions.get(event.partition)! });
+    if (records.length > 0) this.#events.push({ ...event, records, next, start });
     else this.#positions.set(event.partition, next);
   }
 
