@@ -389,7 +389,7 @@ test("the user chooses the partition to skip in when a crash loop holds up sever
     await consumer.run({ autoCommit: false, eachMessage: async () => {} });
     await consumer.disconnect();
   }
-  await expect(page.getByTestId("problem-next-step")).toContainText("Several partitions wait");
+  await expect(page.getByTestId("problem-next-step")).toContainText("any partition with a lag");
   await button.click();
   await expect(page.getByTestId("skip-confirm")).toBeDisabled();
   await page.getByRole("radio", { name: "starved-1" }).check();

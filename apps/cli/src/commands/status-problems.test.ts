@@ -20,3 +20,21 @@ test.each(["billing", "it's $mine"])("the reset command of group %s is completed
   const lines = healthLines({ status: "warning", problems: [problem], omitted: 0 }, (text) => `v ${text} --url u`);
   expect(lines.join("\n")).toContain(`run \`v ${command} --url u\``);
 });
+
+test("each folded stop keeps its first evidence", () => {
+  const problems = ["a", "b"].map((name): ClusterProblem => ({
+    id: name,
+    kind: "group-stopped",
+    severity: "warning",
+    resource: { type: "group", name },
+    since: 0,
+    title: `${name} has stopped`,
+    evidence: ["no heartbeats", "a lag"],
+    next_step: "",
+    foldable: true,
+    symptoms: [],
+    symptoms_omitted: 0,
+  }));
+  const text = healthLines({ status: "warning", problems, omitted: 0 }, String).join("\n");
+  expect(text).toMatch(/2 groups.*\n +a has stopped: no heartbeats\n +b has stopped: no heartbeats\n/);
+});

@@ -83,7 +83,9 @@ export function healthLines(
     `${problem.severity.padEnd(11)}${problem.title} (since ${new Date(problem.since).toISOString()})`,
     ...[
       ...problem.evidence.map((line) => line.replace(RESET_COMMAND, quoted)),
-      ...problem.symptoms.map(({ title }) => (problem.foldedIds ? title : `Symptom: ${title}`)),
+      ...problem.symptoms.map(({ title, evidence }) =>
+        problem.foldedIds ? [title, ...evidence.slice(0, 1)].join(": ") : `Symptom: ${title}`,
+      ),
       ...more(problem.symptoms_omitted),
       `Next step: ${problem.next_step.replace(NEXT_COMMAND, quoted)}`,
       ...(problem.dismissible

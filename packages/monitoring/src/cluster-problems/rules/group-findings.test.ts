@@ -216,3 +216,21 @@ test("a stall becomes a loss when its records are deleted, which also clears aft
   scene.restart();
   expect(scene.at([2 * DAY_S], [{ ...A, logStart: 100, committed: 100 }])).toEqual([]);
 });
+
+test("a stop is folded only while its consumers need to be started (PB77)", () => {
+  const scene = new Scene();
+  scene.at([0, 10], [A]);
+  expect(scene.at([20], [NO_MEMBER])).toMatchObject([{ kind: "group-stopped", isFoldable: true }]);
+  expect(scene.at([21], [A])).toMatchObject([{ kind: "group-stopped", isFoldable: false }]);
+});
+
+test("a crash loop's advice explains the candidates that its evidence does not list (PB27)", () => {
+  const scene = new Scene();
+  for (let second = 0; second < 16; second += 2) {
+    const member = second % 4 === 0 ? NO_MEMBER : A;
+    scene.at([second], [member, { committed: 100 }]);
+  }
+  expect(scene.at([16], [A, A])).toMatchObject([
+    { evidence: [expect.stringContaining("orders-0")], nextStep: expect.stringContaining("any partition with a lag") },
+  ]);
+});

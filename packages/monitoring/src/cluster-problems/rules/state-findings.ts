@@ -88,7 +88,7 @@ function remedy({ group, progress }: Context, wait: Wait, isAmbiguous: boolean):
       group.members === 0
         ? "The group has no members. Fix any crash in their log and start them, or dismiss this if it runs at times."
         : "Its consumers have returned. This clears when they commit.";
-    return { nextStep, isFoldable: true, dismiss };
+    return { nextStep, isFoldable: group.members === 0, dismiss };
   }
   if (!group.isRebalancing) return {};
   return { nextStep: `The group is still rebalancing. Look for members that restart or exceed ${timeout}.` };
@@ -149,7 +149,7 @@ export function* failingToStart({ group, progress, subject, owner }: Context): G
 
 function loopAdvice({ exits }: GroupProgress, what: string, isAmbiguous: boolean): string {
   const check = isAmbiguous
-    ? "Several partitions wait, and only the consumers' log shows which one holds the failing record"
+    ? "The failing record may be in any partition with a lag, and only the consumers' log shows which"
     : "Check their log and the next record";
   const { timeout, fix } = exits.client;
   return exits.series?.isTimeout
