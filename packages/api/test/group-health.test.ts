@@ -204,3 +204,30 @@ test("V12 a broker states only what needs no alarm", () => {
   expect(evaluate("caught_up")).toMatchObject({ verdict: "caught_up", level: "ok" });
   expect(evaluate("stopped")).toMatchObject({ verdict: "unknown", text: expect.stringContaining("the gateway") });
 });
+
+function listed(alarms: GroupAlarm[], ...all: (PartitionHealth & { lag: number })[]) {
+  const rows = all.map((health, partition) => ({ topic: "orders", partition, lag: health.lag, health }));
+  const partitions = withAlarms(rows, alarms).map((at) => ({
+    ...at.health,
+    name: `orders/${at.partition}`,
+    lag: at.lag,
+    member: "m",
+  }));
+  return evaluateGroup({ ...input, alarms, partitions });
+}
+
+const WAITING = { verdict: "stalled", lag: 100, rate: 0, lagRate: 2 } as const;
+
+test.each([
+  [{ verdict: "draining", lag: 100, rate: 3, lagRate: -1 }, "behind", null],
+  [{ verdict: "caught_up", lag: 0, rate: 5, lagRate: -3 }, "unknown", null],
+  [{ verdict: "draining", lag: 100, rate: 5, lagRate: -3 }, "draining", 200],
+] as const)("the growth of a waiting partition counts against %j (V9, V11)", (other, verdict, drainS) => {
+  expect(listed([], WAITING, other)).toMatchObject({ verdict, drainS });
+});
+
+test("a stop that outlasts the consumer's return does not call its partitions unassigned", () => {
+  expect(listed([{ status: "stopped", level: "warning", topic: "orders", partitions: [0] }], WAITING).text).toBe(
+    "Stopped: lag of 100 offsets on orders-0, and no member has resumed committing there; last commit 5 min ago",
+  );
+});

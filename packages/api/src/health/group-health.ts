@@ -45,7 +45,11 @@ export interface GroupHealthInput {
   readonly coordinator: number;
   /** When the group entered its state, or null if unknown. */
   readonly stateSinceMs: number | null;
-  readonly partitions: readonly (PartitionHealth & { readonly name: string; readonly lag: number | null })[];
+  readonly partitions: readonly (PartitionHealth & {
+    readonly name: string;
+    readonly lag: number | null;
+    readonly member?: string | undefined;
+  })[];
   /** The partitions of topics that the members no longer subscribe to. They are part of `lag`, not of `partitions`. */
   readonly leftOver?: readonly { readonly lag: number | null }[];
   /** The lag of partitions in which only aborted records remain. It is part of `lag`, not of `partitions`. */
@@ -105,6 +109,7 @@ export function withAlarms<At extends { topic: string; partition: number; health
   // A member that works through one partition leaves its others waiting.
   const isDraining =
     partitions.reduce((sum, { health }) => sum + health.lagRate, 0) < 0 &&
+    partitions.reduce((sum, { health }) => sum + (health.verdict === "caught_up" ? 0 : health.lagRate), 0) <= 0 &&
     partitions.some(
       ({ health: { verdict, lagRate } }) => verdict === "draining" || (verdict === "caught_up" && lagRate < 0),
     );
@@ -121,6 +126,7 @@ export function withAlarms<At extends { topic: string; partition: number; health
 
 function withoutAlarm({ verdict, rate }: PartitionHealth, isDraining: boolean): GroupStatus {
   if (verdict === "stalled") return isDraining ? "draining" : "unknown";
+  if (verdict === "draining" && !isDraining) return "behind";
   if (verdict !== "growing" && verdict !== "behind") return verdict;
   return isDraining && rate === 0 ? "draining" : "behind";
 }
@@ -237,7 +243,9 @@ function statusMessage(kind: GroupStatus, group: GroupHealthInput, drainS: numbe
       // A consumer that assigns its own partitions is recognized only at its second commit.
       const mayBeRead = group.alarms?.length === 0 && group.nowMs - (group.commitMs ?? -Infinity) < COMMITTING_MS;
       if (mayBeRead && group.members === 0) return `No members: ${waiting}${last}`;
-      const unread = affected.length === 1 ? "no member is assigned to it" : "no member is assigned to them";
+      const unread = affected.some(({ member }) => member)
+        ? "no member has resumed committing there"
+        : `no member is assigned to ${affected.length === 1 ? "it" : "them"}`;
       return `Stopped: ${waiting}, and ${group.members === 0 ? "the group has no members" : unread}${last}`;
     }
     case "stalled":
@@ -282,11 +290,11 @@ function drainOf({ partitions }: GroupHealthInput): number | null {
   const draining = partitions.filter(({ verdict }) => verdict === "draining");
   const moving = draining.filter(({ lag, lagRate }) => lag !== null && lagRate < 0);
   const totalLag = draining.reduce((sum, { lag }) => sum + (lag ?? 0), 0);
-  const rateOf = (some: typeof partitions) => some.reduce((sum, { lagRate }) => sum - Math.min(0, lagRate), 0);
+  const rateOf = (some: typeof partitions) => some.reduce((sum, { lagRate }) => sum - lagRate, 0);
   // When a member has just turned to its next partition, only the finished one shows how fast it is.
   const finishedRate = rateOf(partitions.filter(({ lag }) => lag === 0));
-  const totalRate = Math.max(rateOf(moving), finishedRate);
-  if (totalRate === 0) return null;
+  const totalRate = Math.max(rateOf(draining), finishedRate);
+  if (totalRate <= 0) return null;
   const slowest = moving.map(({ lag, lagRate }) => lag! / Math.max(-lagRate, finishedRate));
   return Math.ceil(Math.max(totalLag / totalRate, ...slowest));
 }

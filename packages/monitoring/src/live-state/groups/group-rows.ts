@@ -366,7 +366,12 @@ export class GroupRows {
       isBehindGateway: this.#parts.isBehindGateway,
       partitions: progress
         .filter((at) => !at.isLeftOver)
-        .map((at) => ({ ...at.health, name: partitionKey(at.topic, at.partition), lag: at.backlog })),
+        .map((at) => ({
+          ...at.health,
+          name: partitionKey(at.topic, at.partition),
+          lag: at.backlog,
+          member: at.owner?.member_id,
+        })),
       // The end offset of a partition without a leader may be outdated.
       pastEnd: progress.flatMap(({ topic, partition, commit, end }) =>
         commit !== null && end !== null && commit.offset > end && this.#parts.leaderOf(topic, partition) >= 0
