@@ -1,5 +1,6 @@
 import { Offset } from "@vitrine/core";
-import { describe, expect, test } from "vitest";
+import type { LogKey } from "@vitrine/storage/log";
+import { describe, expect, test, vi } from "vitest";
 import type { RaftDisk } from "../src/index.ts";
 import { begin, fetched, fetchRequest, ScriptedNode, voteRequest } from "./scripted-node.ts";
 
@@ -97,6 +98,19 @@ describe("a follower with a faulty disk (R50, R52)", () => {
   });
 
   test.each([
+    [199, 2],
+    [200, 1],
+  ])("with %i uncommitted bytes and a store limit of 100, last fetches offset %i", (uncommittedBytes, fetchOffset) => {
+    const node = new ScriptedNode().replicate(1);
+    node.respond(2, fetched({ epoch: 1, leaderId: 2, texts: [{ at: 1, epoch: 1, text: "a" }] }));
+    const store = node.node.store!;
+    const health = { ...store.health, uncommittedBytes, uncommittedBytesMax: 100 };
+    vi.spyOn(store, "health", "get").mockReturnValue(health);
+    report(node, "stalled");
+    expect(node.lastSent("fetch")!.request).toMatchObject({ fetchOffset });
+  });
+
+  test.each([
     ["stalled", ["beginQuorumEpoch"], 3],
     ["full", [], 2],
   ] as const)("that is %s sends only %j before a new epoch is durable", (fault, replies, fetchedFrom) => {
@@ -130,6 +144,16 @@ test.each([
   node.node.crash(0);
   node.node.disk.reportLoss();
   expect(node.restart().raft.isRecovering).toBe(isRecovering);
+});
+
+test("a voter with an empty log recovers only if it has partition logs (R60)", () => {
+  const node = new ScriptedNode({ voters: [1, 2] });
+  expect(node.restart().raft.isRecovering).toBe(false);
+  const store = node.node.store!;
+  store.create({ ...node.node.log!.descriptor, key: "orders-0" as LogKey });
+  store.submitWrites();
+  node.commit();
+  expect(node.restart().raft.isRecovering).toBe(true);
 });
 
 test("a node whose store has failed is silent (R26)", () => {

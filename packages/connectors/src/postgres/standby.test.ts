@@ -1,4 +1,4 @@
-import { rmSync, writeFileSync } from "node:fs";
+import { chmodSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { tables, useDatabase } from "../../test/cdc-database.ts";
@@ -25,6 +25,10 @@ test("a standby serves no exact reads, and once promoted resumes only within its
   const second = await resumed();
   expect([await second.next(), second.offset!["timeline"]]).toEqual([["c t 2"], 2]);
   await db.disconnectOthers();
-  rmSync(join(directory, "pg_wal/00000002.history"));
+  const history = join(directory, "pg_wal/00000002.history");
+  chmodSync(history, 0);
+  await expect((await resumed()).next()).rejects.toThrow("00000002.history");
+  await db.disconnectOthers();
+  rmSync(history);
   await expect((await resumed()).next()).rejects.toThrow(/timeline 1 .* timeline 2/);
 });

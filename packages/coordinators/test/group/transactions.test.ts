@@ -80,6 +80,7 @@ describe("offsets in transactions", () => {
     const group = new TestGroup();
     commitInTransaction(group, 7, 5);
     group.forget({ id: null, name: "t" });
+    expect(stable(group)).toBe(-1);
     end(group, 7, true);
     expect([group.fetch(), stable(group)]).toEqual([-1, -1]);
   });

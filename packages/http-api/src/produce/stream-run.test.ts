@@ -70,6 +70,17 @@ test("a chunk has one batch per partition, and its records without a key share o
   expect([totals.taken, await after(0, done)]).toEqual([4, undefined]);
 });
 
+test("an unexpected error fails the stream, and is not blamed on a record", async () => {
+  const { producer, raw, done, totals } = setUp();
+  const bug = new TypeError("a bug");
+  producer.partitionFor = () => {
+    throw bug;
+  };
+  raw.end('{"value":1}\n');
+  await Promise.all([expect(done).rejects.toBe(bug), pass(1)]);
+  expect(totals.failed).toBe(0);
+});
+
 test("reading pauses until a batch that exceeds the bytes in flight is acknowledged completely", async () => {
   const { run, upload, acknowledge } = setUp();
   expect(run).toMatchObject({ bytes: 0, isWaitingForSender: true });

@@ -239,3 +239,10 @@ describe("SQLite", () => {
     expect((await poll()).map(({ value }) => value.schema!.fields![0]!.schema.type).join()).toBe("int64,int64,int64");
   });
 });
+
+test("a batch is delivered before an invalid id inside the next one fails the poll", async () => {
+  const { batches } = await start(sqliteDatabase(`${FILLED}; UPDATE t SET id = 4.5 WHERE id = 4`), "incrementing");
+  const poll = batches();
+  expect((await poll.next()).value).toHaveLength(2);
+  await expect(poll.next()).rejects.toThrow("4.5");
+});

@@ -53,6 +53,8 @@ test("offsets of earlier releases (CP19)", () => {
   expect([upgraded(null), upgraded(null, rereads)]).toEqual(["", "read"]);
   expect([upgraded(lists), upgraded("other")]).toEqual(["read", ""]);
   expect([upgraded(`${lists},100:${layout}`, rereads), upgraded(`${lists},100:x`, rereads)]).toEqual(["", "read"]);
+  const withDroppedColumn = table({ columns: [...table().columns, column(3, null)] });
+  expect(upgraded(`${lists},100:${layout}`, rereads, withDroppedColumn)).toBe("");
   expect(upgraded(null, {}, table({ hasRowSecurity: true }))).toBe("send");
 });
 

@@ -144,6 +144,16 @@ describe("signals", () => {
     return { snapshots, keeper, relation, logs, at, send, prepare, next };
   }
 
+  test("a chunk omits a row that changed while its table was not captured", async () => {
+    await db.run(THREE_ROWS);
+    const { snapshots, relation, send, prepare, next } = await started();
+    await send("execute-snapshot", T);
+    await prepare();
+    const renamed = { ...relation, name: "excluded" };
+    snapshots.observe(changeOf({ op: "u", relation: renamed, before: ["2"], after: ["9"] }, UNSEEN));
+    expect(await next()).toBe("r t 1");
+  });
+
   test("a chunk is sent once the stream has reached it, with the changes since (IS3 IS5)", async () => {
     await db.run(THREE_ROWS);
     const { snapshots, relation, logs, at, send, prepare, next } = await started();

@@ -81,6 +81,7 @@ test.each<[string, TokenKind, unknown, Claims]>([
   ["only the header", "logout", "application/Logout+JWT", { sub: "7f3a" }],
   ["RFC 8417", "security event", "secevent+jwt", { sub: "7f3a" }],
   ["RFC 9068", "access", "application/at+jwt", { sub: "7f3a", jti: "ID.1" }],
+  ["a header with a misplaced prefix", "ID", "at+application/jwt", { typ: "ID" }],
   ["an unknown header", "access", "JOSE", { sub: "7f3a", events: ["created"] }],
   ["marks that are not strings", "access", 1, { sub: "7f3a", typ: 1, jti: 1, events: null }],
 ])("ID8 %s: %s token", (_name, kind, headerType, claims) => {

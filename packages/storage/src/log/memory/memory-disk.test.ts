@@ -52,7 +52,7 @@ test("a read stops before damage and fails in it, until the batches are restored
   const failure = { id: 1, error: "CORRUPT_MESSAGE" };
   expect(read(3, 6)).toMatchObject([
     { type: "damaged", key, range: range(3, 4) },
-    { type: "read-failed", ...failure, range: range(3, 4) },
+    { type: "read-failed", ...failure, range: range(3, 4), reason: expect.stringContaining("offset 3") },
   ]);
   expect(reportsOf(() => disk.clean(1, key, {} as CleanRequest))).toMatchObject([
     { type: "damaged" },

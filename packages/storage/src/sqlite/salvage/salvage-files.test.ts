@@ -10,11 +10,21 @@ import { dataFile, execute, METADATA } from "../../../test/sqlite/damaged-direct
 import { batchesAt, LocalStorage, LOG } from "../../../test/sqlite/local-storage.ts";
 import { openHere } from "../../../test/sqlite/open-here.ts";
 import { descriptor } from "../../../test/sqlite/open-store.ts";
-import { epochsOf, startOn, stoppedCopy, threeFiles } from "../../../test/sqlite/stopped-copy.ts";
+import {
+  crashedCopy,
+  epochsOf,
+  startOn,
+  stoppedCopy,
+  threeFiles,
+  zeroPages,
+} from "../../../test/sqlite/stopped-copy.ts";
 import { openFilesIn, systemError, throwing } from "../../../test/sqlite/system-calls.ts";
 import { MARKER_FILE, missingFileName } from "../files/file-names.ts";
 import { ShardFile } from "../files/shard-file.ts";
+import { resolveOptions } from "../options.ts";
 import type { OpenOptions } from "../recovery/examine.ts";
+import { EntryWriter, type StagedOp } from "../staging/entry-writer.ts";
+import { StagingFile } from "../staging/staging-file.ts";
 import { postedFrom } from "../transfer/posted-writes.ts";
 import { Slabs } from "../transfer/slabs.ts";
 import { SalvageSource } from "./salvage-source.ts";
@@ -85,6 +95,24 @@ test.each([
     expect(start()).toMatchObject({ ends: [7, 2], setAside: { length: waiting } });
   },
 );
+
+test.each([
+  [0, 7],
+  [1, 6],
+])("a salvaged log that is %i commits behind a staged record ends at %i", (behind, logEndOffset) => {
+  const local = threeFiles();
+  local.activeFile().checkpoint("TRUNCATE");
+  const dir = crashedCopy(local);
+  const files = local.storage.baseline.files.map((file) => ({ ...file, commits: file.commits + behind }));
+  const ops: StagedOp[] = [{ type: "append", key, batch: makeBatch({ baseOffset: 6 }) }];
+  const bytes = Buffer.alloc(1024);
+  const end = new EntryWriter(bytes).write(0, { sequence: 1, indexedSequence: 0, files, ops });
+  const staging = new StagingFile(resolveOptions({ dir, durability: "os" }));
+  staging.append(1, bytes.subarray(0, end), 0);
+  staging.close();
+  zeroPages(join(dir, FILE), "producers");
+  expect(startOn(dir)).toMatchObject({ logs: [{ logEndOffset }], orphans: expect.arrayContaining([`${FILE}.orphan`]) });
+});
 
 const create: LogOp = { type: "create", descriptor: NEW };
 
