@@ -37,7 +37,7 @@ export function startBroker(settings: Readonly<Record<string, string>> = {}): Pr
   return start(settings, seededRandom(5));
 }
 
-/** For code that connects by itself. */
+/** For code that opens its own connection. */
 export async function startListeningBroker(): Promise<Pick<OneBroker, "write" | "stop"> & { listener: Listener }> {
   const listener: Listener = await listen({
     listener: "client",

@@ -121,7 +121,7 @@ describe("a position outside the readable log (RD13)", () => {
     expect(await rejectionOf(read())).toMatchObject({ status: 410, log_start: 2, end: 3 });
   });
 
-  test("in a topic that is recreated during the read is rejected for good", async () => {
+  test("in a topic that is recreated during the read is rejected permanently", async () => {
     const { engine, read } = start(0);
     setTimeout(() => engine.create(TOPIC), 100);
     expect(await finish(rejectionOf(read({ wait: "5s" })))).toMatchObject({

@@ -184,7 +184,7 @@ describe("a connection of its own (WB6)", () => {
   test.each([
     [59_999, 1],
     [60_000, 2],
-  ])("that was unusable is not tried again for a minute (%d ms)", async (ms, count) => {
+  ])("that was unusable is not retried for a minute (%d ms)", async (ms, count) => {
     const { write } = await start();
     await write();
     await socket().welcome();
