@@ -18,6 +18,7 @@ export * from "./views/events.ts";
 export * from "./health/cluster-health.ts";
 export * from "./health/health-status.ts";
 export * from "./records/cursor.ts";
+export * from "./records/record-version.ts";
 export * from "./records/serdes.ts";
 export * from "./rest/serdes.ts";
 export * from "./rest/schema-codec.ts";

@@ -20,6 +20,8 @@ export interface ConsumerRecord<Value = unknown> {
   readonly encoding: "json" | "text" | "base64";
   /** The `subject` of the page token that wrote the record. No page can forge it. Absent for other records. */
   readonly sender?: string;
+  /** Pass it as `ifMatch` to write only while this is the latest record of its key. Servers before 0.5.0 send none. */
+  readonly version?: string;
 }
 
 /** A record to produce. */

@@ -21,7 +21,7 @@ const INT32_MAX = 2_147_483_647;
  * The length of the topic id prefix. 36 random bits are enough to detect a recreated topic. Longer prefixes are
  * accepted.
  */
-const ID_CHARS = 6;
+export const ID_CHARS = 6;
 const ID = /^[A-Za-z0-9_-]{6,22}$/;
 
 const PART = /^(\d{1,9}):(\d{1,16})(?:@(\d{1,10}))?$/;
