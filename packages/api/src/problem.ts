@@ -26,6 +26,8 @@ export interface Problem {
   readonly side_effects: SideEffects;
   readonly hint?: string;
   readonly errors?: readonly FieldError[];
+  /** In the 412 of a conditional write: the key's version, or null if it has no value. */
+  readonly current_version?: string | null;
   /** Extension members, such as partition, leader, isr and log_start. */
   readonly [extra: string]: unknown;
 }

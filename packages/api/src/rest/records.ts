@@ -57,6 +57,7 @@ export const ProduceWarning = Type.Optional(
 export const ProduceReply = Type.Object({
   topic: Type.String(),
   offsets: Type.Array(ProducedRange),
+  version: Type.Optional(Type.String({ description: "of a single keyed record: its version, for If-Match" })),
   duplicate: Type.Optional(
     Type.Boolean({
       description: "the request duplicates an earlier one; nothing was written, and these are the original offsets",

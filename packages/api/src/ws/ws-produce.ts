@@ -17,6 +17,10 @@ export const ProduceFrame = Type.Object(
       strictObject({
         body: Type.String({ description: "the JSON text that POST /topics/{topic}/records takes" }),
         delay_ms: Type.Optional(Type.Integer({ minimum: 0, maximum: 604_800_000, description: "for queues" })),
+        if_match: Type.Optional(
+          Type.String({ description: "write one keyed record only if its key has this version" }),
+        ),
+        if_none_match: Type.Optional(Type.Literal("*", { description: "write it only if its key has no value" })),
       }),
       { maxItems: PRODUCE_LIMITS.writes, description: "may be empty, to get the partition count" },
     ),
@@ -53,6 +57,7 @@ export const ProducedFrame = Type.Object(
     results: Type.Array(
       Type.Object({
         offsets: ProduceReply.properties.offsets,
+        version: ProduceReply.properties.version,
         problem: Type.Optional(ProblemSchema),
         warning: ProduceWarning,
         redirected: Type.Optional(
