@@ -161,6 +161,11 @@ export interface SubscribeOptions {
   readonly onReset?: () => void;
   /** Called each time that the subscription reaches the end of a topic, or finds that it does not exist yet. */
   readonly onCaughtUp?: (topic: string) => void;
+  /**
+   * Called with true once the subscription has caught up, and with false when it loses its connection, one of its
+   * partitions becomes unavailable, or it fails. Calls alternate, in order with the records. `close()` causes none.
+   */
+  readonly onCurrent?: (isCurrent: boolean) => void;
   readonly onGap?: (gap: Gap) => void;
   /**
    * Called when the subscription ends because the server rejected it or `onRecords` failed. By default the error is
