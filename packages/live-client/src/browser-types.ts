@@ -37,6 +37,10 @@ export interface ProducerRecord {
   readonly partition?: number;
   /** Milliseconds since 1970. Defaults to the time the server receives the record. */
   readonly timestampMs?: number;
+  /** Writes only if the key has this `version`, and else fails with status 412. The call must have no other record. */
+  readonly ifMatch?: string;
+  /** Like `ifMatch`, for a key that has no value. */
+  readonly ifNoneMatch?: "*";
 }
 
 /** The offsets of the produced records in one partition. */
@@ -44,6 +48,8 @@ export interface ProducedRange {
   readonly partition: number;
   readonly firstOffset: number;
   readonly lastOffset: number;
+  /** Set if the call had one record with a key. */
+  readonly version?: string;
   /** Set if a tombstone of the call may have missed the partition that holds its key. */
   readonly warning?: string;
 }
@@ -58,6 +64,10 @@ export interface Problem {
   readonly detail: string;
   /** The same request may succeed later. */
   readonly retriable: boolean;
+  /** Whether a failed write was stored. Repeating it is safe only after `none`. */
+  readonly side_effects?: "none" | "possible" | "applied";
+  /** With status 412: the key's version, or null if it has no value. */
+  readonly current_version?: string | null;
 }
 
 /** A range of offsets whose records will not be delivered. */

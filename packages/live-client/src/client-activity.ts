@@ -16,6 +16,9 @@ export const ACTIVITY = Symbol.for("vitrine.activity");
 /** The subscribe option for an `Observer`. */
 export const OBSERVER = Symbol.for("vitrine.observer");
 
+/** Marks a record that a store has held back. It is the known user's, even if a token was requested meanwhile. */
+export const DEFERRED = Symbol.for("vitrine.deferred");
+
 /** What a subscription tells only a store. */
 export interface Observer {
   /** It needs no records, so writes do not wait for its start. */

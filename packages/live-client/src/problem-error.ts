@@ -54,6 +54,16 @@ export function noResponse(method: string, what: string): Problem {
   });
 }
 
+export function noConditionalWrites(): Problem {
+  const detail = "conditional writes require Vitrine 0.5.0, and a WebSocket or POST /frames; upgrade the server";
+  return httpProblem({ status: 501, slug: "not-supported", title: "Not supported", detail });
+}
+
+export function userChanged(): Problem {
+  const detail = "another user signed in before the write was confirmed";
+  return httpProblem({ status: 0, slug: "user-changed", title: "User changed", detail });
+}
+
 /** The problem that ends a subscription whose handler threw. `after` states what happens to the batch. */
 export function handlerFailed(error: unknown, after: string): Problem {
   const cause = error instanceof Error ? error.message : String(error);

@@ -1,7 +1,22 @@
 /** Converts between the public types of producing and the JSON of the produce route. */
-import type { Problem, ProduceReply } from "@vitrine/api";
+import type { Problem, ProduceFrame, ProduceReply } from "@vitrine/api";
 import type { ProducedRange, ProducerRecord } from "./browser-types.ts";
 import { ProblemError } from "./problem-error.ts";
+
+/** A call of `produce()` as a frame's write. Throws a TypeError for an invalid condition, which must not be dropped. */
+export function writeOf(records: ProducerRecord | readonly ProducerRecord[]): ProduceFrame["writes"][number] {
+  const all = [records].flat();
+  if (!all.some((one) => isRecord(one) && ("ifMatch" in one || "ifNoneMatch" in one)))
+    return { body: envelopesJson("produce", all) };
+  const { ifMatch, ifNoneMatch, ...record } = all[0]!;
+  const isValid = ifMatch ? typeof ifMatch === "string" && !ifNoneMatch : ifNoneMatch === "*";
+  if (!isValid || all.length > 1)
+    throw new TypeError(
+      'a conditional produce() requires one record, with a version as ifMatch or with ifNoneMatch: "*", but got ' +
+        (all.length > 1 ? `${all.length} records` : `ifMatch: ${ifMatch}, ifNoneMatch: ${ifNoneMatch}`),
+    );
+  return { body: envelopesJson("produce", record), ...(ifMatch ? { if_match: ifMatch } : { if_none_match: "*" }) };
+}
 
 /** Takes one record or an array. `method` names the caller in the TypeError for an invalid record. */
 export function envelopesJson(method: string, records: unknown): string {
@@ -22,13 +37,15 @@ export function producedRanges({
   offsets,
   errors,
   warning,
-}: Pick<ProduceReply, "offsets" | "warning"> & { errors?: Problem[] }): ProducedRange[] {
+  version,
+}: Pick<ProduceReply, "offsets" | "warning" | "version"> & { errors?: Problem[] }): ProducedRange[] {
   if (errors) throw new ProblemError({ ...errors[0]!, side_effects: "possible" });
   return offsets.map((range) => ({
     partition: range.partition,
     firstOffset: range.first_offset,
     lastOffset: range.last_offset,
     ...(warning && { warning }),
+    ...(version && { version }),
   }));
 }
 

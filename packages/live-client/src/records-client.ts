@@ -10,7 +10,14 @@ import type {
   SubscribeOptions,
   Subscription,
 } from "./browser-types.ts";
-import { ACTIVITY, type ClientActivity, OBSERVER, type Observer, type ScopeChange } from "./client-activity.ts";
+import {
+  ACTIVITY,
+  type ClientActivity,
+  DEFERRED,
+  OBSERVER,
+  type Observer,
+  type ScopeChange,
+} from "./client-activity.ts";
 import { definedFields } from "./defined-fields.ts";
 import { readHistory, readLatest } from "./history.ts";
 import { HttpCalls } from "./http-calls.ts";
@@ -19,7 +26,7 @@ import type { LiveStatus, RecordsEvent } from "./live-types.ts";
 import { notifyAll } from "./notify-listeners.ts";
 import { logProblem, type ProblemError } from "./problem-error.ts";
 import { Producer } from "./produce/producer.ts";
-import { envelopesJson } from "./produce-json.ts";
+import { writeOf } from "./produce-json.ts";
 import { wireFilter, wireFrom } from "./subscribe-options.ts";
 import { consumerRecordOf } from "./tail-record.ts";
 import { TokenSource } from "./token-source.ts";
@@ -125,9 +132,9 @@ export function openRecordsClient(address: string | undefined, { token, faults }
     history: async (topic, options = {}) => readHistory(usedHttp(), socket, topic, options),
     latest: async (topic, options = {}) => readLatest(usedHttp(), socket, topic, options),
     async produce(topic, records) {
-      const body = envelopesJson("produce", records);
+      const write = writeOf(records);
       usedSocket();
-      return producer.produce(topic, body);
+      return producer.write(topic, write, DEFERRED in records);
     },
     async renewToken() {
       const renewed = tokens?.renew(true);

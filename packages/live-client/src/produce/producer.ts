@@ -11,7 +11,7 @@ import type { LiveSocketOptions } from "../live-types.ts";
 import { ProblemError } from "../problem-error.ts";
 import { producedRanges } from "../produce-json.ts";
 import type { TokenSource } from "../token-source.ts";
-import { FRAME_GAP_MS, type Framed, uploadMs, WriteQueue } from "./write-queue.ts";
+import { type Call, FRAME_GAP_MS, type Framed, uploadMs, WriteQueue } from "./write-queue.ts";
 
 /**
  * Node cannot exit while a WebSocket is open, so a connection that the producer opened closes after one interval
@@ -73,6 +73,11 @@ export class Producer {
   }
 
   produce(topic: string, body: string, delayMs = 0): Promise<ProducedRange[]> {
+    return this.write(topic, delayMs > 0 ? { body, delay_ms: delayMs } : { body });
+  }
+
+  write(topic: string, write: Call["write"], isDeferred = false): Promise<ProducedRange[]> {
+    const { body, delay_ms: delayMs = 0 } = write;
     return new Promise((resolve, reject) => {
       if (this.#pendingBytes > PENDING_MIB_MAX * 2 ** 20) {
         const detail = `${PENDING_MIB_MAX} MiB of records are in progress; await earlier calls`;
@@ -86,7 +91,8 @@ export class Producer {
         this.#schedule();
       };
       this.#queue.add(topic, {
-        write: delayMs > 0 ? { body, delay_ms: delayMs } : { body },
+        write,
+        isDeferred,
         startMs: performance.now(),
         number: nextCallNumber(),
         mayRenew: this.#mayRenew,

@@ -1,13 +1,6 @@
 /** Batches produce calls into frames, and repeats them safely (WB1 to WB4, WB8 to WB10). It has no clock or timer. */
-import {
-  type ErrorFrame,
-  httpProblem,
-  type Problem,
-  PRODUCE_LIMITS,
-  type ProducedFrame,
-  type ProduceFrame,
-} from "@vitrine/api";
-import { noResponse } from "../problem-error.ts";
+import { type ErrorFrame, type Problem, PRODUCE_LIMITS, type ProducedFrame, type ProduceFrame } from "@vitrine/api";
+import { noConditionalWrites, noResponse, userChanged } from "../problem-error.ts";
 
 /** Even if each character takes three bytes, the frame is below the WebSocket's limit. */
 const FRAME_CHARS_MAX = 250_000;
@@ -29,6 +22,8 @@ export interface Call {
   readonly startMs: number;
   /** From `nextCallNumber`. */
   readonly number: number;
+  /** It belongs to the known caller, whatever its number. */
+  readonly isDeferred?: boolean;
   /** A 403 leads to a renewal of the token and a retry. */
   mayRenew: boolean;
   settle(result: ProducedFrame["results"][number] | Problem): void;
@@ -45,6 +40,8 @@ interface Topic {
   readonly denied: (readonly [Call, Problem])[];
   isRenewing?: boolean;
   isPosting?: boolean;
+  /** The server has shown that it knows conditions. An older one rejects the whole frame for one (WB11). */
+  hasVersions?: boolean;
   gapEndMs: number;
   layout?: Pick<ProducedFrame, "partitions" | "keyless_partition">;
 }
@@ -134,11 +131,13 @@ export class WriteQueue {
     const { topic, calls } = framed;
     this.#end(framed);
     if (response.t === "error") {
-      for (const call of calls.length > 0 ? calls : topic.calls.splice(0)) reject(framed, call, response.problem);
+      const problem = /_match is not a field/.test(response.problem.detail) ? noConditionalWrites() : response.problem;
+      for (const call of calls.length > 0 ? calls : topic.calls.splice(0)) reject(framed, call, problem);
       return;
     }
     const { results, ...layout } = response;
     topic.layout = layout;
+    topic.hasVersions ||= results.some(({ version }) => version);
     topic.calls.unshift(...calls.filter((_, index) => results[index]!.redirected));
     for (const [index, result] of results.entries())
       if (result.problem) reject(framed, calls[index]!, result.problem as Problem, result.offsets.length > 0);
@@ -163,14 +162,15 @@ export class WriteQueue {
 
   /** Fails the calls with a lower number, which must not be written in the name of the next user. */
   onCallerChanged(number: number): void {
-    const detail = "another user signed in before the write was confirmed";
-    const problem = httpProblem({ status: 0, slug: "user-changed", title: "User changed", detail });
-    const isEarlier = (call: Call) => call.number < number;
+    const problem = userChanged();
+    const isEarlier = (call: Call) => call.number < number || call.isDeferred;
     for (const framed of this.#frames.values()) if (framed.calls.some(isEarlier)) this.#fail(framed, problem);
     for (const { calls, denied } of this.#topics.values()) {
       calls.unshift(...denied.splice(0).map(([call]) => Object.assign(call, { mayRenew: false })));
       calls.sort((a, b) => a.number - b.number);
-      for (const call of calls.splice(0, calls.filter(isEarlier).length)) call.settle(problem);
+      for (const call of calls.splice(0))
+        if (isEarlier(call)) call.settle(problem);
+        else calls.push(call);
     }
   }
 
@@ -200,16 +200,20 @@ export class WriteQueue {
     const { name, layout, frames } = topic;
     if (topic.calls.length === 0 || topic.denied.length > 0 || this.#frames.size >= PRODUCE_LIMITS.frames) return;
     const until = Math.min(heldFrom(name), topic.calls[0]!.number < renewedAt ? renewedAt : Infinity);
-    const count = countForFrame(topic.calls, until);
+    const count = countForFrame(topic, until);
     const isLarge = topic.calls[0]!.write.body.length > FRAME_CHARS_MAX;
     const isHttp = isLarge || !hasSocket;
     // The topic's own route reports an invalid name best.
-    const isPlain = (isHttp && !hasFramesRoute) || typeof name !== "string" || !/^[\w.-]{1,249}$/.test(name);
+    const isInvalid = typeof name !== "string" || !/^[\w.-]{1,249}$/.test(name);
+    const isPlain = (isHttp && !hasFramesRoute) || (isInvalid && !isConditional(topic.calls[0]!));
     if (count === 0 || frames.length >= (layout && !isHttp && !isPlain ? IN_FLIGHT_MAX : 1)) return;
     if (frames.length > 0 && count === topic.calls.length && startMs < topic.gapEndMs) return;
     if (isPlain) {
+      const call = topic.calls.shift()!;
+      // On that route, an older server would ignore the condition.
+      if (isConditional(call)) return void call.settle(noConditionalWrites());
       topic.isPosting = true;
-      topic.calls.shift()!.post(() => (topic.isPosting = false));
+      call.post(() => (topic.isPosting = false));
       return;
     }
     const calls = topic.calls.splice(0, layout ? count : 0);
@@ -248,14 +252,20 @@ export function uploadMs({ calls }: Framed): number {
 }
 
 /** The first call counts whatever its size. */
-function countForFrame(calls: readonly Call[], untilNumber: number): number {
+function countForFrame({ calls, hasVersions }: Topic, untilNumber: number): number {
   let [count, chars] = [0, 0];
-  for (const { write, number } of calls) {
+  for (const call of calls) {
+    const { write, number } = call;
+    if (!hasVersions && isConditional(call) !== isConditional(calls[0]!)) break;
     chars += write.body.length;
     if (number >= untilNumber || count === PRODUCE_LIMITS.writes || (count > 0 && chars > FRAME_CHARS_MAX)) break;
     count++;
   }
   return count;
+}
+
+function isConditional({ write }: Call): boolean {
+  return "if_match" in write || "if_none_match" in write;
 }
 
 function lost({ name }: Topic): Problem {

@@ -1,0 +1,103 @@
+import type { ProduceFrame } from "@vitrine/api";
+import { expect, test } from "vitest";
+import {
+  countingTokens,
+  outcomeOf,
+  problem,
+  request,
+  requests,
+  scriptNetwork,
+  socket,
+  tick,
+  URL_A,
+} from "../../test/scripted-network.ts";
+import { connectRecords } from "../browser.ts";
+import { DEFERRED } from "../client-activity.ts";
+
+scriptNetwork();
+
+const body = '[{"key":"k","value":1}]';
+const offsets = [{ partition: 0, first_offset: 4, last_offset: 4 }];
+const produced = (id: string, ...results: object[]) =>
+  socket().emit({ t: "produced", id, partitions: 1, keyless_partition: 0, results });
+const sent = () => (socket().take() as unknown as ProduceFrame[]).map(({ writes }) => writes);
+
+async function open(features = ["produce"]) {
+  const client = connectRecords(URL_A, { token: countingTokens() });
+  client.onStatus(() => {});
+  await tick();
+  await socket().welcome({ features, caller: "ann" });
+  return { client, write: (fields = {}) => outcomeOf(client.produce("t", { key: "k", value: 1, ...fields })) };
+}
+
+test.each([
+  { ifMatch: undefined },
+  { ifMatch: null },
+  { ifMatch: "" },
+  { ifMatch: 7 },
+  { ifNoneMatch: undefined },
+  { ifNoneMatch: "v" },
+  { ifMatch: "v", ifNoneMatch: "*" },
+])("the invalid condition %o sends nothing (WB11)", async (fields) => {
+  const outcome = (await open()).write(fields);
+  await tick();
+  expect([outcome.error, sent()]).toEqual([expect.any(TypeError), []]);
+});
+
+test("a condition among several records is rejected", async () => {
+  const records = [{ key: "k", value: 1, ifMatch: "v" }, { value: 1 }];
+  const { client } = await open();
+  for (const all of [records, records.toReversed()])
+    await expect(client.produce("t", all)).rejects.toThrow("2 records");
+});
+
+test("conditions have their own frames until the server has sent a version (WB11)", async () => {
+  const { write } = await open();
+  const outcomes = [write({ ifMatch: "v1" }), write({ ifNoneMatch: "*" }), write()];
+  await tick();
+  await produced("p1");
+  await tick(12);
+  expect(sent()).toEqual([
+    [],
+    [
+      { body, if_match: "v1" },
+      { body, if_none_match: "*" },
+    ],
+    [{ body }],
+  ]);
+  const conflict = problem(412, "conflict", { current_version: "v2" });
+  await produced("p2", { offsets, version: "v2" }, { offsets: [], problem: conflict });
+  expect(outcomes).toMatchObject([{ value: [{ version: "v2" }] }, { error: conflict }, {}]);
+  write();
+  write({ ifMatch: "v2" });
+  await tick(12);
+  expect(sent()).toEqual([[{ body }, { body, if_match: "v2" }]]);
+});
+
+test("the rejection of release 0.4.0 advises an upgrade", async () => {
+  const outcome = (await open()).write({ ifMatch: "v" });
+  await tick();
+  await produced("p1");
+  const detail = "produce: /writes/0/if_match is not a field of /writes/0";
+  await socket().emit({ t: "error", id: "p2", problem: problem(422, "invalid-frame", { detail }) });
+  expect(outcome.error).toMatchObject({ status: 501, side_effects: "none" });
+});
+
+test("a conditional write never becomes a plain request, and the next call does (WB11)", async () => {
+  const { write } = await open([]);
+  const outcome = write({ ifMatch: "v" });
+  write({ value: 2 });
+  await tick();
+  await request().respond("<html>", 404);
+  expect([outcome.error, requests.length, request().json]).toMatchObject([{ status: 501 }, 2, [{ value: 2 }]]);
+});
+
+test("a write that a store held back is not stored as the next user's (WB10)", async () => {
+  const { client, write } = await open();
+  await client.renewToken();
+  const outcomes = [write(), write({ [DEFERRED]: true })];
+  await tick();
+  await socket().welcome({ features: ["produce"], caller: "bob" });
+  await produced("p1");
+  expect([outcomes[1]!.error, sent()]).toMatchObject([{ type: "/problems/user-changed" }, [[], [{ body }]]]);
+});
