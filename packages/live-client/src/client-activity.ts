@@ -8,7 +8,8 @@ export interface ClientActivity {
   readonly contactMs: number;
 }
 
-export type ScopeChange = "user" | "lostKeys" | "reconnect";
+/** `lostKeys`: a token without a subject, so maybe another visitor's. `narrowed`: the same user may read less. */
+export type ScopeChange = "user" | "lostKeys" | "narrowed" | "reconnect";
 
 /** A registered symbol, because `vitrine/react` and the client are separate bundles. */
 export const ACTIVITY = Symbol.for("vitrine.activity");
@@ -38,5 +39,5 @@ export function hasGainedKeys(before: readonly string[] | undefined, now: readon
 /** An application's substitute for the client has no activity. */
 export function activityOf(client: object): ClientActivity {
   const read = (client as { readonly [ACTIVITY]?: () => ClientActivity })[ACTIVITY];
-  return read?.() ?? { changes: { user: 0, lostKeys: 0, reconnect: 0 }, contactMs: 0 };
+  return read?.() ?? { changes: { user: 0, lostKeys: 0, narrowed: 0, reconnect: 0 }, contactMs: 0 };
 }

@@ -139,6 +139,11 @@ test.each([
   [ann("a", "b"), ann("a"), "lostKeys"],
   [ann("a"), ann("a", "b"), "reconnect"],
   [ann("a"), ann(), "reconnect"],
+  [ann(), ann("a"), "narrowed"],
+  [{ ...ann(), key_ids: [] }, ann("a"), "narrowed"],
+  [{ ...ann(), subject_key_ids: [] }, { ...ann(), subject_key_ids: [] }, "reconnect"],
+  [{ ...ann(), subject_key_ids: ["a"] }, { ...ann(), subject_key_ids: ["a", "b"] }, "reconnect"],
+  [{ ...ann(), subject_key_ids: ["a"] }, { ...ann(), subject_key_ids: ["b"] }, "narrowed"],
 ])("a welcome of %j and then of %j is the change %s (PC8)", async (before, after, change) => {
   const { owner } = await start(before);
   await reconnect(after);

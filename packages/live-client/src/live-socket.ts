@@ -4,7 +4,7 @@
  * subscriptions resume at their cursors.
  */
 import type { ClientFrame, Problem, SubId, WelcomeFrame } from "@vitrine/api";
-import type { ScopeChange } from "./client-activity.ts";
+import { hasGainedKeys, type ScopeChange } from "./client-activity.ts";
 import { LiveConnection, type SubscriptionFrame } from "./live-connection.ts";
 import type {
   LiveSocketOptions,
@@ -191,5 +191,8 @@ function scopeChangeOf(before: WelcomeFrame, now: WelcomeFrame): ScopeChange {
   // A server of an earlier release does not name the caller.
   if (before.caller === undefined || now.caller === undefined) return "reconnect";
   if (before.caller !== now.caller) return "user";
-  return before.key_ids?.some((id) => now.key_ids?.includes(id) === false) ? "lostKeys" : "reconnect";
+  if (before.key_ids && hasGainedKeys(now.key_ids, before.key_ids)) return "lostKeys";
+  // An empty list is that of a token whose grants have no key limits.
+  const [earlier, ids] = [before, now].map((frame) => frame.key_ids ?? frame.subject_key_ids);
+  return hasGainedKeys(ids, earlier) || (!earlier?.length && ids?.length) ? "narrowed" : "reconnect";
 }

@@ -46,11 +46,12 @@ export function openRecordsClient(address: string | undefined, { token, faults }
   const tokens = token === undefined ? undefined : new TokenSource(token);
   const socketOptions = () => ({ gateways: [url], client: "vitrine-browser", tokens, faults });
   const subscriptions = new Set<WaitingSubscription>();
-  let changes = { user: 0, lostKeys: 0, reconnect: 0 };
+  let changes = { user: 0, lostKeys: 0, narrowed: 0, reconnect: 0 };
   const scopeChanged = (change: ScopeChange) => {
     changes = { ...changes, [change]: changes[change] + 1 };
     // A restart opens new subscriptions on the socket, but adds none here.
-    if (change !== "reconnect") for (const subscription of subscriptions) subscription.restart(change === "lostKeys");
+    if (change === "user" || change === "lostKeys")
+      for (const subscription of subscriptions) subscription.restart(change === "lostKeys");
   };
   const socket = new LiveSocket(socketOptions(), { frame: (frame) => producer.onFrame(frame), scopeChanged });
   const http = new HttpCalls({ baseUrl: url, tokens, faults });
@@ -71,7 +72,29 @@ export function openRecordsClient(address: string | undefined, { token, faults }
     const problem = httpProblem({ status: 0, slug: "connection-refused", title: "Connection rejected", detail });
     notifyAll(subscriptions, (subscription) => subscription.fail(problem));
   };
-  socket.onStatus(failIfRefused);
+  socket.onStatus(({ state, isUnauthorized }) => {
+    if (isUnauthorized || state === "refused") scopeChanged("narrowed");
+    failIfRefused();
+  });
+  const renewToken = async () => {
+    const renewed = tokens?.renew(true);
+    if (renewed) socket.reconnect();
+    // A store can have records before the first `welcome`, which has no earlier user to compare with.
+    if (renewed && socket.contactMs === 0) changes = { ...changes, user: changes.user + 1 };
+    await renewed?.catch((error: unknown) => {
+      // After a sign-out, the user's records must not stay on the page.
+      scopeChanged("user");
+      throw error;
+    });
+  };
+  // Tabs share their cookies, so a sign-out in one applies to all.
+  const tabs =
+    page && socket.canRenew && "BroadcastChannel" in globalThis
+      ? new BroadcastChannel(`vitrine token ${url}`)
+      : undefined;
+  // Under jsdom it is Node's channel, which would keep the process alive.
+  (tabs as { unref?(): void } | undefined)?.unref?.();
+  tabs?.addEventListener("message", () => void renewToken().catch(() => {}));
   const usedHttp = () => {
     checkAbsolute(url);
     return http;
@@ -137,21 +160,15 @@ export function openRecordsClient(address: string | undefined, { token, faults }
       return producer.write(topic, write, DEFERRED in records);
     },
     async renewToken() {
-      const renewed = tokens?.renew(true);
-      if (renewed) socket.reconnect();
-      // A store can have records before the first `welcome`, which has no earlier user to compare with.
-      if (renewed && socket.contactMs === 0) changes = { ...changes, user: changes.user + 1 };
-      await renewed?.catch((error: unknown) => {
-        // After a sign-out, the user's records must not stay on the page.
-        scopeChanged("user");
-        throw error;
-      });
+      if (socket.status.state !== "stopped") tabs?.postMessage(null);
+      return renewToken();
     },
     onStatus(listener) {
       listener(statusOf(usedSocket().status));
       return socket.onStatus((status) => listener(statusOf(status)));
     },
     close() {
+      tabs?.close();
       socket.stop();
       for (const subscription of subscriptions) subscription.close();
     },

@@ -175,6 +175,7 @@ export const WelcomeFrame = Type.Object({
   key_ids: Type.Optional(
     Type.Array(Type.String(), { description: "without a subject: an id of each key and prefix that the token reads" }),
   ),
+  subject_key_ids: Type.Optional(Type.Array(Type.String(), { description: "the same for a token with a subject" })),
   expires_in_ms: ExpiresInMs,
 });
 

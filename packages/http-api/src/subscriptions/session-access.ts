@@ -1,5 +1,5 @@
 /** The credentials of one WebSocket connection: closes it when they become invalid, and accepts a renewed token. */
-import { CLOSE, type Problem } from "@vitrine/api";
+import { CLOSE, type Problem, type WelcomeFrame } from "@vitrine/api";
 import { principalKey, principalText } from "@vitrine/core";
 import { type Authentication, type Identity } from "@vitrine/http-server";
 import { hasExpired, watchAccess } from "../access/access-watch.ts";
@@ -46,12 +46,13 @@ export class SessionAccess {
   }
 
   /** For `welcome`. Without a subject, only the keys that it may read tell one visitor from another. */
-  get description(): { readonly caller: string; readonly key_ids?: readonly string[] } {
+  get description(): { readonly caller: string } & Pick<WelcomeFrame, "key_ids" | "subject_key_ids"> {
     const { principal, recordLimit } = this.#identity;
     const caller = shortIdOf([principalText(principal), recordLimit?.subject]);
-    if (recordLimit === undefined || recordLimit.subject !== undefined) return { caller };
+    if (recordLimit === undefined) return { caller };
     const readable = recordLimit.grants.filter(({ operations }) => operations.includes("READ"));
-    return { caller, key_ids: keyIdsOf(unionOf(readable.flatMap(({ keyLimit }) => keyLimit ?? []))) };
+    const ids = keyIdsOf(unionOf(readable.flatMap(({ keyLimit }) => keyLimit ?? [])));
+    return recordLimit.subject === undefined ? { caller, key_ids: ids } : { caller, subject_key_ids: ids };
   }
 
   /** Tokens are verified one at a time; of those that arrive meanwhile, only the last is used. Never rejects. */

@@ -1,4 +1,4 @@
-import { parseCursor } from "@vitrine/api";
+import { formatCursor, parseCursor } from "@vitrine/api";
 import type { ConsumerRecord, Gap, Problem, RecordsClient, Start } from "../browser-types.ts";
 import { withMatchingInitial } from "../snapshot-scope.ts";
 import { RecordList } from "./record-list.ts";
@@ -54,6 +54,15 @@ class FeedStore<Value> extends RecordStore<Value, Omit<Feed<Value>, keyof Subscr
 
   override onStart(start: Start): void {
     this.#list.start(start);
+  }
+
+  override firstCursors() {
+    return Array.from(this.cursors, ([name, text]) => {
+      const cursor = new Map(parseCursor(text));
+      for (const { topic, partition, offset } of this.#list.records.toReversed())
+        if (topic === name) cursor.set(partition, { epoch: -1, ...cursor.get(partition), offset });
+      return [name, formatCursor(cursor) || text] as const;
+    });
   }
 
   onRecords(records: readonly ConsumerRecord<Value>[]): void {

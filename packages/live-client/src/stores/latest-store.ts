@@ -112,10 +112,11 @@ class LatestStore<Value> extends RecordStore<Value, Pick<Latest<Value>, "values"
     return [...cursor].reduce((sum, [, { offset }]) => sum + offset, 0);
   }
 
-  #replace({ records, cursor }: Initial<Value>): void {
+  #replace({ records, cursor, keyIds }: Initial<Value>): void {
     this.#table = new KeyTable();
     this.#table.add(records);
     this.cursors.set(this.#topic, cursor);
+    if (records.length > 0) this.keyIds.set(this.#topic, keyIds);
     this.#phase = "following";
   }
 
@@ -141,7 +142,7 @@ class LatestStore<Value> extends RecordStore<Value, Pick<Latest<Value>, "values"
     if (signal.aborted) return;
     this.dropIfOtherUser();
     // The response may be that of the earlier token.
-    if (activityOf(this.client).changes !== changes) return this.#load();
+    if (activityOf(this.client).changes !== changes && this.connection !== "refused") return this.#load();
     if ((problem?.retriable || problem?.status === 401) && this.connection !== "refused") {
       if (this.connection === "live") this.onRetry(problem);
       const isOutage = this.connection !== "live" || problem.status === 429 || problem.status === 503;

@@ -30,10 +30,11 @@ export abstract class RecordStore<Value, View> {
   /** By topic: the position after the records in the store. */
   readonly cursors = new Map<string, string>();
   connection: ConnectionStatus["state"] = "connecting";
+  /** By topic: the key limits under which the records were read. */
+  readonly keyIds = new Map<string, readonly string[] | undefined>();
   readonly #topics: readonly string[];
   readonly #options: LatestStoreOptions<Value>;
   readonly #listeners = new Set<() => void>();
-  readonly #keyIds = new Map<string, readonly string[] | undefined>();
   /** `initial`, until its keys have been compared with those of the token. */
   #unverified: Initial<Value> | undefined;
   #retried: Problem | undefined;
@@ -72,6 +73,8 @@ export abstract class RecordStore<Value, View> {
   confirm?(): boolean;
   /** The connection was lost, or the last listener has left. */
   onInterrupted?(): void;
+  /** By topic: the position before the records, if a new start would not bring them back. */
+  firstCursors?(): Iterable<readonly [string, string]>;
 
   readonly store: Store<View & SubscriptionState> = {
     subscribe: (listener) => {
@@ -155,7 +158,7 @@ export abstract class RecordStore<Value, View> {
   reset(): void {
     this.#changes = activityOf(this.client).changes;
     this.cursors.clear();
-    this.#keyIds.clear();
+    this.keyIds.clear();
     this.#unverified = undefined;
     this.clear();
     this.update(LOADING);
@@ -163,11 +166,21 @@ export abstract class RecordStore<Value, View> {
 
   /** Applies PC8 to a store without a subscription. Returns whether it was reset. */
   dropIfOtherUser(): boolean {
-    const { user, lostKeys } = activityOf(this.client).changes;
+    const { user, lostKeys, narrowed } = activityOf(this.client).changes;
     const hasLostKeys = lostKeys !== this.#changes.lostKeys && this.#options.filter?.key === undefined;
     const isOther = user !== this.#changes.user || hasLostKeys;
     if (isOther) this.reset();
+    // A subscription finds out whether its own topics are affected.
+    else if (narrowed !== this.#changes.narrowed && this.#listeners.size === 0) this.#dropRecords();
+    this.#changes = activityOf(this.client).changes;
     return isOther;
+  }
+
+  /** Key ids do not reveal which records are lost, so all are dropped, and `open` reads the others again (CS12). */
+  #dropRecords(): void {
+    const cursors = this.firstCursors?.() ?? [];
+    this.reset();
+    for (const [topic, cursor] of cursors) this.cursors.set(topic, cursor);
   }
 
   /** The server reports a quiet partition's log start, or its missing leader, only to a new subscription (CS11). */
@@ -199,8 +212,9 @@ export abstract class RecordStore<Value, View> {
     this.#unverified = undefined;
     if (initial && (hasGainedKeys(initial.keyIds, keyIds) || hasGainedKeys(keyIds, initial.keyIds)))
       return this.#restart();
-    const hasGained = hasGainedKeys(this.#keyIds.get(topic), keyIds);
-    this.#keyIds.set(topic, keyIds);
+    if (this.keyIds.has(topic) && hasGainedKeys(keyIds, this.keyIds.get(topic))) return this.#reread();
+    const hasGained = hasGainedKeys(this.keyIds.get(topic), keyIds);
+    this.keyIds.set(topic, keyIds);
     // The subscription reports only the offsets that it has passed itself, and not those before its start (PC14).
     if (hasGained && isResumed) this.#reportPassed(topic, "granted");
   }
@@ -239,12 +253,19 @@ export abstract class RecordStore<Value, View> {
     this.open();
   }
 
+  #reread(): void {
+    this.#dropRecords();
+    this.open();
+  }
+
   #onConnection(state: ConnectionStatus["state"]): void {
+    const hasLostToken = state === "unauthorized" && this.connection !== state;
     const wasLive = this.connection === "live";
     const { status, error } = this.#state;
     this.connection = state;
     if (state === "closed") this.#run.abort();
     else if (this.dropIfOtherUser()) this.open();
+    else if (hasLostToken) this.#reread();
     else if (wasLive && state !== "live") this.onInterrupted?.();
     // `renewToken()` and a token with another scope both reconnect, and the new token may permit the subscription.
     else if (!wasLive && state === "live" && status === "error" && error?.status === 403) this.#restart();
@@ -271,6 +292,7 @@ export abstract class RecordStore<Value, View> {
   }
 
   #fail(error: Problem): void {
+    if (error.status === 403 || error.type.endsWith("connection-refused")) this.#dropRecords();
     this.update({ status: "error", error });
     (this.#options.onError ?? logProblem)(error);
   }
