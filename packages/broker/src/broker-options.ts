@@ -28,6 +28,8 @@ export interface BrokerOptions {
   readonly changesPerTurn?: number;
   /** How many records of one metadata batch a turn replays. The simulator uses small values here too. */
   readonly metadataRecordsPerTurn?: number;
+  /** How many keys the tables of conditional writes may hold. The simulator also uses small values. */
+  readonly conditionKeysMax?: number;
   /** The simulator retains few records below a snapshot, so that returning nodes must download one. */
   readonly raftLimits?: Partial<RaftConfig["limits"]>;
   /** `vitrine recover` with this node's path, for messages. */

@@ -7,6 +7,8 @@ import type { MetadataImage } from "@vitrine/metadata";
 import { FetchSessions } from "@vitrine/replication";
 import type { AccessControl } from "./authorization/access-control.ts";
 import { ArrivingBatches, batchChecksOf } from "./log/arriving-batches.ts";
+import { KeyLookups } from "./conditions/key-lookups.ts";
+import { ReadBarrier } from "./conditions/read-barrier.ts";
 import { EchoedWrites } from "./log/echoed-writes.ts";
 import { PurgeLimits } from "./log/purge-limits.ts";
 import { BrokerCalls } from "./requests/broker-calls.ts";
@@ -101,6 +103,8 @@ export function servingParts(node: ServedNode, options: BrokerOptions): Serving 
     purgeLimits: new PurgeLimits(runtime, partitions, image),
     producerLimits: new ProducerLimits(runtime, image),
     arriving: new ArrivingBatches(runtime, partitions, options),
+    keyLookups: new KeyLookups(runtime, purgatory, options.conditionKeysMax),
+    readBarrier: new ReadBarrier(runtime, purgatory, calls),
     echoed: new EchoedWrites(),
     purgatory,
     sessions,

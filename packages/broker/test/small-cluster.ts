@@ -36,7 +36,7 @@ interface SmallClusterOptions {
   readonly voters?: readonly NodeId[];
   readonly tailBytesMax?: number;
   readonly clockOriginMs?: number;
-  readonly slices?: Pick<BrokerOptions, "changesPerTurn" | "metadataRecordsPerTurn">;
+  readonly slices?: Pick<BrokerOptions, "changesPerTurn" | "metadataRecordsPerTurn" | "conditionKeysMax">;
   readonly racks?: Readonly<Record<NodeId, string>>;
   readonly scramKeys?: BrokerOptions["scramKeys"];
   readonly compileTopicRegex?: BrokerOptions["compileTopicRegex"];

@@ -1,7 +1,10 @@
 /** The private tags of conditional writes. `broker/src/conditions/SPEC.md` has the leader's rules. */
 import { FIRST_PRIVATE_TAG, jsonTag, tagData, tagJson, type UnknownTag } from "./tags.ts";
 
-/** On a partition of Produce and ListOffsets, and of their responses: JSON. */
+/**
+ * On a partition of Produce and ListOffsets, and of their responses: JSON. Beside ordinary `records`, it only requests
+ * the stored batch's leader epoch.
+ */
 export const CONDITIONS_TAG = FIRST_PRIVATE_TAG + 150;
 /** Beside it in a request: the batch, or the concatenated keys. */
 export const CONDITION_BYTES_TAG = FIRST_PRIVATE_TAG + 151;

@@ -21,7 +21,7 @@ export * from "./records/control.ts";
 export * from "./records/crc32c.ts";
 export { addonWarnings } from "./addons/load-addon.ts";
 export * from "./records/dead-letter-batch.ts";
-export { recordFormat } from "./records/filter.ts";
+export { keyDigest, recordFormat } from "./records/filter.ts";
 export * from "./records/find-time.ts";
 export * from "./records/group-records.ts";
 export * from "./records/hashed-batch.ts";

@@ -45,6 +45,7 @@ export type ConnectionKind =
   | "transactions"
   | "shares"
   | "dead-letters"
+  | "leadership"
   | "poll"
   | "follow"
   | "metadata"

@@ -1,11 +1,13 @@
 /** The rules for requests that write, locate or delete records. */
 import { checkTopicName } from "@vitrine/core";
 import {
+  CONDITION_BYTES_TAG,
   keyQueryOf,
   newDescribeProducersResponsePartitionResponse,
   newListOffsetsResponseListOffsetsPartitionResponse,
   newOffsetForLeaderEpochResponseEpochEndOffset,
   newProduceResponsePartitionProduceResponse,
+  tagData,
 } from "@vitrine/protocol/types";
 import { previewedChanges } from "../log/retention-preview.ts";
 import { isTransactional } from "../transactions/transactional-batch.ts";
@@ -31,11 +33,21 @@ export const produce: Rule<"Produce"> = (request, context) => {
     const errorMessage = access.message("WRITE", "TRANSACTIONAL_ID");
     return withoutTopics(request, [], topicData, { errorCode: TRANSACTION_DENIED, errorMessage });
   }
-  const [allowed, denied] = split(topicData, (topic) => checkTopic(context, "WRITE", topic));
+  const [writable, unwritable] = split(topicData, (topic) => checkTopic(context, "WRITE", topic));
+  const [allowed, unreadable] = split(
+    writable,
+    (topic) => !topic.partitionData.some(readsKeys) || checkTopic(context, "READ", topic),
+  );
+  const denied = [...unwritable, ...unreadable];
   if (denied.length === 0) return null;
-  const errorMessage = access.message("WRITE", "TOPIC");
+  const errorMessage = access.message(unwritable.length > 0 ? "WRITE" : "READ", "TOPIC");
   return withoutTopics(request, allowed, denied, { errorCode: TOPIC_DENIED, errorMessage });
 };
+
+/** A condition reveals whether a key has a value, and its offset (CW6). */
+function readsKeys(partition: Parameters<typeof tagData>[0]): boolean {
+  return tagData(partition, CONDITION_BYTES_TAG) !== null;
+}
 
 type ProducedTopics = Request<"Produce">["topicData"];
 
@@ -64,7 +76,8 @@ export const listOffsets: Rule<"ListOffsets"> = (request, { access }) => {
     ({ name, partitions }) =>
       access.check("DESCRIBE", "TOPIC", name) &&
       (!isPreview || access.check("DESCRIBE_CONFIGS", "TOPIC", name)) &&
-      (partitions.every((partition) => keyQueryOf(partition) === null) || access.check("READ", "TOPIC", name)),
+      (partitions.every((partition) => keyQueryOf(partition) === null && !readsKeys(partition)) ||
+        access.check("READ", "TOPIC", name)),
   );
   if (denied.length === 0) return null;
   const errors = denied.map(({ name, partitions }) => ({

@@ -12,11 +12,11 @@
  * - v10+: NOT_LEADER_OR_FOLLOWER includes the current leader (KIP-951). v13+: topic ids.
  * - A transactional batch is accepted once its partition is in the transaction. Up to v11 the client adds the partition
  *   and the coordinator verifies it; from v12 the broker adds it (KIP-890).
+ * - A batch in a private tag is appended only if its conditions hold (`conditions/SPEC.md`).
  */
 import {
   diskSpaceText,
   errorCode,
-  type ErrorName,
   holdsOf,
   isInternalTopic,
   isNode,
@@ -29,43 +29,32 @@ import { FREE_MEBIBYTES_TO_RESUME } from "@vitrine/storage/log";
 import type { TopicImage } from "@vitrine/metadata";
 import type { ProduceCheck, RecordProblem } from "@vitrine/protocol";
 import {
+  CONDITION_BYTES_TAG,
+  CONDITIONS_TAG,
+  conditionsOf,
   DUPLICATE_TAG,
   ECHO_TAG,
-  newProduceResponse,
-  newProduceResponseLeaderIdAndEpoch,
+  type FailedCondition,
+  jsonTag,
   newProduceResponsePartitionProduceResponse,
   numberTag,
   type ProduceRequest,
-  type ProduceResponsePartitionProduceResponse,
+  tagData,
   tagNumber,
 } from "@vitrine/protocol/types";
 import { isBatchError, readBatchMetadata } from "@vitrine/protocol/batch";
 import type { Acks, Partition } from "@vitrine/replication";
+import { conditionalBatch } from "../conditions/conditional-batch.ts";
 import { timestampInSeconds } from "../observability/seconds-timestamps.ts";
 import { recordsByAgent } from "../observability/topic-writers.ts";
 import type { ArrivingBatch } from "../log/arriving-batches.ts";
-import type { ApiRequest, Reply, RequestContext } from "../ports.ts";
+import type { ApiRequest, RequestContext } from "../ports.ts";
 import type { BrokerParts, Handler } from "../requests/request.ts";
 import { isTransactional } from "../transactions/transactional-batch.ts";
 import { writeErrorOf } from "../transactions/write-errors.ts";
 import type { SampledWrite } from "../write-stages/write-stages.ts";
-import { nodeEndpointsOf } from "./leader-hint.ts";
+import { leaderOf, type PartitionResult, respondWhenDurable, type Waiting } from "./produce-response.ts";
 import { versionOf } from "./request-version.ts";
-import { noteUnsentResponse } from "../observability/response-errors.ts";
-
-interface PartitionResult {
-  readonly topic: string;
-  readonly topicId: Uuid;
-  readonly data: ProduceResponsePartitionProduceResponse;
-}
-
-/** An appended batch that waits for the high watermark. */
-interface Waiting {
-  readonly partition: Partition;
-  readonly requiredOffset: Offset;
-  readonly leaderEpoch: number;
-  readonly data: ProduceResponsePartitionProduceResponse;
-}
 
 export const produce: Handler = (parts, request, from, reply) => {
   const body = request.body as ProduceRequest;
@@ -101,7 +90,8 @@ export const produce: Handler = (parts, request, from, reply) => {
     for (const item of topic.partitionData) {
       const data = newProduceResponsePartitionProduceResponse({ index: item.index, baseOffset: -1 });
       results.push({ topic: topic.name, topicId: topic.topicId, data });
-      const reject = ({ error, message }: Rejection) => {
+      const reject = ({ error, message }: Rejection, failed?: readonly FailedCondition[]) => {
+        if (failed) Object.assign(data, { unknownTags: [jsonTag(CONDITIONS_TAG, { failed })] });
         data.errorCode = errorCode(error);
         data.errorMessage = message;
         if (includesLeader && found && error === "NOT_LEADER_OR_FOLLOWER")
@@ -111,8 +101,9 @@ export const produce: Handler = (parts, request, from, reply) => {
       pending += 1;
       /** The leader epoch in which the transaction gate admitted the batch; null if the gate was not used. */
       let verifiedInEpoch: number | null = null;
+      const conditional = tagData(item, CONDITION_BYTES_TAG);
       const batch: ArrivingBatch = {
-        records: item.records,
+        records: conditional ?? item.records,
         topicName: found?.name ?? topic.name,
         apiVersion: request.apiVersion,
         admit() {
@@ -155,6 +146,11 @@ export const produce: Handler = (parts, request, from, reply) => {
             parts.echoed.add(partition, echoId, appended.baseOffset, requiredOffset);
             Object.assign(data, { unknownTags: [numberTag(ECHO_TAG, leaderEpoch)] });
           }
+          if (tagData(item, CONDITIONS_TAG)) {
+            // A duplicate may be from an earlier epoch, or deleted by now.
+            const stored = { leaderEpoch: Math.max(0, partition.log.epochs.epochAt(requiredOffset - 1)) };
+            Object.assign(data, { unknownTags: [...(data.unknownTags ?? []), jsonTag(CONDITIONS_TAG, stored)] });
+          }
           if (acks !== 0 && !appended.duplicate) sampled ??= parts.writeStages.appended(partition, requiredOffset);
           if (!appended.duplicate) parts.traces.appended(partition, { endOffset: requiredOffset, receivedMs, request });
           if (check.ok && !appended.duplicate) {
@@ -166,7 +162,8 @@ export const produce: Handler = (parts, request, from, reply) => {
           settled();
         },
       };
-      if (!isTransactional(item.records)) parts.arriving.arrive(batch);
+      if (conditional) parts.arriving.arrive(conditionalBatch(parts, batch, conditionsOf(item), body, reject));
+      else if (!isTransactional(item.records)) parts.arriving.arrive(batch);
       else if (body.transactionalId === null) reject(NO_TRANSACTIONAL_ID);
       else if (needsVerification(parts, request))
         verifyTransaction(parts, request, batch, reject, (leaderEpoch) => {
@@ -181,35 +178,6 @@ export const produce: Handler = (parts, request, from, reply) => {
 /** The writer's copy must equal the stored batch, and be readable once acknowledged. A trace times the real fetch. */
 function mayBeEchoed({ traces }: BrokerParts, check: ProduceCheck, sent: Uint8Array | null): boolean {
   return check.ok && check.bytes === sent && !check.meta.isTransactional && !traces.isTracing;
-}
-
-/** Responds once the appended batches are as durable as `acks` requires. */
-function respondWhenDurable(
-  parts: BrokerParts,
-  request: ApiRequest,
-  from: RequestContext,
-  results: readonly PartitionResult[],
-  waiting: readonly Waiting[],
-  reply: Reply,
-): void {
-  const { acks, timeoutMs } = request.body as ProduceRequest;
-  if (acks === 0) {
-    // acks=0 has no response. As in Kafka, a failure closes the connection, so that the client refreshes its metadata.
-    const failed = results.some(({ data }) => data.errorCode !== 0);
-    if (failed) noteUnsentResponse(request.body as object, buildResponse(parts, results, from.listenerName));
-    reply(failed && from.listener === "client" ? "close" : null);
-    return;
-  }
-  const respond = () => reply(buildResponse(parts, results, from.listenerName));
-  if (waiting.length > 0) return park(parts, waiting, timeoutMs, respond);
-  if (results.every(({ data }) => data.errorCode !== 0)) return respond();
-  parts.runtime.afterThisTurn(respond, () => {
-    const errorMessage = "the disk of this broker stalled before the batch was committed; it may still be written";
-    for (const { data } of results)
-      if (data.errorCode === 0)
-        Object.assign(data, { errorCode: errorCode("REQUEST_TIMED_OUT"), errorMessage, baseOffset: -1 });
-    respond();
-  });
 }
 
 /** The first version of transactions v2, in which the broker adds the partition to the transaction. */
@@ -358,91 +326,4 @@ function append(
   const { duplicate, baseOffset, requiredOffset, leaderEpoch } = appended;
   const logAppendTimeMs = isStamped ? appended.maxTimestampMs : -1;
   return { ok: true, duplicate, baseOffset, requiredOffset, leaderEpoch, logAppendTimeMs };
-}
-
-/** Waits for the high watermark to pass every batch. */
-function park(parts: BrokerParts, waiting: readonly Waiting[], timeoutMs: number, respond: () => void): void {
-  const pending = [...waiting];
-  const { runtime, purgatory } = parts;
-  const keys = waiting.map(({ partition }) => partition.log.descriptor.key);
-  const tryComplete = (_nowMs: number, expired: boolean): boolean => {
-    let pendingCount = 0;
-    for (const item of pending) {
-      const status = item.partition.produceStatus(item);
-      if (status.kind === "waiting" && !expired) {
-        pending[pendingCount++] = item;
-        continue;
-      }
-      if (status.kind === "done") continue;
-      item.data.errorCode = errorCode(status.kind === "error" ? status.error : "REQUEST_TIMED_OUT");
-      item.data.errorMessage = explain(parts, item, status.kind === "error" ? status.error : "REQUEST_TIMED_OUT");
-    }
-    if (pendingCount > 0) {
-      if (pendingCount < pending.length) pending.length = pendingCount;
-      return false;
-    }
-    respond();
-    return true;
-  };
-  if (tryComplete(runtime.nowMs, false)) return;
-  purgatory.park({ deadlineMs: runtime.nowMs + Math.max(0, timeoutMs), keys, tryComplete }, runtime.nowMs);
-}
-
-/** The error message for a write that was appended but could not be acknowledged. */
-function explain(parts: BrokerParts, { partition }: Waiting, error: ErrorName): string {
-  const { label, isr } = partition;
-  switch (error) {
-    case "REQUEST_TIMED_OUT": {
-      const reached = parts.lifecycle?.isSessionAlive(parts.runtime.nowMs) ?? true;
-      const minIsr = partition.state.role === "leader" ? partition.state.minIsr : 0;
-      const cause = !reached
-        ? "this broker cannot reach the controller quorum, so failed replicas cannot be removed from the ISR"
-        : isr.length < minIsr
-          ? `the ISR shrank to [${isr.join(", ")}], and min.insync.replicas is ${minIsr}`
-          : `the in-sync replicas [${isr.join(", ")}] did not all acknowledge it in time`;
-      return `${label}: the record is in the leader's log but not committed: ${cause}; it may still be committed later`;
-    }
-    case "NOT_ENOUGH_REPLICAS_AFTER_APPEND":
-      return (
-        `${label}: the record is committed, but the ISR has since shrunk to [${isr.join(", ")}], below ` +
-        "min.insync.replicas"
-      );
-    default:
-      return `${label}: leadership moved before the record was committed; it may or may not have survived`;
-  }
-}
-
-function leaderOf(parts: BrokerParts, topicId: Uuid, index: number) {
-  const partition = parts.image().topicsById.get(topicId)?.partitions.get(index);
-  return newProduceResponseLeaderIdAndEpoch(
-    partition && { leaderId: partition.leader, leaderEpoch: partition.leaderEpoch },
-  );
-}
-
-function buildResponse(
-  parts: BrokerParts,
-  results: readonly PartitionResult[],
-  listenerName: string | undefined,
-): object {
-  const only = results.length === 1 ? results[0]! : null;
-  if (only !== null && only.data.currentLeader.leaderId < 0)
-    return newProduceResponse({
-      responses: [{ name: only.topic, topicId: only.topicId, partitionResponses: [only.data] }],
-    });
-  const topics = new Map<
-    string,
-    { name: string; topicId: Uuid; partitionResponses: ProduceResponsePartitionProduceResponse[] }
-  >();
-  const leaders = new Set<number>();
-  for (const { topic, topicId, data } of results) {
-    const key = topic || topicId;
-    let group = topics.get(key);
-    if (!group) topics.set(key, (group = { name: topic, topicId, partitionResponses: [] }));
-    group.partitionResponses.push(data);
-    if (data.currentLeader.leaderId >= 0) leaders.add(data.currentLeader.leaderId);
-  }
-  return newProduceResponse({
-    responses: [...topics.values()],
-    nodeEndpoints: nodeEndpointsOf(parts.image(), leaders, listenerName),
-  });
 }

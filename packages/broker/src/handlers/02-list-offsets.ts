@@ -11,15 +11,19 @@
  *   election, a match below it is returned; only an empty result fails as for -1.
  * - A special value that the request version does not define returns UNSUPPORTED_VERSION.
  * - A partition with the private tag of `key-ranges.ts` is searched for the offset ranges of a key instead.
+ * - With `CONDITIONS_TAG`, it returns the latest records of keys (CW7).
  * - Only the leader responds, even to requests from replicas, which no longer send this request.
  */
 import { errorCode, type ErrorName, Offset } from "@vitrine/core";
 import type { Batch } from "@vitrine/storage/log";
 import { findRecordByTime, ProtocolError, type TimedOffset } from "@vitrine/protocol";
 import {
+  CONDITIONS_TAG,
   keyQueryOf,
   type KeyReadQuery,
   keyReadOf,
+  latestQueryOf,
+  tagData,
   newListOffsetsResponse,
   newListOffsetsResponseListOffsetsPartitionResponse,
   type ListOffsetsRequest,
@@ -31,6 +35,7 @@ import type { BrokerParts, Handler } from "../requests/request.ts";
 import { previewedChanges, previewRetention } from "../log/retention-preview.ts";
 import { isMetered, quotaClient } from "../quotas/request-meter.ts";
 import type { SearchRange } from "../runtime/runtime.ts";
+import { serveLatestQuery } from "../conditions/latest-query.ts";
 import { KeySearches } from "./key-ranges.ts";
 import { readErrorFor } from "../repair/read-error.ts";
 
@@ -138,6 +143,8 @@ function find(
   };
   const error = partition.checkLeaderEpoch(requested.currentLeaderEpoch);
   if (error) return fail(error);
+  if (tagData(requested, CONDITIONS_TAG))
+    return serveLatestQuery(parts, partition, latestQueryOf(requested), response, done);
   const keyQuery = keyQueryOf(requested);
   if (keyQuery) return keySearches.add(partition, { ...keyQuery, read: keyRead }, response, done);
   const { log } = partition;

@@ -165,6 +165,7 @@ export class ColdReads {
  * the aborted transactions if they are needed.
  */
 function canServe(known: ReadSpec, requested: ReadSpec): boolean {
-  if (requested.isForRepair || (requested.includesAborted && !known.includesAborted)) return false;
+  if (requested.isForRepair || requested.isUnshared || (requested.includesAborted && !known.includesAborted))
+    return false;
   return known.from === requested.from && known.upTo <= requested.upTo && known.maxBytes <= requested.maxBytes;
 }

@@ -4,7 +4,7 @@
  * are built, and controller mutations where they are decided.
  */
 import { HTTP_CLIENT_ID, ANONYMOUS, isNode, type Principal } from "@vitrine/core";
-import { ApiKey, type ProduceRequest } from "@vitrine/protocol/types";
+import { ApiKey, CONDITION_BYTES_TAG, type ProduceRequest, tagData } from "@vitrine/protocol/types";
 import { type ApiRequest, type Reply, type RequestContext } from "../ports.ts";
 import { isFromHttp } from "../requests/forwarding.ts";
 import type { BrokerParts } from "../requests/request.ts";
@@ -69,6 +69,6 @@ export function metered(
 function recordBytes(body: ProduceRequest): number {
   let bytes = 0;
   for (const { partitionData } of body.topicData)
-    for (const { records } of partitionData) bytes += records?.byteLength ?? 0;
+    for (const item of partitionData) bytes += (tagData(item, CONDITION_BYTES_TAG) ?? item.records)?.byteLength ?? 0;
   return bytes;
 }

@@ -8,6 +8,8 @@ import type { FetchSessions } from "@vitrine/replication";
 import type { AccessControl } from "../authorization/access-control.ts";
 import type { ArrivingBatches } from "../log/arriving-batches.ts";
 import type { PurgeLimits } from "../log/purge-limits.ts";
+import type { KeyLookups } from "../conditions/key-lookups.ts";
+import type { ReadBarrier } from "../conditions/read-barrier.ts";
 import type { EchoedWrites } from "../log/echoed-writes.ts";
 import type { ControllerChannel } from "../controller/controller-channel.ts";
 import type { Groups } from "../groups/groups.ts";
@@ -43,6 +45,8 @@ export interface BrokerParts {
   readonly purgeLimits: PurgeLimits;
   readonly producerLimits: ProducerLimits;
   readonly arriving: ArrivingBatches;
+  readonly keyLookups: KeyLookups;
+  readonly readBarrier: ReadBarrier;
   readonly echoed: EchoedWrites;
   readonly purgatory: Purgatory;
   readonly sessions: FetchSessions;

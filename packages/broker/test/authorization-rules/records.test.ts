@@ -1,5 +1,5 @@
 /** The permissions to write, locate and delete records (BA1). */
-import { buildBatch, keyQueryTag } from "@vitrine/protocol";
+import { buildBatch, conditionalBatchTags, keyQueryTag, latestQueryTags } from "@vitrine/protocol";
 import { expect, test } from "vitest";
 import { ALLOWED, authorize, ID, naming, OK, TOPIC_DENIED, TRANSACTION_DENIED } from "./harness.ts";
 
@@ -18,6 +18,24 @@ test("Produce needs WRITE on each topic, and leaves an unknown id to the handler
     response: { responses: [...handled.responses, { topicId: ID.other, partitionResponses }] },
     denials: ["WRITE TOPIC other"],
   });
+});
+
+test("a condition needs READ as well as WRITE, and a query of latest records needs READ (CW6)", () => {
+  const assumed = { topicId: ID.mine, partitionCount: 4 };
+  const unknownTags = conditionalBatchTags(partition().records, { ...assumed, conditions: [] });
+  const topicData = [{ name: "mine", partitionData: [{ index: 3, records: null, unknownTags }] }];
+  expect(authorize("Produce", { topicData }, ["WRITE TOPIC mine", "READ TOPIC mine"])).toMatchObject(ALLOWED);
+  for (const [granted, missing] of [
+    ["READ", "WRITE"],
+    ["WRITE", "READ"],
+  ] as const)
+    expect(authorize("Produce", { topicData }, [`${granted} TOPIC mine`])).toMatchObject({
+      served: { topicData: [] },
+      response: { responses: [{ partitionResponses: [naming(TOPIC_DENIED, missing, "topic")] }] },
+    });
+  const topics = [topic("mine", { unknownTags: latestQueryTags({ ...assumed, keys: [] }) })];
+  expect(authorize("ListOffsets", { topics }, ["WRITE TOPIC mine"])).toMatchObject({ served: { topics: [] } });
+  expect(authorize("ListOffsets", { topics }, ["READ TOPIC mine"])).toMatchObject({ served: { topics } });
 });
 
 test("one transactional batch makes a whole Produce request need WRITE on the transactional id", () => {

@@ -51,6 +51,11 @@ const writer = new Writer();
  */
 export const recordFormat = { open, withoutRecords, meta, digest };
 
+/** A key's SHA-256 as a binary string, which is created faster than a buffer and can be the key of a `Map`. */
+export function keyDigest(key: Uint8Array): string {
+  return hash("sha256", key, "binary");
+}
+
 /** A 16-byte key digest. Kafka uses MD5; truncated SHA-256 resists deliberate collisions. */
 function digest(key: Uint8Array): Uint8Array {
   return hash("sha256", key, "buffer").subarray(0, DIGEST_BYTES);

@@ -73,6 +73,8 @@ export interface ReadSpec {
    * only the aborted transactions whose markers it returns, so damage in a later file does not fail it.
    */
   readonly isForRepair?: boolean;
+  /** Like a read for a repair, it is not shared with an earlier one. */
+  readonly isUnshared?: boolean;
   /** If set, the batches are valid only until it is released; their memory may then be reused (L100). */
   readonly holds?: MemoryHolds | undefined;
 }

@@ -1,0 +1,116 @@
+/** The tables of all partitions, within one memory limit, and the requests that wait for them (CW9, CW12). */
+import type { Rejection } from "@vitrine/core";
+import type { KeyState } from "@vitrine/protocol/types";
+import type { Partition } from "@vitrine/replication";
+import type { Purgatory } from "../runtime/purgatory.ts";
+import type { Runtime } from "../runtime/runtime.ts";
+import { type Key, LatestRecords } from "./latest-records.ts";
+
+/** They take 128 MB in one table, and at most twice that in many. */
+const KEYS_MAX = 3_000_000;
+/** Short, because a connection's later responses wait too. The lookup continues, and serves the retry. */
+const WAIT_MS = 250;
+const IDLE_MS = 600_000;
+
+interface Lookup {
+  readonly keys: readonly Key[];
+  readonly onResult: (result: KeyState[] | Rejection) => void;
+}
+
+interface Entry {
+  readonly partition: Partition;
+  readonly waiting: Set<Lookup>;
+  records: LatestRecords | null;
+  keyCount: number;
+  /** The partition alone has exceeded the limit. */
+  isTooLarge: boolean;
+  usedMs: number;
+}
+
+export class KeyLookups {
+  readonly #runtime: Runtime;
+  readonly #purgatory: Purgatory;
+  readonly #keysMax: number;
+  /** By role, which each leader epoch replaces. The least recently used comes first. */
+  readonly #entries = new Map<Partition["state"], Entry>();
+  keyCount = 0;
+
+  constructor(runtime: Runtime, purgatory: Purgatory, keysMax = KEYS_MAX) {
+    this.#runtime = runtime;
+    this.#purgatory = purgatory;
+    this.#keysMax = keysMax;
+  }
+
+  /** The states are those at the leader's log end during the call of `onResult`, which may append. */
+  find(partition: Partition, keys: readonly Key[], onResult: Lookup["onResult"]): void {
+    const { nowMs } = this.#runtime;
+    const role = partition.state;
+    const fresh = { partition, waiting: new Set<Lookup>(), records: null, keyCount: 0, isTooLarge: false, usedMs: 0 };
+    const entry: Entry = this.#entries.get(role) ?? fresh;
+    entry.usedMs = nowMs;
+    if (!this.#entries.delete(role)) this.#dropWhenIdle(role, entry);
+    this.#entries.set(role, entry);
+    const lookup = { keys, onResult };
+    entry.waiting.add(lookup);
+    this.#serve(role, entry);
+    if (!entry.waiting.has(lookup)) return;
+    this.#at(nowMs + WAIT_MS, () => {
+      const message = "the leader is still reading its log to find the key's latest record; retry";
+      if (entry.waiting.delete(lookup)) onResult({ error: "OFFSET_NOT_AVAILABLE", message });
+    });
+  }
+
+  #serve(role: Partition["state"], entry: Entry): void {
+    const { partition, waiting } = entry;
+    const isLeader = partition.state === role;
+    if (!isLeader || entry.records?.isUsable() === false) this.#drop(entry);
+    const create = () =>
+      new LatestRecords(this.#runtime, partition.log, !entry.isTooLarge, () => this.#serve(role, entry));
+    for (const lookup of waiting) {
+      const result = isLeader ? (entry.records ??= create()).statesOf(lookup.keys) : LEADERSHIP_MOVED;
+      if (result === null) continue;
+      waiting.delete(lookup);
+      lookup.onResult(result);
+    }
+    this.#count(entry);
+    entry.isTooLarge ||= entry.keyCount > this.#keysMax;
+    for (const oldest of this.#entries.values()) {
+      if (this.keyCount <= this.#keysMax) break;
+      this.#drop(oldest);
+    }
+  }
+
+  #count(entry: Entry): void {
+    this.keyCount -= entry.keyCount;
+    entry.keyCount = entry.records?.keyCount ?? 0;
+    this.keyCount += entry.keyCount;
+  }
+
+  #drop(entry: Entry): void {
+    entry.records?.close();
+    entry.records = null;
+    this.#count(entry);
+  }
+
+  #dropWhenIdle(role: Partition["state"], entry: Entry): void {
+    const { usedMs } = entry;
+    this.#at(usedMs + IDLE_MS, () => {
+      if (entry.usedMs > usedMs) return this.#dropWhenIdle(role, entry);
+      this.#drop(entry);
+      this.#entries.delete(role);
+    });
+  }
+
+  #at(deadlineMs: number, run: () => void): void {
+    const tryComplete = () => {
+      this.#runtime.enqueueData(run);
+      return true;
+    };
+    this.#purgatory.park({ deadlineMs, keys: [], tryComplete }, this.#runtime.nowMs);
+  }
+}
+
+export const LEADERSHIP_MOVED: Rejection = {
+  error: "NOT_LEADER_OR_FOLLOWER",
+  message: "this broker could not confirm that it still leads the partition; retry",
+};

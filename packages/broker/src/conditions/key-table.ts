@@ -1,0 +1,73 @@
+import type { LatestRecord } from "@vitrine/protocol/types";
+
+export type KeyRecord = Omit<LatestRecord, "leaderEpoch">;
+
+/** Two for the digest, then the offset plus one, which is negative for a tombstone, and the timestamp. */
+const SLOT_NUMBERS = 4;
+const LOAD_FACTOR_MAX = 0.75;
+
+/** The latest record of each `keyDigest`, in 32 bytes per slot and outside the garbage-collected heap. */
+export class KeyTable {
+  #slots = new Float64Array(16 * SLOT_NUMBERS);
+  size = 0;
+
+  get(digest: string): KeyRecord | null {
+    const at = this.#find(bitsAt(digest, 0), bitsAt(digest, 7));
+    const end = this.#slots[at + 2]!;
+    return end === 0 ? null : { offset: Math.abs(end) - 1, isTombstone: end < 0, timestampMs: this.#slots[at + 3]! };
+  }
+
+  /** The highest offset wins, so records may be added in any order. */
+  add(digest: string, { offset, isTombstone, timestampMs }: KeyRecord): void {
+    this.#reserve(this.size + 1);
+    this.#put(bitsAt(digest, 0), bitsAt(digest, 7), isTombstone ? -offset - 1 : offset + 1, timestampMs);
+  }
+
+  addAll(other: KeyTable): void {
+    // Keys that arrive in slot order would form long runs in a table that is too small for all of them.
+    this.#reserve(this.size + other.size);
+    this.#putAll(other.#slots);
+  }
+
+  #putAll(slots: Float64Array): void {
+    for (let at = 0; at < slots.length; at += SLOT_NUMBERS)
+      if (slots[at + 2] !== 0) this.#put(slots[at]!, slots[at + 1]!, slots[at + 2]!, slots[at + 3]!);
+  }
+
+  #put(first: number, second: number, end: number, timestampMs: number): void {
+    const slots = this.#slots;
+    const at = this.#find(first, second);
+    if (Math.abs(slots[at + 2]!) > Math.abs(end)) return;
+    if (slots[at + 2] === 0) this.size++;
+    slots[at] = first;
+    slots[at + 1] = second;
+    slots[at + 2] = end;
+    slots[at + 3] = timestampMs;
+  }
+
+  #reserve(keys: number): void {
+    const before = this.#slots;
+    let { length } = before;
+    while (keys * SLOT_NUMBERS > length * LOAD_FACTOR_MAX) length *= 2;
+    if (length === before.length) return;
+    this.#slots = new Float64Array(length);
+    this.size = 0;
+    this.#putAll(before);
+  }
+
+  /** The key's slot, or the free one where it belongs. */
+  #find(first: number, second: number): number {
+    const slots = this.#slots;
+    const mask = slots.length - SLOT_NUMBERS;
+    let at = first & mask;
+    while (slots[at + 2] !== 0 && (slots[at] !== first || slots[at + 1] !== second)) at = (at + SLOT_NUMBERS) & mask;
+    return at;
+  }
+}
+
+/** The 53 bits that a number holds exactly. */
+function bitsAt(digest: string, from: number): number {
+  let bits = digest.charCodeAt(from) & 0x1f;
+  for (let at = from + 1; at < from + 7; at++) bits = bits * 256 + digest.charCodeAt(at);
+  return bits;
+}
