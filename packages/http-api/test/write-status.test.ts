@@ -161,7 +161,9 @@ test.each(["if-match", "if-none-match", "if-unmodified-since"])(
   async (name) => {
     h.engine.create(name);
     const rejected = { status: 412, json: { type: "/problems/unsupported-precondition" } };
-    expect(await h.send("POST", `/topics/${name}/values`, "x", { [name]: "*" })).toMatchObject(rejected);
+    const keyless = { status: 422, json: { type: "/problems/invalid-condition" } };
+    const response = await h.send("POST", `/topics/${name}/values`, "x", { [name]: "*" });
+    expect(response).toMatchObject(name === "if-unmodified-since" ? rejected : keyless);
     expect(await h.send("DELETE", `/v1/topics/${name}`, undefined, { [name]: "*" })).toMatchObject(rejected);
     expect(await valuesOf(h, name)).toEqual([]);
   },

@@ -2,7 +2,7 @@
  * An error as a value: the Kafka error name, a log message, whether a retry is safe, and details. The caller decides
  * how to handle it. Its HTTP form (status, hints with paths, field names) is defined in http-api.
  */
-import { apiName } from "@vitrine/protocol";
+import { apiName, type RecordVersion } from "@vitrine/protocol";
 import { type ErrorName, errorInfo, type NodeId, type SideEffects, sideEffectsOf } from "@vitrine/core";
 
 /** The resources and cluster state that a failure concerns, where known. */
@@ -56,6 +56,10 @@ export type FailureReason =
   | { readonly kind: "unreadable-batch" }
   /** The idempotency key was already used for different records. */
   | { readonly kind: "identity-reused"; readonly name: string }
+  /** A record's condition is false. `current` is null if its key has no value. */
+  | { readonly kind: "mismatch"; readonly current: (RecordVersion & { topicId: string; partition: number }) | null }
+  /** A record's condition cannot be checked yet. */
+  | { readonly kind: "undecided" }
   /** A newer instance of the producer has fenced this one. */
   | { readonly kind: "newer-run" }
   | { readonly kind: "records-missing" }

@@ -2,7 +2,8 @@
 
 // Producer
 export { BufferBudget } from "./produce/buffer-budget.ts";
-export { type Acks, isRecordFailure, type ProduceOutcome } from "./produce/delivery.ts";
+export { conditionMismatch, conditionUndecided } from "./produce/conditions.ts";
+export { type Acks, type Delivery, isRecordFailure, type ProduceOutcome } from "./produce/delivery.ts";
 export { positionOf as idempotencyKeyPositionOf } from "./produce/idempotency-key.ts";
 export { batchCapacity, maxMessageBytesOf, type NewRecord, sizeOf, splitBySize } from "./produce/new-record.ts";
 export type { ProducerRecord } from "./produce/partitioning.ts";
@@ -61,6 +62,7 @@ export {
 // Single fetches, for searches and point reads
 export { type FetchedBatch, fetchBatches, visitBatch } from "./read/fetch-batches.ts";
 export { type PartitionChunk, fetchFromLeader } from "./read/fetch-leader.ts";
+export { KeyStates, type PartitionStates } from "./read/key-states.ts";
 export type { LogRecord, RecordHeader } from "./read/log-record.ts";
 export { pauseOutlastsTombstones } from "./read/missed-tombstones.ts";
 export { isBatchError, isPermanentReadError, unreadable } from "./read/read-failures.ts";

@@ -22,6 +22,7 @@ export const ProblemSchema = Type.Object(
     retriable: Type.Boolean({ description: "the same request may succeed later" }),
     side_effects: literals(["none", "possible", "applied"]),
     hint: Type.Optional(Type.String()),
+    current_version: Type.Optional(Nullable(Type.String({ description: "in the 412 of a conditional write" }))),
     errors: Type.Optional(
       Type.Array(Type.Object({ pointer: Type.String(), detail: Type.String(), hint: Type.Optional(Type.String()) })),
     ),

@@ -4,6 +4,7 @@ import type { Caller, Cluster, Engine } from "@vitrine/kafka-client/engine";
 import { Admin, BufferBudget, Producer } from "@vitrine/kafka-client";
 import { GroupTimes, Reassignments } from "@vitrine/operations";
 import { Queues } from "@vitrine/queues";
+import { ConditionalWriter } from "../conditions/conditional-writer.ts";
 import { MemberSessions } from "../groups/member-sessions.ts";
 import type { HttpApiOptions, HttpContext } from "../options.ts";
 import { TopicAutoCreator } from "../produce/auto-create.ts";
@@ -14,6 +15,7 @@ export interface Services {
   /** Has no actor, because the services outlive the request that first needs them. */
   readonly engine: Engine;
   readonly producer: Producer;
+  readonly conditionalWriter: ConditionalWriter;
   readonly transactionalProducers: ProducerPool;
   readonly topics: TopicAutoCreator;
   readonly cleanupPolicy: CleanupPolicy;
@@ -83,15 +85,18 @@ export class PrincipalServices {
     // A transient rejection is reported, because the HTTP client decides whether to retry.
     const producerOptions = { budget: this.produceBudget, shouldRetry: () => false };
     const settings = engine.isAttached ? engine : this.#cluster.internal;
+    const cleanupPolicy = new CleanupPolicy(settings);
+    const producer = new Producer(engine, producerOptions);
     return {
       engine,
-      producer: new Producer(engine, producerOptions),
+      producer,
+      conditionalWriter: new ConditionalWriter(engine, cleanupPolicy, producer),
       transactionalProducers: new ProducerPool(
         (transactionalId) => new Producer(engine, { ...producerOptions, transactionalId }),
         principal,
       ),
       topics: new TopicAutoCreator(engine, settings, hold),
-      cleanupPolicy: new CleanupPolicy(settings),
+      cleanupPolicy,
       times: new GroupTimes(engine),
       sessions: new MemberSessions(engine, () => members.take(principal)),
       queues: new Queues(engine),

@@ -2,7 +2,7 @@
  * Produces a buffered body as one batch per partition. Each partition's records are written atomically, and the
  * response identifies the invalid records.
  */
-import type { Problem, ProducedRange } from "@vitrine/api";
+import { formatVersion, type Problem, type ProducedRange } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { partitionOfKey } from "@vitrine/protocol";
 import type { FastifyReply } from "fastify";
@@ -11,6 +11,7 @@ import { type CallerIdentity, recordCheck } from "@vitrine/kafka-client";
 import type { Acks, Failure, NewRecord, ProduceOutcome, Producer } from "@vitrine/kafka-client";
 import { ProblemError, problemOf } from "@vitrine/operations";
 import { countError } from "@vitrine/http-server";
+import type { WriteOutcome } from "../conditions/conditional-writer.ts";
 import { rejectParameter } from "../http/query.ts";
 import type { TombstonePlan } from "../tombstones/tombstone-plan.ts";
 import { partitionFor, withDelay } from "./write-options.ts";
@@ -22,6 +23,8 @@ export interface BufferedWrite {
   readonly records: readonly Envelope[];
   /** If set, a repeated request writes nothing. */
   readonly identity: CallerIdentity | null;
+  /** Replaces the producer's method, for a conditional write. */
+  readonly send?: (...call: Parameters<Producer["send"]>) => Promise<WriteOutcome>;
 }
 
 /** Sets the status and headers, and returns the response's body. */
@@ -34,7 +37,7 @@ export async function produceBatches(
   const { topic, options, identity } = write;
   const { acks, timeoutMs, writerName } = options;
   const planned = plan?.apply(write.records);
-  const warning = planned?.warning;
+  let warning = planned?.warning;
   const byPartition = groupByPartition(planned?.envelopes ?? write.records, ({ record, partition }) =>
     identity !== null && record.key === null && partition === null
       ? partitionOfKey(Buffer.from(identity.name), topic.partitions.length)
@@ -45,9 +48,13 @@ export async function produceBatches(
   const batches = byPartition.map(([partition, group]) => {
     const records = group.map(({ record }) => withDelay(record, options));
     const invalid = validateBatch(records, check);
-    const sent = invalid
+    const sent: Promise<WriteOutcome> = invalid
       ? Promise.resolve(invalid)
-      : producer.send({ topic, partition, acks, timeoutMs, writerName }, records, identity);
+      : (write.send ?? producer.send.bind(producer))(
+          { topic, partition, acks, timeoutMs, writerName },
+          records,
+          identity,
+        );
     return { partition, group, records, sent, invalid };
   });
   // A rejection that is already known is reported with acks=0 too.
@@ -70,6 +77,12 @@ export async function produceBatches(
         .header("vitrine-leader", String(outcome.leader))
         .header("vitrine-leader-epoch", String(outcome.leaderEpoch));
   }
+  const first = outcomes[0]!;
+  const isSingle = write.records.length === 1 && batches.length === 1;
+  const version = isSingle ? versionOf(topic, batches[0]!.partition, batches[0]!.records, first) : undefined;
+  const tag = version ?? failures[0]?.current_version;
+  if (tag) reply.header("etag", `"${tag}"`);
+  warning ??= first.warning;
   if (offsets.length === 0) throw new ProblemError(worst(failures));
   if (isRepeat) reply.header("idempotent-replayed", "true");
   if (offsets.length > 1) offsets.sort((a, b) => a.partition - b.partition);
@@ -82,7 +95,7 @@ export async function produceBatches(
     const { partition, first_offset: offset } = offsets[0]!;
     reply.code(201).header("location", `/v1/topics/${topic.name}/partitions/${partition}/records/${offset}`);
   }
-  return isRepeat ? { topic: topic.name, offsets, duplicate: true, warning } : { topic: topic.name, offsets, warning };
+  return { topic: topic.name, offsets, version, duplicate: isRepeat || undefined, warning };
 }
 
 function groupByPartition(
@@ -130,17 +143,31 @@ export function problemOfGroup(group: readonly Envelope[], { failure, invalidRec
   return { ...problem, detail, errors };
 }
 
+/** Of a write's only record, if that has a key and its leader has reported the epoch. */
+export function versionOf(
+  { topicId }: TopicInfo,
+  planned: number,
+  [record]: readonly NewRecord[],
+  outcome: WriteOutcome,
+) {
+  if (!outcome.ok || outcome.batchEpoch === undefined || record!.key === null) return undefined;
+  const { partition = planned, firstOffset: offset, batchEpoch: leaderEpoch } = outcome;
+  return formatVersion({ topicId, partition, offset, leaderEpoch });
+}
+
 export function rangeOf(
   partition: number,
   records: readonly NewRecord[],
-  outcome: ProduceOutcome & { ok: true },
+  outcome: WriteOutcome & { ok: true },
 ): ProducedRange {
   return {
-    partition,
+    partition: outcome.partition ?? partition,
     first_offset: outcome.firstOffset,
     last_offset: outcome.firstOffset + records.length - 1,
     // The records of a duplicate request have the timestamps of its first attempt.
-    timestamp: outcome.duplicate ? null : (outcome.logAppendTimeMs ?? records.at(-1)!.timestampMs),
+    timestamp: outcome.duplicate
+      ? null
+      : (outcome.logAppendTimeMs ?? outcome.timestampMs ?? records.at(-1)!.timestampMs),
   };
 }
 

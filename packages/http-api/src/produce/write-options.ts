@@ -5,6 +5,7 @@ import { DELAY_HEADER, QUEUE_LIMITS } from "@vitrine/protocol/types";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { fail, noPartition } from "@vitrine/kafka-client";
+import type { Condition } from "../conditions/write-condition.ts";
 import { durationMs } from "../http/parse-date.ts";
 import { DURATION, querySchema } from "../http/query.ts";
 import type { Acks, NewRecord, Producer } from "@vitrine/kafka-client";
@@ -101,6 +102,7 @@ export interface WriteOptions {
   /** Undefined: only on a compacted topic. */
   readonly locatesKeys: boolean | undefined;
   readonly followsKeys: boolean;
+  readonly condition?: Condition;
 }
 
 export function writeOptions(query: Static<typeof WriteQuery>, writerName = ""): WriteOptions {

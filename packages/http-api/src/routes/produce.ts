@@ -4,6 +4,7 @@
  * built on first use, and needless promises.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import Type from "typebox";
 import { ProduceReply, ReceiptLine, RecordEnvelope } from "@vitrine/api";
 import { rejectIfAttached } from "../access/attached.ts";
 import { pageWriteCheck } from "../access/key-limit.ts";
@@ -15,9 +16,11 @@ import type { MediaType } from "../body/media-type.ts";
 import { bufferedBody, readBody } from "../body/read-body.ts";
 import { JSON_TYPES } from "../body/read-json.ts";
 import { toUtf8 } from "../body/text-encoding.ts";
+import { type Condition, placeConditional, readCondition, rejectCondition } from "../conditions/write-condition.ts";
 import { EVENT_BATCH, attributesIn, eventsOfBatch, isEvent } from "../http/cloud-events.ts";
 import type { HttpLimits } from "../options.ts";
 import { awaitPartitions, type CallerIdentity, hasPartitions } from "@vitrine/kafka-client";
+import { conditionMismatch, fail, findTopic, KafkaError } from "@vitrine/kafka-client";
 import type { StreamSource } from "../produce/stream-run.ts";
 import { checkQuota } from "../access/quota.ts";
 import type { NewRecord } from "@vitrine/kafka-client";
@@ -34,11 +37,17 @@ import { addRoute } from "./add-route.ts";
 import { bodies, NO_CONTENT_SCHEMA, PartitionParams, replies, TopicParams } from "./schemas.ts";
 import { DEFAULT_TYPES, csvSource, envelopeSource, valueSource } from "./stream-sources.ts";
 
+const WriteHeaders = Type.Object({
+  ...WriteIdentityHeaders.properties,
+  "if-match": Type.Optional(Type.String({ description: "write one keyed record only if its key has this version" })),
+  "if-none-match": Type.Optional(Type.String({ description: "*: write it only if its key has no value" })),
+});
+
 export function produceRoutes(app: FastifyInstance, limits: HttpLimits): void {
   const receipts = {
     ...replies(
       { 201: ProduceReply, 202: NO_CONTENT_SCHEMA, 207: ProduceReply },
-      [400, 403, 404, 409, 413, 415, 422, 429, 501, 503, 504, 507],
+      [400, 403, 404, 409, 412, 413, 415, 422, 429, 501, 503, 504, 507],
     ),
     200: {
       description:
@@ -60,7 +69,7 @@ export function produceRoutes(app: FastifyInstance, limits: HttpLimits): void {
       summary: "Produce bare values: the whole body, or each line, JSON item, array element or CSV row",
       params,
       querystring: ValuesQuery,
-      headers: WriteIdentityHeaders,
+      headers: WriteHeaders,
       body: bodies({
         "application/octet-stream": {},
         "application/json": {},
@@ -79,7 +88,7 @@ export function produceRoutes(app: FastifyInstance, limits: HttpLimits): void {
       summary: 'Produce envelopes: one, an array, {"records": [...]}, one per NDJSON line, or CSV rows',
       params,
       querystring: WriteQuery,
-      headers: WriteIdentityHeaders,
+      headers: WriteHeaders,
       body: bodies({
         "application/json": RecordEnvelope,
         "application/x-ndjson": {},
@@ -97,8 +106,13 @@ type WriteRequest = FastifyRequest<{ Params: { topic: string; partition?: number
 function optionsOf(request: WriteRequest): WriteOptions {
   const options = writeOptions(request.query, request.writerName);
   if (options.delayMs > 0) rejectIfAttached(request.context.engine, "a job cannot be delayed");
-  const { partition } = request.params;
-  return partition === undefined ? options : { ...options, partition };
+  const { topic, partition = options.partition } = request.params;
+  const condition = readCondition(request, topic, request.headers["if-match"], request.headers["if-none-match"]);
+  if (condition === undefined) return partition === options.partition ? options : { ...options, partition };
+  if (options.acks !== "all") rejectCondition(`an election could undo a write with acks=${options.acks}`, "omit acks");
+  if (options.followsKeys || options.locatesKeys === false)
+    rejectCondition("a conditional write chooses its partitions itself", "omit follow_keys and locate_keys");
+  return { ...options, partition, condition };
 }
 
 function identityOf(request: FastifyRequest): CallerIdentity | null {
@@ -111,6 +125,8 @@ async function produceStreamed<Piece>(
   source: StreamSource<Piece>,
   isCsv = false,
 ) {
+  if (options.condition !== undefined)
+    rejectCondition("a condition applies to one record, not to a stream", "send it as application/json, without split");
   if (identityOf(exchange.request) !== null)
     rejectRequest({
       status: 422,
@@ -165,6 +181,12 @@ const partitionsOf = ({ records }: Pick<BufferedWrite, "records">) => records.ma
 /** Creates the topic if necessary, waits for new partitions, and applies the schemas. */
 async function prepareAndProduce(request: WriteRequest, reply: FastifyReply, write: Omit<BufferedWrite, "topic">) {
   const { context, services, params, query } = request;
+  // A write that expects a version must not create the topic.
+  if (typeof write.options.condition === "object")
+    await findTopic(context.engine, params.topic).catch((error: unknown) => {
+      if (!(error instanceof KafkaError) || error.failure.reason?.kind !== "unknown-topic") throw error;
+      fail({ ...conditionMismatch(params.topic, null), message: error.message });
+    });
   const known = await services.topics.topicFor(params.topic, write.options.timeoutMs, context.engine);
   const topic = await awaitPartitions(context.engine, known, partitionsOf(write));
   const records = usesSchema(query)
@@ -175,11 +197,27 @@ async function prepareAndProduce(request: WriteRequest, reply: FastifyReply, wri
 
 function produceAllowed(request: WriteRequest, reply: FastifyReply, given: BufferedWrite) {
   const check = pageWriteCheck(request.identity, given.topic.name);
-  const write =
+  let write =
     check === null ? given : { ...given, records: given.records.map((one) => ({ ...one, record: check(one.record) })) };
+  if (write.options.condition !== undefined) write = conditional(request, write, write.options.condition);
   request.identity.chargeBatch?.(write.records.length);
   if (write.options.followsKeys || write.records.some(needsPlan)) return produceWithTombstones(request, reply, write);
   return produceBatches(request.services.producer, reply, write);
+}
+
+function conditional({ identity: caller, services }: WriteRequest, write: BufferedWrite, condition: Condition) {
+  if (write.identity?.kind === "producer")
+    rejectCondition("Producer-Seq applies to one partition, but a condition chooses its own", "use Idempotency-Key");
+  const send: BufferedWrite["send"] = async (delivery, [record], identity) => {
+    const [outcome] = await services.conditionalWriter.write({
+      delivery,
+      writes: [{ record: record!, condition }],
+      isIdempotent: identity !== null,
+      send: (...batch) => services.producer.send(...batch, identity),
+    });
+    return outcome!;
+  };
+  return { ...write, records: placeConditional(caller, write.topic, write.records, condition), send };
 }
 
 async function produceWithTombstones(request: WriteRequest, reply: FastifyReply, write: BufferedWrite) {

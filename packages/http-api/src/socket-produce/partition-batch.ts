@@ -1,10 +1,13 @@
 /** Sends a frame's writes for one partition in as few batches as its leader accepts (WP2). */
 import { isRecordFailure, type NewRecord, type ProduceOutcome } from "@vitrine/kafka-client";
+import type { WriteOutcome } from "../conditions/conditional-writer.ts";
+import type { Condition } from "../conditions/write-condition.ts";
 
 /** The records of one write for one partition. */
 export interface Part {
   readonly records: readonly NewRecord[];
-  settle(outcome: ProduceOutcome): void;
+  readonly condition?: Condition | undefined;
+  settle(outcome: WriteOutcome): void;
 }
 
 type Send = (records: readonly NewRecord[], sequence: number) => Promise<ProduceOutcome>;

@@ -2,14 +2,7 @@
 import { httpProblem, PRODUCE_LIMITS, type ProduceFrame, type SubId } from "@vitrine/api";
 import { principalText, producerOwner } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
-import {
-  awaitPartitions,
-  failureOf,
-  type NewRecord,
-  type ProduceOutcome,
-  producerIdOf,
-  untilMetadata,
-} from "@vitrine/kafka-client";
+import { awaitPartitions, failureOf, producerIdOf, untilMetadata } from "@vitrine/kafka-client";
 import { problemOf, throwProblem, rejectAs } from "@vitrine/operations";
 import { rejectIfNeverConnected } from "../access/attached.ts";
 import { isCatchingUp, requireCaughtUp } from "../access/catching-up.ts";
@@ -20,8 +13,9 @@ import { readOnlyProblem } from "../access/read-only.ts";
 import { toProblem } from "../errors/to-problem.ts";
 import type { SubscriptionHost, SessionConnection } from "../subscriptions/session-subscriptions.ts";
 import { planTombstones } from "../tombstones/tombstone-plan.ts";
+import { hasCondition, type PartitionSender, sendConditionalParts } from "./conditional-parts.ts";
 import { planFrame, randomPartition } from "./frame-plan.ts";
-import { sendParts } from "./partition-batch.ts";
+import { type Part, sendParts } from "./partition-batch.ts";
 
 export interface ProduceHost extends Pick<SubscriptionHost, "engine" | "context"> {
   readonly writerName: string;
@@ -94,7 +88,7 @@ export class SessionProduce {
     const { topic, parts, results } = await this.#planWithNewPartitions(pending);
     const sends = Array.from(parts, ([partition, ofPartition]) =>
       this.#inOrder(`${topic.name}/${partition}`, () =>
-        sendParts(ofPartition, this.#sender(pending, topic, partition)),
+        sendToPartition(pending, ofPartition, this.#sender(pending, topic, partition)),
       ),
     );
     return { topic, results, sends };
@@ -147,16 +141,18 @@ export class SessionProduce {
     return topic;
   }
 
-  #sender({ frame: { producer }, services, deadlineMs }: Pending, topic: TopicInfo, partition: number) {
+  #sender(
+    { frame: { producer }, services, deadlineMs }: Pending,
+    topic: TopicInfo,
+    partition: number,
+  ): PartitionSender {
     const ownerOf = (producer?.id.length ?? 0) >= RANDOM_ID_LENGTH_MIN ? principalText : producerOwner;
-    const identity = producer && {
-      producerId: producerIdOf("socket", ownerOf(this.#connection.identity.principal), producer.id),
-      producerEpoch: producer.seq,
-    };
+    const owner = ownerOf(this.#connection.identity.principal);
     const { writerName } = this.#host;
-    return async (records: readonly NewRecord[], baseSequence: number): Promise<ProduceOutcome> => {
-      const delivery = { topic, partition, acks: "all", timeoutMs: remainingMs(deadlineMs), writerName } as const;
-      if (identity === undefined) return services.producer.send(delivery, records);
+    const send: PartitionSender["send"] = async (delivery, records, baseSequence, path) => {
+      if (producer === undefined) return services.producer.send(delivery, records);
+      const kind = path === undefined ? "socket" : `socket ${partition} ${path}`;
+      const identity = { producerId: producerIdOf(kind, owner, producer.id), producerEpoch: producer.seq };
       const outcome = await services.producer.send(delivery, records, { kind: "batch", ...identity, baseSequence });
       if (outcome.ok) return outcome;
       const { error, sideEffects } = outcome.failure;
@@ -164,8 +160,12 @@ export class SessionProduce {
         return { ok: false, failure: unrecognized(`${topic.name}-${partition} has other batches of this producer`) };
       if (error !== "CLUSTER_AUTHORIZATION_FAILED" || sideEffects !== "none") return outcome;
       // Kafka before 2.8 requires IDEMPOTENT_WRITE for a batch with a producer id (PR10).
-      if (producer?.resent_partitions === undefined) return services.producer.send(delivery, records);
+      if (producer.resent_partitions === undefined) return services.producer.send(delivery, records);
       return { ok: false, failure: unrecognized("the cluster forbids idempotent writes") };
+    };
+    return {
+      send,
+      delivery: () => ({ topic, partition, acks: "all", timeoutMs: remainingMs(deadlineMs), writerName }),
     };
   }
 
@@ -176,6 +176,12 @@ export class SessionProduce {
     step.then(forget, forget);
     return step;
   }
+}
+
+function sendToPartition({ frame: { producer }, services }: Pending, parts: readonly Part[], sender: PartitionSender) {
+  if (!parts.some(hasCondition)) return sendParts(parts, (...batch) => sender.send(sender.delivery(), ...batch));
+  const [isIdempotent, isResent] = [producer !== undefined, producer?.resent_partitions !== undefined];
+  return sendConditionalParts(parts, sender, { writer: services.conditionalWriter, isIdempotent, isResent });
 }
 
 /** In whole seconds, because error messages state it. */

@@ -1,13 +1,15 @@
 import { Admin } from "@vitrine/kafka-client";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 
-const BROKER_SETTING = "log.cleanup.policy";
+const POLICY = "cleanup.policy";
+const TIMESTAMP_TYPE = "message.timestamp.type";
+const BROKER_SETTINGS = [`log.${POLICY}`, `log.${TIMESTAMP_TYPE}`];
 const CACHE_MS = 10_000;
 
-/** The `cleanup.policy` in effect. A topic's metadata has only its override. */
+/** The `cleanup.policy` and timestamp type in effect. A topic's metadata has only its overrides. */
 export class CleanupPolicy {
   readonly #settings: Engine;
-  #default: { readonly policy: Promise<string>; readonly readMs: number } | null = null;
+  #defaults: { readonly configs: ReturnType<Admin["brokerConfigs"]>; readonly readMs: number } | null = null;
 
   /** `settings` reads the broker config, which a producer is usually not authorized to describe. */
   constructor(settings: Engine) {
@@ -15,15 +17,17 @@ export class CleanupPolicy {
   }
 
   async isCompacted({ config }: TopicInfo): Promise<boolean> {
-    return (config.get("cleanup.policy") ?? (await this.#brokerDefault())).includes("compact");
+    return (config.get(POLICY) ?? (await this.#brokerDefault(POLICY))).includes("compact");
   }
 
-  #brokerDefault(): Promise<string> {
-    const nowMs = performance.now();
-    if (this.#default === null || nowMs - this.#default.readMs >= CACHE_MS) {
-      const configs = new Admin(this.#settings).brokerConfigs([BROKER_SETTING]);
-      this.#default = { policy: configs.then((byName) => byName.get(BROKER_SETTING)?.value ?? ""), readMs: nowMs };
-    }
-    return this.#default.policy;
+  async usesLogAppendTime({ config }: TopicInfo): Promise<boolean> {
+    return (config.get(TIMESTAMP_TYPE) ?? (await this.#brokerDefault(TIMESTAMP_TYPE))) === "LogAppendTime";
+  }
+
+  async #brokerDefault(name: string): Promise<string> {
+    const readMs = performance.now();
+    if (this.#defaults === null || readMs - this.#defaults.readMs >= CACHE_MS)
+      this.#defaults = { configs: new Admin(this.#settings).brokerConfigs(BROKER_SETTINGS), readMs };
+    return (await this.#defaults.configs).get(`log.${name}`)?.value ?? "";
   }
 }

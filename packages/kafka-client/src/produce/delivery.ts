@@ -26,6 +26,8 @@ export interface Written {
   readonly logAppendTimeMs: number | null;
   readonly leader: number;
   readonly leaderEpoch: number;
+  /** The leader epoch of the stored batch, for a record's version. Only Vitrine reports it, and only to `send`. */
+  readonly batchEpoch?: number | undefined;
   /** The batch had been written before, at these offsets. */
   readonly duplicate?: true;
 }

@@ -57,10 +57,10 @@ function positionFor(state: ProducerLookup, records: readonly NewRecord[], usual
 /** Covers all that the caller specified. Never sequence 0, which a leader accepts with any higher epoch. */
 export function positionOf(records: readonly NewRecord[]): Position {
   const digest = digestOf(
-    records.flatMap(({ key, value, headers, timestampMs, hasOwnTimestamp }) => [
+    records.flatMap(({ key, value, headers, timestampMs, hasOwnTimestamp, condition }) => [
       key,
       value,
-      Buffer.from(`${hasOwnTimestamp ? timestampMs : ""} ${headers.length}`),
+      Buffer.from(`${hasOwnTimestamp ? timestampMs : ""} ${headers.length}${condition ? ` ${condition.text}` : ""}`),
       ...headers.flatMap((header) => [Buffer.from(header.key), header.value]),
     ]),
   );

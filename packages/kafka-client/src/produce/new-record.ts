@@ -1,5 +1,5 @@
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
-import { type RecordBytes, type RecordHeader, sizeOfBytes } from "@vitrine/protocol";
+import { type RecordBytes, type RecordHeader, type RecordVersion, sizeOfBytes } from "@vitrine/protocol";
 
 /** A record that has no offset yet. */
 export interface NewRecord<Bytes = Uint8Array> {
@@ -11,6 +11,15 @@ export interface NewRecord<Bytes = Uint8Array> {
   readonly timestampMs: number;
   /** The caller specified the timestamp, so it is the same when the request is retried. */
   readonly hasOwnTimestamp?: true;
+  /** On all records of a call, or on none (PR21). */
+  readonly condition?: {
+    /** The key's latest record in the partition; null if the key must have no value there. */
+    readonly expected: RecordVersion | null;
+    /** The number of partitions that the caller has checked. */
+    readonly partitionCount: number;
+    /** The condition as the user gave it, which is the same when the request is retried. */
+    readonly text: string;
+  };
 }
 
 /** A record whose key and value may be binary strings. */

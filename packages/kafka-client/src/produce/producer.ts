@@ -156,6 +156,8 @@ export class Producer {
     const rejection = this.#rejection();
     if (rejection !== null) return Promise.resolve<ProduceOutcome>({ ok: false, failure: rejection });
     if (identity !== null && this.#transaction !== null) throw new TypeError("a transaction has its own identity");
+    if (records.some(({ condition }) => !condition !== !records[0]!.condition))
+      throw new TypeError("either all records of a call have a condition, or none has");
     const deadlineMs = performance.now() + delivery.timeoutMs;
     const send = (batchIdentity?: BatchIdentity, onEnd?: () => void) =>
       new Promise<ProduceOutcome>((resolve) => {

@@ -2,7 +2,14 @@
  * Maps kafka-client failures to HTTP problems, with a status, JSON field names, and hints that name the endpoint to
  * use.
  */
-import { httpProblem, kafkaProblem, offsetOutOfRange, type Problem, type ProblemExtra } from "@vitrine/api";
+import {
+  formatVersion,
+  httpProblem,
+  kafkaProblem,
+  offsetOutOfRange,
+  type Problem,
+  type ProblemExtra,
+} from "@vitrine/api";
 import type { ErrorName } from "@vitrine/core";
 import type { Failure, FailureReason } from "@vitrine/kafka-client";
 
@@ -86,6 +93,17 @@ function problemOfReason(reason: FailureReason, failure: Failure, extra: Problem
           "nothing was written",
         hint: "use a new key for each distinct request",
       });
+    case "mismatch":
+      return httpProblem({
+        status: 412,
+        slug: "precondition-failed",
+        title: "Precondition failed",
+        detail: message,
+        hint: `read GET /topics/${topic}/latest?key=KEY, and retry with its version, or If-None-Match: * if it has none`,
+        extra: { current_version: reason.current && formatVersion(reason.current) },
+      });
+    case "undecided":
+      return httpProblem({ status: 503, slug: "condition-undecided", title: "Undecided", detail: message, extra });
     case "newer-run":
       return withHint(
         "a newer instance of this producer has taken over; to take over again, raise Producer-Epoch and restart " +

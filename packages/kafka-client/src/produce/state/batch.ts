@@ -1,7 +1,8 @@
 /** One batch from its first attempt to its outcome: where it goes, and which results are retried (PR4 to PR8). */
 import type { PartitionInfo } from "@vitrine/kafka-client/engine";
-import { buildBatch } from "@vitrine/protocol";
+import { type BatchConditions, buildBatch } from "@vitrine/protocol";
 import type { Failure } from "../../failure.ts";
+import { batchConditions } from "../conditions.ts";
 import type { BatchIdentity, ClusterMetadata, Delivery, Failed, ProduceOutcome } from "../delivery.ts";
 import type { AnyNewRecord } from "../new-record.ts";
 import type { AttemptResult } from "./produce-response.ts";
@@ -29,6 +30,7 @@ export class Batch {
   readonly jobs: readonly Job[];
   readonly records: readonly AnyNewRecord[];
   readonly identity: BatchIdentity | null;
+  readonly conditions: BatchConditions | null;
   /** No attempt starts before this time. */
   retryAtMs = 0;
   /** The deadline, or the end of the current period if there is none. */
@@ -40,6 +42,9 @@ export class Batch {
   #backoffMs = BACKOFF_MS;
   /** Set once an attempt has ended with an unknown outcome. */
   #mayBeWritten = false;
+  #sentInEpoch = -1;
+  /** The last attempt with an unknown outcome. */
+  #lost: { readonly epoch: number; readonly result: Failed } | null = null;
   /** The last retried rejection, which explains a timeout best. */
   #rejection: Failure | null = null;
 
@@ -54,6 +59,7 @@ export class Batch {
     // `concat` copies in bulk, which `flatMap` does not.
     this.records = jobs[0]!.records.concat(...jobs.slice(1).map((job) => job.records));
     this.identity = identity;
+    this.conditions = batchConditions(delivery, this.records);
     this.#createdMs = nowMs;
     this.expiresAtMs = this.#expiry(nowMs);
   }
@@ -77,6 +83,7 @@ export class Batch {
     const topic = cluster.topic(delivery.topic.name);
     const partition = topic?.topicId === delivery.topic.topicId ? topic.partitions[delivery.partition] : undefined;
     this.isLeaderless = partition === undefined || partition.leader === -1;
+    this.#sentInEpoch = partition?.leaderEpoch ?? -1;
     if (partition !== undefined && !this.isLeaderless) return partition;
     if (partition !== undefined || nowMs - this.#createdMs <= UNKNOWN_TOPIC_MS) return this.#backOff(nowMs);
     const message = `topic ${delivery.topic.name} no longer exists`;
@@ -88,11 +95,13 @@ export class Batch {
     if (result === "not-appended") return this.#backOff(nowMs);
     if (result.ok) return result;
     const { failure } = result;
+    if (this.conditions !== null && result.invalidRecords && failure.error === "OPERATION_NOT_ATTEMPTED")
+      return this.#conditionsFailed(result);
     const hadEffects = failure.sideEffects !== "none";
     // Without an identity, the leader cannot detect a duplicate.
     if (hadEffects && this.identity === null) return result;
     const isLost = failure.sideEffects === "possible" && failure.error !== "KAFKA_STORAGE_ERROR";
-    if (!isLost && result.isIsrRecovering !== true) {
+    if (!isLost && result.isRecovering !== true) {
       if (!failure.retriable && !hadEffects) return this.#fail(failure, result.invalidRecords);
       // Only a retry can resolve the unknown outcome of an earlier attempt.
       const mustRetry = this.#mayBeWritten && failure.retriable;
@@ -100,8 +109,17 @@ export class Batch {
       else if (!mustRetry) return this.#fail(failure);
     }
     this.#mayBeWritten ||= hadEffects;
+    if (hadEffects) this.#lost = { epoch: this.#sentInEpoch, result };
     this.#rejection = failure;
     return this.#backOff(nowMs);
+  }
+
+  /** PR23: no attempt is stored, but a lost one may still reach this leader. Only a version can never match again. */
+  #conditionsFailed(result: Failed): Failed {
+    const isPermanent = result.invalidRecords!.some(
+      ({ index, failure }) => failure.reason?.kind === "mismatch" && this.records[index]!.condition!.expected !== null,
+    );
+    return this.#lost?.epoch === this.#sentInEpoch && !isPermanent ? this.#lost.result : result;
   }
 
   #backOff(nowMs: number): null {

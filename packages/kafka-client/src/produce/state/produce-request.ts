@@ -1,6 +1,7 @@
 /** Groups the batches that are ready into as few Produce requests as possible (PR2, PR3). */
 import type { NodeId } from "@vitrine/core";
-import { jsonTag, newProduceRequest, type ProduceRequest, WRITER_TAG } from "@vitrine/protocol/types";
+import { conditionalBatchTags, CONDITIONS_TAG, jsonTag, newProduceRequest, WRITER_TAG } from "@vitrine/protocol/types";
+import type { ProduceRequest } from "@vitrine/protocol/types";
 import type { Attempt } from "./produce-response.ts";
 import type { Job } from "./record-queue.ts";
 
@@ -8,6 +9,7 @@ import type { Job } from "./record-queue.ts";
 const REQUEST_BYTES_MAX = 4 << 20;
 /** A broker tracks no more for a topic. */
 const WRITER_NAMES_MAX = 100;
+const REPORT_EPOCH = jsonTag(CONDITIONS_TAG, true);
 
 export interface ReadyBatch extends Attempt {
   /** Topic id and partition. */
@@ -64,11 +66,19 @@ function acksOf({ delivery }: ReadyBatch): number {
   return delivery.acks === "all" ? -1 : 1;
 }
 
-function writerTag(jobs: readonly Job[]) {
+function partitionDataOf({ delivery, bytes, jobs, conditions }: ReadyBatch) {
   let counts: Map<string, number> | undefined;
   for (const { writerName: name, records } of jobs)
     if (name) (counts ??= new Map()).set(name, (counts.get(name) ?? 0) + records.length);
-  return counts && { unknownTags: [jsonTag(WRITER_TAG, [...counts].slice(0, WRITER_NAMES_MAX))] };
+  const unknownTags = counts ? [jsonTag(WRITER_TAG, [...counts].slice(0, WRITER_NAMES_MAX))] : [];
+  if (conditions !== null) unknownTags.push(...conditionalBatchTags(bytes, conditions));
+  else if (jobs.some(({ isAtomic, records }) => isAtomic && records.some(({ key }) => key !== null)))
+    unknownTags.push(REPORT_EPOCH);
+  return {
+    index: delivery.partition,
+    records: conditions ? null : bytes,
+    ...(unknownTags.length > 0 && { unknownTags }),
+  };
 }
 
 export function requestBody(
@@ -76,15 +86,15 @@ export function requestBody(
   transactionalId: string | null,
 ): ProduceRequest {
   const topicData: ProduceRequest["topicData"][number][] = [];
-  const byTopic = new Map<string, { index: number; records: Uint8Array }[]>();
-  for (const { delivery, bytes, jobs } of batches.values()) {
-    const { name, topicId } = delivery.topic;
+  const byTopic = new Map<string, { index: number; records: Uint8Array | null }[]>();
+  for (const batch of batches.values()) {
+    const { name, topicId } = batch.delivery.topic;
     let partitionData = byTopic.get(topicId);
     if (partitionData === undefined) {
       byTopic.set(topicId, (partitionData = []));
       topicData.push({ name, topicId, partitionData });
     }
-    partitionData.push({ index: delivery.partition, records: bytes, ...writerTag(jobs) });
+    partitionData.push(partitionDataOf(batch));
   }
   return newProduceRequest({ transactionalId, acks: acksOf(first), timeoutMs, topicData });
 }

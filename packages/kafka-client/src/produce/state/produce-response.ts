@@ -1,11 +1,12 @@
 /** Interprets the result of a Produce request for one of its batches. */
 import { errorFromCode, type ErrorName } from "@vitrine/core";
 import type { CallFailure, PartitionInfo } from "@vitrine/kafka-client/engine";
-import { DUPLICATE_TAG, tagNumber } from "@vitrine/protocol/types";
+import { type BatchConditions, conditionsResultOf, DUPLICATE_TAG, tagNumber } from "@vitrine/protocol/types";
 import type {
   ProduceResponse,
   ProduceResponsePartitionProduceResponse as PartitionResponse,
 } from "@vitrine/protocol/types";
+import { conditionFailure, conditionsUnsupported } from "../conditions.ts";
 import type { ClusterMetadata, Delivery, Failed, Written } from "../delivery.ts";
 import { batchTooLarge, notConfirmedInTime, rejectedByLeader, responseLost } from "../write-failures.ts";
 
@@ -19,18 +20,21 @@ const WRONG_LEADER: ReadonlySet<ErrorName> = new Set([
 ]);
 /** The leader is starting or does not know a new topic yet. A deleted topic disappears from the metadata instead. */
 const UNKNOWN_PARTITION: ReadonlySet<ErrorName> = new Set(["UNKNOWN_TOPIC_OR_PARTITION", "UNKNOWN_TOPIC_ID"]);
+/** The response of releases up to 0.4.0 to a conditional batch, which travels in a tag. */
+const NO_BATCH = "the request contains no record batch";
 
 /**
- * "not-appended": the attempt had no effect and should be repeated. `isIsrRecovering`: enough replicas are alive and
- * only have to catch up, as they do for a moment after a restart.
+ * "not-appended": the attempt had no effect and should be repeated. `isRecovering`: enough replicas are alive and
+ * only have to catch up, as they do for a moment after a restart, or the leader is still looking up the keys.
  */
-export type AttemptResult = Written | (Failed & { readonly isIsrRecovering?: boolean }) | "not-appended";
+export type AttemptResult = Written | (Failed & { readonly isRecovering?: boolean }) | "not-appended";
 
 export interface Attempt {
   readonly delivery: Delivery;
   /** The partition's metadata when the batch was sent. */
   readonly sentTo: PartitionInfo;
   readonly bytes: Uint8Array;
+  readonly conditions: BatchConditions | null;
 }
 
 export function resultOfCallFailure(cluster: ClusterMetadata, attempt: Attempt, reason: CallFailure): AttemptResult {
@@ -52,6 +56,14 @@ export function resultOfResponse(
   if (response === undefined)
     return { ok: false, failure: rejectedByLeader(cluster, delivery, "UNKNOWN_SERVER_ERROR", null) };
   const error = errorFromCode(response.errorCode).name;
+  const checked = conditionsResultOf(response);
+  if (checked !== null && "failed" in checked) {
+    const failed = checked.failed.toSorted((a, b) => a.index - b.index);
+    const invalidRecords = failed.map((one) => ({ index: one.index, failure: conditionFailure(delivery, one) }));
+    return { ok: false, failure: invalidRecords[0]!.failure, invalidRecords };
+  }
+  if (attempt.conditions !== null && response.errorMessage === NO_BATCH)
+    return { ok: false, failure: conditionsUnsupported(delivery.topic.name, sentTo.leader) };
   if (error === "NONE")
     return {
       ok: true,
@@ -59,6 +71,7 @@ export function resultOfResponse(
       logAppendTimeMs: response.logAppendTimeMs < 0 ? null : response.logAppendTimeMs,
       leader: sentTo.leader,
       leaderEpoch: sentTo.leaderEpoch,
+      batchEpoch: checked?.leaderEpoch,
       ...(tagNumber(response, DUPLICATE_TAG) !== null && { duplicate: true }),
     };
   if (WRONG_LEADER.has(error)) return mayBeAppended(response, delivery) ? lost(cluster, attempt) : "not-appended";
@@ -70,9 +83,10 @@ export function resultOfResponse(
   if (error === "MESSAGE_TOO_LARGE" || error === "RECORD_LIST_TOO_LARGE")
     return { ok: false, failure: batchTooLarge(cluster, delivery, error, attempt.bytes.length) };
   const failure = rejectedByLeader(cluster, delivery, error, response.errorMessage);
+  if (error === "OFFSET_NOT_AVAILABLE") return { ok: false, failure, isRecovering: true };
   if (error === "NOT_ENOUGH_REPLICAS") {
     const alive = sentTo.replicas.filter((node) => cluster.broker(node)?.fenced === false);
-    return { ok: false, failure, isIsrRecovering: alive.length >= (failure.minInsyncReplicas ?? Infinity) };
+    return { ok: false, failure, isRecovering: alive.length >= (failure.minInsyncReplicas ?? Infinity) };
   }
   const name = `${delivery.topic.name}-${delivery.partition}`;
   const invalidRecords = response.recordErrors.map(({ batchIndex: index, batchIndexErrorMessage: message }) => ({

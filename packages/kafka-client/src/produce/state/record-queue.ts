@@ -39,6 +39,8 @@ export class RecordQueue {
   #jobs: Job[] = [];
   /** Jobs of a rejected batch whose invalid records the leader did not identify. Each is sent alone. */
   readonly #suspects = new WeakSet<Job>();
+  /** New conditional records would get a resent batch rejected again and again, so it ends with this job (PR22). */
+  readonly #batchEnds = new WeakSet<Job>();
   /** Learned from rejections, because the broker's limit may be below the one that the topic's config shows. */
   #capacityMax = Infinity;
 
@@ -70,6 +72,7 @@ export class RecordQueue {
       }
       const fits = bytes + job.bytes <= bytesMax && records + job.records.length <= BATCH_RECORDS_MAX;
       if (batch.length > 0 && (!fits || this.#suspects.has(job) || this.#suspects.has(batch[0]!))) break;
+      if (job.records[0]!.condition && this.#batchEnds.has(batch.at(-1)!)) break;
       batch.push(job);
       bytes += job.bytes;
       records += job.records.length;
@@ -132,6 +135,7 @@ export class RecordQueue {
       }
       start = end;
     }
+    if (again.length > 0) this.#batchEnds.add(again.at(-1)!);
     this.#jobs.unshift(...again);
     return failed;
   }

@@ -119,7 +119,7 @@ export class Sender {
     const { sequencers } = this.#options;
     const id = this.#jobCount++;
     const { partitionKey, shared } = this.#keysOf(delivery);
-    const key = identity === undefined ? shared : String(id);
+    const key = identity !== undefined ? String(id) : records[0]!.condition ? `${shared}/conditional` : shared;
     let queue = this.#queues.get(key);
     if (queue === undefined) {
       const hasCallerIdentity = identity !== undefined;
@@ -263,6 +263,7 @@ export class Sender {
         sentTo: next,
         bytes: batch.bytes,
         jobs: batch.jobs,
+        conditions: batch.conditions,
         remainingMs: batch.expiresAtMs - nowMs,
       };
     }
@@ -309,13 +310,13 @@ export class Sender {
     if (!hasCallerIdentity) this.#batchStartMs.delete(queue.partitionKey);
     if (outcome.ok) {
       // The caller sent the records once, so a duplicate from an internal retry is not reported.
-      const { logAppendTimeMs, leader, leaderEpoch } = outcome;
+      const { logAppendTimeMs, leader, leaderEpoch, batchEpoch } = outcome;
       let { firstOffset } = outcome;
       for (const job of jobs) {
         this.#complete(
           queue,
           job,
-          hasCallerIdentity ? outcome : { ok: true, firstOffset, logAppendTimeMs, leader, leaderEpoch },
+          hasCallerIdentity ? outcome : { ok: true, firstOffset, logAppendTimeMs, leader, leaderEpoch, batchEpoch },
         );
         firstOffset += job.records.length;
       }
