@@ -9,6 +9,7 @@ type Data = string | Uint8Array | null;
 export interface RecordSpec {
   readonly offset?: number;
   readonly timestampMs?: number;
+  readonly leaderEpoch?: number;
   readonly key?: Data;
   readonly value?: Data;
   readonly headers?: Readonly<Record<string, Data>>;
@@ -19,12 +20,13 @@ const bytesOf = (data: Data) => (typeof data === "string" ? Buffer.from(data) : 
 export function logRecord({
   offset = 0,
   timestampMs = 1,
+  leaderEpoch = 0,
   key = null,
   value = "1",
   headers = {},
 }: RecordSpec = {}): LogRecord {
   const pairs = Object.entries(headers).map(([name, data]) => ({ key: name, value: bytesOf(data) }));
-  return { offset, timestampMs, key: bytesOf(key), value: bytesOf(value), headers: pairs };
+  return { offset, timestampMs, key: bytesOf(key), value: bytesOf(value), headers: pairs, leaderEpoch };
 }
 
 /** Appends one batch to `TOPIC`. A number stands for that many small records. */

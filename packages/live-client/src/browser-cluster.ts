@@ -4,6 +4,7 @@ import { definedFields } from "./defined-fields.ts";
 import { joinGroup } from "./group-subscription.ts";
 import { logProblem } from "./problem-error.ts";
 import { listOf, openRecordsClient, recordsHandler } from "./records-client.ts";
+import { wireFormat } from "./subscribe-options.ts";
 import { watchRows } from "./watch-rows.ts";
 import { watchTable } from "./watch-table.ts";
 
@@ -13,10 +14,20 @@ export function openCluster(address: string | undefined, connectOptions?: Connec
   const closed = new AbortController();
   return {
     ...client,
-    joinGroup: (group, topics, onRecords, { member, from, onAssigned, onGap, onError = logProblem } = {}) =>
+    joinGroup: (
+      group,
+      topics,
+      onRecords,
+      { member, from, valueFormat, onAssigned, onGap, onError = logProblem } = {},
+    ) =>
       joinGroup(
         usedSocket(),
-        { group, topics: listOf(topics), ...definedFields({ member, from }) },
+        {
+          group,
+          topics: listOf(topics),
+          isForPage: true,
+          ...definedFields({ member, from, valueFormat: wireFormat({ valueFormat }) }),
+        },
         {
           records: recordsHandler(onRecords, () => null),
           failed: onError,

@@ -20,6 +20,10 @@ export interface ConsumerRecord<Value = unknown> {
   readonly encoding: "json" | "text" | "base64";
   /** The `subject` of the page token that wrote the record. No page can forge it. Absent for other records. */
   readonly sender?: string;
+  /** With `valueFormat: "schema"`, if the key has a schema. Filters and stores use `key`. */
+  readonly decodedKey?: unknown;
+  /** With `valueFormat: "schema"`: why the value or key could not be decoded, and is delivered as stored. */
+  readonly schemaError?: string;
   /** Pass it as `ifMatch` to write only while this is the latest record of its key. Servers before 0.5.0 send none. */
   readonly version?: string;
 }
@@ -113,7 +117,12 @@ export interface Start {
   readonly hasEarlier: boolean;
 }
 
-export interface HistoryOptions {
+export interface DecodeOptions {
+  /** `schema` decodes Avro, Protobuf and JSON Schema records with the Schema Registry. Default `auto`. */
+  readonly valueFormat?: "auto" | "schema" | undefined;
+}
+
+export interface HistoryOptions extends DecodeOptions {
   readonly filter?: RecordFilter | undefined;
   readonly partitions?: readonly number[] | undefined;
   /** Default 50. */
@@ -143,7 +152,7 @@ export interface HistoryPage<Value = unknown> extends Coverage {
   readonly cursor: string;
 }
 
-export type LatestOptions = Pick<HistoryOptions, "filter" | "partitions">;
+export type LatestOptions = Pick<HistoryOptions, "filter" | "partitions" | "valueFormat">;
 
 /** Plain JSON, which a server can pass to a page. */
 export interface LatestState<Value = unknown> extends Coverage {
@@ -155,7 +164,7 @@ export interface LatestState<Value = unknown> extends Coverage {
 
 export type From = string | number | Date;
 
-export interface SubscribeOptions {
+export interface SubscribeOptions extends DecodeOptions {
   /**
    * Where to start. `latest` (default): new records only. `earliest`: all records. `-100`: the last 100 of each
    * partition; with a filter or a token that is limited to keys, the last 100 that match. Also accepts a time (a Date,
@@ -184,7 +193,7 @@ export interface SubscribeOptions {
   readonly onError?: (problem: Problem) => void;
 }
 
-export interface GroupOptions {
+export interface GroupOptions extends DecodeOptions {
   /** A static member name (`group.instance.id`). A client that rejoins with it gets the same partitions immediately. */
   readonly member?: string;
   /** Where to start in a partition without a committed offset. Default `earliest`. */

@@ -6,8 +6,8 @@ import type { LiveConnection } from "./live-connection.ts";
 import type { ProblemError } from "./problem-error.ts";
 import { scopeOf } from "./snapshot-scope.ts";
 import { storedJson } from "./stored-json.ts";
-import { reject, wireFilter } from "./subscribe-options.ts";
-import { consumerRecordOf } from "./tail-record.ts";
+import { reject, wireFilter, wireFormat } from "./subscribe-options.ts";
+import { addedFields, consumerRecordOf } from "./tail-record.ts";
 
 /** The server reads a long log for 10 s per request. */
 const LOADING_REQUESTS_MAX = 30;
@@ -31,6 +31,7 @@ export async function readHistory<Value>(
     limit,
     since,
     cursor: before,
+    value_format: wireFormat(options),
     partitions: partitions?.join(),
   };
   const page = await read<Value>(http, connection, topic, "records", query).catch((error: Partial<ProblemError>) => {
@@ -54,7 +55,7 @@ export async function readLatest<Value>(
   topic: string,
   options: LatestOptions,
 ): Promise<LatestState<Value>> {
-  const query = { ...wireFilter(options), partitions: options.partitions?.join() };
+  const query = { ...wireFilter(options), partitions: options.partitions?.join(), value_format: wireFormat(options) };
   for (const name of ["from", "since", "before", "limit"] as const)
     if (name in options) reject(`latest() has no option ${name}; use history()`);
   const scope = scopeOf("latest", topic, options);
@@ -98,7 +99,8 @@ async function read<Value>(
 function recordOf(topic: string, text: string): ConsumerRecord {
   const record = JSON.parse(text) as ReadRecord;
   const { offset, timestamp: timestampMs, key = null, key_b64, encoding = "json", tombstone } = record;
-  const value = encoding === "json" ? storedJson(memberSlices(text, 0), "value") : (record.value as string);
+  const members = memberSlices(text, 0);
+  const value = encoding === "json" ? storedJson(members, "value") : (record.value as string);
   const headers = record.headers as [string, string | null][];
   const keyBase64 = key_b64 !== undefined;
   return consumerRecordOf(topic, record.partition, {
@@ -109,5 +111,6 @@ function recordOf(topic: string, text: string): ConsumerRecord {
     headers,
     value: tombstone ? null : value,
     encoding,
+    ...addedFields(members, "key"),
   });
 }

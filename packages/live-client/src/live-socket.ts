@@ -95,7 +95,11 @@ export class LiveSocket extends LiveConnection {
 
   /** For other kinds of record subscriptions, whose code pages load only if they use them. */
   addReader<Reader extends Subscription>(create: (channel: SubscriptionChannel) => Reader): Reader {
-    const reader: Reader = create({ send: (frame) => this.#sendTo(reader, frame), ended: () => this.#forget(reader) });
+    const reader: Reader = create({
+      send: (frame) => this.#sendTo(reader, frame),
+      ended: () => this.#forget(reader),
+      offers: (feature) => this.offers(feature),
+    });
     this.#readers.add(reader);
     this.#subscribe(reader);
     return reader;

@@ -71,6 +71,8 @@ export interface RecordsRequest {
   readonly preview?: number;
   /** Decodes values that have a schema id to JSON. */
   readonly valueFormat?: "schema";
+  /** Records have versions, and filters match only stored keys. It has no effect on a server before 0.5.0. */
+  readonly isForPage?: true;
   /** With `valueFormat`: also decodes numbers and windowed keys. */
   readonly serdes?: SerdeParameters;
   readonly filter?: {
@@ -83,7 +85,16 @@ export interface RecordsRequest {
 /** A subscription as a consumer group member, starting at the group's committed offsets. Requires a WebSocket. */
 export interface GroupRequest extends Pick<
   RecordsRequest,
-  "topics" | "credit" | "autoCredit" | "isolation" | "maxWaitMs" | "preview" | "valueFormat" | "serdes" | "filter"
+  | "topics"
+  | "credit"
+  | "autoCredit"
+  | "isolation"
+  | "maxWaitMs"
+  | "preview"
+  | "valueFormat"
+  | "isForPage"
+  | "serdes"
+  | "filter"
 > {
   readonly group: string;
   /** A static member name (`group.instance.id`). Rejoining with it restores the same partitions without a rebalance. */

@@ -27,7 +27,7 @@ import { notifyAll } from "./notify-listeners.ts";
 import { logProblem, type ProblemError } from "./problem-error.ts";
 import { Producer } from "./produce/producer.ts";
 import { writeOf } from "./produce-json.ts";
-import { wireFilter, wireFrom } from "./subscribe-options.ts";
+import { wireFilter, wireFormat, wireFrom } from "./subscribe-options.ts";
 import { consumerRecordOf } from "./tail-record.ts";
 import { TokenSource } from "./token-source.ts";
 import { WaitingSubscription } from "./waiting-subscription.ts";
@@ -110,7 +110,8 @@ export function openRecordsClient(address: string | undefined, { token, faults }
     const request = {
       topics,
       from: wireFrom(topics, options),
-      ...definedFields({ partitions, filter: wireFilter(options) }),
+      isForPage: true as const,
+      ...definedFields({ partitions, filter: wireFilter(options), valueFormat: wireFormat(options) }),
     };
     const subscription: WaitingSubscription = new WaitingSubscription(usedSocket(), request, {
       records: recordsHandler(onRecords, (batch) => subscription.cursor(batch.topic, batch)),

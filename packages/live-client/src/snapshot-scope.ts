@@ -4,9 +4,11 @@ import type { LatestStoreOptions } from "./stores/store-types.ts";
 
 export type SnapshotKind = "history" | "latest";
 
-export function scopeOf(kind: SnapshotKind, topic: string, { filter, partitions }: LatestOptions): string {
+export function scopeOf(kind: SnapshotKind, topic: string, { filter, partitions, valueFormat }: LatestOptions): string {
   const sorted = partitions && [...partitions].sort((a, b) => a - b);
-  return JSON.stringify([kind, topic, filter?.key, filter?.keyPrefix ?? filter?.key_prefix, sorted]);
+  // Left out by default, so that a snapshot that an earlier release stored still applies.
+  const format = valueFormat === "schema" ? [valueFormat] : [];
+  return JSON.stringify([kind, topic, filter?.key, filter?.keyPrefix ?? filter?.key_prefix, sorted, ...format]);
 }
 
 /** Removes an `initial` that covers something else. Throws a TypeError if it is invalid. */

@@ -96,7 +96,8 @@ export function openSse(baseUrl: string, events: TransportEvents, token?: string
   const onWelcome = (frame: WelcomeFrame) => {
     const earlier = identity;
     identity = JSON.stringify([frame.caller, frame.key_ids, frame.subject_key_ids]);
-    if (earlier === undefined) emit({ ...frame, features: ["heartbeat"], limits: undefined });
+    const features = ["heartbeat", ...(frame.features?.includes("versions") ? ["versions"] : [])];
+    if (earlier === undefined) emit({ ...frame, features, limits: undefined });
     else if (earlier === identity) emit({ t: "authed", expires_in_ms: frame.expires_in_ms });
     else fail(CLOSE_IDENTITY_CHANGE, "the token has another user or scope");
   };

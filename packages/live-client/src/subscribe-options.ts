@@ -2,7 +2,7 @@
  * Validates the options of callers, who may use plain JavaScript. A filter that is dropped would deliver everything.
  */
 import { httpProblem, parseCursor } from "@vitrine/api";
-import type { From, RecordFilter, SubscribeOptions } from "./browser-types.ts";
+import type { DecodeOptions, From, RecordFilter, SubscribeOptions } from "./browser-types.ts";
 import { definedFields } from "./defined-fields.ts";
 import { ProblemError } from "./problem-error.ts";
 
@@ -23,6 +23,14 @@ export function wireFilter(options: { readonly filter?: RecordFilter | undefined
     else if (typeof value !== "string" && (isMissing || value !== undefined))
       reject(`filter.${name} must be a string, but got ${String(value)}; subscribe once it is known`);
   return definedFields({ key: filter.key, key_prefix: filter.keyPrefix ?? filter.key_prefix });
+}
+
+/** An unknown format is only a warning, because earlier releases ignored the option. */
+export function wireFormat({ valueFormat }: DecodeOptions): "schema" | undefined {
+  if (valueFormat === "schema") return valueFormat;
+  if (valueFormat && valueFormat !== "auto")
+    console.warn(`valueFormat ${String(valueFormat)} is ignored; use "auto" or "schema"`);
+  return undefined;
 }
 
 /** Returns each topic's start. Throws a ProblemError. The server validates strings. */

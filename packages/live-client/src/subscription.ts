@@ -16,6 +16,7 @@ import type { RecordBatch } from "./tail-record.ts";
 import { WorkQueue } from "./work-queue.ts";
 
 const DEFAULT_CREDIT = { records: 500, bytes: 1_048_576 };
+const PAGE_FIELDS = { versions: true, key_match: "stored" } as const;
 const NO_CREDIT = { records: 0, bytes: 0 };
 
 /** A subscription's handle on its connection. */
@@ -24,6 +25,8 @@ export interface SubscriptionChannel {
   send(frame: ClientFrame): void;
   /** Removes the subscription, so that it is not resumed after a reconnect. */
   ended(): void;
+  /** Whether the server has a feature. It rejects a frame with a field that it does not know. */
+  offers?(feature: string): boolean;
 }
 
 /** The base of record and group subscriptions: sequential processing, positions, credit and pausing. */
@@ -124,7 +127,8 @@ export abstract class Subscription<
       filter,
     } = this.request;
     const options = { isolation, max_wait_ms: maxWaitMs, preview, value_format: valueFormat, serdes, filter };
-    return { t: "sub" as const, id, topics: [...topics], credit, ...definedFields(options) };
+    const forPage = this.request.isForPage && this.channel.offers?.("versions") && PAGE_FIELDS;
+    return { t: "sub" as const, id, topics: [...topics], credit, ...definedFields(options), ...forPage };
   }
 
   /** A pause must be sent again on a new connection. */

@@ -1,5 +1,6 @@
 import { type ReadRecord, SENDER_HEADER } from "@vitrine/api";
 import type { ConsumerRecord } from "./browser-types.ts";
+import { definedFields } from "./defined-fields.ts";
 import { itemSlices, memberSlices } from "./json-slices.ts";
 import { storedJson } from "./stored-json.ts";
 
@@ -21,6 +22,8 @@ export interface TailRecord {
   readonly fullBytes: number | null;
   /** The schema that decoded the value, if any. */
   readonly schema: NonNullable<ReadRecord["schema"]> | null;
+  readonly schemaError?: string;
+  readonly version?: string;
 }
 
 export interface RecordBatch {
@@ -57,13 +60,12 @@ function parseRecord(text: string): TailRecord {
   const encoding = (field("enc") as TailRecord["encoding"] | null) ?? "json";
   const tombstone = field("tomb") === true;
   const keyBase64 = members.has("k_b64");
-  const keyJson = members.get("k_json");
   return {
     offset: field("o") as number,
     timestampMs: field("ts") as number,
     key: field(keyBase64 ? "k_b64" : "k") as string | null,
     keyBase64,
-    ...(keyJson === undefined ? {} : { keyJson }),
+    ...addedFields(members, "k"),
     headers: (field("h") as [string, string | null][] | null) ?? [],
     value: tombstone ? null : encoding === "json" ? storedJson(members, "v") : (field("v") as string),
     encoding,
@@ -72,15 +74,23 @@ function parseRecord(text: string): TailRecord {
   };
 }
 
+/** The fields that a record has only on request. `keyName` is `k` in frames and `key` in JSON responses. */
+export function addedFields(members: ReadonlyMap<string, string>, keyName: string) {
+  const text = (name: string) => (members.has(name) ? (JSON.parse(members.get(name)!) as string) : undefined);
+  const schemaError = text("schema_fault") ?? text(`${keyName}_schema_fault`);
+  return definedFields({ keyJson: members.get(`${keyName}_json`), schemaError, version: text("version") });
+}
+
 /** The record as pages get it, with its value parsed. */
 export function consumerRecordOf(
   topic: string,
   partition: number,
   record: Omit<TailRecord, "fullBytes" | "schema">,
 ): ConsumerRecord {
-  const { offset, timestampMs, key, keyBase64, headers, value: text, encoding } = record;
+  const { offset, timestampMs, key, keyBase64, headers, value: text, encoding, keyJson, schemaError, version } = record;
   const value: unknown = text !== null && encoding === "json" ? JSON.parse(text) : text;
   const parsed = { topic, partition, offset, timestampMs, key, keyBase64, headers, value, text, encoding };
-  const sender = headers.find(([name]) => name === SENDER_HEADER)?.[1];
-  return sender ? { ...parsed, sender } : parsed;
+  const sender = headers.find(([name]) => name === SENDER_HEADER)?.[1] || undefined;
+  const decodedKey: unknown = keyJson && JSON.parse(keyJson);
+  return Object.assign(parsed, definedFields({ sender, version, decodedKey, schemaError }));
 }

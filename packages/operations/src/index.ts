@@ -34,7 +34,7 @@ export { Reassignments } from "./reassignments/reassignments.ts";
 export type { ValueDecoder } from "./search/record-texts.ts";
 export type { OffsetRange, SearchOrder } from "./search/search-window.ts";
 export { type FoundRecord, heldBytesOf } from "./search/time-merge.ts";
-export { TopicSearch, type SearchStep } from "./search/topic-search.ts";
+export { detached, TopicSearch, type SearchStep } from "./search/topic-search.ts";
 export { type SearchPlan, UNFILTERED } from "./search/search-plan.ts";
 export { deleteRecords } from "./topics/delete-records.ts";
 export { leaderEpochs } from "./topics/leader-epochs.ts";

@@ -1,4 +1,4 @@
-/** The fields that decoding adds to a record, in REST responses and in frames. */
+/** The fields that the server adds to a record, in REST responses and in frames. */
 import Type from "typebox";
 
 const schemaOf = (part: string) =>
@@ -19,6 +19,11 @@ const errorOf = (part: string) =>
   Type.Optional(Type.String({ description: `why a ${part} with a schema id could not be decoded` }));
 
 export const DECODED_VALUE = {
+  version: Type.Optional(
+    Type.String({
+      description: "for a conditional write; in lookups and latest records, and otherwise with `versions`",
+    }),
+  ),
   text: Type.Optional(
     Type.String({ description: "the exact text of a JSON value that has line breaks or surrounding whitespace" }),
   ),

@@ -64,4 +64,6 @@ export const DeliveryFields = {
   ),
   value_format: Type.Optional(ValueFormat),
   serdes: Type.Optional(SerdeParameters),
+  key_match: Type.Optional(Type.Literal("stored", { description: "filters do not match decoded keys" })),
+  versions: Type.Optional(Type.Boolean({ description: "add `version` to each record that has a key" })),
 };

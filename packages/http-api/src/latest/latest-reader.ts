@@ -6,9 +6,9 @@ import { takeTurn } from "../http/take-turn.ts";
 import { boundsOf } from "../shared-tail/key-history.ts";
 import { isSelected, type KeySet } from "../shared-tail/state/key-index.ts";
 import type { Positions } from "../reader/reader-state.ts";
-import { type LatestRecord, LatestTable } from "./latest-table.ts";
+import { type LatestForm, type LatestRecord, LatestTable } from "./latest-table.ts";
 
-export interface LatestQuery {
+export interface LatestQuery extends LatestForm {
   readonly topic: TopicInfo;
   readonly partitions: readonly number[];
   readonly keys: KeySet | null;
@@ -36,7 +36,7 @@ const STALL_MS = 10_000;
 export class LatestReader {
   readonly #query: LatestQuery;
   readonly #host: ReaderHost;
-  #table = new LatestTable();
+  #table: LatestTable;
   #positions: Positions = new Map();
   #isTooLarge = false;
   #hasReachedEnd = false;
@@ -47,6 +47,7 @@ export class LatestReader {
   constructor(query: LatestQuery, host: ReaderHost) {
     this.#query = query;
     this.#host = host;
+    this.#table = new LatestTable(query);
   }
 
   get sizeBytes(): number {
@@ -133,7 +134,7 @@ export class LatestReader {
   }
 
   #clear(): void {
-    this.#table = new LatestTable();
+    this.#table = new LatestTable(this.#query);
     this.#positions = new Map();
   }
 }

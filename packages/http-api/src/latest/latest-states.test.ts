@@ -11,7 +11,8 @@ import { readRecord } from "../read/record-json.ts";
 import type { KeySet } from "../shared-tail/state/key-index.ts";
 import { LatestStates } from "./latest-states.ts";
 
-const TABLE_BYTES = 3 * (200 + 1 + readRecord(logRecord({ key: "a" }), 0, "auto").length);
+const TABLE_BYTES =
+  3 * (200 + 1 + readRecord({ ...logRecord({ key: "a" }), version: "0.0.0.abcdef" }, 0, "auto").length);
 const READER_BYTES = 256 * 1024;
 const LOADING = { status: 503, type: "/problems/state-loading", retriable: true };
 

@@ -2,12 +2,11 @@
 import { type Principal, principalText } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { rejectRequest } from "@vitrine/operations";
-import { readRecord } from "../read/record-json.ts";
 import { lastOfEachKey } from "../shared-tail/key-history.ts";
-import { keyTextOf } from "../shared-tail/state/shared-record.ts";
 import { type LatestQuery, LatestReader, type LatestState, type ReaderHost, rejectLoading } from "./latest-reader.ts";
+import { entryOf } from "./latest-table.ts";
 
-const LIMITS = { tableBytes: 128 * 1024 * 1024, totalBytes: 256 * 1024 * 1024, roundMs: 10_000 };
+const LIMITS = { tableBytes: 144 * 1024 * 1024, totalBytes: 288 * 1024 * 1024, roundMs: 10_000 };
 const IDLE_MS = 60_000;
 /** Counted for each table, which bounds their number. */
 const READER_BYTES = 256 * 1024;
@@ -43,9 +42,7 @@ export class LatestStates implements ReaderHost {
   async read({ engine, tails }: Caller, query: LatestQuery, signal: AbortSignal): Promise<LatestState> {
     const last = await lastOfEachKey(engine, { ...query, isolation: "committed", signal });
     if (last !== null) {
-      const records = last.found
-        .filter(({ record }) => record.value !== null)
-        .map(({ record, partition }) => ({ key: keyTextOf(record)!, json: readRecord(record, partition, "auto") }));
+      const records = last.found.filter(({ record }) => record.value !== null).map((found) => entryOf(query, found));
       return { records, positions: last.positions };
     }
     if (signal.aborted) rejectLoading("the request was interrupted");
@@ -70,7 +67,7 @@ export class LatestStates implements ReaderHost {
   }
 
   async #readTable({ engine, scope }: Source, query: LatestQuery) {
-    const name = JSON.stringify([scope, query.topic.topicId, query.partitions, query.keys]);
+    const name = JSON.stringify([scope, query.topic.topicId, query.partitions, query.keys, query.keepsStored]);
     this.makeRoom();
     const held = this.#held.get(name) ?? {
       reader: new LatestReader(query, this),

@@ -6,12 +6,14 @@ import { logRecord, positionsAt } from "../../test/log-records.ts";
 import { readRecord } from "../read/record-json.ts";
 import { LatestTable } from "./latest-table.ts";
 
+const FORM = { topic: { topicId: "abcdefgh" } };
+
 function finish<Result>(work: Generator<void, Result>): Result {
   for (let step = work.next(); ; step = work.next()) if (step.done === true) return step.value;
 }
 
 test("LV7: keys are in the order of a Map that has followed the partition", () => {
-  const [random, table, followed] = [seededRandom(1), new LatestTable(), new Set<string>()];
+  const [random, table, followed] = [seededRandom(1), new LatestTable(FORM), new Set<string>()];
   for (let offset = 0; offset < 2_000; offset++) {
     const key = `k${random.nextUint32() % 8}`;
     const value = random.nextUint32() % 4 === 0 ? null : Buffer.from("1");
@@ -33,7 +35,7 @@ test("a key's newest retained record wins, then the lowest partition, and all ar
     isEncoded: fc.boolean(),
   });
   const property = fc.property(fc.array(anyWrite, { minLength: 6 }), fc.nat(5), (writes, logStart) => {
-    const table = new LatestTable();
+    const table = new LatestTable(FORM);
     const log = writes.map((write, offset) => ({ ...write, offset }));
     for (const write of log) {
       table.add(write.partition, [logRecord(write)]);
@@ -50,7 +52,14 @@ test("a key's newest retained record wins, then the lowest partition, and all ar
       .toSorted((a, b) => b.timestampMs - a.timestampMs || a.partition - b.partition)
       .map((one) => ({
         key: one.key!,
-        json: one.value === null ? "" : readRecord(logRecord(one), one.partition, "auto"),
+        json:
+          one.value === null
+            ? ""
+            : readRecord(
+                { ...logRecord(one), version: `${one.partition}.${one.offset}.0.abcdef` },
+                one.partition,
+                "auto",
+              ),
       }));
     const winners = ["a", "bb"].flatMap((key) => retained.find((one) => one.key === key)?.json || []);
     expect(

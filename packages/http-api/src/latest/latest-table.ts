@@ -1,6 +1,7 @@
 /** The last record of each key (LV1). Its long loops are generators, so that the caller can pause them. */
 import type { LogRecord } from "@vitrine/kafka-client";
-import { readRecord } from "../read/record-json.ts";
+import { detached, type FoundRecord, heldBytesOf } from "@vitrine/operations";
+import { readRecord, withVersion } from "../read/record-json.ts";
 import { keyTextOf } from "../shared-tail/state/shared-record.ts";
 import type { Positions } from "../reader/reader-state.ts";
 
@@ -8,6 +9,14 @@ export interface LatestRecord {
   /** One character per stored byte. */
   readonly key: string;
   readonly json: string;
+  /** With `keepsStored`. */
+  readonly stored: FoundRecord | null;
+}
+
+export interface LatestForm {
+  readonly topic: { readonly topicId: string };
+  /** For callers that decode with schemas. Each does so itself, because it may use only the schemas that it can read. */
+  readonly keepsStored?: boolean;
 }
 
 interface Entry extends LatestRecord {
@@ -30,6 +39,11 @@ export class LatestTable {
   readonly #added = new Map<number, Map<string, LogRecord>>();
   /** The added keys that were deleted and then written again. They move to the end, as in a Map (LV7). */
   readonly #recreated = new Set<string>();
+  readonly #form: LatestForm;
+
+  constructor(form: LatestForm) {
+    this.#form = form;
+  }
 
   /** Takes each partition's records in offset order. */
   add(partition: number, records: readonly LogRecord[]): void {
@@ -51,11 +65,10 @@ export class LatestTable {
   *encode(): Generator<void, void> {
     for (const [partition, added] of this.#added)
       for (const [key, record] of added) {
-        const json = record.value === null ? DELETED : readRecord(record, partition, "auto");
         const entries = this.#entries.get(key) ?? [];
         if (this.#recreated.delete(key) || entries.every((entry) => entry.json === DELETED)) this.#set(key, []);
         const others = entries.filter((entry) => entry.partition !== partition);
-        this.#set(key, others.concat({ key, json, partition, offset: record.offset, timestampMs: record.timestampMs }));
+        this.#set(key, others.concat(entryOf(this.#form, { record, partition }, key)));
         yield;
       }
     this.#added.clear();
@@ -82,10 +95,20 @@ export class LatestTable {
   }
 }
 
+export function entryOf(form: LatestForm, found: FoundRecord, key = keyTextOf(found.record)!): Entry {
+  const { partition } = found;
+  const record = withVersion(found.record, form.topic.topicId, partition);
+  const json = record.value === null ? DELETED : readRecord(record, partition, "auto");
+  const stored = form.keepsStored === true ? { partition, record: detached(record) } : null;
+  return { key, json, stored, partition, offset: record.offset, timestampMs: record.timestampMs };
+}
+
 function newerOf(a: Entry, b: Entry): Entry {
   return (a.timestampMs - b.timestampMs || b.partition - a.partition) > 0 ? a : b;
 }
 
 function sizeOf(entries: readonly Entry[]): number {
-  return entries.reduce((sum, { key, json }) => sum + ENTRY_BYTES + key.length + json.length, 0);
+  const bytesOf = ({ key, json, stored }: Entry) =>
+    key.length + json.length + (stored ? heldBytesOf(stored.record) : 0);
+  return entries.reduce((sum, entry) => sum + ENTRY_BYTES + bytesOf(entry), 0);
 }

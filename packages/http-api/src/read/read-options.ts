@@ -68,6 +68,7 @@ export const ReadQuery = querySchema({
   clamp: Type.Boolean({
     description: "move an out-of-range offset to the nearest end of the log instead of returning 410 or 416",
   }),
+  versions: Type.Boolean({ description: "add `version` to each record that has a key; a lookup always has it" }),
   follow: Type.Boolean({ description: "keep streaming new records as they arrive (NDJSON, lines)" }),
   ids: Type.Boolean({ description: "SSE: send cursors as ids; default 1" }),
   events: Type.String({
@@ -102,6 +103,7 @@ export interface ReadOptions {
   readonly isolation: "committed" | "uncommitted";
   readonly format: ValueFormat;
   readonly serdes: TopicSerdes;
+  readonly hasVersions?: true;
   readonly filter?: KeyFilter;
 }
 
@@ -129,6 +131,7 @@ export function readOptions(
     until: query.until ?? null,
     ...pollOptions(query, preferredWait(context.prefer) ?? 0),
     serdes: serdesOf(query),
+    ...(query.versions === true && { hasVersions: true }),
     filter: { key: query.key, key_prefix: query.key_prefix },
   };
 }

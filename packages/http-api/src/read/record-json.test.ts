@@ -17,6 +17,7 @@ const record = fc.record({
   key: fc.option(bytes),
   value: fc.option(bytes),
   headers: fc.constant([]),
+  leaderEpoch: fc.nat(),
 });
 
 /** Decodes a key from its text or base64 field. */

@@ -2,6 +2,7 @@
  * Formats records as JSON objects, with short field names for streams and the WebSocket and long ones for `Accept:
  * application/json`.
  */
+import { formatVersion } from "@vitrine/api";
 import type { DecodedRecord } from "../schemas/decoded-records.ts";
 import { encodeOnce } from "../shared-tail/state/shared-record.ts";
 import { headersJson, type ValueEncoding, oneLine, type ValueFormat } from "./format.ts";
@@ -74,6 +75,7 @@ export function putWireRecord(to: JsonBytes, record: DecodedRecord, { format, pa
   to.integer(record.timestampMs);
   putKey(to, record.key, WIRE);
   putDecodedKey(to, record, WIRE);
+  putVersion(to, record);
   if (record.headers.length > 0) to.text(`,"h":${headersJson(record.headers)}`);
   if (record.value === null) return to.raw(WIRE.tombstone);
   to.raw(WIRE.value);
@@ -90,6 +92,7 @@ function putReadRecord(to: JsonBytes, record: DecodedRecord, partition: number, 
   to.integer(record.timestampMs);
   putKey(to, record.key, READ);
   putDecodedKey(to, record, READ);
+  putVersion(to, record);
   to.text(`,"headers":${headersJson(record.headers)}`);
   if (record.value === null) return to.raw(READ.tombstone);
   to.raw(READ.value);
@@ -131,6 +134,16 @@ export function outputFor(records: readonly DecodedRecord[], extraBytes = 0): Js
   let bytes = extraBytes;
   for (const { key, value } of records) bytes += RECORD_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0);
   return new JsonBytes(bytes);
+}
+
+/** Only a record with a key has a version, because a condition applies to a key. */
+export function withVersion(record: DecodedRecord, topicId: string, partition: number): DecodedRecord {
+  const { key, offset, leaderEpoch } = record;
+  return key === null ? record : { ...record, version: formatVersion({ topicId, partition, offset, leaderEpoch }) };
+}
+
+function putVersion(to: JsonBytes, { version }: DecodedRecord): void {
+  if (version !== undefined) to.text(`,"version":"${version}"`);
 }
 
 function putKey(to: JsonBytes, key: Uint8Array | null, names: Names): void {

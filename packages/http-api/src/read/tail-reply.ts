@@ -15,7 +15,15 @@ import { TailReader } from "../shared-tail/tail-reader.ts";
 import { type StreamFormat, StreamPump } from "./stream-pump.ts";
 import { valueLines, type ValueFormat } from "./format.ts";
 import { pieceOf } from "./json-bytes.ts";
-import { putWireRecord, outputFor, readRecord, sharedLines, wireLines, wireRecord } from "./record-json.ts";
+import {
+  putWireRecord,
+  outputFor,
+  readRecord,
+  sharedLines,
+  wireLines,
+  wireRecord,
+  withVersion,
+} from "./record-json.ts";
 import { valueNdjson } from "./value-ndjson.ts";
 import { encodeCompactCursor } from "./compact-cursor.ts";
 import { type ReadOptions, type ReadQuery, TOO_LONG_ID } from "./read-options.ts";
@@ -66,7 +74,9 @@ export async function followTail(context: RequestContext, reply: FastifyReply, r
   const decoder = format === "schema" ? new RecordDecoder(context, topic, { serdes }) : null;
   const encode: Encoding["encode"] = (event) => {
     if (event.type === "error") countError(read.request, problemOf(event.failure));
-    return encoding.encode(event);
+    if (event.type !== "records" || !read.options.hasVersions) return encoding.encode(event);
+    const records = event.records.map((record) => withVersion(record, tail.topicId, event.partition));
+    return encoding.encode({ ...event, records });
   };
   return new StreamPump(tail, out, { decoder, ...encoding, encode }).run();
 }

@@ -1,5 +1,5 @@
 /** GET /topics/{topic}/latest: the latest record of each key, and the cursor from which to follow the changes. */
-import { formatCursor, ReadReply } from "@vitrine/api";
+import { formatCursor, type ReadRecord, ReadReply } from "@vitrine/api";
 import { throwProblem } from "@vitrine/operations";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
@@ -13,8 +13,11 @@ import { takeTurn } from "../http/take-turn.ts";
 import { LatestStates } from "../latest/latest-states.ts";
 import type { LatestRecord } from "../latest/latest-table.ts";
 import type { RequestContext } from "../options.ts";
+import type { ValueFormat } from "../read/format.ts";
 import { findTopicToRead, listedPartitions, ReadQuery } from "../read/read-options.ts";
+import { readRecord } from "../read/record-json.ts";
 import type { TailGate } from "../read/tail-gate.ts";
+import { inFormatEach } from "../schemas/decoded-records.ts";
 import { hasKey, type KeySet, selectKeys } from "../shared-tail/state/key-index.ts";
 import { addRoute } from "./add-route.ts";
 import { replies, TopicParams } from "./schemas.ts";
@@ -23,9 +26,13 @@ const CHARS_PER_TURN = 64 * 1024;
 const KEYS_PER_TURN = 5_000;
 
 const LatestQuery = querySchema({
-  key: Type.String({ maxLength: 8_000, description: "only this stored key" }),
+  key: Type.String({
+    maxLength: 8_000,
+    description: "only this stored key; if it has a value, the ETag is its version",
+  }),
   key_prefix: Type.String({ maxLength: 8_000, description: "only the stored keys that start with this" }),
   partitions: ReadQuery.properties.partitions,
+  value_format: ReadQuery.properties.value_format,
 });
 
 const LatestReply = Type.Object({
@@ -61,32 +68,67 @@ export function latestRoute(app: FastifyInstance, gate: TailGate): void {
       const denial = keyFilterDenial(limit, query);
       if (denial !== null) throwProblem(denial);
       checkQuota(context.engine, reply, "fetch");
-      const wanted = { topic, partitions: listedPartitions(topic, query.partitions), keys: selectKeys(limit, query) };
+      const format = (query.value_format ?? "auto") as ValueFormat;
+      const keys = selectKeys(limit, query);
+      const wanted = {
+        topic,
+        partitions: listedPartitions(topic, query.partitions),
+        keys,
+        keepsStored: format !== "auto",
+      };
       return gate.hold(reply, async () => {
         const { records, positions } = await statesOf(context).read(context, wanted, gate.signalOf(reply));
-        await takeTurn();
+        const pages = selectedJson(context, topic.name, format, records, keys);
+        // Read before the response starts, so that an unavailable registry gets an error status.
+        const first = (await pages.next()).value ?? [];
         throwIfRevoked(reply);
+        if (query.key !== undefined && first.length > 0)
+          reply.header("etag", `"${(JSON.parse(first[0]!) as ReadRecord).version}"`);
         const out = new StreamReply(request, reply, "application/json; charset=utf-8");
         const keyIds = limit && query.key === undefined && { key_ids: keyIdsOf(limit) };
-        await send(out, records, wanted.keys, { ...keyIds, end: formatCursor(positions, topic.topicId) });
+        await send(out, first, pages, { ...keyIds, end: formatCursor(positions, topic.topicId) }).finally(() => {
+          if (!out.ended) out.abort();
+        });
       });
     },
   });
 }
 
-/** The cursor comes last, so that a response that was cut off has none. */
-async function send(out: StreamReply, records: readonly LatestRecord[], keys: KeySet | null, rest: object) {
-  let [text, separator, count] = ['{"records":[', "", 0];
-  for (const { key, json } of records) {
-    if (keys === null || hasKey(keys, key)) {
-      text += separator + json;
-      separator = ",";
-    }
-    if (++count % KEYS_PER_TURN !== 0 && text.length < CHARS_PER_TURN) continue;
-    if (!out.write(text)) await out.drained();
-    text = "";
+/** The caller's records, in pages that are not empty. Other requests run between them. */
+async function* selectedJson(
+  context: RequestContext,
+  topic: string,
+  format: ValueFormat,
+  records: readonly LatestRecord[],
+  keys: KeySet | null,
+): AsyncGenerator<readonly string[], undefined> {
+  for (let at = 0; at < records.length;) {
     await takeTurn();
+    const page: LatestRecord[] = [];
+    const end = Math.min(records.length, at + KEYS_PER_TURN);
+    for (let chars = 0; at < end && chars < CHARS_PER_TURN; at++) {
+      const record = records[at]!;
+      if (keys !== null && !hasKey(keys, record.key)) continue;
+      page.push(record);
+      chars += record.json.length;
+    }
+    if (page.length === 0) continue;
+    if (format === "auto") yield page.map(({ json }) => json);
+    else {
+      const stored = page.map((record) => record.stored!);
+      const decoded = await inFormatEach(context, topic, format, stored);
+      yield decoded.map(({ record, partition }) => readRecord(record, partition, format));
+    }
+  }
+}
+
+/** The cursor comes last, so that a response that was cut off has none. */
+async function send(out: StreamReply, first: readonly string[], later: AsyncIterable<readonly string[]>, rest: object) {
+  let text = `{"records":[${first.join(",")}`;
+  for await (const page of later) {
+    if (!out.write(text)) await out.drained();
     if (out.ended) return;
+    text = `,${page.join(",")}`;
   }
   out.write(`${text}],${JSON.stringify(rest).slice(1)}\n`);
   out.end();

@@ -14,7 +14,7 @@ import { throwIfRevoked } from "../access/revocation.ts";
 import type { RequestContext } from "../options.ts";
 import { querySchema, rejectParameter } from "../http/query.ts";
 import type { ValueFormat } from "../read/format.ts";
-import { readRecord, wireRecord } from "../read/record-json.ts";
+import { readRecord, wireRecord, withVersion } from "../read/record-json.ts";
 import { inFormatEach } from "../schemas/decoded-records.ts";
 import { POSITION_HEADERS_MAX } from "../read/position-headers.ts";
 import { BYTES_DEFAULT, LIMIT_DEFAULT, ReadQuery } from "../read/read-options.ts";
@@ -91,7 +91,8 @@ export async function recordsOfKey(
   }
   throwIfRevoked(reply);
   const format = (query.value_format ?? "auto") as ValueFormat;
-  const shown = await inFormatEach(context, topic.name, format, found, serdesOf(query));
+  const versioned = found.map((one) => ({ ...one, record: withVersion(one.record, topic.topicId, one.partition) }));
+  const shown = await inFormatEach(context, topic.name, format, versioned, serdesOf(query));
   const next = (isNewest ? formatBackwardCursor : formatCursor)(search.positions(), topic.topicId);
   reply.header("cache-control", "no-store");
   if (type === "application/x-ndjson") {

@@ -15,7 +15,7 @@ import { negotiate } from "../http/negotiation.ts";
 import type { HttpContext, RequestContext } from "../options.ts";
 import { cacheHeaders } from "../read/caching.ts";
 import { valueLines, valueText, valuesRaw } from "../read/format.ts";
-import { readRecord, sharedLines, wireLines } from "../read/record-json.ts";
+import { readRecord, sharedLines, wireLines, withVersion } from "../read/record-json.ts";
 import { valueNdjson } from "../read/value-ndjson.ts";
 import { inFormat } from "../schemas/decoded-records.ts";
 import { positionHeaders } from "../read/position-headers.ts";
@@ -251,11 +251,12 @@ async function boundedRead(
   const read = () => readForCaller(context, topic, options, gate.signalOf(reply));
   const result = await (options.waitMs > 0 ? gate.count(reply, read) : read());
   throwIfRevoked(reply);
-  if (options.format !== "schema") return result;
-  const decode = async (part: ReadResult["parts"][number]) => ({
-    ...part,
-    records: [...(await inFormat(context, topic.name, options.format, part.records, options.serdes))],
-  });
+  if (options.format !== "schema" && !options.hasVersions) return result;
+  const decode = async (part: ReadResult["parts"][number]) => {
+    const decoded = await inFormat(context, topic.name, options.format, part.records, options.serdes);
+    const records = decoded.map((one) => (options.hasVersions ? withVersion(one, topic.topicId, part.partition) : one));
+    return { ...part, records };
+  };
   return { ...result, parts: await Promise.all(result.parts.map(decode)) };
 }
 

@@ -15,6 +15,7 @@ export interface DecodedRecord extends LogRecord {
   readonly schema?: SchemaOfValue;
   readonly schemaError?: string;
   readonly decodedKey?: DecodedPart;
+  readonly version?: string;
 }
 
 interface DecoderOptions {

@@ -10,7 +10,7 @@ import { backfill } from "./backfill.ts";
 import { SharedRecord } from "./state/shared-record.ts";
 import { type FeedHost, TailFeed } from "./tail-feed.ts";
 
-const RECORD_BYTES = new SharedRecord(logRecord(), 0).sizeBytes;
+const RECORD_BYTES = new SharedRecord(logRecord()).sizeBytes;
 
 /** A feed at the end of two partitions with 20 single-record batches each. A buffer holds `capacity` records. */
 async function start(capacity = 100, logStart = 0) {

@@ -11,7 +11,7 @@ import { cursorAt } from "../reader/reader-state.ts";
 import { SharedRecord } from "./state/shared-record.ts";
 import { type MemberOptions, TailMember } from "./tail-member.ts";
 
-const RECORD_BYTES = new SharedRecord(logRecord(), 0).sizeBytes;
+const RECORD_BYTES = new SharedRecord(logRecord()).sizeBytes;
 const EARLIEST = { from: "earliest" } as const;
 const QUOTA = {} as QuotaState;
 
@@ -191,7 +191,7 @@ describe("limits", () => {
     for (const [partition, count] of [8, 2, 6].entries()) append(engine, count, partition);
     await settle();
     const sizesAfter = (added: number) => {
-      for (let count = 0; count < added; count++) tails.reserve([new SharedRecord(logRecord(), 0)]);
+      for (let count = 0; count < added; count++) tails.reserve([new SharedRecord(logRecord())]);
       return Array.from(tail().feed!.state.buffers.values(), ({ sizeBytes }) => sizeBytes / RECORD_BYTES);
     };
     expect([sizesAfter(1), sizesAfter(1), tails.sizeBytes]).toEqual([[8, 2, 6], [5, 2, 5], 12 * RECORD_BYTES]);

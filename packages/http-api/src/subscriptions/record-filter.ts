@@ -4,6 +4,10 @@ import type { LogRecord } from "@vitrine/kafka-client";
 /** `keyJson` is the schema-decoded key, or null if it was not decoded. */
 export type RecordFilter = (record: LogRecord, keyJson: string | null) => boolean;
 
+export function matchesDecodedKeys(frame: Pick<SubRecordsFrame, "value_format" | "key_match">): boolean {
+  return frame.value_format === "schema" && frame.key_match !== "stored";
+}
+
 /**
  * Returns null if there are no conditions. All conditions must match. Strings are compared as UTF-8 bytes, and a key
  * may match in its stored or decoded form.

@@ -3,6 +3,7 @@ import { formatCursor, type Problem, serdesOf, type SubGroupFrame, type SubRecor
 import type { LogRecord, TailEvent, TailStart } from "@vitrine/kafka-client";
 import { problemOf } from "@vitrine/operations";
 import type { RequestContext } from "../options.ts";
+import { withVersion } from "../read/record-json.ts";
 import { type Gap, gapFields, progressFields } from "../reader/event-fields.ts";
 import { positionBefore, type Positions, type RecordsEvent } from "../reader/reader-state.ts";
 import { RecordDecoder } from "../schemas/decoded-records.ts";
@@ -10,7 +11,7 @@ import { isBusy, runAt, TIMER_STEP_MS } from "../shared-tail/delivery-queue.ts";
 import { LastResult } from "../shared-tail/last-result.ts";
 import { encodeOnce, SharedRecord } from "../shared-tail/state/shared-record.ts";
 import type { TailReader, Transport } from "../shared-tail/tail-reader.ts";
-import { type RecordFilter, recordFilter } from "./record-filter.ts";
+import { matchesDecodedKeys, type RecordFilter, recordFilter } from "./record-filter.ts";
 import { Sampler } from "./sampler.ts";
 import { wireRecord } from "./wire-record.ts";
 
@@ -62,6 +63,7 @@ const INTERVAL_SHARE = 0.9;
 
 /** Subscriptions with the same id get the same strings, so that the socket can reuse their bytes. */
 const RECORD_LISTS = new LastResult<RecordsEvent, string>();
+const VERSIONED_LISTS = new LastResult<RecordsEvent, string>();
 const RECORDS_FRAMES = new LastResult<RecordsEvent, string>();
 const CURSORS = new LastResult<Positions, string>();
 const CAUGHT_UP_FRAMES = new LastResult<Positions, string>();
@@ -75,9 +77,10 @@ export class RecordPump implements Transport {
   /** Null if values are not decoded. */
   readonly #decoder: RecordDecoder | null;
   readonly #previewBytes: number;
+  readonly #hasVersions: boolean;
   /** Null: records are batched only while the process is busy (TL15). */
   readonly #maxWaitMs: number | null;
-  /** The fields at the start and end of each frame, and their concatenation as a cache key. */
+  /** The fields at the start and end of each frame, and the cache key of such frames. */
   readonly #head: string;
   #gen = "";
   #variant: string;
@@ -99,13 +102,15 @@ export class RecordPump implements Transport {
     this.#decoder = format === "schema" ? new RecordDecoder(window.context, topic, { serdes: serdesOf(serdes) }) : null;
     this.#previewBytes = preview;
     this.#maxWaitMs = window.frame.max_wait_ms ?? null;
-    this.#variant = this.#head = frameHead(window.frame, topic);
+    this.#hasVersions = window.frame.versions === true;
+    this.#head = frameHead(window.frame, topic);
+    this.#variant = `${this.#head}${this.#hasVersions}`;
   }
 
   /** Later frames carry `gen`, the client's number for this seek. */
   seek(start: TailStart, gen: number): void {
     this.#gen = `,"gen":${gen}`;
-    this.#variant = this.#head + this.#gen;
+    this.#variant = `${this.#head}${this.#hasVersions}${this.#gen}`;
     this.#dueMs = 0;
     this.#decoded = null;
     this.tail.seek(start);
@@ -191,7 +196,7 @@ export class RecordPump implements Transport {
     }
     const isPlain = this.#sampler === null && this.#filter === null && this.#previewBytes === Infinity;
     const isWhole = isPlain && this.tail.taken === 0 && records.length <= room;
-    const list = isWhole && records[0] instanceof SharedRecord ? RECORD_LISTS.of(event, "", wholeList) : null;
+    const list = isWhole && records[0] instanceof SharedRecord ? this.#wholeList(event) : null;
     if (list === null || list.length > chars) return this.#buildFrame(event, this.#select(event, room, chars), chars);
     this.tail.take();
     this.#window.moved?.(this.tail, event.partition, event.next);
@@ -212,10 +217,11 @@ export class RecordPump implements Transport {
   /** Selects the next records of the held batch that pass the filter and the sampler, within the credit. */
   #select({ records }: RecordsEvent, room: number, chars: number): Selection {
     const indexes: number[] = [];
+    const keyDecoder = matchesDecodedKeys(this.#window.frame) ? this.#decoder : null;
     let [at, used, skippedAt] = [this.tail.taken, 0, Infinity];
     for (; at < records.length && indexes.length < room && used < chars; at++) {
       const record = records[at]!;
-      if (this.#filter !== null && !this.#filter(record, this.#decoder?.keyJson(record) ?? null)) continue;
+      if (this.#filter !== null && !this.#filter(record, keyDecoder?.keyJson(record) ?? null)) continue;
       if (this.#sampler !== null && !this.#sampler.take(performance.now())) {
         skippedAt = Math.min(skippedAt, at);
         continue;
@@ -237,7 +243,7 @@ export class RecordPump implements Transport {
         at = index;
         break;
       }
-      const text = recordText(this.#decoder?.decode(record) ?? record, this.#previewBytes);
+      const text = this.#recordText(this.#decoder?.decode(record) ?? record, event);
       texts.push(text);
       used += text.length;
     }
@@ -252,6 +258,19 @@ export class RecordPump implements Transport {
     if (texts.length === 0 && performance.now() - this.#lastSentMs < QUIET_MS) return { frame: null, records: 0 };
     this.#window.moved?.(this.tail, event.partition, next);
     return { frame: this.#recordsFrame(event, texts.join(","), next), records: texts.length };
+  }
+
+  #recordText(record: LogRecord, { partition }: RecordsEvent): string {
+    const previewBytes = this.#previewBytes;
+    const variant = (record.value?.length ?? 0) <= previewBytes ? "auto" : `preview ${previewBytes}`;
+    if (!this.#hasVersions) return encodeOnce(record, variant, () => wireRecord(record, previewBytes));
+    const encode = () => wireRecord(withVersion(record, this.tail.topicId, partition), previewBytes);
+    return encodeOnce(record, `${variant} version`, encode);
+  }
+
+  #wholeList(event: RecordsEvent): string {
+    const lists = this.#hasVersions ? VERSIONED_LISTS : RECORD_LISTS;
+    return lists.of(event, "", () => event.records.map((record) => this.#recordText(record, event)).join(","));
   }
 
   #recordsFrame(event: RecordsEvent, list: string, next: Position): string {
@@ -284,13 +303,4 @@ export class RecordPump implements Transport {
 /** The fields with which a frame names its subscription and topic. */
 export function frameHead({ id, topics }: PumpWindow["frame"], topic: string): string {
   return `"id":${JSON.stringify(id)},${topics.length === 1 ? "" : `"topic":${JSON.stringify(topic)},`}`;
-}
-
-function recordText(record: LogRecord, previewBytes: number): string {
-  const variant = (record.value?.length ?? 0) <= previewBytes ? "auto" : `preview ${previewBytes}`;
-  return encodeOnce(record, variant, () => wireRecord(record, previewBytes));
-}
-
-function wholeList({ records }: RecordsEvent): string {
-  return records.map((record) => recordText(record, Infinity)).join(",");
 }

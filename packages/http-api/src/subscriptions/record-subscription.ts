@@ -5,7 +5,7 @@ import { keyIdsOf, keyLimitOf } from "../access/key-limit.ts";
 import type { RequestContext } from "../options.ts";
 import type { LogBounds } from "../shared-tail/shared-tail.ts";
 import type { Positions } from "../reader/reader-state.ts";
-import { recordFilter } from "./record-filter.ts";
+import { matchesDecodedKeys, recordFilter } from "./record-filter.ts";
 import { RecordFlow, type RecordSocket } from "./record-flow.ts";
 import { RecordPump } from "./record-pump.ts";
 import { startsOf } from "./tail-start.ts";
@@ -70,7 +70,7 @@ export class RecordSubscription extends RecordFlow<SubRecordsFrame> {
   async #openTopic(topic: string, start: TailStart): Promise<OpenedTopic> {
     const { partitions } = this.frame;
     // With schemas, the filter also matches decoded keys, which the index does not have.
-    const filter = this.frame.value_format === "schema" ? undefined : this.frame.filter;
+    const filter = matchesDecodedKeys(this.frame) ? undefined : this.frame.filter;
     const hasHeader = filter?.header && recordFilter({ header: filter.header });
     const matches = hasHeader ? (record: LogRecord) => hasHeader(record, null) : undefined;
     // Only the search for the last records is long enough to be worth a signal.

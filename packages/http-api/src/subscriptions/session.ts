@@ -62,7 +62,7 @@ const VIOLATIONS = new Map<number, string>([
   [CLOSE.tooMany, "The client sent too many messages, or did not read the responses"],
 ]);
 
-const FEATURES = "views records credits seek sample filter preview groups queues produce heartbeat".split(" ");
+const FEATURES = "views records credits seek sample filter preview groups queues produce heartbeat versions".split(" ");
 const HEARTBEAT = '{"t":"heartbeat"}';
 
 const CONNECTION_IDS = { count: 0 };

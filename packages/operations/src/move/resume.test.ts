@@ -2,7 +2,14 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { overlapOf } from "./resume.ts";
 
-const recordAt = (offset: number) => ({ offset, timestampMs: offset, key: null, value: null, headers: [] });
+const recordAt = (offset: number) => ({
+  offset,
+  timestampMs: offset,
+  key: null,
+  value: null,
+  headers: [],
+  leaderEpoch: 0,
+});
 const recordsFrom = (from: number, to: number) =>
   Array.from({ length: Math.max(0, to - from) }, (_, at) => recordAt(from + at));
 

@@ -436,7 +436,7 @@ function dropOldest(scan: Scan, bytesMax: number): void {
 }
 
 /** A copy, because a record's bytes are views that keep its whole fetch response in memory. */
-function detached(record: LogRecord): LogRecord {
+export function detached(record: LogRecord): LogRecord {
   const copy = (bytes: Uint8Array | null) => (bytes === null ? null : Buffer.from(bytes));
   const headers = record.headers.map(({ key, value }) => ({ key, value: copy(value) }));
   return { ...record, key: copy(record.key), value: copy(record.value), headers };

@@ -222,6 +222,7 @@ export class MemorySite implements Site {
       log.entries.push({
         ...record,
         offset: log.end++,
+        leaderEpoch: 0,
         timestampMs: usesAppendTime ? Date.now() + 1 : record.timestampMs,
       });
   }

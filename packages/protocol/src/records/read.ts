@@ -1,3 +1,4 @@
+import type { BatchMetadata } from "@vitrine/core";
 import { ATTRIBUTE, BATCH_HEADER_BYTES, isBatchError, readBatchMetadata } from "../batch.ts";
 import { ProtocolError } from "../protocol-error.ts";
 import { Reader } from "../reader.ts";
@@ -16,6 +17,8 @@ export interface StoredRecord<Bytes = Uint8Array> {
   readonly key: Bytes | null;
   readonly value: Bytes | null;
   readonly headers: readonly RecordHeader[];
+  /** The epoch of the leader that appended its batch. */
+  readonly leaderEpoch: number;
 }
 
 const NO_HEADERS: readonly RecordHeader[] = [];
@@ -26,8 +29,7 @@ const NO_HEADERS: readonly RecordHeader[] = [];
  */
 export function* iterateRecords(batch: Uint8Array, maxBytes = MAX_DECOMPRESSED_BYTES): Generator<StoredRecord, void> {
   const { reader, meta, stampMs } = openBatch(batch, maxBytes);
-  for (let count = 0; count < meta.recordCount; count++)
-    yield readRecord(reader, meta.baseOffset, meta.baseTimestampMs, stampMs, nullableBytes);
+  for (let count = 0; count < meta.recordCount; count++) yield readRecord(reader, meta, stampMs, nullableBytes);
   checkEnd(reader);
 }
 
@@ -50,7 +52,7 @@ export function readRecordsOfKeys(batch: Uint8Array, hashes: readonly number[]):
     const hash = nextKeyHash(reader, payload);
     if (hash === null || !hashes.includes(hash)) continue;
     reader.at = start;
-    records.push(readRecord(reader, meta.baseOffset, meta.baseTimestampMs, stampMs, nullableBytes));
+    records.push(readRecord(reader, meta, stampMs, nullableBytes));
   }
   checkEnd(reader);
   return records;
@@ -61,8 +63,7 @@ type ReadBytes<Bytes> = (reader: Reader) => Bytes | null;
 function readAll<Bytes>(batch: Uint8Array, maxBytes: number, readBytes: ReadBytes<Bytes>): StoredRecord<Bytes>[] {
   const { reader, meta, stampMs } = openBatch(batch, maxBytes);
   const records: StoredRecord<Bytes>[] = [];
-  for (let count = 0; count < meta.recordCount; count++)
-    records.push(readRecord(reader, meta.baseOffset, meta.baseTimestampMs, stampMs, readBytes));
+  for (let count = 0; count < meta.recordCount; count++) records.push(readRecord(reader, meta, stampMs, readBytes));
   checkEnd(reader);
   return records;
 }
@@ -85,8 +86,7 @@ export function checkEnd(reader: Reader): void {
 
 function readRecord<Bytes>(
   reader: Reader,
-  baseOffset: number,
-  baseTimestampMs: number,
+  { baseOffset, baseTimestampMs, leaderEpoch }: BatchMetadata,
   stampMs: number | null,
   readBytes: ReadBytes<Bytes>,
 ): StoredRecord<Bytes> {
@@ -101,7 +101,7 @@ function readRecord<Bytes>(
     const value = readBytes(reader);
     const headers = readHeaders(reader);
     reader.tagDone(end);
-    return { offset, timestampMs: stampMs ?? timestampMs, key, value, headers };
+    return { offset, timestampMs: stampMs ?? timestampMs, key, value, headers, leaderEpoch };
   } catch (error) {
     if (error instanceof ProtocolError)
       throw new ProtocolError(`malformed record: ${error.message}`, "CORRUPT_MESSAGE");

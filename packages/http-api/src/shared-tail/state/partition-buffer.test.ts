@@ -6,7 +6,7 @@ import { SharedRecord } from "./shared-record.ts";
 const SIZE = EVENT_BYTES / 4;
 const LOG = { logStart: 0, end: 16, highWatermark: 20 };
 const record = (offset: number, epoch = 1) =>
-  Object.assign(new SharedRecord(logRecord({ offset }), epoch), { sizeBytes: SIZE });
+  Object.assign(new SharedRecord(logRecord({ offset, leaderEpoch: epoch })), { sizeBytes: SIZE });
 
 /** Offsets 10 to 16. Those without a record were compacted, or are transaction markers. */
 function filled() {

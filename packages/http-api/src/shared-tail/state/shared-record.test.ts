@@ -4,11 +4,11 @@ import { encodeOnce, isShared, SharedRecord } from "./shared-record.ts";
 
 test("the size counts three copies of the bytes, and 450 for the record and each header", () => {
   const specs = [{ value: null }, { key: "ab", value: "cde" }, { value: null, headers: { ab: "cde", f: null } }];
-  expect(specs.map((spec) => new SharedRecord(logRecord(spec), 0).sizeBytes)).toEqual([450, 465, 1_368]);
+  expect(specs.map((spec) => new SharedRecord(logRecord(spec)).sizeBytes)).toEqual([450, 465, 1_368]);
 });
 
 test("a shared record keeps its last four encodings, and another record none (TL2)", () => {
-  const records = [new SharedRecord(logRecord(), 0), logRecord()];
+  const records = [new SharedRecord(logRecord()), logRecord()];
   const texts = records.map((record) =>
     Array.from("abcdaeba", (variant, at) => encodeOnce(record, variant, () => `${at}`)),
   );

@@ -1,6 +1,6 @@
 /** A record that many readers receive, with its cached encodings (TL2). */
 import type { LogRecord, RecordHeader } from "@vitrine/kafka-client";
-import { BATCH_AT, readRecords } from "@vitrine/protocol";
+import { readRecords } from "@vitrine/protocol";
 
 const ENCODINGS_MAX = 4;
 /** The approximate heap size of a record or a header, without its bytes. */
@@ -20,7 +20,7 @@ export class SharedRecord implements LogRecord {
   #keyText: string | null | undefined;
   #encodings: readonly { readonly variant: string; readonly text: string }[] = [];
 
-  constructor({ offset, timestampMs, key, value, headers }: LogRecord, leaderEpoch: number) {
+  constructor({ offset, timestampMs, key, value, headers, leaderEpoch }: LogRecord) {
     this.offset = offset;
     this.timestampMs = timestampMs;
     this.key = key;
@@ -58,8 +58,7 @@ export function isShared(records: readonly LogRecord[]): boolean {
 export function readSharedBatch(batch: Uint8Array): SharedRecord[] {
   const copy = Buffer.allocUnsafeSlow(batch.length);
   copy.set(batch);
-  const leaderEpoch = copy.readInt32BE(BATCH_AT.leaderEpoch);
-  return readRecords(copy).map((record) => new SharedRecord(record, leaderEpoch));
+  return readRecords(copy).map((record) => new SharedRecord(record));
 }
 
 export function keyTextOf(record: LogRecord): string | null {

@@ -18,7 +18,7 @@ function start() {
   ) => {
     const from = state.buffers.get(partition)!.head.offset + skip;
     const records = keys.map((key, at) =>
-      Object.assign(new SharedRecord(logRecord({ key, offset: from + at }), 0), { sizeBytes }),
+      Object.assign(new SharedRecord(logRecord({ key, offset: from + at })), { sizeBytes }),
     );
     const offset = from + keys.length + markers;
     state.append(

@@ -29,6 +29,7 @@ function fetched(offsets: readonly number[], next = offsets.at(-1)! + 1): Respon
     key: null,
     value: new Uint8Array(10),
     headers: [],
+    leaderEpoch: 2,
   }));
   return { type: "records", records, next: { offset: next, epoch: 2 }, log: LOG, leader: 1, compression: "none" };
 }
