@@ -115,7 +115,7 @@ export class LatestRecords {
     const { logStartOffset, purgedTo, epochs } = this.#log;
     const record = this.#table.get(digest);
     for (const table of this.#undecided.values())
-      if (this.#offsetOf(digest, table) > (record?.offset ?? -1)) return "transaction";
+      if (this.#offsetOf(digest, table) >= Math.max(record?.offset ?? 0, logStartOffset)) return "transaction";
     if (record === null) return null;
     const { offset, timestampMs, isTombstone } = record;
     if (offset < logStartOffset || (isTombstone && offset < purgedTo)) return null;
@@ -183,6 +183,7 @@ export class LatestRecords {
       } finally {
         this.#wanted.delete(digest);
       }
+      if (this.#isComplete) return;
       const damage = this.#log.damaged.find(({ upTo }) => upTo > this.#offsetOf(digest) + 1);
       if (damage) throw new ProtocolError(`offsets ${damage.from} to ${damage.upTo - 1} are damaged`);
       this.#searched.add(digest);
