@@ -11,7 +11,10 @@ interface Entry {
   readonly end: number;
   readonly epoch: number;
   readonly crc: number;
+  readonly producerId: number;
   readonly bytes: Uint8Array;
+  /** Decoded on first use. */
+  records?: readonly StoredRecord[];
 }
 
 export class Ledger {
@@ -39,7 +42,7 @@ export class Ledger {
 
   /** Records or verifies a batch that is below some replica's high watermark. Returns whether it is new. */
   committed(batch: Batch, where: string): boolean {
-    const { baseOffset, lastOffset, leaderEpoch, crc } = batch.meta;
+    const { baseOffset, lastOffset, leaderEpoch, crc, producerId } = batch.meta;
     const known = this.#atBase.get(baseOffset);
     if (known) {
       const same = this.isSame(known, batch);
@@ -61,7 +64,7 @@ export class Ledger {
       !before || leaderEpoch >= before.epoch,
       `S33 ${where}: the epoch decreases from ${before?.epoch} to ${leaderEpoch} at ${this.name}:${baseOffset}`,
     );
-    const entry: Entry = { baseOffset, end: lastOffset + 1, epoch: leaderEpoch, crc, bytes: batch.bytes };
+    const entry: Entry = { baseOffset, end: lastOffset + 1, epoch: leaderEpoch, crc, producerId, bytes: batch.bytes };
     this.entries.splice(at, 0, entry);
     this.#atBase.set(baseOffset, entry);
     return true;

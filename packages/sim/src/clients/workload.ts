@@ -14,6 +14,7 @@ import type { VirtualTime } from "../cluster/scheduler.ts";
 import { GroupWorkload } from "../groups/group-workload.ts";
 import { ShareWorkload } from "../shares/share-workload.ts";
 import { TransactionWorkload } from "./transaction-workload.ts";
+import { startConditionalWriters } from "./conditional-writer.ts";
 import { Reader } from "./reader.ts";
 import { Writer } from "./writer.ts";
 
@@ -31,6 +32,7 @@ export interface WorkloadOptions extends ClientOptions {
   readonly groups: number;
   /** A share group processes the writers' records as jobs. */
   readonly hasQueue: boolean;
+  readonly conditionalWriters?: number;
 }
 
 export class Workload {
@@ -99,6 +101,8 @@ export class Workload {
     for (let topic = 0; topic < this.#options.topics; topic++) this.#makeTopic(`t${topic}`);
     this.#transactors.start();
     this.#groups.start();
+    const { conditionalWriters: count, replicationFactor } = this.#options;
+    if (count) startConditionalWriters(this.#ports(), this.#checkers.world, count, replicationFactor);
   }
 
   /** Stops new writes. Those in flight still complete. */

@@ -88,6 +88,7 @@ export class Cluster {
         net: this.net,
         time,
         rng: own,
+        conditionKeysMax: own.stream("condition keys").pick([40, 1_000]),
         changesPerTurn: options.changesPerTurn ?? own.stream("changes").pick([1, 3, 200]),
         metadataRecordsPerTurn: options.metadataRecordsPerTurn ?? own.stream("replay").pick([2, 5, 500]),
         raftLimits: options.raftLimits ?? {},

@@ -31,6 +31,7 @@ export interface SimNodeOptions {
   readonly time: VirtualTime;
   readonly rng: SeededRandom;
   readonly changesPerTurn: number;
+  readonly conditionKeysMax: number;
   readonly metadataRecordsPerTurn: number;
   readonly raftLimits: { readonly recordsRetainedBelowSnapshot?: number };
   readonly bugs: Bugs;
@@ -96,6 +97,7 @@ export class SimNode {
       random: own.random,
       batchChecks: this.#checks(own.stream("checks")),
       changesPerTurn: options.changesPerTurn,
+      conditionKeysMax: options.conditionKeysMax,
       metadataRecordsPerTurn: options.metadataRecordsPerTurn,
       raftLimits: options.raftLimits,
       logger: (level, message) => options.trace(`${nodeId} ${level}: ${message}`),

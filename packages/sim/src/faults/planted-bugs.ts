@@ -118,6 +118,13 @@ export const PLANTED_BUGS = [
     seeds: 20,
     rule: "S22",
   },
+  {
+    bug: "conditions-race",
+    is: "a condition overlooks the writes that are not committed yet",
+    profile: "conditions",
+    seeds: 10,
+    rule: "S110",
+  },
   ...PLANTED_TRANSACTION_BUGS,
   ...PLANTED_SICK_DISK_BUGS,
   ...PLANTED_GROUP_BUGS,
@@ -224,6 +231,9 @@ function plantInLog(log: PartitionLog, bugs: Bugs): PartitionLog {
         return read;
       return { ...read, batches: read.batches.slice(1) };
     };
+  if (bugs.has("conditions-race"))
+    overrides.readTail = (spec: Parameters<PartitionLog["readTail"]>[0]) =>
+      log.readTail(spec.isUnshared ? { ...spec, upTo: log.highWatermark } : spec);
   return overlay(log, overrides);
 }
 

@@ -30,6 +30,7 @@ export const PROFILES = [
   "disk-faults",
   "returning-disk",
   "months",
+  "conditions",
 ] as const;
 export type Profile = (typeof PROFILES)[number];
 
@@ -140,6 +141,7 @@ const KINDS: Readonly<Record<Profile, readonly FaultKind[]>> = {
     "stop",
     "isolate",
   ],
+  conditions: ["crash-leader", "crash-many", "isolate-long", "one-way", "pause", "stop", "reassign", "depose"],
   // It schedules its own faults, in months/absences.ts.
   months: [],
   moves: ["reassign", "reassign", "crash", "isolate", "crash-leader", "crash-controller"],
@@ -148,9 +150,15 @@ const KINDS: Readonly<Record<Profile, readonly FaultKind[]>> = {
 /** Chooses a run's cluster, workload and fault kinds. */
 export function planRun(profile: Profile, rng: SeededRandom): RunPlan {
   const plan = basePlan(profile, rng);
+  if (profile === "conditions") return withConditions(plan, rng);
   if (profile === "months") return forMonths(plan, rng);
   if (profile === "returning-disk") return withReturningDisks(withDiskFaults(plan, rng), rng);
   return profile === "disk-faults" ? withDiskFaults(plan, rng) : plan;
+}
+
+function withConditions(plan: RunPlan, rng: SeededRandom): RunPlan {
+  const workload = { ...plan.workload, topics: 1, writers: 1, readers: 0, committers: 0, conditionalWriters: 4 };
+  return { ...plan, compacts: true, readsFromDisk: rng.percent(50), workload };
 }
 
 /** A cluster that accepts writes while any one broker is away. */
