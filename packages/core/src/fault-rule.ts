@@ -123,6 +123,8 @@ export interface FaultPoint {
   readonly ruleCount: number;
   /** Whether the client port of any broker has an outage. */
   readonly hasOutage: boolean;
+  /** Whether an outage also takes the reads over HTTP and WebSocket. */
+  readonly hasHttpOutage: boolean;
   /** Calls the listener when the outage of this node's client ports starts, changes or ends. */
   onOutage(listener: (mode: OutageMode | null) => void): void;
   /** Calls the listener whenever the rules change. */

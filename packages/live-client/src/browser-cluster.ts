@@ -2,6 +2,7 @@ import { checkAbsolute } from "./base-url.ts";
 import type { Cluster, ConnectOptions, GroupState, OnTable, TopicState } from "./browser-types.ts";
 import { definedFields } from "./defined-fields.ts";
 import { joinGroup } from "./group-subscription.ts";
+import { notifyAll } from "./notify-listeners.ts";
 import { logProblem } from "./problem-error.ts";
 import { listOf, openRecordsClient, recordsHandler } from "./records-client.ts";
 import { wireFormat } from "./subscribe-options.ts";
@@ -18,7 +19,7 @@ export function openCluster(address: string | undefined, connectOptions?: Connec
       group,
       topics,
       onRecords,
-      { member, from, valueFormat, onAssigned, onGap, onError = logProblem } = {},
+      { member, from, valueFormat, onAssigned, onCurrent, onGap, onError = logProblem } = {},
     ) =>
       joinGroup(
         usedSocket(),
@@ -31,7 +32,7 @@ export function openCluster(address: string | undefined, connectOptions?: Connec
         {
           records: recordsHandler(onRecords, () => null),
           failed: onError,
-          ...definedFields({ gap: onGap }),
+          ...definedFields({ gap: onGap, current: onCurrent && whenAllCurrent(listOf(topics), onCurrent) }),
           ...(onAssigned === undefined ? {} : { assigned: ({ partitions }) => onAssigned(partitions) }),
         },
       ),
@@ -49,6 +50,15 @@ export function openCluster(address: string | undefined, connectOptions?: Connec
       closed.abort();
       client.close();
     },
+  };
+}
+
+function whenAllCurrent(topics: readonly string[], listener: (isCurrent: boolean) => void) {
+  const behind = new Set(topics);
+  return (topic: string, isCurrent: boolean) => {
+    const wasCurrent = behind.size === 0;
+    behind[isCurrent ? "delete" : "add"](topic);
+    if (wasCurrent !== (behind.size === 0)) notifyAll([!wasCurrent], listener);
   };
 }
 

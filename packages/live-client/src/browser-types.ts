@@ -198,6 +198,8 @@ export interface GroupOptions extends DecodeOptions {
   readonly member?: string;
   /** Where to start in a partition without a committed offset. Default `earliest`. */
   readonly from?: "earliest" | "latest";
+  /** As for `subscribe`, about the assigned partitions. */
+  readonly onCurrent?: (isCurrent: boolean) => void;
   /** Called with the member's full current assignment: partitions by topic. */
   readonly onAssigned?: (partitions: Readonly<Record<string, readonly number[]>>) => void;
   readonly onGap?: (gap: Gap) => void;

@@ -1,5 +1,5 @@
 import type { ClientFrame, Cursor, Problem, SubId } from "@vitrine/api";
-import { objectOf } from "@vitrine/core";
+import { objectOf, ownValue } from "@vitrine/core";
 import { definedFields } from "./defined-fields.ts";
 import type { SubscriptionFrame } from "./live-connection.ts";
 import type { LiveSocket } from "./live-socket.ts";
@@ -31,9 +31,13 @@ class GroupSubscription extends Subscription<GroupRequest, GroupHandlers> {
   /** The last position that the handlers got in each partition, on any connection. */
   readonly #seen = new Map<string, Cursor>();
   #ackTimer: ReturnType<typeof setTimeout> | null = null;
+  /** Until the server has accepted it, an error is about the subscription itself. */
+  #isConfirmed = false;
 
   subFrame(id: SubId): ClientFrame {
     this.processed.clear();
+    this.#stopTimer();
+    this.#isConfirmed = false;
     const { group, member, assignor, commit, from, graceMs } = this.request;
     return {
       ...this.restart(id),
@@ -45,6 +49,7 @@ class GroupSubscription extends Subscription<GroupRequest, GroupHandlers> {
   onFrame(frame: SubscriptionFrame): void {
     switch (frame.t) {
       case "subbed":
+        this.#isConfirmed = true;
         return this.restorePause();
       case "gap": {
         const gap = this.readGap(frame);
@@ -57,12 +62,14 @@ class GroupSubscription extends Subscription<GroupRequest, GroupHandlers> {
         });
       }
       case "caught_up":
-        return this.queue.add(() => void this.handlers.caughtUp?.(this.topicOf(frame)));
+        this.queue.add(() => void this.handlers.caughtUp?.(this.topicOf(frame)));
+        return this.onCaughtUp(this.topicOf(frame));
       case "assigned": {
         const { generation, member_id: memberId } = frame;
         const partitions = objectOf(Object.entries(frame.partitions));
         this.learnTopicIds(frame.topic_ids);
         this.queue.add(() => this.handlers.assigned?.({ partitions, generation, memberId }));
+        for (const topic of this.request.topics) if (!ownValue(partitions, topic)?.length) this.onCaughtUp(topic);
         return;
       }
       case "revoking":
@@ -86,6 +93,7 @@ class GroupSubscription extends Subscription<GroupRequest, GroupHandlers> {
   }
 
   override onRecords(batch: RecordBatch, chars: number): void {
+    this.#isConfirmed = true;
     const { partition, records } = batch;
     const topic = this.topicOf(batch);
     const next = this.positionOf(topic, batch.next);
@@ -107,13 +115,15 @@ class GroupSubscription extends Subscription<GroupRequest, GroupHandlers> {
 
   /** After a retriable commit failure, the next acknowledgement includes the same offsets. */
   onError(problem: Problem): boolean {
-    if (problem.retriable) this.#ackLater();
-    else this.fail(problem);
+    if (!problem.retriable) this.fail(problem);
+    else if (this.#isConfirmed) this.#ackLater();
+    else this.#ackTimer = setTimeout(() => this.channel.send(this.subFrame(this.id)), ACK_MS);
     return !problem.retriable;
   }
 
   override fail(problem: Problem): void {
     this.#stopTimer();
+    if (!this.queue.isClosed) this.interrupt(this.request.topics);
     super.fail(problem);
   }
 

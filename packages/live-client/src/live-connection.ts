@@ -14,7 +14,6 @@ import {
   CLOSE_UNAUTHENTICATED,
   isReconnectable,
   type ServerFrame,
-  type SubId,
   type WelcomeFrame,
 } from "@vitrine/api";
 import { Backoff } from "./backoff.ts";
@@ -61,10 +60,9 @@ const page = globalThis as Partial<Pick<EventTarget, "addEventListener" | "remov
 };
 
 /** The receiver of a connection's frames. */
-export interface LiveTraffic {
+export interface LiveTraffic extends Pick<TransportEvents, "continuation" | "stalled"> {
   /** Called on `welcome`. The new session has no subscriptions yet. */
   welcomed(frame: WelcomeFrame, previous: WelcomeFrame | undefined): void;
-  continuation?(id: SubId): ClientFrame | undefined;
   /** Receives a `records` frame unparsed, to preserve its values. `chars` is the credit that it used. */
   records(text: string, chars: number): void;
   /** `text` is the frame as it arrived, with all digits of its numbers. */
@@ -219,6 +217,7 @@ export class LiveConnection {
       frame: (text, chars) => isCurrent() && this.#onText(attempt, text, chars),
       progress: () => this.#onProgress(attempt),
       continuation: (id) => this.#traffic.continuation?.(id),
+      stalled: (id) => this.#traffic.stalled?.(id),
       closed: (code, reason) => isCurrent() && this.#lost(code, reason),
     };
     const open = (token?: string) => {

@@ -42,12 +42,19 @@ export class LiveSocket extends LiveConnection {
         const target = this.#byId.get(id);
         return target instanceof RecordSubscription ? target.continuation() : target?.subFrame(id);
       },
+      stalled: (id) => {
+        const target = this.#byId.get(id);
+        if (target instanceof RecordSubscription) target.interrupt(target.request.topics);
+      },
       records: (text, chars) => this.#onRecords(text, chars),
       frame: (frame) => {
         owner?.frame(frame);
         this.#onFrame(frame);
       },
       isWatching: () => this.#views.size > 0,
+    });
+    this.onStatus(({ state }) => {
+      if (state !== "live") for (const reader of this.#readers) reader.interrupt(reader.request.topics);
     });
   }
 
@@ -132,8 +139,10 @@ export class LiveSocket extends LiveConnection {
       notifyAll(this.#clockListeners, (listener) => listener(frame.ts));
     } else if (target === undefined) return;
     else if (frame.t === "error") this.#onError(target, frame.problem);
-    else if (!(target instanceof ViewSubscription)) target.onFrame(frame);
-    else if (isViewFrame(frame) && !target.take(frame)) this.#resubscribe(target);
+    else if (target instanceof ViewSubscription) {
+      if (isViewFrame(frame) && !target.take(frame)) this.#resubscribe(target);
+    } else if (frame.t !== "availability") target.onFrame(frame);
+    else target.onAvailability(frame.topic, frame.unavailable);
   }
 
   #onWelcome(change: ScopeChange | undefined, owner: SocketOwner | undefined): void {

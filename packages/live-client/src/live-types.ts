@@ -113,7 +113,7 @@ export interface GroupRequest extends Pick<
 
 export type PartitionsOfTopics = Readonly<Record<string, readonly number[]>>;
 
-export interface GroupHandlers extends Pick<RecordsHandlers, "gap" | "caughtUp" | "failed"> {
+export interface GroupHandlers extends Pick<RecordsHandlers, "gap" | "caughtUp" | "current" | "failed"> {
   /** The batch is acknowledged only after this returns or its promise resolves. */
   records(batch: RecordsEvent): void | Promise<void>;
   /** Receives the full current assignment. */
@@ -169,6 +169,8 @@ export interface RecordsHandlers {
   records(batch: RecordsEvent): void | Promise<void>;
   gap?(gap: RecordsGap): unknown;
   caughtUp?(topic: string): unknown;
+  /** Whether the topic is connected, caught up and available (PC16). A value may be repeated. */
+  current?(topic: string, isCurrent: boolean): void;
   /**
    * Called when the server confirms the subscription, including after reconnects. `start` has the cursors by topic, and
    * `withEarlier` the topics whose log starts before them.

@@ -42,6 +42,7 @@ export class RecordSubscription extends Subscription<RecordsRequest> {
   /** The `sub` frame that continues after the frames received so far. */
   continuation(): ClientFrame {
     this.#expectedGen = null;
+    this.interrupt();
     const { topics } = this.request;
     const from = this.#received.size < topics.length ? this.#from : wirePositions(topics, this.cursors(this.#received));
     return { ...this.#subFrame, ...(from === undefined ? {} : { from }) } as ClientFrame;
@@ -106,6 +107,7 @@ export class RecordSubscription extends Subscription<RecordsRequest> {
       this.advance(topic, next);
       await this.handlers.caughtUp?.(topic);
     });
+    this.onCaughtUp(topic);
   }
 
   seek(from: string): void {

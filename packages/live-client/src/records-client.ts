@@ -75,6 +75,7 @@ export function openRecordsClient(address: string | undefined, { token, faults }
   socket.onStatus(({ state, isUnauthorized }) => {
     if (isUnauthorized || state === "refused") scopeChanged("narrowed");
     failIfRefused();
+    for (const subscription of subscriptions) subscription.reportCurrent();
   });
   const renewToken = async () => {
     const renewed = tokens?.renew(true);
@@ -106,7 +107,7 @@ export function openRecordsClient(address: string | undefined, { token, faults }
   };
 
   const subscribe = <Value>(topics: readonly string[], onRecords: OnRecords<Value>, options: SubscribeOptions) => {
-    const { partitions, onStart, onCaughtUp, onGap, onReset, onError = logProblem } = options;
+    const { partitions, onStart, onCaughtUp, onCurrent, onGap, onReset, onError = logProblem } = options;
     const request = {
       topics,
       from: wireFrom(topics, options),
@@ -117,7 +118,7 @@ export function openRecordsClient(address: string | undefined, { token, faults }
       records: recordsHandler(onRecords, (batch) => subscription.cursor(batch.topic, batch)),
       failed: onError,
       observer: (options as { readonly [OBSERVER]?: Observer })[OBSERVER],
-      ...definedFields({ started: onStart, caughtUp: onCaughtUp, gap: onGap, reset: onReset }),
+      ...definedFields({ started: onStart, caughtUp: onCaughtUp, current: onCurrent, gap: onGap, reset: onReset }),
       released: () => producer.wake(),
       closed() {
         subscriptions.delete(subscription);

@@ -63,6 +63,8 @@ export function openSse(baseUrl: string, events: TransportEvents, token?: string
 
   const pollTimer = setInterval(() => {
     const nowMs = performance.now();
+    if (nowMs - requestedMs >= CONFIRM_MS)
+      for (const [id, sub] of subs) if (sub.isStreamed && !sub.isConfirmed) events.stalled?.(id!);
     if (pauseEndMs !== Infinity) {
       if (nowMs >= pauseEndMs || ranking.mayStream()) repeatSoon();
     } else if (!ranking.mayStream() && nowMs - requestedMs >= POLL_MS && !isInMessage && !isStarting()) {

@@ -51,6 +51,9 @@ export abstract class Subscription<
   /** The credit of processed records, which is returned once it reaches half of the window. */
   #owed = NO_CREDIT;
   #paused = false;
+  /** The topics that have caught up on this connection, and those with an unavailable partition. */
+  readonly #caughtUp = new Set<string>();
+  readonly #unavailable = new Set<string>();
 
   constructor(request: Request, handlers: Handlers, channel: SubscriptionChannel) {
     this.request = request;
@@ -81,6 +84,32 @@ export abstract class Subscription<
       this.#owed = isDue ? NO_CREDIT : owed;
       if (isDue && autoCredit) this.credit(owed.records, owed.bytes);
     });
+  }
+
+  onCaughtUp(topic: string): void {
+    this.#caughtUp.add(topic);
+    this.#reportCurrent(topic);
+  }
+
+  onAvailability(topic: string, unavailable: readonly number[]): void {
+    this.#unavailable[unavailable.length > 0 ? "add" : "delete"](topic);
+    this.#reportCurrent(topic);
+  }
+
+  /** The topics have to catch up again. By default those whose return a new request would not report. */
+  interrupt(topics: Iterable<string> = this.#unavailable): void {
+    for (const topic of topics) {
+      this.#caughtUp.delete(topic);
+      this.#unavailable.delete(topic);
+      this.#reportCurrent(topic);
+    }
+  }
+
+  /** Only `true` waits for the records that came before it. */
+  #reportCurrent(topic: string): void {
+    const isCurrent = () => this.#caughtUp.has(topic) && !this.#unavailable.has(topic);
+    if (isCurrent()) this.queue.add(() => this.handlers.current?.(topic, isCurrent()));
+    else this.handlers.current?.(topic, false);
   }
 
   cursors(positions = this.processed): ReadonlyMap<string, string> {

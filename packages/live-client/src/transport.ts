@@ -9,6 +9,8 @@ export interface TransportEvents {
   progress?(): void;
   /** The `sub` frame that continues a subscription after the frames that it has received. */
   continuation?(id: SubId): ClientFrame | undefined;
+  /** The server has not confirmed that continuation in time. */
+  stalled?(id: SubId): void;
   /** `code` is a WebSocket close code, or 1006 for a lost connection. */
   closed(code: number, reason: string): void;
 }

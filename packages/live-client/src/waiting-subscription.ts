@@ -17,7 +17,8 @@ const RETRY_MS = 1_000;
 
 type Request = Omit<RecordsRequest, "from"> & { readonly from: ReadonlyMap<string, string> };
 
-interface Handlers extends Omit<RecordsHandlers, "opened"> {
+interface Handlers extends Omit<RecordsHandlers, "opened" | "current"> {
+  current?(isCurrent: boolean): void;
   started?(start: Start): void;
   reset?(): void;
   readonly observer: Observer | undefined;
@@ -31,6 +32,7 @@ interface TopicState {
   reader: RecordsHandle | "waiting" | "idle";
   /** Where it starts, if not at `from`: at the last cursor of an ended subscription, or at the beginning. */
   resumeAt?: string | undefined;
+  isCurrent?: boolean;
   /** Its first cursor, and the keys that the token could read when the server last confirmed it. */
   started?: { readonly cursor: string; readonly keyIds: readonly string[] | undefined };
 }
@@ -50,6 +52,7 @@ export class WaitingSubscription {
   /** Incremented by a restart and by `close`, so that work from before is dropped. */
   #run = 0;
   #isPaused = false;
+  #wasCurrent = false;
   #hasRenewed = false;
   #openedMs = 0;
 
@@ -82,6 +85,7 @@ export class WaitingSubscription {
   restart(isSameUser: boolean): void {
     if (isSameUser && this.#request.filter?.key !== undefined) return;
     this.#stop();
+    this.#notify(() => this.#report(false));
     this.#notify(() => this.#handlers.reset?.());
     this.#start();
   }
@@ -93,7 +97,24 @@ export class WaitingSubscription {
 
   fail(problem: Problem): void {
     this.close();
+    notifyAll([false], (isCurrent) => this.#report(isCurrent));
     this.#handlers.failed?.(problem);
+  }
+
+  /** Call it when the connection's state changes, which a topic that is waiting does not notice (PC16). */
+  reportCurrent(): void {
+    if (!this.#handlers.current) return;
+    const isCurrent = this.#socket.isWelcomed && [...this.#topics.values()].every((topic) => topic.isCurrent);
+    this.#notify(() => this.#report(isCurrent));
+  }
+
+  #report(isCurrent: boolean): void {
+    if (isCurrent !== this.#wasCurrent) this.#handlers.current?.((this.#wasCurrent = isCurrent));
+  }
+
+  #setCurrent(topics: readonly string[], isCurrent: boolean): void {
+    for (const topic of topics) this.#topics.get(topic)!.isCurrent = isCurrent;
+    this.reportCurrent();
   }
 
   #start(): void {
@@ -148,6 +169,7 @@ export class WaitingSubscription {
           this.#hasRenewed = false;
           return this.#inTurn(() => caughtUp?.(topic));
         },
+        current: (topic, isCurrent) => this.#setCurrent([topic], isCurrent),
         logStart: (partition, offset) => observer && this.#notify(() => observer.logStart(partition, offset)),
         opened: (cursors, withEarlier, keyIds) => this.#onOpened(cursors, withEarlier, keyIds),
         failed: (problem) => this.#onFailed(handle, topics, problem),
@@ -192,6 +214,7 @@ export class WaitingSubscription {
     handle.close();
     this.#move(topics, "idle");
     const isMissing = problem.kafka_error === "UNKNOWN_TOPIC_OR_PARTITION" && problem["partition"] === undefined;
+    this.#setCurrent(topics, false);
     if (problem.status === 403 && this.#socket.canRenew && !this.#hasRenewed) {
       const run = this.#run;
       this.#hasRenewed = true;
@@ -211,6 +234,7 @@ export class WaitingSubscription {
       // A topic that does not exist has no records to wait for.
       this.#notify(() => this.#handlers.caughtUp?.(missing));
     }
+    if (isMissing && state) this.#setCurrent([missing], true);
     const nameOf = (cell: (column: string) => unknown) => String(cell("name"));
     this.#stopWatching ??= watchRows(this.#socket, "topics", nameOf, (names) => this.#retryExisting(names));
     this.#retryExisting(this.#existing);

@@ -29,6 +29,7 @@ interface RecordsRequest {
 interface RecordsListener {
   records(records: readonly TailRecord[], bytes: number): void;
   caughtUp(): void;
+  current(isCurrent: boolean): void;
   gap(gap: RecordsGap): void;
   opened(): void;
   failed(problem: Problem): void;
@@ -163,6 +164,7 @@ class Connection {
             batch.bytes,
           ),
         caughtUp: () => listener.caughtUp(),
+        current: (_topic, isCurrent) => listener.current(isCurrent),
         gap: (gap) => listener.gap(gap),
         opened: () => listener.opened(),
         failed: (problem) => {

@@ -27,6 +27,8 @@ export interface TailRequest {
 export interface TailState {
   readonly version: number;
   readonly status: "opening" | "reading" | "full" | "live" | "ended" | "failed";
+  /** A subscription has lost its connection, or one of its partitions is unavailable. */
+  readonly isInterrupted?: boolean;
   readonly records: readonly TailRecord[];
   readonly dropped: number;
   readonly gaps: readonly string[];
@@ -38,6 +40,7 @@ interface Reader {
   readonly partitions: Partitions;
   readonly handle: RecordsHandle;
   status: "opening" | "reading" | "live";
+  isCurrent?: boolean;
   /** The remaining credit in records. */
   granted: number;
 }
@@ -175,6 +178,10 @@ export class TailSession {
       {
         records: (records, bytes) => this.#onRecords(reader, records, bytes),
         caughtUp: () => this.#onCaughtUp(reader),
+        current: (isCurrent) => {
+          if (isCurrent !== reader.isCurrent) this.#schedule();
+          reader.isCurrent = isCurrent;
+        },
         gap: (gap) => this.#onGap(gap),
         opened: () => {
           if (reader.status === "opening") reader.status = "reading";
@@ -278,6 +285,7 @@ export class TailSession {
     this.#state = {
       version: this.#state.version + 1,
       status: this.#status,
+      isInterrupted: this.#readers?.some(({ isCurrent }) => isCurrent === false) === true,
       records: [...this.#ring.items],
       dropped: this.#ring.dropped,
       gaps: this.#gaps,

@@ -90,6 +90,7 @@ export const MemberRecordsReply = Type.Object({
     description: "positions after these records; a commit with the body {} commits them",
   }),
   lag: Type.Integer({ description: "offsets in the member's partitions that have not been delivered yet" }),
+  unavailable: Type.Optional(PartitionsByTopic),
   gaps: Type.Optional(
     Type.Array(
       Type.Object({

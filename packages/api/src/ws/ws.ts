@@ -240,6 +240,13 @@ export const CaughtUpFrame = Type.Object({
   gen: Type.Optional(Type.Integer()),
 });
 
+const AvailabilityFrame = Type.Object({
+  t: Type.Literal("availability"),
+  id: SubId,
+  topic: Type.String(),
+  unavailable: Type.Array(PartitionSchema, { description: "the partitions that cannot be read; empty: all are back" }),
+});
+
 const CellSchema = Type.Union([
   Type.String(),
   Type.Number(),
@@ -329,6 +336,7 @@ export const SERVER_FRAMES = {
   subbed: SubbedFrame,
   records: RecordsFrame,
   caught_up: CaughtUpFrame,
+  availability: AvailabilityFrame,
   assigned: AssignedFrame,
   revoking: RevokingFrame,
   revoked: RevokedFrame,

@@ -64,6 +64,7 @@ export class NodeFaults implements BrokerPart {
   point(): FaultPoint {
     const ruleCount = () => this.ruleCount;
     const hasOutage = () => this.#outages.length > 0;
+    const hasHttpOutage = () => this.#outages.some(({ via, broker }) => via === null && broker === null);
     return {
       nodeId: this.#runtime.config.nodeId,
       get ruleCount() {
@@ -71,6 +72,9 @@ export class NodeFaults implements BrokerPart {
       },
       get hasOutage() {
         return hasOutage();
+      },
+      get hasHttpOutage() {
+        return hasHttpOutage();
       },
       onOutage: (listener) => void this.#outageListeners.listen(listener),
       onDisruptions: (listener) => void this.#disruptionListeners.listen(listener),

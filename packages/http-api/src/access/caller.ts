@@ -111,6 +111,7 @@ export function bindCallers(
     const principal = runsAsNode(request) ? NODE_PRINCIPAL : identity.principal;
     return {
       ...template,
+      faults: isExempt(request) ? null : context.faults,
       engine,
       tails: tailsOf(identity, isFromConsole(request)),
       schemas: schemas ? async () => authorizedSchemas(await schemas(principal), identity) : null,

@@ -36,6 +36,8 @@ interface SessionNames {
 interface PollOptions extends Pick<ReadOptions, "limit" | "bytes" | "waitMs" | "isolation"> {
   /** The client has disconnected, or the server is closing. */
   readonly signal: AbortSignal;
+  /** Ends the wait as its timeout would. */
+  readonly cutShort?: AbortSignal;
 }
 
 type Gap = NonNullable<MemberRecordsReply["gaps"]>[number];
@@ -164,7 +166,9 @@ export class MemberSession extends HostedMember {
     const consumer = this.consumer;
     const empty = { batches: [], positions: [], lag: 0 };
     const isCurrent = () => poll === this.#polls && !options.signal.aborted;
+    options.cutShort?.addEventListener("abort", () => this.#wake());
     for (;;) {
+      if (options.cutShort?.aborted) deadline = 0;
       if (this.revoking.length > 0) await this.#finishRevocation();
       const changed = this.#changed.signal;
       const canRead = this.isStable && isCurrent() && (await consumer.loadPositions());

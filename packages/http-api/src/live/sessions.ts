@@ -12,7 +12,7 @@ import { errorCounterOf } from "@vitrine/http-server";
 import { actorOf } from "../access/caller.ts";
 import { SharedLimit } from "../access/shared-limit.ts";
 import { sendProblem } from "../errors/error-reply.ts";
-import { isExempt, onDisconnectRule } from "../faults/injected-fault.ts";
+import { onDisconnectRule } from "../faults/injected-fault.ts";
 import type { HttpContext } from "../options.ts";
 import type { TailGate } from "../read/tail-gate.ts";
 import { parseMessage } from "../subscriptions/client-frames.ts";
@@ -103,7 +103,7 @@ export function serveSessions(
       groups,
       subscriptions,
       timing,
-      faults: isExempt(request) ? null : context.faults,
+      faults: caller.faults,
       countError: errorCounterOf(request),
       gate,
       closed,

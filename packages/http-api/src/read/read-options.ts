@@ -70,6 +70,9 @@ export const ReadQuery = querySchema({
   }),
   versions: Type.Boolean({ description: "add `version` to each record that has a key; a lookup always has it" }),
   follow: Type.Boolean({ description: "keep streaming new records as they arrive (NDJSON, lines)" }),
+  availability: Type.Boolean({
+    description: "report unavailable partitions: a tail sends an event, and a long poll ends early; default 1 for SSE",
+  }),
   ids: Type.Boolean({ description: "SSE: send cursors as ids; default 1" }),
   events: Type.String({
     enum: ["named", "unnamed"],
@@ -105,6 +108,7 @@ export interface ReadOptions {
   readonly serdes: TopicSerdes;
   readonly hasVersions?: true;
   readonly filter?: KeyFilter;
+  readonly reportsAvailability?: boolean | undefined;
 }
 
 /** `fallback` is the default start: earliest for a bounded read, latest for a tail. */
@@ -132,6 +136,7 @@ export function readOptions(
     ...pollOptions(query, preferredWait(context.prefer) ?? 0),
     serdes: serdesOf(query),
     ...(query.versions === true && { hasVersions: true }),
+    reportsAvailability: query.availability,
     filter: { key: query.key, key_prefix: query.key_prefix },
   };
 }

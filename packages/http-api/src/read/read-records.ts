@@ -2,9 +2,10 @@
 import type { Problem } from "@vitrine/api";
 import type { Position } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
-import { type LogRecord, recreationGaps, startPositions } from "@vitrine/kafka-client";
+import { type LogRecord, recreationGaps, startPositions, unreadable } from "@vitrine/kafka-client";
 import { problemOf, throwProblem } from "@vitrine/operations";
 import { keyLimitOf } from "../access/key-limit.ts";
+import { pollWhileAvailable } from "../availability/watch-availability.ts";
 import { Latch } from "../latch.ts";
 import { cursorAt, type GapEvent, ReaderState, type RecordsEvent } from "../reader/reader-state.ts";
 import { runSoon } from "../shared-tail/delivery-queue.ts";
@@ -38,7 +39,30 @@ export interface ReadResult {
 }
 
 /** Reads the records that the caller's key limit and filter allow. */
-export async function readForCaller(context: TailContext, topic: TopicInfo, options: ReadOptions, signal: AbortSignal) {
+export async function readForCaller(
+  context: TailContext,
+  topic: TopicInfo,
+  options: ReadOptions,
+  signal: AbortSignal,
+): Promise<ReadResult> {
+  if (!options.reportsAvailability || options.waitMs === 0) return readSelected(context, topic, options, signal);
+  const watched = {
+    topics: [topic.name],
+    readsPartition: (_topic: string, at: number) => options.partitions.includes(at),
+  };
+  const { result, unavailable } = await pollWhileAvailable(context, watched, (ended) =>
+    readSelected(context, topic, options, AbortSignal.any([signal, ended])),
+  );
+  const added = (unavailable.get(topic.name) ?? [])
+    .filter((at) => !result.unavailable.some(({ partition }) => partition === at))
+    .map((partition) => ({
+      partition,
+      problem: problemOf(unreadable(context.engine, topic.name, partition, "refused")),
+    }));
+  return { ...result, upToDate: result.upToDate && added.length === 0, unavailable: [...result.unavailable, ...added] };
+}
+
+async function readSelected(context: TailContext, topic: TopicInfo, options: ReadOptions, signal: AbortSignal) {
   const { partitions, isolation, filter } = options;
   const query = { topic, options, signal, keys: selectKeys(keyLimitOf(context, "READ", topic.name), filter) };
   if (options.waitMs === 0) return readRecords(context.engine, query);

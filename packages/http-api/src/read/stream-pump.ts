@@ -24,6 +24,7 @@ export class StreamPump implements Transport {
   readonly #out: StreamReply;
   readonly #format: StreamFormat;
   readonly #ended = Promise.withResolvers<void>();
+  #notice = "";
 
   constructor(tail: TailReader, out: StreamReply, format: StreamFormat) {
     this.#tail = tail;
@@ -38,10 +39,17 @@ export class StreamPump implements Transport {
     return this.#ended.promise;
   }
 
+  /** Sends the text between two events. It replaces one that a stalled socket has not taken. */
+  announce(text: string): void {
+    this.#notice = text;
+    this.#tail.notify();
+  }
+
   deliver(): void {
     if (this.#out.ended) return this.#tail.close();
     const { decoder } = this.#format;
-    let text = "";
+    let text = this.#notice;
+    this.#notice = "";
     for (let event = this.#take(); event !== null; event = this.#take()) {
       text += this.#format.prefix?.(event) ?? "";
       if (event.type === "records" && decoder !== null && event.records.some((record) => decoder.mayDecode(record)))

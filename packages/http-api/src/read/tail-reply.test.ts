@@ -198,3 +198,23 @@ test("beyond 32 KiB of unsent data, a stream is at most two writes ahead of its 
   await settle();
   expect(raw.writes).toEqual(["4\n"]);
 });
+
+test.each([
+  [SSE, {}, 'event: availability\ndata: {"unavailable":[1]}\n\n'],
+  [SSE, { events: "unnamed" }, 'event: availability\ndata: {"unavailable":[1]}\n\n'],
+  [SSE, { availability: false }, ""],
+  [SSE, { partitions: "0" }, ""],
+  [NDJSON, { availability: true }, '{"availability":{"unavailable":[1]}}\n'],
+  [NDJSON, {}, ""],
+  [LINES, {}, ""],
+])("a tail %j with %j reports a lost leader as %j (AV5)", async (kind, query, text) => {
+  const { engine, follow } = start(2);
+  const raw = await follow(kind, query);
+  raw.take();
+  engine.setLeader(TOPIC, 1, -1);
+  await advance(4_000);
+  expect(raw.take()).toBe(text);
+  engine.setLeader(TOPIC, 1, 1);
+  await advance(2_000);
+  expect(raw.take()).toBe(text.replace("[1]", "[]"));
+});

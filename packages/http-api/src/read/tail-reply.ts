@@ -3,6 +3,8 @@ import type { FastifyReply, FastifyRequest } from "fastify";
 import { formatCursor, type Problem } from "@vitrine/api";
 import { objectOf } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
+import { watchAvailability } from "../availability/watch-availability.ts";
+import { rejectParameter } from "../http/query.ts";
 import { FIRST_RECORD_ID, isEventSource, problemText, RETRY_MS } from "../errors/error-reply.ts";
 import type { RequestContext } from "../options.ts";
 import { earlierPositions } from "@vitrine/kafka-client";
@@ -63,6 +65,9 @@ export async function followTail(context: RequestContext, reply: FastifyReply, r
   const topic = read.topic.name;
   const isSse = read.type === "text/event-stream";
   const isBare = read.path === "values";
+  const { reportsAvailability = isSse } = read.options;
+  if (isBare && reportsAvailability)
+    rejectParameter("?availability", "cannot be reported among bare values", "follow /records instead");
   const terms = { topic, isolation, filter, fetchBytes: FETCH_BYTES, isLimited: true, ...(!whole && { partitions }) };
   const resetsPastEnd = isSse && isEventSource(read.request);
   const { reader: tail } = await TailReader.open(context, { ...terms, resetsPastEnd }, start);
@@ -78,7 +83,17 @@ export async function followTail(context: RequestContext, reply: FastifyReply, r
     const records = event.records.map((record) => withVersion(record, tail.topicId, event.partition));
     return encoding.encode({ ...event, records });
   };
-  return new StreamPump(tail, out, { decoder, ...encoding, encode }).run();
+  const pump = new StreamPump(tail, out, { decoder, ...encoding, encode });
+  if (!reportsAvailability) return pump.run();
+  const stopWatching = watchAvailability(context, topic, {
+    readsPartition: (_topic, partition) => whole || partitions.includes(partition),
+    readerOf: () => tail,
+    onAvailability(_topic, unavailable) {
+      const data = JSON.stringify({ unavailable });
+      pump.announce(isSse ? `event: availability\ndata: ${data}\n\n` : `{"availability":${data}}\n`);
+    },
+  });
+  return pump.run().finally(stopWatching);
 }
 
 /** Server-sent events: `records` or unnamed ones, with the whole cursor as id, `gap`, `caught_up`, `error`. */

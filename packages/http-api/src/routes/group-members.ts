@@ -9,10 +9,12 @@ import {
   MemberRecordsReply,
   MemberReply,
 } from "@vitrine/api";
+import { objectOf, ownValue } from "@vitrine/core";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { authorizeTopics, onGroup } from "../access/permissions.ts";
 import { throwIfRevoked } from "../access/revocation.ts";
+import { pollWhileAvailable } from "../availability/watch-availability.ts";
 import { readJson } from "../body/read-json.ts";
 import { findTopic } from "@vitrine/kafka-client";
 import { asOffsets, groupDetail } from "@vitrine/operations";
@@ -40,8 +42,8 @@ const MemberParams = Type.Object({
 const JoinQuery = querySchema({
   wait: Type.String({ ...DURATION, description: "how long to wait for the assignment; default 10s, at most 60s" }),
 });
-const { limit, max_bytes, wait, value_format, isolation, accept } = ReadQuery.properties;
-const PollQuery = querySchema({ limit, max_bytes, wait, value_format, isolation, accept });
+const { limit, max_bytes, wait, value_format, isolation, accept, availability } = ReadQuery.properties;
+const PollQuery = querySchema({ limit, max_bytes, wait, value_format, isolation, accept, availability });
 
 const JOIN_WAIT_MS = 10_000;
 const RecordTypes = ["application/json", "application/x-ndjson"] as const;
@@ -118,7 +120,14 @@ export function groupMemberRoutes(app: FastifyInstance, context: HttpContext, ga
       session.usedBy(request.identity);
       session.keepAlive();
       checkQuota(request.engine, reply, "fetch");
-      const polled = await gate.count(reply, () => session.poll({ ...limits, signal: gate.signalOf(reply) }));
+      const watched = {
+        topics: query.availability ? session.topics : [],
+        readsPartition: (topic: string, at: number) =>
+          !session.isStable || ownValue(session.reply().assignment, topic)?.includes(at) === true,
+      };
+      const { result: polled, unavailable } = await pollWhileAvailable(request.context, watched, (cutShort) =>
+        gate.count(reply, () => session.poll({ ...limits, cutShort, signal: gate.signalOf(reply) })),
+      );
       // Records that the member has taken must be delivered, or a later commit would skip them.
       if (polled.batches.length === 0) throwIfRevoked(reply);
       const batches = [];
@@ -126,7 +135,13 @@ export function groupMemberRoutes(app: FastifyInstance, context: HttpContext, ga
         batches.push({ ...batch, records: await inFormat(request.context, batch.topic, format, batch.records) });
       // Until it rebalances, a member can own partitions that a recreated topic lacks. Their commit would fail.
       const positions = polled.positions.filter((at) => request.engine.topic(at.topic)?.partitions[at.partition]);
-      const result = { ...polled, batches, positions };
+      const result = {
+        ...polled,
+        batches,
+        positions,
+        ...(unavailable.size > 0 && { unavailable: objectOf(unavailable) }),
+      };
+      if (unavailable.size > 0) reply.header("up-to-date", "false");
       reply.header("cache-control", "no-store");
       if (result.gaps.length > 0) reply.header("vitrine-gap", result.gaps[0]!.reason);
       return type === "application/x-ndjson"
@@ -174,7 +189,12 @@ export function groupMemberRoutes(app: FastifyInstance, context: HttpContext, ga
   });
 }
 
-function sendJson(reply: FastifyReply, session: MemberSession, result: PollResult, format: ValueFormat): FastifyReply {
+function sendJson(
+  reply: FastifyReply,
+  session: MemberSession,
+  result: PollResult & { readonly unavailable?: object },
+  format: ValueFormat,
+): FastifyReply {
   const records = result.batches.flatMap(({ topic, partition, records: batch }) =>
     batch.map((record) => `{"topic":${JSON.stringify(topic)},${readRecord(record, partition, format).slice(1)}`),
   );
@@ -182,7 +202,7 @@ function sendJson(reply: FastifyReply, session: MemberSession, result: PollResul
   const next = asOffsets(
     result.positions.map(({ topic, partition, next: at }) => ({ topic, partition, offset: at.offset })),
   );
-  const { rebalanced, lag, gaps } = result;
+  const { rebalanced, lag, gaps, unavailable } = result;
   const rest = JSON.stringify({
     state,
     generation,
@@ -190,6 +210,7 @@ function sendJson(reply: FastifyReply, session: MemberSession, result: PollResul
     rebalanced,
     next,
     lag,
+    unavailable,
     ...(gaps.length > 0 && { gaps }),
   });
   return reply.type("application/json; charset=utf-8").send(`{"records":[${records.join(",")}],${rest.slice(1)}\n`);

@@ -1,7 +1,9 @@
 /** The shared tails of a server, and the limit on their memory. */
 import type { ContainedErrors } from "@vitrine/core";
 import type { TailOptions } from "@vitrine/kafka-client";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { SharedLimit } from "../access/shared-limit.ts";
+import { LeaderProbes } from "../availability/leader-probes.ts";
 import { SharedTail } from "./shared-tail.ts";
 import type { PartitionBuffer } from "./state/partition-buffer.ts";
 import type { SharedRecord } from "./state/shared-record.ts";
@@ -16,6 +18,7 @@ const LIMITS = {
 };
 
 export class SharedTails implements FeedHost {
+  readonly closing: AbortSignal;
   readonly partitionBytes: number;
   /** How long a reader that was not admitted waits before it tries again. */
   readonly rejoinBackoffMs: number;
@@ -28,6 +31,7 @@ export class SharedTails implements FeedHost {
   readonly #errors: ContainedErrors;
   /** Bounded by the limits on readers. */
   readonly #tails = new Map<string, SharedTail>();
+  readonly #probes = new Map<string, LeaderProbes>();
   /** An upper bound of `sizeBytes`, which is too slow to compute for every fetch. */
   #reservedBytes = 0;
 
@@ -44,6 +48,7 @@ export class SharedTails implements FeedHost {
     this.partitionBytes = limits.partitionBytes;
     this.rejoinBackoffMs = limits.rejoinBackoffMs;
     this.#totalBytes = limits.totalBytes;
+    this.closing = context.closing;
     this.#errors = context.errors;
     context.closing.addEventListener("abort", () => {
       for (const tail of this.#tails.values()) {
@@ -71,6 +76,13 @@ export class SharedTails implements FeedHost {
     const tail = this.#tails.get(key) ?? new SharedTail(isolation, this, () => this.#tails.delete(key));
     this.#tails.set(key, tail);
     return tail;
+  }
+
+  /** The caller must watch a topic at once. */
+  probesOf({ scope, engine }: { readonly scope: string; readonly engine: Engine }): LeaderProbes {
+    const probes = this.#probes.get(scope) ?? new LeaderProbes(engine, this, () => this.#probes.delete(scope));
+    this.#probes.set(scope, probes);
+    return probes;
   }
 
   /** At the limit, the largest buffers shrink to an equal share of what the others leave (TL3). */

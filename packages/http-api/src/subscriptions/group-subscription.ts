@@ -26,6 +26,7 @@ export class GroupSubscription extends RecordFlow<SubGroupFrame> implements Grou
   readonly #partitions = new Map<string, ReadonlySet<number>>();
   /** Incremented on each assignment change, so that tails opened for an older assignment are closed. */
   #run = 0;
+  #assignment: readonly TopicPartition[] | undefined;
 
   constructor(frame: SubGroupFrame, socket: RecordSocket, context: RequestContext, membership: GroupMembership) {
     super(frame, socket, { ...context, ...context.tails.asGroupMember?.(frame.group) });
@@ -36,6 +37,12 @@ export class GroupSubscription extends RecordFlow<SubGroupFrame> implements Grou
   open(): void {
     this.#send("subbed", {});
     this.#membership.bind(this);
+    this.watchAvailability();
+  }
+
+  /** Until it has an assignment, any partition may be the member's. */
+  readsPartition(topic: string, partition: number): boolean {
+    return this.#assignment?.some((at) => at.topic === topic && at.partition === partition) ?? true;
   }
 
   /** With `grace`, the member waits for the client to reconnect. Otherwise it leaves immediately. */
@@ -66,6 +73,7 @@ export class GroupSubscription extends RecordFlow<SubGroupFrame> implements Grou
 
   assigned(positions: readonly TopicPosition[], generation: number): void {
     const start = this.#cursors(positions);
+    this.#assignment = positions;
     this.#send("assigned", {
       group: this.frame.group,
       member_id: this.#membership.memberId,

@@ -1,6 +1,7 @@
 /** What record and group subscriptions share: one credit window over a pump for each topic, and how they end. */
 import type { CreditFrame, Problem, SubGroupFrame, SubId, SubRecordsFrame } from "@vitrine/api";
 import type { TailStart } from "@vitrine/kafka-client";
+import { type AvailabilityListener, watchAvailability } from "../availability/watch-availability.ts";
 import type { RequestContext } from "../options.ts";
 import { type OpenedReader, type ReaderOptions, TailReader } from "../shared-tail/tail-reader.ts";
 import type { PumpWindow, RecordPump } from "./record-pump.ts";
@@ -22,7 +23,9 @@ const FETCH_BYTES = 256 * 1024;
 /** Records that arrive during `max_wait_ms` then join the waiting message, instead of waiting for the next one too. */
 const PACED_PREFETCH_BYTES = 16 * 1024;
 
-export abstract class RecordFlow<Frame extends SubRecordsFrame | SubGroupFrame> implements PumpWindow {
+export abstract class RecordFlow<Frame extends SubRecordsFrame | SubGroupFrame>
+  implements PumpWindow, AvailabilityListener
+{
   readonly id: SubId;
   readonly frame: Frame;
   readonly socket: RecordSocket;
@@ -31,6 +34,7 @@ export abstract class RecordFlow<Frame extends SubRecordsFrame | SubGroupFrame> 
   readonly pumps = new Map<string, RecordPump>();
   /** The remaining credit. With `auto` it is unlimited, and only socket backpressure applies. */
   readonly #credit: { records: number; bytes: number };
+  #stopWatches: (() => void)[] = [];
   #paused = false;
   isClosed = false;
 
@@ -41,6 +45,22 @@ export abstract class RecordFlow<Frame extends SubRecordsFrame | SubGroupFrame> 
     this.socket = socket;
     this.context = context;
     this.#credit = credit === "auto" ? { records: Infinity, bytes: Infinity } : { ...credit };
+  }
+
+  abstract readsPartition(topic: string, partition: number): boolean;
+
+  watchAvailability(): void {
+    this.#stopWatches = this.frame.topics.map((topic) => watchAvailability(this.context, topic, this));
+    // The first report may have closed the socket.
+    if (this.isClosed) for (const stop of this.#stopWatches) stop();
+  }
+
+  readerOf(topic: string): TailReader | undefined {
+    return this.pumps.get(topic)?.tail;
+  }
+
+  onAvailability(topic: string, unavailable: readonly number[]): void {
+    this.socket.send(JSON.stringify({ t: "availability", id: this.id, topic, unavailable }));
   }
 
   credit({ records = 0, bytes = 0 }: CreditFrame): void {
@@ -86,6 +106,7 @@ export abstract class RecordFlow<Frame extends SubRecordsFrame | SubGroupFrame> 
 
   close(): void {
     this.isClosed = true;
+    for (const stop of this.#stopWatches) stop();
     for (const { tail } of this.pumps.values()) tail.close();
   }
 

@@ -39,6 +39,7 @@ export class RecordSubscription extends RecordFlow<SubRecordsFrame> {
   async open(): Promise<void> {
     const starts = startsOf(this.frame.topics, this.frame.from);
     const opened = new Map<string, OpenedTopic>();
+    this.watchAvailability();
     try {
       for (const [topic, start] of starts) opened.set(topic, await this.#openTopic(topic, start));
       checkPartitions(opened.values().reduce((sum, { positions }) => sum + positions.size, 0));
@@ -65,6 +66,10 @@ export class RecordSubscription extends RecordFlow<SubRecordsFrame> {
     };
     this.socket.send(JSON.stringify(subbed));
     for (const pump of this.pumps.values()) pump.tail.start(pump);
+  }
+
+  readsPartition(_topic: string, partition: number): boolean {
+    return this.frame.partitions?.includes(partition) ?? true;
   }
 
   async #openTopic(topic: string, start: TailStart): Promise<OpenedTopic> {

@@ -18,13 +18,15 @@ export interface LeaderQuery {
   readonly isolation: "committed" | "uncommitted";
   /** `LATEST` then includes the records that are not replicated yet. */
   readonly asReplica?: boolean;
+  /** Uses a connection of its own, so that it waits behind no write and its timeout fails none. */
+  readonly longPoll?: boolean;
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
 }
 
 /** By partition key; every requested partition has an entry. Never retries. */
 export async function offsetsOfLeader(engine: Engine, query: LeaderQuery): Promise<Map<string, ListedOffset>> {
-  const { node, partitions, timestamp, isolation, timeoutMs, signal } = query;
+  const { node, partitions, timestamp, isolation, timeoutMs, signal, longPoll } = query;
   const topics = Map.groupBy(partitions, ({ topic }) => topic);
   const request = newListOffsetsRequest({
     replicaId: query.asReplica === true ? node : -1,
@@ -35,7 +37,7 @@ export async function offsetsOfLeader(engine: Engine, query: LeaderQuery): Promi
       partitions: rows.map(({ partition }) => ({ partitionIndex: partition, currentLeaderEpoch: -1, timestamp })),
     })),
   });
-  const options = { to: { node }, timeoutMs, ...(signal && { signal }) };
+  const options = { to: { node }, timeoutMs, ...(signal && { signal }), ...(longPoll && { longPoll }) };
   const result = await engine.call(ApiKey.ListOffsets, request, options);
   const missing = { offset: -1, leaderEpoch: -1, error: result.ok ? "UNKNOWN_SERVER_ERROR" : result.reason } as const;
   const found = new Map<string, ListedOffset>(

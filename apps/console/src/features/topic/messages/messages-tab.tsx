@@ -87,6 +87,7 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
   const isPaused = useFreshness() === "paused";
   const openKey = search["record"] ?? null;
   // Only a live tail pauses automatically. The user requests history explicitly.
+  const status = state.status === "live" && (state.isInterrupted || omitted.length > 0) ? "interrupted" : state.status;
   const isWatched = state.status === "live" && (isInteracting || openKey !== null);
   const isFrozen = isListPaused || isPaused || isWatched;
   const {
@@ -235,7 +236,7 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
       ) : (
         <Panel flush>
           <div className="flex flex-wrap items-center gap-x-3 gap-y-2 px-4 py-2.5">
-            <TailStatus status={isListPaused || isPaused ? "paused" : isUnreadable ? "offline" : state.status} />
+            <TailStatus status={isListPaused || isPaused ? "paused" : isUnreadable ? "offline" : status} />
             <span className="grow text-sm text-ink-2" data-testid="tail-count">
               {plural(shown.length, "record")}
               {state.dropped > 0 ? `, ${formatInteger(state.dropped)} older no longer shown` : ""}
@@ -376,7 +377,7 @@ function useTail(
   return session;
 }
 
-type ShownStatus = TailState["status"] | "paused" | "offline";
+type ShownStatus = TailState["status"] | "paused" | "offline" | "interrupted";
 
 const statusStyles: Partial<Record<ShownStatus, readonly [Tone, string]>> = {
   paused: ["note", "paused"],
@@ -384,6 +385,7 @@ const statusStyles: Partial<Record<ShownStatus, readonly [Tone, string]>> = {
   full: ["quiet", "page loaded"],
   ended: ["quiet", "end of range"],
   failed: ["bad", "failed"],
+  interrupted: ["bad", "not up to date"],
   offline: ["bad", "no leader"],
 };
 
