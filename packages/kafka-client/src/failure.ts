@@ -49,6 +49,7 @@ export type FailureReason =
   | { readonly kind: "no-key" }
   | { readonly kind: "batch-too-large" }
   | { readonly kind: "disk-full" }
+  | { readonly kind: "withdrawn" }
   /** The checksum of a stored batch is wrong. */
   | { readonly kind: "damaged-batch" }
   | { readonly kind: "no-good-copy"; readonly resumeOffset: number }
@@ -114,3 +115,8 @@ export class KafkaError extends Error {
 export function fail(failure: Failure): never {
   throw new KafkaError(failure);
 }
+
+export const WITHDRAWN = failureOf("REQUEST_TIMED_OUT", "the caller gave up while the partition was unavailable", {
+  sideEffects: "none",
+  reason: { kind: "withdrawn" },
+});

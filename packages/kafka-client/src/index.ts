@@ -38,7 +38,7 @@ export { EARLIEST, LATEST } from "./read/list-offsets.ts";
 
 // Errors and retries
 export { Backoff, type RetryOptions, sleep } from "./backoff.ts";
-export { type Failure, type FailureReason, KafkaError, fail, failureOf } from "./failure.ts";
+export { type Failure, type FailureReason, KafkaError, fail, failureOf, WITHDRAWN } from "./failure.ts";
 export { coordinatorCall, groupFailure } from "./requests/coordinator-call.ts";
 export { isRetriable, pollUntil, retry } from "./retry.ts";
 

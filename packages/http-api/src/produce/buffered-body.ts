@@ -35,7 +35,7 @@ export async function produceBatches(
   plan?: TombstonePlan,
 ): Promise<object> {
   const { topic, options, identity } = write;
-  const { acks, timeoutMs, writerName } = options;
+  const { acks, timeoutMs, writerName, shouldWithdraw } = options;
   const planned = plan?.apply(write.records);
   let warning = planned?.warning;
   const byPartition = groupByPartition(planned?.envelopes ?? write.records, ({ record, partition }) =>
@@ -51,7 +51,7 @@ export async function produceBatches(
     const sent: Promise<WriteOutcome> = invalid
       ? Promise.resolve(invalid)
       : (write.send ?? producer.send.bind(producer))(
-          { topic, partition, acks, timeoutMs, writerName },
+          { topic, partition, acks, timeoutMs, writerName, shouldWithdraw },
           records,
           identity,
         );

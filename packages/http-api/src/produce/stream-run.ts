@@ -200,11 +200,11 @@ export class StreamRun<Piece> {
   #send({ submission, records }: Run): void {
     const bytes = sizeOf(records);
     const { topic, options } = this.#write;
-    const { acks, timeoutMs, writerName } = options;
+    const { acks, timeoutMs, writerName, shouldWithdraw } = options;
     let left = records.length;
     this.#inFlightBytes += bytes;
     this.#inFlightRecords += left;
-    const delivery = { topic, partition: submission.partition, acks, timeoutMs, writerName };
+    const delivery = { topic, partition: submission.partition, acks, timeoutMs, writerName, shouldWithdraw };
     this.#producer.sendEach(delivery, records, (index, count, outcome) => {
       submission.onOutcome(index, count, outcome);
       left -= count;

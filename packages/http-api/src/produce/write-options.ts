@@ -99,13 +99,19 @@ export interface WriteOptions {
   readonly key: Uint8Array | null;
   readonly delayMs: number;
   readonly writerName: string;
+  /** Whether the caller has disconnected without a response. */
+  readonly shouldWithdraw: (() => boolean) | undefined;
   /** Undefined: only on a compacted topic. */
   readonly locatesKeys: boolean | undefined;
   readonly followsKeys: boolean;
   readonly condition?: Condition;
 }
 
-export function writeOptions(query: Static<typeof WriteQuery>, writerName = ""): WriteOptions {
+export function writeOptions(
+  query: Static<typeof WriteQuery>,
+  writerName = "",
+  connection?: { readonly destroyed: boolean },
+): WriteOptions {
   const { acks = "all", timeout, partition = null, key } = query;
   return {
     acks: acks === "0" ? "0" : acks === "1" ? "1" : "all",
@@ -118,6 +124,8 @@ export function writeOptions(query: Static<typeof WriteQuery>, writerName = ""):
     delayMs: query.delay_ms ?? 0,
     locatesKeys: query.locate_keys,
     writerName,
+    // With acks=0, the caller does not wait for the outcome, and will not retry.
+    shouldWithdraw: connection === undefined || acks === "0" ? undefined : () => connection.destroyed,
     followsKeys: query.follow_keys === true,
   };
 }

@@ -19,7 +19,7 @@ import { toUtf8 } from "../body/text-encoding.ts";
 import { type Condition, placeConditional, readCondition, rejectCondition } from "../conditions/write-condition.ts";
 import { EVENT_BATCH, attributesIn, eventsOfBatch, isEvent } from "../http/cloud-events.ts";
 import type { HttpLimits } from "../options.ts";
-import { awaitPartitions, type CallerIdentity, hasPartitions } from "@vitrine/kafka-client";
+import { awaitPartitions, type CallerIdentity, hasPartitions, WITHDRAWN } from "@vitrine/kafka-client";
 import { conditionMismatch, fail, findTopic, KafkaError } from "@vitrine/kafka-client";
 import type { StreamSource } from "../produce/stream-run.ts";
 import { checkQuota } from "../access/quota.ts";
@@ -104,7 +104,7 @@ export function produceRoutes(app: FastifyInstance, limits: HttpLimits): void {
 type WriteRequest = FastifyRequest<{ Params: { topic: string; partition?: number }; Querystring: ValuesQuery }>;
 
 function optionsOf(request: WriteRequest): WriteOptions {
-  const options = writeOptions(request.query, request.writerName);
+  const options = writeOptions(request.query, request.writerName, request.socket);
   if (options.delayMs > 0) rejectIfAttached(request.context.engine, "a job cannot be delayed");
   const { topic, partition = options.partition } = request.params;
   const condition = readCondition(request, topic, request.headers["if-match"], request.headers["if-none-match"]);
@@ -137,8 +137,8 @@ async function produceStreamed<Piece>(
         "show the progress",
       hint: "send the records as one body: an array of envelopes, as application/json",
     });
-  const { params, query, context, services } = exchange.request;
-  const known = await services.topics.topicFor(params.topic, options.timeoutMs, context.engine);
+  const { query, context, services } = exchange.request;
+  const known = await topicToWrite(exchange.request, options);
   const topic = await awaitPartitions(context.engine, known, [options.partition]);
   const withSchema = await withSchemaOf(context, topic.name, query, isCsv);
   const write = { topic, options, isBuffered: query.split === "array" };
@@ -178,16 +178,24 @@ function produceBuffered(request: WriteRequest, reply: FastifyReply, write: Omit
 
 const partitionsOf = ({ records }: Pick<BufferedWrite, "records">) => records.map(({ partition }) => partition);
 
+/** Without a quorum, the creation of a topic waits as a write does for a leader, and its caller may give up. */
+async function topicToWrite({ context: { engine }, services, params }: WriteRequest, options: WriteOptions) {
+  const isBlocked = engine.topic(params.topic) === undefined && !engine.hasQuorum();
+  const topic = await services.topics.topicFor(params.topic, options.timeoutMs, engine);
+  if (isBlocked && options.shouldWithdraw?.() === true) fail(WITHDRAWN);
+  return topic;
+}
+
 /** Creates the topic if necessary, waits for new partitions, and applies the schemas. */
 async function prepareAndProduce(request: WriteRequest, reply: FastifyReply, write: Omit<BufferedWrite, "topic">) {
-  const { context, services, params, query } = request;
+  const { context, query } = request;
   // A write that expects a version must not create the topic.
   if (typeof write.options.condition === "object")
     await findTopic(context.engine, params.topic).catch((error: unknown) => {
       if (!(error instanceof KafkaError) || error.failure.reason?.kind !== "unknown-topic") throw error;
       fail({ ...conditionMismatch(params.topic, null), message: error.message });
     });
-  const known = await services.topics.topicFor(params.topic, write.options.timeoutMs, context.engine);
+  const known = await topicToWrite(request, write.options);
   const topic = await awaitPartitions(context.engine, known, partitionsOf(write));
   const records = usesSchema(query)
     ? await encodeAll(write.records, await withSchemaOf(context, topic.name, query))

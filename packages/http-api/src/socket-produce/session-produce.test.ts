@@ -1,6 +1,6 @@
 /** One connection's frames on a fake clock, with a scripted producer. */
 import type { Problem, ProduceFrame } from "@vitrine/api";
-import type { ProduceOutcome, Producer } from "@vitrine/kafka-client";
+import { type ProduceOutcome, type Producer, WITHDRAWN } from "@vitrine/kafka-client";
 import { DELAY_HEADER, partitionOfKey } from "@vitrine/protocol";
 import { expect, test, vi } from "vitest";
 import { MemoryEngine } from "../../test/memory-engine.ts";
@@ -227,4 +227,17 @@ test.each([
   send.mockImplementation(async (_to, _records, identity) => (identity ? failed(error, sideEffects) : written(0)));
   expect(await produce([to(0)], { producer })).toMatchObject({ results: [result] });
   expect(await produce([to(0)])).toMatchObject({ results: [storedIn(0)] });
+});
+
+test("once a closed connection's frame is withdrawn, so are its later frames for that partition (WP3)", async () => {
+  const { produce, session, send, counted } = setUp();
+  await produce([to(0)]);
+  const { shouldWithdraw } = send.mock.calls[0]![0];
+  expect(shouldWithdraw!()).toBe(false);
+  send.mockResolvedValueOnce({ ok: false, failure: WITHDRAWN });
+  const responses = Promise.all([produce([to(0)]), produce([to(0), to(1)])]);
+  session.close();
+  const problem = { type: "/problems/write-withdrawn", side_effects: "none" };
+  expect(await responses).toMatchObject([{ results: [{ problem }] }, { results: [{ problem }, storedIn(1)] }]);
+  expect([shouldWithdraw!(), counted.length]).toEqual([true, 2]);
 });

@@ -2,7 +2,14 @@
 import { httpProblem, PRODUCE_LIMITS, type ProduceFrame, type SubId } from "@vitrine/api";
 import { principalText, producerOwner } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
-import { awaitPartitions, failureOf, producerIdOf, untilMetadata } from "@vitrine/kafka-client";
+import {
+  awaitPartitions,
+  failureOf,
+  type Producer,
+  producerIdOf,
+  untilMetadata,
+  WITHDRAWN,
+} from "@vitrine/kafka-client";
 import { problemOf, throwProblem, rejectAs } from "@vitrine/operations";
 import { rejectIfNeverConnected } from "../access/attached.ts";
 import { isCatchingUp, requireCaughtUp } from "../access/catching-up.ts";
@@ -44,10 +51,17 @@ export class SessionProduce {
   readonly #ids = new Set<SubId>();
   /** The last step in progress for each topic, and for each partition. */
   readonly #lastSteps = new Map<string, Promise<unknown>>();
+  #isClosed = false;
+  /** The partitions whose later frames are withdrawn too, so that what is stored has no gap. */
+  readonly #withdrawn = new Set<string>();
 
   constructor(connection: SessionConnection, host: ProduceHost) {
     this.#connection = connection;
     this.#host = host;
+  }
+
+  close(): void {
+    this.#isClosed = true;
   }
 
   has(id: SubId): boolean {
@@ -150,7 +164,7 @@ export class SessionProduce {
     const owner = ownerOf(this.#connection.identity.principal);
     const { writerName } = this.#host;
     const send: PartitionSender["send"] = async (delivery, records, baseSequence, path) => {
-      if (producer === undefined) return services.producer.send(delivery, records);
+      if (producer === undefined) return this.#sendUnlessAbandoned(services.producer, delivery, records);
       const kind = path === undefined ? "socket" : `socket ${partition} ${path}`;
       const identity = { producerId: producerIdOf(kind, owner, producer.id), producerEpoch: producer.seq };
       const outcome = await services.producer.send(delivery, records, { kind: "batch", ...identity, baseSequence });
@@ -167,6 +181,15 @@ export class SessionProduce {
       send,
       delivery: () => ({ topic, partition, acks: "all", timeoutMs: remainingMs(deadlineMs), writerName }),
     };
+  }
+
+  /** A client without a producer id cannot resend a frame without duplicates, unless the first one is withdrawn. */
+  async #sendUnlessAbandoned(producer: Producer, ...[delivery, records]: Parameters<Producer["send"]>) {
+    const name = `${delivery.topic.name}/${delivery.partition}`;
+    if (this.#withdrawn.has(name)) return { ok: false, failure: WITHDRAWN } as const;
+    const outcome = await producer.send({ ...delivery, shouldWithdraw: () => this.#isClosed }, records);
+    if (!outcome.ok && outcome.failure.reason?.kind === "withdrawn") this.#withdrawn.add(name);
+    return outcome;
   }
 
   #inOrder<Result>(key: string, run: () => Promise<Result>): Promise<Result> {

@@ -356,6 +356,7 @@ export class Session implements SessionConnection {
     this.#access.end();
     this.#queues.end();
     this.#subs.end({ grace: true });
+    this.#produces?.close();
     this.#host.closed(this);
   }
 }

@@ -16,6 +16,8 @@ export interface Delivery {
   readonly compression?: Compression;
   /** For whom the records are written. A Vitrine broker shows it in the data flow; writers still share batches. */
   readonly writerName?: string | undefined;
+  /** Asked while the partition is unavailable. If it returns true, the records are not sent any more (PR30). */
+  readonly shouldWithdraw?: (() => boolean) | undefined;
 }
 
 export interface Written {

@@ -63,6 +63,15 @@ function problemOfReason(reason: FailureReason, failure: Failure, extra: Problem
         "send many records as application/x-ndjson, which the server splits into batches; for one large record, " +
           "raise max.message.bytes",
       );
+    case "withdrawn":
+      return httpProblem({
+        status: 503,
+        slug: "write-withdrawn",
+        title: "The write was withdrawn, because the client disconnected while the partition was unavailable",
+        detail: message,
+        retriable: true,
+        sideEffects: failure.sideEffects,
+      });
     case "disk-full":
       return kafkaProblem(error, message, { ...extra, status: 507 });
     case "damaged-batch": {

@@ -64,6 +64,10 @@ export class Batch {
     this.expiresAtMs = this.#expiry(nowMs);
   }
 
+  get mayBeWritten(): boolean {
+    return this.#mayBeWritten;
+  }
+
   /** Encoded once, so that every attempt sends the same bytes. */
   get bytes(): Uint8Array {
     const { compression = "none" } = this.delivery;

@@ -25,6 +25,7 @@ export interface Job {
   readonly isAtomic: boolean;
   readonly onOutcome: OutcomeListener;
   readonly writerName?: string | undefined;
+  readonly shouldWithdraw?: (() => boolean) | undefined;
 }
 
 export interface CompletedJob {
@@ -79,6 +80,13 @@ export class RecordQueue {
     }
     this.#jobs.splice(0, taken);
     return { batch, expired };
+  }
+
+  /** Puts `unsent` back at the head, and removes the jobs whose callers have given up. */
+  takeWithdrawn(unsent: readonly Job[]): Job[] {
+    const jobs = Map.groupBy(unsent.concat(this.#jobs), isWithdrawn);
+    this.#jobs = jobs.get(false) ?? [];
+    return jobs.get(true) ?? [];
   }
 
   /** Removes the jobs that were submitted after `job`. */
@@ -139,6 +147,10 @@ export class RecordQueue {
     this.#jobs.unshift(...again);
     return failed;
   }
+}
+
+export function isWithdrawn(job: Job): boolean {
+  return job.shouldWithdraw?.() === true;
 }
 
 function slice(job: Job, start: number, end: number): Job {

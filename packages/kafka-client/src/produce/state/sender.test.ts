@@ -54,7 +54,7 @@ class Harness {
   }
 
   submit(partition: number, count = 1, more: Partial<Delivery & Submission> & { size?: number } = {}): void {
-    const { size = 4, acks = "all", timeoutMs = 1_000, isAtomic = false, identity } = more;
+    const { size = 4, acks = "all", timeoutMs = 1_000, isAtomic = false, identity, shouldWithdraw } = more;
     const first = this.recordCount;
     const records = Array.from({ length: count }, () => {
       const value = Buffer.alloc(size);
@@ -71,7 +71,7 @@ class Harness {
       }
     };
     const submission = { records, deadlineMs: this.nowMs + timeoutMs, isAtomic, onOutcome, identity };
-    this.sender.submit({ topic: this.topic, partition, acks, timeoutMs }, submission);
+    this.sender.submit({ topic: this.topic, partition, acks, timeoutMs, shouldWithdraw }, submission);
   }
 
   poll(afterMs = 0, concurrentCalls: number | null = null): readonly SenderRequest[] {
@@ -345,3 +345,53 @@ test.each([
     if (timeoutMs > 1_000) expect(seen.size).toBe(3);
   },
 );
+
+const [WAITS, GONE] = [{ timeoutMs: 30_000 }, { timeoutMs: 30_000, shouldWithdraw: () => true }];
+const WITHDRAWN = "REQUEST_TIMED_OUT none";
+
+/** Acknowledges everything that is still sent. */
+function finalResults(harness: Harness): string[] {
+  for (let [request] = harness.poll(); request !== undefined; [request] = harness.poll()) harness.respond(request);
+  expect(harness.sender.isIdle).toBe(true);
+  return harness.results();
+}
+
+test.each([
+  [999, "ok"],
+  [1_000, WITHDRAWN],
+])("after %d ms without a leader, abandoned records are %s and the others are written (PR30)", (outageMs, result) => {
+  const harness = new Harness(1);
+  harness.setLeader(0, -1, 1);
+  for (const caller of [GONE, WAITS]) harness.submit(0, 1, caller);
+  harness.poll(50);
+  for (const caller of [WAITS, GONE]) harness.submit(0, 1, caller);
+  harness.nowMs += outageMs;
+  harness.setLeader(0, 1, 2);
+  expect(finalResults(harness)).toEqual([result, "ok", "ok", result]);
+  expect(harness.outcomes.get(1)).toMatchObject({ firstOffset: result === "ok" ? 1 : 0 });
+});
+
+test.each([
+  [4_999, "ok"],
+  [5_000, WITHDRAWN],
+])("behind a batch that took %d ms, abandoned records are %s (PR30)", (responseMs, result) => {
+  const harness = new Harness(1);
+  harness.submit(0, 1, GONE);
+  const [request] = harness.poll(50);
+  harness.submit(0, 1, GONE);
+  harness.nowMs += responseMs;
+  harness.respond(request!);
+  expect(finalResults(harness)).toEqual(["ok", result]);
+});
+
+test.each([
+  { other: WAITS, results: ["ok", "ok"] },
+  { other: GONE, results: ["REQUEST_TIMED_OUT possible", "REQUEST_TIMED_OUT possible"] },
+])("a batch that may be in the log is resent whole or not at all: $results (PR30)", ({ other, results }) => {
+  const harness = new Harness(1);
+  for (const caller of [GONE, other]) harness.submit(0, 1, caller);
+  harness.poll();
+  harness.nowMs += 1_000;
+  harness.setLeader(0, 2, 1);
+  expect(finalResults(harness)).toEqual(results);
+});

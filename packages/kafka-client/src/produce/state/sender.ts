@@ -5,13 +5,13 @@
 import type { Random } from "@vitrine/core";
 import type { CallResult, TopicInfo } from "@vitrine/kafka-client/engine";
 import type { ProduceResponse } from "@vitrine/protocol/types";
-import type { Failure } from "../../failure.ts";
+import { type Failure, WITHDRAWN } from "../../failure.ts";
 import { Batch, type BatchContext } from "./batch.ts";
 import type { BatchIdentity, Delivery, ProduceOutcome } from "../delivery.ts";
 import { batchCapacity, sizeOf } from "../new-record.ts";
 import { type BrokerRequest, groupIntoRequests, type ReadyBatch } from "./produce-request.ts";
 import { type AttemptResult, resultOfCallFailure, resultOfResponse } from "./produce-response.ts";
-import { type CompletedJob, type Job, RecordQueue } from "./record-queue.ts";
+import { type CompletedJob, isWithdrawn, type Job, RecordQueue } from "./record-queue.ts";
 import type { Sequencer } from "./sequencers.ts";
 import { FULL_BATCH_BYTES, StickyPartitioner } from "./sticky-partitioner.ts";
 import { notSentInTime } from "../write-failures.ts";
@@ -28,6 +28,10 @@ const READY_SHARE = 2 / 3;
 const PEAK_MS = 1_000;
 /** Records without a key avoid a partition whose batch has been in flight this long: its leader may be down. */
 const SLOW_MS = 50;
+/** A partition is unavailable once a batch has been retried this long. Creating it or moving its leader is faster. */
+const UNAVAILABLE_MS = 1_000;
+/** It is also unavailable if one attempt takes this long, as with a frozen leader. */
+const UNRESPONSIVE_MS = 5_000;
 
 export interface SenderOptions extends BatchContext {
   readonly random: Random;
@@ -53,6 +57,8 @@ interface PartitionQueue {
   readonly hasCallerIdentity: boolean;
   readonly pending: RecordQueue;
   batch: Batch | null;
+  /** Since when batches have waited without a decision of a leader. */
+  waitingSinceMs: number | null;
 }
 
 interface QueueKeys {
@@ -124,7 +130,16 @@ export class Sender {
     if (queue === undefined) {
       const hasCallerIdentity = identity !== undefined;
       const sequencer: Sequencer = identity ? { identity, settle: () => "done" } : sequencers.acquire(partitionKey);
-      queue = { key, partitionKey, delivery, sequencer, hasCallerIdentity, pending: new RecordQueue(), batch: null };
+      queue = {
+        key,
+        partitionKey,
+        delivery,
+        sequencer,
+        hasCallerIdentity,
+        pending: new RecordQueue(),
+        batch: null,
+        waitingSinceMs: null,
+      };
       this.#queues.set(key, queue);
       this.#waiting.add(queue);
     }
@@ -138,6 +153,7 @@ export class Sender {
       isAtomic,
       onOutcome,
       writerName: delivery.writerName,
+      shouldWithdraw: delivery.shouldWithdraw,
     });
     this.#addPending(partitionKey, bytes);
     return bytes;
@@ -247,8 +263,11 @@ export class Sender {
   #advance(queue: PartitionQueue, nowMs: number): SentBatch | null {
     const { partitionKey, delivery } = queue;
     for (;;) {
+      const isDue = nowMs >= (queue.batch?.retryAtMs ?? nowMs);
+      if (isDue && nowMs - (queue.waitingSinceMs ?? nowMs) >= UNAVAILABLE_MS) this.#withdraw(queue, nowMs);
       const batch = (queue.batch ??= this.#formBatch(queue, nowMs));
       if (batch === null) break;
+      queue.waitingSinceMs ??= nowMs;
       const next = batch.next(nowMs);
       if (next === null) return null;
       if ("ok" in next) {
@@ -269,6 +288,23 @@ export class Sender {
     }
     this.#removeIfEmpty(queue);
     return null;
+  }
+
+  /** Fails the jobs whose callers have given up, because those callers retry and would store their records twice. */
+  #withdraw(queue: PartitionQueue, nowMs: number): void {
+    const { batch, pending } = queue;
+    // A leader recognizes a batch that it may have stored only if it is sent again unchanged.
+    const isDissolved = batch?.mayBeWritten === false && batch.jobs.some(isWithdrawn);
+    if (isDissolved) this.#clearBatch(queue);
+    for (const job of pending.takeWithdrawn(isDissolved ? batch.jobs : []))
+      this.#complete(queue, job, { ok: false, failure: WITHDRAWN });
+    if (queue.batch?.jobs.every(isWithdrawn) === true)
+      this.#finishBatch(queue, { ok: false, failure: { ...WITHDRAWN, sideEffects: "possible" } }, nowMs);
+  }
+
+  #clearBatch(queue: PartitionQueue): void {
+    queue.batch = null;
+    if (!queue.hasCallerIdentity) this.#batchStartMs.delete(queue.partitionKey);
   }
 
   #formBatch(queue: PartitionQueue, nowMs: number): Batch | null {
@@ -296,7 +332,10 @@ export class Sender {
   #endAttempt(queue: PartitionQueue, result: AttemptResult, nowMs: number): void {
     this.#waiting.add(queue);
     const outcome = queue.batch!.onAttempt(result, nowMs);
-    if (outcome !== null) this.#finishBatch(queue, outcome, nowMs);
+    if (outcome === null) return;
+    this.#finishBatch(queue, outcome, nowMs);
+    if (nowMs - queue.waitingSinceMs! >= UNRESPONSIVE_MS) this.#withdraw(queue, nowMs);
+    queue.waitingSinceMs = null;
   }
 
   #finishBatch(queue: PartitionQueue, outcome: ProduceOutcome, nowMs: number): void {
@@ -306,8 +345,7 @@ export class Sender {
       queue.batch = new Batch(this.#options, { delivery, jobs, identity: sequencer.identity }, nowMs);
       return;
     }
-    queue.batch = null;
-    if (!hasCallerIdentity) this.#batchStartMs.delete(queue.partitionKey);
+    this.#clearBatch(queue);
     if (outcome.ok) {
       // The caller sent the records once, so a duplicate from an internal retry is not reported.
       const { logAppendTimeMs, leader, leaderEpoch, batchEpoch } = outcome;
