@@ -48,6 +48,7 @@ catalog:
   "@types/ws": 8.18.2
   "@types/yazl": 3.3.1
   "@vitejs/plugin-react": 6.4.0
+  "@vue/reactivity": 3.5.49
   ajv: 8.21.0
   ajv-draft-04: 1.0.0
   avsc: 5.7.9

@@ -6,15 +6,15 @@ import { rolldown } from "rolldown";
 import { expect, test } from "vitest";
 import { buildForPages } from "./build-for-pages.ts";
 
-test("the client for pages is one file, below 21 kB compressed", async () => {
+test("the client for pages is one file, below 24 kB compressed", async () => {
   const dir = mkdtempSync(join(tmpdir(), "vitrine-pages-"));
   await buildForPages(dir);
-  expect(readdirSync(dir).toSorted()).toEqual(["browser.js", "client.js", "queues.js", "react.js"]);
-  for (const name of ["browser.js", "client.js", "queues.js"]) {
+  expect(readdirSync(dir).toSorted()).toEqual(["browser.js", "client.js", "queues.js", "react.js", "stores.js"]);
+  for (const name of ["browser.js", "client.js", "queues.js", "stores.js"]) {
     const code = readFileSync(join(dir, name));
     expect(code.toString()).not.toMatch(/\bfrom\s*"|\bimport\s*[("]/);
     // browser.js is client.js and the stores, which a bundler drops unless the page imports them.
-    expect(gzipSync(code).length).toBeLessThan(name === "browser.js" ? 24_000 : 21_000);
+    expect(gzipSync(code).length).toBeLessThan(name === "browser.js" ? 31_000 : 24_000);
   }
   rmSync(dir, { recursive: true });
 });

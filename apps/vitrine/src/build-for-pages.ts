@@ -1,6 +1,6 @@
 /**
- * Builds the browser code, one file each: `/client.js`, which clusters serve, and `vitrine/browser` and `vitrine/react`
- * for bundlers. `vitrine/queues` is for both.
+ * Builds the browser code, one file each: `/client.js` and `/stores.js`, which clusters serve, and `vitrine/browser`
+ * and `vitrine/react` for bundlers. `vitrine/queues` is for both.
  */
 import { join } from "node:path";
 import { rolldown } from "rolldown";
@@ -9,6 +9,7 @@ import { ROOT } from "./root.ts";
 
 const ENTRIES = {
   client: "packages/live-client/src/served.ts",
+  stores: "packages/live-client/src/served-stores.ts",
   browser: "packages/live-client/src/browser.ts",
   queues: "packages/live-client/src/queues.ts",
   react: "packages/live-client/src/react.ts",

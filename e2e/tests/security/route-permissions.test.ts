@@ -27,7 +27,7 @@ interface Route {
 const HEALTH = ["/livez", "/healthy", "/readyz", "/ready", "/status/ready"].map((path) => `GET ${path}`);
 const SIGN_IN = ["GET /session", "POST /session", "DELETE /session", "GET /oidc/login", "GET /oidc/callback"];
 const gets = (paths: string) => paths.split(" ").map((path) => `GET ${path}`);
-const STATIC = gets("/ /client.js /queues.js /openapi.json /asyncapi.json /docs/api /problems/:slug");
+const STATIC = gets("/ /client.js /stores.js /queues.js /openapi.json /asyncapi.json /docs/api /problems/:slug");
 const CONSOLE = gets("/c/* /settings /about /assets/* /:file /docs /docs/:page");
 
 /** `has` identifies the server's list of routes. Only the routes in `open` serve anonymous callers. */

@@ -161,7 +161,7 @@ export interface HttpApiOptions {
   readonly startOffsetOf?: StartOffsetOf;
   /** The console's built files. Without them, `/` always serves the JSON index. */
   readonly consoleDir?: string;
-  /** The built client for pages, served at /client.js. The file queues.js beside it is served too. */
+  /** The built client for pages, served at /client.js. The files stores.js and queues.js beside it are served too. */
   readonly clientFile?: string;
   /** Directory of the manual's Markdown files. */
   readonly docsDir?: string;

@@ -8,7 +8,7 @@ import { feedStore, withFeedDefaults } from "./stores/feed-store.ts";
 import { latestStore } from "./stores/latest-store.ts";
 import type { Feed, FeedStoreOptions, Latest, LatestStoreOptions, Store } from "./stores/store-types.ts";
 
-export type { Feed, Latest, SubscriptionState } from "./stores/store-types.ts";
+export type { Entry, Feed, Latest, SubscriptionState } from "./stores/store-types.ts";
 
 interface HookOptions {
   /** With false, the hook does not subscribe and stays `loading`. Use it until the key is known. */

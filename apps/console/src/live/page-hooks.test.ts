@@ -15,7 +15,7 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 type Cluster = Parameters<typeof useTopics>[0];
 
 beforeEach(() => {
-  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "Date"] });
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "setInterval", "Date"] });
   vi.stubGlobal("IS_REACT_ACT_ENVIRONMENT", true);
   // A component that renders nothing needs no more of the DOM than this.
   vi.stubGlobal("window", { HTMLIFrameElement: Map });
@@ -95,8 +95,8 @@ test("an error goes to the latest handler, and only another first page replaces 
     { initial: page(7) },
   );
   await render({ initial: page(7), onError });
-  await run(() => subscribe.mock.lastCall![2].onError("failed"));
-  expect([onError.mock.calls, subscribe.mock.calls.length]).toEqual([[["failed"]], 1]);
+  await run(() => subscribe.mock.lastCall![2].onError({ type: "failed" }));
+  expect([onError.mock.calls, subscribe.mock.calls.length]).toEqual([[[{ type: "failed" }]], 1]);
   await render({ initial: page(8) });
   expect(result()).toMatchObject([{ offset: 8 }]);
 });
@@ -108,6 +108,16 @@ test("the latest values start with initial, and are a plain Map at any size (CS8
     return useLatest(cluster, "a", { initial: { records, cursor: "0:9", scope: '["latest","a",null,null,null]' } });
   }, null);
   expect(structuredClone(result().values).size).toBe(10_001);
+});
+
+test("a write shows in the next render, which has the same functions", async () => {
+  const cluster = { ...scriptedCluster().cluster, produce: () => new Promise<never>(() => {}) };
+  const { result } = await mount(function useAll() {
+    return useLatest(cluster, "a", { from: "earliest" });
+  }, null);
+  const { set, update } = result();
+  await run(() => set("k", 1));
+  expect([result().values.get("k"), result().set, result().update]).toEqual([1, set, update]);
 });
 
 type From = NonNullable<UseRecordsOptions["from"]>;

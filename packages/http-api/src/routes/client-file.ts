@@ -1,4 +1,4 @@
-/** `/client.js` and `/queues.js`: the browser clients as single modules, served by the cluster they connect to. */
+/** `/client.js`, `/stores.js` and `/queues.js`: the browser code as single modules, served by the cluster. */
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -10,7 +10,7 @@ import { isNotModified } from "../http/etag.ts";
 
 export function clientFileRoutes(app: FastifyInstance, clientFile: string): void {
   serveFile(app, "client.js", clientFile);
-  serveFile(app, "queues.js", join(dirname(clientFile), "queues.js"));
+  for (const name of ["stores.js", "queues.js"]) serveFile(app, name, join(dirname(clientFile), name));
 }
 
 /** The file is read once, because a rebuild restarts the process. */

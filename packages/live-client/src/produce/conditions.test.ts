@@ -4,6 +4,7 @@ import {
   countingTokens,
   outcomeOf,
   problem,
+  reconnect,
   request,
   requests,
   scriptNetwork,
@@ -100,4 +101,17 @@ test("a write that a store held back is not stored as the next user's (WB10)", a
   await socket().welcome({ features: ["produce"], caller: "bob" });
   await produced("p1");
   expect([outcomes[1]!.error, sent()]).toMatchObject([{ type: "/problems/user-changed" }, [[], [{ body }]]]);
+});
+
+test.each([
+  [{ ifMatch: "v" }, 412, "none"],
+  [{ ifMatch: "v" }, 503, "possible"],
+  [{ ifNoneMatch: "*" }, 412, "possible"],
+])("a resent write with %j that gets %d has the side effects: %s (WB2)", async (fields, status, effects) => {
+  const outcome = (await open()).write(fields);
+  await tick();
+  await produced("p1");
+  await reconnect({ features: ["produce"], caller: "ann" });
+  await produced("p2", { offsets: [], problem: problem(status) });
+  expect(outcome.error).toMatchObject({ side_effects: effects });
 });

@@ -273,8 +273,11 @@ function lost({ name }: Topic): Problem {
 }
 
 function reject({ frame, topic }: Framed, call: Call, problem: Problem, isPartial?: boolean): void {
-  // A resent frame's first attempt may have been written, even if the resend is rejected.
-  if (isPartial || frame.producer?.resent_partitions) call.settle({ ...problem, side_effects: "possible" });
+  // A resent frame's first attempt may have been written, even if the resend is rejected. But the server looks for it
+  // before it reports a conflict, and a replaced version never matches later.
+  const isDecided = problem.status === 412 && call.write.if_match;
+  if (isPartial || (frame.producer?.resent_partitions && !isDecided))
+    call.settle({ ...problem, side_effects: "possible" });
   else if (call.mayRenew && problem.status === 403 && problem.side_effects === "none")
     topic.denied.push([call, problem]);
   else call.settle(problem);

@@ -86,7 +86,7 @@ class FeedStore<Value> extends RecordStore<Value, Omit<Feed<Value>, keyof Subscr
   readonly #loadEarlier = async (count?: number): Promise<void> => {
     const list = this.#list;
     if (list.isLoadingEarlier || !list.hasEarlier) return;
-    const { filter, partitions } = this.#options;
+    const { filter, partitions, valueFormat } = this.#options;
     // As a click handler, it gets an event.
     const limit = typeof count === "number" ? count : undefined;
     // The error that ended the subscription stays, because a 403 is retried after a reconnect.
@@ -95,7 +95,10 @@ class FeedStore<Value> extends RecordStore<Value, Omit<Feed<Value>, keyof Subscr
     report(null);
     try {
       for (const [topic, before] of list.beginLoading())
-        list.addEarlier(topic, await this.client.history<Value>(topic, { filter, partitions, before, limit }));
+        list.addEarlier(
+          topic,
+          await this.client.history<Value>(topic, { filter, partitions, valueFormat, before, limit }),
+        );
     } catch (error) {
       report((error as { readonly problem: Problem }).problem);
     }

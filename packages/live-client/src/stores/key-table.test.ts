@@ -1,3 +1,4 @@
+import { ref } from "@vue/reactivity";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { ConsumerRecord } from "../browser-types.ts";
@@ -95,4 +96,20 @@ test("a snapshot can be cloned up to the limit, or as a copy (CS8)", () => {
   expect([structuredClone(valuesOf(2)).size, structuredClone(valuesOf(3, true)).size]).toEqual([2, 3]);
   expect(() => structuredClone(valuesOf(3))).toThrow(DOMException);
   expect(valuesOf(3).constructor).toBe(Map);
+});
+
+test("a view works inside Vue's ref (CS8)", () => {
+  const table = new KeyTable<number>();
+  table.add(range(10_001).map((key) => recordOf(key, key)));
+  const { values } = ref({ values: table.values() }).value;
+  expect([values.get("7"), values.has("x"), values.size, [...values][1]]).toEqual([7, false, 10_001, ["1", 1]]);
+});
+
+test.each([0, 9])("pending values replace, delete and add keys, in a view above %d keys", (copiedKeysMax) => {
+  const table = new KeyTable<number>(copiedKeysMax);
+  table.add(range(3).map((key) => recordOf(key, key)));
+  const values = table.values(false, new Map(Object.entries({ 0: 5, 1: undefined, 7: 0, 8: undefined, 9: 9 })));
+  expect([...values].join(" ")).toBe("0,5 2,2 7,0 9,9");
+  expect([values.size, values.get("0"), values.has("1"), values.has("7")]).toEqual([4, 5, false, true]);
+  expect([...table.values().values()]).toEqual([0, 1, 2]);
 });

@@ -11,6 +11,11 @@ const TOMBSTONES_MAX = 10_000;
 
 type Chunk<Value> = (ConsumerRecord<Value> | undefined)[];
 
+/** Pending values, which hide the records of their keys. Undefined is a delete. */
+export type Overlay<Value> = ReadonlyMap<string, Value | undefined>;
+
+const NO_OVERLAY: Overlay<never> = new Map<string, never>();
+
 interface Slots<Value> {
   /** The slots that each key has had, ascending. It only grows, so snapshots share it. */
   readonly index: Map<string, number[]>;
@@ -29,6 +34,7 @@ export class KeyTable<Value> {
   #hasNewLogStart = false;
   #slots: Slots<Value> = { index: new Map(), chunks: [], count: 0, size: 0 };
   #values: ReadonlyMap<string, Value> | undefined;
+  #overlay: Overlay<Value> = NO_OVERLAY;
 
   constructor(copiedKeysMax = COPIED_KEYS_MAX) {
     this.#copiedKeysMax = copiedKeysMax;
@@ -36,6 +42,20 @@ export class KeyTable<Value> {
 
   get size(): number {
     return this.#slots.size;
+  }
+
+  get(key: string): ConsumerRecord<Value> | undefined {
+    return find(this.#slots, key);
+  }
+
+  /** Like `get`, but later changes do not affect it. */
+  frozenGet(): (key: string) => ConsumerRecord<Value> | undefined {
+    const slots = this.#freeze();
+    return (key) => find(slots, key);
+  }
+
+  records(): ConsumerRecord<Value>[] {
+    return this.#slots.chunks.flat().filter((record) => record !== undefined);
   }
 
   add(records: readonly ConsumerRecord<Value>[]): void {
@@ -71,11 +91,16 @@ export class KeyTable<Value> {
   }
 
   /** The same object until a value changes. `isCopy` makes it a plain Map at any size. */
-  values(isCopy = false): ReadonlyMap<string, Value> {
-    if (this.#values) return this.#values;
+  values(isCopy = false, overlay: Overlay<Value> = NO_OVERLAY): ReadonlyMap<string, Value> {
+    if (this.#values && overlay === this.#overlay) return this.#values;
+    this.#overlay = overlay;
+    const isView = !isCopy && this.size > this.#copiedKeysMax;
+    return (this.#values = isView ? viewOf(this.#freeze(), overlay) : copyInto(new Map(), this.#slots, overlay));
+  }
+
+  #freeze(): Slots<Value> {
     this.#writable.clear();
-    const slots = { ...this.#slots, chunks: [...this.#slots.chunks] };
-    return (this.#values = !isCopy && slots.size > this.#copiedKeysMax ? viewOf(slots) : copyInto(new Map(), slots));
+    return { ...this.#slots, chunks: [...this.#slots.chunks] };
   }
 
   #append(record: ConsumerRecord<Value>): void {
@@ -98,10 +123,10 @@ export class KeyTable<Value> {
   }
 
   #dropEmptySlots(): void {
-    const { chunks } = this.#slots;
+    const records = this.records();
     this.#slots = { index: new Map(), chunks: [], count: 0, size: 0 };
     this.#writable.clear();
-    for (const record of chunks.flat()) if (record) this.#append(record);
+    for (const record of records) this.#append(record);
   }
 }
 
@@ -110,23 +135,38 @@ function find<Value>({ index, chunks, count }: Slots<Value>, key: string): Consu
   return slot === undefined ? undefined : chunks[Math.floor(slot / CHUNK_SLOTS)]![slot % CHUNK_SLOTS];
 }
 
-function copyInto<Value>(map: Map<string, Value>, { chunks }: Slots<Value>): Map<string, Value> {
+function copyInto<Value>(
+  map: Map<string, Value>,
+  { chunks }: Slots<Value>,
+  overlay: Overlay<Value>,
+): Map<string, Value> {
   for (const chunk of chunks) for (const record of chunk) if (record) map.set(record.key!, record.value);
+  for (const [key, value] of overlay)
+    if (value === undefined) map.delete(key);
+    else map.set(key, value);
   return map;
 }
 
 /** A proxy, because `structuredClone` would silently turn a subclass of Map into an empty one. */
-function viewOf<Value>(slots: Slots<Value>): ReadonlyMap<string, Value> {
-  function* each<Item>(read: (record: ConsumerRecord<Value>) => Item) {
-    for (const chunk of slots.chunks) for (const record of chunk) if (record) yield read(record);
+function viewOf<Value>(slots: Slots<Value>, overlay: Overlay<Value>): ReadonlyMap<string, Value> {
+  function* each<Item>(read: (key: string, value: Value) => Item) {
+    for (const chunk of slots.chunks)
+      for (const record of chunk) {
+        const value = record && overlay.has(record.key!) ? overlay.get(record.key!) : record?.value;
+        if (value !== undefined) yield read(record!.key!, value);
+      }
+    for (const [key, value] of overlay) if (value !== undefined && !find(slots, key)) yield read(key, value);
   }
-  const entries = () => each(({ key, value }) => [key!, value] as const);
+  const entries = () => each((key, value) => [key, value] as const);
+  const get = (key: string) => (overlay.has(key) ? overlay.get(key) : find(slots, key)?.value);
+  let { size } = slots;
+  for (const [key, value] of overlay) size += Number(value !== undefined) - Number(find(slots, key) !== undefined);
   const reads = {
-    size: slots.size,
-    get: (key: string) => find(slots, key)?.value,
-    has: (key: string) => find(slots, key) !== undefined,
-    keys: () => each(({ key }) => key),
-    values: () => each(({ value }) => value),
+    size,
+    get,
+    has: (key: string) => get(key) !== undefined,
+    keys: () => each((key) => key),
+    values: () => each((_key, value) => value),
     entries,
     [Symbol.iterator]: entries,
     forEach(visit: (value: Value, key: string, map: unknown) => void, self?: unknown) {
@@ -134,13 +174,15 @@ function viewOf<Value>(slots: Slots<Value>): ReadonlyMap<string, Value> {
     },
   };
   let copy: Map<string, Value> | undefined;
-  const view = new Proxy(new Map<string, Value>(), {
+  // Vue leaves an object alone if it is not extensible. Its own proxy would call Map's methods on this one, and throw.
+  const view = new Proxy(Object.preventExtensions(new Map<string, Value>()), {
     get(map, name) {
       if (!copy && Object.hasOwn(reads, name)) return Reflect.get(reads, name) as unknown;
       const member: unknown = Reflect.get(map, name);
       if (typeof member !== "function" || Object.hasOwn(Object.prototype, name)) return member;
       // Plain JavaScript may change its snapshot, which then becomes a copy.
-      return (...parameters: unknown[]) => member.apply((copy ??= copyInto(map, slots)), parameters) as unknown;
+      return (...parameters: unknown[]) =>
+        member.apply((copy ??= copyInto(map, slots, overlay)), parameters) as unknown;
     },
   });
   return view;

@@ -19,13 +19,13 @@ import { notifyAll } from "../notify-listeners.ts";
 import { logProblem } from "../problem-error.ts";
 import type { Initial, LatestStoreOptions, Store, SubscriptionState } from "./store-types.ts";
 
-const LOADING: SubscriptionState = { status: "loading", gap: null, error: null };
+const LOADING: SubscriptionState = { status: "loading", isCurrent: false, gap: null, error: null };
 /** React renders at once for each notification, so changes that follow one within this period share the next. */
 const NOTIFY_INTERVAL_MS = 10;
 const FIRST_PROBE_MS = 5_000;
 const PROBE_INTERVAL_MS = 60_000;
 
-export abstract class RecordStore<Value, View> {
+export abstract class RecordStore<Value, View extends object> {
   readonly client: RecordsClient;
   /** By topic: the position after the records in the store. */
   readonly cursors = new Map<string, string>();
@@ -46,6 +46,8 @@ export abstract class RecordStore<Value, View> {
   #run = new AbortController();
   #notification: "none" | "sent" | "due" = "none";
   #stopWatching = () => {};
+  /** While it is open. Its cursor also moves past the records that a filter skips. */
+  subscription: Subscription | undefined;
 
   constructor(client: RecordsClient, topics: readonly string[], options: LatestStoreOptions<Value>) {
     this.client = client;
@@ -56,6 +58,10 @@ export abstract class RecordStore<Value, View> {
     if (!initial) return;
     if (parseCursor(initial.cursor)) this.#unverified = initial;
     this.cursors.set(topics[0]!, initial.cursor);
+  }
+
+  get state(): SubscriptionState {
+    return this.#state;
   }
 
   abstract view(): View;
@@ -88,7 +94,7 @@ export abstract class RecordStore<Value, View> {
     },
     getSnapshot: () => {
       if (this.#listeners.size === 0) this.dropIfOtherUser();
-      return (this.#snapshot ??= { ...this.view(), ...this.#state });
+      return (this.#snapshot ??= Object.assign(this.view(), this.#state));
     },
   };
 
@@ -98,6 +104,10 @@ export abstract class RecordStore<Value, View> {
     this.#snapshot = undefined;
     if (this.#notification === "none") queueMicrotask(() => this.#notify());
     this.#notification = "due";
+  }
+
+  notifyNow(): void {
+    notifyAll(this.#listeners, (notify) => notify());
   }
 
   /** Ends the subscription or load in progress, and returns the signal of the next. */
@@ -141,12 +151,18 @@ export abstract class RecordStore<Value, View> {
           if (loading.delete(topic) && loading.size === 0)
             this.update({ status: "caught-up", ...(this.#state.error === this.#retried && { error: null }) });
         },
+        onCurrent: (isCurrent) => this.update({ isCurrent }),
         onReset: () => this.#restart(),
         onGap: (gap) => this.#report(gap),
         onError: (error) => this.#fail(error),
       },
     );
-    signal.addEventListener("abort", () => subscription.close());
+    this.subscription = subscription;
+    signal.addEventListener("abort", () => {
+      subscription.close();
+      this.subscription = undefined;
+      if (this.#state.isCurrent) this.update({ isCurrent: false });
+    });
     this.#startProbes(observer, signal);
   }
 
@@ -293,14 +309,14 @@ export abstract class RecordStore<Value, View> {
 
   #fail(error: Problem): void {
     if (error.status === 403 || error.type.endsWith("connection-refused")) this.#dropRecords();
-    this.update({ status: "error", error });
+    this.update({ status: "error", isCurrent: false, error });
     (this.#options.onError ?? logProblem)(error);
   }
 
   #notify(): void {
     this.#notification = this.#notification === "due" ? "sent" : "none";
     if (this.#notification === "none") return;
-    notifyAll(this.#listeners, (notify) => notify());
+    this.notifyNow();
     setTimeout(() => this.#notify(), NOTIFY_INTERVAL_MS);
   }
 }

@@ -1,5 +1,5 @@
 /** The public types of the stores. */
-import type { ConsumerRecord, Coverage, Gap, Problem, SubscribeOptions } from "../browser-types.ts";
+import type { ConsumerRecord, Coverage, Gap, LatestState, Problem, SubscribeOptions } from "../browser-types.ts";
 
 /** Owns the records of a subscription. Its functions need no `this`. */
 export interface Store<Snapshot> {
@@ -12,7 +12,7 @@ export interface Store<Snapshot> {
   readonly getSnapshot: () => Snapshot;
 }
 
-export type StoreOptions = Pick<SubscribeOptions, "from" | "partitions" | "filter" | "onError">;
+export type StoreOptions = Pick<SubscribeOptions, "from" | "partitions" | "filter" | "valueFormat" | "onError">;
 
 /** The result of `history()` or `latest()`. */
 export interface Initial<Value = unknown> extends Coverage {
@@ -41,6 +41,8 @@ export interface FeedStoreOptions<Value = unknown> extends StoreOptions {
 export interface SubscriptionState {
   /** `caught-up`: the records that existed at the start have arrived. `error`: the subscription has ended. */
   readonly status: "loading" | "caught-up" | "error";
+  /** The store has caught up, is connected, and all its partitions are available. */
+  readonly isCurrent: boolean;
   /** The latest range of records that could not be delivered. A latest store clears it when it has loaded again. */
   readonly gap: Gap | null;
   /** Why the subscription ended, why it is still loading, or why the last `loadEarlier()` failed. */
@@ -57,7 +59,45 @@ export interface Feed<Value> extends SubscriptionState {
   readonly loadEarlier: (count?: number) => Promise<void>;
 }
 
-export interface Latest<Value> extends SubscriptionState {
+/**
+ * A write shows at once, resolves when its record is in the snapshot, and is rolled back if it rejects. The functions
+ * need no `this`, and are the same for the life of the store.
+ */
+export interface LatestWrites<Value> {
+  /** Replaces the key's value, whatever it is. */
+  set(this: void, key: string, value: Value): Promise<void>;
+  delete(this: void, key: string): Promise<void>;
+  /**
+   * Stores the result of `change` and resolves with it. If another writer was first, `change` is called again with the
+   * newer value, so it must have no side effects. Return null to delete the key, or undefined to write nothing.
+   */
+  update(
+    this: void,
+    key: string,
+    change: (value: Value | undefined) => Value | null | undefined,
+  ): Promise<Value | undefined>;
+}
+
+export interface LatestFunctions<Value> extends LatestWrites<Value> {
+  /** The stored records and their cursor as plain JSON, for a later `initial`. Undefined while they are loading. */
+  readonly toInitial: () => LatestState<Value> | undefined;
+}
+
+export interface Entry<Value> {
+  /** As in `values`, so undefined during a delete. */
+  readonly value: Value | undefined;
+  /** Undefined while a write is pending, like `sender`. */
+  readonly version: string | undefined;
+  readonly sender: string | undefined;
+  readonly isPending: boolean;
+}
+
+/** Its functions are not enumerable, so that `structuredClone` accepts it. A spread omits them. */
+export interface Latest<Value> extends SubscriptionState, LatestFunctions<Value> {
+  /** Undefined if the key has neither a value nor a pending write. */
+  readonly entry: (key: string) => Entry<Value> | undefined;
+  /** Whether any key has a pending write. */
+  readonly isPending: boolean;
   /** By key. A tombstone removes its key, and records without a key are ignored. */
   readonly values: ReadonlyMap<string, Value>;
 }

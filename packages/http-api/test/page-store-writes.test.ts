@@ -1,0 +1,113 @@
+/** A store's writes, with page tokens on a real broker. */
+import { latestStore, type LatestStoreOptions } from "@vitrine/live-client/browser";
+import { expect, test } from "vitest";
+import { startSite } from "./page-site.ts";
+
+const site = await startSite();
+const EDITOR = { topics: ["*"], operations: ["READ", "WRITE"], subject: "ann" };
+const increment = (count: unknown = 0) => (count as number) + 1;
+
+async function open(topic: string, grant: object = EDITOR, options: LatestStoreOptions = {}, blocksWebSockets = false) {
+  const page = await site.page(() => grant, { blocksWebSockets });
+  return { ...page, store: latestStore(page.client, topic, options) };
+}
+
+test.each([false, true])(
+  "a store reads its own sets and deletes, also with WebSockets blocked: %s",
+  async (isBlocked) => {
+    const { store } = await open(await site.newTopic(3), EDITOR, {}, isBlocked);
+    for (const value of [0, "", "12", "null", false, { a: [null] }]) {
+      await store.set("k", value);
+      expect(store.getSnapshot().entry("k")).toEqual({
+        value,
+        sender: "ann",
+        version: expect.any(String),
+        isPending: false,
+      });
+    }
+    await store.delete("k");
+    expect(store.getSnapshot().entry("k")).toBeUndefined();
+  },
+);
+
+test("a set resolves if the token cannot read its key, and is rolled back if it cannot write it", async () => {
+  const topic = await site.newTopic();
+  const grant = {
+    grants: [
+      { topics: [topic], keys: ["read"] },
+      { topics: [topic], keys: ["write"], operations: ["WRITE"] },
+    ],
+  };
+  await site.write(topic, [{ key: "read", value: 1 }]);
+  const { store } = await open(topic, grant);
+  await expect(store.set("read", 2)).rejects.toMatchObject({ problem: { status: 403, side_effects: "none" } });
+  await store.set("write", 2);
+  expect([...store.getSnapshot().values]).toEqual([["read", 1]]);
+  expect(store.toInitial()!.keyIds).toHaveLength(1);
+});
+
+test.each(["in turn", "at once"])(
+  "eight pages that each update a counter 100 times %s count 800",
+  { timeout: 120_000 },
+  async (mode) => {
+    const topic = await site.newTopic(3);
+    const counts = await Promise.all(
+      Array.from({ length: 8 }, async () => {
+        const { store } = await open(topic);
+        const [shown, results] = [[] as number[], [] as Promise<unknown>[]];
+        store.subscribe(({ values }) => shown.push(Number(values.get("k") ?? 0)));
+        while (results.length < 100) {
+          results.push(store.update("k", increment));
+          if (mode === "in turn") await results.at(-1);
+        }
+        const own = await Promise.all(results);
+        expect(shown).toEqual(shown.toSorted((a, b) => a - b));
+        return own;
+      }),
+    );
+    expect(new Set(counts.flat())).toEqual(new Set(Array.from({ length: 800 }, (_, at) => at + 1)));
+  },
+);
+
+test.each([true, false])(
+  "an update whose response is lost applies once; it had a conflict: %s",
+  async (hasConflict) => {
+    const topic = await site.newTopic();
+    const { store, network } = await open(topic);
+    store.subscribe(() => {});
+    await store.set("k", 1);
+    await expect.poll(() => store.getSnapshot().isCurrent).toBe(true);
+    network.dropsResponses = true;
+    if (hasConflict) await site.write(topic, [{ key: "k", value: 10 }]);
+    const updates = Promise.all(["k", "marker"].map((key) => store.update(key, increment)));
+    await expect.poll(() => site.admin("GET", `/topics/${topic}/latest`)).toMatchObject({ records: { length: 2 } });
+    network.dropConnections();
+    network.dropsResponses = false;
+    expect(await updates).toEqual([hasConflict ? 11 : 2, 1]);
+  },
+);
+
+test.each([0, 1])(
+  "an update, set and delete find their key in partition %d, despite its future timestamp",
+  async (partition) => {
+    const topic = `moved-${partition}`;
+    await site.admin("PUT", `/topics/${topic}`, { partitions: 2, config: { "cleanup.policy": "compact" } });
+    await site.write(
+      topic,
+      ["a", "b", "c"].map((key) => ({ key, value: 1, partition, timestamp: Date.now() + 60_000 })),
+    );
+    const { store } = await open(topic);
+    await store.update("a", increment);
+    await Promise.all([store.set("b", 3), store.delete("c")]);
+    expect(Object.fromEntries(store.getSnapshot().values)).toEqual({ a: 2, b: 3 });
+  },
+);
+
+test.each<LatestStoreOptions>([{ filter: { key: "k" } }, { from: "latest" }])(
+  "a store with %j can update",
+  async (options) => {
+    const topic = await site.newTopic(2);
+    await site.write(topic, [{ key: "k", value: 1 }]);
+    expect(await (await open(topic, EDITOR, options)).store.update("k", increment)).toBe(2);
+  },
+);

@@ -1,0 +1,285 @@
+import { ref } from "@vue/reactivity";
+import { expect, test, vi } from "vitest";
+import { ModelPage, ModelTopic } from "../../test/model-topic.ts";
+import { around, outcomeOf, problem, scriptNetwork, tick } from "../../test/scripted-network.ts";
+import type { LatestStoreOptions } from "../browser.ts";
+import { DEFERRED } from "../client-activity.ts";
+
+scriptNetwork();
+
+const increment = (count: unknown = 0) => (count as number) + 1;
+const DONE = { value: undefined };
+const BUSY = problem(503, "busy", { retriable: true });
+
+/** The key k has the value 5. */
+async function open(fields = {}, options: LatestStoreOptions = {}) {
+  const topic = new ModelTopic<unknown>();
+  topic.append("k", 5, fields);
+  const page = new ModelPage(topic, options);
+  const listener = vi.fn();
+  const leave = page.store.subscribe(listener);
+  await page.roundTrip();
+  const { store } = page;
+  return {
+    topic,
+    page,
+    store,
+    leave,
+    listener,
+    state: store.getSnapshot,
+    add: () => outcomeOf(store.update("k", increment)),
+  };
+}
+
+test("a write shows within its call, and is pending until its record arrives (SW1, SW4)", async () => {
+  const { page, state, listener } = await open({ sender: "ann" });
+  const [before, value] = [ref(state()).value, [6]];
+  const outcome = outcomeOf(before.set("k", value));
+  value.push(7);
+  expect(listener.mock.lastCall![0].entry("k")).toEqual({ value: [6], isPending: true });
+  page.serve();
+  await page.respond();
+  expect([outcome, structuredClone(state()).isPending]).toStrictEqual([{}, true]);
+  await page.deliver();
+  expect([outcome, state().isPending, state().set]).toStrictEqual([DONE, false, before.set]);
+  expect([before.entry("k"), state().entry("k"), state().entry("x")]).toEqual([
+    { value: 5, version: "0.0.0.abcdef", sender: "ann", isPending: false },
+    { value: [6], version: "0.1.0.abcdef", isPending: false },
+    undefined,
+  ]);
+});
+
+test("values keep their identity until they change", async () => {
+  const { page, store, state } = await open();
+  void store.set("k", {});
+  const { values } = state();
+  page.reconnect();
+  expect(state().values).toBe(values);
+  void store.set("other", 1);
+  expect(page.shown()).toBe(values.get("k"));
+});
+
+test("sets overlap in their key's partition, and other writes wait for their turn (SW3)", async () => {
+  const { page, store, add } = await open();
+  void [store.set("k", 1), store.set("k", 2), store.delete("k"), add(), add()];
+  const sent = () => page.requests.map(({ record }) => record);
+  expect(sent()).toEqual([1, 2].map((value) => ({ key: "k", value, partition: 0 })));
+  await page.roundTrip().then(() => page.roundTrip());
+  expect(sent()).toEqual([{ key: "k", value: null, [DEFERRED]: true }]);
+  await page.roundTrip();
+  expect(sent()).toEqual([{ key: "k", value: 2, ifNoneMatch: "*", [DEFERRED]: true }]);
+});
+
+test("an update without a listener loads the store, and then releases it (SW7)", async () => {
+  const page = new ModelPage((await open()).topic);
+  const change = vi.fn(increment);
+  const outcome = outcomeOf(page.store.update("k", change));
+  expect([page.shown(), page.store.toInitial()]).toEqual([undefined, undefined]);
+  await page.roundTrip().then(() => page.roundTrip());
+  await tick(250);
+  expect([outcome, change.mock.calls, page.reader, page.store.getSnapshot().isCurrent]).toEqual([
+    { value: 6 },
+    [[5]],
+    undefined,
+    false,
+  ]);
+});
+
+test("a write resolves after an unmount, also if its record is never delivered (SW4)", async () => {
+  const { topic, page, store, leave } = await open();
+  const outcome = outcomeOf(store.set("unreadable", 1));
+  leave();
+  await tick(1_000);
+  page.serve();
+  topic.log[1] = undefined;
+  await page.roundTrip();
+  await tick(250);
+  expect([outcome, page.shown("unreadable")]).toStrictEqual([DONE, undefined]);
+});
+
+test.each([
+  [{ partition: 1 }, { partitions: [0] }, DONE],
+  [{ partition: 1 }, {}, {}],
+  [{}, {}, DONE],
+  [{ version: "0.0.0.second" }, {}, {}],
+])("the receipt %j in a store with %j gives %o (SW4)", async (range, options, expected) => {
+  const { page, store } = await open({}, options);
+  const outcome = outcomeOf(store.set("x", 1));
+  page.requests[0]!.resolve([{ partition: 0, lastOffset: 0, ...range }]);
+  await tick();
+  expect(outcome).toStrictEqual(expected);
+});
+
+test("an update reads its key if the subscription does not explain the conflict (SW5)", async () => {
+  const { topic, page, add } = await open();
+  topic.log[0] = undefined;
+  topic.append("other", 9);
+  const outcome = add();
+  await page.roundTrip();
+  expect(await around(1_000, () => page.requests.length)).toEqual([0, 1]);
+  await page.roundTrip();
+  expect(outcome).toEqual({ value: 1 });
+});
+
+test("an update ends at its 1,000th conflict, and a later one continues (SW5)", async () => {
+  const { topic, page, add } = await open();
+  const outcomes = [add()];
+  await tick();
+  for (let count = 1; count <= 1_000; count++) {
+    if (count === 1_000) outcomes.push({ ...outcomes[0] }, add());
+    topic.append("k", count);
+    await page.roundTrip();
+  }
+  await page.roundTrip();
+  expect(outcomes).toEqual([
+    { error: expect.objectContaining({ status: 412, side_effects: "none" }) },
+    {},
+    { value: 1_001 },
+  ]);
+});
+
+test("an update retries a transient error for 40 s (SW5)", async () => {
+  const { page, add } = await open();
+  const outcome = add();
+  for (let seconds = 0; seconds <= 40; seconds++) {
+    expect(outcome).toEqual({});
+    await page.roundTrip(BUSY);
+    await tick(1_000);
+  }
+  expect([outcome, page.shown()]).toEqual([{ error: BUSY }, 5]);
+});
+
+test.each<[string, (page: ModelPage<unknown>) => void, number]>([
+  ["store-timeout", (page) => page.reconnect(), 40_000],
+  ["client-closed", (page) => page.setStatus({ state: "closed" }), 0],
+  ["failed", (page) => page.reader!.options.onError!(problem(422)), 0],
+])("the error %s states whether each write was stored (SW6)", async (slug, interrupt, ms) => {
+  const { page, store, add } = await open();
+  const outcomes = [outcomeOf(store.set("k", 1)), add()];
+  const unconfirmed = outcomeOf(store.set("other", 1));
+  page.serve();
+  await page.respond();
+  interrupt(page);
+  outcomes.push(outcomeOf(store.delete("k")));
+  await tick(ms);
+  const type = `/problems/${slug}`;
+  expect(outcomes).toMatchObject(
+    ["applied", "none", "none"].map((side_effects) => ({ error: { type, side_effects } })),
+  );
+  expect([page.shown(), unconfirmed, page.requests.length]).toStrictEqual([5, {}, 1]);
+});
+
+test("at most 10,000 writes are pending (SW6)", async () => {
+  const { page, add } = await open();
+  const outcomes = Array.from({ length: 10_001 }, add);
+  await page.roundTrip();
+  expect(outcomes.slice(-2)).toMatchObject([{ value: 10_005 }, { error: { status: 429 } }]);
+});
+
+test.each(["user", "lostKeys"])(
+  "after a change of %s, earlier writes are neither shown nor sent (SW7)",
+  async (name) => {
+    const { topic, page, store, add } = await open();
+    const outcomes = [outcomeOf(store.set("other", 1)), add()];
+    await tick();
+    outcomes.push(add());
+    topic.append("k", 9);
+    page.changes = { ...page.changes, [name]: 1 };
+    page.reader!.options.onReset!();
+    expect(store.getSnapshot().values.size).toBe(0);
+    await page.roundTrip().then(() => page.roundTrip());
+    const changed = { error: { type: "/problems/user-changed", side_effects: "none" } };
+    expect([outcomes, page.requests, page.shown()]).toMatchObject([[DONE, changed, changed], [], 9]);
+  },
+);
+
+test.each<[string, (list: number[]) => unknown]>([
+  ["throws", (list) => list.push(1) + list[9]!.valueOf()],
+  ["only mutates", (list) => void list.push(1)],
+  ["is asynchronous", async (list) => list],
+  ["returns NaN", () => [NaN]],
+  ["returns bytes", () => new Uint8Array(1)],
+  ["returns a function", () => increment],
+])("a change that %s fails alone (SW8)", async (_name, change) => {
+  const { page, store } = await open({ value: [5] });
+  const outcomes = [change, (list: number[]) => list.push(6) && list].map((one) =>
+    outcomeOf(store.update("k", one as never)),
+  );
+  await page.roundTrip();
+  expect(outcomes).toEqual([{ error: expect.any(TypeError) }, { value: [5, 6] }]);
+});
+
+test.each([
+  [undefined, 5, 1],
+  [5, 5, 2],
+  [null, undefined, 2],
+])("a change to %s gives %s and %d records", async (result, value, count) => {
+  const { topic, page, store } = await open();
+  const outcome = outcomeOf(store.update("k", () => result));
+  await page.roundTrip();
+  expect([outcome, page.shown(), topic.log.length]).toStrictEqual([{ value }, value, count]);
+});
+
+test.each<[object, object, string]>([
+  [{ text: '{"id":9007199254740993}' }, {}, "9007199254740993"],
+  [{ text: "[0.123456789012345678]" }, {}, "0.123456789012345678"],
+  [{ text: "1E999" }, {}, "1E999"],
+  [{ encoding: "base64" }, {}, "binary"],
+  [{ keyBase64: true }, {}, "plain string"],
+  [{ decodedKey: 1 }, {}, "plain string"],
+  [{ version: undefined }, {}, "0.5.0"],
+  [{}, { filter: { key: "x" } }, "filter"],
+  [{}, { filter: { keyPrefix: "x" } }, "filter"],
+  [{}, { filter: { key_prefix: "x" } }, "filter"],
+  [{}, { valueFormat: "schema" }, "schema"],
+  [{}, { enabled: false }, "enabled"],
+])("an update of the record %o in a store with %j is rejected (SW8)", async (fields, options, text) => {
+  const { page, store } = await open(fields, options);
+  await expect(store.update("k", increment)).rejects.toHaveProperty("message", expect.stringContaining(text));
+  expect([page.requests, page.shown()]).toEqual([[], 5]);
+});
+
+test("digits in strings, and numbers that a double holds, can be updated", async () => {
+  const { page, add } = await open(
+    { text: '["\\"9007199254740993",0.30000000000000004,1.50,1e3,-7]' },
+    { filter: { key: "k" } },
+  );
+  const outcome = add();
+  await page.roundTrip();
+  expect(outcome).toEqual({ value: 6 });
+});
+
+test("an export has no pending values, and continues as initial, even without versions (SW1)", async () => {
+  const { topic, store } = await open();
+  void store.set("k", 9);
+  const initial = JSON.parse(JSON.stringify(store.toInitial()).replace("version", "other"));
+  topic.append("later", 1);
+  const page = new ModelPage(topic, { initial });
+  const outcome = outcomeOf(page.store.update("k", increment));
+  expect(page.shown()).toBe(6);
+  await page.roundTrip().then(() => page.roundTrip());
+  expect([outcome, page.shown("later")]).toEqual([{ value: 6 }, 1]);
+  expect(new ModelPage(topic, { from: -1 }).store.toInitial).toThrow("from");
+});
+
+test("an export during a backlog does not skip a compacted tombstone (CS7)", async () => {
+  const { topic, page, store } = await open();
+  page.reconnect();
+  for (const key of ["k", "x", "y"]) topic.append(key, key === "k" ? null : 1);
+  topic.compact();
+  await page.deliver(2);
+  const next = new ModelPage(topic, { initial: store.toInitial() });
+  next.store.subscribe(() => {});
+  await next.roundTrip();
+  expect([...next.store.getSnapshot().values.keys()]).toEqual(["x", "y"]);
+});
+
+test("a set resolves with its own record, before the store has caught up (SW4)", async () => {
+  const { topic, page, store } = await open();
+  page.reconnect();
+  const outcome = outcomeOf(store.set("k", 1));
+  page.serve();
+  topic.append("later", 1);
+  await page.respond().then(() => page.deliver(1));
+  expect(outcome).toStrictEqual(DONE);
+});

@@ -1,0 +1,82 @@
+/** What a store can write without changing a value by accident, and the errors of its writes (SW6, SW8). */
+import { httpProblem } from "@vitrine/api";
+import type { ConsumerRecord, Problem } from "../browser-types.ts";
+import { ProblemError } from "../problem-error.ts";
+import { envelopesJson } from "../produce-json.ts";
+import type { LatestStoreOptions } from "./store-types.ts";
+
+/** A value as JSON text, which a caller cannot mutate. Undefined if the key has no value. */
+export type Json = string | undefined;
+
+const PROBLEMS = {
+  late: [0, "store-timeout", "the store was not current for 40 s; check the connection and the cluster"],
+  contended: [
+    412,
+    "too-many-conflicts",
+    "other writers changed it first 1,000 times; spread the writes over more keys",
+  ],
+  full: [429, "too-many-requests", "10,000 writes are pending; await earlier ones"],
+} as const;
+
+export function writeProblem(reason: keyof typeof PROBLEMS, key: string): Problem {
+  const [status, slug, cause] = PROBLEMS[reason];
+  const detail = `the write of key ${JSON.stringify(key)} did not complete: ${cause}`;
+  return httpProblem({ status, slug, title: "Write failed", detail, retriable: true });
+}
+
+export function writeError(problem: Problem, isStored = false): ProblemError {
+  return new ProblemError({ ...problem, side_effects: isStored ? "applied" : "none" });
+}
+
+export function valueOf<Value>(json: Json): Value | undefined {
+  return json === undefined ? undefined : (JSON.parse(json) as Value);
+}
+
+export function jsonOf(method: string, value: unknown): Json {
+  if (value === null) return undefined;
+  const isBytes = value instanceof ArrayBuffer || ArrayBuffer.isView(value);
+  const json: Json = isBytes || value instanceof Promise ? undefined : JSON.stringify(value);
+  if (!json) throw new TypeError(`${method}() requires a JSON value, but got ${Object.prototype.toString.call(value)}`);
+  // It throws for the parts that JSON has lost.
+  envelopesJson(method, { value });
+  return json;
+}
+
+/** Calls `change` with a copy. Returns null if it wants no write. */
+export function changedJson<Value>(json: Json, change: (value: Value | undefined) => unknown): Json | null {
+  const value = valueOf<Value>(json);
+  const result = change(value);
+  if (result !== undefined) return jsonOf("update", result);
+  if (JSON.stringify(value) === json) return null;
+  throw new TypeError("the function of update() changed its argument and returned nothing; return the new value");
+}
+
+/** An update writes the whole value again, so parsing must have preserved it. */
+export function checkEditable({ key, text, encoding }: ConsumerRecord): void {
+  const tokens = encoding === "json" ? text!.match(/"[^"\\]*(?:\\.[^"\\]*)*"|\d[\d.e+-]*/gi) : null;
+  const rounded = tokens?.find(isRounded);
+  const lost = encoding === "base64" ? "the binary value" : rounded && `the number ${rounded}`;
+  if (lost) throw new TypeError(`update() cannot preserve ${lost} of key "${key}"; use produce() with ifMatch`);
+}
+
+/** Other languages print a double with up to 17 digits. */
+function isRounded(token: string): boolean {
+  if (/^\d+$/.test(token)) return `${+token}` !== token;
+  return +token === Infinity || /^0*[1-9]\d{16,}[1-9]/.test(token.replace(".", ""));
+}
+
+/** Why the store cannot write this key, if there is a reason. */
+export function obstacleOf(
+  key: string,
+  hasValue: boolean,
+  record: ConsumerRecord | undefined,
+  options: LatestStoreOptions & { readonly enabled?: boolean },
+): string | undefined {
+  const { filter, valueFormat, enabled } = options;
+  if (typeof key !== "string" || record?.keyBase64 || record?.decodedKey !== undefined)
+    return "it is not a plain string";
+  if (enabled === false) return "the hook has enabled: false";
+  if (key !== (filter?.key ?? key) || !key.startsWith(filter?.keyPrefix ?? filter?.key_prefix ?? ""))
+    return "it is outside the filter; use produce()";
+  if (hasValue && valueFormat === "schema") return "it does not encode with a schema; use the HTTP API with ?schema";
+}
