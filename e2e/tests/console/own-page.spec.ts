@@ -34,8 +34,7 @@ test("the README's page shows the records of its curl line, also from a topic th
 }) => {
   test.skip(...unlessInstalled("curl"));
   const readme = readFileSync(join(ROOT, "README.md"), "utf8").replaceAll("http://127.0.0.1:8080", cluster.url);
-  // The order board has other records in the topic of that name.
-  const [, curl, html] = /```sh\n(curl .*)\n```[^]*?```html\n([^]*?)```/.exec(readme.replaceAll("orders", "readme"))!;
+  const [, curl, html] = /```sh\n(curl .*)\n```[^]*?```html\n([^]*?)```/.exec(readme)!;
   generated.set("index.html", html!);
   await page.goto(`http://localhost:${site.port}/index.html`);
   for (const text of ['"hello"', '"hello" "hello"']) {
@@ -80,6 +79,9 @@ test("order updates and van positions from one page appear on every page", async
   await expect(here.locator("section").nth(1).getByRole("button")).toHaveCount(1);
   await there.reload();
   await expect(columns.nth(1).getByRole("button")).toHaveCount(1);
+  for (const step of [1, 2]) await columns.nth(step).getByRole("button").click();
+  await expect(here.locator("main button")).toHaveCount(0);
+  await expect(there.getByRole("status")).toHaveText("live");
 
   for (const page of [here, there]) await page.goto(`http://localhost:${site.port}/map.html`);
   await here.getByRole("button", { name: "Send a van" }).click();

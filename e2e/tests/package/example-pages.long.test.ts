@@ -67,7 +67,7 @@ test("the dashboard continues after its server-rendered records", { timeout: INS
   // These are written after the first paint and before any script has loaded.
   await write({ b: 2, c: null, d: 1 });
   scripts.resolve();
-  await eventually(() => page.getByRole("status").textContent()).toBe("caught-up");
+  await eventually(() => page.getByRole("status").textContent()).toBe("live");
   await write({ d: 2 });
   await eventually(() => rows("Totals")).toEqual(["a: 2", "b: 2", "d: 2"]);
   const changes = ["a: 1", "a: 2", "b: 1", "b: 2", "c: 1", "c: closed", "d: 1", "d: 2"];

@@ -167,8 +167,9 @@ describe.each([TARBALL, GIT_URL])("installed from %s", (source) => {
     const origin = "http://localhost:5173";
     for (const [path, text] of [
       ["/client.js", "connect"],
+      ["/stores.js", "latestStore"],
       ["/queues.js", "openQueue"],
-      ["/topics/orders/records", "Calzone"],
+      ["/topics/board/records", "Calzone"],
     ] as const) {
       const response = await fetch(gateway + path, { headers: { origin } });
       expect(response.headers.get("access-control-allow-origin")).toMatch(/^(\*|http:\/\/localhost:5173)$/);
@@ -228,9 +229,11 @@ describe.each([TARBALL, GIT_URL])("installed from %s", (source) => {
       join(project, "typed.mts"),
       `import { defineSource } from "vitrine/connect";
      import { startVitrine } from "vitrine";
-     import { connect } from "vitrine/browser";
-     import { useStatus } from "vitrine/react";
+     import { connect, type Problem } from "vitrine/browser";
+     import { useLatest, useStatus } from "vitrine/react";
      import { worker } from "vitrine/queues";
+     export const retryAt = (problem: Problem) => problem.side_effects === "none" && problem.current_version?.length;
+     export const votes: Promise<number | undefined> = useLatest<number>(connect(), "a").update("k", (n = 0) => n + 1);
      export const done: Promise<void> = worker<{ to: string }>("mail", (job) => job.value.to, { url: "/" }).done;
      export const state: string = useStatus(connect("http://127.0.0.1")).state;
      export default defineSource({

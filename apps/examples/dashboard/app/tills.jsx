@@ -9,7 +9,7 @@ export function Tills({ state, history }) {
   return (
     <main>
       <h1>Tills</h1>
-      <p role="status">{tills.error?.detail ?? tills.status}</p>
+      <p role="status">{tills.error?.detail ?? (tills.isCurrent ? "live" : "not current")}</p>
       <Rows title="Totals" rows={[...tills.values].toSorted(([a], [b]) => a.localeCompare(b))} />
       <Rows title="Changes" rows={changes.records.map(({ key, value }) => [key, value]).toReversed()} />
     </main>
