@@ -82,6 +82,7 @@ export const SLOW_UNIT_FILES: readonly string[] = [
   "packages/http-api/test/page-model.test.ts",
   "packages/http-api/test/page-sessions.test.ts",
   "packages/http-api/test/page-store-writes.test.ts",
+  "packages/http-api/test/page-state.test.ts",
   "packages/http-api/test/page-stores.test.ts",
   "packages/http-api/test/principals.test.ts",
   "packages/http-api/test/produce-faults.test.ts",

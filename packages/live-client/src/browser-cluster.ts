@@ -8,6 +8,9 @@ import { listOf, openRecordsClient, recordsHandler } from "./records-client.ts";
 import { wireFormat } from "./subscribe-options.ts";
 import { watchRows } from "./watch-rows.ts";
 import { watchTable } from "./watch-table.ts";
+import { checkOptions } from "./warnings.ts";
+
+const GROUP_HANDLERS = { onAssigned: 1, onCurrent: 1, onGap: 1, onError: 1 } as const;
 
 /** Adds consumer groups, views and SQL tables to the records client. Throws a TypeError if the URL is invalid. */
 export function openCluster(address: string | undefined, connectOptions?: ConnectOptions): Cluster {
@@ -15,13 +18,10 @@ export function openCluster(address: string | undefined, connectOptions?: Connec
   const closed = new AbortController();
   return {
     ...client,
-    joinGroup: (
-      group,
-      topics,
-      onRecords,
-      { member, from, valueFormat, onAssigned, onCurrent, onGap, onError = logProblem } = {},
-    ) =>
-      joinGroup(
+    joinGroup(group, topics, onRecords, options = {}) {
+      checkOptions("joinGroup", options, { member: 1, from: 1, valueFormat: 1, ...GROUP_HANDLERS });
+      const { member, from, valueFormat, onAssigned, onCurrent, onGap, onError = logProblem } = options;
+      return joinGroup(
         usedSocket(),
         {
           group,
@@ -35,10 +35,13 @@ export function openCluster(address: string | undefined, connectOptions?: Connec
           ...definedFields({ gap: onGap, current: onCurrent && whenAllCurrent(listOf(topics), onCurrent) }),
           ...(onAssigned === undefined ? {} : { assigned: ({ partitions }) => onAssigned(partitions) }),
         },
-      ),
+      );
+    },
     watchTopics: (listener) => watchRows(usedSocket(), "topics", topicOf, listener),
     watchGroups: (listener) => watchRows(usedSocket(), "groups", groupOf, listener),
-    watchTable(name, listener, { onError = logProblem, ...options } = {}) {
+    watchTable(name, listener, options = {}) {
+      checkOptions("watchTable", options, { onCurrent: 1, onError: 1 });
+      const { onError = logProblem } = options;
       checkAbsolute(client.url);
       const stopped = new AbortController();
       const signal = AbortSignal.any([stopped.signal, closed.signal]);

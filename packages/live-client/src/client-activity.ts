@@ -24,6 +24,8 @@ export const DEFERRED = Symbol.for("vitrine.deferred");
 export interface Observer {
   /** It needs no records, so writes do not wait for its start. */
   readonly isProbe?: boolean;
+  /** It needs the latest record of each key, so the server warns if retention deletes those. */
+  readonly isState?: boolean;
   /** The ids of the keys that the token reads, whenever the server confirms a topic. */
   keys?(topic: string, keyIds: readonly string[] | undefined): void;
   readonly logStart: (partition: number, offset: number) => void;

@@ -115,3 +115,12 @@ test.each([
   }
   expect(outcome).toEqual({ error: problem(status) });
 });
+
+test("a key is matched as stored, also by a server that rejects key_match (PC18)", async () => {
+  const page = client.history("t", { filter: { key: "a" } });
+  expect(request().line).toContain("key_match=stored");
+  await request().reject(problem(422, "invalid", { detail: "?key_match is not a parameter" }));
+  expect(request().line).not.toContain("key_match");
+  await request().respond({ records: [record(2, { key: '"a"' }), record(1, { key: "a" })], next: "10:1", end: "10:3" });
+  expect((await page).records).toMatchObject([{ key: "a" }]);
+});

@@ -8,6 +8,7 @@ import { scopeOf } from "./snapshot-scope.ts";
 import { storedJson } from "./stored-json.ts";
 import { reject, wireFilter, wireFormat } from "./subscribe-options.ts";
 import { addedFields, consumerRecordOf } from "./tail-record.ts";
+import { checkOptions, SELECTION, warnOnce } from "./warnings.ts";
 
 /** The server reads a long log for 10 s per request. */
 const LOADING_REQUESTS_MAX = 30;
@@ -20,7 +21,7 @@ export async function readHistory<Value>(
   options: HistoryOptions,
 ): Promise<HistoryPage<Value>> {
   const { limit = 50, before, partitions, since, allowMissing } = options;
-  if ("from" in options) console.warn('history() ignores from; use limit, or since: "1h"');
+  checkOptions("history", options, { ...SELECTION, limit: 1, before: 1, since: 1, allowMissing: 1 });
   const scope = scopeOf("history", topic, options);
   const empty = { records: [], earlier: null, cursor: "earliest", scope };
   // A caller that passes on `earlier` without checking it must not get the newest page again.
@@ -34,7 +35,15 @@ export async function readHistory<Value>(
     value_format: wireFormat(options),
     partitions: partitions?.join(),
   };
-  const page = await read<Value>(http, connection, topic, "records", query).catch((error: Partial<ProblemError>) => {
+  const { key } = query;
+  const lookUp = (more = {}) => read<Value>(http, connection, topic, "records", { ...query, ...more });
+  const exact = lookUp(key === undefined ? {} : { key_match: "stored" }).catch(async (error: Partial<ProblemError>) => {
+    // A server before 0.5.0 rejects the parameter, and also returns the key's quoted and decoded forms.
+    if (!error.problem?.detail.includes("key_match")) throw error;
+    const loose = await lookUp();
+    return { ...loose, records: loose.records.filter((record) => record.key === key) };
+  });
+  const page = await exact.catch((error: Partial<ProblemError>) => {
     if (!allowMissing || !isMissingTopic(error)) throw error;
   });
   if (!page) return empty;
@@ -58,6 +67,7 @@ export async function readLatest<Value>(
   const query = { ...wireFilter(options), partitions: options.partitions?.join(), value_format: wireFormat(options) };
   for (const name of ["from", "since", "before", "limit"] as const)
     if (name in options) reject(`latest() has no option ${name}; use history()`);
+  checkOptions("latest", options, SELECTION);
   const scope = scopeOf("latest", topic, options);
   for (let requests = 1; ; requests++)
     try {
@@ -93,6 +103,7 @@ async function read<Value>(
   const list = memberSlices(text, 0).get("records")!;
   // This also throws if a proxy has cut the response off.
   const rest = JSON.parse(text.replace(list, "0")) as ReadReply;
+  warnOnce(rest.warning);
   return { ...rest, records: itemSlices(list, 0).map((item) => recordOf(topic, item) as ConsumerRecord<Value>) };
 }
 

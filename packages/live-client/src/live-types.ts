@@ -73,6 +73,8 @@ export interface RecordsRequest {
   readonly valueFormat?: "schema";
   /** Records have versions, and filters match only stored keys. It has no effect on a server before 0.5.0. */
   readonly isForPage?: true;
+  /** Logs a warning if retention deletes the latest records of keys. */
+  readonly isState?: boolean | undefined;
   /** With `valueFormat`: also decodes numbers and windowed keys. */
   readonly serdes?: SerdeParameters;
   readonly filter?: {

@@ -8,10 +8,14 @@ import { SocketQueue } from "./queues/socket-queue.ts";
 import { startWorker } from "./queues/worker.ts";
 import { Producer } from "./produce/producer.ts";
 import { envelopesJson } from "./produce-json.ts";
+import { checkOptions } from "./warnings.ts";
 
 export type { Problem, ProducedRange, ProducerRecord, Token } from "./browser-types.ts";
 export { RejectError, RetryError } from "./queues/job-errors.ts";
 export type * from "./queues/queue-types.ts";
+
+const CLUSTER = { url: 1, token: 1, faults: 1 } as const;
+const DELIVERY = { lockMs: 1, name: 1, valueFormat: 1 } as const;
 
 /**
  * Calls the handler for each job of the queue, until `stop()`. A job is accepted when the handler returns, and released
@@ -24,6 +28,14 @@ export function worker<Value = unknown>(
 ): QueueWorker {
   if (typeof handler !== "function") throw new TypeError(`the handler must be a function, but got ${typeof handler}`);
   const http = new HttpQueue(queue, options);
+  checkOptions("worker", options, {
+    ...CLUSTER,
+    ...DELIVERY,
+    concurrency: 1,
+    jobTimeoutMs: 1,
+    onAccepted: 1,
+    onError: 1,
+  });
   http.urls.forEach(checkAbsolute);
   checkInteger("concurrency", options.concurrency, 1, 1_000);
   checkInteger("lockMs", options.lockMs, 1_000, 43_200_000);
@@ -34,6 +46,7 @@ export function worker<Value = unknown>(
 /** Single calls for a queue. It needs no closing, and does not extend locks. */
 export function openQueue<Value = unknown>(queue: string, options: QueueOptions): Queue<Value> {
   const http = new HttpQueue(queue, options);
+  checkOptions("openQueue", options, { ...CLUSTER, topic: 1 });
   const producer = new Producer({
     post: (topic, body, delayMs) => http.produce(topic, body, delayMs),
     socketOptions: () => ({
@@ -49,7 +62,10 @@ export function openQueue<Value = unknown>(queue: string, options: QueueOptions)
       const envelopes = envelopesJson("add", jobs);
       return producer.produce(options.topic ?? queue, envelopes, addDelayMs(addOptions));
     },
-    receive: async (wanted = {}) => parseJobs(await http.receive(receiveRequest(wanted), wanted.signal)),
+    async receive(wanted = {}) {
+      checkOptions("receive", wanted, { ...DELIVERY, max: 1, waitMs: 1, signal: 1 });
+      return parseJobs(await http.receive(receiveRequest(wanted), wanted.signal));
+    },
     async acknowledge(acknowledgements) {
       if (acknowledgements.length === 0) return [];
       const results = await http.acknowledge(acknowledgements.map(wireAcknowledgement));

@@ -63,7 +63,7 @@ function useStore<Options extends UseLatestOptions<unknown>, Snapshot>(
   });
   const report = (error: Problem) => (handler.current ?? logProblem)(error);
   const { subscribe, getSnapshot } = useMemo(
-    () => withLateUnsubscribe(create({ ...options, onError: report })),
+    () => withLateUnsubscribe(create({ ...options, enabled: undefined, onError: report })),
     [cluster, page, keyOf([topics, others]), useStartKey(from)],
   );
   // The store changes only after an effect has subscribed, so hydration sees what the server saw.

@@ -42,6 +42,7 @@ export function useTable<Row = Record<string, unknown>>(
   useEffect(() => {
     let wasCurrent = false;
     const stop = cluster.watchTable<Row>(name, (current) => setRows(current), {
+      ...latest.current,
       onCurrent(isCurrent) {
         wasCurrent = isCurrent;
         latest.current.onCurrent?.(isCurrent);

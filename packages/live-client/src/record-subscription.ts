@@ -13,6 +13,7 @@ import type { SubscriptionFrame } from "./live-connection.ts";
 import type { RecordsRequest } from "./live-types.ts";
 import { Subscription, wirePositions } from "./subscription.ts";
 import type { RecordBatch } from "./tail-record.ts";
+import { warnOnce } from "./warnings.ts";
 
 /**
  * One record subscription. Its cursor advances after a batch is processed, so a reconnect resumes at the first
@@ -29,10 +30,11 @@ export class RecordSubscription extends Subscription<RecordsRequest> {
   #expectedGen: number | null = null;
 
   subFrame(id: SubId): ClientFrame {
-    const { partitions, sampleRate } = this.request;
+    const { partitions, sampleRate, isState } = this.request;
     this.#received = new Map(this.processed);
     this.#subFrame = {
       ...this.restart(id),
+      ...(isState && this.channel.offers?.("versions") && { check_retention: true }),
       ...(partitions === undefined ? {} : { partitions: [...partitions] }),
       ...(sampleRate === undefined ? {} : { mode: "sample" as const, max_rate: sampleRate }),
     };
@@ -68,6 +70,7 @@ export class RecordSubscription extends Subscription<RecordsRequest> {
 
   /** Initializes the cursors from the start positions, and reapplies a pause. */
   #onSubbed(frame: SubbedFrame): void {
+    warnOnce(frame.warning);
     this.learnTopicIds(frame.topic_ids);
     const logStarts = new Map(this.#perTopic(frame.log_start));
     const withEarlier = new Set<string>();

@@ -31,6 +31,9 @@ import { wireFilter, wireFormat, wireFrom } from "./subscribe-options.ts";
 import { consumerRecordOf } from "./tail-record.ts";
 import { TokenSource } from "./token-source.ts";
 import { WaitingSubscription } from "./waiting-subscription.ts";
+import { checkOptions, SELECTION } from "./warnings.ts";
+
+const HANDLERS = { onStart: 1, onCaughtUp: 1, onCurrent: 1, onGap: 1, onReset: 1, onError: 1 } as const;
 
 export interface OpenedClient {
   readonly client: RecordsClient;
@@ -40,7 +43,9 @@ export interface OpenedClient {
 }
 
 /** Throws a TypeError if the URL is invalid. */
-export function openRecordsClient(address: string | undefined, { token, faults }: ConnectOptions = {}): OpenedClient {
+export function openRecordsClient(address: string | undefined, given: ConnectOptions = {}): OpenedClient {
+  checkOptions("connect", given, { token: 1, faults: 1 });
+  const { token, faults } = given;
   const page = (globalThis as { location?: { readonly origin: string } }).location;
   const url = baseUrlOf("connect()", address ?? "/");
   const tokens = token === undefined ? undefined : new TokenSource(token);
@@ -108,16 +113,20 @@ export function openRecordsClient(address: string | undefined, { token, faults }
 
   const subscribe = <Value>(topics: readonly string[], onRecords: OnRecords<Value>, options: SubscribeOptions) => {
     const { partitions, onStart, onCaughtUp, onCurrent, onGap, onReset, onError = logProblem } = options;
+    const observer = (options as { readonly [OBSERVER]?: Observer })[OBSERVER];
     const request = {
       topics,
       from: wireFrom(topics, options),
+      isState: observer?.isState,
       isForPage: true as const,
       ...definedFields({ partitions, filter: wireFilter(options), valueFormat: wireFormat(options) }),
     };
+    // A store has checked its own.
+    if (!observer) checkOptions("subscribe", options, { ...SELECTION, from: 1, ...HANDLERS });
     const subscription: WaitingSubscription = new WaitingSubscription(usedSocket(), request, {
       records: recordsHandler(onRecords, (batch) => subscription.cursor(batch.topic, batch)),
       failed: onError,
-      observer: (options as { readonly [OBSERVER]?: Observer })[OBSERVER],
+      observer,
       ...definedFields({ started: onStart, caughtUp: onCaughtUp, current: onCurrent, gap: onGap, reset: onReset }),
       released: () => producer.wake(),
       closed() {
@@ -156,7 +165,9 @@ export function openRecordsClient(address: string | undefined, { token, faults }
     },
     history: async (topic, options = {}) => readHistory(usedHttp(), socket, topic, options),
     latest: async (topic, options = {}) => readLatest(usedHttp(), socket, topic, options),
-    async produce(topic, records) {
+    async produce(topic, records, options?: object) {
+      // A condition in a third argument would be lost. The server rejects an unknown field of a record.
+      checkOptions("produce", options, {});
       const write = writeOf(records);
       usedSocket();
       return producer.write(topic, write, DEFERRED in records);

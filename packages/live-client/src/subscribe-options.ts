@@ -5,6 +5,7 @@ import { httpProblem, parseCursor } from "@vitrine/api";
 import type { DecodeOptions, From, RecordFilter, SubscribeOptions } from "./browser-types.ts";
 import { definedFields } from "./defined-fields.ts";
 import { ProblemError } from "./problem-error.ts";
+import { warnOnce } from "./warnings.ts";
 
 /** The year 1973. A smaller number is more likely meant as an offset than as a time. */
 const TIME_MS_MIN = 1e11;
@@ -29,7 +30,7 @@ export function wireFilter(options: { readonly filter?: RecordFilter | undefined
 export function wireFormat({ valueFormat }: DecodeOptions): "schema" | undefined {
   if (valueFormat === "schema") return valueFormat;
   if (valueFormat && valueFormat !== "auto")
-    console.warn(`valueFormat ${String(valueFormat)} is ignored; use "auto" or "schema"`);
+    warnOnce(`valueFormat ${String(valueFormat)} is ignored; use "auto" or "schema"`);
   return undefined;
 }
 

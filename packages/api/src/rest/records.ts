@@ -147,6 +147,7 @@ export const ReadReply = Type.Object({
   }),
   up_to_date: Type.Boolean(),
   search: Type.Optional(SearchProgress),
+  warning: Type.Optional(Type.String({ description: "a read from `end` would not select all of these keys" })),
   key_ids: Type.Optional(
     Type.Array(Type.String(), { description: "with `end`: the token's key limits, as in the `subbed` frame" }),
   ),

@@ -12,6 +12,7 @@ import { StreamReply } from "../http/stream-reply.ts";
 import { takeTurn } from "../http/take-turn.ts";
 import { LatestStates } from "../latest/latest-states.ts";
 import type { LatestRecord } from "../latest/latest-table.ts";
+import { retentionWarning } from "../latest/retention-warning.ts";
 import type { RequestContext } from "../options.ts";
 import type { ValueFormat } from "../read/format.ts";
 import { findTopicToRead, listedPartitions, ReadQuery } from "../read/read-options.ts";
@@ -20,6 +21,7 @@ import type { TailGate } from "../read/tail-gate.ts";
 import { inFormatEach } from "../schemas/decoded-records.ts";
 import { hasKey, type KeySet, selectKeys } from "../shared-tail/state/key-index.ts";
 import { addRoute } from "./add-route.ts";
+import { RecordsQuery } from "./records-of-key.ts";
 import { replies, TopicParams } from "./schemas.ts";
 
 const CHARS_PER_TURN = 64 * 1024;
@@ -31,6 +33,7 @@ const LatestQuery = querySchema({
     description: "only this stored key; if it has a value, the ETag is its version",
   }),
   key_prefix: Type.String({ maxLength: 8_000, description: "only the stored keys that start with this" }),
+  key_match: RecordsQuery.properties.key_match,
   partitions: ReadQuery.properties.partitions,
   value_format: ReadQuery.properties.value_format,
 });
@@ -38,6 +41,7 @@ const LatestQuery = querySchema({
 const LatestReply = Type.Object({
   records: ReadReply.properties.records,
   key_ids: ReadReply.properties.key_ids,
+  warning: Type.Optional(Type.String({ description: "retention will delete keys, and how to prevent it" })),
   end: Type.String({ description: "the cursor from which a read or subscription gets every later change" }),
 });
 
@@ -77,6 +81,7 @@ export function latestRoute(app: FastifyInstance, gate: TailGate): void {
         keepsStored: format !== "auto",
       };
       return gate.hold(reply, async () => {
+        const warning = await retentionWarning(context.tails.engine, topic.name);
         const { records, positions } = await statesOf(context).read(context, wanted, gate.signalOf(reply));
         const pages = selectedJson(context, topic.name, format, records, keys);
         // Read before the response starts, so that an unavailable registry gets an error status.
@@ -86,9 +91,11 @@ export function latestRoute(app: FastifyInstance, gate: TailGate): void {
           reply.header("etag", `"${(JSON.parse(first[0]!) as ReadRecord).version}"`);
         const out = new StreamReply(request, reply, "application/json; charset=utf-8");
         const keyIds = limit && query.key === undefined && { key_ids: keyIdsOf(limit) };
-        await send(out, first, pages, { ...keyIds, end: formatCursor(positions, topic.topicId) }).finally(() => {
-          if (!out.ended) out.abort();
-        });
+        await send(out, first, pages, { ...keyIds, warning, end: formatCursor(positions, topic.topicId) }).finally(
+          () => {
+            if (!out.ended) out.abort();
+          },
+        );
       });
     },
   });

@@ -28,6 +28,10 @@ const PAGE_WITH_WAITS_MS = 20_000;
 /** Read parameters that cannot be combined with a key lookup. */
 const INCOMPATIBLE_PARAMETERS = ["offset", "until", "wait", "follow", "clamp", "ids", "events"] as const;
 
+const LOOSE_MATCH =
+  "some of these keys are stored in another form, such as with quotes, which tails, forward reads and /latest do not " +
+  "match; to get the same records from all of them, pass the key as it is stored, and add key_match=stored";
+
 export const RecordsQuery = querySchema({
   ...ReadQuery.properties,
   key: Type.String({
@@ -39,6 +43,10 @@ export const RecordsQuery = querySchema({
   key_prefix: Type.String({
     maxLength: 8_000,
     description: "only records whose stored key starts with this, in log order unless `order` is set",
+  }),
+  key_match: Type.String({
+    enum: ["stored"],
+    description: "a lookup matches only the stored key, as all other reads do, and not its quoted or decoded form",
   }),
   order: Type.String({
     enum: ["newest", "oldest"],
@@ -102,7 +110,9 @@ export async function recordsOfKey(
   }
   const records = shown.map(({ record, partition: of }) => readRecord(record, of, format)).join(",");
   const keyLimit = query.key === undefined && keyLimitOf(context, "READ", topic.name);
+  const isLoose = query.key !== undefined && found.some(({ record }) => !Buffer.from(query.key!).equals(record.key!));
   const rest = {
+    ...(isLoose && { warning: LOOSE_MATCH }),
     next,
     ...(keyLimit && { key_ids: keyIdsOf(keyLimit) }),
     ...(isNewest && { end: endCursorOf(plan) }),

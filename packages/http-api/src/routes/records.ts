@@ -22,7 +22,6 @@ import { positionHeaders } from "../read/position-headers.ts";
 import {
   findTopicToRead,
   preferredWait,
-  ReadQuery,
   ValuesReadQuery,
   readOptions,
   rejectBoundedParameters,
@@ -101,8 +100,9 @@ const CursorBody = strictObject({
   cursor: Type.String({ maxLength: 400_000, description: "`next` from an earlier response" }),
 });
 
+const { order: _order, ...forwardParameters } = RecordsQuery.properties;
 const CURSOR_READS = {
-  records: { operationId: "readRecordsFrom", query: ReadQuery, schema: RecordsReply },
+  records: { operationId: "readRecordsFrom", query: querySchema(forwardParameters), schema: RecordsReply },
   values: { operationId: "readValuesFrom", query: ValuesReadQuery, schema: ValuesReply },
 };
 

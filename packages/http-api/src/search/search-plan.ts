@@ -34,6 +34,7 @@ export interface SearchTerms {
   readonly filter?: string;
   readonly key?: string;
   readonly key_prefix?: string;
+  readonly key_match?: string;
   readonly records?: string;
   readonly latest_by_key?: boolean;
   readonly order?: string;
@@ -62,7 +63,10 @@ export async function planOf(
   const keyLimit = keyLimitOf(context, "READ", topic.name);
   const order: SearchOrder = query.order === "oldest" ? "oldest" : "newest";
   if (query.latest_by_key === true) checkLatestByKey(query, order);
-  const matches = filterOf(query);
+  const { key: storedKey, ...withoutKey } = query;
+  const isStored = query.key_match === "stored";
+  const textTerms = isStored ? withoutKey : query;
+  const matches = filterOf(textTerms);
   // The progress of an index lookup would reveal where another visitor's records are.
   const key = query.key ?? requiredKey(query.filter ?? "");
   const denial = keyFilterDenial(keyLimit, { ...query, ...(key !== null && { key }) });
@@ -71,8 +75,8 @@ export async function planOf(
   const [start, end] = [beginOf(query), endOf(query)];
   const recordRanges = recordRangesOf(query);
   const serdes = serdesOf(query, await context.declaredSerdes(topic.name));
-  const storedKeys = selectKeys(keyLimit, { key_prefix: query.key_prefix });
-  const { keyHash, decoder } = await decodingOf(context, topic.name, query, serdes);
+  const storedKeys = selectKeys(keyLimit, { key_prefix: query.key_prefix, ...(isStored && { key: storedKey }) });
+  const { keyHash, decoder } = await decodingOf(context, topic.name, textTerms, serdes);
   return {
     topic,
     serdes,

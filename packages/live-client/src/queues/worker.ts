@@ -9,6 +9,7 @@ import { checkInteger, receiveRequest, TIMER_MS_MAX } from "./options.ts";
 import type { QueueCalls, ReceiveRequest } from "./queue-calls.ts";
 import type { Job, JobHandler, QueueWorker, WorkerOptions } from "./queue-types.ts";
 import { isTransient, isUnsupported, pause } from "./retry.ts";
+import { checkOptions } from "../warnings.ts";
 
 /** Below the idle timeouts of common proxies. */
 const WAIT_MS = 20_000;
@@ -31,7 +32,9 @@ export function startWorker<Value>(
   return {
     // A promise of its own, so that calling `stop` does not mark a fatal error as handled.
     done: ended.then(() => {}),
-    async stop({ timeoutMs } = {}) {
+    async stop(given = {}) {
+      checkOptions("stop", given, { timeoutMs: 1 });
+      const { timeoutMs } = given;
       checkInteger("timeoutMs", timeoutMs, 0, TIMER_MS_MAX);
       worker.stop(timeoutMs);
       await ended.catch(() => {});

@@ -4,6 +4,7 @@ import { withMatchingInitial } from "../snapshot-scope.ts";
 import { RecordList } from "./record-list.ts";
 import { RecordStore } from "./record-store.ts";
 import type { Feed, FeedStoreOptions, Store, SubscriptionState } from "./store-types.ts";
+import { checkOptions, STORE_OPTIONS } from "../warnings.ts";
 
 const KEEP_DEFAULT = 100;
 /** The default limit of `history()`. */
@@ -15,6 +16,7 @@ export function feedStore<Value = unknown>(
   topics: string | readonly string[],
   options: FeedStoreOptions<Value> = {},
 ): Store<Feed<Value>> {
+  checkOptions("useFeed(), useRecords() or feedStore", options, { ...STORE_OPTIONS, keep: 1 });
   return new FeedStore(client, [topics].flat(), withMatchingInitial("history", topics, withFeedDefaults(options)))
     .store;
 }

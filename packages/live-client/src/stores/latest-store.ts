@@ -4,6 +4,7 @@ import { Backoff } from "../backoff.ts";
 import type { ConsumerRecord, Gap, LatestState, Problem, RecordsClient } from "../browser-types.ts";
 import { activityOf } from "../client-activity.ts";
 import { scopeOf, withMatchingInitial } from "../snapshot-scope.ts";
+import { checkOptions, STORE_OPTIONS } from "../warnings.ts";
 import { KeyTable } from "./key-table.ts";
 import type { StoredState } from "./pending-writes.ts";
 import { RecordStore } from "./record-store.ts";
@@ -31,6 +32,7 @@ export function latestStore<Value = unknown>(
   topic: string,
   options: LatestStoreOptions<Value> = {},
 ): Store<Latest<Value>> & LatestFunctions<Value> {
+  checkOptions("useLatest() or latestStore", options, { ...STORE_OPTIONS, copy: 1 });
   const { store, functions } = new LatestStore(client, topic, withMatchingInitial("latest", topic, options));
   return { ...store, ...functions };
 }
