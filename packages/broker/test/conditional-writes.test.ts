@@ -165,6 +165,7 @@ test("a batch is stored whole or not at all, and a repeated key is deferred (CW2
   expect(pipelined().error).toBe("OUT_OF_ORDER_SEQUENCE_NUMBER");
   expect(send([[null], ["a", null], ["a"]], next)()).toMatchObject(at(1));
   expect(client.values("t")).toHaveLength(4);
+  expect(write("a", at(2))).toMatchObject(mismatch(at(3)));
 });
 
 test("a record that is not committed causes no mismatch (CW5)", () => {

@@ -41,7 +41,10 @@ export function conditionalBatch(
     const isDecided = () => partition.log.producers.check(check.meta).kind !== "ok";
     if (isDecided()) return batch.append(partition, check);
     const { conditions } = request;
-    const all = readRecords(check.bytes).map(({ key }) => key && { bytes: key, digest: keyDigest(key) });
+    const all = readRecords(check.bytes).map(
+      ({ key, value, timestampMs }) =>
+        key && { bytes: key, digest: keyDigest(key), timestampMs, isTombstone: value === null },
+    );
     if (conditions.some(({ index }) => !all[index])) return reject(INVALID);
     const keys = conditions.map(({ index }) => all[index]!);
     parts.keyLookups.find(partition, keys, (states) => {
@@ -64,7 +67,9 @@ export function conditionalBatch(
         });
       const { appendedRecords } = partition;
       batch.append(partition, check);
-      if (partition.appendedRecords > appendedRecords) counts.accepted += conditions.length;
+      if (partition.appendedRecords === appendedRecords) return;
+      counts.accepted += conditions.length;
+      parts.keyLookups.addAppended(partition, all);
     });
   };
   return { ...batch, append };

@@ -4,9 +4,9 @@ import type { KeyState } from "@vitrine/protocol/types";
 import type { Partition } from "@vitrine/replication";
 import type { Purgatory } from "../runtime/purgatory.ts";
 import type { Runtime } from "../runtime/runtime.ts";
-import { type Key, LatestRecords } from "./latest-records.ts";
+import { type DigestedRecord, type Key, LatestRecords } from "./latest-records.ts";
 
-/** They take 128 MB in one table, and at most twice that in many. */
+/** A key takes 38 to 92 bytes, depending on how full its table is. */
 const KEYS_MAX = 3_000_000;
 /** Short, because a connection's later responses wait too. The lookup continues, and serves the retry. */
 const WAIT_MS = 250;
@@ -58,6 +58,11 @@ export class KeyLookups {
       const message = "the leader is still reading its log to find the key's latest record; retry";
       if (entry.waiting.delete(lookup)) onResult({ error: "OFFSET_NOT_AVAILABLE", message });
     });
+  }
+
+  /** Call from `onResult`, if it has appended these records. */
+  addAppended({ state }: Partition, records: readonly (DigestedRecord | null)[]): void {
+    this.#entries.get(state)?.records?.addAppended(records);
   }
 
   #serve(role: Partition["state"], entry: Entry): void {

@@ -1,15 +1,48 @@
 import type { LatestRecord } from "@vitrine/protocol/types";
 
-export type KeyRecord = Omit<LatestRecord, "leaderEpoch">;
+type KeyRecord = Omit<LatestRecord, "leaderEpoch">;
 
 /** Two for the digest, then the offset plus one, which is negative for a tombstone, and the timestamp. */
 const SLOT_NUMBERS = 4;
-const LOAD_FACTOR_MAX = 0.75;
+/** One array of a million keys would take too long to grow within a turn. */
+const SHARDS = 64;
 
 /** The latest record of each `keyDigest`, in 32 bytes per slot and outside the garbage-collected heap. */
 export class KeyTable {
-  #slots = new Float64Array(16 * SLOT_NUMBERS);
+  readonly #shards = new Map<number, Shard>();
+
+  get size(): number {
+    return this.#shards.values().reduce((sum, { size }) => sum + size, 0);
+  }
+
+  get(digest: string): KeyRecord | null {
+    return this.#shards.get(digest.charCodeAt(14) % SHARDS)?.get(digest) ?? null;
+  }
+
+  /** The highest offset wins, so records may be added in any order. */
+  add(digest: string, record: KeyRecord): void {
+    this.#shard(digest.charCodeAt(14) % SHARDS).add(digest, record);
+  }
+
+  addAll(other: KeyTable): void {
+    for (const [index, shard] of other.#shards) this.#shard(index).addAll(shard);
+  }
+
+  #shard(index: number): Shard {
+    // Different load factors make the shards grow at different times.
+    if (!this.#shards.has(index)) this.#shards.set(index, new Shard(0.7 + (0.15 * index) / SHARDS));
+    return this.#shards.get(index)!;
+  }
+}
+
+class Shard {
+  readonly #loadFactorMax: number;
+  #slots = new Float64Array(2 * SLOT_NUMBERS);
   size = 0;
+
+  constructor(loadFactorMax: number) {
+    this.#loadFactorMax = loadFactorMax;
+  }
 
   get(digest: string): KeyRecord | null {
     const at = this.#find(bitsAt(digest, 0), bitsAt(digest, 7));
@@ -17,13 +50,12 @@ export class KeyTable {
     return end === 0 ? null : { offset: Math.abs(end) - 1, isTombstone: end < 0, timestampMs: this.#slots[at + 3]! };
   }
 
-  /** The highest offset wins, so records may be added in any order. */
   add(digest: string, { offset, isTombstone, timestampMs }: KeyRecord): void {
     this.#reserve(this.size + 1);
     this.#put(bitsAt(digest, 0), bitsAt(digest, 7), isTombstone ? -offset - 1 : offset + 1, timestampMs);
   }
 
-  addAll(other: KeyTable): void {
+  addAll(other: Shard): void {
     // Keys that arrive in slot order would form long runs in a table that is too small for all of them.
     this.#reserve(this.size + other.size);
     this.#putAll(other.#slots);
@@ -48,7 +80,7 @@ export class KeyTable {
   #reserve(keys: number): void {
     const before = this.#slots;
     let { length } = before;
-    while (keys * SLOT_NUMBERS > length * LOAD_FACTOR_MAX) length *= 2;
+    while (keys * SLOT_NUMBERS > length * this.#loadFactorMax) length *= 2;
     if (length === before.length) return;
     this.#slots = new Float64Array(length);
     this.size = 0;

@@ -23,6 +23,11 @@ export interface Key {
   readonly digest: string;
 }
 
+export interface DigestedRecord extends Key {
+  readonly timestampMs: number;
+  readonly isTombstone: boolean;
+}
+
 type Ports = Pick<Runtime, "readCold" | "findKey" | "enqueueData">;
 
 /** Each search justifies loading this much of the log. */
@@ -97,6 +102,15 @@ export class LatestRecords {
     }
     this.#start("search", this.#searchWanted());
     return null;
+  }
+
+  /** Takes the batch that was appended right after `statesOf`, which saves decoding and hashing it again. */
+  addAppended(records: readonly (DigestedRecord | null)[]): void {
+    for (const record of records) {
+      const offset = this.#unread.from++;
+      if (record)
+        this.#table.add(record.digest, { offset, timestampMs: record.timestampMs, isTombstone: record.isTombstone });
+    }
   }
 
   get #isComplete(): boolean {

@@ -123,7 +123,6 @@ export const PLANTED_BUGS = [
     is: "a condition overlooks the writes that are not committed yet",
     profile: "conditions",
     seeds: 10,
-    rule: "S110",
   },
   ...PLANTED_TRANSACTION_BUGS,
   ...PLANTED_SICK_DISK_BUGS,
