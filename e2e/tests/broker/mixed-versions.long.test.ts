@@ -78,6 +78,20 @@ async function stoppedCluster(entry: string, secure = false) {
 }
 
 describeWith(earlierRelease(), "release 0.3.0", ({ entry: earlier }) => {
+  test("a conditional write is rejected if it needs an old leader (CW3)", { timeout: 600_000 }, async () => {
+    const { start, untilPreferred, json } = await stoppedCluster(earlier);
+    for (const id of [1, 2, 3]) start(id, id === 3 ? earlier : await vitrineEntry());
+    await untilPreferred();
+    await json("/topics/led-by-both", { method: "PUT", body: JSON.stringify({ assignments: { 0: [2], 1: [3] } }) });
+    const create = (topic: string, key: string) =>
+      json(`/topics/${topic}/values?key=${key}`, { method: "POST", headers: { "if-none-match": "*" }, body: "1" });
+    expect(await create("led-by-new", "a")).toHaveProperty("version");
+    for (const topic of ["led-by-old", "led-by-both"]) {
+      for (const key of "abcd") expect(await create(topic, key)).toMatchObject({ status: 501, leader: 3 });
+      expect(await json(`/topics/${topic}/records`)).toMatchObject({ records: [] });
+    }
+  });
+
   test("PG2 it leads and follows beside upgraded nodes, and is then upgraded", { timeout: 600_000 }, async () => {
     const current = await vitrineEntry();
     const { start, stop, untilPreferred, open } = await stoppedCluster(earlier);

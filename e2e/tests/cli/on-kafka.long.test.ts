@@ -60,6 +60,16 @@ describeWith(kafkaJars(), "Apache Kafka", ({ classPath }) => {
     expect(await statusOf("?force=1")).toBe(204);
   });
 
+  test("an attached gateway rejects a conditional write, and returns no version", async () => {
+    const attached = await attachTo(kafka.bootstrapServers);
+    onTestFinished(() => attached.stop());
+    const put = (headers = {}) => attached.fetch("/topics/conditional/values?key=k", { method: "POST", headers });
+    expect(await (await put({ "if-none-match": "*" })).json()).toMatchObject({ status: 501, side_effects: "none" });
+    const response = await put();
+    expect(await response.json()).toMatchObject({ offsets: [{ first_offset: 0 }] });
+    expect(response.headers.get("etag")).toBeNull();
+  });
+
   describe("the attached HTTP API", () => {
     let gateway: FaultyGateway;
     beforeAll(async () => void (gateway = await startFaultyGateway(kafka.bootstrapServers)));

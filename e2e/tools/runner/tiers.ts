@@ -73,6 +73,7 @@ export const SLOW_UNIT_FILES: readonly string[] = [
   "packages/http-api/test/attached-acls.test.ts",
   "packages/http-api/test/authentication.test.ts",
   "packages/http-api/test/catching-up.test.ts",
+  "packages/http-api/test/conditional-writes.test.ts",
   "packages/http-api/test/delivery-model/delivery-model.test.ts",
   "packages/http-api/test/gateway-merge.test.ts",
   "packages/http-api/test/live-client.test.ts",

@@ -2,12 +2,15 @@ import { errorCode, type ErrorName, randomBelow, seededRandom, type Uuid } from 
 import type { BrokerInfo, CallResult, PartitionInfo, TopicInfo } from "@vitrine/kafka-client/engine";
 import { isBatchError, readBatchMetadata } from "@vitrine/protocol/batch";
 import {
+  CONDITIONS_TAG,
+  jsonTag,
   newProduceResponse,
   newProduceResponsePartitionProduceResponse as newPartitionResponse,
   type ProduceResponse,
 } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
 import type { ClusterMetadata, Delivery, ProduceOutcome } from "../delivery.ts";
+import type { NewRecord } from "../new-record.ts";
 import { Sender, type SenderOptions, type SenderRequest, type Submission } from "./sender.ts";
 import { SequencerPool } from "./sequencers.ts";
 
@@ -53,13 +56,17 @@ class Harness {
     });
   }
 
-  submit(partition: number, count = 1, more: Partial<Delivery & Submission> & { size?: number } = {}): void {
+  submit(
+    partition: number,
+    count = 1,
+    more: Partial<Delivery & Submission & NewRecord> & { size?: number } = {},
+  ): void {
     const { size = 4, acks = "all", timeoutMs = 1_000, isAtomic = false, identity, shouldWithdraw } = more;
     const first = this.recordCount;
     const records = Array.from({ length: count }, () => {
       const value = Buffer.alloc(size);
       value.writeUInt32BE(this.recordCount++);
-      return { key: null, value, headers: [], timestampMs: 0 };
+      return { key: null, value, headers: [], timestampMs: 0, ...(more.condition && { condition: more.condition }) };
     });
     const onOutcome: Submission["onOutcome"] = (index, length, outcome) => {
       for (let at = 0; at < length; at++) {
@@ -394,4 +401,38 @@ test.each([
   harness.nowMs += 1_000;
   harness.setLeader(0, 2, 1);
   expect(finalResults(harness)).toEqual(results);
+});
+
+const CREATE = { condition: { expected: null, partitionCount: 1, text: "*" } };
+
+function rejectFirstCondition({ sender, nowMs }: Harness, request: SenderRequest): void {
+  const row = newPartitionResponse({ index: 0, errorCode: errorCode("OPERATION_NOT_ATTEMPTED"), baseOffset: -1 });
+  const unknownTags = [jsonTag(CONDITIONS_TAG, { failed: [{ index: 0, reason: "mismatch", current: null }] })];
+  sender.onResponse(request, responseOf([Object.assign(row, { unknownTags })]), nowMs);
+}
+
+test("the neighbours of a failed condition are resent with the same sequence, and alone (PR21 PR22)", () => {
+  const h = new Harness(1);
+  for (const more of [CREATE, {}, CREATE, CREATE]) h.submit(0, 1, more);
+  const [conditional, plain] = h.poll();
+  h.respond(plain!);
+  h.submit(0, 1, CREATE);
+  rejectFirstCondition(h, conditional!);
+  h.respond(h.poll()[0]!, () => "OFFSET_NOT_AVAILABLE");
+  const [resent] = h.poll(10);
+  expect(readBatchMetadata(resent!.first.bytes)).toMatchObject({ producerId: 0, baseSequence: 0, recordCount: 2 });
+  h.respond(resent!);
+  h.poll();
+  expect(h.results()).toEqual(["OPERATION_NOT_ATTEMPTED none", "ok", "ok", "ok", "pending"]);
+});
+
+test("a new leader's rejection of a condition resolves an unknown outcome (PR23)", () => {
+  const h = new Harness(1);
+  h.submit(0, 2, CREATE);
+  h.poll();
+  h.setLeader(0, 2, 1);
+  rejectFirstCondition(h, h.poll()[0]!);
+  h.respond(h.poll()[0]!);
+  h.poll();
+  expect(h.results()).toEqual(["OPERATION_NOT_ATTEMPTED none", "ok"]);
 });
