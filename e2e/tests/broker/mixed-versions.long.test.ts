@@ -78,7 +78,7 @@ async function stoppedCluster(entry: string, secure = false) {
 }
 
 describeWith(earlierRelease(), "release 0.3.0", ({ entry: earlier }) => {
-  test("a conditional write is rejected if it needs an old leader (CW3)", { timeout: 600_000 }, async () => {
+  test("a conditional write is rejected if it needs an old leader (GW3)", { timeout: 600_000 }, async () => {
     const { start, untilPreferred, json } = await stoppedCluster(earlier);
     for (const id of [1, 2, 3]) start(id, id === 3 ? earlier : await vitrineEntry());
     await untilPreferred();

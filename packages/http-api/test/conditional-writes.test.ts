@@ -37,7 +37,7 @@ test("only a write of one keyed record has a version", async () => {
     expect(results.map(({ version }) => typeof version)).toEqual(["string", "undefined", "undefined"]);
 });
 
-test("of identical concurrent writes, one per key succeeds, and the others get its version (PR22 CW8)", async () => {
+test("of identical concurrent writes, one per key succeeds, and the others get its version (PR22 GW8)", async () => {
   const t = await conditionalTopic(site);
   const race = async (key: string, version?: string) => {
     const results = await Promise.all(range(5).map(() => t.send({ key, value: 1 }, matching(version))));
@@ -68,7 +68,7 @@ test.each<[string, object, string?, unknown?]>([
   ["omit the partition", NEW, `partitions/${AWAY}/records`],
   ["use Idempotency-Key", { ...NEW, "producer-id": "p", "producer-epoch": "0", "producer-seq": "0" }],
 ])(
-  "an unusable condition writes nothing: %s (CW1)",
+  "an unusable condition writes nothing: %s (GW1)",
   async (...[text, headers, path, body = { key: "k", value: 1 }]) => {
     const t = await conditionalTopic(site);
     const { type, detail, hint } = await t.send(body, headers, path);
@@ -84,7 +84,7 @@ test("a condition in an envelope or on a transaction is rejected", async () => {
   expect((await t.send(body, NEW, "../../transactions:run")).type).toBe("/problems/unsupported-precondition");
 });
 
-test("a caller that may not read the key gets the same 403 whether or not it has a value (CW2)", async () => {
+test("a caller that may not read the key gets the same 403 whether or not it has a value (GW2)", async () => {
   const t = await conditionalTopic(site);
   const tokenFor = async (...grants: object[]) => {
     const body = { grants: [{ operations: ["WRITE"] }, ...grants].map((one) => ({ topics: [t.name], ...one })) };
@@ -119,7 +119,7 @@ test("a page of another origin may send a condition, and read the ETag", async (
   }
 });
 
-test.each(["Produce", "ListOffsets"] as const)("a broker that ignores the tags of %s gives 501 (CW3)", async (api) => {
+test.each(["Produce", "ListOffsets"] as const)("a broker that ignores the tags of %s gives 501 (GW3)", async (api) => {
   const t = await conditionalTopic(site);
   interceptNext(site, api, (forward, body) => {
     const { topics, topicData } = body as Partial<ListOffsetsRequest & ProduceRequest>;
@@ -130,7 +130,7 @@ test.each(["Produce", "ListOffsets"] as const)("a broker that ignores the tags o
   expect(await t.records()).toEqual([]);
 });
 
-test("a version of a deleted topic neither creates it nor matches in its successor (CW4)", async () => {
+test("a version of a deleted topic neither creates it nor matches in its successor (GW4)", async () => {
   const t = await conditionalTopic(site, 1);
   const old = matching((await t.put(1)).version);
   await site.admin("DELETE", `/topics/${t.name}`);
@@ -143,7 +143,7 @@ test("a version of a deleted topic neither creates it nor matches in its success
 });
 
 test.each([1, 2, 3])(
-  "conditions agree with /latest for a key in several partitions, seed %i (CW5 CW6)",
+  "conditions agree with /latest for a key in several partitions, seed %i (GW5 GW6)",
   async (seed) => {
     const [t, random, nowMs] = [await conditionalTopic(site), seededRandom(seed), Date.now()];
     const versions = new Map<unknown, string | undefined>();
@@ -168,7 +168,7 @@ test.each([1, 2, 3])(
   },
 );
 
-test("an explicit timestamp is stored, unless another partition would hide the record (CW6)", async () => {
+test("an explicit timestamp is stored, unless another partition would hide the record (GW6)", async () => {
   const [t, timestamp] = [await conditionalTopic(site), Date.now()];
   await t.put(1, {}, { partition: AWAY, timestamp });
   const condition = matching((await t.put(2, {}, { timestamp: timestamp + 9 })).version);
@@ -177,7 +177,7 @@ test("an explicit timestamp is stored, unless another partition would hide the r
   expect(await t.latest()).toMatchObject({ value: 4, timestamp: timestamp + 1 });
 });
 
-test("with LogAppendTime, a write waits for another partition's timestamp to pass (CW6)", async () => {
+test("with LogAppendTime, a write waits for another partition's timestamp to pass (GW6)", async () => {
   const t = await conditionalTopic(site);
   await t.put(null, {}, { partition: AWAY, timestamp: Date.now() + 600_000 });
   await site.admin("PATCH", `/topics/${t.name}/config`, { "message.timestamp.type": "LogAppendTime" });
@@ -187,7 +187,7 @@ test("with LogAppendTime, a write waits for another partition's timestamp to pas
 test.each([
   ["CreateTime", [AWAY, THIRD], undefined],
   ["LogAppendTime", [AWAY], expect.stringContaining(`remains in partition ${THIRD}`) as string],
-])("a tombstone deletes the older value of another partition, or warns: %s (CW7)", async (type, deleted, warning) => {
+])("a tombstone deletes the older value of another partition, or warns: %s (GW7)", async (type, deleted, warning) => {
   const t = await conditionalTopic(site, 3, { "cleanup.policy": "compact" });
   await t.put(1, {}, { partition: THIRD, timestamp: Date.now() - 1_000 });
   const { version } = await t.put(2, {}, { partition: AWAY });
@@ -197,7 +197,7 @@ test.each([
   expect(new Set(tombstones.map(({ partition }) => partition))).toEqual(new Set(deleted));
 });
 
-test("a create succeeds if the hidden value of its partition is deleted after the check (CW8)", async () => {
+test("a create succeeds if the hidden value of its partition is deleted after the check (GW8)", async () => {
   const [t, older] = [await conditionalTopic(site), { partition: HOME, timestamp: Date.now() - 1_000 }];
   await t.put(1, {}, older);
   await t.put(null, {}, { partition: AWAY });
@@ -209,7 +209,7 @@ test.each([
   [HOME, "commitTransaction", 412],
   [AWAY, "commitTransaction", 412],
   [AWAY, "abortTransaction", 201],
-] as const)("a transaction in partition %i delays the decision until its %s (CW8)", async (partition, end, status) => {
+] as const)("a transaction in partition %i delays the decision until its %s (GW8)", async (partition, end, status) => {
   const t = await conditionalTopic(site);
   const producer = new Producer(site.engine, { transactionalId: t.name });
   await producer.initTransactions();
@@ -222,7 +222,7 @@ test.each([
 });
 
 test.each(["Produce", "ListOffsets"] as const)(
-  "partitions that are added before the %s are checked (CW8)",
+  "partitions that are added before the %s are checked (GW8)",
   async (api) => {
     for (const isTaken of [true, false]) {
       const t = await conditionalTopic(site);
@@ -238,14 +238,14 @@ test.each(["Produce", "ListOffsets"] as const)(
   },
 );
 
-test("a failed check of the other partitions is repeated (CW5)", async () => {
+test("a failed check of the other partitions is repeated (GW5)", async () => {
   const t = await conditionalTopic(site);
   const { version } = await t.put(1, {}, { partition: AWAY });
   interceptNext(site, "ListOffsets", async () => LOST);
   expect(await t.put(2, NEW)).toMatchObject(conflict(version));
 });
 
-test("a retry of the winner returns its version, wherever the key has moved since (CW9)", async () => {
+test("a retry of the winner returns its version, wherever the key has moved since (GW9)", async () => {
   const t = await conditionalTopic(site);
   const create = () => t.put(1, { ...NEW, "idempotency-key": "create" });
   const created = await create();
@@ -285,7 +285,7 @@ test("after a lost response, the winner succeeds, and only a certain loser gets 
   }
 });
 
-test("a frame's conditional writes share one check and one Produce request (CW5)", async () => {
+test("a frame's conditional writes share one check and one Produce request (GW5)", async () => {
   const t = await conditionalTopic(site);
   const spy = vi.spyOn(site.engine, "call");
   onTestFinished(() => spy.mockRestore());

@@ -1,4 +1,4 @@
-/** Turns a condition on a key's latest record in a topic into one that a single leader can check (CW5, CW6). */
+/** Turns a condition on a key's latest record in a topic into one that a single leader can check (GW5, GW6). */
 import { formatVersion } from "@vitrine/api";
 import { conditionMismatch, conditionUndecided, type Failure, failureOf } from "@vitrine/kafka-client";
 import type { NewRecord, PartitionStates } from "@vitrine/kafka-client";

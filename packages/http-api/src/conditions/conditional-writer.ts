@@ -1,4 +1,4 @@
-/** Checks a topic's other partitions, and then has one leader decide a batch of conditional writes (CW5 to CW9). */
+/** Checks a topic's other partitions, and then has one leader decide a batch of conditional writes (GW5 to GW9). */
 import { Backoff, conditionUndecided, KafkaError, KeyStates } from "@vitrine/kafka-client";
 import { type Delivery, type Failure, type NewRecord, type PartitionStates } from "@vitrine/kafka-client";
 import { type ProduceOutcome, type Producer, retry, unknownTopic } from "@vitrine/kafka-client";
@@ -103,7 +103,7 @@ export class ConditionalWriter {
     return { topic, partition, states: isUsual ? null : await this.#states.of(topic, keys, null) };
   }
 
-  /** CW7: each copy has the timestamp of the value that it deletes, so that it hides no later write. */
+  /** GW7: each copy has the timestamp of the value that it deletes, so that it hides no later write. */
   async #deleteHidden(delivery: Delivery, write: ConditionalWrite, states: PartitionStates, { isStamped = false }) {
     if (write.record.value !== null) return undefined;
     const hidden = latestFirst(states).filter(

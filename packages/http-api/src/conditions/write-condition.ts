@@ -1,4 +1,4 @@
-/** Reads the condition of a write, and rejects one that cannot be used (CW1 to CW3). */
+/** Reads the condition of a write, and rejects one that cannot be used (GW1 to GW3). */
 import { parseVersion, type RecordVersion } from "@vitrine/api";
 import { denialOf, type Identity } from "@vitrine/http-server";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
@@ -61,7 +61,7 @@ export function placeConditional(
   return [{ ...envelope, partition }];
 }
 
-/** CW4: all writers with the same condition must meet at one leader. */
+/** GW4: all writers with the same condition must meet at one leader. */
 export function decidingPartition(topic: TopicInfo, key: Uint8Array, condition: Condition): number {
   return isVersionOf(topic, condition) ? condition.partition : partitionOfKey(key, topic.partitions.length);
 }
