@@ -68,7 +68,7 @@ export class Batch {
     return this.#mayBeWritten;
   }
 
-  /** Encoded once, so that every attempt sends the same bytes. */
+  /** The same for every attempt. */
   get bytes(): Uint8Array {
     const { compression = "none" } = this.delivery;
     return (this.#bytes ??= buildBatch(this.records, { ...this.identity, compression }));
@@ -113,7 +113,11 @@ export class Batch {
       else if (!mustRetry) return this.#fail(failure);
     }
     this.#mayBeWritten ||= hadEffects;
-    if (hadEffects) this.#lost = { epoch: this.#sentInEpoch, result };
+    if (hadEffects) {
+      this.#lost = { epoch: this.#sentInEpoch, result };
+      // A leader in this process writes its base offset into the bytes, and no leader would accept them again.
+      this.#bytes = null;
+    }
     this.#rejection = failure;
     return this.#backOff(nowMs);
   }
