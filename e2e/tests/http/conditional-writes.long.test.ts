@@ -73,7 +73,6 @@ test("8 clients that each add 1 a hundred times end at 800, through kills", { ti
     ...Array.from({ length: CLIENTS }, (_, client) => count(client % 2 ? inFrame : overHttp)),
   ]);
 
-  console.log(totalsAtKills);
   expect(totalsAtKills[1]).toBeLessThan(CLIENTS * INCREMENTS);
   const { records } = await cluster.json<Counts>(`${PATH}?limit=10000`);
   expect(records!.map(({ value }) => value)).toEqual(Array.from({ length: 801 }, (_, value) => value));
