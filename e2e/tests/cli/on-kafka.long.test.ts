@@ -1,6 +1,7 @@
 /** Suites that need only a plain Apache Kafka broker share this one. Each uses topics and groups of its own. */
 import { ZERO_UUID } from "@vitrine/core";
 import { openKafkaEngine, parseServers } from "@vitrine/kafka-client/network-engine";
+import { connectRecords, latestStore } from "@vitrine/live-client/browser";
 import { ApiKey, newMetadataRequest } from "@vitrine/protocol";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { SaslPeer } from "../../../packages/broker/test/listener/sasl-peer.ts";
@@ -47,6 +48,19 @@ describeWith(kafkaJars(), "Apache Kafka", ({ classPath }) => {
       return (await peer.request(ApiKey.Metadata, 12, request))!.topics;
     };
     expect(await firstTopicsOf(cluster)).toEqual(await firstTopicsOf(kafka));
+  });
+
+  test("a page's store can set and delete, and its update is rejected", async () => {
+    const attached = await attachTo(kafka.bootstrapServers);
+    onTestFinished(() => attached.stop());
+    await attached.fetch("/topics/cards", json("PUT", { partitions: 2, config: { "cleanup.policy": "compact" } }));
+    const client = connectRecords(attached.url);
+    onTestFinished(() => client.close());
+    const store = latestStore(client, "cards");
+    await Promise.all([store.set("a", 1), store.set("b", 2), store.delete("b")]);
+    const problem = { status: 501, side_effects: "none", detail: expect.stringMatching(/Kafka|attach/) };
+    for (const key of ["a", "b"]) await expect(store.update(key, () => 3)).rejects.toMatchObject({ problem });
+    expect([...store.getSnapshot().values]).toEqual([["a", 1]]);
   });
 
   test("an attached gateway protects _schemas unless its deletion is forced", async () => {

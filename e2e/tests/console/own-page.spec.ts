@@ -71,17 +71,23 @@ test("an EventSource resumes after its server stops and starts again", async ({ 
 });
 
 test("order updates and van positions from one page appear on every page", async ({ context }) => {
+  await cluster.json("/topics/board", { method: "PUT", body: '{"config":{"cleanup.policy":"compact"}}' });
   const [here, there] = [await context.newPage(), await context.newPage()];
   for (const page of [here, there]) await page.goto(`http://localhost:${site.port}/orders.html`);
+  // A redraw replaces the cards, so each click waits for the last one.
+  const untilLive = () => expect(there.getByRole("status")).toHaveText("live");
+  await untilLive();
   await here.getByRole("button", { name: "New order" }).click();
   const columns = there.locator("section");
   await columns.nth(0).getByRole("button").click();
   await expect(here.locator("section").nth(1).getByRole("button")).toHaveCount(1);
   await there.reload();
   await expect(columns.nth(1).getByRole("button")).toHaveCount(1);
-  for (const step of [1, 2]) await columns.nth(step).getByRole("button").click();
+  for (const step of [1, 2]) {
+    await untilLive();
+    await columns.nth(step).getByRole("button").click();
+  }
   await expect(here.locator("main button")).toHaveCount(0);
-  await expect(there.getByRole("status")).toHaveText("live");
 
   for (const page of [here, there]) await page.goto(`http://localhost:${site.port}/map.html`);
   await here.getByRole("button", { name: "Send a van" }).click();

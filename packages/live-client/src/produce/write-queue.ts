@@ -211,9 +211,11 @@ export class WriteQueue {
     if (isPlain) {
       const call = topic.calls.shift()!;
       // On that route, an older server would ignore the condition.
-      if (isConditional(call)) return void call.settle(noConditionalWrites());
-      topic.isPosting = true;
-      call.post(() => (topic.isPosting = false));
+      if (isConditional(call)) call.settle(noConditionalWrites());
+      else {
+        topic.isPosting = true;
+        call.post(() => (topic.isPosting = false));
+      }
       return;
     }
     const calls = topic.calls.splice(0, layout ? count : 0);

@@ -61,7 +61,9 @@ test("values keep their identity until they change", async () => {
 
 test("sets overlap in their key's partition, and other writes wait for their turn (SW3)", async () => {
   const { page, store, add } = await open();
-  void [store.set("k", 1), store.set("k", 2), store.delete("k"), add(), add()];
+  void Promise.all([store.set("k", 1), store.set("k", 2), store.delete("k")]);
+  add();
+  add();
   const sent = () => page.requests.map(({ record }) => record);
   expect(sent()).toEqual([1, 2].map((value) => ({ key: "k", value, partition: 0 })));
   await page.roundTrip().then(() => page.roundTrip());

@@ -37,8 +37,8 @@ export class StoreWriter<Value> {
   }
 
   readonly functions: LatestWrites<Value> = {
-    set: async (key, value) => void (await this.#add(key, { json: jsonOf("set", value) })),
-    delete: async (key) => void (await this.#add(key, { json: undefined })),
+    set: async (key, value) => this.#add(key, { json: jsonOf("set", value) }).then(() => {}),
+    delete: (key) => this.#add(key, { json: undefined }).then(() => {}),
     update: async (key, change) =>
       valueOf<Value>(await this.#add(key, { json: undefined, change: (json) => changedJson(json, change) })),
   };

@@ -9,7 +9,7 @@ import type { LatestStoreOptions } from "./store-types.ts";
 export type Json = string | undefined;
 
 const PROBLEMS = {
-  late: [0, "store-timeout", "the store was not current for 40 s; check the connection and the cluster"],
+  late: [0, "store-timeout", "the store has not caught up after 40 s; check the connection and the cluster"],
   contended: [
     412,
     "too-many-conflicts",
