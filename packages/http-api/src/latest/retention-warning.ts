@@ -28,7 +28,8 @@ export async function retentionWarning(engine: Engine, name: string): Promise<st
   return (
     `the topic ${name} deletes records ${limits.join(" or ")}, so a key that is not written again will disappear. ` +
     "To keep only the latest record of each key, permanently, run " +
-    `\`npx vitrine topics alter ${name} --config cleanup.policy=compact\`; every new record then needs a key`
+    `\`npx vitrine topics alter ${name} --config cleanup.policy=compact\`, with --url for another server than ` +
+    "the default one. Every new record then needs a key"
   );
 }
 

@@ -1,0 +1,122 @@
+/** Every kind of reader learns that its partitions are unavailable, and that they are back. */
+import { connect, latestStore } from "@vitrine/live-client/browser";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { Network } from "../../../packages/http-api/test/page-site.ts";
+import { attachTo } from "../../fixtures/cluster/attached.ts";
+import { type RunningCluster, type Served, startCluster } from "../../fixtures/cluster/cluster.ts";
+import { commandLine } from "../../fixtures/cluster/command-line.ts";
+import { createTopic, json } from "../../fixtures/cluster/topics.ts";
+import { kafkaJars } from "../../fixtures/kafka/kafka-jars.ts";
+import { startKafka } from "../../fixtures/kafka/kafka-peer.ts";
+import { describeWith } from "../../fixtures/system/prerequisite.ts";
+
+/** Starts readers on all transports, disturbs the cluster, and ends that with the function that `disturb` returns. */
+async function expectReports(server: Served, topic: string, disturb: () => Promise<() => unknown>) {
+  const seen = new Map<string, boolean>();
+  const network = new Network(Number(new URL(server.url).port), true);
+  const [socket, sse, ended] = [connect(server.url), connect(await network.listen()), new AbortController()];
+  onTestFinished(() => {
+    for (const one of [socket, sse, network]) one.close();
+    ended.abort();
+  });
+  const reporter = (name: string) => {
+    seen.set(name, false);
+    return { onCurrent: (isCurrent: boolean) => void seen.set(name, isCurrent) };
+  };
+  const startPages = (when: string) => {
+    socket.subscribe(topic, () => {}, reporter(`socket ${when}`));
+    sse.subscribe(topic, () => {}, reporter(`fallback ${when}`));
+    socket.joinGroup(`${topic}-${when}`, topic, () => {}, reporter(`group ${when}`));
+    latestStore(socket, topic).subscribe(({ isCurrent }) => seen.set(`store ${when}`, isCurrent));
+  };
+  const follow = async (query: string) => {
+    const { body } = await server.fetch(`/topics/${topic}/records?${query}`, { signal: ended.signal });
+    seen.set(query, true);
+    for await (const text of body!.pipeThrough(new TextDecoderStream()))
+      for (const [, list] of text.matchAll(/"unavailable":\[(.*?)\]/g)) seen.set(query, list === "");
+  };
+  const untilAll = (wanted: boolean, timeout: number) =>
+    expect.poll(() => [...seen].filter(([, isCurrent]) => isCurrent !== wanted), { timeout }).toEqual([]);
+  const members = `/groups/${topic}-poll/members`;
+  const { member } = await server.json<{ member: string }>(members, json("POST", { topics: [topic] }));
+  const polls = [`${members}/${member}/records`, `/topics/${topic}/records`].map(async (path) => {
+    const { status, headers } = await server.fetch(`${path}?wait=60s&availability=1`);
+    return status === 503 || headers.get("up-to-date") === "false";
+  });
+  for (const query of ["accept=text/event-stream", "follow=1&availability=1"]) {
+    seen.set(query, false);
+    follow(query).catch(() => {});
+  }
+  startPages("before");
+  await untilAll(true, 30_000);
+  const restore = await disturb();
+  const startMs = performance.now();
+  try {
+    await untilAll(false, 10_000);
+    startPages("during");
+    expect(await Promise.all(polls)).toEqual([true, true]);
+    expect(performance.now() - startMs).toBeLessThan(15_000);
+    await untilAll(false, 1_000);
+  } finally {
+    await restore();
+  }
+  await untilAll(true, 45_000);
+}
+
+describe("three brokers", () => {
+  let cluster: RunningCluster;
+  beforeAll(async () => void (cluster = await startCluster({ args: ["--brokers", "3"] })));
+  afterAll(() => cluster.stop());
+
+  test.each(["refuse", "hang"])("an injected outage is reported: %s", async (outage) => {
+    await createTopic(cluster, outage);
+    const headers = { authorization: `Bearer ${cluster.ready.token}` };
+    await expectReports(cluster, outage, async () => {
+      const { id } = await cluster.json<{ id: number }>("/faults", { ...json("POST", { outage }), headers });
+      return () => cluster.fetch(`/faults/${id}`, { method: "DELETE", headers });
+    });
+  });
+
+  test("the command in a retention warning ends the warning, and keeps the state", async () => {
+    const latest = () => cluster.json<{ warning?: string; records: unknown[] }>("/topics/cards/latest");
+    await cluster.fetch(
+      "/topics/cards/records",
+      json(
+        "POST",
+        [1, 2].map((value) => ({ key: "a", value })),
+      ),
+    );
+    const { run } = await commandLine(() => ({ env: { VITRINE_URL: cluster.url } }));
+    const command = /`npx vitrine (.*)`/.exec((await latest()).warning!)![1]!;
+    expect(await run(command.split(" "))).toMatchObject({ code: 0 });
+    expect(await latest()).toEqual({ records: [expect.objectContaining({ value: 2 })], end: expect.any(String) });
+  });
+
+  test.each([
+    ["freeze", [2], "unfreeze"],
+    ["kill", [2], "restart"],
+    ["kill", [1, 2, 3], "restart"],
+  ])("a %s of the brokers %j is reported", async (action, ids, undo) => {
+    const topic = `${action}-${ids.length}`;
+    const control = (name: string) => Promise.all(ids.map((id) => cluster.control(`/brokers/${id}/${name}`)));
+    await createTopic(cluster, topic, { partitions: 3, replication: 1 });
+    await expectReports(cluster, topic, () => control(action).then(() => () => control(undo)));
+  });
+});
+
+describeWith(kafkaJars(), "Apache Kafka", ({ classPath }) => {
+  test("retention and a frozen broker are reported", async () => {
+    const settings = { "group.initial.rebalance.delay.ms": "0", "offsets.topic.num.partitions": "1" };
+    const kafka = await startKafka(classPath, { brokers: 1, settings });
+    onTestFinished(() => kafka.stop());
+    const attached = await attachTo(kafka.bootstrapServers);
+    onTestFinished(() => attached.stop());
+    await createTopic(attached, "frozen", { replication: 1 });
+    const { process: broker } = kafka.brokers[0]!;
+    await expectReports(attached, "frozen", async () => {
+      await expect.poll(() => attached.json("/topics/frozen/latest"), { timeout: 15_000 }).toHaveProperty("warning");
+      broker.kill("SIGSTOP");
+      return () => broker.kill("SIGCONT");
+    });
+  });
+});
