@@ -1,5 +1,5 @@
 /**
- * The writes of a latest store that are not in its records yet (SW1 to SW7). A state machine without a clock or I/O:
+ * The writes of a latest store that are not in its records yet (PW1 to PW7). A state machine without a clock or I/O:
  * events only change the state, and `step` returns what to do.
  */
 import { parseVersion } from "@vitrine/api";
@@ -199,7 +199,7 @@ function hasArrived(key: string, ranges: readonly ProducedRange[], stored: Store
   );
 }
 
-/** The value after the writes. A sent update keeps its result, because the record may already be its own (SW2). */
+/** The value after the writes. A sent update keeps its result, because the record may already be its own (PW2). */
 function apply(writes: readonly Queued[], record: ConsumerRecord | undefined, isKnown: boolean): Json {
   let json = record && JSON.stringify(record.value);
   for (const write of writes) {

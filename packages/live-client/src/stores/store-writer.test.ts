@@ -31,7 +31,7 @@ async function open(fields = {}, options: LatestStoreOptions = {}) {
   };
 }
 
-test("a write shows within its call, and is pending until its record arrives (SW1, SW4)", async () => {
+test("a write shows within its call, and is pending until its record arrives (PW1, PW4)", async () => {
   const { page, state, listener } = await open({ sender: "ann" });
   const [before, value] = [ref(state()).value, [6]];
   const outcome = outcomeOf(before.set("k", value));
@@ -59,7 +59,7 @@ test("values keep their identity until they change", async () => {
   expect(page.shown()).toBe(values.get("k"));
 });
 
-test("sets overlap in their key's partition, and other writes wait for their turn (SW3)", async () => {
+test("sets overlap in their key's partition, and other writes wait for their turn (PW3)", async () => {
   const { page, store, add } = await open();
   void Promise.all([store.set("k", 1), store.set("k", 2), store.delete("k")]);
   add();
@@ -72,7 +72,7 @@ test("sets overlap in their key's partition, and other writes wait for their tur
   expect(sent()).toEqual([{ key: "k", value: 2, ifNoneMatch: "*", [DEFERRED]: true }]);
 });
 
-test("an update without a listener loads the store, and then releases it (SW7)", async () => {
+test("an update without a listener loads the store, and then releases it (PW7)", async () => {
   const page = new ModelPage((await open()).topic);
   const change = vi.fn(increment);
   const outcome = outcomeOf(page.store.update("k", change));
@@ -87,7 +87,7 @@ test("an update without a listener loads the store, and then releases it (SW7)",
   ]);
 });
 
-test("a write resolves after an unmount, also if its record is never delivered (SW4)", async () => {
+test("a write resolves after an unmount, also if its record is never delivered (PW4)", async () => {
   const { topic, page, store, leave } = await open();
   const outcome = outcomeOf(store.set("unreadable", 1));
   leave();
@@ -104,7 +104,7 @@ test.each([
   [{ partition: 1 }, {}, {}],
   [{}, {}, DONE],
   [{ version: "0.0.0.second" }, {}, {}],
-])("the receipt %j in a store with %j gives %o (SW4)", async (range, options, expected) => {
+])("the receipt %j in a store with %j gives %o (PW4)", async (range, options, expected) => {
   const { page, store } = await open({}, options);
   const outcome = outcomeOf(store.set("x", 1));
   page.requests[0]!.resolve([{ partition: 0, lastOffset: 0, ...range }]);
@@ -112,7 +112,7 @@ test.each([
   expect(outcome).toStrictEqual(expected);
 });
 
-test("an update reads its key if the subscription does not explain the conflict (SW5)", async () => {
+test("an update reads its key if the subscription does not explain the conflict (PW5)", async () => {
   const { topic, page, add } = await open();
   topic.log[0] = undefined;
   topic.append("other", 9);
@@ -123,7 +123,7 @@ test("an update reads its key if the subscription does not explain the conflict 
   expect(outcome).toEqual({ value: 1 });
 });
 
-test("an update ends at its 1,000th conflict, and a later one continues (SW5)", async () => {
+test("an update ends at its 1,000th conflict, and a later one continues (PW5)", async () => {
   const { topic, page, add } = await open();
   const outcomes = [add()];
   await tick();
@@ -140,7 +140,7 @@ test("an update ends at its 1,000th conflict, and a later one continues (SW5)", 
   ]);
 });
 
-test("an update retries a transient error for 40 s (SW5)", async () => {
+test("an update retries a transient error for 40 s (PW5)", async () => {
   const { page, add } = await open();
   const outcome = add();
   for (let seconds = 0; seconds <= 40; seconds++) {
@@ -155,7 +155,7 @@ test.each<[string, (page: ModelPage<unknown>) => void, number]>([
   ["store-timeout", (page) => page.reconnect(), 40_000],
   ["client-closed", (page) => page.setStatus({ state: "closed" }), 0],
   ["failed", (page) => page.reader!.options.onError!(problem(422)), 0],
-])("the error %s states whether each write was stored (SW6)", async (slug, interrupt, ms) => {
+])("the error %s states whether each write was stored (PW6)", async (slug, interrupt, ms) => {
   const { page, store, add } = await open();
   const outcomes = [outcomeOf(store.set("k", 1)), add()];
   const unconfirmed = outcomeOf(store.set("other", 1));
@@ -171,7 +171,7 @@ test.each<[string, (page: ModelPage<unknown>) => void, number]>([
   expect([page.shown(), unconfirmed, page.requests.length]).toStrictEqual([5, {}, 1]);
 });
 
-test("at most 10,000 writes are pending (SW6)", async () => {
+test("at most 10,000 writes are pending (PW6)", async () => {
   const { page, add } = await open();
   const outcomes = Array.from({ length: 10_001 }, add);
   await page.roundTrip();
@@ -179,7 +179,7 @@ test("at most 10,000 writes are pending (SW6)", async () => {
 });
 
 test.each(["user", "lostKeys"])(
-  "after a change of %s, earlier writes are neither shown nor sent (SW7)",
+  "after a change of %s, earlier writes are neither shown nor sent (PW7)",
   async (name) => {
     const { topic, page, store, add } = await open();
     const outcomes = [outcomeOf(store.set("other", 1)), add()];
@@ -202,7 +202,7 @@ test.each<[string, (list: number[]) => unknown]>([
   ["returns NaN", () => [NaN]],
   ["returns bytes", () => new Uint8Array(1)],
   ["returns a function", () => increment],
-])("a change that %s fails alone (SW8)", async (_name, change) => {
+])("a change that %s fails alone (PW8)", async (_name, change) => {
   const { page, store } = await open({ value: [5] });
   const outcomes = [change, (list: number[]) => list.push(6) && list].map((one) =>
     outcomeOf(store.update("k", one as never)),
@@ -235,7 +235,7 @@ test.each<[object, object, string]>([
   [{}, { filter: { key_prefix: "x" } }, "filter"],
   [{}, { valueFormat: "schema" }, "schema"],
   [{}, { enabled: false }, "enabled"],
-])("an update of the record %o in a store with %j is rejected (SW8)", async (fields, options, text) => {
+])("an update of the record %o in a store with %j is rejected (PW8)", async (fields, options, text) => {
   const { page, store } = await open(fields, options);
   await expect(store.update("k", increment)).rejects.toHaveProperty("message", expect.stringContaining(text));
   expect([page.requests, page.shown()]).toEqual([[], 5]);
@@ -251,7 +251,7 @@ test("digits in strings, and numbers that a double holds, can be updated", async
   expect(outcome).toEqual({ value: 6 });
 });
 
-test("an export has no pending values, and continues as initial, even without versions (SW1)", async () => {
+test("an export has no pending values, and continues as initial, even without versions (PW1)", async () => {
   const { topic, store } = await open();
   void store.set("k", 9);
   const initial = JSON.parse(JSON.stringify(store.toInitial()).replace("version", "other"));
@@ -276,7 +276,7 @@ test("an export during a backlog does not skip a compacted tombstone (CS7)", asy
   expect([...next.store.getSnapshot().values.keys()]).toEqual(["x", "y"]);
 });
 
-test("a set resolves with its own record, before the store has caught up (SW4)", async () => {
+test("a set resolves with its own record, before the store has caught up (PW4)", async () => {
   const { topic, page, store } = await open();
   page.reconnect();
   const outcome = outcomeOf(store.set("k", 1));

@@ -101,7 +101,7 @@ export class StoreWriter<Value> {
     }, CHECK_MS);
   }
 
-  /** The writes of the current user. Those of an earlier one are no longer shown or sent (SW7). */
+  /** The writes of the current user. Those of an earlier one are no longer shown or sent (PW7). */
   #ofUser(): PendingWrites {
     const { user, lostKeys } = activityOf(this.#host.client).changes;
     const changes = user + (this.#options.filter?.key === undefined ? lostKeys : 0);

@@ -1,4 +1,4 @@
-/** What a store can write without changing a value by accident, and the errors of its writes (SW6, SW8). */
+/** What a store can write without changing a value by accident, and the errors of its writes (PW6, PW8). */
 import { httpProblem } from "@vitrine/api";
 import type { ConsumerRecord, Problem } from "../browser-types.ts";
 import { ProblemError } from "../problem-error.ts";

@@ -49,7 +49,7 @@ async function run(
 }
 
 test.each(SEEDS)(
-  "updates of three pages show and are stored once, in order, without flicker: seed %d (SW2, SW5)",
+  "updates of three pages show and are stored once, in order, without flicker: seed %d (PW2, PW5)",
   async (seed) => {
     const calls: { page: Page; id: number; outcome: { value?: unknown; error?: unknown } }[] = [];
     const seen = new Map<Page, { list: number[]; failures: number }>();
@@ -82,7 +82,7 @@ test.each(SEEDS)(
 );
 
 test.each(SEEDS)(
-  "sets, deletes and updates equal a variable that got those that did not fail: seed %d (SW1, SW3)",
+  "sets, deletes and updates equal a variable that got those that did not fail: seed %d (PW1, PW3)",
   async (seed) => {
     const calls: { apply(list?: number[]): number[] | undefined; outcome: { error?: unknown } }[] = [];
     const expected = () =>
