@@ -368,3 +368,18 @@ test("a frame's invalid writes fail alone, and a batch above the size limit is s
   ];
   expect((await t.frame(writes)).map(({ problem }) => problem?.status)).toEqual([422, undefined, 413, undefined]);
 });
+
+test("a resent frame's loser gets no 412 unless the leader confirms that it is not stored (WP8)", async () => {
+  const t = await conditionalTopic(site, 1);
+  const { version } = await t.put(1);
+  await t.put(2);
+  interceptNext(site, "Produce", (forward) => {
+    interceptNext(site, "Produce", (send, body) => {
+      Object.assign(body as ProduceRequest, { acks: 7 });
+      return send();
+    });
+    return forward();
+  });
+  const results = await t.frame([writeOf("k", 3, version)], { id: t.name, seq: 0, resent_partitions: 1 });
+  expect(results).toMatchObject([{ problem: { side_effects: "possible" } }]);
+});

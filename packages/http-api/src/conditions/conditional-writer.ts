@@ -1,7 +1,7 @@
 /** Checks a topic's other partitions, and then has one leader decide a batch of conditional writes (GW5 to GW9). */
 import { Backoff, conditionUndecided, KafkaError, KeyStates } from "@vitrine/kafka-client";
 import { type Delivery, type Failure, type NewRecord, type PartitionStates } from "@vitrine/kafka-client";
-import { type ProduceOutcome, type Producer, retry, unknownTopic } from "@vitrine/kafka-client";
+import { type ProduceOutcome, type Producer, retry, unknownTopic, WITHDRAWN } from "@vitrine/kafka-client";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import type { CleanupPolicy } from "../tombstones/cleanup-policy.ts";
 import { type ConditionalWrite, expecting, latestFirst, planWrite, probeOf } from "./condition-plan.ts";
@@ -9,6 +9,8 @@ import { decidingPartition, isVersionOf } from "./write-condition.ts";
 
 /** Most transactions end within this time. */
 const UNDECIDED_WAIT_MS = 5_000;
+/** After waiting this long for another partition, the write of a caller that has gone is withdrawn, as in PR30. */
+const UNAVAILABLE_MS = 1_000;
 
 export interface ConditionalBatch {
   readonly delivery: Delivery;
@@ -61,8 +63,12 @@ export class ConditionalWriter {
 
   async #attempt(batch: ConditionalBatch, deadlineMs: number): Promise<WriteOutcome[]> {
     const { writes } = batch;
-    const options = { timeoutMs: deadlineMs - performance.now(), wakeOn: this.#engine };
-    const { topic, partition, states } = await retry(() => this.#lookUp(batch), options);
+    const startMs = performance.now();
+    const options = { timeoutMs: deadlineMs - startMs, wakeOn: this.#engine };
+    let lookups = 0;
+    const { topic, partition, states } = await retry(() => this.#lookUp(batch).finally(() => lookups++), options);
+    const wasUnavailable = lookups > 1 && performance.now() - startMs >= UNAVAILABLE_MS;
+    if (wasUnavailable && batch.delivery.shouldWithdraw?.() === true) return [{ ok: false, failure: WITHDRAWN }];
     const target = { topic, partition, isStamped: states !== null && (await this.#policy.usesLogAppendTime(topic)) };
     const plans = writes.map((write, at): NewRecord | Failure => {
       if (decidingPartition(topic, write.record.key!, write.condition) !== partition)
@@ -112,7 +118,7 @@ export class ConditionalWriter {
     const copies = hidden.map(async ({ partition, timestampMs, ...version }) => {
       if (isStamped) return partition;
       const copy = { ...expecting(delivery.topic, write, version), timestampMs };
-      const outcome = await this.#producer.send({ ...delivery, partition }, [copy]);
+      const outcome = await this.#producer.send({ ...delivery, partition, shouldWithdraw: undefined }, [copy]);
       return outcome.ok || kindOf(outcome) === "mismatch" ? [] : partition;
     });
     const [missed] = (await Promise.all(copies)).flat();

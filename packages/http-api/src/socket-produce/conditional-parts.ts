@@ -20,6 +20,8 @@ export interface PartitionSender {
 }
 
 export const hasCondition = (part: Part) => part.condition !== undefined;
+const isRejection = (outcome: ProduceOutcome & { ok: false }) =>
+  isConditionFailure(outcome) || isRecordFailure(outcome.failure);
 const writesOf = (parts: readonly Part[]) =>
   parts.map((part) => ({ record: part.records[0]!, condition: part.condition! }));
 
@@ -33,7 +35,10 @@ export async function sendConditionalParts(
   { writer, isIdempotent, isResent }: { writer: ConditionalWriter; isIdempotent: boolean; isResent: boolean },
 ): Promise<void> {
   const results = new Map<Part, WriteOutcome>();
-  const isOpen = (part: Part) => hasCondition(part) && results.get(part)?.ok !== true;
+  const isOpen = (part: Part) => {
+    const result = results.get(part);
+    return hasCondition(part) && (result === undefined || (!result.ok && result.failure.sideEffects === "none"));
+  };
 
   async function write(parts: readonly Part[], path: string): Promise<void> {
     if (!parts.some(hasCondition)) return sendParts(parts, (...batch) => send(delivery(), ...batch, path));
@@ -42,7 +47,13 @@ export async function sendConditionalParts(
       const outcomes = await writer.write({ ...batch, send: (to, records) => send(to, records, 0, path) });
       const first = outcomes[0]!;
       parts.forEach((part, at) => results.set(part, outcomes[at] ?? first));
-      if (first.ok || !(isConditionFailure(first) || isRecordFailure(first.failure))) return;
+      if (first.ok || !isRejection(first)) return;
+      const lost = first.invalidRecords?.filter(({ failure }) => failure.reason?.kind === "mismatch") ?? [];
+      if (parts.length > 1 && lost.length === parts.length) {
+        // Nothing is left to write in order, so the halves are checked all at once.
+        for (const { index, failure } of lost) results.set(parts[index]!, { ok: false, failure });
+        return isIdempotent ? findStored(parts, path) : undefined;
+      }
     }
     for (const [digit, half] of halvesOf(parts).entries()) await write(half, path + digit);
   }
@@ -52,6 +63,9 @@ export async function sendConditionalParts(
       const outcome = await send(delivery(), probeOf(delivery().topic, writesOf(parts)), 0, path);
       if (outcome.ok)
         parts.forEach((part, at) => results.set(part, { ...outcome, firstOffset: outcome.firstOffset + at }));
+      else if (!isRejection(outcome))
+        for (const part of parts)
+          results.set(part, { ok: false, failure: { ...outcome.failure, sideEffects: "possible" } });
     }
     await Promise.all(halvesOf(parts).map((half, digit) => findStored(half, path + digit)));
   }

@@ -162,7 +162,8 @@ export class SessionProduce {
   ): PartitionSender {
     const ownerOf = (producer?.id.length ?? 0) >= RANDOM_ID_LENGTH_MIN ? principalText : producerOwner;
     const owner = ownerOf(this.#connection.identity.principal);
-    const { writerName } = this.#host;
+    const shouldWithdraw = producer === undefined ? () => this.#isClosed : undefined;
+    const target = { topic, partition, acks: "all", writerName: this.#host.writerName, shouldWithdraw } as const;
     const send: PartitionSender["send"] = async (delivery, records, baseSequence, path) => {
       if (producer === undefined) return this.#sendUnlessAbandoned(services.producer, delivery, records);
       const kind = path === undefined ? "socket" : `socket ${partition} ${path}`;
@@ -177,17 +178,14 @@ export class SessionProduce {
       if (producer.resent_partitions === undefined) return services.producer.send(delivery, records);
       return { ok: false, failure: unrecognized("the cluster forbids idempotent writes") };
     };
-    return {
-      send,
-      delivery: () => ({ topic, partition, acks: "all", timeoutMs: remainingMs(deadlineMs), writerName }),
-    };
+    return { send, delivery: () => ({ ...target, timeoutMs: remainingMs(deadlineMs) }) };
   }
 
   /** A client without a producer id cannot resend a frame without duplicates, unless the first one is withdrawn. */
   async #sendUnlessAbandoned(producer: Producer, ...[delivery, records]: Parameters<Producer["send"]>) {
     const name = `${delivery.topic.name}/${delivery.partition}`;
     if (this.#withdrawn.has(name)) return { ok: false, failure: WITHDRAWN } as const;
-    const outcome = await producer.send({ ...delivery, shouldWithdraw: () => this.#isClosed }, records);
+    const outcome = await producer.send(delivery, records);
     if (!outcome.ok && outcome.failure.reason?.kind === "withdrawn") this.#withdrawn.add(name);
     return outcome;
   }

@@ -1,0 +1,59 @@
+import { Producer } from "@vitrine/kafka-client";
+import { ApiKey } from "@vitrine/protocol";
+import { expect, test, vi } from "vitest";
+import { groupBroker } from "../../test/group-broker.ts";
+import { finish } from "../../test/stopped-clock.ts";
+import { range, recordOf } from "../../test/write-fixtures.ts";
+import { CleanupPolicy } from "../tombstones/cleanup-policy.ts";
+import { ConditionalWriter } from "./conditional-writer.ts";
+
+async function setUp(outageMs = 0) {
+  const { engine } = await groupBroker();
+  const producer = new Producer(engine);
+  const writer = new ConditionalWriter(engine, new CleanupPolicy(engine), producer);
+  const [call, endMs] = [engine.call.bind(engine), performance.now() + outageMs];
+  const spy = vi.spyOn(engine, "call");
+  spy.mockImplementation(async (...request) =>
+    performance.now() < endMs ? { ok: false, reason: "refused" } : call(...request),
+  );
+  const create = (key: string, isGone = false) =>
+    writer.write({
+      delivery: {
+        topic: engine.topic("t")!,
+        partition: 0,
+        acks: "all",
+        timeoutMs: 2_000,
+        shouldWithdraw: () => isGone,
+      },
+      writes: [{ record: recordOf("1", key), condition: "no-value" }],
+      isIdempotent: false,
+      send: (...batch) => producer.send(...batch),
+    });
+  return { create, spy };
+}
+
+test("concurrent callers share one check and one Produce request (GW5)", async () => {
+  const { create, spy } = await setUp();
+  const outcomes = await finish(Promise.all(range(50).map((key) => create(`k${key}`))));
+  expect(outcomes.flat().filter(({ ok }) => ok)).toHaveLength(50);
+  expect(spy.mock.calls.map(([api]) => api)).toEqual([ApiKey.ListOffsets, ApiKey.Produce]);
+});
+
+test.each([
+  [500, true, { ok: true }],
+  [1_500, false, { ok: true }],
+  [1_500, true, { failure: { reason: { kind: "withdrawn" } } }],
+  [3_000, false, { failure: { error: "LEADER_NOT_AVAILABLE", sideEffects: "none" } }],
+])(
+  "another partition is unavailable for %i ms, and the caller has gone: %s (GW5)",
+  async (outageMs, isGone, outcome) => {
+    const { create } = await setUp(outageMs);
+    expect(await finish(create("k", isGone))).toMatchObject([outcome]);
+  },
+);
+
+test("a key that is too long to check is rejected", async () => {
+  const { create, spy } = await setUp();
+  expect(await create("k".repeat(16 << 20))).toMatchObject([{ failure: { error: "MESSAGE_TOO_LARGE" } }]);
+  expect(spy).not.toHaveBeenCalled();
+});
