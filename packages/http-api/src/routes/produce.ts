@@ -188,7 +188,7 @@ async function topicToWrite({ context: { engine }, services, params }: WriteRequ
 
 /** Creates the topic if necessary, waits for new partitions, and applies the schemas. */
 async function prepareAndProduce(request: WriteRequest, reply: FastifyReply, write: Omit<BufferedWrite, "topic">) {
-  const { context, query } = request;
+  const { context, params, query } = request;
   // A write that expects a version must not create the topic.
   if (typeof write.options.condition === "object")
     await findTopic(context.engine, params.topic).catch((error: unknown) => {
