@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { clientErrorColumns, type Row } from "@vitrine/api";
 import { expect, test } from "vitest";
+import { startCluster } from "../../fixtures/cluster/cluster.ts";
 import { startTestCluster } from "../../fixtures/cluster/test-cluster.ts";
 import { valuesOf } from "../../fixtures/cluster/topics.ts";
 
@@ -10,16 +11,17 @@ const POLL = { timeout: 20_000 };
 const CALLER_TIMEOUT_MS = 2_000;
 
 test("writes that were abandoned during an outage are counted and not stored", async () => {
-  await using vitrine = await startTestCluster(1);
-  const { cluster } = vitrine;
-  await vitrine.kill(1);
+  await using cluster = await startCluster({ args: ["--brokers", "1", "--topic", "orders:1"] });
+  const write = (body: string, query: string) =>
+    cluster.fetch(`/topics/orders/values${query}`, { method: "POST", body });
+  await cluster.control("/brokers/1/kill");
   for (const path of ["orders/values", "orders/values?split=lines", "new/values"]) {
     const attempt = { method: "POST", body: "abandoned", signal: AbortSignal.timeout(CALLER_TIMEOUT_MS) };
     await expect(fetch(`${cluster.url}/topics/${path}`, attempt)).rejects.toMatchObject({ name: "TimeoutError" });
   }
-  expect((await vitrine.write("accepted", "?acks=0")).status).toBe(202);
-  const patient = vitrine.write("patient", "?timeout=120s");
-  await vitrine.restart(1);
+  expect((await write("accepted", "?acks=0")).status).toBe(202);
+  const patient = write("patient", "?timeout=120s");
+  await cluster.control("/brokers/1/restart");
   expect((await patient).status).toBe(201);
 
   const withdrawn = async () => {
