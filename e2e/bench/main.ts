@@ -25,6 +25,7 @@ import { startUp } from "./start-up.ts";
 import { steadyLoad } from "./steady-load.ts";
 import { streams } from "./streams/streams.ts";
 import { curlToPage } from "./web/curl-to-page.ts";
+import { conditionalWrites } from "./web/conditional-writes.ts";
 import { fanOut } from "./web/fan-out.ts";
 import { jobs } from "./web/jobs.ts";
 import { keyHistory } from "./web/key-history.ts";
@@ -39,6 +40,7 @@ const BENCHES: readonly Bench[] = [
   steadyLoad,
   fanOut,
   oneRecord,
+  conditionalWrites,
   subscribers,
   keyHistory,
   produceHttp,

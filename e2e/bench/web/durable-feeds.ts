@@ -7,7 +7,9 @@ import { WebSocket } from "ws";
 import { startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
 import { dataDirectory, startServer } from "../../fixtures/connect/other-servers.ts";
 import { freePorts } from "../../fixtures/system/free-ports.ts";
-import { type Close, closerOf, type OnText, openNats, TOPIC, vitrineFeed } from "./feeds.ts";
+import { RECORD_BYTES } from "./deliveries.ts";
+import { type Close, closerOf, findNats, type OnText, openNats, TOPIC, vitrineFeed } from "./feeds.ts";
+import { versionOf } from "./measure-feed.ts";
 
 /** Resolves when the record is acknowledged. */
 export type Produce = (text: string) => Promise<unknown>;
@@ -22,6 +24,8 @@ export interface DurableFeed {
 
 export const CALLERS = 64;
 const NATS_RESPONSE_MS = 10_000;
+const NATS_TOO_OLD =
+  "JetStream fsyncs only from nats-server 2.10; install it with `go install github.com/nats-io/nats-server/v2@latest`";
 
 export async function plainFeed(stack: AsyncDisposableStack): Promise<DurableFeed> {
   const [port] = await freePorts(1);
@@ -65,7 +69,16 @@ export async function clusterFeed(stack: AsyncDisposableStack, brokers: number):
   };
 }
 
-export async function jetStreamFeed(stack: AsyncDisposableStack, program: string): Promise<DurableFeed> {
+export function findJetStream() {
+  const nats = findNats();
+  if (!nats.ok) return nats;
+  const version = versionOf(nats.path);
+  if (/^(?:[01]|2\.\d)\./.test(version)) return { ok: false, reason: `${NATS_TOO_OLD}, not ${version}` } as const;
+  return { ...nats, version };
+}
+
+/** Three nodes with one replicated stream of these subjects. */
+export async function startJetStream(stack: AsyncDisposableStack, program: string, subjects: readonly string[]) {
   const [clientPorts, socketPorts, routePorts] = chunksOfThree(await freePorts(9));
   const routes = routePorts!.map((port) => `"nats://127.0.0.1:${port}"`).join();
   const pids: number[] = [];
@@ -82,10 +95,15 @@ export async function jetStreamFeed(stack: AsyncDisposableStack, program: string
     pids.push(stack.use(await startServer({ program, args: ["-c", "nats.conf"], dataDir }, port)).pid);
   }
   const request = await natsRequests(socketPorts![0]!);
-  const stream = JSON.stringify({ name: TOPIC, subjects: [TOPIC], storage: "file", num_replicas: 3 });
+  const stream = JSON.stringify({ name: TOPIC, subjects, storage: "file", num_replicas: 3 });
   // A request before the first election gets no response.
-  const create = () => request(`$JS.API.STREAM.CREATE.${TOPIC}`, stream, 1_000).then(() => true);
+  const create = () => request(`$JS.API.STREAM.CREATE.${TOPIC}`, stream, { timeoutMs: 1_000 }).then(() => true);
   await waitFor(create, { what: "JetStream to create its stream", timeoutMs: 60_000 });
+  return { pids, request, port: socketPorts![0]! };
+}
+
+export async function jetStreamFeed(stack: AsyncDisposableStack, program: string): Promise<DurableFeed> {
+  const { pids, request, port } = await startJetStream(stack, program, [TOPIC]);
   let consumers = 0;
   return {
     name: "JetStream, 3 nodes",
@@ -93,7 +111,7 @@ export async function jetStreamFeed(stack: AsyncDisposableStack, program: string
     producers: { WebSocket: (text) => request(TOPIC, text) },
     async subscribe(onText) {
       const subject = `out${++consumers}`;
-      const socket = await openNats(socketPorts![0]!, `SUB ${subject} 1\r\n`, onText);
+      const socket = await openNats(port, `SUB ${subject} 1\r\n`, onText);
       const delivery = { deliver_subject: subject, deliver_policy: "new", ack_policy: "none" };
       const config = { ...delivery, mem_storage: true, num_replicas: 1 };
       await request(`$JS.API.CONSUMER.CREATE.${TOPIC}`, JSON.stringify({ stream_name: TOPIC, config }));
@@ -117,19 +135,33 @@ async function natsRequests(port: number) {
     rest = rest.slice(end);
   };
   const socket = await waitFor(() => openNats(port, "SUB reply.* 1\r\n", onText), { what: "NATS to accept a client" });
-  return (subject: string, body: string, timeoutMs = NATS_RESPONSE_MS) =>
-    new Promise<void>((resolve, reject) => {
+  return (subject: string, body: string, { timeoutMs = NATS_RESPONSE_MS, header = "" } = {}) =>
+    new Promise<string>((resolve, reject) => {
       const id = String(++lastId);
       const settle = (response: string | null) => {
         clearTimeout(timer);
         pending.delete(id);
-        if (response?.includes('"error"') === false) resolve();
+        if (response?.includes('"error"') === false) resolve(response);
         else reject(new Error(`${subject} failed: ${response ?? "no response"}`));
       };
       const timer = setTimeout(settle, timeoutMs, null);
       pending.set(id, settle);
-      socket.send(`PUB ${subject} reply.${id} ${body.length}\r\n${body}\r\n`);
+      if (header === "") return socket.send(`PUB ${subject} reply.${id} ${body.length}\r\n${body}\r\n`);
+      const head = `NATS/1.0\r\n${header}\r\n\r\n`;
+      socket.send(`HPUB ${subject} reply.${id} ${head.length} ${head.length + body.length}\r\n${head}${body}\r\n`);
     });
+}
+
+/** Returns the writes per second of callers that each wait for their acknowledgement. */
+export async function saturate(produce: Produce, callers: number, seconds: number): Promise<number> {
+  const text = "x".repeat(RECORD_BYTES);
+  const startMs = performance.now();
+  let count = 0;
+  const call = async () => {
+    for (; performance.now() - startMs < seconds * 1000; count++) await produce(text);
+  };
+  await Promise.all(Array.from({ length: callers }, call));
+  return (count * 1000) / (performance.now() - startMs);
 }
 
 function poster(stack: AsyncDisposableStack, origin: string, path: string): Produce {

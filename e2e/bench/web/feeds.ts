@@ -54,7 +54,7 @@ export async function natsFeed(program: string): Promise<Feed> {
 
 export function openNats(port: number, commands: string, onText: OnText): Promise<WebSocket> {
   return openSocket(new WebSocket(`ws://127.0.0.1:${port}`), onText, {
-    greeting: `CONNECT {"verbose":false}\r\n${commands}PING\r\n`,
+    greeting: `CONNECT {"verbose":false,"headers":true}\r\n${commands}PING\r\n`,
     confirmation: "PONG",
     ping: "PING",
     pong: "PONG\r\n",

@@ -6,17 +6,23 @@ import { median } from "../percentiles.ts";
 import { type Bench, type BenchRow, rounded, skipped } from "../result.ts";
 import { settle } from "../settle.ts";
 import { Deliveries, RECORD_BYTES, recordText } from "./deliveries.ts";
-import { CALLERS, clusterFeed, type DurableFeed, jetStreamFeed, plainFeed, type Produce } from "./durable-feeds.ts";
-import { findNats } from "./feeds.ts";
-import { CPU_IN_ROWS, progressLine, untilDelivered, versionOf } from "./measure-feed.ts";
+import {
+  CALLERS,
+  clusterFeed,
+  type DurableFeed,
+  findJetStream,
+  jetStreamFeed,
+  plainFeed,
+  type Produce,
+  saturate,
+} from "./durable-feeds.ts";
+import { CPU_IN_ROWS, progressLine, untilDelivered } from "./measure-feed.ts";
 
 const RATES = [10, 100, 1_000];
 /** The rate at which the table also shows the p99 and the CPU time. */
 const MAIN_RATE = 100;
 const ROUNDS = 3;
 const SECONDS = { warmUp: 5, paced: 3, saturated: 2, idle: 15 };
-const NATS_TOO_OLD =
-  "JetStream fsyncs only from nats-server 2.10; install it with `go install github.com/nats-io/nats-server/v2@latest`";
 
 type Figures = Record<string, number>;
 
@@ -31,10 +37,9 @@ export const oneRecord: Bench = {
     const feeds: DurableFeed[] = [];
     let natsVersion = "";
     if (only?.includes("three-brokers") !== false) {
-      const nats = findNats();
+      const nats = findJetStream();
       if (!nats.ok) return skipped(nats.reason, options);
-      natsVersion = versionOf(nats.path);
-      if (/^(?:[01]|2\.\d)\./.test(natsVersion)) return skipped(`${NATS_TOO_OLD}, not ${natsVersion}`, options);
+      natsVersion = nats.version;
       feeds.push(await clusterFeed(stack, 3), await jetStreamFeed(stack, nats.path));
     }
     if (only?.includes("one-broker") !== false) feeds.unshift(await clusterFeed(stack, 1), await plainFeed(stack));
@@ -113,18 +118,6 @@ async function pace(feed: DurableFeed, produce: Produce, recordsPerSecond: numbe
   const cpuMs = ((cpu.total() ?? Number.NaN) * 1000) / count;
   close();
   return { deliveries, cpuMs };
-}
-
-/** Returns the writes per second of callers that each wait for their acknowledgement. */
-async function saturate(produce: Produce, callers: number, seconds: number): Promise<number> {
-  const text = "x".repeat(RECORD_BYTES);
-  const startMs = performance.now();
-  let count = 0;
-  const call = async () => {
-    for (; performance.now() - startMs < seconds * 1000; count++) await produce(text);
-  };
-  await Promise.all(Array.from({ length: callers }, call));
-  return (count * 1000) / (performance.now() - startMs);
 }
 
 /** The first interval lets the deferred work of the last round end. */
