@@ -1,0 +1,44 @@
+/** A page token reads a topic with a schema, through each call of the browser client. */
+import { connect, type ConsumerRecord } from "@vitrine/live-client/browser";
+import { expect, onTestFinished, test } from "vitest";
+import { startCluster } from "../../fixtures/cluster/cluster.ts";
+import { createTopic } from "../../fixtures/cluster/topics.ts";
+
+const STOCK = { type: "record", name: "Stock", fields: [{ name: "left", type: "int" }] };
+const UNKNOWN_SCHEMA = Buffer.of(0, 0, 0, 0, 99, 0xff).toString("base64");
+
+test("subscribe, history and latest decode the same records, and name what they cannot decode", async () => {
+  await using cluster = await startCluster({ secure: true, args: ["--brokers", "1"] });
+  const post = (path: string, body: unknown) =>
+    cluster.json<{ token: string }>(path, { method: "POST", body: JSON.stringify(body) });
+  await createTopic(cluster, "stock", { config: { "cleanup.policy": "compact" } });
+  await post("/services/schema_registry/subjects/stock-value/versions", { schema: JSON.stringify(STOCK) });
+  await post("/services/schema_registry/subjects/stock-key/versions", { schema: '"string"' });
+  const items = Array.from({ length: 900 }, (_, left) => ({ key: `item-${left}`, value: { left } }));
+  await post("/topics/stock/records?schema=latest", items);
+  await post("/topics/stock/records?schema=latest&key_schema=latest", { key: "item-7", value: { left: -1 } });
+  await post("/topics/stock/records", { key: "broken", value_b64: UNKNOWN_SCHEMA });
+  const client = connect(cluster.url, { token: () => post("/page-tokens", { topics: ["stock"] }) });
+  onTestFinished(() => client.close());
+
+  const others = [
+    { decodedKey: "item-7", value: { left: -1 } },
+    { value: UNKNOWN_SCHEMA, encoding: "base64", schemaError: expect.stringContaining("99") },
+  ];
+  for (const [selection, expected] of [
+    [{}, [...items, ...others]],
+    [{ filter: { key: "item-7" } }, [items[7]]],
+    [{ filter: { keyPrefix: "item-" } }, items],
+  ] as const) {
+    const options = { ...selection, valueFormat: "schema" } as const;
+    const followed: ConsumerRecord[] = [];
+    await new Promise((onCaughtUp, onError) => {
+      const handlers = { onCaughtUp, onError };
+      client.subscribe("stock", (batch) => void followed.push(...batch), { ...options, ...handlers, from: "earliest" });
+    });
+    expect(followed).toMatchObject(expected);
+    expect((await client.latest("stock", options)).records).toEqual(followed);
+    expect((await client.history("stock", { ...options, limit: 1_000 })).records).toEqual(followed);
+  }
+  expect((await client.latest("stock")).records[0]!.value).toBeTypeOf("string");
+});
