@@ -15,7 +15,7 @@ export interface LatestRecord {
 
 export interface LatestForm {
   readonly topic: { readonly topicId: string };
-  /** For callers that decode with schemas. Each does so itself, because it may use only the schemas that it can read. */
+  /** For callers that decode with schemas. Each does so itself, with the schemas that it may read. */
   readonly keepsStored?: boolean;
 }
 
