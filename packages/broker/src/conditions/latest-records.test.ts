@@ -170,3 +170,14 @@ test("the least recently used table is dropped at the limit, and the others when
   expect([0, 1, 0, 2].map(use)).toEqual([3, 10, 10, 5]);
   expect([idle(599_999), use(0), idle(1), idle(599_999), purgatory.size]).toEqual([5, 5, 3, 0, 0]);
 });
+
+test("a transaction whose marker is deleted unread does not keep its table", () => {
+  const { log, append, write, commit, find, table } = begin();
+  const producer = { producerId: 1, producerEpoch: 0, isTransactional: true };
+  write(["a"], undefined, producer);
+  expect(find("a")).toEqual(["transaction"]);
+  append((position) => buildControlBatch([{ type: "ABORT", coordinatorEpoch: 0 }], 5, { ...position, ...producer }));
+  commit();
+  log.setLogStartOffset(log.logEndOffset);
+  expect([find("a"), table().keyCount]).toEqual([[null], 0]);
+});
