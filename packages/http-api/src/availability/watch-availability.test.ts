@@ -9,6 +9,7 @@ import { TOPIC } from "../../test/transactional-engine.ts";
 import type { RequestContext } from "../options.ts";
 import { readOptions } from "../read/read-options.ts";
 import { readForCaller } from "../read/read-records.ts";
+import { pollWhileAvailable } from "./watch-availability.ts";
 
 const SUB = { t: "sub", id: 1, topics: [TOPIC] };
 
@@ -116,4 +117,20 @@ test.each([
     const reported = result.unavailable.map(({ partition }) => partition);
     expect([reported, result.upToDate, ms / 1_000]).toEqual([partitions, partitions.length === 0, durationS]);
   }
+});
+
+test("a frozen leader has one probe in flight, and a poll forgets its outage and leaves no probes (AV1)", async () => {
+  const { engine, host } = memorySession();
+  const unfreeze = holdCalls(engine, ApiKey.ListOffsets);
+  let count = 0;
+  interceptCalls(engine, ApiKey.ListOffsets, (send) => (count++, send()));
+  const watched = { topics: [TOPIC, "deleted"], readsPartition: () => true };
+  const { unavailable } = await pollWhileAvailable(host.context, watched, async (signal) => {
+    await advance(6_000, 1_000);
+    expect([count, signal.aborted]).toEqual([1, true]);
+    unfreeze();
+    await advance(1_000);
+  });
+  await advance(20_000, 1_000);
+  expect([unavailable.size, count]).toEqual([0, 8]);
 });
