@@ -1,4 +1,4 @@
-import { Producer } from "@vitrine/kafka-client";
+import { Producer, sleep } from "@vitrine/kafka-client";
 import { ApiKey } from "@vitrine/protocol";
 import { expect, test, vi } from "vitest";
 import { groupBroker } from "../../test/group-broker.ts";
@@ -29,7 +29,7 @@ async function setUp(outageMs = 0) {
       isIdempotent: false,
       send: (...batch) => producer.send(...batch),
     });
-  return { create, spy };
+  return { create, spy, call };
 }
 
 test("concurrent callers share one check and one Produce request (GW5)", async () => {
@@ -42,7 +42,7 @@ test("concurrent callers share one check and one Produce request (GW5)", async (
 test.each([
   [500, true, { ok: true }],
   [1_500, false, { ok: true }],
-  [1_500, true, { failure: { reason: { kind: "withdrawn" } } }],
+  [1_500, true, { ok: false, failure: { reason: { kind: "withdrawn" } } }],
   [3_000, false, { failure: { error: "LEADER_NOT_AVAILABLE", sideEffects: "none" } }],
 ])(
   "another partition is unavailable for %i ms, and the caller has gone: %s (GW5)",
@@ -56,4 +56,16 @@ test("a key that is too long to check is rejected", async () => {
   const { create, spy } = await setUp();
   expect(await create("k".repeat(16 << 20))).toMatchObject([{ failure: { error: "MESSAGE_TOO_LARGE" } }]);
   expect(spy).not.toHaveBeenCalled();
+});
+
+test("a slow check on a healthy cluster withdraws nothing", async () => {
+  const { create, spy, call } = await setUp();
+  spy.mockImplementationOnce((...request) => sleep(1_200).then(() => call(...request)));
+  expect(await finish(create("k", true))).toMatchObject([{ ok: true }]);
+});
+
+test("keys that exceed one check's size together are checked separately", async () => {
+  const { create, spy } = await setUp();
+  await finish(Promise.all(["a", "b"].map((letter) => create(letter.repeat(8 << 20)))));
+  expect(spy.mock.calls.filter(([api]) => api === ApiKey.ListOffsets)).toHaveLength(2);
 });

@@ -123,7 +123,7 @@ export class ConditionalWriter {
     });
     const [missed] = (await Promise.all(copies)).flat();
     if (missed === undefined) return undefined;
-    return `an older value remains in partition ${missed}, and returns after compaction; delete the key unconditionally`;
+    return `an older value remains in partition ${missed}, and may return; delete the key without a condition`;
   }
 }
 

@@ -108,7 +108,7 @@ function problemOfReason(reason: FailureReason, failure: Failure, extra: Problem
         slug: "precondition-failed",
         title: "Precondition failed",
         detail: message,
-        hint: `read GET /topics/${topic}/latest?key=KEY, and retry with its version, or If-None-Match: * if it has none`,
+        hint: `GET /topics/${topic}/latest?key=KEY, and retry with its version, or If-None-Match: * if it has none`,
         extra: { current_version: reason.current && formatVersion(reason.current) },
       });
     case "undecided":
