@@ -82,8 +82,8 @@ describe.each([
   ["in memory", {}],
   ["on disk", { tailBytesMax: 0 }],
 ])("with the log %s", (_, options) => {
-  test("one of several writes with the same version succeeds, and the others get its version (CW1, CW13)", () => {
-    const { cluster, client, send, write } = begin(options);
+  test("one of several writes with the same version succeeds, and the others get its version (CW1)", () => {
+    const { client, send, write } = begin(options);
     client.produce("t", [record("a")], { compression: "gzip" });
     const results = [1, 2, 3].map(() => send([["a", at(0)]], { compression: "zstd" })).map((wait) => wait());
     expect(results).toMatchObject([{ ...STORED, ...at(1) }, mismatch(at(1)), mismatch(at(1))]);
@@ -91,7 +91,6 @@ describe.each([
     expect(write("a", null)).toMatchObject(mismatch(at(1)));
     expect(write('"a"', at(1))).toMatchObject(mismatch(null));
     expect(client.values("t")).toHaveLength(2);
-    expect(cluster.broker(1).traffic.conditions).toEqual({ accepted: 1, rejected: 5, deferred: 0 });
   });
 
   test("a key has no value after a tombstone, or once its record is deleted (CW1, CW7)", () => {

@@ -96,7 +96,6 @@ export function brokerReading({
   return {
     total: { ...broker.traffic.total },
     replicationBytesOut: broker.traffic.replicationBytesOut,
-    conditions: broker.traffic.conditions,
     decodedRecords: broker.traffic.decodedRecords,
     byTopic: trafficByTopic(broker, store),
     requests: new Map(Array.from(broker.traffic.byApi, ([key, count]) => [apiName(key), count])),

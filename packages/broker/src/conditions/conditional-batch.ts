@@ -37,9 +37,9 @@ export function conditionalBatch(
     if (!check.ok) return batch.append(partition, check);
     if (request === null || acks !== -1 || check.meta.isTransactional) return reject(INVALID);
     if (request.topicId !== partition.topicId) return reject(RECREATED);
-    // The append stores nothing then: it returns a duplicate's offsets, or the sequence error.
-    const isDecided = () => partition.log.producers.check(check.meta).kind !== "ok";
-    if (isDecided()) return batch.append(partition, check);
+    // A duplicate or out-of-order batch skips the conditions: `append` only returns its offsets or its error (CW4).
+    const isOutOfSequence = () => partition.log.producers.check(check.meta).kind !== "ok";
+    if (isOutOfSequence()) return batch.append(partition, check);
     const { conditions } = request;
     const all = readRecords(check.bytes).map(
       ({ key, value, timestampMs }) =>
@@ -50,26 +50,22 @@ export function conditionalBatch(
     parts.keyLookups.find(partition, keys, (states) => {
       if ("error" in states) return reject(states);
       if (batch.admit() === null) return;
-      if (isDecided()) return batch.append(partition, check);
+      if (isOutOfSequence()) return batch.append(partition, check);
       const digests = all.map((key) => key?.digest ?? null);
       const failed: FailedCondition[] =
         request.partitionCount < partitionCountOf(parts, partition)
           ? conditions.map(({ index }) => ({ index, reason: "added-partitions" }))
           : failedConditions(digests, conditions, states);
-      const counts = parts.traffic.conditions;
       if (failed.length > 0)
         return parts.readBarrier.confirm(partition, timeoutMs, (error) => {
           if (error !== null) return reject(error);
           // Another attempt of this batch may have been stored meanwhile.
-          if (isDecided()) return batch.append(partition, check);
-          for (const { reason } of failed) counts[reason === "mismatch" ? "rejected" : "deferred"]++;
+          if (isOutOfSequence()) return batch.append(partition, check);
           reject(FAILED, failed);
         });
       const { appendedRecords } = partition;
       batch.append(partition, check);
-      if (partition.appendedRecords === appendedRecords) return;
-      counts.accepted += conditions.length;
-      parts.keyLookups.addAppended(partition, all);
+      if (partition.appendedRecords > appendedRecords) parts.keyLookups.addAppended(partition, all);
     });
   };
   return { ...batch, append };

@@ -21,8 +21,6 @@ export class Traffic {
   replicationBytesOut = 0;
   /** Produced records that were re-encoded, because of the topic's `compression.type` or an incorrect batch header. */
   decodedRecords = 0;
-  /** The conditions of records, by result (CW13). */
-  readonly conditions = { accepted: 0, rejected: 0, deferred: 0 };
   readonly byApi = new Map<number, number>();
   readonly writers = new TopicWriters();
   readonly fetchers = new TopicFetchers();

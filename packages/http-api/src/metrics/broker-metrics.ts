@@ -30,7 +30,6 @@ export interface BrokerReading {
   readonly replicationBytesOut: number;
   /** Records that were re-encoded on produce instead of being stored as sent. */
   readonly decodedRecords: number;
-  readonly conditions: Readonly<Record<"accepted" | "rejected" | "deferred", number>>;
   readonly byTopic: ReadonlyMap<string, BrokerTraffic>;
   /** Request counts by API name. */
   readonly requests: ReadonlyMap<string, number>;
@@ -207,7 +206,6 @@ function trafficFamilies(registry: Metrics): Update {
     "vitrine_records_decoded",
     "Records re-encoded on produce, to apply the topic's compression.type or to correct a client's batch",
   );
-  const conditions = counter(registry, "vitrine_broker_conditions", "Checks of conditional writes", ["result"]);
   const requests = counter(registry, "vitrine_broker_requests", "Kafka protocol requests", ["api"]);
   const connections = gauge(registry, "vitrine_broker_connections", "Open Kafka protocol connections");
   return (now) => {
@@ -219,8 +217,6 @@ function trafficFamilies(registry: Metrics): Update {
     }
     set(replicated, now.replicationBytesOut);
     set(decoded, now.decodedRecords);
-    conditions.reset();
-    for (const [result, count] of Object.entries(now.conditions)) conditions.inc({ result }, count);
     requests.reset();
     for (const [api, count] of now.requests) requests.inc({ api }, count);
     connections.set(now.connections);
