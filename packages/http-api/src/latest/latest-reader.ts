@@ -74,7 +74,8 @@ export class LatestReader {
     const topic = engine.topicById(this.#query.topic.topicId) ?? this.#query.topic;
     // Only a load that takes several rounds could start over forever, so otherwise the shortest pause counts.
     const pauseMinMs = this.#hasReachedEnd ? 0 : undefined;
-    if (pauseOutlastsTombstones(topic, performance.now() - this.#roundStartMs, undefined, pauseMinMs)) this.#clear();
+    const sinceMs = Math.min(this.#roundStartMs, this.#table.hidingSinceMs ?? Infinity);
+    if (pauseOutlastsTombstones(topic, performance.now() - sinceMs, undefined, pauseMinMs)) this.#clear();
     this.#hasReachedEnd = false;
     this.#roundStartMs = performance.now();
     const isolation = "committed";

@@ -17,10 +17,10 @@ const READER_BYTES = 256 * 1024;
 const LOADING = { status: 503, type: "/problems/state-loading", retriable: true };
 
 /** A topic with the keys a, b and c, one for each fetch. */
-function start(limits: ConstructorParameters<typeof LatestStates>[1] = {}, config = {}) {
+function start(limits: ConstructorParameters<typeof LatestStates>[1] = {}, config = {}, partitions = [0]) {
   stopClock();
   const engine = new TransactionalEngine();
-  engine.create(TOPIC, 1, config);
+  engine.create(TOPIC, partitions.length, config);
   engine.batchesPerFetch = 1;
   for (const key of "abc") append(engine, [{ key }]);
   const [closing, gone] = [new AbortController(), new AbortController()];
@@ -30,7 +30,7 @@ function start(limits: ConstructorParameters<typeof LatestStates>[1] = {}, confi
     const caller = { engine, tails: { engine, scope, identity: UNSECURED } };
     const { records, positions } = await states.read(
       caller,
-      { topic: engine.topic(TOPIC)!, partitions: [0], keys },
+      { topic: engine.topic(TOPIC)!, partitions, keys },
       gone.signal,
     );
     return [...records.map(({ key }) => key), ...offsetsOf(positions)].join("");
@@ -67,6 +67,16 @@ test.each([
   const { resumesAt } = start({}, config);
   const offsets = [await resumesAt(), await resumesAt(pauseMs), await resumesAt(pauseMs), await resumesAt(pauseMs + 1)];
   expect(offsets).toEqual([0, 3, 3, 0]);
+});
+
+test.each([
+  ["a", 0],
+  ["b", 4],
+])("a busy table is read again if a tombstone that hides a value may be gone; other key: %s (LV3)", async (key, at) => {
+  const { engine, resumesAt } = start({}, { "cleanup.policy": "compact", "delete.retention.ms": "100" }, [0, 1]);
+  engine.write(1, [key]);
+  append(engine, [{ key: "a", value: null, timestampMs: 2 ** 50 }]);
+  expect([await resumesAt(), await resumesAt(60), await resumesAt(60)]).toEqual([0, 4, at]);
 });
 
 test("a round ends at its time limit, and the next continues, however short-lived tombstones are (LV4)", async () => {

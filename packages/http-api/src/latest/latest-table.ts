@@ -33,6 +33,8 @@ const ENTRY_BYTES = 200;
 export class LatestTable {
   /** Of the encoded records. */
   sizeBytes = 0;
+  /** Since when a tombstone has hidden another partition's value, which returns if the tombstone is purged. */
+  hidingSinceMs: number | null = null;
   /** By key, with one entry for each partition that has it. */
   readonly #entries = new Map<string, readonly Entry[]>();
   /** By partition and key. Most are replaced before they are encoded, but they retain their fetch responses. */
@@ -82,6 +84,7 @@ export class LatestTable {
       const entries = all.every(isRetained) ? all : this.#set(key, all.filter(isRetained));
       const newest = entries.length === 0 ? null : entries.reduce(newerOf);
       if (newest !== null && newest.json !== DELETED) records.push(newest);
+      else if (entries.some(({ json }) => json !== DELETED)) this.hidingSinceMs ??= performance.now();
       yield;
     }
     return records;
