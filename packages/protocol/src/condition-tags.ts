@@ -52,8 +52,8 @@ export type ConditionsResult = { readonly leaderEpoch: number } | { readonly fai
  * INVALID_RECORD and stores nothing. It needs acks=all and no transaction, or fails with INVALID_REQUEST.
  *
  * Send no later batch of the producer to the partition until this one has a result. After a retriable error, such as
- * OFFSET_NOT_AVAILABLE while keys are looked up, send it again unchanged. If an attempt got no response and a later one
- * `failed`, continue in a new producer epoch, because the first may still arrive.
+ * OFFSET_NOT_AVAILABLE while keys are looked up, send it again unchanged. An attempt that got no response may still
+ * arrive after a later one has `failed` (PR23).
  */
 export function conditionalBatchTags(batch: Uint8Array, { conditions, ...topic }: BatchConditions): UnknownTag[] {
   const numbers: number[] = [];

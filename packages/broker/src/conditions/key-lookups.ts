@@ -31,7 +31,7 @@ export class KeyLookups {
   readonly #runtime: Runtime;
   readonly #purgatory: Purgatory;
   readonly #keysMax: number;
-  /** By role, which each leader epoch replaces. The least recently used comes first. */
+  /** By `partition.state`, which is a new object in each leader epoch. The least recently used comes first. */
   readonly #entries = new Map<Partition["state"], Entry>();
   keyCount = 0;
 
@@ -52,7 +52,7 @@ export class KeyLookups {
     this.#entries.set(role, entry);
     const lookup = { keys, onResult };
     entry.waiting.add(lookup);
-    this.#serve(role, entry);
+    this.#serve(role, entry, [lookup]);
     if (!entry.waiting.has(lookup)) return;
     this.#at(nowMs + WAIT_MS, () => {
       const message = "the leader is still reading its log to find the key's latest record; retry";
@@ -65,13 +65,13 @@ export class KeyLookups {
     this.#entries.get(state)?.records?.addAppended(records);
   }
 
-  #serve(role: Partition["state"], entry: Entry): void {
+  #serve(role: Partition["state"], entry: Entry, lookups: Iterable<Lookup> = entry.waiting): void {
     const { partition, waiting } = entry;
     const isLeader = partition.state === role;
     if (!isLeader || entry.records?.isUsable() === false) this.#drop(entry);
     const create = () =>
       new LatestRecords(this.#runtime, partition.log, !entry.isTooLarge, () => this.#serve(role, entry));
-    for (const lookup of waiting) {
+    for (const lookup of lookups) {
       const result = isLeader ? (entry.records ??= create()).statesOf(lookup.keys) : LEADERSHIP_MOVED;
       if (result === null) continue;
       waiting.delete(lookup);

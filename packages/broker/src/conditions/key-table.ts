@@ -2,7 +2,7 @@ import type { LatestRecord } from "@vitrine/protocol/types";
 
 type KeyRecord = Omit<LatestRecord, "leaderEpoch">;
 
-/** Two for the digest, then the offset plus one, which is negative for a tombstone, and the timestamp. */
+/** A slot: two numbers of the digest, the offset plus one (0 if free, negative for a tombstone), and a timestamp. */
 const SLOT_NUMBERS = 4;
 /** One array of a million keys would take too long to grow within a turn. */
 const SHARDS = 64;

@@ -30,7 +30,7 @@ export interface DigestedRecord extends Key {
 
 type Ports = Pick<Runtime, "readCold" | "findKey" | "enqueueData">;
 
-/** Each search justifies loading this much of the log. */
+/** One search of the key index costs about as much as loading this much of the log. */
 const SEARCH_COST_BYTES = 512 * 1024;
 /** A remembered search takes the memory of this many keys in a table. */
 const SEARCH_COST_KEYS = 8;

@@ -67,8 +67,8 @@ export class ReadBarrier {
   }
 
   /**
-   * A follower of any release accepts its own epoch and calls the next one unknown. Either response alone could also
-   * come from a broker that is starting, or has no replica.
+   * Asks about this leader epoch and the next. Only a follower in this epoch, of any release, responds "not the leader"
+   * and "unknown epoch". Either error alone could also come from a broker that is starting, or has no replica.
    */
   #send(follower: NodeId): void {
     const probes = this.#unsent.get(follower)!;

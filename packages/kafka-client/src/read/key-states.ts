@@ -25,7 +25,7 @@ interface Round {
 
 export class KeyStates {
   readonly #engine: Engine;
-  /** The last round of each topic description. A leader change replaces that, so no lookup waits for a dead leader. */
+  /** Each topic's last round. An election creates a new `TopicInfo`, so later lookups do not wait for a dead leader. */
   readonly #rounds = new Map<TopicInfo, Round>();
 
   constructor(engine: Engine) {
@@ -41,7 +41,9 @@ export class KeyStates {
       fail(failureOf("MESSAGE_TOO_LARGE", `the key is too long to check in ${count} partitions; use a shorter key`));
     if (count > 0) {
       let round = this.#rounds.get(topic);
-      if (!round || round.sizeBytes + bytes > ROUND_BYTES_MAX || round.queries.length + keys.length > LATEST_KEYS_MAX)
+      // A leader looks up every key in each of its partitions within one turn.
+      const lookups = ((round?.queries.length ?? 0) + keys.length) * topic.partitions.length;
+      if (!round || round.sizeBytes + bytes > ROUND_BYTES_MAX || lookups > LATEST_KEYS_MAX)
         round = this.#addRound(topic, round?.done);
       round.sizeBytes += bytes;
       round.queries.push(...queries);
