@@ -1,5 +1,6 @@
-import { Producer, sleep } from "@vitrine/kafka-client";
-import { ApiKey } from "@vitrine/protocol";
+import { errorCode } from "@vitrine/core";
+import { KeyStates, Producer, sleep } from "@vitrine/kafka-client";
+import { ApiKey, LATEST_KEYS_MAX } from "@vitrine/protocol";
 import { expect, test, vi } from "vitest";
 import { groupBroker } from "../../test/group-broker.ts";
 import { finish } from "../../test/stopped-clock.ts";
@@ -43,6 +44,7 @@ test.each([
   [500, true, { ok: true }],
   [1_500, false, { ok: true }],
   [1_500, true, { ok: false, failure: { reason: { kind: "withdrawn" } } }],
+  [3_000, true, { ok: false, failure: { reason: { kind: "withdrawn" } } }],
   [3_000, false, { failure: { error: "LEADER_NOT_AVAILABLE", sideEffects: "none" } }],
 ])(
   "another partition is unavailable for %i ms, and the caller has gone: %s (GW5)",
@@ -68,4 +70,30 @@ test("keys that exceed one check's size together are checked separately", async 
   const { create, spy } = await setUp();
   await finish(Promise.all(["a", "b"].map((letter) => create(letter.repeat(8 << 20)))));
   expect(spy.mock.calls.filter(([api]) => api === ApiKey.ListOffsets)).toHaveLength(2);
+});
+
+test.each(["ListOffsets", "Produce"] as const)(
+  "a leader that loads its keys for a %s withdraws nothing",
+  async (api) => {
+    const { create, spy, call } = await setUp();
+    const loadedMs = performance.now() + 1_500;
+    const rows = range(8).map((index) => ({
+      index,
+      partitionIndex: index,
+      errorCode: errorCode("OFFSET_NOT_AVAILABLE"),
+    }));
+    const body = { topics: [{ partitions: rows }], responses: [{ name: "t", partitionResponses: rows }] };
+    spy.mockImplementation(async (...request) =>
+      request[0] === ApiKey[api] && performance.now() < loadedMs ? ({ ok: true, body } as never) : call(...request),
+    );
+    expect(await finish(create("k", true))).toMatchObject([{ ok: true }]);
+  },
+);
+
+test("a check is limited by its keys times the partitions, because a leader serves it in one turn", async () => {
+  const { engine } = await groupBroker();
+  const [states, topic, spy] = [new KeyStates(engine), engine.topic("t")!, vi.spyOn(engine, "call")];
+  const keys = range(Math.floor(LATEST_KEYS_MAX / topic.partitions.length)).map(() => Buffer.from("k"));
+  await finish(Promise.all([keys, keys.slice(0, 1)].map((some) => states.of(topic, some, null))));
+  expect(spy).toHaveBeenCalledTimes(2);
 });

@@ -1,6 +1,12 @@
 /** Checks a topic's other partitions, and then has one leader decide a batch of conditional writes (GW5 to GW9). */
-import { Backoff, conditionUndecided, KafkaError, KeyStates } from "@vitrine/kafka-client";
-import { type Delivery, type Failure, type NewRecord, type PartitionStates } from "@vitrine/kafka-client";
+import { Backoff, conditionUndecided, isLoadingKeys, KafkaError, KeyStates } from "@vitrine/kafka-client";
+import {
+  type Delivery,
+  type Failure,
+  type NewRecord,
+  type PartitionStates,
+  UNAVAILABLE_MS,
+} from "@vitrine/kafka-client";
 import { type ProduceOutcome, type Producer, retry, unknownTopic, WITHDRAWN } from "@vitrine/kafka-client";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import type { CleanupPolicy } from "../tombstones/cleanup-policy.ts";
@@ -9,8 +15,6 @@ import { decidingPartition, isVersionOf } from "./write-condition.ts";
 
 /** Most transactions end within this time. */
 const UNDECIDED_WAIT_MS = 5_000;
-/** After waiting this long for another partition, the write of a caller that has gone is withdrawn, as in PR30. */
-const UNAVAILABLE_MS = 1_000;
 
 export interface ConditionalBatch {
   readonly delivery: Delivery;
@@ -64,11 +68,17 @@ export class ConditionalWriter {
   async #attempt(batch: ConditionalBatch, deadlineMs: number): Promise<WriteOutcome[]> {
     const { writes } = batch;
     const startMs = performance.now();
-    const options = { timeoutMs: deadlineMs - startMs, wakeOn: this.#engine };
-    let lookups = 0;
-    const { topic, partition, states } = await retry(() => this.#lookUp(batch).finally(() => lookups++), options);
-    const wasUnavailable = lookups > 1 && performance.now() - startMs >= UNAVAILABLE_MS;
-    if (wasUnavailable && batch.delivery.shouldWithdraw?.() === true) return [{ ok: false, failure: WITHDRAWN }];
+    let isUnavailable = false;
+    const isAbandoned = () =>
+      isUnavailable && performance.now() - startMs >= UNAVAILABLE_MS && batch.delivery.shouldWithdraw?.() === true;
+    const lookUp = () =>
+      this.#lookUp(batch).catch((error: unknown) => {
+        isUnavailable ||= error instanceof KafkaError && !isLoadingKeys(error.failure);
+        if (!isAbandoned()) throw error;
+      });
+    const found = await retry(lookUp, { timeoutMs: deadlineMs - startMs, wakeOn: this.#engine });
+    if (!found || isAbandoned()) return [{ ok: false, failure: WITHDRAWN }];
+    const { topic, partition, states } = found;
     const target = { topic, partition, isStamped: states !== null && (await this.#policy.usesLogAppendTime(topic)) };
     const plans = writes.map((write, at): NewRecord | Failure => {
       if (decidingPartition(topic, write.record.key!, write.condition) !== partition)
@@ -87,7 +97,7 @@ export class ConditionalWriter {
     const outcome: WriteOutcome =
       (batch.isIdempotent ? await earlierOutcome(batch, delivery, probed) : null) ??
       (failure === undefined ? await batch.send(delivery, records) : { ok: false, failure });
-    // The leader knows the key's current version only if no other partition has the key.
+    // The key changed after the lookup. Its current version may be in another partition, so look it up again.
     const isPartial = failure === undefined && states !== null && kindOf(outcome) === "mismatch";
     if (isPartial) return [{ ok: false, failure: conditionUndecided(topic.name, "repeated") }];
     if (!outcome.ok) return [outcome];
@@ -109,7 +119,7 @@ export class ConditionalWriter {
     return { topic, partition, states: isUsual ? null : await this.#states.of(topic, keys, null) };
   }
 
-  /** GW7: each copy has the timestamp of the value that it deletes, so that it hides no later write. */
+  /** Copies a tombstone to partitions with older values, at their timestamps so that it hides no later write (GW7). */
   async #deleteHidden(delivery: Delivery, write: ConditionalWrite, states: PartitionStates, { isStamped = false }) {
     if (write.record.value !== null) return undefined;
     const hidden = latestFirst(states).filter(

@@ -1,6 +1,6 @@
 /** One connection's frames on a fake clock, with a scripted producer. */
 import type { Problem, ProduceFrame } from "@vitrine/api";
-import { type ProduceOutcome, type Producer, WITHDRAWN } from "@vitrine/kafka-client";
+import { type Delivery, type ProduceOutcome, type Producer, WITHDRAWN } from "@vitrine/kafka-client";
 import { DELAY_HEADER, partitionOfKey } from "@vitrine/protocol";
 import { expect, test, vi } from "vitest";
 import { MemoryEngine } from "../../test/memory-engine.ts";
@@ -28,6 +28,8 @@ const [FIRST, RESENT] = [
 const UNRECOGNIZED = { kafka_error: "OUT_OF_ORDER_SEQUENCE_NUMBER", retriable: false, side_effects: "possible" };
 const to = (partition: number | null, value: unknown = 1) => ({ partition, value });
 const storedIn = (...partitions: number[]) => ({ offsets: partitions.map((partition) => ({ partition })) });
+const unavailable = ({ shouldWithdraw }: Delivery): ProduceOutcome =>
+  shouldWithdraw!() ? { ok: false, failure: WITHDRAWN } : written(0);
 
 function setUp(identity: object = {}, config: Record<string, string> = {}) {
   useFakeClock();
@@ -46,6 +48,7 @@ function setUp(identity: object = {}, config: Record<string, string> = {}) {
   const services = {
     engine,
     producer: { send },
+    conditionalWriter: { write: async ({ delivery }: { delivery: Delivery }) => [unavailable(delivery)] },
     topics: new TopicAutoCreator(engine),
     cleanupPolicy: new CleanupPolicy(engine),
   };
@@ -234,10 +237,20 @@ test("once a closed connection's frame is withdrawn, so are its later frames for
   await produce([to(0)]);
   const { shouldWithdraw } = send.mock.calls[0]![0];
   expect(shouldWithdraw!()).toBe(false);
-  send.mockResolvedValueOnce({ ok: false, failure: WITHDRAWN });
+  send.mockImplementationOnce(async (delivery) => unavailable(delivery));
   const responses = Promise.all([produce([to(0)]), produce([to(0), to(1)])]);
   session.close();
   const problem = { type: "/problems/write-withdrawn", side_effects: "none" };
   expect(await responses).toMatchObject([{ results: [{ problem }] }, { results: [{ problem }, storedIn(1)] }]);
   expect([shouldWithdraw!(), counted.length]).toEqual([true, 2]);
+});
+
+test("a conditional write that is withdrawn before it is sent also withdraws the later frames (WP3)", async () => {
+  const { produce, session } = setUp();
+  const record = { key: "k", value: 1 };
+  const writes = [{ body: JSON.stringify(record), if_none_match: "*" as const }];
+  const responses = Promise.all([produce([], { writes }), produce([record])]);
+  session.close();
+  const withdrawn = { results: [{ problem: { type: "/problems/write-withdrawn" } }] };
+  expect(await responses).toMatchObject([withdrawn, withdrawn]);
 });

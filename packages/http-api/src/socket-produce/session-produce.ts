@@ -2,14 +2,7 @@
 import { httpProblem, PRODUCE_LIMITS, type ProduceFrame, type SubId } from "@vitrine/api";
 import { principalText, producerOwner } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
-import {
-  awaitPartitions,
-  failureOf,
-  type Producer,
-  producerIdOf,
-  untilMetadata,
-  WITHDRAWN,
-} from "@vitrine/kafka-client";
+import { awaitPartitions, failureOf, producerIdOf, untilMetadata, WITHDRAWN } from "@vitrine/kafka-client";
 import { problemOf, throwProblem, rejectAs } from "@vitrine/operations";
 import { rejectIfNeverConnected } from "../access/attached.ts";
 import { isCatchingUp, requireCaughtUp } from "../access/catching-up.ts";
@@ -162,10 +155,17 @@ export class SessionProduce {
   ): PartitionSender {
     const ownerOf = (producer?.id.length ?? 0) >= RANDOM_ID_LENGTH_MIN ? principalText : producerOwner;
     const owner = ownerOf(this.#connection.identity.principal);
-    const shouldWithdraw = producer === undefined ? () => this.#isClosed : undefined;
+    const name = `${topic.name}/${partition}`;
+    const withdrawIfClosed = () => {
+      if (this.#isClosed) this.#withdrawn.add(name);
+      return this.#isClosed;
+    };
+    // With a producer id, a resent frame is recognized as a duplicate, so the first one may still be stored.
+    const shouldWithdraw = producer === undefined ? withdrawIfClosed : undefined;
     const target = { topic, partition, acks: "all", writerName: this.#host.writerName, shouldWithdraw } as const;
     const send: PartitionSender["send"] = async (delivery, records, baseSequence, path) => {
-      if (producer === undefined) return this.#sendUnlessAbandoned(services.producer, delivery, records);
+      if (producer === undefined && this.#withdrawn.has(name)) return { ok: false, failure: WITHDRAWN };
+      if (producer === undefined) return services.producer.send(delivery, records);
       const kind = path === undefined ? "socket" : `socket ${partition} ${path}`;
       const identity = { producerId: producerIdOf(kind, owner, producer.id), producerEpoch: producer.seq };
       const outcome = await services.producer.send(delivery, records, { kind: "batch", ...identity, baseSequence });
@@ -179,15 +179,6 @@ export class SessionProduce {
       return { ok: false, failure: unrecognized("the cluster forbids idempotent writes") };
     };
     return { send, delivery: () => ({ ...target, timeoutMs: remainingMs(deadlineMs) }) };
-  }
-
-  /** A client without a producer id cannot resend a frame without duplicates, unless the first one is withdrawn. */
-  async #sendUnlessAbandoned(producer: Producer, ...[delivery, records]: Parameters<Producer["send"]>) {
-    const name = `${delivery.topic.name}/${delivery.partition}`;
-    if (this.#withdrawn.has(name)) return { ok: false, failure: WITHDRAWN } as const;
-    const outcome = await producer.send(delivery, records);
-    if (!outcome.ok && outcome.failure.reason?.kind === "withdrawn") this.#withdrawn.add(name);
-    return outcome;
   }
 
   #inOrder<Result>(key: string, run: () => Promise<Result>): Promise<Result> {

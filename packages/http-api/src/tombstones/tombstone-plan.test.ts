@@ -1,6 +1,7 @@
 /** Which partitions a plan chooses. `test/tombstone-lookup.test.ts` covers its waits and limits. */
 import { crc32 } from "node:zlib";
 import type { Identity } from "@vitrine/http-server";
+import { type KafkaError, sleep } from "@vitrine/kafka-client";
 import { ApiKey, buildBatch, partitionOfKey } from "@vitrine/protocol";
 import { expect, test, vi } from "vitest";
 import { noRecords } from "../../test/memory-engine.ts";
@@ -173,4 +174,20 @@ test("the broker's default cleanup policy is read again after 10 s", async () =>
     counts.push(engine.count(ApiKey.DescribeConfigs));
   }
   expect(counts).toEqual([1, 1, 2]);
+});
+
+test.each([
+  [1_000, true, true, "withdrawn"],
+  [500, true, true, "planned"],
+  [1_000, false, true, "planned"],
+  [1_000, true, false, "planned"],
+])("a lookup of %i ms, new leader: %s, caller gone: %s, is %s (TB6)", async (waitMs, isElected, isGone, outcome) => {
+  const { engine, caller } = setUp([[], [ANN]]);
+  const earlierWrites = () => sleep(waitMs).then(() => isElected && engine.setLeader(TOPIC, 0, 1));
+  const options = { timeoutMs: 1_000, shouldWithdraw: () => isGone, earlierWrites };
+  const planned = planTombstones(caller, { ...engine.topic(TOPIC)! }, [TOMBSTONE], options).then(
+    () => "planned",
+    (error: KafkaError) => error.failure.reason?.kind,
+  );
+  expect(await after(3_000, planned)).toBe(outcome);
 });

@@ -1,5 +1,6 @@
 /** Chooses the partitions of a body's tombstones, and the warnings of its records (TB1, TB2, TB5, TB7). */
 import { denialOf, type Identity } from "@vitrine/http-server";
+import { fail, UNAVAILABLE_MS, WITHDRAWN } from "@vitrine/kafka-client";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { partitionOfKey } from "@vitrine/protocol";
 import { allowsKey, keyLimitOf } from "../access/key-limit.ts";
@@ -24,6 +25,7 @@ export interface TombstoneCaller {
 
 export interface PlanOptions {
   readonly timeoutMs: number;
+  readonly shouldWithdraw?: (() => boolean) | undefined;
   /** Default: only on a compacted topic. */
   readonly locatesKeys?: boolean | undefined;
   /** Other keyed records are placed too (TB9). */
@@ -96,11 +98,17 @@ export async function planTombstones(
   body: readonly Placed[],
   options: PlanOptions,
 ): Promise<TombstonePlan> {
+  const startMs = performance.now();
   const isCompacted = await caller.services.cleanupPolicy.isCompacted(topic);
   const locates = topic.partitions.length > 1 && (options.locatesKeys ?? isCompacted);
   const follows = topic.partitions.length > 1 && options.followsKeys === true;
   const followed = follows ? await followedOf(caller, topic, body, options) : new Map<string, Target>();
   const targets = locates ? await targetsOf(caller, topic, body, options, followed) : new Map<string, Target>();
+  if (performance.now() - startMs >= UNAVAILABLE_MS && options.shouldWithdraw?.() === true) {
+    // A healthy cluster can be this slow too, but a new leader shows that the lookup has waited through an outage.
+    const current = caller.services.engine.topicById(topic.topicId)?.partitions;
+    if (topic.partitions.some(({ leaderEpoch }, at) => leaderEpoch !== current?.[at]?.leaderEpoch)) fail(WITHDRAWN);
+  }
   return new TombstonePlan(targets, followed, isCompacted);
 }
 

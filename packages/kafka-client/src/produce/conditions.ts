@@ -38,3 +38,6 @@ export function conditionsUnsupported(topic: string, leader: number): Failure {
   const message = `broker ${leader} runs a release without conditional writes, so nothing was written; upgrade it`;
   return failureOf("UNSUPPORTED_VERSION", message, { topic, leader });
 }
+
+/** The leader is available, but still reading its log to find the keys. */
+export const isLoadingKeys = ({ error }: Failure) => error === "OFFSET_NOT_AVAILABLE";

@@ -20,6 +20,9 @@ export interface Delivery {
   readonly shouldWithdraw?: (() => boolean) | undefined;
 }
 
+/** A partition is unavailable once a write has been retried this long. Creating it or moving its leader is faster. */
+export const UNAVAILABLE_MS = 1_000;
+
 export interface Written {
   readonly ok: true;
   /** The offset of the first record; the others follow without a gap. */

@@ -122,7 +122,7 @@ export class Batch {
     return this.#backOff(nowMs);
   }
 
-  /** PR23: no attempt is stored, but a lost one may still reach this leader. Only a version can never match again. */
+  /** A lost attempt may still reach this leader and succeed, unless it expects an outdated version (PR23). */
   #conditionsFailed(result: Failed): Failed {
     const isPermanent = result.invalidRecords!.some(
       ({ index, failure }) => failure.reason?.kind === "mismatch" && this.records[index]!.condition!.expected !== null,

@@ -7,7 +7,8 @@ import type { CallResult, TopicInfo } from "@vitrine/kafka-client/engine";
 import type { ProduceResponse } from "@vitrine/protocol/types";
 import { type Failure, WITHDRAWN } from "../../failure.ts";
 import { Batch, type BatchContext } from "./batch.ts";
-import type { BatchIdentity, Delivery, ProduceOutcome } from "../delivery.ts";
+import { type BatchIdentity, type Delivery, type ProduceOutcome, UNAVAILABLE_MS } from "../delivery.ts";
+import { isLoadingKeys } from "../conditions.ts";
 import { batchCapacity, sizeOf } from "../new-record.ts";
 import { type BrokerRequest, groupIntoRequests, type ReadyBatch } from "./produce-request.ts";
 import { type AttemptResult, resultOfCallFailure, resultOfResponse } from "./produce-response.ts";
@@ -28,9 +29,7 @@ const READY_SHARE = 2 / 3;
 const PEAK_MS = 1_000;
 /** Records without a key avoid a partition whose batch has been in flight this long: its leader may be down. */
 const SLOW_MS = 50;
-/** A partition is unavailable once a batch has been retried this long. Creating it or moving its leader is faster. */
-const UNAVAILABLE_MS = 1_000;
-/** It is also unavailable if one attempt takes this long, as with a frozen leader. */
+/** A partition is also unavailable if one attempt takes this long, as with a frozen leader. */
 const UNRESPONSIVE_MS = 5_000;
 
 export interface SenderOptions extends BatchContext {
@@ -57,7 +56,7 @@ interface PartitionQueue {
   readonly hasCallerIdentity: boolean;
   readonly pending: RecordQueue;
   batch: Batch | null;
-  /** Since when batches have waited without a decision of a leader. */
+  /** When the queue began to wait for a leader to accept or reject a batch. */
   waitingSinceMs: number | null;
 }
 
@@ -332,6 +331,7 @@ export class Sender {
   #endAttempt(queue: PartitionQueue, result: AttemptResult, nowMs: number): void {
     this.#waiting.add(queue);
     const outcome = queue.batch!.onAttempt(result, nowMs);
+    if (result !== "not-appended" && !result.ok && isLoadingKeys(result.failure)) queue.waitingSinceMs = nowMs;
     if (outcome === null) return;
     this.#finishBatch(queue, outcome, nowMs);
     if (nowMs - queue.waitingSinceMs! >= UNRESPONSIVE_MS) this.#withdraw(queue, nowMs);
