@@ -171,11 +171,11 @@ test("a record that is not committed causes no mismatch (CW5)", () => {
   const { client, write } = begin();
   client.logOf("t").setHighWatermark = () => {};
   client.produce("t", [record("a")], { acks: 1 });
-  expect(write("a", null)).toEqual({ error: "OFFSET_NOT_AVAILABLE", offset: -1 });
+  expect(write("a", null)).toEqual({ error: "LEADER_NOT_AVAILABLE", offset: -1 });
 });
 
 test.each([
-  ["freeze", "OFFSET_NOT_AVAILABLE"],
+  ["freeze", "LEADER_NOT_AVAILABLE"],
   ["kill", "NOT_LEADER_OR_FOLLOWER"],
 ] as const)("a leader that may be deposed reports no state: %s (CW5)", (fault, error) => {
   const { cluster, write, query } = begin();

@@ -19,7 +19,7 @@ const TOO_FEW_REPLICAS: Rejection = {
   message: "conditions cannot be checked while the ISR is below min.insync.replicas",
 };
 const TIMED_OUT: Rejection = {
-  error: "OFFSET_NOT_AVAILABLE",
+  error: "LEADER_NOT_AVAILABLE",
   message: "the in-sync replicas did not confirm the key's latest record in time; retry",
 };
 
