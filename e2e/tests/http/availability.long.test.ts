@@ -11,7 +11,7 @@ import { startKafka } from "../../fixtures/kafka/kafka-peer.ts";
 import { describeWith } from "../../fixtures/system/prerequisite.ts";
 
 /** Starts readers on all transports, disturbs the cluster, and ends that with the function that `disturb` returns. */
-async function expectReports(server: Served, topic: string, disturb: () => Promise<() => unknown>) {
+async function expectReports(server: Served, topic: string, disturb: () => Promise<() => unknown>, isTotal = false) {
   const seen = new Map<string, boolean>();
   const network = new Network(Number(new URL(server.url).port), true);
   const [socket, sse, ended] = [connect(server.url), connect(await network.listen()), new AbortController()];
@@ -48,6 +48,7 @@ async function expectReports(server: Served, topic: string, disturb: () => Promi
     follow(query).catch(() => {});
   }
   startPages("before");
+  if (isTotal) [socket, sse].forEach((client, at) => client.subscribe("missing", () => {}, reporter(`missing ${at}`)));
   await untilAll(true, 30_000);
   const restore = await disturb();
   const startMs = performance.now();
@@ -71,10 +72,11 @@ describe("three brokers", () => {
   test.each(["refuse", "hang"])("an injected outage is reported: %s", async (outage) => {
     await createTopic(cluster, outage);
     const headers = { authorization: `Bearer ${cluster.ready.token}` };
-    await expectReports(cluster, outage, async () => {
+    const inject = async () => {
       const { id } = await cluster.json<{ id: number }>("/faults", { ...json("POST", { outage }), headers });
       return () => cluster.fetch(`/faults/${id}`, { method: "DELETE", headers });
-    });
+    };
+    await expectReports(cluster, outage, inject, true);
   });
 
   test("the command in a retention warning ends the warning, and keeps the state", async () => {
@@ -100,7 +102,7 @@ describe("three brokers", () => {
     const topic = `${action}-${ids.length}`;
     const control = (name: string) => Promise.all(ids.map((id) => cluster.control(`/brokers/${id}/${name}`)));
     await createTopic(cluster, topic, { partitions: 3, replication: 1 });
-    await expectReports(cluster, topic, () => control(action).then(() => () => control(undo)));
+    await expectReports(cluster, topic, () => control(action).then(() => () => control(undo)), ids.length === 3);
   });
 });
 

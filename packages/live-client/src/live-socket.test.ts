@@ -114,7 +114,7 @@ test("the clock reaches every listener, even after one that throws", async () =>
   remove();
   await socket().emit({ t: "clock", ts: 6, ages: { 2: 30 } });
   expect([listener.mock.calls, reportError.mock.calls, live.ages()]).toEqual([
-    [[5], [6]],
+    [5, 6].map((ts) => [ts, false]),
     [[error]],
     new Map([[2, 30]]),
   ]);

@@ -31,7 +31,7 @@ export class LiveSocket extends LiveConnection {
   readonly #views = new Map<string, ViewSubscription>();
   readonly #readers = new Set<Subscription>();
   readonly #byId = new Map<SubId, ViewSubscription | Subscription>();
-  readonly #clockListeners = new Set<(serverTs: number) => void>();
+  readonly #clockListeners = new Set<(serverTs: number, hasOutage: boolean) => void>();
   #lastId = 0;
   #ages: Readonly<Record<string, number>> = {};
 
@@ -61,7 +61,7 @@ export class LiveSocket extends LiveConnection {
   /**
    * Reports the server's wall clock every second while a view is watched. Returns a function that removes the listener.
    */
-  onClock(listener: (serverTs: number) => void): () => void {
+  onClock(listener: (serverTs: number, hasOutage: boolean) => void): () => void {
     this.#clockListeners.add(listener);
     return () => this.#clockListeners.delete(listener);
   }
@@ -136,7 +136,7 @@ export class LiveSocket extends LiveConnection {
     const target = "id" in frame ? this.#byId.get(frame.id!) : undefined;
     if (frame.t === "clock") {
       this.#ages = frame.ages;
-      notifyAll(this.#clockListeners, (listener) => listener(frame.ts));
+      notifyAll(this.#clockListeners, (listener) => listener(frame.ts, frame.outage === true));
     } else if (target === undefined) return;
     else if (frame.t === "error") this.#onError(target, frame.problem);
     else if (target instanceof ViewSubscription) {

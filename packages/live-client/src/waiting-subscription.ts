@@ -33,6 +33,8 @@ interface TopicState {
   /** Where it starts, if not at `from`: at the last cursor of an ended subscription, or at the beginning. */
   resumeAt?: string | undefined;
   isCurrent?: boolean;
+  /** It is waiting because it does not exist, and not after a transient error. */
+  isMissing?: boolean;
   /** Its first cursor, and the keys that the token could read when the server last confirmed it. */
   started?: { readonly cursor: string; readonly keyIds: readonly string[] | undefined };
 }
@@ -45,6 +47,8 @@ export class WaitingSubscription {
   readonly #topics = new Map<string, TopicState>();
   #stopWatching: (() => void) | undefined;
   #existing: readonly string[] = [];
+  /** After a disconnect or during an outage, `#existing` may lack a new topic. */
+  #isListStale = false;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #turn: Promise<unknown> = Promise.resolve();
   /** The batch whose handler is on the stack. */
@@ -104,7 +108,14 @@ export class WaitingSubscription {
   /** Call it when the connection's state changes, which a topic that is waiting does not notice (PC16). */
   reportCurrent(): void {
     if (!this.#handlers.current) return;
-    const isCurrent = this.#socket.isWelcomed && [...this.#topics.values()].every((topic) => topic.isCurrent);
+    const { isWelcomed } = this.#socket;
+    this.#isListStale ||= !isWelcomed;
+    const isAbsent = (name: string) => !this.#isListStale && !this.#existing.includes(name);
+    const isCurrent =
+      isWelcomed &&
+      [...this.#topics].every(([name, topic]) =>
+        topic.reader === "waiting" ? topic.isMissing && isAbsent(name) : topic.isCurrent,
+      );
     this.#notify(() => this.#report(isCurrent));
   }
 
@@ -234,14 +245,31 @@ export class WaitingSubscription {
       // A topic that does not exist has no records to wait for.
       this.#notify(() => this.#handlers.caughtUp?.(missing));
     }
-    if (isMissing && state) this.#setCurrent([missing], true);
-    const nameOf = (cell: (column: string) => unknown) => String(cell("name"));
-    this.#stopWatching ??= watchRows(this.#socket, "topics", nameOf, (names) => this.#retryExisting(names));
+    for (const topic of topics) this.#topics.get(topic)!.isMissing = isMissing;
+    this.#stopWatching ??= this.#watchTopics();
+    this.reportCurrent();
     this.#retryExisting(this.#existing);
   }
 
+  #watchTopics(): () => void {
+    this.#isListStale = false;
+    const nameOf = (cell: (column: string) => unknown) => String(cell("name"));
+    const stopRows = watchRows(this.#socket, "topics", nameOf, (names) => this.#retryExisting(names));
+    const stopClock = this.#socket.onClock((_serverTs, hasOutage) => {
+      if (hasOutage === this.#isListStale) return;
+      this.#isListStale = hasOutage;
+      this.reportCurrent();
+    });
+    return () => {
+      stopRows();
+      stopClock();
+    };
+  }
+
   #retryExisting(names: readonly string[]): void {
+    const hasChanged = this.#request.topics.some((topic) => names.includes(topic) !== this.#existing.includes(topic));
     this.#existing = names;
+    if (hasChanged) this.reportCurrent();
     const isWaiting = (topic: string) => this.#topics.get(topic)?.reader === "waiting";
     const retry = () => {
       this.#timer = undefined;

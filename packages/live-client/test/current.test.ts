@@ -50,12 +50,19 @@ describe.each(["subscribe", "joinGroup"])("onCurrent of %s (PC16)", (call) => {
   });
 });
 
-test("a missing topic is current while the client is connected (PC16)", async () => {
+test("a missing topic is current only while the server can confirm that it is missing (PC16)", async () => {
   const { after } = await start("subscribe", ["a"]);
   const missing = problem(404, "unknown-topic", { kafka_error: "UNKNOWN_TOPIC_OR_PARTITION", topic: "a" });
   expect(await after({ t: "error", id: 1, problem: missing })).toEqual([true]);
   await reconnect({ caller: "ann" });
-  expect(await after()).toEqual([false, true]);
+  const clock = { t: "clock", ts: 1, ages: {} };
+  const list = (...rows: string[][]) => ({ t: "snap", id: 3, cols: ["name"], rows });
+  expect(await after()).toEqual([false]);
+  expect(await after(list(), clock)).toEqual([true]);
+  expect(await after({ ...clock, outage: true })).toEqual([false]);
+  expect(await after(clock)).toEqual([true]);
+  expect(await after(list(["a"]), clock)).toEqual([false]);
+  expect(await after(list())).toEqual([true]);
   await reconnect({ caller: "bob" });
   expect(await after()).toEqual([false]);
 });

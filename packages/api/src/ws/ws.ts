@@ -323,6 +323,7 @@ export const ClockFrame = Type.Object({
   ages: Type.Record(Type.String(), Type.Number(), {
     description: "milliseconds since the last contact with each node",
   }),
+  outage: Type.Optional(Type.Literal(true, { description: "the server cannot confirm the cluster's metadata" })),
 });
 export const PingFrame = Type.Object({ t: Type.Literal("ping"), ts: Type.Number() });
 export const ErrorFrame = Type.Object({ t: Type.Literal("error"), id: Type.Optional(SubId), problem: ProblemSchema });

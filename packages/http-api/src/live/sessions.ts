@@ -172,10 +172,13 @@ function upgradeNeeded(): Problem {
   });
 }
 
-/** The `clock` frame has the server's time and the age of each node's data. It is the same for every principal. */
+/** The `clock` frame has the server's time and the age of each node's data, and reports an outage (AV6). */
 function sendClock(sessions: ReadonlySet<Session>): void {
-  let text: string | undefined;
-  const textOf = (live: SessionHost["live"]) =>
-    (text ??= JSON.stringify({ t: "clock", ts: Date.now(), ages: live.ages() }));
+  let fields: string | undefined;
+  const textOf = ({ live, engine, context }: SessionHost) => {
+    const hasOutage = !engine.hasQuorum() || engine.outage?.() || context.faults?.hasHttpOutage;
+    fields ??= `"t":"clock","ts":${Date.now()},"ages":${JSON.stringify(live.ages())}`;
+    return `{${fields}${hasOutage ? ',"outage":true' : ""}}`;
+  };
   for (const session of sessions) session.sendClock(textOf);
 }

@@ -119,8 +119,8 @@ export class Session implements SessionConnection {
   }
 
   /** Only sessions with a view subscription receive `clock` frames, and not while the socket's view buffer is full. */
-  sendClock(textOf: (live: SessionHost["live"]) => string): void {
-    if (this.#subs.hasView && this.bufferedAmount <= VIEWS_BUFFER) this.send(textOf(this.#host.live));
+  sendClock(textOf: (host: SessionHost) => string): void {
+    if (this.#subs.hasView && this.bufferedAmount <= VIEWS_BUFFER) this.send(textOf(this.#host));
   }
 
   /** Sends `goodbye` and closes the connection. */
