@@ -133,6 +133,8 @@ export interface HistoryOptions extends DecodeOptions {
   readonly since?: string | undefined;
   /** With true, a topic that does not exist has an empty page instead of an error. */
   readonly allowMissing?: boolean | undefined;
+  /** With `decoded`, `filter.key` also finds quoted and schema-encoded keys, unlike other calls. Default `stored`. */
+  readonly keyMatch?: "stored" | "decoded" | undefined;
 }
 
 /** Opaque values, with which a store checks that its `initial` applies. */

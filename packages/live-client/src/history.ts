@@ -12,6 +12,9 @@ import { checkOptions, SELECTION, warnOnce } from "./warnings.ts";
 
 /** The server reads a long log for 10 s per request. */
 const LOADING_REQUESTS_MAX = 30;
+const OTHER_KEY_FORM =
+  "has the key of a filter only in quoted or encoded form; pass the key as it is stored, or call history() with " +
+  'keyMatch: "decoded"';
 
 /** Reads one page of a topic's newest records. */
 export async function readHistory<Value>(
@@ -20,14 +23,15 @@ export async function readHistory<Value>(
   topic: string,
   options: HistoryOptions,
 ): Promise<HistoryPage<Value>> {
-  const { limit = 50, before, partitions, since, allowMissing } = options;
-  checkOptions("history", options, { ...SELECTION, limit: 1, before: 1, since: 1, allowMissing: 1 });
+  const { keyMatch, ...others } = options;
+  const { limit = 50, before, partitions, since, allowMissing } = others;
+  checkOptions("history", options, { ...SELECTION, limit: 1, before: 1, since: 1, allowMissing: 1, keyMatch: 1 });
   const scope = scopeOf("history", topic, options);
   const empty = { records: [], earlier: null, cursor: "earliest", scope };
   // A caller that passes on `earlier` without checking it must not get the newest page again.
   if (before === null) return empty;
   const query = {
-    ...wireFilter(options),
+    ...wireFilter(others),
     order: "newest",
     limit,
     since,
@@ -35,7 +39,7 @@ export async function readHistory<Value>(
     value_format: wireFormat(options),
     partitions: partitions?.join(),
   };
-  const { key } = query;
+  const key = keyMatch === "decoded" ? undefined : query.key;
   const lookUp = (more = {}) => read<Value>(http, connection, topic, "records", { ...query, ...more });
   const exact = lookUp(key === undefined ? {} : { key_match: "stored" }).catch(async (error: Partial<ProblemError>) => {
     // A server before 0.5.0 rejects the parameter, and also returns the key's quoted and decoded forms.
@@ -48,6 +52,12 @@ export async function readHistory<Value>(
   });
   if (!page) return empty;
   const { records, next, up_to_date, end, key_ids: keyIds } = page;
+  // Not awaited, because finding a decoded key can take a scan.
+  if (key !== undefined && records.length === 0)
+    lookUp({ limit: 1 }).then(
+      (loose) => loose.records.some((record) => record.key !== key) && warnOnce(`the topic ${topic} ${OTHER_KEY_FORM}`),
+      () => {},
+    );
   // Release 0.3.0 sends no `end`. No match follows a partition's newest one, so the offset after that serves as well.
   const afterNewest = (position: string, partition: string) => {
     const newest = records.find((record) => record.partition === +partition);
@@ -71,7 +81,8 @@ export async function readLatest<Value>(
   const scope = scopeOf("latest", topic, options);
   for (let requests = 1; ; requests++)
     try {
-      const { records, end, key_ids: keyIds } = await read<Value>(http, connection, topic, "latest", query);
+      const { records, end, warning, key_ids: keyIds } = await read<Value>(http, connection, topic, "latest", query);
+      warnOnce(warning);
       return { records, cursor: end!, scope, ...(keyIds && { keyIds }) };
     } catch (error) {
       const { problem } = error as Partial<ProblemError>;
@@ -103,7 +114,6 @@ async function read<Value>(
   const list = memberSlices(text, 0).get("records")!;
   // This also throws if a proxy has cut the response off.
   const rest = JSON.parse(text.replace(list, "0")) as ReadReply;
-  warnOnce(rest.warning);
   return { ...rest, records: itemSlices(list, 0).map((item) => recordOf(topic, item) as ConsumerRecord<Value>) };
 }
 
