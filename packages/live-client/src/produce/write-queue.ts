@@ -276,7 +276,8 @@ function lost({ name }: Topic): Problem {
 
 function reject({ frame, topic }: Framed, call: Call, problem: Problem, isPartial?: boolean): void {
   // A resent frame's first attempt may have been written, even if the resend is rejected. But the server looks for it
-  // before it reports a conflict, and a replaced version never matches later.
+  // before it reports a conflict, and a replaced version never matches later. `if_none_match` holds again after a
+  // delete, so a delayed first attempt could still be stored.
   const isDecided = problem.status === 412 && call.write.if_match;
   if (isPartial || (frame.producer?.resent_partitions && !isDecided))
     call.settle({ ...problem, side_effects: "possible" });

@@ -7,8 +7,14 @@ import type { ConsumerRecord, Problem, ProducedRange } from "../browser-types.ts
 import { noConditionalWrites } from "../problem-error.ts";
 import { checkEditable, type Json, writeError, writeProblem } from "./write-checks.ts";
 
-/** Each conflict is another writer's success, and a retry waits for that record, so this many can go first. */
+/** High, because a page that writes without a pause can win many times in a row. */
 const CONFLICTS_MAX = 1_000;
+/**
+ * The backoff has no timer: a retry is sent by the first step after it, usually when a record arrives. At any other
+ * moment, a busy writer's next record is already on its way, and the retry would lose.
+ */
+const BACKOFF_STEP_MS = 50;
+const BACKOFF_MAX_MS = 1_000;
 /** As long as `produce()` waits for a connection. */
 const WAIT_MS = 40_000;
 /** The subscription may never deliver a conflict's record: it can have expired, or be outside the store's scope. */
@@ -29,6 +35,7 @@ interface Queued extends Write {
   /** The argument of the last call of `change`, and its outcome. */
   call?: { readonly json: Json; wantsWrite?: boolean; thrown?: [unknown] };
   attempt?: Attempt | undefined;
+  /** It was not sent within its call, so the user may have changed since. */
   isDeferred?: boolean;
   isSettled?: boolean;
 }
@@ -46,7 +53,7 @@ export interface Attempt {
 export type Phase =
   | { readonly type: "sent" | "reading" }
   | { readonly type: "stored"; readonly ranges: readonly ProducedRange[] }
-  | { readonly type: "rejected"; readonly version: string | null | undefined }
+  | { readonly type: "rejected"; readonly version: string | null | undefined; readonly retryAtMs: number }
   | { readonly type: "read"; readonly record: ConsumerRecord | undefined }
   | { readonly type: "failed"; readonly error: unknown };
 
@@ -75,12 +82,14 @@ export class PendingWrites {
     return queued.isDeferred ? undefined : attemptOf(key, [queued], undefined, nowMs);
   }
 
-  onResult(attempt: Attempt, phase: Phase, nowMs: number): void {
-    const { change, startMs } = attempt.writes[0]!;
+  /** `jitter` is a random number in [0, 1). */
+  onResult(attempt: Attempt, phase: Phase, nowMs: number, jitter = 0): void {
+    const { change, startMs, conflicts } = attempt.writes[0]!;
     const { problem } = (phase.type === "failed" ? phase.error : {}) as { readonly problem?: Problem };
     const mayRetry = problem?.status === 412 || (problem?.retriable && nowMs - startMs < WAIT_MS);
     const isRejected = change && mayRetry && problem?.side_effects === "none";
-    attempt.phase = isRejected ? { type: "rejected", version: problem.current_version } : phase;
+    const retryAtMs = nowMs + jitter * Math.min(BACKOFF_MAX_MS, BACKOFF_STEP_MS * (2 ** conflicts - 1));
+    attempt.phase = isRejected ? { type: "rejected", version: problem.current_version, retryAtMs } : phase;
     attempt.sinceMs = nowMs;
   }
 
@@ -103,7 +112,7 @@ export class PendingWrites {
         const isFirst = previous === undefined;
         const isStored = phase?.type === "stored";
         const sinceMs = attempt?.sinceMs ?? write.startMs;
-        // A write behind others fails only if the store is not current, because theirs are bounded waits too.
+        // While the store is current, an unsent write only waits for earlier ones, which have their own time limits.
         const isLate = nowMs - sinceMs >= WAIT_MS && (attempt !== undefined || !stored.isCurrent);
         if (phase?.type === "failed") this.#settle(write, [phase.error]);
         else if (isStored && isFirst && hasArrived(key, phase.ranges, stored)) this.#settle(write);
@@ -117,11 +126,8 @@ export class PendingWrites {
         }
         if (!write.isSettled) previous = write;
       }
-      if (previous)
-        this.#queues.set(
-          key,
-          queue.filter(({ isSettled }) => !isSettled),
-        );
+      const unsettled = queue.filter(({ isSettled }) => !isSettled);
+      if (unsettled.length > 0) this.#queues.set(key, unsettled);
       else this.#queues.delete(key);
     }
     return due;
@@ -134,7 +140,7 @@ export class PendingWrites {
     let record = stored.get(key);
     if (attempt?.phase.type === "read") record = attempt.phase.record;
     else if (attempt) {
-      if (attempt.phase.type !== "rejected") return;
+      if (attempt.phase.type !== "rejected" || nowMs < attempt.phase.retryAtMs) return;
       const { version } = attempt.phase;
       const winner = parseVersion(version ?? "");
       const isKnown = (record?.version ?? null) === version || (winner && stored.hasPassed(winner));
@@ -173,7 +179,7 @@ export class PendingWrites {
   }
 }
 
-/** Only sets overlap: the server orders a tombstone by looking for its key, and an update needs a version. */
+/** Only sets are pipelined: a delete goes to the partitions that have the key, and an update needs a version. */
 function mayFollow(previous: Queued | undefined, write: Queued): boolean {
   return (
     !previous || (previous.attempt !== undefined && [previous, write].every(({ change, json }) => !change && json))

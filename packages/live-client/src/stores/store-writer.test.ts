@@ -123,7 +123,7 @@ test("an update reads its key if the subscription does not explain the conflict 
   expect(outcome).toEqual({ value: 1 });
 });
 
-test("an update ends at its 1,000th conflict, and a later one continues (PW5)", async () => {
+test("an update backs off, ends at its 1,000th conflict, and a later one continues (PW5)", async () => {
   const { topic, page, add } = await open();
   const outcomes = [add()];
   await tick();
@@ -131,6 +131,8 @@ test("an update ends at its 1,000th conflict, and a later one continues (PW5)", 
     if (count === 1_000) outcomes.push({ ...outcomes[0] }, add());
     topic.append("k", count);
     await page.roundTrip();
+    expect(page.requests).toHaveLength(count === 1 ? 1 : 0);
+    await tick(count < 4 ? 250 : 1_000);
   }
   await page.roundTrip();
   expect(outcomes).toEqual([

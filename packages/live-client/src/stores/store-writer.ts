@@ -43,7 +43,7 @@ export class StoreWriter<Value> {
       valueOf<Value>(await this.#add(key, { json: undefined, change: (json) => changedJson(json, change) })),
   };
 
-  /** It and each of its values stay the same object until they change, so that a page can memoize. */
+  /** The overlay and each of its values stay the same object until they change, so that a page can memoize. */
   overlay(): Overlay<Value> {
     const before = this.#shown;
     const shown = [...(this.#shown = this.#ofUser().shown(this.#host.stored()))];
@@ -53,7 +53,7 @@ export class StoreWriter<Value> {
     return this.#overlay;
   }
 
-  /** The step follows the store's whole change, and all the writes of this turn. */
+  /** Steps in a microtask, so that the store has finished its change, and updates of one turn share a record. */
   wake(): void {
     if (this.#isScheduled || this.#pending.size === 0) return;
     this.#isScheduled = true;
@@ -113,7 +113,7 @@ export class StoreWriter<Value> {
 
   async #perform(attempt: Attempt, pending: PendingWrites): Promise<void> {
     const phase = await this.#request(attempt).catch((error: unknown): Phase => ({ type: "failed", error }));
-    pending.onResult(attempt, phase, performance.now());
+    pending.onResult(attempt, phase, performance.now(), Math.random());
     if (pending === this.#pending) this.wake();
     else abandon(pending);
   }
