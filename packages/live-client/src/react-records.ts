@@ -45,8 +45,17 @@ export function useLatest<Value = unknown>(
   options: UseLatestOptions<Value> | UseLatestOptions = {},
 ): Latest<Value> {
   const matching = withMatchingInitial("latest", topic, { ...options, copy: options.copy ?? true });
-  return useStore(cluster, topic, matching, (current) => latestStore<Value>(cluster, topic, current));
+  const snapshot = useStore(cluster, topic, matching, (current) => latestStore<Value>(cluster, topic, current));
+  const isDisabled = options.enabled === false;
+  return useMemo(() => {
+    // A snapshot's functions are not enumerable, but components spread the results of hooks.
+    const { set, update, delete: remove, entry, toInitial } = snapshot;
+    return { ...snapshot, entry, toInitial, ...(isDisabled ? DISABLED_WRITES : { set, update, delete: remove }) };
+  }, [snapshot, isDisabled]);
 }
+
+const rejectWrite = () => Promise.reject(new TypeError("useLatest() cannot write while it has enabled: false"));
+const DISABLED_WRITES = { set: rejectWrite, update: rejectWrite, delete: rejectWrite };
 
 function useStore<Options extends UseLatestOptions<unknown>, Snapshot>(
   cluster: RecordsClient,

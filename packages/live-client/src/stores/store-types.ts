@@ -92,7 +92,7 @@ export interface Entry<Value> {
   readonly isPending: boolean;
 }
 
-/** Its functions are not enumerable, so that `structuredClone` accepts it. A spread omits them. */
+/** A store snapshot's functions are not enumerable, so that `postMessage` accepts it. In `useLatest` they are. */
 export interface Latest<Value> extends SubscriptionState, LatestFunctions<Value> {
   /** Undefined if the key has neither a value nor a pending write. */
   readonly entry: (key: string) => Entry<Value> | undefined;

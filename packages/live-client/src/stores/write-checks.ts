@@ -70,12 +70,11 @@ export function obstacleOf(
   key: string,
   hasValue: boolean,
   record: ConsumerRecord | undefined,
-  options: LatestStoreOptions & { readonly enabled?: boolean },
+  options: LatestStoreOptions,
 ): string | undefined {
-  const { filter, valueFormat, enabled } = options;
+  const { filter, valueFormat } = options;
   if (typeof key !== "string" || record?.keyBase64 || record?.decodedKey !== undefined)
     return "it is not a plain string";
-  if (enabled === false) return "the hook has enabled: false";
   if (key !== (filter?.key ?? key) || !key.startsWith(filter?.keyPrefix ?? filter?.key_prefix ?? ""))
     return "it is outside the filter; use produce()";
   if (hasValue && valueFormat === "schema") return "it does not encode with a schema; use the HTTP API with ?schema";
