@@ -1,5 +1,5 @@
-/** A page token reads a topic with a schema, through each call of the browser client. */
-import { connect, type ConsumerRecord } from "@vitrine/live-client/browser";
+/** A page token reads and writes a topic with a schema, through each call of the browser client. */
+import { connect, type ConsumerRecord, latestStore } from "@vitrine/live-client/browser";
 import { expect, onTestFinished, test } from "vitest";
 import { startCluster } from "../../fixtures/cluster/cluster.ts";
 import { createTopic } from "../../fixtures/cluster/topics.ts";
@@ -7,7 +7,7 @@ import { createTopic } from "../../fixtures/cluster/topics.ts";
 const STOCK = { type: "record", name: "Stock", fields: [{ name: "left", type: "int" }] };
 const UNKNOWN_SCHEMA = Buffer.of(0, 0, 0, 0, 99, 0xff).toString("base64");
 
-test("subscribe, history and latest decode the same records, and name what they cannot decode", async () => {
+test("subscribe, history and latest decode the same records, name what they cannot, and a store encodes", async () => {
   await using cluster = await startCluster({ secure: true, args: ["--brokers", "1"] });
   const post = (path: string, body: unknown) =>
     cluster.json<{ token: string }>(path, { method: "POST", body: JSON.stringify(body) });
@@ -41,4 +41,16 @@ test("subscribe, history and latest decode the same records, and name what they 
     expect((await client.history("stock", { ...options, limit: 1_000 })).records).toEqual(followed);
   }
   expect((await client.latest("stock")).records[0]!.value).toBeTypeOf("string");
+
+  const grant = { topics: ["stock"], operations: ["READ", "WRITE"] };
+  const editor = connect(cluster.url, { token: () => post("/page-tokens", grant) });
+  onTestFinished(() => editor.close());
+  // It has no records at first, so its update must read the key.
+  const store = latestStore<{ left: number }>(editor, "stock", { valueFormat: "schema", from: "latest" });
+  await Promise.all([store.set("new-a", { left: 1 }), editor.produce("stock", { key: "new-b", value: { left: 1 } })]);
+  expect(await store.update("item-8", (item) => ({ left: (item?.left ?? 0) + 1 }))).toEqual({ left: 9 });
+  await expect(store.set("new-a", { left: 0.5 })).rejects.toMatchObject({ problem: { status: 422 } });
+  expect(store.getSnapshot().values.get("new-a")).toEqual({ left: 1 });
+  const stored = new Map((await client.latest("stock")).records.map(({ key, value }) => [key, typeof value]));
+  expect(["new-a", "item-8", "new-b"].map((key) => stored.get(key))).toEqual(["string", "string", "object"]);
 });

@@ -20,6 +20,9 @@ export const OBSERVER = Symbol.for("vitrine.observer");
 /** Marks a record that a store has held back. It is the known user's, even if a token was requested meanwhile. */
 export const DEFERRED = Symbol.for("vitrine.deferred");
 
+/** Marks a store's record whose value the server must encode with the topic's latest schema. */
+export const WITH_SCHEMA = Symbol.for("vitrine.withSchema");
+
 /** What a subscription tells only a store. */
 export interface Observer {
   /** It needs no records, so writes do not wait for its start. */

@@ -55,7 +55,7 @@ export function noResponse(method: string, what: string): Problem {
 }
 
 export function noConditionalWrites(): Problem {
-  const detail = "conditional writes require Vitrine 0.5.0, and a WebSocket or POST /frames; upgrade the server";
+  const detail = "a condition or schema requires Vitrine 0.5.0, and a WebSocket or POST /frames; upgrade the server";
   return httpProblem({ status: 501, slug: "not-supported", title: "Not supported", detail });
 }
 

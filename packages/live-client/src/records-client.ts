@@ -17,6 +17,7 @@ import {
   OBSERVER,
   type Observer,
   type ScopeChange,
+  WITH_SCHEMA,
 } from "./client-activity.ts";
 import { definedFields } from "./defined-fields.ts";
 import { readHistory, readLatest } from "./history.ts";
@@ -170,7 +171,7 @@ export function openRecordsClient(address: string | undefined, given: ConnectOpt
       checkOptions("produce", options, {});
       const write = writeOf(records);
       usedSocket();
-      return producer.write(topic, write, DEFERRED in records);
+      return producer.write(topic, write, { isDeferred: DEFERRED in records, hasSchema: WITH_SCHEMA in records });
     },
     async renewToken() {
       if (socket.status.state !== "stopped") tabs?.postMessage(null);

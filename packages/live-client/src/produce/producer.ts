@@ -76,7 +76,7 @@ export class Producer {
     return this.write(topic, delayMs > 0 ? { body, delay_ms: delayMs } : { body });
   }
 
-  write(topic: string, write: Call["write"], isDeferred = false): Promise<ProducedRange[]> {
+  write(topic: string, write: Call["write"], flags?: Pick<Call, "isDeferred" | "hasSchema">): Promise<ProducedRange[]> {
     const { body, delay_ms: delayMs = 0 } = write;
     return new Promise((resolve, reject) => {
       if (this.#pendingBytes > PENDING_MIB_MAX * 2 ** 20) {
@@ -92,7 +92,7 @@ export class Producer {
       };
       this.#queue.add(topic, {
         write,
-        isDeferred,
+        ...flags,
         startMs: performance.now(),
         number: nextCallNumber(),
         mayRenew: this.#mayRenew,

@@ -24,6 +24,8 @@ export interface Call {
   readonly number: number;
   /** It belongs to the known caller, whatever its number. */
   readonly isDeferred?: boolean;
+  /** A schema applies to a whole frame, so such calls share none with others. */
+  readonly hasSchema?: boolean;
   /** A 403 leads to a renewal of the token and a retry. */
   mayRenew: boolean;
   settle(result: ProducedFrame["results"][number] | Problem): void;
@@ -210,8 +212,8 @@ export class WriteQueue {
     if (frames.length > 0 && count === topic.calls.length && startMs < topic.gapEndMs) return;
     if (isPlain) {
       const call = topic.calls.shift()!;
-      // On that route, an older server would ignore the condition.
-      if (isConditional(call)) call.settle(noConditionalWrites());
+      // On that route, an older server would ignore the condition. `post` sends no schema either.
+      if (isConditional(call) || call.hasSchema) call.settle(noConditionalWrites());
       else {
         topic.isPosting = true;
         call.post(() => (topic.isPosting = false));
@@ -221,6 +223,7 @@ export class WriteQueue {
     const calls = topic.calls.splice(0, layout ? count : 0);
     const writes = calls.map(({ write }) => write);
     const frame: ProduceFrame = { t: "produce", id: `p${++this.#lastId}`, topic: name, writes };
+    if (calls[0]?.hasSchema) frame.schema = "latest";
     if (layout) {
       frame.keyless_partition = layout.keyless_partition;
       frame.producer = this.#producers.pop() ?? { id: this.#newProducerId(), seq: 0 };
@@ -258,6 +261,7 @@ function countForFrame({ calls, hasVersions }: Topic, untilNumber: number): numb
   let [count, chars] = [0, 0];
   for (const call of calls) {
     const { write, number } = call;
+    if (call.hasSchema !== calls[0]!.hasSchema) break;
     if (!hasVersions && isConditional(call) !== isConditional(calls[0]!)) break;
     chars += write.body.length;
     if (number >= untilNumber || count === PRODUCE_LIMITS.writes || (count > 0 && chars > FRAME_CHARS_MAX)) break;

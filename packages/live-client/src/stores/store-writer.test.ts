@@ -235,7 +235,7 @@ test.each<[object, object, string]>([
   [{}, { filter: { key: "x" } }, "filter"],
   [{}, { filter: { keyPrefix: "x" } }, "filter"],
   [{}, { filter: { key_prefix: "x" } }, "filter"],
-  [{}, { valueFormat: "schema" }, "schema"],
+  [{ schemaError: "unknown id" }, { valueFormat: "schema" }, "binary"],
 ])("an update of the record %o in a store with %j is rejected (PW8)", async (fields, options, text) => {
   const { page, store } = await open(fields, options);
   await expect(store.update("k", increment)).rejects.toHaveProperty("message", expect.stringContaining(text));

@@ -1,6 +1,6 @@
 /** Drives `PendingWrites` for a latest store: its requests, its timer and the public functions. */
 import type { ProducerRecord, RecordsClient } from "../browser-types.ts";
-import { activityOf, DEFERRED } from "../client-activity.ts";
+import { activityOf, DEFERRED, WITH_SCHEMA } from "../client-activity.ts";
 import { definedFields } from "../defined-fields.ts";
 import { userChanged } from "../problem-error.ts";
 import type { Overlay } from "./key-table.ts";
@@ -71,12 +71,7 @@ export class StoreWriter<Value> {
     return new Promise((resolve, reject) => {
       const pending = this.#ofUser();
       const isFirstOfTurn = !this.#isScheduled;
-      const obstacle = obstacleOf(
-        key,
-        Boolean(write.json ?? write.change),
-        this.#host.stored().get(key),
-        this.#options,
-      );
+      const obstacle = obstacleOf(key, this.#host.stored().get(key), this.#options);
       if (obstacle) throw new TypeError(`the store cannot write the key ${JSON.stringify(key)}: ${obstacle}`);
       if (pending.size >= PENDING_MAX) throw writeError(writeProblem("full", key));
       this.#timer ??= this.#startChecks();
@@ -120,8 +115,9 @@ export class StoreWriter<Value> {
 
   async #request({ key, writes, version, phase }: Attempt): Promise<Phase> {
     const { client } = this.#host;
+    const { valueFormat } = this.#options;
     if (phase.type === "reading") {
-      const { records } = await client.latest(this.#topic, { filter: { key } });
+      const { records } = await client.latest(this.#topic, { filter: { key }, valueFormat });
       return { type: "read", record: records.find((record) => record.key === key) };
     }
     const { json, change, isDeferred } = writes.at(-1)!;
@@ -132,6 +128,7 @@ export class StoreWriter<Value> {
       value: valueOf(json) ?? null,
       ...(version === null ? { ifNoneMatch: "*" } : definedFields({ ifMatch: version, partition })),
       ...(isDeferred && { [DEFERRED]: true }),
+      ...(json && valueFormat === "schema" && { [WITH_SCHEMA]: true }),
     };
     return { type: "stored", ranges: await client.produce(this.#topic, record) };
   }

@@ -52,10 +52,10 @@ export function changedJson<Value>(json: Json, change: (value: Value | undefined
 }
 
 /** An update writes the whole value again, so parsing must have preserved it. */
-export function checkEditable({ key, text, encoding }: ConsumerRecord): void {
+export function checkEditable({ key, text, encoding, schemaError }: ConsumerRecord): void {
   const tokens = encoding === "json" ? text!.match(/"[^"\\]*(?:\\.[^"\\]*)*"|\d[\d.e+-]*/gi) : null;
   const rounded = tokens?.find(isRounded);
-  const lost = encoding === "base64" ? "the binary value" : rounded && `the number ${rounded}`;
+  const lost = encoding === "base64" || schemaError ? "the binary value" : rounded && `the number ${rounded}`;
   if (lost) throw new TypeError(`update() cannot preserve ${lost} of key "${key}"; use produce() with ifMatch`);
 }
 
@@ -68,14 +68,11 @@ function isRounded(token: string): boolean {
 /** Why the store cannot write this key, if there is a reason. */
 export function obstacleOf(
   key: string,
-  hasValue: boolean,
   record: ConsumerRecord | undefined,
-  options: LatestStoreOptions,
+  { filter }: LatestStoreOptions,
 ): string | undefined {
-  const { filter, valueFormat } = options;
   if (typeof key !== "string" || record?.keyBase64 || record?.decodedKey !== undefined)
     return "it is not a plain string";
   if (key !== (filter?.key ?? key) || !key.startsWith(filter?.keyPrefix ?? filter?.key_prefix ?? ""))
     return "it is outside the filter; use produce()";
-  if (hasValue && valueFormat === "schema") return "it does not encode with a schema; use the HTTP API with ?schema";
 }
