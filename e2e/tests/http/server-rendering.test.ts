@@ -44,13 +44,13 @@ test("CS8 the values of useLatest can be cloned at any size, unless copy is fals
   expect(run(page)).toBe("10001 true\n");
 });
 
-test("a spread of useLatest's result has its functions, and a disabled hook rejects writes", () => {
+test("useLatest's whole result can be cloned, and a disabled hook rejects writes", () => {
   const page = `
     function Page() {
-      const { values, ...rest } = useLatest(connect(), "stock");
-      useLatest(connect(), "stock", { enabled: false }).set("k", 1).catch(({ message }) => console.log(message));
-      return Object.keys(rest).filter((name) => typeof rest[name] === "function").sort().join();
+      const results = [true, false].map((enabled) => useLatest(connect(), "stock", { enabled }));
+      results[1].set("k", 1).catch(({ message }) => console.log(message));
+      return results.map((result) => structuredClone(result).values.size + " " + typeof result.entry).join();
     }
     console.log(renderToString(createElement(Page)));`;
-  expect(run(page)).toMatch(/^delete,entry,set,toInitial,update\n.*enabled: false/);
+  expect(run(page)).toMatch(/^0 function,0 function\n.*enabled: false/);
 });

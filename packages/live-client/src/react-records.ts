@@ -48,9 +48,10 @@ export function useLatest<Value = unknown>(
   const snapshot = useStore(cluster, topic, matching, (current) => latestStore<Value>(cluster, topic, current));
   const isDisabled = options.enabled === false;
   return useMemo(() => {
-    // A snapshot's functions are not enumerable, but components spread the results of hooks.
-    const { set, update, delete: remove, entry, toInitial } = snapshot;
-    return { ...snapshot, entry, toInitial, ...(isDisabled ? DISABLED_WRITES : { set, update, delete: remove }) };
+    if (!isDisabled) return snapshot;
+    // Assignments leave the functions as they are in the snapshot: not enumerable.
+    const copy = Object.defineProperties({}, Object.getOwnPropertyDescriptors(snapshot)) as Latest<Value>;
+    return Object.assign(copy, DISABLED_WRITES);
   }, [snapshot, isDisabled]);
 }
 

@@ -92,7 +92,7 @@ export interface Entry<Value> {
   readonly isPending: boolean;
 }
 
-/** A store snapshot's functions are not enumerable, so that `postMessage` accepts it. In `useLatest` they are. */
+/** Its functions are not enumerable, so that `postMessage` accepts it. A spread omits them. */
 export interface Latest<Value> extends SubscriptionState, LatestFunctions<Value> {
   /** Undefined if the key has neither a value nor a pending write. */
   readonly entry: (key: string) => Entry<Value> | undefined;
