@@ -25,6 +25,8 @@ class Harness {
   /** By the record's value, which counts up from 0. */
   readonly outcomes = new Map<number, ProduceOutcome>();
   recordCount = 0;
+  /** Since the last contact with broker 1. */
+  silentMs = 0;
 
   constructor(count: number, options: Partial<SenderOptions> = {}, selfId: number | null = null) {
     this.partitions = Array.from({ length: count }, (_, partition) => {
@@ -41,7 +43,7 @@ class Harness {
       topicById: () => this.topic,
       broker: (id) => ({ id, fenced: id !== 1 }) as BrokerInfo,
       hasQuorum: () => true,
-      ages: () => new Map(),
+      ages: () => new Map([[1, this.silentMs]]),
     };
     let producerId = 0;
     this.sender = new Sender({
@@ -436,3 +438,25 @@ test("a new leader's rejection of a condition resolves an unknown outcome (PR23)
   h.poll();
   expect(h.results()).toEqual(["OPERATION_NOT_ATTEMPTED none", "ok"]);
 });
+
+test.each([
+  { waitedMs: 3_000, silentMs: 3_000, selfId: null, nodes: [2] },
+  { waitedMs: 2_999, silentMs: 3_000, selfId: null, nodes: [2, 1] },
+  { waitedMs: 3_000, silentMs: 2_999, selfId: null, nodes: [2, 1] },
+  { waitedMs: 3_000, silentMs: 3_000, selfId: 3, nodes: [2, 1] },
+])(
+  "a retry is held back from a frozen broker's other partitions: %j (PR30)",
+  ({ waitedMs, silentMs, selfId, nodes }) => {
+    const harness = new Harness(4, {}, selfId);
+    harness.submit(0, 1, GONE);
+    const first = harness.poll();
+    harness.silentMs = silentMs;
+    for (const partition of [1, 3]) harness.submit(partition, 1, GONE);
+    harness.submit(3, 1, WAITS);
+    const later = harness.poll(waitedMs);
+    expect(later.map(({ node }) => node)).toEqual(nodes);
+    harness.nowMs += 1_000;
+    for (const request of [...first, ...later]) harness.respond(request);
+    expect(finalResults(harness)).toEqual(["ok", "ok", nodes.includes(1) ? "ok" : WITHDRAWN, "ok"]);
+  },
+);

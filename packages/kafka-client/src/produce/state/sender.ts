@@ -31,6 +31,9 @@ const PEAK_MS = 1_000;
 const SLOW_MS = 50;
 /** A partition is also unavailable if one attempt takes this long, as with a frozen leader. */
 const UNRESPONSIVE_MS = 5_000;
+/** Below the 5 s after which common shippers send their records again. */
+const FROZEN_MS = 3_000;
+const FROZEN_RETRY_MS = 100;
 
 export interface SenderOptions extends BatchContext {
   readonly random: Random;
@@ -267,6 +270,9 @@ export class Sender {
       const batch = (queue.batch ??= this.#formBatch(queue, nowMs));
       if (batch === null) break;
       queue.waitingSinceMs ??= nowMs;
+      // Records that reach a frozen broker cannot be withdrawn any more.
+      if (isDue && delivery.shouldWithdraw && this.#isLeaderFrozen(delivery, nowMs))
+        batch.retryAtMs = Math.min(nowMs + FROZEN_RETRY_MS, batch.expiresAtMs);
       const next = batch.next(nowMs);
       if (next === null) return null;
       if ("ok" in next) {
@@ -287,6 +293,17 @@ export class Sender {
     }
     this.#removeIfEmpty(queue);
     return null;
+  }
+
+  /** The leader has sent nothing, although a batch waits for it. Only a gateway hears from brokers constantly. */
+  #isLeaderFrozen({ topic, partition }: Delivery, nowMs: number): boolean {
+    const { cluster } = this.#options;
+    if (cluster.selfId !== null || cluster.isAttached === true) return false;
+    const leader = cluster.topicById(topic.topicId)?.partitions[partition]?.leader;
+    const isOverdue = ({ queue }: SentBatch) => nowMs - (queue.waitingSinceMs ?? nowMs) >= FROZEN_MS;
+    for (const { node, batches } of this.#inFlight)
+      if (node === leader) return batches.values().some(isOverdue) && (cluster.ages().get(node) ?? 0) >= FROZEN_MS;
+    return false;
   }
 
   /** Fails the jobs whose callers have given up, because those callers retry and would store their records twice. */
