@@ -79,7 +79,13 @@ test("order updates and van positions from one page appear on every page", async
   await untilLive();
   await here.getByRole("button", { name: "New order" }).click();
   const columns = there.locator("section");
-  await columns.nth(0).getByRole("button").click();
+  await columns.nth(0).getByRole("button").hover();
+  await there.mouse.down();
+  // A record that arrives during a click must not cancel it. The status is rewritten for each one.
+  await there.getByRole("status").evaluate((status) => (status.textContent = ""));
+  await cluster.json("/topics/board/records", { method: "POST", body: '{"key":"other","value":{}}' });
+  await untilLive();
+  await there.mouse.up();
   await expect(here.locator("section").nth(1).getByRole("button")).toHaveCount(1);
   await there.reload();
   await expect(columns.nth(1).getByRole("button")).toHaveCount(1);
