@@ -60,7 +60,7 @@ export function noConditionalWrites(): Problem {
 }
 
 export function userChanged(): Problem {
-  const detail = "another user signed in before the write was confirmed";
+  const detail = "the user signed out or changed before the write was confirmed";
   return httpProblem({ status: 0, slug: "user-changed", title: "User changed", detail });
 }
 

@@ -120,3 +120,14 @@ test("a sign-out in another tab empties a store at once (PC8)", async () => {
   expect(values()).toEqual([]);
   for (const one of [client, otherTab]) one.close();
 });
+
+test("a signed-out store has the reason as its error (CS11)", async () => {
+  const token = countingTokens();
+  const { client, store } = await openFeed(["x"], token);
+  const latest = latestStore(client, "a");
+  latest.subscribe(() => {});
+  token.mockRejectedValue(new Error("no session"));
+  await expect(client.renewToken()).rejects.toThrow("no session");
+  await tick(1_000);
+  for (const one of [store, latest]) expect(one.getSnapshot().error?.detail).toMatch(/no session; sign in/);
+});

@@ -2,7 +2,7 @@
  * The lifecycle that both stores share (CS1 to CS4). The records and the cursors after them always change together, so
  * the subscription can be closed and opened at any time.
  */
-import { parseCursor } from "@vitrine/api";
+import { httpProblem, parseCursor } from "@vitrine/api";
 import type {
   ConnectionStatus,
   ConsumerRecord,
@@ -251,7 +251,7 @@ export abstract class RecordStore<Value, View extends object> {
     if (this.#state.status === "error") this.update({ status: "loading", error: null });
     try {
       this.open();
-      this.#stopWatching = this.client.onStatus(({ state }) => this.#onConnection(state));
+      this.#stopWatching = this.client.onStatus((status) => this.#onConnection(status));
     } catch (error) {
       // On a server, a client with a relative URL throws.
       this.#run.abort();
@@ -275,7 +275,7 @@ export abstract class RecordStore<Value, View extends object> {
     this.open();
   }
 
-  #onConnection(state: ConnectionStatus["state"]): void {
+  #onConnection({ state, reason }: ConnectionStatus): void {
     const hasLostToken = state === "unauthorized" && this.connection !== state;
     const wasLive = this.connection === "live";
     const { status, error } = this.#state;
@@ -286,6 +286,9 @@ export abstract class RecordStore<Value, View extends object> {
     else if (wasLive && state !== "live") this.onInterrupted?.();
     // `renewToken()` and a token with another scope both reconnect, and the new token may permit the subscription.
     else if (!wasLive && state === "live" && status === "error" && error?.status === 403) this.#restart();
+    if (state !== "unauthorized" || this.#state.error) return;
+    const detail = `${reason}; sign in, and call renewToken()`;
+    this.onRetry(httpProblem({ status: 401, slug: "no-token", title: "No token", detail, retriable: true }));
   }
 
   #resumedFrom(from: SubscribeOptions["from"]): Record<string, From> {
