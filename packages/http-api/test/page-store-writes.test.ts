@@ -1,4 +1,5 @@
 /** A store's writes, with page tokens on a real broker. */
+import { randomBelow, seededRandom } from "@vitrine/core";
 import { latestStore, type LatestStoreOptions } from "@vitrine/live-client/browser";
 import { expect, test } from "vitest";
 import { startSite } from "./page-site.ts";
@@ -111,3 +112,69 @@ test.each<LatestStoreOptions>([{ filter: { key: "k" } }, { from: "latest" }])(
     expect(await (await open(topic, EDITOR, options)).store.update("k", increment)).toBe(2);
   },
 );
+
+test("an oversized update fails alone", async () => {
+  const { store } = await open(await site.newTopic());
+  await store.set("k", "a");
+  const updates = ["b", "x".repeat(2e6), "c"].map((text) => store.update("k", (value) => (value as string) + text));
+  const reason = { problem: { hint: expect.stringContaining("several keys") } };
+  expect(await Promise.allSettled(updates)).toMatchObject([{ value: "ab" }, { reason }, { value: "abc" }]);
+});
+
+test.each([1, 2, 3, 4])(
+  "stores agree on keys in several partitions, and their writes win: seed %d (LV9, PW9)",
+  async (seed) => {
+    const [topic, random, futureMs] = [`split-${seed}`, seededRandom(seed), Date.now() + 60_000];
+    const below = (count: number) => randomBelow(random, count);
+    const keys = Array.from({ length: 12 }, (_, at) => `é${at}`);
+    await site.admin("PUT", `/topics/${topic}`, { partitions: 3, config: { "cleanup.policy": "compact" } });
+    // A token with few keys is served from the key index.
+    const { client, store } = await open(topic, seed % 2 ? EDITOR : { ...EDITOR, keys });
+    const stores = [store];
+    const expectAgreement = async () => {
+      const state = new Map((await client.latest(topic)).records.map(({ key, value }) => [key, value]));
+      for (const one of stores) await expect.poll(() => one.getSnapshot().values, { interval: 5 }).toEqual(state);
+      return [...state.values()];
+    };
+    store.subscribe(() => {});
+    for (let round = 0; round < 6; round++) {
+      await client.produce(
+        topic,
+        keys.map((key) => ({
+          key,
+          value: below(3) ? round : null,
+          partition: below(3),
+          timestampMs: futureMs + below(3),
+        })),
+      );
+      for (const initial of [await client.latest(topic), store.toInitial()]) {
+        stores.push(latestStore(client, topic, { initial }));
+        stores.at(-1)!.subscribe(() => {});
+      }
+      await expectAgreement();
+    }
+    const read = () => site.admin("GET", `/topics/${topic}/latest`);
+    expect(await read()).toHaveProperty("warning", expect.stringContaining("murmur2_random"));
+    const writer = stores.at(-2)!;
+    for (const value of [9, null, 8]) {
+      await Promise.all(keys.map((key) => (value ? writer.set(key, value) : writer.delete(key))));
+      expect(await expectAgreement()).toEqual(value ? keys.map(() => value) : []);
+    }
+    expect(await read()).not.toHaveProperty("warning");
+  },
+);
+
+test("a store of one key shows another partition's value when that becomes the newest (LV1)", async () => {
+  const [topic, futureMs] = [await site.newTopic(2), Date.now() + 60_000];
+  await site.write(
+    topic,
+    [0, 1].map((partition) => ({ key: "k", value: partition, partition, timestamp: futureMs + partition })),
+  );
+  const { client, store } = await open(topic, EDITOR, { filter: { key: "k" } });
+  store.subscribe(() => {});
+  await expect.poll(() => store.getSnapshot().isCurrent).toBe(true);
+  await store.set("k", 2);
+  expect((await client.latest(topic)).records).toMatchObject([{ value: 2 }]);
+  await site.write(topic, [{ key: "k", value: 3, partition: 1 }]);
+  await expect.poll(() => store.getSnapshot().values.get("k")).toBe(0);
+});

@@ -158,6 +158,8 @@ export type LatestOptions = Pick<HistoryOptions, "filter" | "partitions" | "valu
 
 /** Plain JSON, which a server can pass to a page. */
 export interface LatestState<Value = unknown> extends Coverage {
+  /** For `initial`: recent tombstones, and records that lose to one of another partition. */
+  readonly hidden?: readonly ConsumerRecord<Value>[];
   /** The latest record of each key, in no particular order. Deleted keys and records without a key are left out. */
   readonly records: readonly ConsumerRecord<Value>[];
   /** Pass it as `from` to get exactly the changes after this state. */

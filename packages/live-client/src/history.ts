@@ -81,9 +81,15 @@ export async function readLatest<Value>(
   const scope = scopeOf("latest", topic, options);
   for (let requests = 1; ; requests++)
     try {
-      const { records, end, warning, key_ids: keyIds } = await read<Value>(http, connection, topic, "latest", query);
+      const {
+        records,
+        hidden,
+        end,
+        warning,
+        key_ids: keyIds,
+      } = await read<Value>(http, connection, topic, "latest", query);
       warnOnce(warning);
-      return { records, cursor: end!, scope, ...(keyIds && { keyIds }) };
+      return { records, cursor: end!, scope, ...(hidden.length > 0 && { hidden }), ...(keyIds && { keyIds }) };
     } catch (error) {
       const { problem } = error as Partial<ProblemError>;
       // A subscription waits for a missing topic, and all of its records will be new.
@@ -111,10 +117,12 @@ async function read<Value>(
     await connection.renew();
     return get();
   });
-  const list = memberSlices(text, 0).get("records")!;
+  const members = memberSlices(text, 0);
+  const list = members.get("records")!;
   // This also throws if a proxy has cut the response off.
   const rest = JSON.parse(text.replace(list, "0")) as ReadReply;
-  return { ...rest, records: itemSlices(list, 0).map((item) => recordOf(topic, item) as ConsumerRecord<Value>) };
+  const parse = (items = "[]") => itemSlices(items, 0).map((item) => recordOf(topic, item) as ConsumerRecord<Value>);
+  return { ...rest, records: parse(list), hidden: parse(members.get("hidden")) };
 }
 
 function recordOf(topic: string, text: string): ConsumerRecord {

@@ -6,7 +6,7 @@ import { takeTurn } from "../http/take-turn.ts";
 import { boundsOf } from "../shared-tail/key-history.ts";
 import { isSelected, type KeySet } from "../shared-tail/state/key-index.ts";
 import type { Positions } from "../reader/reader-state.ts";
-import { type LatestForm, type LatestRecord, LatestTable } from "./latest-table.ts";
+import { type Entry, type LatestForm, type LatestRecord, LatestTable } from "./latest-table.ts";
 
 export interface LatestQuery extends LatestForm {
   readonly topic: TopicInfo;
@@ -17,6 +17,7 @@ export interface LatestQuery extends LatestForm {
 export interface LatestState {
   /** It may have more keys than the caller selected. */
   readonly records: readonly LatestRecord[];
+  readonly hidden: readonly Entry[];
   readonly positions: Positions;
 }
 
@@ -92,7 +93,8 @@ export class LatestReader {
       await this.#encode();
     }
     if (this.#isTooLarge) return null;
-    return { records: await inTurns(this.#table.snapshot(earliest)), positions: this.#positions };
+    const hidden: Entry[] = [];
+    return { records: await inTurns(this.#table.snapshot(earliest, hidden)), hidden, positions: this.#positions };
   }
 
   async #readUpTo(tail: RecordTail, ends: Positions): Promise<void> {

@@ -1,4 +1,5 @@
 /** Chooses the source of a caller's state, and bounds the tables of a server (LV3, LV5, LV6). */
+import { isRecentTombstone } from "@vitrine/api";
 import { type Principal, principalText } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { rejectRequest } from "@vitrine/operations";
@@ -43,7 +44,11 @@ export class LatestStates implements ReaderHost {
     const last = await lastOfEachKey(engine, { ...query, isolation: "committed", signal });
     if (last !== null) {
       const records = last.found.filter(({ record }) => record.value !== null).map((found) => entryOf(query, found));
-      return { records, positions: last.positions };
+      const deleted = last.found.filter(
+        ({ record }) => record.value === null && (last.others.length > 0 || isRecentTombstone(record, Date.now())),
+      );
+      const hidden = [...deleted, ...last.others].map((found) => entryOf(query, found));
+      return { records, hidden, positions: last.positions };
     }
     if (signal.aborted) rejectLoading("the request was interrupted");
     const source =

@@ -1,4 +1,5 @@
 /** The last record of each key (LV1). Its long loops are generators, so that the caller can pause them. */
+import { isRecentTombstone } from "@vitrine/api";
 import type { LogRecord } from "@vitrine/kafka-client";
 import { detached, type FoundRecord, heldBytesOf } from "@vitrine/operations";
 import { readRecord, withVersion } from "../read/record-json.ts";
@@ -19,7 +20,7 @@ export interface LatestForm {
   readonly keepsStored?: boolean;
 }
 
-interface Entry extends LatestRecord {
+export interface Entry extends LatestRecord {
   readonly partition: number;
   readonly offset: number;
   readonly timestampMs: number;
@@ -29,6 +30,7 @@ interface Entry extends LatestRecord {
 const DELETED = "";
 /** The approximate heap size of an entry, without its strings. */
 const ENTRY_BYTES = 200;
+const HIDDEN_TOMBSTONES_MAX = 1_000;
 
 export class LatestTable {
   /** Of the encoded records. */
@@ -76,8 +78,8 @@ export class LatestTable {
     this.#added.clear();
   }
 
-  /** Later changes of the table do not affect the result. */
-  *snapshot(logStarts: Positions): Generator<void, LatestRecord[]> {
+  /** Later changes of the table do not affect the result. It adds the records of LV9 to `hidden`. */
+  *snapshot(logStarts: Positions, hidden: Entry[] = []): Generator<void, LatestRecord[]> {
     const isRetained = ({ partition, offset }: Entry) => offset >= (logStarts.get(partition)?.offset ?? 0);
     const records: LatestRecord[] = [];
     for (const [key, all] of this.#entries) {
@@ -85,6 +87,9 @@ export class LatestTable {
       const newest = entries.length === 0 ? null : entries.reduce(newerOf);
       if (newest !== null && newest.json !== DELETED) records.push(newest);
       else if (entries.some(({ json }) => json !== DELETED)) this.hidingSinceMs ??= performance.now();
+      for (const entry of entries)
+        if (entry.json === DELETED ? entries.length > 1 || isRecentTombstone(entry, Date.now()) : entry !== newest)
+          hidden.push(entry);
       yield;
     }
     return records;
@@ -104,6 +109,29 @@ export function entryOf(form: LatestForm, found: FoundRecord, key = keyTextOf(fo
   const json = record.value === null ? DELETED : readRecord(record, partition, "auto");
   const stored = form.keepsStored === true ? { partition, record: detached(record) } : null;
   return { key, json, stored, partition, offset: record.offset, timestampMs: record.timestampMs };
+}
+
+/** Of a caller's hidden entries, those to send, and a key that has a hidden value (LV9). */
+export function reportHidden(entries: readonly Entry[]): { hidden: LatestRecord[]; splitKey: string | undefined } {
+  const values = entries.filter(({ json }) => json !== DELETED);
+  const splitKeys = new Set(values.map(({ key }) => key));
+  const tombstones = entries
+    .filter(({ json }) => json === DELETED)
+    .sort((a, b) => b.timestampMs - a.timestampMs)
+    .filter(({ key }, at) => at < HIDDEN_TOMBSTONES_MAX || splitKeys.has(key))
+    .map((entry) => {
+      const { offset, timestampMs, partition } = entry;
+      const record = {
+        offset,
+        timestampMs,
+        key: Buffer.from(entry.key, "latin1"),
+        value: null,
+        headers: [],
+        leaderEpoch: -1,
+      };
+      return { ...entry, json: readRecord(record, partition, "auto") };
+    });
+  return { hidden: [...values, ...tombstones], splitKey: values[0] && Buffer.from(values[0].key, "latin1").toString() };
 }
 
 function newerOf(a: Entry, b: Entry): Entry {

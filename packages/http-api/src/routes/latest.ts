@@ -1,5 +1,5 @@
 /** GET /topics/{topic}/latest: the latest record of each key, and the cursor from which to follow the changes. */
-import { formatCursor, type ReadRecord, ReadReply } from "@vitrine/api";
+import { formatCursor, type ReadRecord, ReadReply, splitKeyWarning } from "@vitrine/api";
 import { throwProblem } from "@vitrine/operations";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
@@ -11,7 +11,7 @@ import { querySchema } from "../http/query.ts";
 import { StreamReply } from "../http/stream-reply.ts";
 import { takeTurn } from "../http/take-turn.ts";
 import { LatestStates } from "../latest/latest-states.ts";
-import type { LatestRecord } from "../latest/latest-table.ts";
+import { type LatestRecord, reportHidden } from "../latest/latest-table.ts";
 import { retentionWarning } from "../latest/retention-warning.ts";
 import type { RequestContext } from "../options.ts";
 import type { ValueFormat } from "../read/format.ts";
@@ -27,6 +27,8 @@ import { replies, TopicParams } from "./schemas.ts";
 const CHARS_PER_TURN = 64 * 1024;
 const KEYS_PER_TURN = 5_000;
 
+type Pages = AsyncIterable<readonly string[]>;
+
 const LatestQuery = querySchema({
   key: Type.String({
     maxLength: 8_000,
@@ -40,8 +42,13 @@ const LatestQuery = querySchema({
 
 const LatestReply = Type.Object({
   records: ReadReply.properties.records,
+  hidden: Type.Optional(
+    Type.Array(ReadReply.properties.records.items, {
+      description: "recent tombstones, and records that lose to one of another partition",
+    }),
+  ),
   key_ids: ReadReply.properties.key_ids,
-  warning: Type.Optional(Type.String({ description: "retention will delete keys, and how to prevent it" })),
+  warning: Type.Optional(Type.String({ description: "retention will delete keys, or a key is in several partitions" })),
   end: Type.String({ description: "the cursor from which a read or subscription gets every later change" }),
 });
 
@@ -81,8 +88,14 @@ export function latestRoute(app: FastifyInstance, gate: TailGate): void {
         keepsStored: format !== "auto",
       };
       return gate.hold(reply, async () => {
-        const warning = await retentionWarning(context.tails.engine, topic.name);
-        const { records, positions } = await statesOf(context).read(context, wanted, gate.signalOf(reply));
+        const retention = await retentionWarning(context.tails.engine, topic.name);
+        const { records, positions, hidden: all } = await statesOf(context).read(context, wanted, gate.signalOf(reply));
+        const { hidden, splitKey } = reportHidden(
+          positions.size > 1 ? all.filter(({ key }) => keys === null || hasKey(keys, key)) : [],
+        );
+        const split = splitKey !== undefined && splitKeyWarning(topic.name, splitKey);
+        const warning = [retention, split].filter(Boolean).join(". Also, ") || undefined;
+        const hiddenPages = selectedJson(context, topic.name, format, hidden, null);
         const pages = selectedJson(context, topic.name, format, records, keys);
         // Read before the response starts, so that an unavailable registry gets an error status.
         const first = (await pages.next()).value ?? [];
@@ -91,11 +104,13 @@ export function latestRoute(app: FastifyInstance, gate: TailGate): void {
           reply.header("etag", `"${(JSON.parse(first[0]!) as ReadRecord).version}"`);
         const out = new StreamReply(request, reply, "application/json; charset=utf-8");
         const keyIds = limit && query.key === undefined && { key_ids: keyIdsOf(limit) };
-        await send(out, first, pages, { ...keyIds, warning, end: formatCursor(positions, topic.topicId) }).finally(
-          () => {
-            if (!out.ended) out.abort();
-          },
-        );
+        await send(out, first, pages, hiddenPages, {
+          ...keyIds,
+          warning,
+          end: formatCursor(positions, topic.topicId),
+        }).finally(() => {
+          if (!out.ended) out.abort();
+        });
       });
     },
   });
@@ -130,12 +145,15 @@ async function* selectedJson(
 }
 
 /** The cursor comes last, so that a response that was cut off has none. */
-async function send(out: StreamReply, first: readonly string[], later: AsyncIterable<readonly string[]>, rest: object) {
+async function send(out: StreamReply, first: readonly string[], later: Pages, hidden: Pages, rest: object) {
   let text = `{"records":[${first.join(",")}`;
-  for await (const page of later) {
-    if (!out.write(text)) await out.drained();
-    if (out.ended) return;
-    text = `,${page.join(",")}`;
+  for (const pages of [later, hidden]) {
+    let separator = pages === hidden ? '],"hidden":[' : ",";
+    for await (const page of pages) {
+      if (!out.write(text)) await out.drained();
+      if (out.ended) return;
+      [text, separator] = [separator + page.join(","), ","];
+    }
   }
   out.write(`${text}],${JSON.stringify(rest).slice(1)}\n`);
   out.end();

@@ -157,23 +157,33 @@ export class KeyHistory {
   }
 }
 
-/** Each key's newest record before `positions`. Null if the key index cannot find them all in time. */
+/**
+ * Each key's newest record before `positions`, and in `others` its last ones of other partitions. Null if the key index
+ * cannot find them all in time.
+ */
 export async function lastOfEachKey(engine: Engine, query: HistoryQuery) {
   if (query.keys === null || !isIndexed(query.keys) || engine.isAttached) return null;
   const { earliest: from, latest: until } = await boundsOf(engine, query);
   const deadlineMs = performance.now() + START_TIMEOUT_MS;
   const found: FoundRecord[] = [];
+  const others: FoundRecord[] = [];
   for (const key of query.keys.keys) {
     const ofKey = { ...query, keys: { keys: [key], prefixes: [] } };
-    const search = searchOf(engine, ofKey, { from, until, order: "newest", count: 1 });
-    while (!search.isDone && !search.isFull) {
+    const left = new Map(from);
+    const searchBefore = (ends: Positions) =>
+      searchOf(engine, ofKey, { from: left, until: ends, order: "newest", count: 1 });
+    for (let search = searchBefore(until); !search.isDone;) {
       const { step } = await stepInTurn(search, query.signal);
       if (step.kind === "failed") fail(unreadable(engine, query.topic.name, step.partition, step.error));
       if (query.signal.aborted || search.progress.skipped > 0 || performance.now() > deadlineMs) return null;
-      found.push(...step.records);
+      const [match] = step.records;
+      if (match === undefined) continue;
+      (left.size === from.size ? found : others).push(match);
+      left.delete(match.partition);
+      search = searchBefore(search.positions());
     }
   }
-  return { found, positions: until };
+  return { found, others, positions: until };
 }
 
 type LogQuery = Pick<HistoryQuery, "topic" | "partitions" | "isolation">;

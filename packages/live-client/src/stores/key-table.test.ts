@@ -59,7 +59,8 @@ test("an older record from another partition does not bring back a deleted key",
 test.each([
   [0, 19, 2],
   [1, 19, 1],
-  [1, 20, 2],
+  [1, 20, 1],
+  [1, 21, 2],
 ])("after a record of partition 0 at 20 ms, one of partition %d at %d ms gives value %d", (partition, ms, value) => {
   const table = new KeyTable<number>();
   table.add([recordOf(7, 1, 0, 20), recordOf(7, 2, partition, ms), { ...recordOf(0, 0), key: null }]);

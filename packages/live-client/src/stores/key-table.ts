@@ -2,6 +2,7 @@
  * The latest record of each key, with immutable snapshots that do not copy it (CS8). Records are in numbered slots, in
  * a Map's order. Snapshots share the chunks of slots, and a write copies only its chunk.
  */
+import { isRecentTombstone } from "@vitrine/api";
 import type { ConsumerRecord } from "../browser-types.ts";
 
 const CHUNK_SLOTS = 512;
@@ -26,6 +27,10 @@ interface Slots<Value> {
 }
 
 export class KeyTable<Value> {
+  /** The first key whose value was hidden by a record of another partition. */
+  splitKey: string | undefined;
+  /** For a key in several partitions: the last record of each, in the order of LV1. */
+  readonly #split = new Map<string, ConsumerRecord<Value>[]>();
   readonly #tombstones = new Map<string, ConsumerRecord<Value>>();
   /** The numbers of the chunks that no snapshot has. */
   readonly #writable = new Set<number>();
@@ -58,19 +63,23 @@ export class KeyTable<Value> {
     return this.#slots.chunks.flat().filter((record) => record !== undefined);
   }
 
+  /** The key's last record in each partition, with tombstones. The first one counts. */
+  recordsOf(key: string): ConsumerRecord<Value>[] {
+    const first = this.get(key) ?? this.#tombstones.get(key);
+    return this.#split.get(key) ?? (first ? [first] : []);
+  }
+
+  /** What another table needs besides `records()` (LV9). */
+  hidden(): ConsumerRecord<Value>[] {
+    const recent = [...this.#tombstones.values()].filter((one) => isRecentTombstone(one, Date.now()));
+    const all = new Set([...this.#split.values(), recent].flat());
+    return [...all].filter((record) => record !== this.get(record.key!));
+  }
+
   add(records: readonly ConsumerRecord<Value>[]): void {
     for (const record of records) {
-      const { key, partition, timestampMs, text } = record;
-      if (key === null) continue;
-      const current = find(this.#slots, key);
-      const known = current ?? this.#tombstones.get(key);
-      // A key moves when partitions are added, and only timestamps order records across partitions.
-      if (known && known.partition !== partition && known.timestampMs > timestampMs) continue;
-      if (text === null) this.#tombstones.set(key, record);
-      else this.#tombstones.delete(key);
-      if (this.#tombstones.size > TOMBSTONES_MAX) this.#tombstones.delete(this.#tombstones.keys().next().value!);
-      if (current) this.#write(this.#slots.index.get(key)!.at(-1)!, text === null ? undefined : record);
-      else if (text !== null) this.#append(record);
+      const { key, partition } = record;
+      if (key !== null) this.#set(key, [record, ...this.recordsOf(key).filter((one) => one.partition !== partition)]);
     }
     if (this.#slots.count > 2 * this.size + CHUNK_SLOTS) this.#dropEmptySlots();
   }
@@ -84,10 +93,11 @@ export class KeyTable<Value> {
   dropExpired(): boolean {
     if (!this.#hasNewLogStart) return false;
     this.#hasNewLogStart = false;
-    const { size, chunks } = this.#slots;
-    for (const [slot, record] of chunks.flat().entries())
-      if (record && record.offset < (this.#logStarts.get(record.partition) ?? 0)) this.#write(slot, undefined);
-    return this.size < size;
+    const isRetained = ({ partition, offset }: ConsumerRecord) => offset >= (this.#logStarts.get(partition) ?? 0);
+    const all = [this.records(), [...this.#tombstones.values()], ...this.#split.values()].flat();
+    const expired = all.filter((record) => !isRetained(record));
+    for (const { key } of expired) this.#set(key!, this.recordsOf(key!).filter(isRetained));
+    return expired.length > 0;
   }
 
   /** The same object until a value changes. `isCopy` makes it a plain Map at any size. */
@@ -96,6 +106,24 @@ export class KeyTable<Value> {
     this.#overlay = overlay;
     const isView = !isCopy && this.size > this.#copiedKeysMax;
     return (this.#values = isView ? viewOf(this.#freeze(), overlay) : copyInto(new Map(), this.#slots, overlay));
+  }
+
+  #set(key: string, records: ConsumerRecord<Value>[]): void {
+    if (records.length > 1) {
+      this.#split.set(
+        key,
+        records.sort((a, b) => b.timestampMs - a.timestampMs || a.partition - b.partition),
+      );
+      if (records.some(({ text }, at) => at > 0 && text !== null)) this.splitKey ??= key;
+    } else this.#split.delete(key);
+    const [first, current] = [records[0], this.get(key)];
+    const shown = first?.text === null ? undefined : first;
+    if (first && !shown) this.#tombstones.set(key, first);
+    else this.#tombstones.delete(key);
+    if (this.#tombstones.size > TOMBSTONES_MAX) this.#set(this.#tombstones.keys().next().value!, []);
+    if (current === shown) return;
+    if (current) this.#write(this.#slots.index.get(key)!.at(-1)!, shown);
+    else this.#append(shown!);
   }
 
   #freeze(): Slots<Value> {

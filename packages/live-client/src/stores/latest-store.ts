@@ -1,10 +1,10 @@
 /** Loads the latest record of each key, follows from there, and loads again if it may have missed one (CS5 to CS7). */
-import { type Cursor, httpProblem, parseCursor } from "@vitrine/api";
+import { type Cursor, httpProblem, parseCursor, splitKeyWarning } from "@vitrine/api";
 import { Backoff } from "../backoff.ts";
 import type { ConsumerRecord, Gap, LatestState, Problem, RecordsClient } from "../browser-types.ts";
 import { activityOf } from "../client-activity.ts";
 import { scopeOf, withMatchingInitial } from "../snapshot-scope.ts";
-import { checkOptions, STORE_OPTIONS } from "../warnings.ts";
+import { checkOptions, STORE_OPTIONS, warnOnce } from "../warnings.ts";
 import { KeyTable } from "./key-table.ts";
 import type { StoredState } from "./pending-writes.ts";
 import { RecordStore } from "./record-store.ts";
@@ -91,6 +91,7 @@ class LatestStore<Value> extends RecordStore<Value, Omit<Latest<Value>, keyof Su
       isCurrent: isCurrent && this.connection === "live",
       ended: this.connection === "closed" ? clientClosed() : status === "error" ? error : null,
       get: (key) => this.#table.get(key),
+      recordsOf: (key) => this.#table.recordsOf(key),
       hasPassed: ({ partition, offset, topicId }) => {
         if (this.#options.partitions?.includes(partition) === false) return true;
         // The cursor may have passed a tombstone that compaction removed.
@@ -120,7 +121,13 @@ class LatestStore<Value> extends RecordStore<Value, Omit<Latest<Value>, keyof Su
   }
 
   onRecords(records: readonly ConsumerRecord<Value>[]): void {
+    const { splitKey } = this.#table;
+    const key = this.#phase === "following" && this.#cursor.includes(",") ? this.#options.filter?.key : undefined;
+    const before = key === undefined ? undefined : (this.#table.recordsOf(key)[0] ?? records[0]);
     this.#table.add(records);
+    if (this.#table.splitKey !== splitKey) warnOnce(splitKeyWarning(this.#topic, this.#table.splitKey!));
+    // A single key starts without the records that its newest one hides, and one of them may now count.
+    if (before && records.at(-1)!.timestampMs < before.timestampMs) this.#load();
     if (this.#backlog === undefined) return;
     this.#backlog.records += records.length;
     if (this.#backlog.records > Math.max(BACKLOG_RECORDS, this.#table.size)) this.#load();
@@ -176,13 +183,20 @@ class LatestStore<Value> extends RecordStore<Value, Omit<Latest<Value>, keyof Su
     const [scope, keyIds] = [scopeOf("latest", this.#topic, this.#options), this.keyIds.get(this.#topic)];
     // The next store must check the whole backlog for missing tombstones.
     const cursor = this.#backlog?.cursor ?? this.#cursor;
-    return { records: this.#table.records(), cursor, scope, ...(keyIds && { keyIds }) };
+    const hidden = cursor.includes(",") ? this.#table.hidden() : [];
+    return {
+      records: this.#table.records(),
+      cursor,
+      scope,
+      ...(hidden.length > 0 && { hidden }),
+      ...(keyIds && { keyIds }),
+    };
   }
 
-  #replace({ records, cursor, keyIds }: Initial<Value>): void {
+  #replace({ records, hidden = [], cursor, keyIds }: Initial<Value>): void {
     this.#table = new KeyTable();
     this.#hasLoaded = true;
-    this.#table.add(records);
+    this.#table.add([...records, ...hidden]);
     this.cursors.set(this.#topic, cursor);
     if (records.length > 0) this.keyIds.set(this.#topic, keyIds);
     this.#phase = "following";

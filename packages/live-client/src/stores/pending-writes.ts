@@ -32,6 +32,8 @@ export interface Write {
 interface Queued extends Write {
   readonly startMs: number;
   conflicts: number;
+  /** How many updates may share its record. Halved when their value is rejected, to find the one at fault. */
+  sharersMax?: number;
   /** The argument of the last call of `change`, and its outcome. */
   call?: { readonly json: Json; wantsWrite?: boolean; thrown?: [unknown] };
   attempt?: Attempt | undefined;
@@ -53,7 +55,12 @@ export interface Attempt {
 export type Phase =
   | { readonly type: "sent" | "reading" }
   | { readonly type: "stored"; readonly ranges: readonly ProducedRange[] }
-  | { readonly type: "rejected"; readonly version: string | null | undefined; readonly retryAtMs: number }
+  | {
+      readonly type: "rejected";
+      readonly version: string | null | undefined;
+      readonly retryAtMs: number;
+      readonly error: unknown;
+    }
   | { readonly type: "read"; readonly record: ConsumerRecord | undefined }
   | { readonly type: "failed"; readonly error: unknown };
 
@@ -63,6 +70,8 @@ export interface StoredState {
   /** Why no more records will arrive. */
   readonly ended: Problem | null;
   get(key: string): ConsumerRecord | undefined;
+  /** The key's last record in each partition, with tombstones. The first one counts. */
+  recordsOf(key: string): readonly ConsumerRecord[];
   /** Whether the store has applied that record, or will never get it. */
   hasPassed(position: { readonly partition: number; readonly offset: number; readonly topicId?: string }): boolean;
 }
@@ -84,12 +93,17 @@ export class PendingWrites {
 
   /** `jitter` is a random number in [0, 1). */
   onResult(attempt: Attempt, phase: Phase, nowMs: number, jitter = 0): void {
-    const { change, startMs, conflicts } = attempt.writes[0]!;
-    const { problem } = (phase.type === "failed" ? phase.error : {}) as { readonly problem?: Problem };
-    const mayRetry = problem?.status === 412 || (problem?.retriable && nowMs - startMs < WAIT_MS);
-    const isRejected = change && mayRetry && problem?.side_effects === "none";
-    const retryAtMs = nowMs + jitter * Math.min(BACKOFF_MAX_MS, BACKOFF_STEP_MS * (2 ** conflicts - 1));
-    attempt.phase = isRejected ? { type: "rejected", version: problem.current_version, retryAtMs } : phase;
+    const { writes } = attempt;
+    const { change, startMs, conflicts } = writes[0]!;
+    const error = phase.type === "failed" ? phase.error : {};
+    const { problem } = error as { readonly problem?: Problem };
+    const isUnwritten = problem?.side_effects === "none";
+    if (isUnwritten && writes.length > 1 && [400, 413, 422].includes(problem.status))
+      for (const write of writes) [write.attempt, write.sharersMax] = [undefined, Math.ceil(writes.length / 2)];
+    const isRejected = isUnwritten && (problem.status === 412 || (problem.retriable && nowMs - startMs < WAIT_MS));
+    const retryAtMs =
+      nowMs + (change ? jitter * Math.min(BACKOFF_MAX_MS, BACKOFF_STEP_MS * (2 ** conflicts - 1)) : BACKOFF_MAX_MS);
+    attempt.phase = isRejected ? { type: "rejected", version: problem.current_version, retryAtMs, error } : phase;
     attempt.sinceMs = nowMs;
   }
 
@@ -107,20 +121,25 @@ export class PendingWrites {
       let previous: Queued | undefined;
       for (const [at, write] of queue.entries()) {
         if (write.isSettled) continue;
+        if (!previous && !write.change) prepareResend(write, queue, nowMs);
         let { attempt } = write;
         const phase = attempt?.phase;
         const isFirst = previous === undefined;
         const isStored = phase?.type === "stored";
-        const sinceMs = attempt?.sinceMs ?? write.startMs;
+        const sinceMs = attempt && (isStored || stored.isCurrent) ? attempt.sinceMs : write.startMs;
         // While the store is current, an unsent write only waits for earlier ones, which have their own time limits.
         const isLate = nowMs - sinceMs >= WAIT_MS && (attempt !== undefined || !stored.isCurrent);
         if (phase?.type === "failed") this.#settle(write, [phase.error]);
-        else if (isStored && isFirst && hasArrived(key, phase.ranges, stored)) this.#settle(write);
+        else if (isStored && isFirst && hasArrived(key, phase.ranges, stored))
+          this.#settle(
+            write,
+            isHidden(key, write, phase.ranges, stored) ? [writeError(writeProblem("hidden", key), true)] : undefined,
+          );
         else if (phase?.type !== "sent" && (stored.ended || isLate))
           this.#settle(write, [writeError(stored.ended ?? writeProblem("late", key), isStored)]);
         else if (stored.isCurrent && (write.change ? isFirst : !attempt && mayFollow(previous, write))) {
           attempt = write.change
-            ? this.#update(key, queue.slice(at), stored, nowMs)
+            ? this.#update(key, queue.slice(at, at + (write.sharersMax ?? Infinity)), stored, nowMs)
             : attemptOf(key, [write], undefined, nowMs);
           if (attempt) due.push(attempt);
         }
@@ -181,8 +200,30 @@ export class PendingWrites {
 
 /** Only sets are pipelined: a delete goes to the partitions that have the key, and an update needs a version. */
 function mayFollow(previous: Queued | undefined, write: Queued): boolean {
-  return (
-    !previous || (previous.attempt !== undefined && [previous, write].every(({ change, json }) => !change && json))
+  const isSent = previous?.attempt !== undefined && previous.attempt.phase.type !== "rejected";
+  return !previous || (isSent && [previous, write].every(({ change, json }) => !change && json));
+}
+
+/** Rejected sets become unsent again, unless a resend would overwrite a later set (PW5). */
+function prepareResend({ attempt }: Queued, queue: readonly Queued[], nowMs: number): void {
+  if (attempt?.phase.type !== "rejected") return;
+  const isIn = (type: Phase["type"]) => (write: Queued) => !write.isSettled && write.attempt?.phase.type === type;
+  if (queue.some(isIn("stored"))) attempt.phase = { type: "failed", error: attempt.phase.error };
+  else if (nowMs >= attempt.phase.retryAtMs && !queue.some(isIn("sent")))
+    for (const write of queue.filter(isIn("rejected"))) [write.attempt, write.isDeferred] = [undefined, true];
+}
+
+/** The server has already checked this for an update (GW6). */
+function isHidden(
+  key: string,
+  { change, json }: Queued,
+  ranges: readonly ProducedRange[],
+  stored: StoredState,
+): boolean {
+  const [first, ...others] = stored.recordsOf(key);
+  if (change || others.length === 0 || (json ?? null) === first!.text) return false;
+  return ranges.every((range) =>
+    others.some((one) => one.partition === range.partition && one.offset === range.lastOffset),
   );
 }
 

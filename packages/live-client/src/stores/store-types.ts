@@ -17,6 +17,7 @@ export type StoreOptions = Pick<SubscribeOptions, "from" | "partitions" | "filte
 /** The result of `history()` or `latest()`. */
 export interface Initial<Value = unknown> extends Coverage {
   readonly records: readonly ConsumerRecord<Value>[];
+  readonly hidden?: readonly ConsumerRecord<Value>[];
   readonly cursor: string;
   readonly earlier?: string | null;
 }

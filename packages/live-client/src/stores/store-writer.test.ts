@@ -229,6 +229,7 @@ test.each<[object, object, string]>([
   [{ text: "[0.123456789012345678]" }, {}, "0.123456789012345678"],
   [{ text: "1E999" }, {}, "1E999"],
   [{ encoding: "base64" }, {}, "binary"],
+  [{ encoding: "text" }, {}, 'valueFormat: "schema"'],
   [{ keyBase64: true }, {}, "plain string"],
   [{ decodedKey: 1 }, {}, "plain string"],
   [{ version: undefined }, {}, "0.5.0"],
@@ -285,4 +286,33 @@ test("a set resolves with its own record, before the store has caught up (PW4)",
   topic.append("later", 1);
   await page.respond().then(() => page.deliver(1));
   expect(outcome).toStrictEqual(DONE);
+});
+
+test("sets and deletes retry a transient error in order (PW5)", async () => {
+  const { topic, page, store } = await open();
+  const outcomes = [store.set("k", 1), store.set("k", 2), store.delete("k")].map(outcomeOf);
+  for (const failure of [BUSY, BUSY, undefined, undefined, BUSY, undefined])
+    await page.roundTrip(failure).then(() => tick(1_000));
+  expect(outcomes).toStrictEqual([DONE, DONE, DONE]);
+  expect(topic.log.map((record) => record!.value)).toEqual([5, 1, 2, null]);
+});
+
+test("a late rejection does not extend the 40 s of an outage (PW6)", async () => {
+  const { page, add } = await open();
+  const outcome = add();
+  await tick(30_000);
+  page.reconnect();
+  page.serve(BUSY);
+  await page.respond();
+  expect(await around(10_000, () => "error" in outcome)).toEqual([false, true]);
+});
+
+test("a set fails if a record that the store did not know hides it (PW9)", async () => {
+  const { topic, page, store } = await open();
+  const outcome = outcomeOf(store.set("x", 1));
+  topic.append("x", 2, { partition: 1, timestampMs: 9 });
+  page.serve();
+  Object.assign(topic.log[2]!, { timestampMs: 8 });
+  await page.roundTrip();
+  expect(outcome).toMatchObject({ error: { status: 409, side_effects: "applied" } });
 });

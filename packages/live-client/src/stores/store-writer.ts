@@ -2,7 +2,7 @@
 import type { ProducerRecord, RecordsClient } from "../browser-types.ts";
 import { activityOf, DEFERRED, WITH_SCHEMA } from "../client-activity.ts";
 import { definedFields } from "../defined-fields.ts";
-import { userChanged } from "../problem-error.ts";
+import { ProblemError, userChanged } from "../problem-error.ts";
 import type { Overlay } from "./key-table.ts";
 import { type Attempt, PendingWrites, type Phase, type StoredState, type Write } from "./pending-writes.ts";
 import type { LatestStoreOptions, LatestWrites, Store } from "./store-types.ts";
@@ -115,29 +115,46 @@ export class StoreWriter<Value> {
 
   async #request({ key, writes, version, phase }: Attempt): Promise<Phase> {
     const { client } = this.#host;
-    const { valueFormat } = this.#options;
+    const { valueFormat, filter } = this.#options;
     if (phase.type === "reading") {
       const { records } = await client.latest(this.#topic, { filter: { key }, valueFormat });
       return { type: "read", record: records.find((record) => record.key === key) };
     }
     const { json, change, isDeferred } = writes.at(-1)!;
-    // In the partition of its hash, a value could lose against an older one with a later timestamp.
-    const partition = json && !change ? this.#host.stored().get(key)?.partition : undefined;
+    const known = change ? [] : this.#host.stored().recordsOf(key);
+    // A value stays in its key's partition, and must be newer than the records of the others (PW9).
+    const partition = json && known[0]?.text !== null ? known[0]?.partition : undefined;
+    // A store of a single key may know only the newest record.
+    const rivalMs = known.find((one) => one.partition !== partition || filter?.key === key)?.timestampMs ?? 0;
+    const timestampMs = rivalMs >= Date.now() ? rivalMs + 1 : undefined;
     const record: ProducerRecord = {
       key,
       value: valueOf(json) ?? null,
-      ...(version === null ? { ifNoneMatch: "*" } : definedFields({ ifMatch: version, partition })),
+      ...(version === null ? { ifNoneMatch: "*" } : definedFields({ ifMatch: version, partition, timestampMs })),
       ...(isDeferred && { [DEFERRED]: true }),
       ...(json && valueFormat === "schema" && { [WITH_SCHEMA]: true }),
     };
-    return { type: "stored", ranges: await client.produce(this.#topic, record) };
+    return { type: "stored", ranges: await client.produce(this.#topic, record).catch(throwWithStoreHint) };
   }
 }
 
 /** Fails the unsent writes, and settles the others by their receipts. */
 function abandon(pending: PendingWrites): void {
   pending.step(
-    { hasLoaded: false, isCurrent: false, ended: userChanged(), get: () => undefined, hasPassed: () => true },
+    {
+      hasLoaded: false,
+      isCurrent: false,
+      ended: userChanged(),
+      get: () => undefined,
+      recordsOf: () => [],
+      hasPassed: () => true,
+    },
     0,
   );
+}
+
+/** The server's hint is about bodies with many records. */
+function throwWithStoreHint(error: ProblemError): never {
+  if (error.problem?.kafka_error !== "MESSAGE_TOO_LARGE") throw error;
+  throw new ProblemError({ ...error.problem, hint: "split the value over several keys, or raise max.message.bytes" });
 }

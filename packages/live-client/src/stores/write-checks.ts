@@ -15,6 +15,7 @@ const PROBLEMS = {
     "too-many-conflicts",
     "other writers changed it first 1,000 times; spread the writes over more keys",
   ],
+  hidden: [409, "write-hidden", "another partition has a record with a later timestamp; repeat it to replace that"],
   full: [429, "too-many-requests", "10,000 writes are pending; await earlier ones"],
 } as const;
 
@@ -55,8 +56,13 @@ export function changedJson<Value>(json: Json, change: (value: Value | undefined
 export function checkEditable({ key, text, encoding, schemaError }: ConsumerRecord): void {
   const tokens = encoding === "json" ? text!.match(/"[^"\\]*(?:\\.[^"\\]*)*"|\d[\d.e+-]*/gi) : null;
   const rounded = tokens?.find(isRounded);
-  const lost = encoding === "base64" || schemaError ? "the binary value" : rounded && `the number ${rounded}`;
-  if (lost) throw new TypeError(`update() cannot preserve ${lost} of key "${key}"; use produce() with ifMatch`);
+  if (encoding !== "json" || schemaError)
+    throw new TypeError(
+      `update() requires JSON, but key "${key}" has a text or binary value; ` +
+        `${schemaError ?? 'if it has a schema, give the store valueFormat: "schema"'}; or use produce() with ifMatch`,
+    );
+  if (rounded)
+    throw new TypeError(`update() cannot preserve the number ${rounded} of key "${key}"; use produce() with ifMatch`);
 }
 
 /** Other languages print a double with up to 17 digits. */
