@@ -12,6 +12,7 @@ export function splitKeyWarning(topic: string, key: string): string {
   return (
     `the key ${JSON.stringify(key)} is in several partitions of ${topic}, so an old value can return after a delete. ` +
     "Give librdkafka producers partitioner=murmur2_random (kcat: -X). Then delete the key with a store's delete(), " +
-    `or POST ${JSON.stringify({ key, tombstone: true })} to /topics/${topic}/records?locate_keys=1, and write it again`
+    `or POST ${JSON.stringify({ key, tombstone: true })} to /topics/${topic}/records?locate_keys=1, ` +
+    `and write it again. Other keys may be affected too: repeat this until GET /topics/${topic}/latest names none`
   );
 }

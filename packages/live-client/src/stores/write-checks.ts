@@ -21,7 +21,8 @@ const PROBLEMS = {
 
 export function writeProblem(reason: keyof typeof PROBLEMS, key: string): Problem {
   const [status, slug, cause] = PROBLEMS[reason];
-  const detail = `the write of key ${JSON.stringify(key)} did not complete: ${cause}`;
+  const outcome = reason === "hidden" ? "is stored, but hidden" : "did not complete";
+  const detail = `the write of key ${JSON.stringify(key)} ${outcome}: ${cause}`;
   return httpProblem({ status, slug, title: "Write failed", detail, retriable: true });
 }
 
