@@ -5,6 +5,7 @@ export * from "./reported-action.ts";
 export type { BatchMetadata } from "./batch-metadata.ts";
 export type { Brand } from "./brand.ts";
 export * from "./chosen-names.ts";
+export * from "./cleared-offsets.ts";
 export * from "./cluster-label.ts";
 export * from "./compare.ts";
 export * from "./config-def.ts";

@@ -186,8 +186,8 @@ export interface HttpApiOptions {
   readonly errors?: ContainedErrors;
   /** The cluster's data is discarded on exit, so it may be reset over HTTP. */
   readonly ephemeral?: boolean;
-  /** Runs a reset and restores the state declared at start-up. Resolves with the reason if restoring failed. */
-  readonly aroundReset?: (reset: () => Promise<void>) => Promise<string | null>;
+  /** Runs a reset or clear, and restores the declared state. Resolves with the reason if restoring failed. */
+  readonly aroundReset?: (reset: () => Promise<void>, kind?: "clear") => Promise<string | null>;
   /** Only the brokers of a bundle have it. */
   readonly backups?: BackupSource;
   /** AsyncAPI document of the live endpoints, served at /asyncapi.json. */

@@ -2,6 +2,7 @@
 export { describeBatches } from "./batches/describe-batches.ts";
 export type { Lab, LabPreview, LabRun } from "./cluster/lab.ts";
 export type * from "./cluster/process-control.ts";
+export { clearCluster } from "./cluster/clear-cluster.ts";
 export { resetCluster } from "./cluster/reset-cluster.ts";
 export { restoreProcesses } from "./cluster/restore-processes.ts";
 export { FaultRules } from "./faults/fault-rules.ts";

@@ -86,6 +86,9 @@ export const PURGED_TO_TAG = FIRST_PRIVATE_TAG + 71;
 /** On DeleteTopics: the Schema Registry's topic may be deleted too (M158). */
 export const FORCE_DELETION_TAG = FIRST_PRIVATE_TAG + 95;
 
+/** On OffsetCommit: moves the group forward to the offsets of the last clear, even if it has members. */
+export const CLEAR_TAG = FIRST_PRIVATE_TAG + 96;
+
 /** On DescribeCluster: the response has the node's `ReleaseReport`. */
 export const RELEASES_TAG = FIRST_PRIVATE_TAG + 110;
 

@@ -23,6 +23,8 @@ export interface InitTarget {
   /** null: the cluster is ephemeral. */
   readonly dataDir: string | null;
   readonly progress: Reporter;
+  /** The topics were just emptied, so they are seeded although they exist. */
+  readonly isCleared?: boolean;
 }
 
 const REGISTRY = "/services/schema_registry";
@@ -48,7 +50,7 @@ export async function applyDeclared(state: DeclaredState, target: InitTarget): P
         await located(schema.at, () => retrying(() => ensureSchema(api, schema, progress))),
       );
     for (const topic of state.topics.filter(({ records }) => records.length > 0)) {
-      const count = await located(topic.at, () => seedTopic(context, topic, created.has(topic)));
+      const count = await located(topic.at, () => seedTopic(context, topic, target.isCleared ?? created.has(topic)));
       if (count > 0) progress.line(`Wrote ${counted(count, "seed record")} to ${topic.name}`);
     }
     if (state.sql.length > 0) {

@@ -30,15 +30,20 @@ export function resetHook(
   setHold: SetHold,
 ) {
   let previous: Promise<unknown> = Promise.resolve();
-  return (reset: () => Promise<void>): Promise<string | null> => {
+  const target = { url, access, dataDir: null, progress: { line() {}, warn() {} } };
+  return (reset: () => Promise<void>, kind?: "clear"): Promise<string | null> => {
     const done = previous.then(async () => {
+      if (kind === "clear") {
+        await reset();
+        return createDeclared(state && seedsOf(state), { ...target, isCleared: true });
+      }
       if (state !== null) await setHold({ waitingFor: "a reset to finish", only: null });
       try {
         await stopWorkers();
         await reset();
         // A request during the reset may have started another worker.
         await stopWorkers();
-        return await createDeclared(state, { url, access, dataDir: null, progress: { line() {}, warn() {} } });
+        return await createDeclared(state, target);
       } finally {
         if (state !== null) await setHold(null);
       }
@@ -46,4 +51,14 @@ export function resetHook(
     previous = done.catch(() => {});
     return done;
   };
+}
+
+/** IN8: the seed records and SQL rows, with the declarations that are needed to write them. */
+function seedsOf(state: DeclaredState): DeclaredState {
+  const topics = state.topics.filter(({ records }) => records.length > 0);
+  const subjects = new Set(topics.flatMap(({ name }) => [`${name}-key`, `${name}-value`]));
+  const schemas = state.schemas.filter(({ subject }) => subjects.has(subject));
+  const hasRows = state.sql.some(({ kind }) => kind === "row");
+  const sql = state.sql.filter(({ kind }) => hasRows && (kind === "row" || kind === "session"));
+  return { topics, schemas, sql, queues: [], connectors: [], users: [], acls: [] };
 }

@@ -30,7 +30,7 @@ export interface SeedContext {
 
 const ENCODE_ITEMS_MAX = 1_000;
 
-/** Returns the number of records written. `isNew`: this start created the topic. */
+/** Returns the number of records written. `isNew`: the topic was just created or cleared. */
 export async function seedTopic(context: SeedContext, topic: DeclaredTopic, isNew: boolean): Promise<number> {
   const { api, dataDir } = context;
   const path = topicPath(topic.name);
@@ -51,7 +51,8 @@ export async function seedTopic(context: SeedContext, topic: DeclaredTopic, isNe
       body: `[${records.map(({ envelope }) => envelope).join()}]`,
       contentType: "application/json",
       query: { partition },
-      idempotencyKey: `init ${id} ${partition} ${from}`,
+      // A clear writes the same batch to the same topic again.
+      idempotencyKey: `init ${id} ${partition} ${from}${file === null ? ` ${progress.endBefore}` : ""}`,
     };
     const send = () => api.json<ProduceReply>("POST", `${path}/records`, request);
     const { offsets } = await located(records.length === 1 ? records[0]!.at : topic.at, () => retrying(send));

@@ -36,6 +36,7 @@ import {
 } from "@vitrine/protocol/types";
 import { fetcherId, toSessionRequest, type FetchContext, type FetchSpec, type Partition } from "@vitrine/replication";
 import type { RequestAccess } from "../authorization/request-access.ts";
+import { skipCleared } from "../log/cleared-offsets.ts";
 import { ECHO_WAIT_MS } from "../log/echoed-writes.ts";
 import { isMetadataFetch } from "../quorum/metadata-topic.ts";
 import { serveCopy } from "../repair/copy-range.ts";
@@ -305,7 +306,7 @@ class FetchInProgress {
       slot.batches = [];
       if (this.#access !== null) authorizeSlot(this.#access, slot);
       const readableEnd = this.#readableEnd(slot);
-      slot.hasUnread = readableEnd !== null && slot.spec.fetchOffset < readableEnd;
+      slot.hasUnread = readableEnd !== null && this.#startOf(slot) < readableEnd;
       if (readableEnd === null || slot.diverging || slot.redirect !== null) continue;
       if (left <= 0 && !first) continue;
       if (slot.replica && this.#isReplicaThrottled(slot.partition)) continue;
@@ -345,9 +346,10 @@ class FetchInProgress {
       if (error) slot.error = error;
       return error ? null : partition.log.logEndOffset;
     }
+    const fetchOffset = this.#startOf(slot);
     const check = partition.onConsumerFetch({
-      fetchOffset: Offset(spec.fetchOffset),
-      lastFetchedEpoch: spec.lastFetchedEpoch,
+      fetchOffset,
+      lastFetchedEpoch: fetchOffset === spec.fetchOffset ? spec.lastFetchedEpoch : -1,
       currentLeaderEpoch: spec.currentLeaderEpoch,
       fromFollower: this.#supportsFollowerFetch,
       readsCommitted: this.#readsCommitted,
@@ -357,10 +359,14 @@ class FetchInProgress {
     return check.kind === "ok" ? check.readableEnd : null;
   }
 
+  #startOf({ replica, partition, spec }: Slot): Offset {
+    return Offset(replica ? spec.fetchOffset : skipCleared(this.#parts.image(), partition!, spec.fetchOffset));
+  }
+
   #readTail(slot: Slot, upTo: Offset, maxBytes: number): Found | null {
     if (slot.reading) return null;
     const { log } = slot.partition!;
-    const from = Offset(slot.spec.fetchOffset);
+    const from = this.#startOf(slot);
     const spec = { from, upTo, maxBytes, includesAborted: this.#readsCommitted, holds: this.#holds };
     const read = log.readTail(spec);
     switch (read.kind) {
@@ -374,7 +380,7 @@ class FetchInProgress {
         this.#parts.runtime.readCold(log, spec, (result) => {
           slot.reading = false;
           if (result.ok) slot.cold = result;
-          else slot.error = readErrorFor(slot.partition!, result.error);
+          else if (this.#startOf(slot) === from) slot.error = readErrorFor(slot.partition!, result.error);
           this.#parts.runtime.touch(slot.key);
         });
         return null;
@@ -396,6 +402,9 @@ class FetchInProgress {
     let bytes = 0;
     for (const slot of this.#slots.values()) {
       if (slot.error !== "NONE" || slot.diverging || slot.redirect !== null) return true;
+      // A clear waits until the followers have the new log start offset.
+      const start = slot.replica && !slot.hasUnread ? slot.spec.logStartOffset : -1;
+      if (start >= 0 && skipCleared(this.#parts.image(), slot.partition!, start) > start) return true;
       for (const batch of slot.batches) bytes += batch.bytes.byteLength;
     }
     if (this.#context.isEmpty) return true;

@@ -10,11 +10,14 @@ import { errorCode, ZERO_UUID, type ErrorName } from "@vitrine/core";
 import { offsetCommitError } from "@vitrine/coordinators/group";
 import type { TopicImage } from "@vitrine/metadata";
 import {
+  CLEAR_TAG,
   newOffsetCommitResponse,
+  tagNumber,
   type OffsetCommitRequest,
   type OffsetCommitRequestOffsetCommitRequestTopic as RequestTopic,
   type OffsetCommitResponse,
 } from "@vitrine/protocol/types";
+import { clearedOffset, raiseCommits } from "../log/cleared-offsets.ts";
 import type { BrokerParts, Handler } from "../requests/request.ts";
 import { groupClient } from "./group-client.ts";
 
@@ -33,7 +36,13 @@ export const offsetCommit: Handler = (parts, request, from, reply) => {
       if (error) errors.set(requestKey(topic, partitionIndex), error);
       return error === null;
     });
-    if (found && partitions.length > 0) known.push({ ...topic, name: found.name, topicId: found.id, partitions });
+    if (found && partitions.length > 0)
+      known.push({
+        ...topic,
+        name: found.name,
+        topicId: found.id,
+        partitions: raiseCommits(parts.image(), found.name, partitions),
+      });
   }
   const by = { group: body.groupId, clientId: request.clientId };
   const merge = (response: OffsetCommitResponse) => {
@@ -45,9 +54,14 @@ export const offsetCommit: Handler = (parts, request, from, reply) => {
   const codes = new Map<string, number>();
   if (known.length === 0) return merge(newOffsetCommitResponse());
   const filtered = { ...body, topics: known };
+  const isClear =
+    tagNumber(body, CLEAR_TAG) !== null &&
+    known.every(({ name, partitions }) =>
+      partitions.every((at) => at.committedOffset === clearedOffset(parts.image(), name, at.partitionIndex)),
+    );
   parts.groups.submit(
     body.groupId,
-    { type: "commitOffsets", request: filtered, client: groupClient(request, from) },
+    { type: "commitOffsets", request: filtered, client: groupClient(request, from), isClear },
     merge,
     (error) => merge(offsetCommitError(filtered, error)),
   );

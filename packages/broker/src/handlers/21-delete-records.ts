@@ -6,7 +6,7 @@
  * - The response waits until every live replica has advanced its log start offset (`lowWatermark`). On timeout it
  *   returns REQUEST_TIMED_OUT with the current low watermark.
  * - Rejected, in this order: unknown partitions, client requests for internal topics (INVALID_TOPIC_EXCEPTION),
- *   partitions led by another broker, and compact-only topics (POLICY_VIOLATION).
+ *   partitions led by another broker, and compact-only topics (POLICY_VIOLATION), except at the offset of a clear.
  * - With ACCEPT_LOSS_TAG, the leader gives up its damaged offsets instead (DR8), also in internal and compacted topics.
  */
 import { errorCode, isInternalTopic, type ActionChange, type ErrorName } from "@vitrine/core";
@@ -22,6 +22,7 @@ import {
   type DeleteRecordsResponseDeleteRecordsPartitionResult,
 } from "@vitrine/protocol/types";
 import type { Partition } from "@vitrine/replication";
+import { clearedOffset } from "../log/cleared-offsets.ts";
 import { partitionLogKey } from "../replicas/partitions.ts";
 import type { BrokerParts, Handler } from "../requests/request.ts";
 import { recordAction } from "./audit.ts";
@@ -47,6 +48,8 @@ export const deleteRecords: Handler = (parts, request, from, reply) => {
       });
       const partition = found && parts.partitions.current(found.id, requested.partitionIndex);
       const lossTag = tagNumber(requested, ACCEPT_LOSS_TAG);
+      const isCleared =
+        requested.offset > 0 && requested.offset === clearedOffset(parts.image(), topic.name, requested.partitionIndex);
       if (!found?.partitions.has(requested.partitionIndex)) result.errorCode = errorCode("UNKNOWN_TOPIC_OR_PARTITION");
       else if (isInternalTopic(topic.name) && from.listener === "client" && lossTag === null)
         result.errorCode = errorCode("INVALID_TOPIC_EXCEPTION");
@@ -57,7 +60,7 @@ export const deleteRecords: Handler = (parts, request, from, reply) => {
         const field = `loss in partition ${partition.index}`;
         if (loss.ok && loss.ranges.length > 0)
           losses.push({ of: "topic", name: topic.name, field, before: null, after: describeRanges(loss.ranges) });
-      } else if (isOnlyCompacted(parts.partitions.topicConfig(topic.name)))
+      } else if (!isCleared && isOnlyCompacted(parts.partitions.topicConfig(topic.name)))
         result.errorCode = errorCode("POLICY_VIOLATION");
       else {
         const target = requested.offset === -1 ? partition.log.highWatermark : requested.offset;

@@ -14,6 +14,7 @@ import {
   type TxnOffsetCommitRequest,
   type TxnOffsetCommitResponse,
 } from "@vitrine/protocol/types";
+import { raiseCommits } from "../log/cleared-offsets.ts";
 import type { BrokerParts, Handler } from "../requests/request.ts";
 import { writeErrorOf } from "../transactions/write-errors.ts";
 import { versionOf } from "./request-version.ts";
@@ -64,7 +65,7 @@ function existing(parts: BrokerParts, { topics }: TxnOffsetCommitRequest) {
     const existingPartitions = partitions.filter(({ partitionIndex }) => topic?.partitions.has(partitionIndex));
     if (!topic || existingPartitions.length === 0) continue;
     topicIds.set(name, topic.id);
-    known.push({ name, partitions: existingPartitions });
+    known.push({ name, partitions: raiseCommits(parts.image(), name, existingPartitions) });
   }
   return { known, topicIds };
 }

@@ -28,6 +28,7 @@ export interface ShareHost {
   readonly runtime: Runtime;
   readonly cache: ReadAheadCache;
   compressionTypeOf(topicName: string): string;
+  clearedOffsetOf(partition: Partition): number;
   /** Before the next turn ends, sends the share partition's calls, wakes its requests and sets its timer. */
   changed(share: HostedShare): void;
 }
@@ -216,7 +217,7 @@ export class HostedShare {
     const { logStartOffset } = this.partition.log;
     if (logStartOffset > this.#logStartOffset) {
       this.#logStartOffset = logStartOffset;
-      machine.advanceLogStart(logStartOffset);
+      machine.advanceLogStart(logStartOffset, this.#host.clearedOffsetOf(this.partition));
       this.changed();
     }
     if (machine.nextDeadlineMs() <= runtime.nowMs) {

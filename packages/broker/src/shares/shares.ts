@@ -9,6 +9,7 @@ import type { Partitions } from "../replicas/partitions.ts";
 import type { BrokerCalls } from "../requests/broker-calls.ts";
 import type { BrokerPart } from "../runtime/broker-part.ts";
 import type { Purgatory } from "../runtime/purgatory.ts";
+import { clearedOffset } from "../log/cleared-offsets.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import type { DeadLetters } from "./dead-letters.ts";
 import { servesShareGroups, ShareGroupConfigs } from "./group-settings.ts";
@@ -66,6 +67,7 @@ export class Shares implements BrokerPart {
       runtime,
       cache: new ReadAheadCache(),
       changed: (share) => this.#onChanged(share),
+      clearedOffsetOf: ({ topicName, index }) => clearedOffset(options.image(), topicName, index),
       compressionTypeOf: (name) => options.partitions.topicConfig(name).compressionType,
     };
     this.#channel = new StateChannel(runtime, options.calls, options.coordinatorOf, options.image);

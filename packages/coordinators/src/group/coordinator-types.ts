@@ -89,7 +89,7 @@ export interface CommandTable {
     reply: wire.LeaveGroupResponse;
   };
   commitOffsets: {
-    input: { request: wire.OffsetCommitRequest; client: Client };
+    input: { request: wire.OffsetCommitRequest; client: Client; isClear?: boolean };
     reply: wire.OffsetCommitResponse;
   };
   commitTransactionOffsets: {

@@ -49,6 +49,7 @@ export class Records {
   #takenSequence: number;
   #hasChanges: boolean;
   #logStartOffset = 0;
+  #clearedOffset = 0;
   #mayHaveRemovedRecords = false;
 
   constructor(state: ShareState, settings: ShareSettings, now: Now) {
@@ -140,6 +141,7 @@ export class Records {
   }
 
   fail(run: Run, reason: string): void {
+    if (run.lastOffset < this.#clearedOffset) return this.complete(run);
     const { deliveryCount } = run.state;
     this.#totals.failed += lengthOf(run);
     this.failures.add(run, deliveryCount);
@@ -184,7 +186,8 @@ export class Records {
     }
   }
 
-  setLogStart(logStartOffset: number): void {
+  setLogStart(logStartOffset: number, clearedOffset = 0): void {
+    this.#clearedOffset = Math.min(clearedOffset, logStartOffset);
     if (logStartOffset <= this.#logStartOffset) return;
     this.#logStartOffset = logStartOffset;
     this.#mayHaveRemovedRecords = true;
@@ -199,6 +202,10 @@ export class Records {
     this.#mayHaveRemovedRecords = false;
     const { runs } = this;
     const hadBatches = runs.size > 0;
+    // Cleared records are neither lost nor dead. A locked one stays, so that its worker can still acknowledge it.
+    if (runs.startOffset < this.#clearedOffset)
+      for (const run of runs.slice(runs.startOffset, this.#clearedOffset - 1))
+        if (run.state.phase !== "acquired" && run.state.phase !== COMPLETE.phase) this.complete(run);
     const removed = runs.slice(runs.startOffset, this.#logStartOffset - 1);
     const isUndeliverable = ({ state }: Run): boolean =>
       state.phase === "unread" || state.phase === "available" || state.phase === "delayed";

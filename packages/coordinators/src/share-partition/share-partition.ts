@@ -103,8 +103,8 @@ export class SharePartition implements SharePartitionMachine {
     this.#records.dropRemovedRecords();
   }
 
-  advanceLogStart(logStartOffset: number): void {
-    this.#records.setLogStart(logStartOffset);
+  advanceLogStart(logStartOffset: number, clearedOffset = 0): void {
+    this.#records.setLogStart(logStartOffset, clearedOffset);
     this.#records.dropRemovedRecords();
   }
 

@@ -118,7 +118,7 @@ export interface SharePartitionMachine {
   /** The member's session has ended. */
   releaseMember(memberId: string, now: Now): void;
   /** The start offset can stay below the log start offset (SP6), but the next fetch offset cannot. */
-  advanceLogStart(logStartOffset: number): void;
+  advanceLogStart(logStartOffset: number, clearedOffset?: number): void;
 
   /** The lowest offset from this one on that has no state yet. */
   nextUnreadOffset(offset: number): number;

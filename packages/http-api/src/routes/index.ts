@@ -31,6 +31,7 @@ import { drainRoutes } from "./drain.ts";
 import { reassignmentRoutes } from "./reassignments.ts";
 import { oneRecordRoutes } from "./one-record.ts";
 import { recordRoutes } from "./records.ts";
+import { clearRoutes } from "./clear.ts";
 import { resetRoutes } from "./reset.ts";
 import { schemaCodecRoutes } from "./schema-codec.ts";
 import { schemaSubjectRoutes } from "./schema-subjects.ts";
@@ -118,6 +119,7 @@ function clusterRoutes(app: FastifyInstance, context: HttpContext, options: Rout
   decisionRoutes(app, context, options.security?.local);
   labRoutes(app, context, options);
   faultRoutes(app, context, gate);
+  clearRoutes(app, options);
   resetRoutes(app, options);
 }
 

@@ -26,42 +26,31 @@ export function resetRoutes(app: FastifyInstance, options: RouteOptions): void {
     options: { config: { runsAsNode: true } },
     response: replies({ 204: NO_CONTENT_SCHEMA }, [403, 503]),
     async handler(request, reply) {
-      if (ephemeral !== true)
-        rejectRequest({
-          status: 403,
-          slug: "not-ephemeral",
-          title: "Cluster is not ephemeral",
-          detail:
-            "only a cluster started with --ephemeral can be reset, and only on its gateway; delete topics " +
-            "individually with DELETE /topics/NAME",
-        });
+      requireEphemeral(ephemeral, "reset");
       const local = options.security?.local;
       const keepsUser = (name: string) =>
         name === request.principal.name || local!.authorizer.isSuperUser({ type: "User", name });
       const reset = () => withSideEffects("possible", resetCluster(request.admin, local?.isEnabled ? keepsUser : null));
       const detail = await afterRecovery(request, () => aroundReset?.(reset) ?? reset().then(() => null));
-      if (detail !== null)
-        rejectRequest({
-          status: 503,
-          slug: "init-failed",
-          title: "Declared state was not restored",
-          detail,
-          sideEffects: "applied",
-        });
+      if (detail !== null) rejectNotRestored(detail);
       return reply.code(204).send();
     },
   });
 }
 
 /** Ends all injected failures, and then runs the reset, which resolves with null or the reason of its failure (FO5). */
-async function afterRecovery(request: FastifyRequest, reset: () => Promise<string | null>): Promise<string | null> {
+export async function afterRecovery(
+  request: FastifyRequest,
+  reset: () => Promise<string | null>,
+  removal = { dropsRequests: true },
+): Promise<string | null> {
   const { faultRules, processControl } = request.context;
   if (faultRules === null || processControl === null) return reset();
   const deadlineMs = performance.now() + RECOVER_WITHIN_MS;
   for (let attempt = 1; ; attempt++) {
     // The rules go first, so that a delayed write cannot reach a recreated topic, and no rule fails the seed records.
     await Promise.all([
-      removeFaults(request, faultRules, undefined, { dropsRequests: true }),
+      removeFaults(request, faultRules, undefined, removal),
       withSideEffects("possible", restoreProcesses(request.engine, processControl, deadlineMs)),
     ]);
     // The removal did not wait for the brokers that were fenced.
@@ -71,4 +60,26 @@ async function afterRecovery(request: FastifyRequest, reset: () => Promise<strin
     const hasFailed = (await result.catch(String)) !== null;
     if (!hasFailed || attempt === ATTEMPTS_MAX || performance.now() > deadlineMs) return result;
   }
+}
+
+export function requireEphemeral(ephemeral: boolean | undefined, action: "reset" | "cleared"): void {
+  if (ephemeral !== true)
+    rejectRequest({
+      status: 403,
+      slug: "not-ephemeral",
+      title: "Cluster is not ephemeral",
+      detail:
+        `only a cluster started with --ephemeral can be ${action}, and only on its gateway; delete topics ` +
+        "individually with DELETE /topics/NAME",
+    });
+}
+
+export function rejectNotRestored(detail: string): never {
+  rejectRequest({
+    status: 503,
+    slug: "init-failed",
+    title: "Declared state was not restored",
+    detail,
+    sideEffects: "applied",
+  });
 }

@@ -1,7 +1,7 @@
 /** Changes a group's committed offsets from outside the group. */
 import { errorFromCode, ownValue } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { ApiKey, newOffsetCommitRequest, newOffsetDeleteRequest } from "@vitrine/protocol/types";
+import { ApiKey, CLEAR_TAG, newOffsetCommitRequest, newOffsetDeleteRequest, numberTag } from "@vitrine/protocol/types";
 import { Attempts } from "../requests/attempts.ts";
 import { fail } from "../failure.ts";
 import {
@@ -18,6 +18,8 @@ import { findGroup, unknownGroup } from "./groups.ts";
 export interface AlterOffsetsOptions {
   /** Overrides the brokers' `offsets.retention.minutes` for these offsets. Their leader epochs are not stored. */
   readonly retentionMs?: number;
+  /** Vitrine only. The offsets are those of the last clear, which a group with members accepts too. */
+  readonly isClear?: boolean;
 }
 
 /** The last version of OffsetCommit with a retention time (KIP-211). */
@@ -27,12 +29,15 @@ export async function alterOffsets(
   engine: Engine,
   groupId: string,
   offsets: readonly OffsetToCommit[],
-  { retentionMs }: AlterOffsetsOptions = {},
+  { retentionMs, isClear }: AlterOffsetsOptions = {},
 ): Promise<void> {
   const attempts = new Attempts();
   const { body } = await coordinatorCall(engine, groupId, {
     apiKey: ApiKey.OffsetCommit,
-    body: newOffsetCommitRequest({ groupId, topics: commitTopics(offsets), retentionTimeMs: retentionMs ?? -1 }),
+    body: {
+      ...newOffsetCommitRequest({ groupId, topics: commitTopics(offsets), retentionTimeMs: retentionMs ?? -1 }),
+      ...(isClear && { unknownTags: [numberTag(CLEAR_TAG, 1)] }),
+    },
     ...(retentionMs !== undefined && { version: RETENTION_VERSION }),
     errorOf: retriableErrorOf,
     attempts,

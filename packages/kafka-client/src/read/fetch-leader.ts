@@ -163,9 +163,12 @@ function decodedChunk(
     response.divergingEpoch.endOffset >= 0 ? Math.min(response.divergingEpoch.endOffset, from.offset) : null;
   const bytes = error === "NONE" && diverges === null ? response.records : null;
   const aborted = isolation === "committed" ? (response.abortedTransactions ?? []) : [];
+  // A position below the log start offset is served only after a clear, which removed the records in between.
+  const isCleared = error === "NONE" && diverges === null && from.offset < response.logStartOffset;
+  const next = isCleared ? { ...from, offset: response.logStartOffset, epoch: -1 } : from;
   const decoded =
     bytes === null || bytes.length === 0
-      ? { records: [], next: from, compression: "none" as const }
+      ? { records: [], next, compression: "none" as const }
       : decodeRecords(bytes, from, aborted, recordsMax, readBatch);
   const stable = response.lastStableOffset < 0 ? response.highWatermark : response.lastStableOffset;
   const damaged = error === "CORRUPT_MESSAGE" ? tagNumbers(response, DAMAGED_RANGE_TAG) : null;

@@ -21,7 +21,7 @@ import {
   TOPIC_RESOURCE,
   resourceTypeOf,
 } from "../image/records.ts";
-import { TOPIC_CONFIGS } from "./topic-configs.ts";
+import { EXTRA_TOPIC_CONFIGS, TOPIC_CONFIGS } from "./topic-configs.ts";
 import type {
   DescribeConfigsRequest,
   DescribeConfigsRequestDescribeConfigsResource,
@@ -72,7 +72,8 @@ export interface ConfigEntry {
 
 /** Every setting of a topic; null describes a new topic. */
 export function topicConfigEntries(image: MetadataImage, topicName: string | null, node: NodeConfigs): ConfigEntry[] {
-  return TOPIC_CONFIGS.map((def) => {
+  const extra = EXTRA_TOPIC_CONFIGS.filter(({ name }) => configOf(image, "topic", topicName ?? "").has(name));
+  return [...TOPIC_CONFIGS, ...extra].map((def) => {
     const layers = topicConfigLayers(image, topicName, def, node);
     const brokerLayers = layers.filter(
       ({ source, name }) => source !== "DYNAMIC_TOPIC" && isBrokerDefault(source, name),

@@ -2,7 +2,7 @@
  * Every topic setting, with Kafka's names, types, defaults and ranges. DescribeConfigs, the REST API, the console's
  * form and the manual read this table.
  */
-import type { ConfigDef } from "@vitrine/core";
+import { CLEARED_OFFSETS, type ConfigDef } from "@vitrine/core";
 import { checkGzipLevel, INT_MAX, LONG_MAX } from "./broker/notation.ts";
 
 function checkThrottledReplicas(value: string): string | null {
@@ -322,7 +322,17 @@ export const TOPIC_CONFIGS: readonly ConfigDef[] = [
   },
 ];
 
-const byName = new Map(TOPIC_CONFIGS.map((def) => [def.name, def]));
+/** Listed only for the topics that have them. */
+export const EXTRA_TOPIC_CONFIGS: readonly ConfigDef[] = [
+  {
+    name: CLEARED_OFFSETS,
+    type: "string",
+    default: "",
+    doc: "Set by POST /clear: the topic id, and the offset at which each partition was emptied. Do not change it.",
+  },
+];
+
+const byName = new Map([...TOPIC_CONFIGS, ...EXTRA_TOPIC_CONFIGS].map((def) => [def.name, def]));
 
 /** The definition of a topic setting, or undefined for an unknown name. */
 export function topicConfigDef(name: string): ConfigDef | undefined {

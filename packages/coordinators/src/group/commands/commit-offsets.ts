@@ -1,6 +1,6 @@
 /**
  * Handles OffsetCommit from a member in its generation, or from a non-member (a simple consumer or an admin tool) while
- * the group is empty.
+ * the group is empty. A clear commits for a group with members too, but only forward.
  */
 import { errorCode, type ErrorName, type Uuid } from "@vitrine/core";
 import {
@@ -15,7 +15,7 @@ import type { Command } from "../coordinator-types.ts";
 import { coordinatorErrorOf, offsetCommitRecord } from "../records.ts";
 import type { Draft } from "../shard.ts";
 
-export function commitOffsets(draft: Draft, { token, request, client }: Command<"commitOffsets">): void {
+export function commitOffsets(draft: Draft, { token, request, client, isClear }: Command<"commitOffsets">): void {
   if (draft.shard.durable.shares.get(request.groupId))
     return draft.respond(token, offsetCommitError(request, "GROUP_ID_NOT_FOUND"));
   const known = draft.shard.groups.get(request.groupId);
@@ -25,7 +25,7 @@ export function commitOffsets(draft: Draft, { token, request, client }: Command<
     : known
       ? checkCommit(known, request)
       : checkWithoutGroup(request, client.apiVersion);
-  if (error) return draft.respond(token, offsetCommitError(request, error));
+  if (error && !isClear) return draft.respond(token, offsetCommitError(request, error));
   const group = consumers ? null : (known ?? draft.newGroup(request.groupId));
   // A commit also counts as a heartbeat.
   if (
@@ -42,7 +42,11 @@ export function commitOffsets(draft: Draft, { token, request, client }: Command<
       partitions: partitions.map((partition) => {
         const metadata = partition.committedMetadata ?? "";
         const tooLong = metadata.length > draft.shard.settings.offsetMetadataMaxLength;
-        if (!tooLong)
+        const stored = isClear
+          ? draft.shard.durable.offset(request.groupId, name, partition.partitionIndex)?.latest
+          : null;
+        const isPassed = stored && stored.offset >= partition.committedOffset;
+        if (!tooLong && !isPassed)
           records.push(
             offsetCommitRecord(request.groupId, name, partition.partitionIndex, {
               offset: partition.committedOffset,
