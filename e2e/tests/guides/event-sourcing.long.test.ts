@@ -5,7 +5,7 @@ test("concurrent withdrawals do not overdraw the account of the event sourcing g
   await using guide = await Guide.open("event-sourcing");
   await guide.run("retention.ms");
   await guide.run("If-None-Match");
-  expect(JSON.parse((await guide.run("If-None-Match", 22)).stdout)).toMatchObject({ status: 412 });
+  expect(JSON.parse((await guide.run("If-None-Match")).stdout)).toMatchObject({ status: 412 });
 
   guide.project.write("withdraw.sh", guide.block("Idempotency-Key"));
   const lines = (await guide.run("for teller")).stdout.trim().split("\n");

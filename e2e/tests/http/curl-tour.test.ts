@@ -38,11 +38,13 @@ const INTRODUCED: Readonly<Record<string, string>> = {
   "-s": "4.0",
   "-T": "4.0",
   "-u": "4.0",
+  "-w": "6.5",
   "-X": "6.0",
   "--cacert": "7.5",
   "--data-binary": "7.2",
   "--data-urlencode": "7.18",
   "--max-time": "4.0",
+  "--retry": "7.12.3",
 };
 
 test("every documented curl command works with Ubuntu 20.04's curl 7.68", async () => {
