@@ -331,6 +331,9 @@ importers:
       '@node-rs/xxhash':
         specifier: 1.7.8
         version: 1.7.8
+      '@playwright/test':
+        specifier: '*'
+        version: 1.64.1
       better-sqlite3:
         specifier: 13.2.0
         version: 13.2.0
@@ -588,6 +591,9 @@ importers:
 
   apps/vitrine:
     devDependencies:
+      '@playwright/test':
+        specifier: 'catalog:'
+        version: 1.64.1
       '@types/yazl':
         specifier: 'catalog:'
         version: 3.3.1

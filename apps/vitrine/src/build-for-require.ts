@@ -13,7 +13,7 @@ export async function buildForRequire(outDir: string, name: string, source: stri
   const bundle = await rolldown({
     input: join(ROOT, source),
     platform: "node",
-    external: ["react"],
+    external: ["react", "@playwright/test"],
     plugins: [sharedRe2js],
     transform: { target: BUILD_TARGET },
   });

@@ -16,6 +16,7 @@ import { toolScript } from "./tool-script.ts";
 /** The source of each library entry, by the name of its built file. The root `package.json` exports them. */
 const LIBRARY_ENTRIES = {
   index: "apps/vitrine/src/index.ts",
+  playwright: "apps/vitrine/src/playwright.ts",
   browser: "packages/live-client/src/browser.ts",
   queues: "packages/live-client/src/queues.ts",
   react: "packages/live-client/src/react.ts",

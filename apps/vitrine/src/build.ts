@@ -15,6 +15,7 @@ const ENTRIES = {
   vitrine: "apps/cli/src/main.ts",
   bin: "apps/vitrine/src/bin.ts",
   index: "apps/vitrine/src/index.ts",
+  playwright: "apps/vitrine/src/playwright.ts",
   broker: "apps/server/src/node/main.ts",
   "gateway-main": "apps/server/src/gateway/gateway-main.ts",
   "connect-main": "apps/server/src/services/connect-main.ts",
@@ -134,7 +135,7 @@ export async function build(outDir: string, checkout: string | null): Promise<re
   const bundle = await rolldown({
     input: Object.fromEntries(Object.entries(ENTRIES).map(([name, source]) => [name, join(ROOT, source)])),
     platform: "node",
-    external: EXTERNAL,
+    external: [...EXTERNAL, "@playwright/test"],
     plugins: [adjacentFiles, stubUnusedModules, builtinsByRequire, sharedRe2js],
     transform: {
       target: BUILD_TARGET,

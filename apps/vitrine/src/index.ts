@@ -8,6 +8,7 @@ import { type Outcome, failure } from "../../server/src/outcome.ts";
 import { type ReadyEvent, untilReady } from "../../server/src/up/up-events.ts";
 import { adminRequest } from "./admin-request.ts";
 import { type BrokerControl, brokerControl } from "./broker-control.ts";
+import { type FailureReports, keepsFailedClusters, withFailureReports } from "./failure-report.ts";
 import { type FaultOptions, type InjectedFault, injectFault, type Send } from "./fault-injection.ts";
 import type { InitAcl, InitUser, VitrineInit } from "./init-types.ts";
 import { type Outage, type OutageOptions, startOutage } from "./outage.ts";
@@ -25,6 +26,8 @@ export interface VitrineOptions {
   readonly topics?: readonly string[];
   /** Topics, schemas, records, connectors, users and ACLs to create: the path of an init file, or its contents. */
   readonly init?: string | VitrineInit;
+  /** Origins of the pages that may use the cluster, for example `["http://localhost:5173"]`. */
+  readonly allowOrigins?: readonly string[];
   /** Turns on TLS, authentication and deny-by-default ACLs on every port. Default: false. */
   readonly secure?: boolean;
   /**
@@ -34,7 +37,7 @@ export interface VitrineOptions {
   readonly startTimeoutMs?: number;
 }
 
-export interface RunningVitrine extends BrokerControl, AsyncDisposable {
+export interface RunningVitrine extends BrokerControl, FailureReports, AsyncDisposable {
   /** The value for `bootstrap.servers`: comma-separated addresses such as `127.0.0.1:40123`. */
   readonly bootstrapServers: string;
   /** Base URL of the HTTP API, the WebSocket API and the console. */
@@ -53,6 +56,8 @@ export interface RunningVitrine extends BrokerControl, AsyncDisposable {
   outage(options?: OutageOptions): Promise<Outage>;
   /** Removes all fault rules and outages, and releases the requests that they delay. */
   clearFaults(): Promise<void>;
+  /** Ends faults, empties the topics and writes the records of `init` again. Running clients are not disturbed. */
+  clear(): Promise<void>;
   /**
    * Deletes all fault rules, topics, groups, users and ACLs, except the administrator, then restores `topics` and
    * `init`. It works from any state: outages end, and stopped, frozen and isolated brokers return.
@@ -106,13 +111,17 @@ export async function startVitrine(options: VitrineOptions = {}): Promise<Runnin
     supportedNode = undefined;
     throw new Error(`Vitrine did not start: ${errorMessageOf(error)}`);
   });
-  const { brokers = 1, settings = {}, topics = [], init, startTimeoutMs } = options;
+  const { brokers = 1, settings = {}, topics = [], allowOrigins = [], init, startTimeoutMs } = options;
   const args = ["up", "--ephemeral", "--brokers", String(brokers), "--port", "0", "--json"];
-  args.push(...topics.map((topic) => `--topic=${topic}`));
+  args.push(...topics.map((topic) => `--topic=${topic}`), ...allowOrigins.map((origin) => `--allow-origin=${origin}`));
   if (options.secure) args.push("--secure");
   if (init !== undefined) args.push(`--init=${typeof init === "string" ? init : "-"}`);
   const input = typeof init === "object" ? JSON.stringify(init, rejectLossy) : "";
-  const child = spawn(node, [join(import.meta.dirname, "vitrine.js"), ...args], {
+  const entry = join(import.meta.dirname, "vitrine.js");
+  const child = spawn(node, [entry, ...args], {
+    // A kept cluster must survive a signal to the test runner's process group.
+    detached: keepsFailedClusters(),
+    windowsHide: true,
     // The IPC channel carries no messages. The cluster stops when it closes, which happens when this process exits.
     stdio: ["pipe", "pipe", "pipe", "ipc"],
     env: { ...process.env, ...asEnvironment(settings) },
@@ -132,7 +141,7 @@ export async function startVitrine(options: VitrineOptions = {}): Promise<Runnin
     // A test runner that has finished must not wait for a cluster that is still running.
     for (const handle of [child, child.channel, child.stdout, child.stderr]) (handle as { unref?(): void })?.unref?.();
     const send: Send = (...request) => adminRequest(ready, ...request);
-    return {
+    const cluster: Omit<RunningVitrine, keyof FailureReports | keyof AsyncDisposable> = {
       bootstrapServers: ready.brokers.map(({ kafka }) => kafka).join(","),
       url: ready.gateway,
       schemaRegistryUrl: ready.schema_registry ?? "",
@@ -146,10 +155,11 @@ export async function startVitrine(options: VitrineOptions = {}): Promise<Runnin
       clearFaults: async () => {
         await send("Vitrine could not remove the fault rules", "DELETE", "/v1/faults");
       },
+      clear: () => send("Vitrine could not be cleared", "POST", "/v1/clear"),
       reset: () => adminRequest(ready, "Vitrine could not be reset", "POST", "/v1/reset"),
       stop,
-      [Symbol.asyncDispose]: stop,
     };
+    return withFailureReports({ node, entry, dataDir: ready.dataDir }, cluster);
   } catch (error) {
     await stop();
     throw error;

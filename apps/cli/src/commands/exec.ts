@@ -5,6 +5,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { constants } from "node:os";
 import { dirname, join } from "node:path";
 import { spawn as crossSpawn } from "cross-spawn";
+import { isKept } from "@vitrine/app-server/kept-cluster";
 import type { InitOptions } from "@vitrine/app-server/load-declared";
 import { errorCodeOf } from "@vitrine/app-server/outcome";
 import { onPackageManagerGone } from "@vitrine/app-server/package-manager";
@@ -22,13 +23,15 @@ export interface ExecOptions extends InitOptions {
   readonly brokers: string;
   readonly port: string;
   readonly secure?: boolean;
+  readonly allowOrigin?: readonly string[];
 }
 
 /** Exits with the command's code, 128 + the number of the signal that killed it, or 1 if the cluster did not start. */
 export async function exec(command: readonly string[], options: ExecOptions): Promise<void> {
-  const { brokers, port, topic = [], init } = options;
+  const { brokers, port, topic = [], allowOrigin = [], init } = options;
   const args = ["up", "--ephemeral", "--json", "--brokers", brokers, "--port", port];
   args.push(...topic.map((spec) => `--topic=${spec}`), ...(init === undefined ? [] : [`--init=${init}`]));
+  args.push(...allowOrigin.map((origin) => `--allow-origin=${origin}`));
   if (options.secure) args.push("--secure");
   const cluster = spawn(process.execPath, [...process.execArgv, process.argv[1]!, ...args], {
     // Ctrl-C must not reach the cluster: the command may need it to clean up. It stops when the IPC channel closes.
@@ -51,7 +54,7 @@ export async function exec(command: readonly string[], options: ExecOptions): Pr
     if (receivedSignal === null) process.stderr.write(`vitrine: ${ready.message}\n`);
     process.exit(receivedSignal === null ? 1 : codeOf(null, receivedSignal));
   }
-  const { brokers: nodes, gateway, token, security } = ready.value;
+  const { brokers: nodes, gateway, token, security, dataDir } = ready.value;
   const child = crossSpawn(command[0]!, command.slice(1), {
     stdio: "inherit",
     env: {
@@ -68,8 +71,20 @@ export async function exec(command: readonly string[], options: ExecOptions): Pr
   });
   running = child;
   const exitCode = await ended(child, command[0]!);
-  await stop(cluster);
+  if (exitCode !== 0 && receivedSignal === null && child.pid !== undefined) await printReport(dataDir);
+  if (!isKept(dataDir)) await stop(cluster);
   process.exit(exitCode);
+}
+
+/** Prints nothing for a cluster without findings, because most failures have nothing to do with it. */
+async function printReport(dataDir: string): Promise<void> {
+  const keep = process.env["VITRINE_KEEP"] === "1";
+  const { text, hasFindings } = await (await import("./report.ts")).readReport({ dataDir, keep });
+  if (!hasFindings && !keep) return;
+  process.stderr.on("error", () => {});
+  await new Promise((resolve) =>
+    process.stderr.write(`vitrine: the command failed. Cluster report:\n${text}`, resolve),
+  );
 }
 
 function securityVariables(security: ReadySecurity): NodeJS.ProcessEnv {

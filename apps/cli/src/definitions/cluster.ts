@@ -3,6 +3,7 @@ import type { Command } from "commander";
 import { integer } from "./data-command.ts";
 import {
   ADMIN_PASSWORD_FILE,
+  ALLOW_ORIGIN,
   collect,
   COLOUR,
   COMMAND_CONFIG,
@@ -153,7 +154,18 @@ export function defineClusterCommands(program: Command): void {
     )
     .option("--topic <topic>", TOPIC, collect)
     .option("--init <file>", INIT)
+    .option("--allow-origin <origin>", ALLOW_ORIGIN, collect)
+    .addHelpText("after", "\nWith VITRINE_KEEP=1, the cluster of a failed command is kept for an hour.")
     .action(async (command, options) => (await import("../commands/exec.ts")).exec(command, options));
+
+  program
+    .command("report")
+    .summary("print problems, client errors and the end of the log")
+    .description("Print the problems, client errors and last log lines of a cluster on this machine.")
+    .option("--data-dir <dir>", "the cluster's data directory", "data")
+    .option("--since <ms>", "omit client errors that last occurred before this Unix time in milliseconds", integer(0))
+    .option("--keep", "keep a test's temporary cluster for an hour after the test process exits")
+    .action(async (options) => (await import("../commands/report.ts")).report(options));
 }
 
 function rejectArgument(program: Command, up: Command, word: string): void {

@@ -10,7 +10,7 @@ import { isAbandoned, LOCK_NAME } from "./cluster-lock.ts";
 import { type DataDirectory, openDataDirectory } from "./data-directory.ts";
 import { type Outcome, failure } from "../outcome.ts";
 
-const PREFIX = "vitrine-ephemeral-";
+export const EPHEMERAL_PREFIX = "vitrine-ephemeral-";
 
 /** Creates a data directory in the system's temporary directory. `release()` deletes it. */
 export function openEphemeralDirectory(wanted: WantedCluster): Outcome<DataDirectory> {
@@ -18,7 +18,7 @@ export function openEphemeralDirectory(wanted: WantedCluster): Outcome<DataDirec
   removeAbandoned(parent);
   let path: string;
   try {
-    path = mkdtempSync(join(parent, PREFIX));
+    path = mkdtempSync(join(parent, EPHEMERAL_PREFIX));
   } catch (error) {
     return failure(
       `Cannot create a temporary directory in ${parent} (${String(error)}); set TMPDIR to a writable directory.`,
@@ -39,7 +39,7 @@ export function openEphemeralDirectory(wanted: WantedCluster): Outcome<DataDirec
 function removeAbandoned(parent: string): void {
   let names: string[];
   try {
-    names = readdirSync(parent).filter((name) => name.startsWith(PREFIX));
+    names = readdirSync(parent).filter((name) => name.startsWith(EPHEMERAL_PREFIX));
   } catch {
     return;
   }

@@ -8,7 +8,11 @@ export type Stop = ((exitCode: number) => Promise<void>) & { begun: boolean };
 /** `broker` and `gateway` follow only npx: they have no `--detach`, so package scripts start them with `&`. */
 type Launcher = "any package manager" | "npx";
 
-export function onShutdown(stopAll: () => Promise<void>, launcher: Launcher = "any package manager"): Stop {
+export function onShutdown(
+  stopAll: () => Promise<void>,
+  launcher: Launcher = "any package manager",
+  lingerMs?: () => number,
+): Stop {
   const stop: Stop = Object.assign(
     async (exitCode: number) => {
       if (stop.begun) return;
@@ -18,15 +22,15 @@ export function onShutdown(stopAll: () => Promise<void>, launcher: Launcher = "a
     },
     { begun: false },
   );
-  onShutdownRequest(() => void stop(0), launcher);
+  onShutdownRequest(() => void stop(0), launcher, lingerMs);
   return stop;
 }
 
-/** Calls back on each signal, and when the package manager or the IPC parent that started this process exits. */
-export function onShutdownRequest(callback: () => void, launcher: Launcher): void {
+/** Calls back on each signal, when the package manager exits, and `lingerMs()` after the IPC parent has exited. */
+export function onShutdownRequest(callback: () => void, launcher: Launcher, lingerMs = () => 0): void {
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, callback);
   if (launcher !== "npx" || process.env["npm_command"] === "exec") onPackageManagerGone(callback);
   // The terminal or pipe may close with the parent. Write errors must not interrupt the shutdown.
   for (const out of [process.stdout, process.stderr]) out.on("error", () => {});
-  if (process.send !== undefined) onParentExit(callback);
+  if (process.send !== undefined) onParentExit(() => (lingerMs() > 0 ? setTimeout(callback, lingerMs()) : callback()));
 }

@@ -16,6 +16,7 @@ import { checkDiskSpace } from "../data-directory/disk-space.ts";
 import { ESTABLISHED_VARIABLE, establishedFileOf } from "../data-directory/established.ts";
 import { checkOwners } from "../data-directory/node-directory.ts";
 import { checkFileSystem } from "../data-directory/file-system.ts";
+import { isKept, KEPT_MINUTES } from "./kept-cluster.ts";
 import { onShutdown } from "./shutdown-triggers.ts";
 import { openEphemeralDirectory } from "../data-directory/ephemeral-directory.ts";
 import { createDeclared, declaredStateOf } from "../init/init-hooks.ts";
@@ -112,12 +113,13 @@ async function startWithRetries(
     let stopped: Promise<void> | undefined;
     stopAttempt = () => (stopped ??= stopAll());
   };
-  const stop = onShutdown(async () => {
+  const shutDown = async () => {
     removeReadyFile(options.readyFile);
     await stopAttempt();
     directory.release();
     progress.line("Stopped.");
-  });
+  };
+  const stop = onShutdown(shutDown, "any package manager", () => (isKept(directory.path) ? KEPT_MINUTES * 60_000 : 0));
   let { ports } = plan;
   let hasServed = false;
   for (let attempt = 1; !stop.begun; attempt++) {

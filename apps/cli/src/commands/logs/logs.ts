@@ -42,6 +42,18 @@ export function logs(processes: readonly string[], options: LogsOptions): Promis
   });
 }
 
+/** The last lines of all processes, merged by time. */
+export function logTail(dataDir: string, count: number): string[] {
+  const dir = resolve(dataDir, "logs");
+  const files = Array.from(listLogs(dir), ([name, process]) => ({
+    process,
+    file: new LogFile(join(dir, name), count),
+  }));
+  const entries = lastOf(mergeByTime(files.map(({ process, file }) => entriesOf(process, file, true))), count);
+  for (const { file } of files) file.close();
+  return entries.map((entry) => entryText(entry));
+}
+
 /** A container's variables may move its data directory. */
 async function defaultDataDir(): Promise<string> {
   if (existsSync("data/logs")) return "data";

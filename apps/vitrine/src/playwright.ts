@@ -1,0 +1,65 @@
+/** `import { expect, test } from "vitrine/playwright"`: a cluster for each worker, cleared before each test. */
+import {
+  test as base,
+  type PlaywrightTestArgs,
+  type PlaywrightTestOptions,
+  type PlaywrightWorkerArgs,
+  type PlaywrightWorkerOptions,
+  type TestType,
+} from "@playwright/test";
+import { keepsFailedClusters } from "./failure-report.ts";
+import { type RunningVitrine, startVitrine, type VitrineOptions } from "./index.ts";
+
+export { expect } from "@playwright/test";
+
+export interface VitrineFixtures {
+  /** The worker's cluster, cleared for this test. Pages have its address as `window.VITRINE_URL`. */
+  vitrine: RunningVitrine;
+}
+
+export interface VitrineWorkerFixtures {
+  /** The options of `startVitrine()`. The origin of the project's `baseURL` is added to `allowOrigins`. */
+  vitrineOptions: VitrineOptions;
+  /** The same cluster for `beforeAll` and for worker fixtures, such as one that starts a backend. */
+  workerVitrine: RunningVitrine;
+}
+
+/** Separate from the test's timeout, so that a test that timed out still gets its report. */
+const CLEAR_AND_REPORT_TIMEOUT_MS = 120_000;
+
+export const test: TestType<
+  PlaywrightTestArgs & PlaywrightTestOptions & VitrineFixtures,
+  PlaywrightWorkerArgs & PlaywrightWorkerOptions & VitrineWorkerFixtures
+> = base.extend<VitrineFixtures, VitrineWorkerFixtures>({
+  vitrineOptions: [{}, { scope: "worker", option: true }],
+  workerVitrine: [
+    async ({ vitrineOptions }, use, { project }) => {
+      // Playwright sets the variable for a `webServer` with a `port`.
+      const baseUrl = project.use.baseURL ?? process.env["PLAYWRIGHT_TEST_BASE_URL"] ?? "";
+      const own = /^https?:/i.test(baseUrl) ? [new URL(baseUrl).origin] : [];
+      const allowOrigins = [...own, ...(vitrineOptions.allowOrigins ?? [])];
+      const cluster = await startVitrine({ ...vitrineOptions, allowOrigins });
+      await use(cluster);
+      await cluster.stop();
+    },
+    // `startVitrine()` limits its own waits.
+    { scope: "worker", timeout: 0 },
+  ],
+  vitrine: [
+    async ({ workerVitrine }, use, testInfo) => {
+      await workerVitrine.clear();
+      await use(workerVitrine);
+      if (testInfo.status === testInfo.expectedStatus || !["failed", "timedOut"].includes(testInfo.status!)) return;
+      // Playwright replaces the worker after a failure, so the next test does not get a kept cluster.
+      const body = await workerVitrine.report();
+      await testInfo.attach("vitrine", { body, contentType: "text/plain" });
+      // Terminal reporters print only the beginning of an attachment, and the console link is at its end.
+      if (keepsFailedClusters()) process.stderr.write(body);
+    },
+    { auto: true, timeout: CLEAR_AND_REPORT_TIMEOUT_MS },
+  ],
+  context: async ({ context, vitrine }, use) => {
+    await context.addInitScript(`window.VITRINE_URL = ${JSON.stringify(vitrine.url)};`);
+    await use(context);
+  },
+});
