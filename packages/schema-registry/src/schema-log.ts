@@ -187,7 +187,9 @@ export class SchemaLog {
   #restart(topic: TopicInfo | null): void {
     // Resetting an empty state changes nothing.
     if (this.#position.offset > 0) this.#revision++;
-    this.#registry = new Registry();
+    const { retiredIds } = this.#registry;
+    if (topic?.topicId !== this.#topicId) retiredIds.addAll(this.#registry);
+    this.#registry = new Registry(retiredIds);
     this.#topicId = topic?.topicId ?? null;
     this.#position = { offset: 0, epoch: -1 };
     this.#end = 0;

@@ -232,3 +232,32 @@ test("SR25 a schema above the topic's size limit is rejected as too large", asyn
   expect(both).toMatchObject([{ id: 1 }, { code: 42209 }]);
   expect(rejected).toMatchObject({ code: 42209, message: expect.stringContaining("max.message.bytes") as string });
 });
+
+async function deleteSchemasTopic(): Promise<void> {
+  const { engine } = broker;
+  await new Admin(engine).deleteTopicsById([engine.topic(SCHEMAS_TOPIC)!.topicId], { force: true });
+}
+
+test("after the topic is deleted, a schema gets its former id, and no other schema does (SR4)", async () => {
+  const registry = new SchemaRegistry(broker.engine);
+  for (const ids of [{ int: 1, long: 2 }, { string: 3 }, { int: 1 }, { bytes: 4, long: 2, string: 3, float: 5 }]) {
+    for (const [type, id] of Object.entries(ids))
+      expect(await newSchema(registry, type, `"${type}"`)).toMatchObject({ id, version: 1 });
+    expect(await subjects(registry)).toEqual(Object.keys(ids));
+    await deleteSchemasTopic();
+  }
+});
+
+test("after the topic is deleted, the same text gets a new id if it refers to another schema (SR4)", async () => {
+  const registry = new SchemaRegistry(broker.engine);
+  const references = [{ name: "Code", subject: "code", version: 1 }];
+  const content = { type: "AVRO", text: '["null","Code"]', references, metadata: null, ruleSet: null } as const;
+  const request = { subject: "optional", content, normalize: undefined, id: null, version: null };
+  const replies = [];
+  for (const size of [4, 8, 4]) {
+    await newSchema(registry, "code", JSON.stringify({ type: "fixed", name: "Code", size }));
+    replies.push(await registry.change((known) => register(known, request)));
+    await deleteSchemasTopic();
+  }
+  expect(replies).toMatchObject([{ id: 2 }, { id: 4 }, { id: 2 }]);
+});

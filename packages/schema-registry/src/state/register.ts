@@ -71,7 +71,7 @@ export function register(registry: Registry, request: Registration): Decision<Re
     .filter((row) => group === undefined || groupOf(registry.contentOf(row), group) === groupOf(content, group));
   const reasons = request.isForced === true ? [] : incompatibilities(registry, schema, comparable, settings);
   if (reasons.length > 0) return registryErrors.incompatible(subject, reasons);
-  const id = registry.state.idOf(context, content) ?? registry.state.idMax(context) + 1;
+  const id = registry.state.idOf(context, content) ?? registry.retiredIds.idFor(registry, context, content);
   return write(registry, { subject, version: nextVersion(registry, subject), id, content });
 }
 

@@ -9,6 +9,7 @@ import { type SchemaSource, schemaSource } from "../budget/schema-source.ts";
 import { guidOf } from "./guid.ts";
 import { inspect, type InspectedSchema } from "./inspected-schema.ts";
 import { type IdentifiedSchema, RegistryState, type SchemaVersion } from "./registry-state.ts";
+import { RetiredIds } from "./retired-ids.ts";
 
 const PARSED_MAX = 2_000;
 /** Includes transitive references. */
@@ -27,6 +28,7 @@ interface FoundSchema {
 
 export class Registry {
   readonly state = new RegistryState();
+  readonly retiredIds: RetiredIds;
   /** A cache by immutable content. The oldest entry is evicted first. */
   readonly #parsed = new LruMap<SchemaContent, InspectedSchema | string>(PARSED_MAX);
   readonly #sources = new WeakMap<SchemaContent, SchemaSource>();
@@ -34,6 +36,10 @@ export class Registry {
 
   /** Rebuilt on a miss. */
   #byGuid: ReadonlyMap<string, FoundSchema> = new Map();
+
+  constructor(retiredIds = new RetiredIds()) {
+    this.retiredIds = retiredIds;
+  }
 
   /** Runs `decide` with `runTask` doing its schema work. Servers always do, to give that work a time budget. */
   runningTasksWith<Result>(runTask: RunTask, decide: (registry: Registry) => Result): Result {
