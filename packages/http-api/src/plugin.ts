@@ -126,6 +126,8 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
     if (!request.ws) rememberReply(request.raw.socket, reply.raw);
     // No further requests are read from the connection of a rejected upgrade.
     if (offersWebSocket(request.raw)) reply.header("connection", "close");
+    // Go's `http.Post(url, "", nil)` sends an empty type, which Fastify would reject with 415.
+    if (request.raw.headers["content-type"] === "") delete request.raw.headers["content-type"];
     acceptFaultsParameter(request);
     done();
   });

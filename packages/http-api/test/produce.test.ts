@@ -384,3 +384,10 @@ test("in a compacted topic, a keyless line fails alone, but a keyless array elem
   });
   expect(await valuesOf(h, "t")).toEqual(["1", "3"]);
 });
+
+test("an empty Content-Type counts as absent, with and without a body", async () => {
+  const h = await serve();
+  const headers = { "content-type": "" };
+  expect((await h.send("PUT", "/topics/orders", undefined, headers)).status).toBe(201);
+  expect((await h.send("POST", "/topics/orders/values", "a", headers)).status).toBe(201);
+});
