@@ -33,6 +33,7 @@ interface Node {
 }
 
 interface SmallClusterOptions {
+  readonly ephemeral?: boolean;
   readonly voters?: readonly NodeId[];
   readonly tailBytesMax?: number;
   readonly clockOriginMs?: number;
@@ -62,6 +63,7 @@ export class SmallCluster {
   readonly #storeOptions: { readonly tailBytesMax?: number };
   readonly #slices: SmallClusterOptions["slices"];
   readonly #clockOriginMs: number | undefined;
+  readonly #ephemeral: boolean;
   readonly #voters: BrokerConfig["voters"];
   readonly #racks: Readonly<Record<NodeId, string>>;
 
@@ -70,6 +72,7 @@ export class SmallCluster {
     {
       voters = [1, 2, 3],
       racks = {},
+      ephemeral = false,
       slices,
       scramKeys,
       compileTopicRegex,
@@ -83,6 +86,7 @@ export class SmallCluster {
     this.#clockOriginMs = clockOriginMs;
     this.#voters = voters.map((nodeId) => ({ nodeId, host: "node", port: 9190 + nodeId }));
     this.#racks = racks;
+    this.#ephemeral = ephemeral;
     this.#slices = slices;
     this.#properties = new Map(
       Object.entries({
@@ -221,6 +225,7 @@ export class SmallCluster {
         },
         rack: this.#racks[id] ?? null,
         incarnationId: randomUuid(random),
+        ephemeral: this.#ephemeral,
         properties: this.#properties,
       },
       clock: {

@@ -204,8 +204,8 @@ async function loadFirstAdmin(file: string) {
 }
 
 function brokerConfig(config: NodeConfig, incarnationId: Uuid): BrokerConfig {
-  const { nodeId, clusterId, roles, voters, advertised, rack, properties } = config;
-  return { nodeId, clusterId, roles, voters, advertised, rack, incarnationId, properties };
+  const { nodeId, clusterId, roles, voters, advertised, rack, ephemeral, properties } = config;
+  return { nodeId, clusterId, roles, voters, advertised, rack, incarnationId, ephemeral, properties };
 }
 
 async function openStore(

@@ -38,6 +38,8 @@ export interface BrokerConfig {
   readonly rack: string | null;
   /** New at every start, so that the controller can distinguish incarnations of this node. */
   readonly incarnationId: Uuid;
+  /** Part of a test cluster, which can be reset. */
+  readonly ephemeral?: boolean;
   /** Static settings by Kafka's names. Absent settings have Kafka's default. */
   readonly properties: ReadonlyMap<string, string>;
 }

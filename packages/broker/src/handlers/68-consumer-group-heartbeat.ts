@@ -8,6 +8,7 @@ import { errorCode } from "@vitrine/core";
 import { newConsumerGroupHeartbeatResponse, type ConsumerGroupHeartbeatRequest } from "@vitrine/protocol/types";
 import type { BrokerParts, Handler } from "../requests/request.ts";
 import { groupClient } from "./group-client.ts";
+import { rejoiningAfterReset } from "./rejoin-after-reset.ts";
 
 /** Whether the consumer group protocol is enabled, which requires every node to support it. */
 export function servesConsumerGroups(parts: BrokerParts): boolean {
@@ -25,7 +26,7 @@ export const consumerGroupHeartbeat: Handler = (parts, request, from, reply) => 
   parts.groups.submit(
     body.groupId,
     { type: "consumerGroupHeartbeat", request: body, client: { ...groupClient(request, from), ...filter } },
-    reply,
+    (response) => reply(rejoiningAfterReset(parts, body.memberEpoch, response)),
     (error) => reply(newConsumerGroupHeartbeatResponse({ errorCode: errorCode(error) })),
   );
 };

@@ -8,6 +8,7 @@ import { newShareGroupHeartbeatResponse, type ShareGroupHeartbeatRequest } from 
 import type { Handler } from "../requests/request.ts";
 import { servesShareGroups } from "../shares/group-settings.ts";
 import { groupClient } from "./group-client.ts";
+import { rejoiningAfterReset } from "./rejoin-after-reset.ts";
 
 export const shareGroupHeartbeat: Handler = (parts, request, from, reply) => {
   const body = request.body as ShareGroupHeartbeatRequest;
@@ -15,5 +16,10 @@ export const shareGroupHeartbeat: Handler = (parts, request, from, reply) => {
   if (!servesShareGroups(parts.image())) return fail("UNSUPPORTED_VERSION");
   if (body.groupId === "") return fail("INVALID_REQUEST");
   const client = groupClient(request, from);
-  parts.groups.submit(body.groupId, { type: "shareGroupHeartbeat", request: body, client }, reply, fail);
+  parts.groups.submit(
+    body.groupId,
+    { type: "shareGroupHeartbeat", request: body, client },
+    (response) => reply(rejoiningAfterReset(parts, body.memberEpoch, response)),
+    fail,
+  );
 };

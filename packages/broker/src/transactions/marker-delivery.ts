@@ -43,6 +43,10 @@ export class MarkerDelivery implements BrokerPart {
   #stalled: Marker[] = [];
   #retryAtMs = Infinity;
   #isFlushing = false;
+  /** The callbacks that wait for each unfinished delivery, by transactional id. */
+  readonly #waiting = new Map<string, Set<() => void>>();
+  /** Their deadlines, in ascending order. */
+  readonly #deadlinesMs = new Map<() => void, number>();
 
   constructor(runtime: Runtime, calls: BrokerCalls, image: () => MetadataImage) {
     this.#runtime = runtime;
@@ -55,21 +59,53 @@ export class MarkerDelivery implements BrokerPart {
    * coordinator that is unloaded; its successor sends the markers again.
    */
   deliver(markers: MarkersToWrite, onWritten: (partitions: readonly TopicPartition[]) => void): () => void {
-    const delivery: Delivery = { markers, onWritten, isCancelled: false };
+    const waiting = new Set<() => void>();
+    let left = markers.partitions.length;
+    if (left > 0) this.#waiting.set(markers.transactionalId, waiting);
+    const finish = () => {
+      if (this.#waiting.get(markers.transactionalId) === waiting) this.#waiting.delete(markers.transactionalId);
+    };
+    const delivery: Delivery = {
+      markers,
+      isCancelled: false,
+      onWritten(partitions) {
+        onWritten(partitions);
+        left -= partitions.length;
+        if (left > 0) return;
+        finish();
+        for (const release of waiting) release();
+      },
+    };
     this.#route(markers.partitions.map((at) => ({ delivery, at })));
     return () => {
       delivery.isCancelled = true;
+      // Callbacks wait until their deadline, which gives the successor time to write the markers.
+      finish();
     };
   }
 
+  /** Calls `run` when the id has no unfinished delivery, and at the latest after the commit timeout. */
+  afterDelivery(transactionalId: string, run: () => void): void {
+    const waiting = this.#waiting.get(transactionalId);
+    if (waiting === undefined) return run();
+    const release = () => {
+      waiting.delete(release);
+      this.#deadlinesMs.delete(release);
+      run();
+    };
+    waiting.add(release);
+    this.#deadlinesMs.set(release, this.#runtime.nowMs + this.#runtime.settings.transactions.commitTimeoutMs);
+  }
+
   tick(): void {
+    for (const [release, deadlineMs] of this.#deadlinesMs) if (deadlineMs <= this.#runtime.nowMs) release();
     if (this.#runtime.nowMs < this.#retryAtMs) return;
     this.#retryAtMs = Infinity;
     this.#route(this.#stalled.splice(0));
   }
 
   nextDeadlineMs(): number {
-    return this.#retryAtMs;
+    return Math.min(this.#retryAtMs, this.#deadlinesMs.values().next().value ?? Infinity);
   }
 
   applyDelta(): void {

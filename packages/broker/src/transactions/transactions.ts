@@ -105,6 +105,13 @@ export class Transactions {
     );
   }
 
+  /** Calls `run` once the markers of the id's decided transaction are written, or after the commit timeout. */
+  afterMarkers(transactionalId: string, run: () => void): void {
+    const { runtime, delivery } = this.#options;
+    // Deferred, because the decision that responds also starts the delivery.
+    runtime.enqueue(() => delivery.afterDelivery(transactionalId, run));
+  }
+
   /** The transactional id's partition of `__transaction_state`; null until that topic exists. */
   partitionOf(transactionalId: string): PartitionIndex | null {
     const { partitionCount } = this.topic;
