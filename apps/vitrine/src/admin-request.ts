@@ -28,6 +28,8 @@ export function adminRequest<Reply = void>(
   const send = gateway.startsWith("https:") ? httpsRequest : httpRequest;
   return new Promise((resolve, reject) => {
     const request = send(new URL(path, gateway), options, (response) => {
+      const warning = response.headers["vitrine-warning"];
+      if (warning !== undefined) process.emitWarning(String(warning), "VitrineWarning");
       let text = "";
       response.setEncoding("utf8").on("data", (chunk: string) => (text += chunk));
       response.on("error", reject).on("end", () => {

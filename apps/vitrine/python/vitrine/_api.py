@@ -2,6 +2,7 @@
 
 import json
 import ssl
+import warnings
 from base64 import b64encode
 from contextlib import closing
 from http.client import HTTPConnection, HTTPException, HTTPSConnection
@@ -48,6 +49,9 @@ class Api:
                 text = response.read().decode(errors="replace")
         except (OSError, HTTPException) as error:
             raise VitrineError(f"{method} {path} got no response from Vitrine at {self._address}: {error}") from None
+        if warning := response.headers.get("Vitrine-Warning"):
+            # Bypasses the filters, so that a suite that turns warnings into errors still passes.
+            warnings.showwarning(UserWarning(warning), UserWarning, "vitrine", 0)
         is_json = response.headers.get_content_type().endswith(("/json", "+json"))
         reply = json.loads(text) if is_json and text else text or None
         if response.status < 300:

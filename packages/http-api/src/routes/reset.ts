@@ -2,6 +2,7 @@
 import { ADMINISTRATOR_ONLY } from "@vitrine/http-server";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { rejectRequest, resetCluster, restoreProcesses, withSideEffects } from "@vitrine/operations";
+import { liveMembersWarning } from "../groups/live-members-warning.ts";
 import type { RouteOptions } from "../options.ts";
 import { addRoute } from "./add-route.ts";
 import { removeFaults } from "./faults.ts";
@@ -30,7 +31,11 @@ export function resetRoutes(app: FastifyInstance, options: RouteOptions): void {
       const local = options.security?.local;
       const keepsUser = (name: string) =>
         name === request.principal.name || local!.authorizer.isSuperUser({ type: "User", name });
-      const reset = () => withSideEffects("possible", resetCluster(request.admin, local?.isEnabled ? keepsUser : null));
+      const reset = async () => {
+        const warning = await liveMembersWarning(request.admin);
+        if (warning !== null) reply.header("vitrine-warning", warning);
+        await withSideEffects("possible", resetCluster(request.admin, local?.isEnabled ? keepsUser : null));
+      };
       const detail = await afterRecovery(request, () => aroundReset?.(reset) ?? reset().then(() => null));
       if (detail !== null) rejectNotRestored(detail);
       return reply.code(204).send();
