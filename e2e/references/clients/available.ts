@@ -14,6 +14,7 @@ import {
   KAFKA_VERSION,
   JDK_TOOL_FLAGS,
   SHORT_LIVED_JVM_FLAGS,
+  springJars,
   streamsJars,
 } from "../../fixtures/kafka/kafka-jars.ts";
 import { ROOT } from "../../tools/run-command.ts";
@@ -105,6 +106,7 @@ export const JAVA_FLAGS: readonly string[] = [
 /** Programs in other directories get Kafka's jars. */
 const JARS_BY_DIRECTORY = new Map([
   ["debezium", debeziumJars],
+  ["spring", springJars],
   ["streams", streamsJars],
 ]);
 
@@ -158,8 +160,7 @@ function kcat(): Found {
   };
 }
 
-/** Not part of `findClients`, because its agent only consumes in share groups. */
-export function franzGo(): Found {
+export function franzGoProgram(): { ok: true; program: string } | { ok: false; reason: string } {
   const name = "franz-go";
   const cwd = join(HERE, name);
   const sources = readdirSync(cwd).map((file) => readFileSync(join(cwd, file), "utf8"));
@@ -171,15 +172,21 @@ export function franzGo(): Found {
     execFileSync("go", ["build", "-buildvcs=false", "-o", join(dir, "agent")], { cwd, env });
     return null;
   });
+  return agent.ok ? { ok: true, program: join(agent.dir, "agent") } : agent;
+}
+
+/** Not part of `findClients`, because its agent only consumes in share groups. */
+export function franzGo(): Found {
+  const name = "franz-go";
+  const agent = franzGoProgram();
   if (!agent.ok) return { name, reason: agent.reason };
-  const program = join(agent.dir, "agent");
   return {
     name,
     label: name,
-    version: /franz-go v(\S+)/.exec(readFileSync(join(cwd, "go.mod"), "utf8"))![1]!,
+    version: /franz-go v(\S+)/.exec(readFileSync(join(HERE, name, "go.mod"), "utf8"))![1]!,
     codecs: CODECS,
     isNamed: (client) => client.startsWith("kgo"),
-    start: (servers) => new AgentProcess(name, program, [servers]),
+    start: (servers) => new AgentProcess(name, agent.program, [servers]),
   };
 }
 

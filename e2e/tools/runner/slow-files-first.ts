@@ -24,6 +24,7 @@ const SLOW_FILES = [
   "compare-sql-history",
   "queue-failures",
   "exactly-once",
+  "running-services",
   "secure-up",
   "attach",
   "durability",

@@ -73,6 +73,9 @@ func shareConsume(req request) (deliveries []any, err error) {
 }
 
 func main() {
+	if len(os.Args) == 3 {
+		forward(os.Args[1], os.Args[2])
+	}
 	var lock sync.Mutex
 	input, output := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout)
 	for {
