@@ -22,6 +22,29 @@ test.each([
   }
 });
 
+test("a test cluster keeps the other heartbeat results, such as a join to a group of another type (B46)", () => {
+  const cluster = new SmallCluster({}, { ephemeral: true });
+  const group = new GroupClient(cluster, "g");
+  const member = { groupId: "g", memberId: "m", memberEpoch: 0, subscribedTopicNames: ["t"] };
+  const errors = (
+    [
+      [ApiKey.ShareGroupHeartbeat, newShareGroupHeartbeatRequest(member)],
+      [ApiKey.ShareGroupHeartbeat, newShareGroupHeartbeatRequest({ ...member, memberEpoch: 99 })],
+      [
+        ApiKey.ConsumerGroupHeartbeat,
+        newConsumerGroupHeartbeatRequest({ ...member, rebalanceTimeoutMs: 1_000, topicPartitions: [] }),
+      ],
+    ] as const
+  ).map(([apiKey, request]) =>
+    group.await(cluster.send<{ errorCode: number }>(group.coordinator(), apiKey, request, 1)),
+  );
+  expect(errors.map(({ errorCode }) => errorFromCode(errorCode).name)).toEqual([
+    "NONE",
+    "FENCED_MEMBER_EPOCH",
+    "GROUP_ID_NOT_FOUND",
+  ]);
+});
+
 /** An open transaction with a record in a topic of its coordinator, and one in a topic of another broker. */
 function openTransaction(ephemeral: boolean, version: 1 | 2 = 2) {
   const cluster = new SmallCluster({}, { ephemeral });
