@@ -18,6 +18,7 @@ export function adminRequest<Reply = void>(
   const options = {
     method,
     headers: {
+      "vitrine-faults": "off",
       ...(body && { "content-type": "application/json" }),
       ...(!security && { authorization: `Bearer ${token}` }),
     },

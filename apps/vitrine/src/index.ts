@@ -7,6 +7,7 @@ import { errorMessageOf } from "../../../packages/core/src/error-message.ts";
 import { type Outcome, failure } from "../../server/src/outcome.ts";
 import { type ReadyEvent, untilReady } from "../../server/src/up/up-events.ts";
 import { adminRequest } from "./admin-request.ts";
+import { type Assertions, assertions, rejectLossy } from "./assertions.ts";
 import { type BrokerControl, brokerControl } from "./broker-control.ts";
 import { type FailureReports, keepsFailedClusters, withFailureReports } from "./failure-report.ts";
 import { type FaultOptions, type InjectedFault, injectFault, type Send } from "./fault-injection.ts";
@@ -14,6 +15,7 @@ import type { InitAcl, InitUser, VitrineInit } from "./init-types.ts";
 import { type Outage, type OutageOptions, startOutage } from "./outage.ts";
 import { findNodeForCluster } from "./runtime/newer-node.ts";
 
+export type { RecordToProduce, TopicRecord } from "./assertions.ts";
 export type { FaultHit, FaultRequest, FaultStatus } from "./fault-injection.ts";
 export type { FaultOptions, InjectedFault, Outage, OutageOptions, VitrineInit };
 
@@ -37,7 +39,7 @@ export interface VitrineOptions {
   readonly startTimeoutMs?: number;
 }
 
-export interface RunningVitrine extends BrokerControl, FailureReports, AsyncDisposable {
+export interface RunningVitrine extends Assertions, BrokerControl, FailureReports, AsyncDisposable {
   /** The value for `bootstrap.servers`: comma-separated addresses such as `127.0.0.1:40123`. */
   readonly bootstrapServers: string;
   /** Base URL of the HTTP API, the WebSocket API and the console. */
@@ -116,7 +118,10 @@ export async function startVitrine(options: VitrineOptions = {}): Promise<Runnin
   args.push(...topics.map((topic) => `--topic=${topic}`), ...allowOrigins.map((origin) => `--allow-origin=${origin}`));
   if (options.secure) args.push("--secure");
   if (init !== undefined) args.push(`--init=${typeof init === "string" ? init : "-"}`);
-  const input = typeof init === "object" ? JSON.stringify(init, rejectLossy) : "";
+  const replacer = rejectLossy(
+    (name) => `Vitrine did not start: "${name}" in init is not a JSON value; for bytes, use value_b64 or key_b64`,
+  );
+  const input = typeof init === "object" ? JSON.stringify(init, replacer) : "";
   const entry = join(import.meta.dirname, "vitrine.js");
   const child = spawn(node, [entry, ...args], {
     // A kept cluster must survive a signal to the test runner's process group.
@@ -150,6 +155,7 @@ export async function startVitrine(options: VitrineOptions = {}): Promise<Runnin
       ...(ready.security && securedMembers(ready)),
       token: ready.token,
       ...brokerControl(send),
+      ...assertions(send),
       inject: (rule) => injectFault(send, rule),
       outage: (outage) => startOutage(send, outage),
       clearFaults: async () => {
@@ -164,21 +170,6 @@ export async function startVitrine(options: VitrineOptions = {}): Promise<Runnin
     await stop();
     throw error;
   }
-}
-
-/** JSON would turn NaN into a tombstone, and bytes or a Map into an unrelated object. */
-function rejectLossy(this: object, name: string, value: unknown): unknown {
-  // `value` is the result of `toJSON`, which hides a Buffer.
-  const original: unknown = Reflect.get(this, name);
-  const isLossy =
-    typeof original === "number"
-      ? !Number.isFinite(original)
-      : ArrayBuffer.isView(original) || original instanceof Map || original instanceof Set;
-  if (isLossy)
-    throw new Error(
-      `Vitrine did not start: "${name}" in init is not a JSON value; for bytes, use value_b64 or key_b64`,
-    );
-  return value;
 }
 
 /** Follows the convention of Kafka's container images: `num.partitions` becomes VITRINE_SET_NUM_PARTITIONS. */

@@ -65,6 +65,8 @@ test("the response of every GET route matches /openapi.json", async () => {
     ["/v1/live", "?view=cluster&view=topics"],
     ["/v1/topics/{topic}/search", "?filter=k"],
     ["/v1/topics/{topic}/partitions/{partition}/trace", "?wait=0"],
+    ["/v1/groups/{group}/ready", "?wait=0"],
+    ["/v1/groups/{group}/caught-up", "?wait=10s"],
   ]);
   const names = new Map(Object.entries({ partition: "0", offset: "0", id: "1", member: "nobody", queue: "jobs" }));
   const violations: string[] = [];
@@ -77,7 +79,7 @@ test("the response of every GET route matches /openapi.json", async () => {
     const text = contentType.startsWith("text/event-stream") ? await firstEventOf(response) : await response.text();
     const violation = description.fault({ method: "GET", url, status: response.status, contentType, text });
     // access-commands.test.ts checks the successful responses of the routes that need a secured cluster.
-    const mayFail = path.includes("{member}") || /^\/v1\/(?:tokens|users\/|acls|denials)/.test(path);
+    const mayFail = /\{member\}|\{group\}\/ready/.test(path) || /^\/v1\/(?:tokens|users\/|acls|denials)/.test(path);
     if (violation !== null || (!response.ok && !mayFail)) violations.push(`${url} ${response.status}: ${violation}`);
   }
   expect(violations).toEqual([]);

@@ -198,7 +198,9 @@ test("no GET route or view shows a hidden name", async () => {
   const values: Record<string, string> = { topic: "orders", group: "billing", id: "1", member };
   const paths = [
     ...getRoutes.map((url) =>
-      url.replaceAll(/:(\w+)/g, (_, name: string) => values[name] ?? "0").replace(/\/trace$/, "$&?wait=1ms"),
+      url
+        .replaceAll(/:(\w+)/g, (_, name: string) => values[name] ?? "0")
+        .replace(/\/(?:trace|(?<=billing.)ready|caught-up)$/, "$&?wait=1ms"),
     ),
     ...VIEWS.map((view) => `/live?view=${view}`),
     ...["/topics?", "/live?view=topics&", "/live?view=topic:*&"].map(

@@ -98,6 +98,9 @@ export const WRITER_TAG = FIRST_PRIVATE_TAG + 125;
 /** On a partition's metadata record: JSON. On a partition of AlterPartitionReassignments: its intended replication. */
 export const EARLIER_ASSIGNMENT_TAG = FIRST_PRIVATE_TAG + 140;
 
+/** On a ListOffsets partition: a client, as JSON. On the response: where its fetching connections began to fetch. */
+export const FETCH_STARTS_TAG = FIRST_PRIVATE_TAG + 167;
+
 /** The bytes of a tag, or null when the struct does not carry it. */
 export function tagData(struct: { readonly unknownTags?: readonly UnknownTag[] }, tag: number): Uint8Array | null {
   return struct.unknownTags?.find((entry) => entry.tag === tag)?.data ?? null;

@@ -2,6 +2,7 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { CSV_HEADER_LINE_MAX, CSV_SEPARATORS } from "@vitrine/core";
 import { dataCommand, integer, run } from "./data-command.ts";
+import { timeoutOption } from "./faults.ts";
 import { collect } from "./shared-options.ts";
 
 export function defineDataCommands(program: Command): void {
@@ -43,6 +44,13 @@ function defineTopics(topics: Command): void {
     .option("--if-exists", "succeed if a topic does not exist")
     .option("--force", "delete _schemas even though it holds schemas")
     .action((names, options) => run(options, async (api) => (await load()).deleteTopics(api, names, options)));
+  dataCommand(topics, "wait <topic>", "wait for records, and print them", "print one JSON envelope per record")
+    .option("-n, --count <n>", "the least number of records", integer(0), 1)
+    .option("--filter <filter>", "count and print only matching records, such as 'value.total > 100'")
+    .addOption(timeoutOption())
+    .action((topic, options) =>
+      run(options, async (api) => (await import("../commands/assertions.ts")).waitForRecords(api, topic, options)),
+    );
   dataCommand(topics, "accept-loss <topic>", "permanently give up damaged offsets or files that have no good copy")
     .requiredOption("-p, --partition <n>", "the damaged partition", integer(0))
     .option("--force", "even if a stopped replica may have a copy, or aborted records may appear")
@@ -138,6 +146,13 @@ function defineGroups(groups: Command): void {
   dataCommand(groups, "describe <group>", "show a group's members, committed offsets and lag").action(
     (group, options) => run(options, async (api) => (await load()).describeGroup(api, group, options)),
   );
+  dataCommand(groups, "wait <group>", "wait until a group will miss no new record, or has committed all records")
+    .addOption(new Option("--until <state>", "what to wait for").choices(["ready", "caught-up"]).default("ready"))
+    .option("-t, --topic <topic>", "repeatable (default: the group's subscriptions)", collect)
+    .addOption(timeoutOption())
+    .action((group, options) =>
+      run(options, async (api) => (await import("../commands/assertions.ts")).waitForGroup(api, group, options)),
+    );
   dataCommand(groups, "alter <queue>", "change the settings of a queue")
     .requiredOption("--set <name=value>", "a setting, such as max_deliveries=25; repeatable", pairs(/=/))
     .action((queue, options) =>

@@ -79,7 +79,7 @@ export function defineFaultCommands(program: Command): void {
   dataCommand(faults, "wait", "wait for a rule's hits; fails if the rule ends or the time is up first")
     .argument("<id>", "the id that `add` printed", integer(1))
     .option("--hits <n>", "the number of hits since the rule was added", integer(1), 1)
-    .addOption(new Option("--timeout <duration>", "how long to wait").argParser(duration).default(30_000, "30s"))
+    .addOption(timeoutOption())
     .action((id, options) => run(options, async (api) => (await load()).waitForHits(api, id, options)));
 
   dataCommand(faults, "remove", "remove a rule, and release the requests that it delays")
@@ -103,6 +103,10 @@ function requestTypesText(): string {
 }
 
 /** Requires a unit, because a bare number could mean seconds or milliseconds. */
+export function timeoutOption(): Option {
+  return new Option("--timeout <duration>", "how long to wait").argParser(duration).default(30_000, "30s");
+}
+
 function duration(text: string): number {
   const ms = /^0$|[a-z]$/.test(text) ? durationMs(text) : null;
   if (ms === null) throw new InvalidArgumentError("Expected a duration with a unit, such as 500ms, 5s or 10m.");

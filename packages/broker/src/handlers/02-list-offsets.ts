@@ -12,6 +12,7 @@
  * - A special value that the request version does not define returns UNSUPPORTED_VERSION.
  * - A partition with the private tag of `key-ranges.ts` is searched for the offset ranges of a key instead.
  * - With `CONDITIONS_TAG`, it returns the latest records of keys (CW7).
+ * - With `FETCH_STARTS_TAG`, it also returns where a client's connections began to fetch the partition.
  * - Only the leader responds, even to requests from replicas, which no longer send this request.
  */
 import { errorCode, type ErrorName, Offset } from "@vitrine/core";
@@ -19,6 +20,9 @@ import type { Batch } from "@vitrine/storage/log";
 import { findRecordByTime, ProtocolError, type TimedOffset } from "@vitrine/protocol";
 import {
   CONDITIONS_TAG,
+  FETCH_STARTS_TAG,
+  jsonTag,
+  tagJson,
   keyQueryOf,
   type KeyReadQuery,
   keyReadOf,
@@ -30,7 +34,7 @@ import {
   type ListOffsetsRequestListOffsetsPartition,
   type ListOffsetsResponseListOffsetsPartitionResponse,
 } from "@vitrine/protocol/types";
-import type { Partition } from "@vitrine/replication";
+import type { FetchSpec, Partition } from "@vitrine/replication";
 import type { BrokerParts, Handler } from "../requests/request.ts";
 import { previewedChanges, previewRetention } from "../log/retention-preview.ts";
 import { isMetered, quotaClient } from "../quotas/request-meter.ts";
@@ -91,6 +95,9 @@ export const listOffsets: Handler = (parts, request, from, reply) => {
         previewRetention(parts.runtime, parts.shares.retention, partition, changed, response, done);
         return response;
       }
+      const client = tagJson(requested, FETCH_STARTS_TAG);
+      if (client)
+        response.unknownTags = [jsonTag(FETCH_STARTS_TAG, fetchStarts(parts, found, requested, partition, client))];
       const keyRead = keyReadOf(requested);
       const reader = {
         asReplica: body.replicaId >= 0,
@@ -110,6 +117,25 @@ export const listOffsets: Handler = (parts, request, from, reply) => {
   });
   done();
 };
+
+/** Of the connections whose last fetch is recent, and has a valid offset for the partition. */
+function fetchStarts(
+  { traffic, sessions, runtime }: BrokerParts,
+  topic: { readonly id: string; readonly name: string },
+  { partitionIndex }: ListOffsetsRequestListOffsetsPartition,
+  { log }: Partition,
+  client: { readonly clientId?: unknown; readonly host?: unknown; readonly withinMs?: unknown },
+): number[] {
+  const sinceMs = runtime.nowMs - (typeof client.withinMs === "number" ? client.withinMs : 0);
+  const isValid = (spec: FetchSpec) =>
+    spec.partitionIndex === partitionIndex &&
+    (spec.topicId === topic.id || spec.topicName === topic.name) &&
+    spec.fetchOffset >= log.logStartOffset &&
+    spec.fetchOffset <= log.highWatermark;
+  return [...traffic.fetchers.connectionsOf(client, topic.id, partitionIndex)]
+    .filter(({ atMs, sessionId, specs }) => atMs > sinceMs && (sessions.partitionsOf(sessionId) ?? specs).some(isValid))
+    .map(({ start }) => start);
+}
 
 function isKnown(timestamp: number, apiVersion: number): boolean {
   const since = KNOWN_SINCE.get(timestamp);

@@ -132,6 +132,12 @@ export function recordFetcher(
     return { clientId, host, isClosed };
   });
   const wallMs = runtime.clock.wallMs();
-  for (const { error, topicId, spec } of slots)
-    if (error === "NONE") fetchers.addPartition(id, topicId, spec.partitionIndex, spec.fetchOffset, wallMs);
+  const specs: FetchSpec[] = [];
+  for (const { error, topicId, spec } of slots) {
+    if (error !== "NONE") continue;
+    fetchers.addPartition(id, topicId, spec.partitionIndex, spec.fetchOffset, wallMs);
+    specs.push(spec);
+  }
+  const { sessionId, sessionEpoch } = request.body as FetchRequest;
+  fetchers.setLastFetch(id, { atMs: runtime.nowMs, sessionId: sessionEpoch > 0 ? sessionId : 0, specs });
 }

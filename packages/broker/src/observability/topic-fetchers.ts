@@ -3,6 +3,14 @@
  * a consumer's first commit, nothing else shows its position.
  */
 import type { FetcherReport } from "@vitrine/core";
+import type { FetchSpec } from "@vitrine/replication";
+
+/** An incremental fetch has its partitions in its session. */
+interface LastFetch {
+  readonly atMs: number;
+  readonly sessionId: number;
+  readonly specs: readonly FetchSpec[];
+}
 
 interface Connection {
   readonly clientId: string;
@@ -13,6 +21,7 @@ interface Connection {
   /** When its last fetch is answered at the latest. */
   dueMs: number;
   closedMs?: number;
+  last?: LastFetch;
 }
 
 /** Over all connections. In further partitions, a consumer without a commit counts from the log start. */
@@ -61,6 +70,20 @@ export class TopicFetchers {
     const topic = topics.get(topicId) ?? { sinceMs: nowMs, starts: new Map<number, number>() };
     topics.set(topicId, topic);
     topic.starts.set(partition, offset);
+  }
+
+  setLastFetch(id: string, last: LastFetch): void {
+    const connection = this.#connections.get(id);
+    if (connection) connection.last = last;
+  }
+
+  /** The client's open connections that have fetched the partition, each with its lowest fetch offset. */
+  *connectionsOf(client: { readonly clientId?: unknown; readonly host?: unknown }, topicId: string, partition: number) {
+    for (const { clientId, host, topics, last, isClosed } of this.#connections.values()) {
+      if (clientId !== client.clientId || host !== client.host || !last || isClosed()) continue;
+      const start = topics.get(topicId)?.starts.get(partition);
+      if (start !== undefined) yield { ...last, start };
+    }
   }
 
   /** Removes closed connections and deleted topics, and returns the rest. */

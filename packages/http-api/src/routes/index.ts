@@ -5,6 +5,7 @@ import type { TailGate } from "../read/tail-gate.ts";
 import { dependentRoutes } from "../security/admin/dependent-routes.ts";
 import { acceptLossRoute } from "./accept-loss.ts";
 import { actionRoutes } from "./actions.ts";
+import { assertionRoutes } from "./assertions.ts";
 import { batchRoutes } from "./batches.ts";
 import { brokerRoutes } from "./brokers.ts";
 import { rejectIfNeverConnected } from "../access/attached.ts";
@@ -92,6 +93,7 @@ function clusterRoutes(app: FastifyInstance, context: HttpContext, options: Rout
   oneRecordRoutes(app, gate);
   batchRoutes(app, gate);
   latestRoute(app, gate);
+  assertionRoutes(app, gate);
   searchRoutes(app, context, gate);
   schemaCodecRoutes(app, context);
   schemaSubjectRoutes(app);

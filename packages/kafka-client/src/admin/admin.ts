@@ -213,6 +213,11 @@ export class Admin {
     return logs.previewRetention(this.engine, topic, changes);
   }
 
+  /** Where each connection of a client began to fetch, if it fetched within the time. Null from Apache Kafka. */
+  fetchStarts(topic: TopicInfo, clients: logs.ClientsByPartition, withinMs: number) {
+    return logs.fetchStarts(this.engine, topic, clients, withinMs);
+  }
+
   /** The offset ranges that may contain a key, from the key index of Vitrine's brokers. Never retries. */
   locateKey(topic: TopicInfo, queries: readonly logs.KeyQuery[]) {
     return logs.locateKey(this.engine, topic, queries);

@@ -21,6 +21,7 @@ import {
   newListOffsetsRequest,
   newOffsetForLeaderEpochRequest,
   numberTag,
+  FETCH_STARTS_TAG,
   RETENTION_TAG,
   tagJson,
 } from "@vitrine/protocol/types";
@@ -204,6 +205,19 @@ export async function previewRetention(
     const deletedBytes = preview.bytes < 0 ? null : preview.bytes;
     return [{ partition, logStart: preview.log_start, newLogStart: row.offset, deletedBytes }];
   });
+}
+
+export type ClientsByPartition = ReadonlyMap<number, { readonly clientId: string; readonly host: string }>;
+
+export async function fetchStarts(engine: Engine, topic: TopicInfo, clients: ClientsByPartition, withinMs: number) {
+  const partitions = Array.from(clients, ([partitionIndex, { clientId, host }]) => ({
+    partitionIndex,
+    timestamp: LATEST,
+    unknownTags: [jsonTag(FETCH_STARTS_TAG, { clientId, host, withinMs })],
+  }));
+  return (await taggedListOffsets(engine, topic, partitions)).flatMap(({ partition, row }) =>
+    row ? [{ partition, offsets: tagJson(row, FETCH_STARTS_TAG) as number[] | null }] : [],
+  );
 }
 
 export type KeyQuery = Parameters<typeof keyQueryTag>[0] & { readonly partition: number };

@@ -1,0 +1,32 @@
+/** `vitrine topics wait` and `vitrine groups wait`. The cluster does the waiting, and explains a timeout. */
+import { type ClusterApi, groupPath, topicPath } from "@vitrine/app-server/cluster-api";
+import { parseReply } from "./consume/consumed-record.ts";
+import { RecordPrinter } from "./consume/record-printer.ts";
+import { type CommonOptions, interruption, print } from "./run-command.ts";
+
+interface WaitOptions extends CommonOptions {
+  readonly timeout: number;
+}
+
+/** The cluster's last check may itself wait for a broker. */
+const RESPONSE_MS = 40_000;
+
+export async function waitForRecords(
+  api: ClusterApi,
+  topic: string,
+  { count, filter, timeout, ...format }: WaitOptions & { readonly count: number; readonly filter?: string },
+): Promise<void> {
+  const query = { count, filter, wait: `${timeout}ms`, value_format: "base64" };
+  const text = await api.text("GET", `${topicPath(topic)}/contents`, { query, timeoutMs: timeout + RESPONSE_MS });
+  await new RecordPrinter(topic, format, interruption()).print(parseReply(text, false).records);
+}
+
+export async function waitForGroup(
+  api: ClusterApi,
+  group: string,
+  options: WaitOptions & { readonly until: string; readonly topic?: readonly string[] },
+): Promise<void> {
+  const query = { topics: options.topic?.join(), wait: `${options.timeout}ms` };
+  await api.text("GET", `${groupPath(group)}/${options.until}`, { query, timeoutMs: options.timeout + RESPONSE_MS });
+  await print(options, { group }, `Group ${group} ${options.until === "ready" ? "is ready" : "has caught up"}.`);
+}
