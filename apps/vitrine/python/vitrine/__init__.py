@@ -3,5 +3,6 @@
 from ._api import VitrineError
 from ._cluster import Cluster
 from ._fault import Fault
+from ._records import Record
 
-__all__ = ["Cluster", "Fault", "VitrineError"]
+__all__ = ["Cluster", "Fault", "Record", "VitrineError"]

@@ -34,7 +34,7 @@ class Api:
             login = f"{security['username']}:{security['password']}"
             self._headers["Authorization"] = f"Basic {b64encode(login.encode()).decode()}"
 
-    def request(self, method: str, path: str, body: object = None) -> Any:
+    def request(self, method: str, path: str, body: object = None, wait_seconds: float = 0) -> Any:
         __tracebackhide__ = True
         if self.is_stopped:
             raise VitrineError(f"{method} {path} failed: the cluster was stopped; create a new Cluster")
@@ -43,7 +43,7 @@ class Api:
         method, path = method.upper(), quote(path, safe=punctuation)
         headers = self._headers if body is None else {**self._headers, "Content-Type": "application/json"}
         try:
-            with closing(self._connect()) as connection:
+            with closing(self._connect(TIMEOUT_SECONDS + wait_seconds)) as connection:
                 connection.request(method, path, None if body is None else json.dumps(body), headers)
                 response = connection.getresponse()
                 text = response.read().decode(errors="replace")
@@ -60,7 +60,7 @@ class Api:
             text = "; ".join(reply[name] for name in ("detail", "hint") if reply.get(name)) or text
         raise VitrineError(f"{method} {path} failed: {response.status} {text}", response.status)
 
-    def _connect(self) -> HTTPConnection:
+    def _connect(self, timeout: float) -> HTTPConnection:
         if self._tls:
-            return HTTPSConnection(self._address, timeout=TIMEOUT_SECONDS, context=self._tls)
-        return HTTPConnection(self._address, timeout=TIMEOUT_SECONDS)
+            return HTTPSConnection(self._address, timeout=timeout, context=self._tls)
+        return HTTPConnection(self._address, timeout=timeout)

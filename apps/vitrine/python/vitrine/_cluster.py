@@ -4,15 +4,16 @@ import json
 import os
 import time
 from base64 import b64decode
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, Literal
-from urllib.parse import quote
+from urllib.parse import quote, urlencode
 from weakref import WeakValueDictionary
 
 from ._api import Api, VitrineError
 from ._arguments import deadline_after, require_integer
 from ._fault import Fault
 from ._process import ClusterProcess
+from ._records import Record, decode_record, encode_record
 
 POLL_SECONDS = 0.05
 RECOVERY_ACTIONS = {"frozen": "unfreeze", "isolated": "rejoin", "exited": "restart"}
@@ -23,6 +24,7 @@ class Cluster:
 
     `topics` are `NAME[:PARTITIONS[:REPLICATION]]`, and `settings` are broker settings by their Kafka names. `init` is
     the path of an init file, or its contents. `secure` turns on TLS, authentication and ACLs. Timeouts are in seconds.
+    Pages at `allow_origins`, such as `http://localhost:5173`, may use the HTTP and WebSocket APIs.
     """
 
     def __init__(
@@ -33,12 +35,16 @@ class Cluster:
         settings: Mapping[str, str | int | float | bool] | None = None,
         init: str | os.PathLike[str] | Mapping[str, object] | None = None,
         secure: bool = False,
+        allow_origins: Sequence[str] = (),
         start_timeout: float = 120,
     ) -> None:
         __tracebackhide__ = True
         if isinstance(topics, str | Mapping):
             raise TypeError(f'topics must be a list such as ["orders:6"], not {topics!r}')
         args = [f"--brokers={brokers}", *(f"--topic={topic}" for topic in topics), *(["--secure"] if secure else [])]
+        if isinstance(allow_origins, str):
+            raise TypeError(f"allow_origins must be a list such as {[allow_origins]}, not a string")
+        args += [f"--allow-origin={origin}" for origin in allow_origins]
         if init is not None:
             args.append("--init=-" if isinstance(init, Mapping) else f"--init={os.fspath(init)}")
         stdin = json.dumps(dict(init), allow_nan=False) if isinstance(init, Mapping) else ""
@@ -54,8 +60,9 @@ class Cluster:
         self.schema_registry_url: str = ready.get("schema_registry") or ""
         self.connect_url: str = ready.get("connect") or ""
         self.ksql_url: str = ready.get("ksql") or ""
-        #: Whether a fault, an outage or a process action was requested since the last reset.
+        #: Whether a fault, an outage or a process action was requested since the last clear or reset.
         self.was_disrupted = False
+        self._emptied_ms = 0
         self._faults: WeakValueDictionary[int, Fault] = WeakValueDictionary()
         self._recovered: set[tuple[str, int]] = set()
         self._security: dict[str, str] | None = ready.get("security")
@@ -110,6 +117,62 @@ class Cluster:
             records += page["records"]
         records.sort(key=lambda record: record["partition"])
         return [None if record.get("value") is None else b64decode(record["value"]) for record in records]
+
+    def records(
+        self,
+        topic: str,
+        *,
+        count: int | None = None,
+        match: Callable[[Record], object] | None = None,
+        timeout: float = 30,
+    ) -> list[Record]:
+        """The topic's committed records that `match`, by partition and offset. A topic that does not exist has none.
+
+        Waits for at least `count` of them: by default one with `match`, and otherwise none.
+        """
+        __tracebackhide__ = True
+        total = count = int(match is not None) if count is None else count
+        require_integer("count", count)
+        deadline = deadline_after(timeout)
+        wanted = f"{count} {'matching ' if match else ''}record{'' if count == 1 else 's'}"
+        failure = f"Expected {wanted} within {timeout} s" if count else f"Cannot read {topic}"
+        while True:
+            is_late = time.monotonic() >= deadline
+            read = self._wait(failure, f"{_topic_path(topic)}/contents", deadline, count=total, value_format="base64")
+            found = list(filter(match, map(decode_record, read["records"])))
+            if len(found) >= count:
+                return found
+            # After the deadline, an unreachable count returns the report even if other records keep arriving.
+            total = 2**31 if is_late else len(read["records"]) + count - len(found)
+
+    def produce(self, topic: str, records: Mapping[str, Any] | Iterable[Mapping[str, Any]]) -> None:
+        """Writes dictionaries with `value`, and optionally `key`, `headers`, `partition` and `timestamp`.
+
+        Strings and bytes are written as they are, None as null, and anything else as JSON.
+        """
+        __tracebackhide__ = True
+        listed: Iterable[Any] = [records] if isinstance(records, Mapping | str | bytes) else records
+        if body := [encode_record(record) for record in listed]:
+            self._api.request("POST", f"{_topic_path(topic)}/records", body)
+
+    def until_group_ready(self, group: str, *, topics: Sequence[str] = (), timeout: float = 30) -> None:
+        """Waits until the group will receive each record written from now on to `topics`, or to its subscriptions."""
+        __tracebackhide__ = True
+        path, names = (
+            f"/v1/groups/{quote(group, safe='')}/ready",
+            topics if isinstance(topics, str) else ",".join(topics),
+        )
+        self._wait(f"Not ready within {timeout} s", path, deadline_after(timeout), topics=names)
+
+    def until_caught_up(self, group: str, *, timeout: float = 30) -> None:
+        """Waits until the group has committed all records of its topics."""
+        __tracebackhide__ = True
+        path = f"/v1/groups/{quote(group, safe='')}/caught-up"
+        self._wait(f"Not caught up within {timeout} s", path, deadline_after(timeout))
+
+    def report(self, *, keep: bool = False) -> str:
+        """Problems, client errors and the log's end. After `keep`, `clear()`, `reset()` and `stop()` delete nothing."""
+        return self._process.report(self._emptied_ms, keep)
 
     def outage(
         self,
@@ -205,9 +268,11 @@ class Cluster:
 
     def reset(self) -> None:
         """Brings all brokers back, deletes all faults, topics and groups, and restores `topics` and `init`."""
-        self.request("POST", "/v1/reset")
-        self._recovered.clear()
-        self.was_disrupted = False
+        self._empty("/v1/reset")
+
+    def clear(self) -> None:
+        """Ends faults, empties the topics and writes the records of `init` again. Running clients are not disturbed."""
+        self._empty("/v1/clear")
 
     def stop(self) -> None:
         """Stops the cluster and deletes its data. Further calls have no effect."""
@@ -219,6 +284,23 @@ class Cluster:
 
     def __exit__(self, *_exception: object) -> None:
         self.stop()
+
+    def _empty(self, path: str) -> None:
+        if self._process.is_kept:
+            return
+        self.request("POST", path)
+        self._recovered.clear()
+        self.was_disrupted = False
+        self._emptied_ms = int(time.time() * 1000)
+
+    def _wait(self, failure: str, path: str, deadline: float, **query: str | int) -> Any:
+        __tracebackhide__ = True
+        left = max(0, deadline - time.monotonic())
+        path += "?" + urlencode({name: one for name, one in query.items() if one} | {"wait": f"{left * 1000:.0f}ms"})
+        try:
+            return self._api.request("GET", path, wait_seconds=left)
+        except VitrineError as error:
+            raise VitrineError(f"{failure}: {str(error).removeprefix(f'GET {path} failed: ')}", error.status) from None
 
     def _act(self, action: str, broker: int) -> None:
         require_integer("broker", broker)

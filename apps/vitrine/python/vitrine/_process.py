@@ -11,13 +11,25 @@ from collections import deque
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
+from weakref import WeakSet
 
 from ._api import VitrineError
 
 HOME = Path(__file__).parent / "_home"
 COMMAND = [str(HOME / "runtime/node"), str(HOME / "dist/vitrine.js")]
 STOP_TIMEOUT_SECONDS = 10
+REPORT_TIMEOUT_SECONDS = 60
 RETAINED_LINES = 50
+CHANNELS: WeakSet[socket.socket] = WeakSet()
+
+
+def _close_channels() -> None:
+    """A forked child's copy of a channel would keep the cluster alive after its parent was killed."""
+    for channel in CHANNELS:
+        channel.close()
+
+
+os.register_at_fork(after_in_child=_close_channels)
 
 
 def node_environment() -> dict[str, str]:
@@ -33,6 +45,9 @@ class ClusterProcess:
     def __init__(self, args: Sequence[str], env: Mapping[str, str], stdin: str) -> None:
         # Node's IPC channel. The cluster stops and deletes its data when our end closes, even by SIGKILL.
         self._channel, child_end = socket.socketpair()
+        CHANNELS.add(self._channel)
+        self._owner_pid = os.getpid()
+        self.is_kept = False
         with child_end, tempfile.TemporaryFile() as input_file:
             input_file.write(stdin.encode())
             input_file.seek(0)
@@ -71,8 +86,21 @@ class ClusterProcess:
             self._ready.update(json.loads(Path(self._ready["dataDir"], "cluster.lock").read_bytes())["ready"])
         return self._ready
 
+    def report(self, since_ms: int, keep: bool) -> str:
+        """Never raises, because that would hide the test's own failure."""
+        assert self._ready is not None
+        args = ["report", f"--data-dir={self._ready['dataDir']}", f"--since={since_ms}", *(["--keep"] if keep else [])]
+        try:
+            text = subprocess.check_output([*COMMAND, *args], env=node_environment(), timeout=REPORT_TIMEOUT_SECONDS)
+        except (OSError, subprocess.SubprocessError) as error:
+            return f"Vitrine's report is unavailable: {error}"
+        self.is_kept |= keep
+        return text.decode(errors="replace")
+
     def stop(self) -> None:
-        # A forked child of this process may hold the channel open.
+        if self.is_kept or os.getpid() != self._owner_pid:
+            self._channel.close()
+            return
         self._child.terminate()
         self._channel.close()
         try:

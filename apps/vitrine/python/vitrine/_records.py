@@ -1,0 +1,66 @@
+"""Converts records to and from the envelopes of the HTTP API."""
+
+import json
+from base64 import b64decode, b64encode
+from collections.abc import Mapping
+from contextlib import suppress
+from dataclasses import dataclass, field
+from typing import Any
+
+
+@dataclass(frozen=True)
+class Record:
+    """`key`, `value` and `headers` are text, or bytes if not UTF-8. A JSON object or array in `value` is parsed."""
+
+    partition: int
+    offset: int
+    timestamp: int
+    key: str | bytes | None
+    value: Any
+    headers: dict[str, str | bytes | None]
+    key_bytes: bytes | None = field(repr=False)
+    value_bytes: bytes | None = field(repr=False)
+    header_bytes: list[tuple[str, bytes | None]] = field(repr=False)
+
+
+def decode_record(wire: dict[str, Any]) -> Record:
+    key = b64decode(wire["key_b64"]) if "key_b64" in wire else _bytes(wire.get("key"))
+    stored = _bytes(wire.get("value"), "base64")
+    pairs = [(name, _bytes(*data)) for name, *data in wire["headers"]]
+    value = _readable(stored)
+    if isinstance(value, str) and value.lstrip().startswith(("{", "[")):
+        with suppress(ValueError):
+            value = json.loads(value)
+    headers = {name: _readable(data) for name, data in pairs}
+    return Record(
+        wire["partition"], wire["offset"], wire["timestamp"], _readable(key), value, headers, key, stored, pairs
+    )
+
+
+def encode_record(record: Mapping[str, Any]) -> dict[str, Any]:
+    if not isinstance(record, Mapping) or "value" not in record:
+        raise TypeError(f'a record must be a dictionary such as {{"key": "a", "value": "b"}}, not {record!r}')
+    wire = dict(record)
+    key, value, headers = wire.pop("key", None), wire.pop("value"), wire.pop("headers", None) or {}
+    pairs = headers.items() if isinstance(headers, Mapping) else headers
+    wire["headers"] = [[name, None] if data is None else [name, _base64(data), "base64"] for name, data in pairs]
+    if key is not None:
+        wire["key_b64"] = _base64(key)
+    return wire | ({"tombstone": True} if value is None else {"value_b64": _base64(value)})
+
+
+def _base64(data: object) -> str:
+    if not isinstance(data, bytes | bytearray | memoryview):
+        data = (data if isinstance(data, str) else json.dumps(data, allow_nan=False)).encode()
+    return b64encode(data).decode()
+
+
+def _bytes(text: str | None, encoding: str = "") -> bytes | None:
+    return None if text is None else b64decode(text) if encoding else text.encode()
+
+
+def _readable(data: bytes | None) -> str | bytes | None:
+    try:
+        return None if data is None else data.decode()
+    except UnicodeDecodeError:
+        return data
