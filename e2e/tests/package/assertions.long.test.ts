@@ -1,0 +1,59 @@
+/** "Assertions without sleeps", as printed. The pytest plugin's tests repeat the group waits with librdkafka. */
+import { dirname, join } from "node:path";
+import { runInThisContext } from "node:vm";
+import { Kafka, logLevel } from "kafkajs";
+import { afterAll, expect, test, vi } from "vitest";
+import type * as Library from "../../../apps/vitrine/src/index.ts";
+import { vitrineEntry } from "../../fixtures/cluster/vitrine-entry.ts";
+import { codeBlocks, printedCommands } from "../../fixtures/manual/manual-blocks.ts";
+import { runCommand } from "../../tools/run-command.ts";
+
+vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
+const entry = await vitrineEntry();
+const { startVitrine } = (await import(join(dirname(entry), "index.js"))) as typeof Library;
+const vitrine = await startVitrine({ brokers: 3, topics: ["orders:3"] });
+const kafka = new Kafka({ brokers: vitrine.bootstrapServers.split(","), logLevel: logLevel.NOTHING });
+const service = kafka.consumer({ groupId: "billing", maxWaitTimeInMs: 100 });
+await service.subscribe({ topic: "orders" });
+await service.run({ eachMessage: ({ message: { key, value } }) => vitrine.produce("invoices", { key, value }) });
+afterAll(() => service.disconnect().finally(() => vitrine.stop()));
+
+function shell(script: string) {
+  const setup = `export VITRINE_URL=${vitrine.url}; vitrine() { '${process.execPath}' '${entry}' "$@"; }`;
+  return runCommand("sh", ["-ec", `${setup}\n${script}`]);
+}
+
+test("the JavaScript example passes", async () => {
+  const source = `async (vitrine, expect) => {${codeBlocks("assertions.md")[0]!.code}}`;
+  await (runInThisContext(source) as (...names: unknown[]) => Promise<void>)(vitrine, expect);
+});
+
+test.each([
+  ["groups wait", '{"id":8}\nGroup billing has caught up.'],
+  ["curl", '"value":"/wA="'],
+])("the example with %s passes", async (text, expected) => {
+  const result = await shell(printedCommands("assertions.md", text));
+  expect(result).toMatchObject({ exitCode: 0, output: expect.stringContaining(expected) });
+});
+
+test("a command that times out exits with 1 and the reason", async () => {
+  const result = await shell("vitrine groups wait absent --timeout 0");
+  expect(result).toMatchObject({ exitCode: 1, output: expect.stringContaining("absent does not exist") });
+});
+
+test("a member that the gateway hosts is ready", async () => {
+  const body = JSON.stringify({ topics: ["orders"], from: "latest" });
+  const headers = { "content-type": "application/json" };
+  expect((await fetch(`${vitrine.url}/groups/page/members`, { method: "POST", headers, body })).ok).toBe(true);
+  await vitrine.untilGroupReady("page");
+});
+
+test("records return as written, and a timeout shows them", async () => {
+  const data = ["é", "", "7", "{", '{"id":9007199254740993}', Buffer.from([255, 0]), null];
+  const written = data.map((one) => ({ key: one, value: one, headers: { h: one }, partition: 0 }));
+  await vitrine.produce("exact", written);
+  expect(await vitrine.records("exact")).toMatchObject(written);
+  const unmatched = vitrine.records("exact", { match: () => false, timeoutMs: 0 });
+  await expect(unmatched).rejects.toThrow(/^Expected 1 matching record within 0 ms.*exact has 7 records\n.*é/);
+  await expect(vitrine.produce("exact", { value: { total: NaN } })).rejects.toThrow('"total" is not a JSON value');
+});
