@@ -70,6 +70,7 @@ export async function sharedFormats(root = ROOT): Promise<string[]> {
   );
   for (const [type, path, name] of [
     ["topic", "topic-configs", "TOPIC_CONFIGS"],
+    ["topic", "topic-configs", "EXTRA_TOPIC_CONFIGS"],
     ["group", "group-configs", "GROUP_CONFIGS"],
     ["group", "group-configs", "EXTRA_GROUP_CONFIGS"],
     ["broker", "broker-configs", "BROKER_CONFIGS"],

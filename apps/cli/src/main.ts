@@ -14,6 +14,7 @@ import { defineKafkaToolCommand, shieldToolArguments } from "./definitions/kafka
 import { defineOperationCommands } from "./definitions/operations.ts";
 import { defineSecurityCommands } from "./definitions/security.ts";
 import { defineSqlCommands } from "./definitions/sql.ts";
+import { defineTestClusterCommands } from "./definitions/test-cluster.ts";
 import { bypassProxyForLoopback } from "./loopback-proxy.ts";
 
 // Must run before a command imports its implementation, which is the code worth caching.
@@ -33,6 +34,7 @@ defineSecurityCommands(program.commandsGroup("Manage access to a secured cluster
 defineOperationCommands(program.commandsGroup("Operate clusters:"));
 defineBrokerCommands(program);
 defineFaultCommands(program);
+defineTestClusterCommands(program);
 defineComponentCommands(program.commandsGroup("Run a single component:"));
 program.commandsGroup("Help:").helpCommand("help [command]", "print help for a command");
 

@@ -28,6 +28,7 @@ const UNGATED = new Map([
   ["tag PURGED_TO_TAG 71", "an upgraded leader purges nothing while a follower is older (PG2)"],
   ["tag RELEASES_TAG 110", "its absence identifies an older node"],
   ["tag WRITER_TAG 125", "an older broker ignores it, and counts the records under the client id alone"],
+  ["topic vitrine.cleared.offsets", "only an ephemeral cluster is cleared, and all its processes have one release"],
 ]);
 
 /** The previous release had tables for these records of Kafka, but neither wrote nor read them. */

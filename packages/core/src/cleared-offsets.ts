@@ -1,6 +1,6 @@
 /**
  * The topic setting in which `POST /clear` records where it emptied each partition, as `TOPIC_ID,OFFSET,OFFSET,...`.
- * As metadata, it reaches every broker and survives restarts. The id makes a copy of the setting on another topic inert.
+ * As metadata, it reaches every broker and survives restarts. The id makes a copy on another topic inert.
  */
 export const CLEARED_OFFSETS = "vitrine.cleared.offsets";
 

@@ -61,6 +61,8 @@ export class ClusterApi {
   readonly location: ClusterLocation;
   /** The latest `Vitrine-Unavailable` header: the brokers or partitions that are missing from a response. */
   unavailable: string | null = null;
+  /** The `Vitrine-Warning` header of the latest response. */
+  warning: string | null = null;
 
   readonly #send: typeof fetch;
 
@@ -88,6 +90,7 @@ export class ClusterApi {
         try {
           const response = await this.#send(input, { ...init, headers });
           this.unavailable = response.headers.get("vitrine-unavailable") ?? this.unavailable;
+          this.warning = response.headers.get("vitrine-warning");
           return response;
         } catch (error) {
           cause = causeOf(error);

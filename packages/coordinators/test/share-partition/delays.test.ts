@@ -73,3 +73,13 @@ it("SP8 a record that was compacted out of its batch is lost once, and a copy fo
   h.ack("a", [2, 2, 0]);
   expect(h.status().totals).toEqual({ accepted: 0, failed: 0, lost: 2, failedAttempts: 0 });
 });
+
+it("cleared records are neither lost nor dead, whether delayed, locked or unread (SP6)", () => {
+  const h = new Harness([6], { hasDeadLetterTopic: true });
+  const jobs = h.receive(3);
+  h.settle(jobs[0], release(500));
+  h.partition.advanceLogStart(5, 4);
+  h.settle(jobs[1], release(500));
+  h.pass(30_000);
+  expect(h.status()).toMatchObject({ startOffset: 5, archiving: 0, totals: { failed: 0, lost: 1 } });
+});
