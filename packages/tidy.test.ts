@@ -127,7 +127,7 @@ const NONDETERMINISTIC = [
 ];
 
 /** Files that the documentation invents for its examples. */
-const EXAMPLE_FILES = ["name.ts", "orders.spec.ts", "orders.test.ts"];
+const EXAMPLE_FILES = ["backend.spec.ts", "name.ts", "orders.spec.ts", "orders.test.ts"];
 
 const SOURCE = /\.(?:ts|tsx)$/;
 

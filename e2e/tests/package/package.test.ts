@@ -198,8 +198,11 @@ describe.each([TARBALL, GIT_URL])("installed from %s", (source) => {
 
   test("every library entry loads with import and with require", async () => {
     symlinkSync(join(ROOT, "e2e/node_modules/react"), join(user().dir, "node_modules/react"));
+    // This fails if the optional peer dependency was installed.
+    symlinkSync(join(ROOT, "e2e/node_modules/@playwright"), join(user().dir, "node_modules/@playwright"));
     const entries = JSON.stringify([
       "vitrine",
+      "vitrine/playwright",
       "vitrine/browser",
       "vitrine/queues",
       "vitrine/react",
@@ -210,7 +213,7 @@ describe.each([TARBALL, GIT_URL])("installed from %s", (source) => {
       `for (const name of ${entries})
          import(name).then((esm) => console.log(Object.keys(esm).join() === Object.keys(require(name)).sort().join()));`,
     );
-    expect((await user().run("node --no-experimental-require-module entries.cjs")).stdout).toBe("true\n".repeat(5));
+    expect((await user().run("node --no-experimental-require-module entries.cjs")).stdout).toBe("true\n".repeat(6));
   });
 
   test("a custom connector is typed and can be tested without a cluster, as the manual shows", async () => {

@@ -3,6 +3,7 @@ import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { waitFor } from "../../fixtures/cluster/cluster.ts";
 import { JDK_TOOL_FLAGS, kafkaJars, mavenJars } from "../../fixtures/kafka/kafka-jars.ts";
 import { installed, unlessInstalled } from "../../fixtures/manual/installed.ts";
 import { codeBlocks, printedCommands } from "../../fixtures/manual/manual-blocks.ts";
@@ -16,6 +17,7 @@ import { JAVA_FLAGS } from "../../references/clients/available.ts";
 // The first run downloads the clients and compiles Go's standard library, while other test files use the CPU.
 vi.setConfig({ testTimeout: INSTALL_TIMEOUT_MS, hookTimeout: INSTALL_TIMEOUT_MS });
 const JUNIT_VERSION = "6.1.3";
+const SPRING_BOOT = ["starter-kafka", "test"].map((name) => `org.springframework.boot:spring-boot-${name}:4.0.0`);
 const TOOLS = ["env", "go", "gzip", "java", "javac", "ln", "mkdir", "readlink", "tar"];
 const dir = mkdtempSync(join(tmpdir(), "vitrine-standalone-"));
 const tools = join(dir, "tools");
@@ -104,26 +106,69 @@ describe("the archive", () => {
     expect(files("dist/.*")).toEqual([]);
   });
 
-  test("runs the Go example through an outage", async ({ skip }) => {
+  /** `script` becomes a process that prints its cluster's URL and then waits. */
+  async function expectClusterToEndWith(script: string): Promise<void> {
+    const temporary = mkdtempSync(join(dir, "tmp-"));
+    const shell = user.start(`export PATH="$PWD/.vitrine/bin:${tools}" TMPDIR='${temporary}'\nexec ${script}`);
+    await shell.prints("\n");
+    const ready = `${shell.stdout().trim()}/readyz`;
+    const clusters = () => globSync("vitrine-ephemeral-*", { cwd: temporary }).length;
+    expect([(await fetch(ready)).status, clusters()]).toEqual([200, 1]);
+    shell.child.kill("SIGKILL");
+    await waitFor(() => clusters() === 0, { what: "the cluster to delete its data" });
+    await expect(fetch(ready)).rejects.toThrow("fetch failed");
+  }
+
+  test("runs the Go example, whose helper reports a failure and ends the cluster of a killed test", async ({
+    skip,
+  }) => {
     skip(...unlessInstalled("go"));
     mkdirSync(join(user.dir, "go"));
-    writeExample("orders_test.go", join(user.dir, "go"));
+    for (const file of ["vitrine_test.go", "orders_test.go"]) writeExample(file, join(user.dir, "go"));
     Object.assign(user.env, GO_BUILD_ENV);
     expect(await run(`cd go\n${printedCommands("testing.md", "go get")}`)).toMatch(/^ok\s+orders/m);
+    user.write(
+      "go/broken_test.go",
+      `package orders
+       import ("fmt"; "testing"; "time")
+       func TestFails(t *testing.T) { vitrine(t, "GET", "/topics/missing", "") }
+       func TestHangs(t *testing.T) { fmt.Println(vitrineURL); time.Sleep(time.Hour) }`,
+    );
+    await run("cd go; go test -c");
+    expect(await run("go/orders.test -test.run Fails", 1)).toContain("Client errors, newest first");
+    await expectClusterToEndWith("go/orders.test -test.run Hangs");
   });
 
-  test("runs the JUnit example through an outage", async ({ skip }) => {
-    const kafka = kafkaJars();
-    if (!kafka.ok) return skip(kafka.reason);
+  test.for([
+    ["OrdersTest", kafkaJars, 1],
+    ["ShopTest", () => mavenJars("spring-boot", "Spring Boot", SPRING_BOOT), 2],
+  ] as const)("runs the Java example %s", async ([name, findJars, count], { skip }) => {
+    const jars = findJars();
+    if (!jars.ok) return skip(jars.reason);
     const junit = mavenJars("junit", "JUnit", [
       `org.junit.platform:junit-platform-console-standalone:${JUNIT_VERSION}`,
     ]);
     if (!junit.ok) return skip(junit.reason);
-    writeExample("OrdersTest.java", user.dir);
-    const classPath = `-cp '${kafka.classPath}:${junit.classPath}:classes'`;
-    await run(`javac ${JDK_TOOL_FLAGS.join(" ")} ${classPath} -d classes OrdersTest.java`);
-    const launcher = "org.junit.platform.console.ConsoleLauncher execute --select-class OrdersTest";
-    const output = await run(`vitrine exec -- java ${JAVA_FLAGS.join(" ")} ${classPath} ${launcher}`);
-    expect(output).toContain("1 tests successful");
+    for (const file of ["Vitrine.java", `${name}.java`]) writeExample(file, user.dir);
+    const classPath = `-cp '${jars.classPath}:${junit.classPath}:classes'`;
+    await run(`javac ${JDK_TOOL_FLAGS.join(" ")} ${classPath} -d classes Vitrine.java ${name}.java`);
+    const launcher = `org.junit.platform.console.ConsoleLauncher execute --select-class ${name}`;
+    expect(await run(`java ${JAVA_FLAGS.join(" ")} ${classPath} ${launcher}`)).toContain(`${count} tests successful`);
+  });
+
+  test("the Java helper ends the cluster of a killed JVM", async ({ skip }) => {
+    skip(...unlessInstalled("javac"));
+    writeExample("Vitrine.java", user.dir);
+    user.write(
+      "Hangs.java",
+      `class Hangs {
+         public static void main(String[] args) throws Exception {
+           System.out.println(Vitrine.URL);
+           Thread.sleep(3_600_000);
+         }
+       }`,
+    );
+    await run(`javac ${JDK_TOOL_FLAGS.join(" ")} -d classes Vitrine.java Hangs.java`);
+    await expectClusterToEndWith("java -cp classes Hangs");
   });
 });
