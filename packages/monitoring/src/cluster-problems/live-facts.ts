@@ -16,7 +16,7 @@ import {
   inMask,
   replicasOf,
 } from "@vitrine/api";
-import { isHiddenIn, isHiddenTopic, partitionKey } from "@vitrine/core";
+import { clearedOffsetOf, isHiddenIn, isHiddenTopic, partitionKey } from "@vitrine/core";
 import type { LiveCluster, TrackedGroup } from "@vitrine/monitoring/live-state";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import type { BrokerFacts } from "./rules/broker-rules.ts";
@@ -134,6 +134,7 @@ export function* groupFacts(
           committed,
           commitMs: commit?.commitMs ?? null,
           logStart,
+          cleared: clearedOffsetOf(info.config, info.topicId, partition),
           lastStable: partitionColumns.get(row, "lso"),
           end,
           sizeBytes: partitionColumns.get(row, "size"),

@@ -21,6 +21,8 @@ export interface Position {
   /** Null before the first commit. */
   readonly commitMs: number | null;
   readonly logStart: number;
+  /** A clear removed the records below this offset, so they are not lost. */
+  readonly cleared?: number;
   readonly lastStable: number;
   readonly end: number;
   readonly sizeBytes: number;

@@ -38,6 +38,7 @@ class Scene {
   committed = 0;
   commitMs = 0;
   logStart = 0;
+  cleared = 0;
   isReadable = true;
   heldAt: number | null = null;
 
@@ -73,6 +74,7 @@ class Scene {
       committed,
       commitMs,
       logStart,
+      cleared: this.cleared,
       end,
       lastStable,
       sizeBytes: end - logStart,
@@ -462,4 +464,12 @@ test("PB12: a stall names the record behind a marker, and has candidates only if
   scene.other = { committed: 1, end: 5 };
   scene.run(1);
   expect(scene.problems[0]!.candidates).toEqual([0, 1].map((partition) => ({ topic: "orders", partition })));
+});
+
+test("unread records that a clear removed are not lost (PB14)", () => {
+  const scene = Object.assign(new Scene(), { members: 0, committed: 13 });
+  scene.run(10);
+  Object.assign(scene, { logStart: 100, cleared: 100, committed: 100, members: 1 });
+  scene.run(60, { commitEveryS: 1 });
+  expect(scene.problems).toEqual([]);
 });

@@ -15,7 +15,7 @@ const OVERRUN_STEPS = 4;
 const SEEN_STEP_MS = 600_000;
 
 export const hasUncountedLoss = ({ at, lostUntil, next }: Wait) =>
-  at.topic.canLoseRecords && at.logStart > Math.max(lostUntil + 1, next?.offset ?? 0);
+  at.topic.canLoseRecords && at.logStart > Math.max(lostUntil + 1, next?.offset ?? 0, at.cleared ?? 0);
 
 /** One group's losses, by topic id. */
 export class Losses extends SmallMap<string, SavedLoss> {
@@ -23,12 +23,17 @@ export class Losses extends SmallMap<string, SavedLoss> {
     return [...this.values()].map((one) => ({ ...one, seenMs: Math.ceil(one.seenMs / SEEN_STEP_MS) * SEEN_STEP_MS }));
   }
 
-  count(wait: Wait, { topic, logStart, committed }: Position, activity: GroupActivity, nowMs: number): void {
+  count(
+    wait: Wait,
+    { topic, logStart, committed, cleared = 0 }: Position,
+    activity: GroupActivity,
+    nowMs: number,
+  ): void {
     if (!topic.canLoseRecords || logStart <= wait.at.committed) return;
     const { topicId, name } = topic;
     const loss = this.get(topicId) ?? { topicId, topic: name, count: 0, sinceMs: nowMs, seenMs: nowMs };
     loss.seenMs = nowMs;
-    const count = logStart - Math.max(wait.lostUntil, wait.next?.offset ?? 0);
+    const count = logStart - Math.max(wait.lostUntil, wait.next?.offset ?? 0, cleared);
     // A single offset that was never read may have been a transaction marker.
     if (count <= (hasRecord(wait) ? 0 : 1)) return;
     const isGone = wait.goneSinceMs !== undefined;
