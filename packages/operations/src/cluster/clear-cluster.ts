@@ -77,7 +77,7 @@ async function untilListed<Listed>(what: string, list: () => Promise<Listed | nu
     if (listed !== null) return listed;
     await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
   }
-  const message = `${what} could not be listed within ${LIST_WITHIN_MS} ms; check GET /problems, and retry`;
+  const message = `${what} could not be listed within ${LIST_WITHIN_MS} ms; check GET /cluster/problems, and retry`;
   return fail(failureOf("BROKER_NOT_AVAILABLE", message, { retriable: true }));
 }
 
