@@ -21,6 +21,7 @@ const UNGATED = new Map([
   ["tag CONDITIONS_TAG 150", "an older broker omits the result, and the gateway rejects the write"],
   ["tag CONDITION_BYTES_TAG 151", "an older broker finds no batch in the request, and stores nothing"],
   ["tag EARLIER_ASSIGNMENT_TAG 140", "an older node applies the same replicas, and remembers nothing"],
+  ["tag FETCH_STARTS_TAG 167", "an older broker omits the result, and only committed offsets make a group ready"],
   ["tag FORCE_DELETION_TAG 95", "an older controller deletes the topic without it"],
   ["tag KEY_BATCHES_TAG 87", "without it in the response, the gateway fetches the ranges"],
   ["tag KEY_READ_TAG 86", "an older broker runs the empty search beside it"],
