@@ -19,7 +19,7 @@ interface ReportOptions {
   readonly keep?: boolean;
 }
 
-const REQUEST = { timeoutMs: 3_000 };
+const REQUEST_MS = 3_000;
 const ERRORS_MAX = 20;
 const LOG_LINES = 30;
 /** Servers publish their error counts once per second, and a gateway receives them with the next frame. */
@@ -32,7 +32,8 @@ export function report(options: ReportOptions): Promise<void> {
 /** Never rejects, because that would hide the test's own failure. Each section states why it could not be read. */
 export async function readReport({ dataDir, since = 0, keep }: ReportOptions) {
   const api = connect(dataDir).then((found) => delay(PUBLISH_DELAY_MS, found));
-  const read = async <Reply>(path: string) => (await api).json<Reply>("GET", path, REQUEST);
+  const read = async <Reply>(path: string) =>
+    (await api).json<Reply>("GET", path, { signal: AbortSignal.timeout(REQUEST_MS) });
   const failed = (what: string) => (error: unknown) => [`${what}: ${errorMessageOf(error)}`];
   const [health, errors, kept] = await Promise.all([
     read<Health>("/cluster/problems").catch((error: unknown) => unknownHealth(errorMessageOf(error))),
@@ -85,7 +86,9 @@ function logLines(dataDir: string): string[] {
 async function keepAndLink(api: ClusterApi, dataDir: string): Promise<string[]> {
   keepCluster(dataDir);
   const { url } = api.location;
-  const issued = await api.json<{ ticket: string }>("POST", "/tickets", REQUEST).catch(() => null);
+  const issued = await api
+    .json<{ ticket: string }>("POST", "/tickets", { signal: AbortSignal.timeout(REQUEST_MS) })
+    .catch(() => null);
   return [
     `The cluster is kept for ${KEPT_MINUTES} minutes after the tests end.`,
     `  Console   ${issued === null ? url : consoleUrl(url, encodeURIComponent(issued.ticket))}`,
