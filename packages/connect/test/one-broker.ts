@@ -37,6 +37,10 @@ export function startBroker(settings: Readonly<Record<string, string>> = {}): Pr
   return start(settings, seededRandom(5));
 }
 
+export function startEphemeralBroker(): Promise<OneBroker> {
+  return start({}, seededRandom(5), undefined, 1, true);
+}
+
 /** For code that opens its own connection. */
 export async function startListeningBroker(): Promise<Pick<OneBroker, "write" | "stop"> & { listener: Listener }> {
   const listener: Listener = await listen({
@@ -55,6 +59,7 @@ async function start(
   random: Random,
   disk?: DurableState,
   port = 1,
+  ephemeral = false,
 ): Promise<OneBroker> {
   const nowMs = () => performance.now();
   const at = { host: "127.0.0.1", port };
@@ -70,6 +75,7 @@ async function start(
       voters: [{ nodeId: 1, ...at }],
       advertised: { clients: [{ name: "CLIENT", ...at }], peer: at, http: null },
       rack: null,
+      ephemeral,
       incarnationId: randomUuid(random),
       properties: new Map([
         ["group.initial.rebalance.delay.ms", "0"],

@@ -360,7 +360,7 @@ class FetchInProgress {
   }
 
   #startOf({ replica, partition, spec }: Slot): Offset {
-    return Offset(replica ? spec.fetchOffset : skipCleared(this.#parts.image(), partition!, spec.fetchOffset));
+    return Offset(replica ? spec.fetchOffset : skipCleared(this.#parts, partition!, spec.fetchOffset));
   }
 
   #readTail(slot: Slot, upTo: Offset, maxBytes: number): Found | null {
@@ -404,7 +404,7 @@ class FetchInProgress {
       if (slot.error !== "NONE" || slot.diverging || slot.redirect !== null) return true;
       // A clear waits until the followers have the new log start offset.
       const start = slot.replica && !slot.hasUnread ? slot.spec.logStartOffset : -1;
-      if (start >= 0 && skipCleared(this.#parts.image(), slot.partition!, start) > start) return true;
+      if (start >= 0 && skipCleared(this.#parts, slot.partition!, start) > start) return true;
       for (const batch of slot.batches) bytes += batch.bytes.byteLength;
     }
     if (this.#context.isEmpty) return true;

@@ -41,7 +41,7 @@ export const offsetCommit: Handler = (parts, request, from, reply) => {
         ...topic,
         name: found.name,
         topicId: found.id,
-        partitions: raiseCommits(parts.image(), found.name, partitions),
+        partitions: raiseCommits(parts, found.name, partitions),
       });
   }
   const by = { group: body.groupId, clientId: request.clientId };
@@ -57,7 +57,7 @@ export const offsetCommit: Handler = (parts, request, from, reply) => {
   const isClear =
     tagNumber(body, CLEAR_TAG) !== null &&
     known.every(({ name, partitions }) =>
-      partitions.every((at) => at.committedOffset === clearedOffset(parts.image(), name, at.partitionIndex)),
+      partitions.every((at) => at.committedOffset === clearedOffset(parts, name, at.partitionIndex)),
     );
   parts.groups.submit(
     body.groupId,

@@ -49,7 +49,7 @@ export const deleteRecords: Handler = (parts, request, from, reply) => {
       const partition = found && parts.partitions.current(found.id, requested.partitionIndex);
       const lossTag = tagNumber(requested, ACCEPT_LOSS_TAG);
       const isCleared =
-        requested.offset > 0 && requested.offset === clearedOffset(parts.image(), topic.name, requested.partitionIndex);
+        requested.offset > 0 && requested.offset === clearedOffset(parts, topic.name, requested.partitionIndex);
       if (!found?.partitions.has(requested.partitionIndex)) result.errorCode = errorCode("UNKNOWN_TOPIC_OR_PARTITION");
       else if (isInternalTopic(topic.name) && from.listener === "client" && lossTag === null)
         result.errorCode = errorCode("INVALID_TOPIC_EXCEPTION");

@@ -65,7 +65,7 @@ function existing(parts: BrokerParts, { topics }: TxnOffsetCommitRequest) {
     const existingPartitions = partitions.filter(({ partitionIndex }) => topic?.partitions.has(partitionIndex));
     if (!topic || existingPartitions.length === 0) continue;
     topicIds.set(name, topic.id);
-    known.push({ name, partitions: raiseCommits(parts.image(), name, existingPartitions) });
+    known.push({ name, partitions: raiseCommits(parts, name, existingPartitions) });
   }
   return { known, topicIds };
 }

@@ -67,7 +67,7 @@ export class Shares implements BrokerPart {
       runtime,
       cache: new ReadAheadCache(),
       changed: (share) => this.#onChanged(share),
-      clearedOffsetOf: ({ topicName, index }) => clearedOffset(options.image(), topicName, index),
+      clearedOffsetOf: ({ topicName, index }) => clearedOffset(options, topicName, index),
       compressionTypeOf: (name) => options.partitions.topicConfig(name).compressionType,
     };
     this.#channel = new StateChannel(runtime, options.calls, options.coordinatorOf, options.image);

@@ -328,7 +328,7 @@ export const EXTRA_TOPIC_CONFIGS: readonly ConfigDef[] = [
     name: CLEARED_OFFSETS,
     type: "string",
     default: "",
-    doc: "Set by POST /clear: the topic id, and the offset at which each partition was emptied. Do not change it.",
+    doc: "Set by POST /clear: the topic id, and the offset at which each partition was emptied. Test clusters only.",
   },
 ];
 

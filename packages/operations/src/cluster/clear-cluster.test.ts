@@ -1,11 +1,11 @@
 import { CLEARED_OFFSETS, clearedOffsetOf } from "@vitrine/core";
 import { Admin } from "@vitrine/kafka-client";
-import { afterAll, expect, test } from "vitest";
-import { startBroker } from "../../../connect/test/one-broker.ts";
+import { afterAll, expect, onTestFinished, test } from "vitest";
+import { startBroker, startEphemeralBroker } from "../../../connect/test/one-broker.ts";
 import { fetchFromLeader } from "../../../kafka-client/src/read/fetch-leader.ts";
 import { clearCluster } from "./clear-cluster.ts";
 
-const node = await startBroker();
+const node = await startEphemeralBroker();
 afterAll(() => node.stop());
 const { engine } = node;
 const admin = new Admin(engine);
@@ -60,4 +60,15 @@ test.each([
 test("another topic's offsets and invalid ones are ignored", () => {
   const offsetOf = (value: string) => clearedOffsetOf(new Map([[CLEARED_OFFSETS, value]]), "id", 1);
   expect(["id,3,7", "other,3,7", "id,3", "id,3,-1", "id,3,1.5"].map(offsetOf)).toEqual([7, 0, 0, 0, 0]);
+});
+
+test("on a cluster that is not ephemeral, the setting moves no commit", async () => {
+  const other = await startBroker();
+  onTestFinished(() => other.stop());
+  const otherAdmin = new Admin(other.engine);
+  await otherAdmin.ensureTopic({ name: "kept", partitions: 1, replicationFactor: 1, configs: {} });
+  const changes = [[CLEARED_OFFSETS, `${other.engine.topic("kept")!.topicId},9`]] as const;
+  await otherAdmin.alterConfigs([{ type: "topic", name: "kept", changes, errorPrefix: "" }]);
+  await otherAdmin.alterOffsets("group", [{ topic: "kept", partition: 0, offset: 0, leaderEpoch: -1, metadata: "" }]);
+  expect(await otherAdmin.fetchOffsets("group")).toMatchObject([{ offset: 0 }]);
 });
