@@ -1,7 +1,10 @@
-import { expect, test } from "vitest";
+import { Producer } from "@vitrine/kafka-client";
+import { expect, onTestFinished, test } from "vitest";
 import { serve } from "./harness.ts";
+import { startSite } from "./page-site.ts";
 
 const { send } = await serve();
+const site = await startSite();
 const write = (topic: string, ...records: object[]) => send("POST", `/topics/${topic}/records`, records);
 
 test("a missing topic is empty, and a wait for it ends with its records", async () => {
@@ -31,3 +34,17 @@ test.each(["/topics/t/contents?filter=(", "/topics/t/contents?wait=11m", "/group
   "%s is rejected",
   async (url) => expect((await send("GET", url)).status).toBe(422),
 );
+
+test("a topic is not reported as empty while an open transaction hides a record", async () => {
+  const topic = await site.newTopic();
+  const producer = new Producer(site.engine, { transactionalId: topic });
+  onTestFinished(() => producer.close());
+  await producer.initTransactions();
+  producer.beginTransaction();
+  await producer.produce({ topic, value: "open" });
+  await site.write(topic, [{ value: 1 }]);
+  await expect(site.admin("GET", `/topics/${topic}/contents`)).rejects.toThrow("before an open transaction");
+  const waiting = site.admin("GET", `/topics/${topic}/contents?wait=30s`);
+  await producer.abortTransaction();
+  expect(await waiting).toMatchObject({ records: [{ value: 1 }] });
+});

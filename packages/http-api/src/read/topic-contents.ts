@@ -18,6 +18,8 @@ export class TopicContents {
   readonly #filter: RecordFilter | undefined;
   #rows: { readonly partition: number; readonly record: LogRecord; readonly isMatch: boolean }[] = [];
   #position: { readonly cursor?: string } = {};
+  /** By partition, at the first read that reached the end. */
+  #highWatermarks: readonly number[] | undefined;
 
   constructor(name: string, filter: RecordFilter | undefined) {
     this.#name = name;
@@ -52,8 +54,13 @@ export class TopicContents {
           this.#rows.push({ partition, record, isMatch });
         }
       this.#checkSize();
-      const isBlocked = parts.some(({ end, highWatermark }) => end < highWatermark);
-      if (upToDate) return this.matches.length >= count ? null : this.#describe(isBlocked);
+      if (upToDate) {
+        const awaited = (this.#highWatermarks ??= parts.map(({ highWatermark }) => highWatermark));
+        const blocked = parts.filter(({ end, highWatermark }) => end < highWatermark);
+        // Without a count, the caller may assert that a record is absent, and an open transaction could be hiding it.
+        const isPartial = count === 0 && blocked.some(({ partition, end }) => end < (awaited[partition] ?? 0));
+        return this.matches.length >= count && !isPartial ? null : this.#describe(blocked.length > 0);
+      }
       if (!hasAdvanced || signal.aborted)
         return unavailable[0]?.problem.detail ?? `${this.#name} was not read to its end`;
     }
@@ -68,7 +75,8 @@ export class TopicContents {
     return [
       `${this.#name} has ${length} record${length === 1 ? "" : "s"}`,
       this.#filter ? ` (${this.matches.length} matching)` : "",
-      isBlocked ? " before an open transaction" : "",
+      isBlocked ? " before an open transaction, which GET /transactions lists" : "",
+      this.#rows.some(({ record }) => record.value?.[0] === 0) ? " (values with a schema are not decoded)" : "",
       length > SHOWN_RECORDS ? `, including these ${SHOWN_RECORDS}` : "",
       ...lines,
     ].join("");
