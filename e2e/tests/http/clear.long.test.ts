@@ -43,6 +43,12 @@ describe.each([
   });
   afterAll(() => cluster?.stop());
 
+  test("a declared topic that a test has deleted is created again", async () => {
+    await call("DELETE", "/topics/orders");
+    await clear();
+    expect(await values("/topics/orders/records")).toEqual([]);
+  });
+
   test("each clear leaves only the seed records, also after a write with acks=1", async () => {
     for (const n of [1, 2]) {
       await write("seeded", n, "?acks=1");

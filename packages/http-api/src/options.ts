@@ -187,7 +187,10 @@ export interface HttpApiOptions {
   /** The cluster's data is discarded on exit, so it may be reset over HTTP. */
   readonly ephemeral?: boolean;
   /** Runs a reset or clear, and restores the declared state. Resolves with the reason if restoring failed. */
-  readonly aroundReset?: (reset: () => Promise<void>, kind?: "clear") => Promise<string | null>;
+  readonly aroundReset?: (
+    reset: () => Promise<void>,
+    clear?: { hasTopic(name: string): boolean },
+  ) => Promise<string | null>;
   /** Only the brokers of a bundle have it. */
   readonly backups?: BackupSource;
   /** AsyncAPI document of the live endpoints, served at /asyncapi.json. */

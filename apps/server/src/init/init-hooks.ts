@@ -31,11 +31,11 @@ export function resetHook(
 ) {
   let previous: Promise<unknown> = Promise.resolve();
   const target = { url, access, dataDir: null, progress: { line() {}, warn() {} } };
-  return (reset: () => Promise<void>, kind?: "clear"): Promise<string | null> => {
+  return (reset: () => Promise<void>, clear?: ClearedCluster): Promise<string | null> => {
     const done = previous.then(async () => {
-      if (kind === "clear") {
+      if (clear !== undefined) {
         await reset();
-        return createDeclared(state && seedsOf(state), { ...target, isCleared: true });
+        return createDeclared(state && seedsOf(state, clear), { ...target, isCleared: true });
       }
       if (state !== null) await setHold({ waitingFor: "a reset to finish", only: null });
       try {
@@ -53,9 +53,13 @@ export function resetHook(
   };
 }
 
-/** IN8: the seed records and SQL rows, with the declarations that are needed to write them. */
-function seedsOf(state: DeclaredState): DeclaredState {
-  const topics = state.topics.filter(({ records }) => records.length > 0);
+interface ClearedCluster {
+  hasTopic(name: string): boolean;
+}
+
+/** IN8: the seed records and SQL rows with the declarations that they need, and the topics that a test has deleted. */
+function seedsOf(state: DeclaredState, cluster: ClearedCluster): DeclaredState {
+  const topics = state.topics.filter(({ name, records }) => records.length > 0 || !cluster.hasTopic(name));
   const subjects = new Set(topics.flatMap(({ name }) => [`${name}-key`, `${name}-value`]));
   const schemas = state.schemas.filter(({ subject }) => subjects.has(subject));
   const hasRows = state.sql.some(({ kind }) => kind === "row");

@@ -22,7 +22,8 @@ export function clearRoutes(app: FastifyInstance, { ephemeral, aroundReset }: Ro
     async handler(request, reply) {
       requireEphemeral(ephemeral, "cleared");
       const clear = () => withSideEffects("possible", clearCluster(request.admin));
-      const run = () => aroundReset?.(clear, "clear") ?? clear().then(() => null);
+      const hasTopic = (name: string) => request.engine.topic(name) !== undefined;
+      const run = () => aroundReset?.(clear, { hasTopic }) ?? clear().then(() => null);
       // A running producer would repeat a dropped write after the clear. A released one is cleared with the others.
       const detail = await afterRecovery(request, run, { dropsRequests: false });
       return detail === null ? reply.code(204).send() : rejectNotRestored(detail);
