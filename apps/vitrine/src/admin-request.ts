@@ -8,7 +8,7 @@ import type { ReadyReport } from "../../server/src/up/ready-file.ts";
  * Acts as the administrator on a secured cluster, and with the start-up token on any other. Resolves with the JSON
  * response, if there is one. Rejects with `failure` and the response unless it succeeds.
  */
-export function adminRequest<Reply = void>(
+export async function adminRequest<Reply = void>(
   { gateway, token, security }: ReadyReport,
   failure: string,
   method: string,
@@ -27,20 +27,19 @@ export function adminRequest<Reply = void>(
     ...(security && { ca: readFileSync(security.ca_file), auth: `${security.username}:${security.password}` }),
   };
   const send = gateway.startsWith("https:") ? httpsRequest : httpRequest;
-  return new Promise((resolve, reject) => {
+  const [status, text] = await new Promise<[number, string]>((resolve, reject) => {
     const request = send(new URL(path, gateway), options, (response) => {
       const warning = response.headers["vitrine-warning"];
       if (warning !== undefined) process.emitWarning(String(warning), "VitrineWarning");
-      let text = "";
-      response.setEncoding("utf8").on("data", (chunk: string) => (text += chunk));
-      response.on("error", reject).on("end", () => {
-        const status = response.statusCode!;
-        if (status < 300) resolve((text === "" ? undefined : JSON.parse(text)) as Reply);
-        else reject(Object.assign(new Error(`${failure}: ${status} ${problemText(text)}`), { status }));
-      });
+      let received = "";
+      response.setEncoding("utf8").on("data", (chunk: string) => (received += chunk));
+      response.on("error", reject).on("end", () => resolve([response.statusCode!, received]));
     });
     request.on("error", reject).end(body && JSON.stringify(body));
   });
+  // Thrown here and not in the callback, so that the stack has the line of the test.
+  if (status >= 300) throw Object.assign(new Error(`${failure}: ${status} ${problemText(text)}`), { status });
+  return (text === "" ? undefined : JSON.parse(text)) as Reply;
 }
 
 /** The detail and the hint of a problem document; any other response as it is. */

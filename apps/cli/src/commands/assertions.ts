@@ -1,8 +1,9 @@
 /** `vitrine topics wait` and `vitrine groups wait`. The cluster does the waiting, and explains a timeout. */
-import { type ClusterApi, groupPath, topicPath } from "@vitrine/app-server/cluster-api";
+import { type ClusterApi, groupPath, hasStatus, topicPath } from "@vitrine/app-server/cluster-api";
+import { CommandError } from "@vitrine/app-server/command-error";
 import { parseReply } from "./consume/consumed-record.ts";
 import { RecordPrinter } from "./consume/record-printer.ts";
-import { type CommonOptions, interruption, print } from "./run-command.ts";
+import { type CommonOptions, interruption, print, warn } from "./run-command.ts";
 
 interface WaitOptions extends CommonOptions {
   readonly timeout: number;
@@ -17,7 +18,14 @@ export async function waitForRecords(
   { count, filter, timeout, ...format }: WaitOptions & { readonly count: number; readonly filter?: string },
 ): Promise<void> {
   const query = { count, filter, wait: `${timeout}ms`, value_format: "base64" };
-  const text = await api.text("GET", `${topicPath(topic)}/contents`, { query, timeoutMs: timeout + RESPONSE_MS });
+  const text = await api
+    .text("GET", `${topicPath(topic)}/contents`, { query, timeoutMs: timeout + RESPONSE_MS })
+    .catch((error: unknown) => {
+      if (!hasStatus(error, 409)) throw error;
+      // An error is printed as one line, and this one lists the records that did arrive.
+      for (const line of error.problem.detail.split("\n")) warn(line);
+      throw new CommandError(`the wait timed out after ${timeout} ms`);
+    });
   await new RecordPrinter(topic, format, interruption()).print(parseReply(text, false).records);
 }
 

@@ -47,6 +47,9 @@ export async function readReport({ dataDir, since = 0, keep }: ReportOptions) {
     ...healthLines(health, (command) => commandFor(command, dataDir)),
     ...(errors.length > 0 ? errors : ["No client errors."]),
     ...logLines(dataDir),
+    ...(since > 0 && since <= Date.now()
+      ? [`Log lines before ${new Date(since).toISOString()} are from earlier tests.`]
+      : []),
     ...kept,
   ];
   return { text: `${lines.join("\n")}\n`, hasFindings: health.problems.length + errors.length > 0 };
