@@ -47,9 +47,7 @@ export async function readReport({ dataDir, since = 0, keep }: ReportOptions) {
     ...healthLines(health, (command) => commandFor(command, dataDir)),
     ...(errors.length > 0 ? errors : ["No client errors."]),
     ...logLines(dataDir),
-    ...(since > 0 && since <= Date.now()
-      ? [`Log lines before ${new Date(since).toISOString()} are from earlier tests.`]
-      : []),
+    ...(since > 0 && since <= Date.now() ? [`The test began at ${new Date(since).toISOString()}.`] : []),
     ...kept,
   ];
   return { text: `${lines.join("\n")}\n`, hasFindings: health.problems.length + errors.length > 0 };
@@ -70,8 +68,8 @@ function errorLines(rows: readonly Row[], sinceMs: number): string[] {
     .toSorted((a, b) => b.last_ts - a.last_ts)
     .map(
       ({ last_ts, client_id, error, request, resource, count, message }) =>
-        `  ${new Date(last_ts).toISOString()} ${client_id}: ${error} for ${`${request} ${resource}`.trim()} ` +
-        `(${counted(count, "time")} in total). ${message}`,
+        `  ${new Date(last_ts).toISOString()} ${client_id || "(no client id)"}: ${error} for ` +
+        `${`${request} ${resource}`.trim()} (${counted(count, "time")} in total). ${message}`,
     );
   const more = lines.length > ERRORS_MAX ? [`  and ${lines.length - ERRORS_MAX} more`] : [];
   return ["Client errors, newest first:", ...lines.slice(0, ERRORS_MAX).map((line) => escapeText(line)), ...more];
