@@ -18,6 +18,7 @@ import { describeOtherWork, thisMachine } from "./machine.ts";
 import { keepResults, reasonNotToKeep } from "./page.ts";
 import { partitions } from "./partitions.ts";
 import { produceHttp } from "./produce-http.ts";
+import { clear } from "./clear.ts";
 import { pytest } from "./pytest.ts";
 import { type Bench, type BenchResult, PEERS } from "./result.ts";
 import { rollingUpgrade } from "./rolling-upgrade.ts";
@@ -36,6 +37,7 @@ const BENCHES: readonly Bench[] = [
   curlToPage,
   startUp,
   pytest,
+  clear,
   kafkaReplicated,
   steadyLoad,
   fanOut,
