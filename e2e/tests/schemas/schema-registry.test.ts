@@ -218,7 +218,7 @@ test("M158 _schemas is deleted only if it holds no schemas, or by force", async 
   const register = () => request(registry, "/subjects/parcels-value/versions", { schema: order("id") });
   const remove = { method: "DELETE" };
   await cluster.fetch("/topics/_schemas?force=1", remove);
-  await register();
+  const registered = await register();
   // Records are still decoded with a soft-deleted schema.
   await request(registry, "/subjects/parcels-value", undefined, "DELETE");
   for (const { url } of [cluster, attached])
@@ -236,7 +236,9 @@ test("M158 _schemas is deleted only if it holds no schemas, or by force", async 
   expect([code, stdout + stderr]).toEqual([1, expect.stringContaining("vitrine topics delete _schemas --force")]);
 
   expect(await run(["topics", "delete", "_schemas", "--force", "--url", attached.url])).toMatchObject({ code: 0 });
-  expect(await register()).toEqual({ id: 1 });
+  // The schema keeps its id for running serializers. Its version starts again, so the deleted one is gone.
+  expect(await register()).toEqual(registered);
+  expect(await request(registry, "/subjects/parcels-value/versions?deleted=true")).toEqual([1]);
   for (const query of ["", "?permanent=true"])
     await request(registry, `/subjects/parcels-value${query}`, undefined, "DELETE");
   expect((await cluster.fetch("/topics/_schemas", remove)).status).toBe(204);
