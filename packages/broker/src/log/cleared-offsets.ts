@@ -10,7 +10,7 @@ interface Node {
 }
 
 export function clearedOffset(node: Node, topic: string, partition: number): number {
-  // Elsewhere, whoever may configure a topic could use the setting to move other users' groups and hide a loss.
+  // Elsewhere, a user who may configure a topic could use the setting to move other groups and hide a loss.
   if (!node.runtime.config.ephemeral) return 0;
   const image = node.image();
   return clearedOffsetOf(configOf(image, "topic", topic), image.topicsByName.get(topic)?.id ?? "", partition);
