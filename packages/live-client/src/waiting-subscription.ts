@@ -14,6 +14,8 @@ import { watchRows } from "./watch-rows.ts";
 
 /** The minimum interval between retries for a topic that exists but is still rejected. */
 const RETRY_MS = 1_000;
+/** The server sends a clock frame every second. */
+const FIRST_CLOCK_MS = 4_000;
 
 type Request = Omit<RecordsRequest, "from"> & { readonly from: ReadonlyMap<string, string> };
 
@@ -255,12 +257,19 @@ export class WaitingSubscription {
     this.#isListStale = false;
     const nameOf = (cell: (column: string) => unknown) => String(cell("name"));
     const stopRows = watchRows(this.#socket, "topics", nameOf, (names) => this.#retryExisting(names));
-    const stopClock = this.#socket.onClock((_serverTs, hasOutage) => {
-      if (hasOutage === this.#isListStale) return;
-      this.#isListStale = hasOutage;
+    const setStale = (isStale: boolean) => {
+      if (isStale === this.#isListStale) return;
+      this.#isListStale = isStale;
       this.reportCurrent();
+    };
+    // An outage can also hold back the request for the list, and then no clock frame reports it.
+    const silence = setTimeout(setStale, FIRST_CLOCK_MS, true);
+    const stopClock = this.#socket.onClock((_serverTs, hasOutage) => {
+      clearTimeout(silence);
+      setStale(hasOutage);
     });
     return () => {
+      clearTimeout(silence);
       stopRows();
       stopClock();
     };

@@ -97,3 +97,12 @@ test("a repeated SSE request interrupts only if it hangs, and ends an earlier un
   expect(calls.at(-1)).toBe(false);
   live.stop();
 });
+
+test.each([true, false])("a missing topic stays current only if a clock frame follows: %s (PC16)", async (hasClock) => {
+  const { after } = await start("subscribe", ["a"]);
+  const missing = problem(404, "unknown-topic", { kafka_error: "UNKNOWN_TOPIC_OR_PARTITION", topic: "a" });
+  expect(await after({ t: "error", id: 1, problem: missing })).toEqual([true]);
+  if (hasClock) await after({ t: "clock", ts: 1, ages: {} });
+  await tick(4_000);
+  expect(await after()).toEqual(hasClock ? [] : [false]);
+});
