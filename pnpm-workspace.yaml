@@ -18,7 +18,7 @@ catalog:
   "@date-fns/utc": 2.1.1
   "@fastify/swagger": 9.9.5
   "@fastify/websocket": 11.3.8
-  "@fontsource-variable/inter": 6.0.1
+  "@fontsource-variable/inter": 6.0.3
   "@js-joda/core": 6.3.2
   "@kafkajs/confluent-schema-registry": 4.1.0
   "@msgpack/msgpack": 3.1.3
@@ -36,7 +36,7 @@ catalog:
   "@tanstack/react-query": 5.109.0
   "@tanstack/react-router": 1.171.0
   "@tanstack/react-table": 9.3.1
-  "@tanstack/react-virtual": 3.15.6
+  "@tanstack/react-virtual": 3.15.7
   "@types/better-sqlite3": 9.6.0
   "@types/big.js": 7.0.0
   "@types/compression": 1.8.1
@@ -72,13 +72,13 @@ catalog:
   ioredis: 6.2.0
   jose: 6.3.1
   kafkajs: 2.2.4
-  lucide-react: 1.97.0
+  lucide-react: 1.98.0
   ksqldb-client: 1.0.5
   ksqldb-js: 1.1.2
   lz4-napi: 2.10.0
   marked: 18.4.5
   minisearch: 7.2.0
-  mqtt: 5.17.0
+  mqtt: 5.18.1
   mqtt-packet: 10.0.0
   node-rdkafka: 3.6.1
   oidc-provider: 9.16.1

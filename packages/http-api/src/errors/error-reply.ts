@@ -28,15 +28,13 @@ export function sendProblem(
   if (RETRY_AFTER.has(problem.status) && !reply.hasHeader("retry-after")) reply.header("retry-after", "1");
   if (problem.status === 401 && !reply.hasHeader("www-authenticate"))
     reply.header("www-authenticate", 'Bearer realm="vitrine"');
-  return (
-    reply
-      .code(problem.status)
-      .headers(headers)
-      .header("cache-control", "no-store")
-      .header("content-type", "application/problem+json")
-      // Sent as bytes, because Fastify would add a charset parameter to a string, and this media type has none.
-      .send(Buffer.from(problemText(problem, reply.request.id)))
-  );
+  return reply
+    .code(problem.status)
+    .headers(headers)
+    .header("cache-control", "no-store")
+    .header("content-type", "application/problem+json")
+    // Sent as bytes, because Fastify would add a charset parameter to a string, and this media type has none.
+    .send(Buffer.from(problemText(problem, reply.request.id)));
 }
 
 /** Serializes a problem with its `instance` and a trailing newline. */
