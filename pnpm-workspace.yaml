@@ -22,6 +22,7 @@ catalog:
   "@js-joda/core": 6.3.2
   "@kafkajs/confluent-schema-registry": 4.1.0
   "@msgpack/msgpack": 3.1.3
+  "@napi-rs/image": 1.15.0
   "@node-rs/crc32": 1.10.8
   "@node-rs/xxhash": 1.7.8
   "@peculiar/x509": 3.1.0

@@ -12,8 +12,7 @@ import { type Shell, UserProject } from "../../fixtures/manual/user-project.ts";
 import { findChromiumForTests } from "../../tools/chromium.ts";
 import { Camera } from "../../tools/pictures/camera.ts";
 import { withSystemFonts } from "../../tools/pictures/fonts.ts";
-import { toIndexedPng } from "../../tools/pictures/palette.ts";
-import { ROOT } from "../../tools/run-command.ts";
+import { saveImage } from "../../tools/pictures/images.ts";
 
 const UP_LINE = /^npx vitrine up\b([^#\n]*).*\n/m;
 const RETAKES_PICTURES = process.env["VITRINE_TEST_PICTURES"] !== undefined;
@@ -105,15 +104,14 @@ export class Guide {
   }
 
   /**
-   * With `VITRINE_TEST_PICTURES` set, retakes `images/guide-NAME.png`: of an open page, or of a console path such as
+   * With `VITRINE_TEST_PICTURES` set, retakes `images/guide-NAME.webp`: of an open page, or of a console path such as
    * `/flow`. `prepare` can resize the page, type into it and wait for the result.
    */
   async picture(subject: Page | string, prepare?: (page: Page) => Promise<unknown>): Promise<void> {
     if (!RETAKES_PICTURES) return;
     const page = typeof subject === "string" ? await this.#openConsole(subject) : subject;
     await prepare?.(page);
-    const file = join(ROOT, `apps/docs/images/guide-${this.#name}.png`);
-    writeFileSync(file, toIndexedPng(await page.screenshot({ animations: "disabled" })));
+    saveImage(`guide-${this.#name}`, await page.screenshot({ animations: "disabled" }));
   }
 
   async #openConsole(path: string): Promise<Page> {

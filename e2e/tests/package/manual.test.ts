@@ -15,6 +15,7 @@ import { PAGE_FILE as SQL_FUNCTIONS, sqlFunctionsPage } from "../../tools/docs/s
 import { type RunningCluster, startCluster } from "../../fixtures/cluster/cluster.ts";
 import { PAGE_NAMES, PAGE_PATHS, pageText } from "../../fixtures/manual/manual-blocks.ts";
 import { createTopic, produce } from "../../fixtures/cluster/topics.ts";
+import { checkBudget } from "../../tools/pictures/images.ts";
 import { ROOT } from "../../tools/run-command.ts";
 
 test("the tables of compatibility.md match the code (node e2e/tools/docs/compatibility.ts writes them)", () => {
@@ -74,6 +75,10 @@ test.each([
     (target) => !/^(?:https?:|\/)/.test(target) && !existsSync(join(ROOT, path, "..", target)),
   );
   expect(missing).toEqual([]);
+});
+
+test("the images stay within their share of the package's size", () => {
+  expect(checkBudget).not.toThrow();
 });
 
 describe("with a running cluster", () => {

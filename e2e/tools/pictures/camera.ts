@@ -1,7 +1,5 @@
-import { writeFileSync } from "node:fs";
 import type { Browser, Locator, Page } from "@playwright/test";
 import { type RunningCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
-import { toIndexedPng } from "./palette.ts";
 
 const SIZE = { width: 1360, height: 850 } as const;
 /** Time for a page's requests to finish and its rates to settle. */
@@ -42,14 +40,13 @@ export class Camera {
     await this.page.waitForTimeout(SETTLE_MS);
   }
 
-  /** Crops the picture to `subjects`, if there are any. */
-  async take(file: string, colorScheme: "light" | "dark", subjects: readonly Locator[] = []): Promise<void> {
+  /** Returns a PNG, cropped to `subjects` if there are any. */
+  async take(colorScheme: "light" | "dark", subjects: readonly Locator[] = []): Promise<Buffer> {
     await this.page.emulateMedia({ colorScheme });
     // Charts resize asynchronously after the window.
     await waitFor(() => this.page.evaluate<boolean>(chartsFitTheirBoxes), { what: "the charts to fit their boxes" });
     const crop = subjects.length === 0 ? {} : { clip: await boxAround(subjects) };
-    writeFileSync(file, toIndexedPng(await this.page.screenshot({ animations: "disabled", ...crop })));
-    console.log(file);
+    return this.page.screenshot({ animations: "disabled", ...crop });
   }
 }
 

@@ -9,14 +9,13 @@ import { parseArgs } from "node:util";
 import { chromium, type Locator } from "@playwright/test";
 import { findChromium } from "../chromium.ts";
 import { type RunningCluster, startCluster } from "../../fixtures/cluster/cluster.ts";
-import { ROOT } from "../run-command.ts";
 import { recordGif } from "./animation.ts";
 import { Camera } from "./camera.ts";
 import { withSystemFonts } from "./fonts.ts";
+import { ANIMATION, IMAGES, saveImage } from "./images.ts";
 import { writeSampleLog } from "./sample-log.ts";
 import { Scene } from "./scene.ts";
 
-const IMAGES = join(ROOT, "apps/docs/images");
 /** Allows for a busy machine. */
 const CLUSTER = { readyTimeoutMs: 180_000 };
 const WIDTHS = [1440, 900, 390, 320] as const;
@@ -72,7 +71,8 @@ const ANIMATION_MAX_BYTES = 1_500_000;
 
 const USAGE = `Usage: pnpm pictures [--demo | --kill | --lab | --pages | --all DIR [--only PAGE,PAGE]]
 
-Retakes the manual's screenshots of the console, on a temporary cluster with traffic.
+Retakes the manual's screenshots of the console, on a temporary cluster with traffic. Fails if the
+manual's images then exceed their size budget.
 
   --demo              retake only the data flow of the demo pipeline
   --kill              retake only the animation of a kill
@@ -141,7 +141,7 @@ async function takeKill(): Promise<void> {
     });
     if (gif.length > ANIMATION_MAX_BYTES)
       throw new Error(`the animation has ${gif.length} bytes, more than ${ANIMATION_MAX_BYTES}; shorten its pauses`);
-    const file = join(IMAGES, "kill.gif");
+    const file = join(IMAGES, ANIMATION);
     writeFileSync(file, gif);
     console.log(file);
   } finally {
@@ -180,7 +180,7 @@ async function takeLabAndLog(): Promise<void> {
 }
 
 async function takeBothThemes(camera: Camera, name: string, ...subjects: Locator[]): Promise<void> {
-  for (const theme of THEMES) await camera.take(join(IMAGES, `${name}-${theme}.png`), theme, subjects);
+  for (const theme of THEMES) saveImage(`${name}-${theme}`, await camera.take(theme, subjects));
 }
 
 async function takeScene(): Promise<void> {
@@ -236,7 +236,9 @@ async function takeAll(cluster: RunningCluster, camera: Camera, dir: string): Pr
       for (const width of WIDTHS)
         for (const theme of THEMES) {
           await camera.page.setViewportSize({ width, height: 800 });
-          await camera.take(join(dir, `${name}-${state}-${width}-${theme}.png`), theme);
+          const file = join(dir, `${name}-${state}-${width}-${theme}.png`);
+          writeFileSync(file, await camera.take(theme));
+          console.log(file);
         }
     }
   }
