@@ -78,6 +78,10 @@ test.each([
   ["run behind nginx", /proxy_pass/],
   ["tumbling window in sql", /TUMBLING/],
   ["install without node", /\.whl/],
+  ["what's new", /What each release adds/],
+  ["release notes", /What each release adds/],
+  ["changelog", /What each release adds/],
+  ["what is new in 0.5.0", /What each release adds|Prevent lost updates/],
 ])("one of the first three results answers: %s", async (question, answer) => {
   const sections = await firstSections(question);
   const links = sections.map(([link]) => link).join(" ");
