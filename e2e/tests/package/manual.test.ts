@@ -62,6 +62,7 @@ test.each([
   ...PAGE_PATHS,
   "README.md",
   ".github/CONTRIBUTING.md",
+  ".github/SECURITY.md",
   "packages/README.md",
   "packages/core/README.md",
   "packages/sql/README.md",
