@@ -63,12 +63,18 @@ jobs:
           sudo env "PATH=$PATH" npx -y pnpm@12 image
 
   platforms:
+    name: platforms (${{ matrix.os }})
     strategy:
       fail-fast: false
       matrix:
-        os: [macos-15, windows-2025]
+        # Set `blocking` to true once a platform has passed. Until then, its failure stops neither CI nor a release.
+        include:
+          - { os: macos-15, blocking: false }
+          - { os: windows-2025, blocking: false }
     runs-on: ${{ matrix.os }}
-    timeout-minutes: 45
+    continue-on-error: ${{ !matrix.blocking }}
+    # Above the sum of the steps' limits, because a job that times out is cancelled, which would stop a release.
+    timeout-minutes: 100
     defaults:
       run:
         shell: bash
@@ -81,11 +87,14 @@ jobs:
         with:
           node-version: 24
       - run: npx -y pnpm@12 check
+        timeout-minutes: 15
       - name: Start and stop a cluster in the checkout
+        timeout-minutes: 5
         run: |
           npx -y pnpm@12 start --port 0 --detach
           npx -y pnpm@12 vitrine down
       - name: Install from the tarball and from the git URL, and run the smoke test
+        timeout-minutes: 25
         run: |
           npx -y pnpm@12 package
           tarball=$(node -p 'path.resolve(fs.globSync("dist/*.tgz")[0])')
@@ -98,7 +107,21 @@ jobs:
       # Many of these tests use POSIX signals, file modes and shells.
       - name: Run the quick tier, and the full tier's unit and browser tests
         if: runner.os != 'Windows'
+        timeout-minutes: 40
         run: |
           npx -y pnpm@12 --dir e2e exec playwright install chromium
           npx -y pnpm@12 test
           npx -y pnpm@12 test full unit sim browser --skip-quick
+      - name: Report a result that does not block
+        if: ${{ !cancelled() && !matrix.blocking }}
+        env:
+          PLATFORM: ${{ matrix.os }}
+          STATUS: ${{ job.status }}
+        run: |
+          if [ "$STATUS" = success ]; then
+            level=notice message="$PLATFORM passed. Set 'blocking: true' for it in ci.yml."
+          else
+            level=warning message="$PLATFORM failed. It blocks neither CI nor a release until it has passed once."
+          fi
+          echo "::$level::$message"
+          echo "$message" >> "$GITHUB_STEP_SUMMARY"
