@@ -128,7 +128,9 @@ jobs:
           done
           docker buildx imagetools create --tag "$tag" --tag "$IMAGE:$CHANNEL" "$tag-x64" "$tag-arm64"
 
+  # Only an existing package can have a trusted publisher, so this job is off until a first version is on npm.
   npm:
+    if: vars.PUBLISH_TO_NPM == 'true'
     needs: image
     runs-on: ubuntu-24.04
     timeout-minutes: 10
