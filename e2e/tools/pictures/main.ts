@@ -127,7 +127,7 @@ async function takeKill(): Promise<void> {
     await using page = camera.page;
     await page.setViewportSize(ANIMATION_SIZE);
     await camera.open("");
-    await page.waitForTimeout(RUN_IN_MS);
+    await runIn(camera);
     const gif = await recordGif(page, async () => {
       await page.waitForTimeout(2_500);
       await page.getByTestId("broker-2-kill").hover();
@@ -157,7 +157,7 @@ async function takeDemoPipeline(): Promise<void> {
   await page.getByTestId("demo-open").click();
   await page.getByTestId("demo-start").click();
   await page.waitForURL(/\/flow$/, { timeout: 120_000 });
-  await page.waitForTimeout(RUN_IN_MS);
+  await runIn(camera);
   await takeBothThemes(camera, "data-flow");
 }
 
@@ -179,8 +179,17 @@ async function takeLabAndLog(): Promise<void> {
   await takeBothThemes(camera, "log", page.getByTestId("log"));
 }
 
+/** Also waits until the cluster is healthy, because a busy machine can cause problems. */
+async function runIn({ page }: Camera): Promise<void> {
+  await page.waitForTimeout(RUN_IN_MS);
+  await page.locator("[data-testid=problem-status][data-level=ok]").waitFor();
+}
+
 async function takeBothThemes(camera: Camera, name: string, ...subjects: Locator[]): Promise<void> {
-  for (const theme of THEMES) saveImage(`${name}-${theme}`, await camera.take(theme, subjects));
+  // Compression comes last, so that both pictures show the same moment.
+  const pictures = new Map<string, Buffer>();
+  for (const theme of THEMES) pictures.set(`${name}-${theme}`, await camera.take(theme, subjects));
+  for (const [file, png] of pictures) saveImage(file, png);
 }
 
 async function takeScene(): Promise<void> {
@@ -204,7 +213,7 @@ async function takeScene(): Promise<void> {
 async function takeForManual(cluster: RunningCluster, scene: Scene, camera: Camera): Promise<void> {
   const { page } = camera;
   await camera.open("");
-  await page.waitForTimeout(RUN_IN_MS);
+  await runIn(camera);
   await takeBothThemes(camera, "console");
 
   await page.setViewportSize(PANEL_SIZE);

@@ -153,8 +153,10 @@ export class Scene {
       // Varies the rate, so that the charts look realistic.
       const count = Math.round(share * (0.7 + 0.3 * Math.sin(batch / 70) + 0.1 * Math.sin(batch / 9)));
       const records = Array.from({ length: count }, (_, at) => recordOf(name, batch * 100 + at));
-      if (count > 0)
-        void this.#cluster.fetch(`/topics/${name}/records`, json("POST", { records })).catch(() => undefined);
+      // The console names an HTTP writer by its User-Agent.
+      const headers = { "content-type": "application/json", "user-agent": "web-shop" };
+      const request = { ...json("POST", { records }), headers };
+      if (count > 0) void this.#cluster.fetch(`/topics/${name}/records`, request).catch(() => undefined);
     }
   }
 }
