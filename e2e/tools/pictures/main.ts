@@ -227,10 +227,9 @@ async function takeForManual(cluster: RunningCluster, scene: Scene, camera: Came
   await page.getByTestId("preflight").waitFor();
   await takeBothThemes(camera, "preflight", page.getByTestId("preflight"));
 
-  // The map measures lost records only if it is open during the kill.
   await camera.open("?view=map");
   await killBroker(cluster);
-  await page.locator("[data-testid=live-map-departure] [data-lost='0']").waitFor();
+  await page.getByTestId("live-map-departure").getByText("No loss was detected").waitFor();
   await page.waitForTimeout(FALL_BEHIND_MS);
   await takeBothThemes(camera, "live-map-kill", page.getByTestId("live-map-departure"), page.getByTestId("live-map"));
 }
