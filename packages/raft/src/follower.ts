@@ -89,11 +89,23 @@ export function handleFetchResponse(core: RaftCore, from: NodeId, response: Fetc
   const before = core.state;
   observeEpoch(core, { epoch: response.leaderEpoch, leaderId: response.leaderId }, nowMs);
   const { state } = core;
+  if (state.role === "unattached" && response.leaderEpoch === state.epoch)
+    return probeReportedLeader(core, response.leaderId, nowMs);
   if (state !== before || state.role !== "follower" || from !== state.leaderId) return;
   if (response.error === "NONE" && response.leaderEpoch === state.epoch)
     return applyFetchResponse(core, state, response, nowMs);
   if (response.leaderEpoch === state.epoch && response.leaderId === -1) return handleLeaderLoss(core, state, nowMs);
   state.fetchAtMs = nowMs + core.config.timings.retryBackoffMs;
+}
+
+/**
+ * A reported leader that refused a connection has either exited, or had not started yet. A leader announces itself
+ * only to voters, so an observer finds out by fetching from it (R22).
+ */
+function probeReportedLeader(core: RaftCore, leaderId: NodeId, nowMs: number): void {
+  const refusedAtMs = core.connectionRefusedAtMs.get(leaderId);
+  if (core.isVoter || refusedAtMs === undefined) return;
+  if (nowMs >= refusedAtMs + core.config.timings.retryBackoffMs) sendFetch(core, leaderId, 0);
 }
 
 /** Restarts the fetch timeout after a successful response from the current leader. */

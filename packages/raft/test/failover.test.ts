@@ -150,6 +150,28 @@ describe("a node without a leader", () => {
     ]);
   });
 
+  /** An observer that node 2 refused, and that hears from node 3 after this time that node 2 leads. */
+  function observerAfterReport(afterMs: number) {
+    const node = new ScriptedNode({ voters: [2, 3] });
+    node.step({ type: "peerRefused", nodeId: 2 });
+    node.tick(afterMs);
+    return { node, sent: node.sentBy(() => node.respond(3, fetched({ epoch: 0, leaderId: 2 }))) };
+  }
+
+  test("an observer follows a leader that refused a connection before it started (R22)", () => {
+    expect(observerAfterReport(19).sent).toEqual([]);
+    const { node, sent } = observerAfterReport(20);
+    expect([sent, node.view.leaderId]).toEqual([["fetch 2"], -1]);
+    node.respond(2, fetched({ epoch: 0, leaderId: 2 }));
+    expect(node.view).toMatchObject({ role: "follower", leaderId: 2 });
+  });
+
+  test("an observer keeps querying the other voters if the reported leader has exited (R22)", () => {
+    const { node } = observerAfterReport(20);
+    expect(node.sentBy(() => node.fail(2, "fetch", "refused"))).toEqual([]);
+    expect([node.sentBy(() => node.tick(80)), node.view.leaderId]).toEqual([["fetch 3"], -1]);
+  });
+
   test("stands sooner when a voter connects, unless it has voted for another", () => {
     const [idle, voted] = [secondInLine(), secondInLine()];
     idle.request(fetchRequest({ currentLeaderEpoch: 2 }));
