@@ -7,15 +7,14 @@ export interface Shape {
   readonly kind: "produce" | "consume" | "latency";
   readonly partitions: number;
   readonly records: number;
-  /** Records per second of an open loop. */
+  /** Records per second of an open loop. It is meant to use all the CPU time of two cores, so it may miss this rate. */
   readonly rate?: number;
-  /** The open loop is meant to use all the CPU time of two cores, so it may miss its rate. */
-  readonly isSaturating?: true;
   /** Properties of librdkafka (`-X`). */
   readonly properties: Readonly<Record<string, string>>;
 }
 
 export const REPLICATED_BENCH = "kafka-replicated";
+export const STEADY_LOAD_BENCH = "steady-load";
 export const RECORD_BYTES = 100;
 /** Also the replication factor. */
 export const BROKERS = 3;
@@ -24,7 +23,7 @@ const LINGER_5_MS = { "linger.ms": "5" };
 /** Java's producer is also idempotent, and also sets TCP_NODELAY. */
 export const LOW_LATENCY = { "linger.ms": "1", "enable.idempotence": "true", "socket.nagle.disable": "true" };
 
-/** The open loops come last, when the other workloads have warmed up the brokers. */
+/** The open loop comes last, when the other workloads have warmed up the brokers. */
 export const REPLICATED: readonly Shape[] = [
   {
     name: "consume-rf3",
@@ -57,16 +56,6 @@ export const REPLICATED: readonly Shape[] = [
     partitions: 6,
     records: 400_000,
     rate: 100_000,
-    isSaturating: true,
-    properties: LOW_LATENCY,
-  },
-  {
-    name: "latency-rf3-1k",
-    title: "produce at 1,000 records/s",
-    kind: "latency",
-    partitions: 6,
-    records: 4_000,
-    rate: 1_000,
     properties: LOW_LATENCY,
   },
 ];

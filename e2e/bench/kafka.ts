@@ -1,7 +1,7 @@
 /**
  * Runs librdkafka's `rdkafka_performance` against Vitrine and, with `--peer kafka`, alternately against Apache Kafka on
  * the same machine. Also measures the client against its built-in mock broker, which shows the client's own limit.
- * Open loops use the paced producer instead. All producers also run against Kafka with fsync.
+ * The open loop uses the paced producer instead. All producers also run against Kafka with fsync.
  */
 import { proportionalMemoryBytes } from "../fixtures/system/process-memory.ts";
 import { pacedProducerTool, performanceTool } from "../references/native/performance-tool.ts";
@@ -11,7 +11,7 @@ import { type CpuSeconds, CpuMeter, untilIdle } from "./cpu-seconds.ts";
 import { type ClientRun, consume, type Load, produce, produceToMock } from "./kafka-client.ts";
 import { BROKERS, RECORD_BYTES, REPLICATED, REPLICATED_BENCH, type Shape } from "./kafka-shapes.ts";
 import { createTopic, deleteTopic, startTargets, type Target, withFsync } from "./kafka-targets.ts";
-import { PacedProducer, RATE_SHARE_MIN } from "./paced-producer.ts";
+import { PacedProducer } from "./paced-producer.ts";
 import { median } from "./percentiles.ts";
 import { type Bench, type BenchOptions, type BenchRow, type Measured, rounded, skipped } from "./result.ts";
 import { settle } from "./settle.ts";
@@ -108,7 +108,7 @@ function method(version: string, options: BenchOptions): string {
   const rounds = options.repeat ?? ROUNDS;
   const load =
     `librdkafka ${version}, records of ${RECORD_BYTES} bytes, medians of ${rounds} rounds. Producers write to 6 ` +
-    "partitions; those with a fixed rate are idempotent and have `linger.ms=1`.";
+    "partitions; the one with a fixed rate is idempotent and has `linger.ms=1`.";
   if (options.peer === null) return load;
   return `${load} Apache Kafka ${options.peer === "kafka" ? "fsyncs only where stated, with `flush.messages=1`" : "fsyncs every batch"}.`;
 }
@@ -156,12 +156,9 @@ async function runRounds(context: Context, shape: Shape, targets: readonly Targe
     options.log(`  ${shape.name}, ${target.name} (${label}): ${rates}${tail}`);
     return round;
   };
-  await warmUps.run(shape.title, targets, async (target) => {
-    const round = await runRound(target, "warm-up");
-    if (shape.rate === undefined || shape.isSaturating) return rounded(round.recordsPerSecond);
-    // A steady backlog must not count as levelled off.
-    return round.recordsPerSecond < shape.rate * RATE_SHARE_MIN ? 0 : rounded(1_000 / ms(round, 50));
-  });
+  await warmUps.run(shape.title, targets, async (target) =>
+    rounded((await runRound(target, "warm-up")).recordsPerSecond),
+  );
   // A variant runs in its target's processes, which are warm by now.
   for (const variant of variants) await runRound(variant, "warm-up");
   for (let i = 1; i <= (options.repeat ?? ROUNDS); i++)
@@ -211,10 +208,6 @@ function rowOf(shape: Shape, target: Target, rounds: readonly Round[], alone: Cl
     [`min ${name}`]: rounded(Math.min(...rounds.map(value))),
     [`max ${name}`]: rounded(Math.max(...rounds.map(value))),
   });
-  const isVoid =
-    shape.rate !== undefined &&
-    !shape.isSaturating &&
-    of((round) => round.recordsPerSecond) < shape.rate * RATE_SHARE_MIN;
   const figures: Record<string, number | string | null> = {
     ...withRange("records/s", (round) => round.recordsPerSecond),
     "records per broker CPU-s": rounds.some((round) => perCpu(round) === null)
@@ -235,7 +228,7 @@ function rowOf(shape: Shape, target: Target, rounds: readonly Round[], alone: Cl
   figures["failed"] = rounds.reduce((sum, round) => sum + round.failed, 0);
   const { residentMiB } = rounds.at(-1)!;
   figures["all brokers MiB"] = residentMiB && Math.round(residentMiB);
-  return { shape: `${shape.title}: ${target.name}${isVoid ? " (void: missed its rate)" : ""}`, figures };
+  return { shape: `${shape.title}: ${target.name}`, figures };
 }
 
 /**

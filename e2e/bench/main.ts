@@ -54,6 +54,7 @@ const BENCHES: readonly Bench[] = [
   aged,
   streams,
 ];
+const WITH_PEER: readonly Bench[] = [kafkaReplicated, steadyLoad];
 const WARM_UP_SECONDS = 900;
 const SHAPES = [...new Set(BENCHES.flatMap((bench) => bench.shapes ?? []))];
 const USAGE = `pnpm bench [name ...] [--json] [--write] [--repeat N] [--only SHAPE,...] [--scale F]
@@ -107,9 +108,9 @@ function usageError(): string | null {
   if (unknownShapes.length > 0) return `unknown shape ${unknownShapes.join(", ")}`;
   if (values.peer !== undefined && peer === null) return `unknown peer ${values.peer}; use ${PEERS.join(" or ")}`;
   if (values.write && only !== null) return "--write replaces all rows of a benchmark, so it does not work with --only";
-  const writesSummary = values.write && (positionals.length === 0 || positionals.includes(kafkaReplicated.name));
-  if (writesSummary && peer !== "kafka")
-    return `--write of ${kafkaReplicated.name} needs --peer kafka, because the summary compares with it`;
+  const compared = WITH_PEER.find(({ name }) => positionals.length === 0 || positionals.includes(name));
+  if (values.write && compared && peer !== "kafka")
+    return `--write of ${compared.name} needs --peer kafka, because the summary compares with it`;
   return null;
 }
 
@@ -145,7 +146,7 @@ for (const bench of BENCHES.filter(({ name }) => positionals.length === 0 || pos
     `pnpm bench ${bench.name}`,
     ...(repeat === null ? [] : [`--repeat ${repeat}`]),
     ...(bench.shapes && only !== null ? [`--only ${only.join(",")}`] : []),
-    ...([kafkaReplicated, steadyLoad].includes(bench) && peer !== null ? [`--peer ${peer}`] : []),
+    ...(WITH_PEER.includes(bench) && peer !== null ? [`--peer ${peer}`] : []),
     ...(scale === 1 ? [] : [`--scale ${scale}`]),
     ...(measured.warmUps && values["warm-up"] ? [`--warm-up ${warmUpSeconds}`] : []),
   ].join(" ");

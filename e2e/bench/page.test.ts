@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { REPLICATED, REPLICATED_BENCH } from "./kafka-shapes.ts";
+import { REPLICATED, REPLICATED_BENCH, STEADY_LOAD_BENCH } from "./kafka-shapes.ts";
 import { PAGE_FILES, readResults, reasonNotToKeep, renderPage } from "./page.ts";
 import type { BenchResult } from "./result.ts";
 import { summaryTable } from "./summary-table.ts";
@@ -41,6 +41,19 @@ test("the summary has a column for Kafka with fsync, which a lead must also beat
   const result = resultWith(72, true);
   const rows = [...result.rows, { shape: `${title}: Kafka, fsync`, figures: { "records/s": 78 } }];
   expect(summaryTable([{ ...result, rows }])).toContain("| 80 records/s | 70 records/s | 78 records/s |");
+});
+
+test("the summary's latency at 1,000 records/s is that of the warm clusters under everyday load", () => {
+  const p50sMs = [
+    ["1,000 records/s: Vitrine", 4],
+    ["1,000 records/s: Kafka", 2],
+    ["1,000 records/s: Kafka, fsync", 5],
+    ["200 records/s: Vitrine", 1],
+    ["1,000 records/s, a new cluster's first 10 s: Vitrine", 1],
+  ] as const;
+  const rows = p50sMs.map(([shape, p50Ms]) => ({ shape, figures: { "p50 ms": p50Ms } }));
+  const summary = summaryTable([{ ...resultWith(72, true), name: STEADY_LOAD_BENCH, rows }]);
+  expect(summary).toContain("| Produce latency at 1,000 records/s, p50 | 4.0 ms | **2.0 ms** | 5.0 ms |");
 });
 
 test("a result without rows, or with a void row, does not replace the stored one", () => {

@@ -1,12 +1,13 @@
 /** The headline figures of the README. */
 import { markdownTable } from "../tools/docs/marked-section.ts";
 import { cell, comparedWorkloads } from "./comparison-tables.ts";
-import { REPLICATED, REPLICATED_BENCH } from "./kafka-shapes.ts";
+import { REPLICATED, REPLICATED_BENCH, STEADY_LOAD_BENCH } from "./kafka-shapes.ts";
 import type { BenchResult, BenchRow } from "./result.ts";
 import type { WarmUp } from "./warm-up.ts";
 import { CURL_TO_PAGE_BENCH } from "./web/shapes.ts";
 
 const SYSTEMS = ["Vitrine, with fsync", "Kafka, without fsync", "Kafka, with fsync"];
+const STEADY_RATE = "1,000 records/s";
 const UNITS = {
   "first record median ms": (ms: number) => `${(ms / 1000).toFixed(1)} s`,
   "memory MiB": (mebibytes: number) => `${cell(mebibytes)} MiB`,
@@ -35,7 +36,7 @@ export function summaryTable(results: readonly BenchResult[]): string {
     line("From starting `curl` to a page, p50 (Kafka through `vitrine attach`)", "p50 ms", pages),
     line("Produce, 16 KB batches", "records/s", sidesOf(replicated, "produce-rf3")),
     line("Produce, 1 MB batches", "records/s", sidesOf(replicated, "produce-rf3-1m")),
-    line("Produce latency at 1,000 records/s, p50", "p50 ms", sidesOf(replicated, "latency-rf3-1k")),
+    line(`Produce latency at ${STEADY_RATE}, p50`, "p50 ms", steadySidesOf(resultOf(STEADY_LOAD_BENCH))),
     line("Produce latency at 100,000 records/s offered, p50", "p50 ms", sidesOf(replicated, "latency-rf3-100k")),
   ];
   return markdownTable(["", ...SYSTEMS], lines, 1);
@@ -48,6 +49,12 @@ function sidesOf(result: BenchResult | undefined, shapeName: string): Side[] {
   const sides = [sideOf(workload?.vitrine, ours), sideOf(workload?.kafka, theirs)];
   // The topics with fsync are on the same Kafka cluster, so they share its warm-up.
   return workload?.kafkaWithFsync ? [...sides, sideOf(workload.kafkaWithFsync, theirs)] : sides;
+}
+
+function steadySidesOf(result: BenchResult | undefined): Side[] {
+  const rows = result?.rows.filter(({ shape }) => shape.startsWith(`${STEADY_RATE}: `)) ?? [];
+  const [ours, theirs] = result?.warmUps ?? [];
+  return rows.map(({ figures }, at) => sideOf(figures, at === 0 ? ours : theirs));
 }
 
 function sideOf(figures: Side["figures"], warmUp: WarmUp | undefined): Side {
