@@ -1,8 +1,10 @@
 export * from "./leader/alter-partition-messages.ts";
+export type { FetchContext, FetchSpec, PartitionSummary } from "./fetch/fetch-context.ts";
 export * from "./fetch/fetch-messages.ts";
 export * from "./fetch/fetch-plan.ts";
 export * from "./fetch/fetch-plans.ts";
 export * from "./fetch/fetch-session.ts";
+export type { FollowerThrottle } from "./fetch/followed-partitions.ts";
 export * from "./partition.ts";
 export * from "./partition-timers.ts";
 export * from "./fetch/planned-fetch.ts";

@@ -15,7 +15,8 @@ import {
 } from "@vitrine/protocol/types";
 import type { FetchedData } from "../types.ts";
 import type { PlannedFetchResponse } from "./fetch-plan.ts";
-import type { SessionRequest, FetchSpec } from "./fetch-session.ts";
+import type { FetchSpec } from "./fetch-context.ts";
+import type { SessionRequest } from "./fetch-session.ts";
 import { type PlannedFetch, type PlannedPartition, partitionKey } from "./planned-fetch.ts";
 
 /** Private tag on a partition of a Fetch request: the follower's durable end (F1). */

@@ -9,18 +9,13 @@
  * than the one after it; durable ends are then reported in separate requests. When partitions are added, a new request
  * on another connection overtakes the waiting one, because a new leader cannot commit anything before our first fetch.
  */
-import { keptYoung, type NodeId } from "@vitrine/core";
+import type { NodeId } from "@vitrine/core";
 import type { DiskLatency } from "../disk-latency.ts";
 import type { Partition } from "../partition.ts";
 import type { ReplicationSettings } from "../settings.ts";
-import type { FetchedData, FollowerFetchPosition } from "../types.ts";
-import {
-  type PlannedPartition,
-  type PlannedFetch,
-  type PartitionKey,
-  plannedPartition,
-  samePosition,
-} from "./planned-fetch.ts";
+import type { FetchedData } from "../types.ts";
+import { FollowedPartitions, type FollowerThrottle } from "./followed-partitions.ts";
+import { type PlannedPartition, type PlannedFetch, type PartitionKey, plannedPartition } from "./planned-fetch.ts";
 import { UnstoredFetches } from "./unstored-fetches.ts";
 
 const BACKOFF_MIN_MS = 20;
@@ -31,43 +26,12 @@ const BACKOFF_MIN_MS = 20;
  */
 const FETCH_AHEAD_BYTES = 16_384;
 const SESSION_EPOCH_LAST = 0x7fff_ffff;
-/** Maximum partitions per request. Thousands at once, as after a restart, would block the leader for seconds. */
-const PARTITIONS_MAX = 1_000;
-/**
- * Maximum partitions that join the session per request. Partitions already in the session, which may have pending
- * writes, do not queue behind the remainder.
- */
-const JOINING_MAX = 250;
-
-interface Entry {
-  readonly partition: Partition;
-  /** The current retry backoff; 0 after a successful fetch. */
-  backoffMs: number;
-  /** The partition is paused until this time; 0 if it is not paused. */
-  notBeforeMs: number;
-  /** The fetch position stored in the leader's session; null if the partition is not in the session. */
-  sessionPosition: FollowerFetchPosition | null;
-  /** The id of the request that sent that position. */
-  sentInRequestId: number;
-}
 
 interface InFlight {
   readonly requestId: number;
   readonly full: boolean;
   /** The leader may park the request until this time; 0 if it responds immediately. */
   readonly parkedUntilMs: number;
-}
-
-type PartitionName = Pick<PlannedPartition, "topicId" | "topicName" | "partitionIndex">;
-
-/** Throttles replicas that are catching up (KIP-73). The broker owns it, because all its fetches share one rate. */
-export interface FollowerThrottle {
-  /** Whether any throttle is configured. */
-  readonly isActive: boolean;
-  /** Milliseconds until the partition may be fetched again; 0 = now. */
-  pauseMs(partition: Partition, nowMs: number): number;
-  /** Records the bytes received for a partition. */
-  recordFetched(partition: Partition, bytes: number, nowMs: number): void;
 }
 
 /** The response to one request. */
@@ -83,14 +47,8 @@ export class FetchPlan {
   readonly #settings: ReplicationSettings;
   readonly #disk: DiskLatency;
   readonly #throttle: FollowerThrottle | null;
-  readonly #entries = new Map<PartitionKey, Entry>();
-  /** Partitions whose position may differ from the one in the leader's session. */
-  #changed = new Set<Entry>();
-  readonly #paused = new Set<Entry>();
-  /** When the earliest pause ends. */
-  #pauseEndsMs = Infinity;
-  /** Partitions that the next request removes from the session, unless it adds them again. */
-  readonly #forgotten = new Map<PartitionKey, PartitionName>();
+  readonly #unstored = new UnstoredFetches();
+  readonly #partitions = new FollowedPartitions(this.#unstored);
   #sessionId = 0;
   /** The session epoch of the next request. */
   #sessionEpoch = 0;
@@ -107,7 +65,6 @@ export class FetchPlan {
   /** Send the next fetch without waiting for the disk, for example after a large response or added partitions. */
   #eager = true;
   #hasNewPartitions = false;
-  readonly #unstored = new UnstoredFetches();
   /** The in-flight request that only reports durable end offsets. There is at most one. */
   #reportId: number | null = null;
 
@@ -124,22 +81,17 @@ export class FetchPlan {
   }
 
   get size(): number {
-    return this.#entries.size;
+    return this.#partitions.size;
   }
 
   /** The partitions that the next request visits, which are those that changed. */
   get changedCount(): number {
-    return this.#changed.size;
+    return this.#partitions.changedCount;
   }
 
   /** Adds a partition, or resets it for a new leader epoch and clears the old epoch's errors. */
   add(partition: Partition): void {
-    this.remove(partition);
-    this.#unstored.appended(partition);
-    const { key } = partition;
-    const entry = { partition, backoffMs: 0, notBeforeMs: 0, sessionPosition: null, sentInRequestId: 0 };
-    this.#entries.set(key, entry);
-    this.#changed.add(entry);
+    this.#partitions.add(partition);
     // New metadata confirms this leader, so cancel any backoff.
     this.#backoffMs = 0;
     this.#notBeforeMs = 0;
@@ -148,28 +100,19 @@ export class FetchPlan {
   }
 
   remove(partition: Partition): void {
-    this.#unstored.remove(partition);
-    const { key } = partition;
-    const entry = this.#entries.get(key);
-    if (!entry) return;
-    this.#entries.delete(key);
-    this.#changed.delete(entry);
-    this.#paused.delete(entry);
-    this.#leaveSession(entry);
+    this.#partitions.remove(partition);
   }
 
   /** This partition's durable end advanced. */
   onCommitted(partition: Partition): void {
-    this.#unstored.committed(partition);
-    const entry = this.#entries.get(partition.key);
-    if (entry && entry.notBeforeMs === 0) this.#changed.add(entry);
+    this.#partitions.onCommitted(partition);
   }
 
   /** Returns the next request, or null if none is due. */
   next(nowMs: number): PlannedFetch | null {
     if (nowMs < this.#notBeforeMs) return null;
     this.#notBeforeMs = 0;
-    this.#endPauses(nowMs);
+    if (this.#partitions.endPauses(nowMs)) this.#hasNewPartitions = true;
     if (this.#inFlight) {
       if (this.#inFlight.parkedUntilMs === 0) return null;
       if (!this.#hasNewPartitions || this.#overtakenId !== null) return this.#buildDurableReport();
@@ -177,8 +120,8 @@ export class FetchPlan {
       else this.#overtakenId = this.#inFlight.requestId;
       this.#inFlight = null;
     }
-    this.#pauseThrottled(nowMs);
-    if (this.#entries.size === this.#paused.size) return null;
+    this.#partitions.pauseThrottled(this.#throttle, nowMs);
+    if (this.#partitions.size === this.#partitions.pausedCount) return null;
     if (this.#disk.isSlow || this.#unstored.isAllStored()) return this.#buildRequest(this.#waitMs(nowMs), nowMs);
     return this.#eager || this.#unstored.unreported.size > 0 ? this.#buildRequest(0, nowMs) : null;
   }
@@ -228,12 +171,12 @@ export class FetchPlan {
   }
 
   get nextDeadlineMs(): number | null {
-    if (this.#entries.size === 0) return null;
-    const pauseEndsMs = this.#paused.size > 0 ? this.#pauseEndsMs : null;
+    if (this.#partitions.size === 0) return null;
+    const pauseEndsMs = this.#partitions.pausedCount > 0 ? this.#partitions.pauseEndsMs : null;
     // Overtake the parked request only if a pause ends before the leader would respond anyway.
     if (this.#inFlight) return (pauseEndsMs ?? Infinity) + 1 < this.#inFlight.parkedUntilMs ? pauseEndsMs : null;
     if (this.#notBeforeMs === 0) return pauseEndsMs;
-    return this.#entries.size > this.#paused.size
+    return this.#partitions.size > this.#partitions.pausedCount
       ? this.#notBeforeMs
       : Math.max(this.#notBeforeMs, pauseEndsMs ?? this.#notBeforeMs);
   }
@@ -244,12 +187,12 @@ export class FetchPlan {
     verifyCrc: (batch: Uint8Array) => boolean,
     nowMs: number,
   ): void {
-    const entry = this.#entries.get(data.key);
+    const entry = this.#partitions.get(data.key);
     // A later request has changed this partition's position and will get its own response.
     if (!entry?.sessionPosition || entry.sentInRequestId > requestId) return;
     if (this.#throttle?.isActive) this.#throttle.recordFetched(entry.partition, data.records?.byteLength ?? 0, nowMs);
     const outcome = entry.partition.onFetchResponse(data, entry.sessionPosition, verifyCrc);
-    this.#changed.add(entry);
+    this.#partitions.markChanged(entry);
     switch (outcome.kind) {
       case "applied":
         entry.backoffMs = 0;
@@ -261,55 +204,15 @@ export class FetchPlan {
         return;
       case "retry":
         entry.backoffMs = nextBackoff(entry.backoffMs, this.#settings);
-        this.#pauseEntry(entry, nowMs + entry.backoffMs);
+        this.#partitions.pause(entry, nowMs + entry.backoffMs);
         return;
       case "failed":
         this.remove(entry.partition);
         return;
       case "stale":
         // The high watermark and log start offset were ignored. Rejoining the session makes the leader resend them.
-        this.#leaveSession(entry);
+        this.#partitions.leaveSession(entry);
         return;
-    }
-  }
-
-  #pauseEntry(entry: Entry, untilMs: number): void {
-    entry.notBeforeMs = untilMs;
-    this.#paused.add(entry);
-    this.#pauseEndsMs = Math.min(this.#pauseEndsMs, untilMs);
-    this.#changed.delete(entry);
-    this.#unstored.reported(entry.partition);
-    this.#leaveSession(entry);
-  }
-
-  #leaveSession(entry: Entry): void {
-    if (entry.sessionPosition) this.#forgotten.set(entry.partition.key, nameOf(entry.partition));
-    entry.sessionPosition = null;
-  }
-
-  /** Partitions whose pause has expired rejoin the session like new ones. */
-  #endPauses(nowMs: number): void {
-    if (nowMs < this.#pauseEndsMs) return;
-    this.#pauseEndsMs = Infinity;
-    for (const entry of this.#paused) {
-      if (entry.notBeforeMs > nowMs) {
-        this.#pauseEndsMs = Math.min(this.#pauseEndsMs, entry.notBeforeMs);
-        continue;
-      }
-      entry.notBeforeMs = 0;
-      this.#paused.delete(entry);
-      this.#changed.add(entry);
-      this.#hasNewPartitions = true;
-    }
-  }
-
-  /** Pauses throttled partitions, with the same mechanism as the error backoff. */
-  #pauseThrottled(nowMs: number): void {
-    const throttle = this.#throttle;
-    if (!throttle?.isActive) return;
-    for (const entry of this.#entries.values()) {
-      const pauseMs = entry.notBeforeMs === 0 ? throttle.pauseMs(entry.partition, nowMs) : 0;
-      if (pauseMs > 0) this.#pauseEntry(entry, nowMs + pauseMs);
     }
   }
 
@@ -317,28 +220,13 @@ export class FetchPlan {
     const full = this.#needsFullFetch;
     if (full) this.#resetSession();
     const requestId = ++this.#requestIds;
-    const partitions: PlannedPartition[] = [];
-    // Without a session, every request must list all partitions.
-    const partitionsMax = this.#isSessionless ? Infinity : PARTITIONS_MAX;
-    let joiningLeft = this.#isSessionless ? Infinity : JOINING_MAX;
-    for (const entry of this.#changed) {
-      if (partitions.length === partitionsMax) break;
-      if (entry.sessionPosition === null && joiningLeft-- <= 0) continue;
-      this.#changed.delete(entry);
-      const { partition, sessionPosition } = entry;
-      const position = partition.nextFetch();
-      if (!position) continue;
-      this.#unstored.reported(partition);
-      entry.sessionPosition = position;
-      this.#forgotten.delete(partition.key);
-      if (sessionPosition && samePosition(sessionPosition, position)) continue;
-      entry.sentInRequestId = requestId;
-      partitions.push(plannedPartition(partition, position, this.#settings.replicaFetchMaxBytes));
-    }
-    this.#changed = keptYoung(this.#changed);
-    const isPartial = this.#changed.size > 0;
-    const forgotten = this.#forgotten.size > 0 ? [...this.#forgotten.values()] : [];
-    if (forgotten.length > 0) this.#forgotten.clear();
+    const partitions = this.#partitions.takeChanged(
+      requestId,
+      this.#isSessionless,
+      this.#settings.replicaFetchMaxBytes,
+    );
+    const isPartial = this.#partitions.changedCount > 0;
+    const forgotten = this.#partitions.takeForgotten();
     this.#eager = isPartial;
     this.#hasNewPartitions = false;
     const sessionEpoch = this.#sessionEpoch;
@@ -359,21 +247,16 @@ export class FetchPlan {
     };
   }
 
-  /** Marks all unpaused partitions as changed, so that the new session includes them. */
   #resetSession(): void {
     this.#needsFullFetch = false;
     this.#sessionEpoch = 0;
     this.#overtakenId = null;
-    this.#forgotten.clear();
-    for (const entry of this.#entries.values()) {
-      entry.sessionPosition = null;
-      if (entry.notBeforeMs === 0) this.#changed.add(entry);
-    }
+    this.#partitions.resetSession();
   }
 
   /** Caps the wait at the end of the earliest pause, so that idle partitions do not delay a retry. */
   #waitMs(nowMs: number): number {
-    return Math.max(1, Math.ceil(Math.min(this.#settings.replicaFetchWaitMaxMs, this.#pauseEndsMs - nowMs)));
+    return Math.max(1, Math.ceil(Math.min(this.#settings.replicaFetchWaitMaxMs, this.#partitions.pauseEndsMs - nowMs)));
   }
 
   /**
@@ -412,8 +295,4 @@ function isSessionError(error: FetchedData["error"]): boolean {
     error === "INVALID_FETCH_SESSION_EPOCH" ||
     error === "FETCH_SESSION_TOPIC_ID_ERROR"
   );
-}
-
-function nameOf({ topicId, topicName, index }: Partition): PartitionName {
-  return { topicId, topicName, partitionIndex: index };
 }

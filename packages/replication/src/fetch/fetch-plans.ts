@@ -5,7 +5,8 @@
 import type { NodeId } from "@vitrine/core";
 import { earliest } from "../deadline.ts";
 import { DiskLatency } from "../disk-latency.ts";
-import { FetchPlan, type FollowerThrottle, type PlannedFetchResponse } from "./fetch-plan.ts";
+import { FetchPlan, type PlannedFetchResponse } from "./fetch-plan.ts";
+import type { FollowerThrottle } from "./followed-partitions.ts";
 import type { Partition } from "../partition.ts";
 import type { PlannedFetch } from "./planned-fetch.ts";
 import type { ReplicationSettings } from "../settings.ts";

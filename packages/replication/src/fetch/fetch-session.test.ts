@@ -1,12 +1,7 @@
 import { Uuid, ZERO_UUID } from "@vitrine/core";
 import { expect, test } from "vitest";
-import {
-  type FetchContext,
-  type PartitionSummary,
-  type SessionRequest,
-  FetchSessions,
-  type FetchSpec,
-} from "./fetch-session.ts";
+import type { FetchContext, FetchSpec, PartitionSummary } from "./fetch-context.ts";
+import { FetchSessions, type SessionRequest } from "./fetch-session.ts";
 
 const TOPIC = Uuid("AAAAAAAAAAAAAAAAAAAAAQ");
 
