@@ -3,7 +3,7 @@ import { newestTimestamp } from "@vitrine/protocol";
 import type { DiskStats } from "./writing/commit-times.ts";
 import type { SqliteDiskOptions } from "./options.ts";
 import { claimDirectory, type DirectoryOwner } from "./recovery/directory-identity.ts";
-import { openSqliteDisk } from "./sqlite-disk.ts";
+import { openSqliteDisk } from "./open-disk.ts";
 import type { ScrubStats } from "./damage/scrubber.ts";
 
 export interface SqliteLogStore extends LogStore {

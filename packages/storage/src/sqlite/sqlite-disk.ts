@@ -2,7 +2,6 @@
  * The broker-thread side of the SQLite LogDisk (packages/storage/src/log). It posts write batches, plans reads and
  * never blocks.
  */
-import { mkdirSync } from "node:fs";
 import type { Worker } from "node:worker_threads";
 import { type Logger, type Uuid } from "@vitrine/core";
 import type {
@@ -22,89 +21,24 @@ import type {
   SurveySpec,
   Ticket,
 } from "@vitrine/storage/log";
-import { readDirectoryIdentity } from "./recovery/directory-identity.ts";
 import { type DiskStats, CommitTimes } from "./writing/commit-times.ts";
-import { FileAccess } from "./files/file-access.ts";
+import { DiskReaders } from "./disk-readers.ts";
 import { directoryFailure } from "./disk/disk-errors.ts";
-import { awaitReadableIdentity } from "./recovery/readable-identity.ts";
-import { FreeSpace } from "./disk/free-space.ts";
-import { KeyIndexer } from "./key-index/key-indexer.ts";
-import type { CommitStats, FromStorage, OpenedDirectory, StorageThreadData, ToStorage } from "./transfer/messages.ts";
-import { resolveOptions, type ResolvedOptions, type SqliteDiskOptions } from "./options.ts";
+import type { FreeSpace } from "./disk/free-space.ts";
+import type { CommitStats, FromStorage, OpenedDirectory, ToStorage } from "./transfer/messages.ts";
+import type { ResolvedOptions, SqliteDiskOptions } from "./options.ts";
 import { postedFrom } from "./transfer/posted-writes.ts";
-import { IdleCpu } from "./key-index/idle-cpu.ts";
 import { EXPIRY_INTERVAL_MS, ReadAhead } from "./reading/read-ahead.ts";
-import { ReadPool } from "./reading/read-pool.ts";
+import type { ReadPool } from "./reading/read-pool.ts";
 import { SetAsideLogs } from "./salvage/set-aside-logs.ts";
-import { startStorageThread } from "./start-thread.ts";
-import { Ring } from "./staging/ring.ts";
+import type { Ring } from "./staging/ring.ts";
 import { Stager } from "./staging/stager.ts";
 import { Slabs } from "./transfer/slabs.ts";
 import { fromSharedMs } from "./transfer/thread-clock.ts";
-import { Scrubber, type ScrubStats } from "./damage/scrubber.ts";
+import type { ScrubStats } from "./damage/scrubber.ts";
 
 /** This much data is sent without delay, because it is enough work for the storage thread. */
 const HELD_BYTES_MAX = 256 * 1024;
-
-/**
- * Opens the log directory, creating it if necessary. Rejects with a message if it is in use, from a newer version, or
- * corrupt.
- */
-export async function openSqliteDisk(options: SqliteDiskOptions): Promise<SqliteDisk> {
-  const resolved = resolveOptions(options);
-  const logger = options.logger ?? (() => {});
-  mkdirSync(resolved.dir, { recursive: true, mode: 0o700 });
-  awaitReadableIdentity(resolved);
-  const { directoryId } = readDirectoryIdentity(resolved.dir, logger);
-  const fileAccess = new FileAccess().memory;
-  const reads = new ReadPool(resolved.readers, fileAccess);
-  const cleaner = new ReadPool(1, fileAccess, "cleaner");
-  const ring = new Ring();
-  const data: StorageThreadData = { options: resolved, fileAccess, ring: ring.memory };
-  const worker = startStorageThread(data);
-  const free = new FreeSpace(resolved, logger);
-  try {
-    const spaceChecked = free.check();
-    // Do not await between `whenOpened` and the constructor, because a message without a listener would be lost.
-    const disk = new SqliteDisk(
-      resolved,
-      { logger, idleShare: options.idleShare ?? hostIdleShare() },
-      { worker, ring },
-      { reads, cleaner },
-      free,
-      directoryId,
-      await whenOpened(worker, logger),
-    );
-    await spaceChecked;
-    if (resolved.staging === "always") await disk.startStaging();
-    return disk;
-  } catch (error) {
-    free.stop();
-    await Promise.all([reads.close(), cleaner.close(), worker.terminate()]);
-    throw error;
-  }
-}
-
-function hostIdleShare(): () => number {
-  const processors = new IdleCpu();
-  return () => processors.idleShare();
-}
-
-function whenOpened(worker: Worker, logger: Logger): Promise<OpenedDirectory> {
-  return new Promise((resolve, reject) => {
-    worker.on("error", reject);
-    worker.on("exit", () => reject(new Error("The storage thread exited before the log directory was opened.")));
-    const listen = (message: FromStorage) => {
-      if (message.type === "log") logger(message.level, message.message, message.fields);
-      else if (message.type === "open-failed") reject(new Error(message.reason));
-      else if (message.type === "opened") {
-        worker.removeAllListeners("error").removeAllListeners("exit").off("message", listen);
-        resolve(message.opened);
-      }
-    };
-    worker.on("message", listen);
-  });
-}
 
 export class SqliteDisk implements LogDisk {
   loaded: LoadedDisk;
@@ -120,12 +54,8 @@ export class SqliteDisk implements LogDisk {
   });
   /** A separate thread, so that consumers never wait behind a compaction. */
   readonly #cleaner: ReadPool;
-  readonly #pools: readonly ReadPool[];
-  readonly #scrubber: Scrubber;
-  /** Queries that met damage and wait for `layout-current`, oldest first. */
-  readonly #awaitingLayout: ((logEnd: number | null) => void)[] = [];
+  readonly #readers: DiskReaders;
   readonly #free: FreeSpace;
-  readonly #keyIndexer: KeyIndexer;
   readonly #stager: Stager;
   readonly #setAside: SetAsideLogs;
   readonly #slabs = new Slabs();
@@ -154,8 +84,6 @@ export class SqliteDisk implements LogDisk {
     this.#worker = worker;
     this.#reads = reads;
     this.#cleaner = cleaner;
-    this.#pools = [reads, cleaner];
-    this.#scrubber = new Scrubber(options, reads, logger, { isEmpty: opened.logs.length === 0 });
     this.#free = free;
     this.#setAside = new SetAsideLogs(opened.setAside, (keys) => this.#post({ type: "release-set-aside", keys }));
     const { logs, quorumState, snapshot, cleanShutdown, lostMetadata, lostProducerIds, earlierIncarnations } = opened;
@@ -169,27 +97,17 @@ export class SqliteDisk implements LogDisk {
       lostProducerIds,
       earlierIncarnations,
     };
-    for (const pool of this.#pools) {
-      pool.update(opened.layouts, opened.files);
-      pool.onReport((report) => (pool === reads ? this.#readAhead.onReport(report) : this.#listener(report)));
-      pool.onDamage({
-        refreshLayout: (key, fileNo, then) => {
-          if (this.#exited) return then(null);
-          this.#awaitingLayout.push(then);
-          this.#post({ type: "refresh-layout", key, fileNo });
-        },
-        record: (key, damage) => this.#post({ type: "damage", key, damage }),
-      });
-    }
-    this.#keyIndexer = new KeyIndexer({
+    this.#readers = new DiskReaders(options, opened, {
+      reads,
       cleaner,
-      idleShare,
+      free,
       logger,
-      settledAfterMs: options.maintenanceIntervalMs,
-      hasRoom: () => !free.nearlyFull,
+      idleShare,
+      post: (message) => this.#post(message),
+      hasStorageExited: () => this.#exited,
     });
-    cleaner.onUnindexed = (fileNos) => this.#keyIndexer.prioritize(fileNos);
-    if (options.indexesKeys) this.#keyIndexer.update(opened.files);
+    reads.onReport((report) => this.#readAhead.onReport(report));
+    cleaner.onReport((report) => this.#listener(report));
     this.#stager = new Stager(options, ring, opened.baseline, {
       logger,
       requestIndexing: () => this.#post({ type: "index" }),
@@ -203,7 +121,7 @@ export class SqliteDisk implements LogDisk {
     worker.on("exit", () => {
       this.#exited = true;
       if (!this.#closed) this.#fail(`The storage thread of ${options.dir} exited. Restart the node.`);
-      for (const then of this.#awaitingLayout.splice(0)) then(null);
+      this.#readers.onStorageExit();
       this.#whenClosed?.();
     });
     free.start();
@@ -258,12 +176,12 @@ export class SqliteDisk implements LogDisk {
 
   findKey(id: number, key: LogKey, given: KeySearch): void {
     const { contentVersion: _, ...scan } = given;
-    const search = this.#options.indexesKeys && this.#keyIndexer.isEnabled(key) ? given : scan;
+    const search = this.#options.indexesKeys && this.#readers.keyIndexer.isEnabled(key) ? given : scan;
     this.#query(this.#cleaner, id, key, search.upTo, (pool) => pool.findKey(id, key, search));
   }
 
   indexKeys(key: LogKey, isWanted: boolean): void {
-    this.#keyIndexer.setEnabled(key, isWanted);
+    this.#readers.keyIndexer.setEnabled(key, isWanted);
   }
 
   survey(id: number, key: LogKey, spec: SurveySpec): void {
@@ -303,7 +221,7 @@ export class SqliteDisk implements LogDisk {
   }
 
   scrubStats(): ScrubStats {
-    return this.#scrubber.stats;
+    return this.#readers.scrubber.stats;
   }
 
   acknowledgeLoss(kind: LossKind): void {
@@ -327,19 +245,12 @@ export class SqliteDisk implements LogDisk {
   async abandon(): Promise<void> {
     this.#closed ??= Promise.resolve();
     this.#free.stop();
-    this.#keyIndexer.stop();
-    await Promise.all([
-      this.#scrubber.stop(),
-      ...this.#pools.map((pool) => pool.close()),
-      this.#stager.abandon(),
-      this.#worker.terminate(),
-    ]);
+    await Promise.all([this.#readers.stop(), this.#stager.abandon(), this.#worker.terminate()]);
   }
 
   async #close(brokerEpoch: number): Promise<void> {
     this.#free.stop();
-    this.#keyIndexer.stop();
-    await Promise.all([this.#scrubber.stop(), ...this.#pools.map((pool) => pool.close()), this.#stager.stop()]);
+    await Promise.all([this.#readers.stop(), this.#stager.stop()]);
     if (this.#exited) return;
     const done = new Promise<void>((resolve) => {
       this.#whenClosed = resolve;
@@ -378,24 +289,15 @@ export class SqliteDisk implements LogDisk {
   #onMessage(message: FromStorage): void {
     switch (message.type) {
       case "committed":
-        for (const pool of this.#pools) {
-          pool.update(message.layouts, []);
-          pool.forgetLogs(message.removed);
-        }
-        for (const key of message.removed) this.#keyIndexer.setEnabled(key as LogKey, true);
+        this.#readers.onCommitted(message);
         this.#stager.onIndexed(message.baseline, message.stats);
         if (message.ticket > 0) this.#reportCommit(message.ticket as Ticket, message.stats, message.sizes);
         return;
       case "moved":
-        for (const pool of this.#pools) {
-          pool.update(message.layouts, message.added);
-          pool.forgetFiles(message.unlinked);
-        }
-        if (this.#options.indexesKeys) this.#keyIndexer.update(message.added);
-        this.#keyIndexer.forget(message.unlinked);
+        this.#readers.onMoved(message);
         return;
       case "layout-current":
-        this.#awaitingLayout.shift()?.(message.logEnd);
+        this.#readers.onLayoutCurrent(message.logEnd);
         return;
       case "damaged":
         this.#listener(message);
@@ -424,7 +326,7 @@ export class SqliteDisk implements LogDisk {
     this.#times.record(stats, ticket - this.#lastCommitted);
     this.#lastCommitted = ticket;
     this.#readAhead.onCommitted(ticket);
-    if (stats.bytes > 0) this.#keyIndexer.recordCommit(stats.bytes);
+    if (stats.bytes > 0) this.#readers.keyIndexer.recordCommit(stats.bytes);
     this.#free.recordCommit(stats.bytes);
     this.#submitHeld();
     const span = { beganMs: fromSharedMs(stats.beganMs), endedMs: fromSharedMs(stats.endedMs) };

@@ -4,9 +4,9 @@
  * `uncommittedBytes`. The broker stops accepting writes when that reaches its limit (T12).
  */
 import { invariant, keptYoung, MemoryHolds, Offset, type Uuid } from "@vitrine/core";
-import { abortedAmong, byFirstOffset } from "../producers/aborted-transactions.ts";
 import type { CleanRequest } from "../compaction/cleaning-run.ts";
-import type { AbortedTransaction, Batch, OffsetRange } from "../types.ts";
+import type { Batch, OffsetRange } from "../types.ts";
+import { ColdReads } from "./cold-reads.ts";
 import { encodeAppendTime, NO_TIME_MS } from "./index-timestamp.ts";
 import type { KeySearch } from "./key-search.ts";
 import type { DiskReport, LogDisk } from "./log-disk.ts";
@@ -46,25 +46,6 @@ export interface QueuedStoreOptions {
 const TAIL_BYTES_MAX = 64 << 20;
 const UNCOMMITTED_BYTES_MAX = 64 << 20;
 
-/**
- * A cold read in progress. The disk reads only below `diskUpTo`. Later batches were in memory when the read started,
- * but may have been evicted since.
- */
-interface PendingRead {
-  readonly log: QueuedLog;
-  readonly spec: ReadSpec;
-  readonly diskUpTo: Offset;
-  /** The aborted transactions that were in memory when the read started; null if they were not requested. */
-  readonly aborted: readonly AbortedTransaction[] | null;
-}
-
-interface PendingSearch {
-  readonly log: QueuedLog;
-  readonly timestampMs: number;
-  readonly range: OffsetRange;
-  readonly diskUpTo: Offset;
-}
-
 interface PendingWriteBatch {
   readonly ticket: Ticket;
   readonly bytes: number;
@@ -79,6 +60,7 @@ export class QueuedStore implements LogStore {
   readonly lostMetadata: boolean;
   readonly producerBudget: ProducerBudget;
   readonly #disk: LogDisk;
+  readonly #coldReads: ColdReads;
   readonly #tails: TailBudget;
   readonly #uncommittedBytesMax: number;
   readonly #newestTimestamp: (batch: Uint8Array) => number;
@@ -101,8 +83,6 @@ export class QueuedStore implements LogStore {
   #uncommittedBytes = 0;
   #failed = false;
   #listener: (event: LogEvent) => void = () => {};
-  readonly #coldReads = new Map<number, PendingRead>();
-  readonly #finds = new Map<number, PendingSearch>();
 
   /** Shared by all logs. */
   readonly #queue: LogQueue = {
@@ -110,7 +90,7 @@ export class QueuedStore implements LogStore {
     markStateDirty: (log: QueuedLog) => void this.#dirtyState.add(log),
     adopt: (bytes: Uint8Array) => this.#disk.adopt(bytes),
     round: () => this.#tails.round,
-    readCold: (id: number, log: QueuedLog, spec: ReadSpec) => this.#readCold(id, log, spec),
+    readCold: (id: number, log: QueuedLog, spec: ReadSpec) => this.#coldReads.read(id, log, spec),
     findSizeRetentionOffset: (id: number, log: QueuedLog, bytes: number) =>
       this.#disk.findSizeRetentionOffset(id, log.descriptor.key, bytes),
     findTimeRetentionOffset: (id: number, log: QueuedLog, sinceMs: number) =>
@@ -118,13 +98,14 @@ export class QueuedStore implements LogStore {
     findKey: (id: number, log: QueuedLog, search: KeySearch) => this.#disk.findKey(id, log.descriptor.key, search),
     newestTimestamp: (batch: Uint8Array) => this.#newestTimestamp(batch),
     findCold: (id: number, log: QueuedLog, timestampMs: number, range: OffsetRange) =>
-      this.#find(id, log, timestampMs, range),
+      this.#coldReads.find(id, log, timestampMs, range),
     survey: (id: number, log: QueuedLog, spec: SurveySpec) => this.#disk.survey(id, log.descriptor.key, spec),
     clean: (id: number, log: QueuedLog, request: CleanRequest) => this.#disk.clean(id, log.descriptor.key, request),
   };
 
   constructor(disk: LogDisk, options: QueuedStoreOptions = {}) {
     this.#disk = disk;
+    this.#coldReads = new ColdReads(disk, (event) => this.#listener(event));
     this.#tails = new TailBudget(options.tailBytesMax ?? TAIL_BYTES_MAX, this.#logs);
     this.#uncommittedBytesMax = options.uncommittedBytesMax ?? UNCOMMITTED_BYTES_MAX;
     this.#newestTimestamp = options.newestTimestamp ?? (() => NO_TIME_MS);
@@ -328,19 +309,6 @@ export class QueuedStore implements LogStore {
     this.#touched.add(log);
   }
 
-  #readCold(id: number, log: QueuedLog, spec: ReadSpec): void {
-    // Do not read the tail's offsets from disk, where pending writes may still change them.
-    const diskUpTo = spec.upTo < log.tail.start ? spec.upTo : log.tail.start;
-    this.#coldReads.set(id, { log, spec, diskUpTo, aborted: spec.includesAborted ? log.recentAborted(spec) : null });
-    this.#disk.read(id, log.descriptor.key, { ...spec, upTo: diskUpTo });
-  }
-
-  #find(id: number, log: QueuedLog, timestampMs: number, range: OffsetRange): void {
-    const diskUpTo = range.upTo < log.tail.start ? range.upTo : log.tail.start;
-    this.#finds.set(id, { log, timestampMs, range, diskUpTo });
-    this.#disk.findTimestamp(id, log.descriptor.key, timestampMs, { from: range.from, upTo: diskUpTo });
-  }
-
   #onReport(report: DiskReport): void {
     switch (report.type) {
       case "committed":
@@ -352,12 +320,10 @@ export class QueuedStore implements LogStore {
         this.#listener({ type: "failed", reason: report.reason });
         return;
       case "read":
-        this.#onRead(report);
+        this.#coldReads.onRead(report);
         return;
       case "read-failed":
-        // Timestamp searches also fail with this report.
-        this.#coldReads.delete(report.id);
-        this.#finds.delete(report.id);
+        this.#coldReads.onFailed(report.id);
         this.#listener(report);
         return;
       case "damaged":
@@ -365,7 +331,7 @@ export class QueuedStore implements LogStore {
         this.#listener(report);
         return;
       case "found":
-        this.#onFound(report.id, report.batch);
+        this.#coldReads.onFound(report.id, report.batch);
         return;
       case "kept":
       case "key-found":
@@ -375,39 +341,6 @@ export class QueuedStore implements LogStore {
         this.#listener(report);
         return;
     }
-  }
-
-  /** An empty result means an offset gap from DeleteRecords or compaction, so the read continues at `diskUpTo`. */
-  #onRead({ id, batches, aborted = [] }: DiskReport & { readonly type: "read" }): void {
-    const pending = this.#coldReads.get(id);
-    this.#coldReads.delete(id);
-    if (pending && batches.length === 0 && pending.diskUpTo < pending.spec.upTo) {
-      const { log, diskUpTo } = pending;
-      const spec = { ...pending.spec, from: diskUpTo };
-      if (diskUpTo < log.tail.start) this.#readCold(id, log, spec);
-      else this.#listener({ type: "read", id, ...log.readMemory(spec) });
-      return;
-    }
-    // Drop batches that an unclean truncation removed during the read.
-    const end = pending?.log.logEndOffset ?? Infinity;
-    const isComplete = batches.every((batch) => batch.meta.lastOffset < end);
-    const left = isComplete ? batches : batches.filter((batch) => batch.meta.lastOffset < end);
-    if (!pending?.aborted) return this.#listener({ type: "read", id, batches: left });
-    const all = joined(aborted, pending.aborted).filter(({ lastOffset }) => lastOffset < end);
-    const known = abortedAmong(all, pending.spec.from, left);
-    this.#listener({ type: "read", id, batches: left, aborted: byFirstOffset(known) });
-  }
-
-  #onFound(id: number, batch: Batch | null): void {
-    const pending = this.#finds.get(id);
-    this.#finds.delete(id);
-    if (pending && batch === null && pending.diskUpTo < pending.range.upTo) {
-      const { log, timestampMs, range, diskUpTo } = pending;
-      if (diskUpTo < log.tail.start) this.#find(id, log, timestampMs, range);
-      else this.#listener({ type: "found", id, batch: log.tail.findTimestamp(timestampMs, range.from, range.upTo) });
-      return;
-    }
-    this.#listener({ type: "found", id, batch });
   }
 
   #onCommitted({ ticket, sizes, span }: DiskReport & { readonly type: "committed" }): void {
@@ -432,12 +365,6 @@ export class QueuedStore implements LogStore {
     const logs = [...keys];
     this.#listener(span ? { type: "committed", ticket, logs, span } : { type: "committed", ticket, logs });
   }
-}
-
-/** Merges both lists without duplicates. The in-memory list has the newer transactions. */
-function joined(onDisk: readonly AbortedTransaction[], inMemory: readonly AbortedTransaction[]): AbortedTransaction[] {
-  const from = inMemory[0]?.lastOffset ?? Infinity;
-  return [...onDisk.filter(({ lastOffset }) => lastOffset < from), ...inMemory];
 }
 
 /** Indexes batches without a timestamp under their append time. */

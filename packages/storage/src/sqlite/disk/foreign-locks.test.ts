@@ -5,7 +5,7 @@ import { beforeEach, expect, onTestFinished, test } from "vitest";
 import { makeBatch } from "../../../test/sqlite/batches.ts";
 import { dataFile } from "../../../test/sqlite/damaged-directory.ts";
 import { descriptor, openInFreshDir } from "../../../test/sqlite/open-store.ts";
-import { openSqliteDisk } from "../sqlite-disk.ts";
+import { openSqliteDisk } from "../open-disk.ts";
 
 let dir: string;
 const open = openInFreshDir((fresh) => (dir = fresh));
