@@ -10,23 +10,15 @@ import { Batch, type BatchContext } from "./batch.ts";
 import { type BatchIdentity, type Delivery, type ProduceOutcome, UNAVAILABLE_MS } from "../delivery.ts";
 import { isLoadingKeys } from "../conditions.ts";
 import { batchCapacity, sizeOf } from "../new-record.ts";
+import { Linger } from "./linger.ts";
+import { type PartitionQueue, QueueKeyCache } from "./partition-queue.ts";
 import { type BrokerRequest, groupIntoRequests, type ReadyBatch } from "./produce-request.ts";
 import { type AttemptResult, resultOfCallFailure, resultOfResponse } from "./produce-response.ts";
 import { type CompletedJob, isWithdrawn, type Job, RecordQueue } from "./record-queue.ts";
 import type { Sequencer } from "./sequencers.ts";
-import { FULL_BATCH_BYTES, StickyPartitioner } from "./sticky-partitioner.ts";
+import { StickyPartitioner } from "./sticky-partitioner.ts";
 import { notSentInTime } from "../write-failures.ts";
 
-/** With this many calls in progress, small batches linger. */
-const BUSY_CALLS = 16;
-/** How long the producer then counts as busy, because between two batches most callers have no call in progress. */
-const BUSY_MS = 50;
-/** Below Kafka's default `linger.ms` of 5. With 64 writers it nearly halves the brokers' cost per record. */
-const LINGER_MS = 3;
-/** Lingering ends when more than this share of the recent peak of pending bytes is ready to be sent. */
-const READY_SHARE = 2 / 3;
-/** Longer than a slow commit, so that a loaded broker does not get smaller batches. */
-const PEAK_MS = 1_000;
 /** Records without a key avoid a partition whose batch has been in flight this long: its leader may be down. */
 const SLOW_MS = 50;
 /** A partition is also unavailable if one attempt takes this long, as with a frozen leader. */
@@ -51,25 +43,6 @@ export interface Submission extends Pick<Job, "records" | "deadlineMs" | "isAtom
   readonly identity?: BatchIdentity | undefined;
 }
 
-interface PartitionQueue {
-  readonly key: string;
-  readonly partitionKey: string;
-  readonly delivery: Delivery;
-  readonly sequencer: Sequencer;
-  readonly hasCallerIdentity: boolean;
-  readonly pending: RecordQueue;
-  batch: Batch | null;
-  /** When the queue began to wait for a leader to accept or reject a batch. */
-  waitingSinceMs: number | null;
-}
-
-interface QueueKeys {
-  readonly delivery: Delivery;
-  readonly partitionKey: string;
-  /** The key of the queue for writes without a caller's identity. */
-  readonly shared: string;
-}
-
 interface SentBatch extends ReadyBatch {
   readonly queue: PartitionQueue;
 }
@@ -87,6 +60,7 @@ interface PollResult {
 export class Sender {
   readonly #options: SenderOptions;
   readonly #sticky: StickyPartitioner;
+  readonly #keys: QueueKeyCache;
   readonly #queues = new Map<string, PartitionQueue>();
   /** The queues that have no batch in flight. */
   readonly #waiting = new Set<PartitionQueue>();
@@ -94,19 +68,15 @@ export class Sender {
   /** By partition key: the bytes that are queued or in flight, and when the current batch was formed. */
   readonly #pendingBytes = new Map<string, number>();
   readonly #batchStartMs = new Map<string, number>();
+  readonly #linger = new Linger(this.#waiting, this.#pendingBytes);
   #completed: CompletedJob[] = [];
   #jobCount = 0;
-  #lastKeys: QueueKeys | null = null;
   #totalPendingBytes = 0;
-  /** The recent maximum of `#totalPendingBytes`. */
-  #peakBytes = 0;
-  #peakUntilMs = -Infinity;
-  #busyUntilMs = -Infinity;
-  #lingerUntilMs: number | null = null;
 
   constructor(options: SenderOptions) {
     this.#options = options;
     this.#sticky = new StickyPartitioner(options.random);
+    this.#keys = new QueueKeyCache(options.isTransactional);
   }
 
   get isIdle(): boolean {
@@ -126,7 +96,7 @@ export class Sender {
   submit(delivery: Delivery, { records, deadlineMs, isAtomic, onOutcome, identity }: Submission): number {
     const { sequencers } = this.#options;
     const id = this.#jobCount++;
-    const { partitionKey, shared } = this.#keysOf(delivery);
+    const { partitionKey, shared } = this.#keys.keysOf(delivery);
     const key = identity !== undefined ? String(id) : records[0]!.condition ? `${shared}/conditional` : shared;
     let queue = this.#queues.get(key);
     if (queue === undefined) {
@@ -163,7 +133,7 @@ export class Sender {
 
   /** `concurrentCalls` is the number of calls in progress, or null if nothing may linger. */
   poll(nowMs: number, concurrentCalls: number | null): PollResult {
-    const lingerUntilMs = this.#linger(nowMs, concurrentCalls);
+    const lingerUntilMs = this.#linger.until(nowMs, concurrentCalls, this.#totalPendingBytes);
     const ready: SentBatch[] = [];
     const leaderless: string[] = [];
     let wakeAtMs = Infinity;
@@ -225,40 +195,6 @@ export class Sender {
     const completed = this.#completed;
     this.#completed = [];
     return completed;
-  }
-
-  /** Consecutive writes usually share a queue, and every new string has to be flattened and hashed for its lookups. */
-  #keysOf(delivery: Delivery): QueueKeys {
-    const { topic, partition, acks, timeoutMs, compression } = delivery;
-    const last = this.#lastKeys?.delivery;
-    const isSamePartition = last?.topic === topic && last.partition === partition;
-    if (isSamePartition && last.acks === acks && last.timeoutMs === timeoutMs && last.compression === compression)
-      return this.#lastKeys!;
-    const partitionKey = `${topic.topicId}/${partition}`;
-    const settings = this.#options.isTransactional ? "" : `/${acks}/${timeoutMs}/${compression ?? "none"}`;
-    return (this.#lastKeys = { delivery, partitionKey, shared: partitionKey + settings });
-  }
-
-  /** Returns the time until which new batches wait, or null. Queues linger together so that they share requests. */
-  #linger(nowMs: number, concurrentCalls: number | null): number | null {
-    if (concurrentCalls !== null && concurrentCalls >= BUSY_CALLS) this.#busyUntilMs = nowMs + BUSY_MS;
-    if (this.#totalPendingBytes >= this.#peakBytes || nowMs >= this.#peakUntilMs) {
-      // The peak is halved, not reset, so that it outlasts a short pause between two batches.
-      this.#peakBytes = Math.max(this.#totalPendingBytes, Math.min(this.#peakBytes / 2, FULL_BATCH_BYTES));
-      this.#peakUntilMs = nowMs + PEAK_MS;
-    }
-    const untilMs = this.#lingerUntilMs ?? nowMs + LINGER_MS;
-    this.#lingerUntilMs = null;
-    if (concurrentCalls === null || nowMs >= this.#busyUntilMs || nowMs >= untilMs) return null;
-    let readyBytes = 0;
-    for (const { batch, pending, hasCallerIdentity, partitionKey } of this.#waiting) {
-      if (batch !== null || pending.isEmpty || hasCallerIdentity) continue;
-      const bytes = this.#pendingBytes.get(partitionKey)!;
-      if (bytes >= FULL_BATCH_BYTES) return null;
-      readyBytes += bytes;
-    }
-    // Callers that wait for each outcome send nothing more, so once most of them are back, lingering is idle time.
-    return readyBytes === 0 || readyBytes > this.#peakBytes * READY_SHARE ? null : (this.#lingerUntilMs = untilMs);
   }
 
   /** Returns the queue's next attempt, or null if it must wait or has no records left. */
