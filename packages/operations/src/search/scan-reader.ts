@@ -1,0 +1,213 @@
+/** Reads the offset ranges of one search step from their leaders, and collects the records that match. */
+import { FilteredRecord } from "@vitrine/api";
+import type { ErrorName, Position } from "@vitrine/core";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
+import { Admin, fetchFromLeader, isBatchError, type LogRecord, type PartitionChunk } from "@vitrine/kafka-client";
+import { DecodedMatches } from "./decoded-matches.ts";
+import type { PartitionFailure } from "./key-ranges.ts";
+import { RecordTexts } from "./record-texts.ts";
+import type { SearchPlan } from "./search-plan.ts";
+import { type OffsetRange, RANGES_PER_STEP, SearchWindow } from "./search-window.ts";
+import { heldBytesOf } from "./time-merge.ts";
+
+const FETCH_BYTES = 2 * 1024 * 1024;
+export const PARTITION_BYTES_MIN = 64 * 1024;
+/** For a range whose records are known. A response always includes the first batch, whatever its size. */
+const FETCH_BYTES_PER_OFFSET = 100;
+
+export interface Scan {
+  readonly window: SearchWindow;
+  readonly range: OffsetRange;
+  /** Numbers the scans of one partition within a step. */
+  readonly index: number;
+  /** The partition's share of the memory for matches in this step. */
+  readonly shareBytes: number;
+  next: Position;
+  bytes: number;
+  skipped: number;
+  /** How many offsets of `range` were below the log start, and whether a match of this scan precedes them. */
+  deleted: { readonly count: number; readonly logStart: number; readonly followsMatch: boolean } | null;
+  readonly decoded: DecodedMatches;
+  /** In offset order. */
+  found: LogRecord[];
+  foundBytes: number;
+  /** Timestamp of the last record in search order; null: there was none. */
+  readToMs: number | null;
+  /** Where the next window begins because the matches did not fit; null: they did. */
+  cutAt: number | null;
+}
+
+export class ScanReader {
+  scannedBytes = 0;
+  readonly #engine: Engine;
+  readonly #plan: SearchPlan;
+
+  constructor(engine: Engine, plan: SearchPlan) {
+    this.#engine = engine;
+    this.#plan = plan;
+  }
+
+  /** Has the leaders select the records in the key ranges. Returns the scans of this step; open ones need a fetch. */
+  async readKeys(scans: readonly Scan[]): Promise<readonly Scan[]> {
+    const { keyHashes: hashes, isolation, decoder } = this.#plan;
+    const wanted = Map.groupBy(
+      scans.filter(({ window }) => window.readsKeys),
+      ({ window }) => window.partition,
+    );
+    if (hashes === null || wanted.size === 0) return scans;
+    const reads = Array.from(wanted, ([partition, own]) => {
+      const ranges = own.map(({ range }) => ({ from: range.from, upTo: range.until }));
+      return [partition, { hashes, ranges, isCommitted: isolation === "committed" }] as const;
+    });
+    const results = await new Admin(this.#engine).readKeys(this.topic, new Map(reads));
+    for (const [partition, ofRanges] of results) {
+      const own = wanted.get(partition)!;
+      own[0]!.window.readsKeys = ofRanges.length > 0;
+      for (const [index, records] of ofRanges.entries()) {
+        const scan = own[index]!;
+        if (decoder !== null) await this.#decode(scan, records);
+        this.#collect(scan, records);
+        scan.next = { offset: scan.range.until, epoch: -1 };
+      }
+    }
+    return scans.filter((scan) => (scan.window.readsKeys ? !isOpen(scan) : scan.index < RANGES_PER_STEP));
+  }
+
+  get topic(): TopicInfo {
+    return this.#engine.topicById(this.#plan.topic.topicId) ?? this.#plan.topic;
+  }
+
+  /** One fetch from each leader. Returns the first retriable failure. */
+  async round(scans: readonly Scan[], signal: AbortSignal): Promise<PartitionFailure | null> {
+    const topic = this.topic;
+    const leaderOf = ({ window }: Scan) => topic.partitions[window.partition]?.leader ?? -1;
+    // A request names each partition once.
+    const groups = Map.groupBy(scans, (scan) => `${leaderOf(scan)} ${scan.index}`);
+    const failures = await Promise.all(
+      Array.from(groups.values(), async (group) => {
+        const leader = leaderOf(group[0]!);
+        const first = group[0]!.window.partition;
+        if (leader === -1) return { partition: first, error: "LEADER_NOT_AVAILABLE" as const };
+        const hasRanges = group.every(({ window }) => window.hasRanges);
+        const outcome = await fetchFromLeader(this.#engine, {
+          topic,
+          leader,
+          positions: new Map(group.map(({ window, next }) => [window.partition, next])),
+          waitMs: 0,
+          bytes: FETCH_BYTES,
+          partitionBytes: hasRanges
+            ? Math.max(...group.map(fetchBytesOf))
+            : Math.max(PARTITION_BYTES_MIN, Math.floor(FETCH_BYTES / group.length)),
+          isolation: this.#plan.isolation,
+          readBatch: hasRanges ? this.#plan.readMatches : undefined,
+          signal,
+        });
+        if (!outcome.ok) return { partition: first, error: outcome.reason };
+        const chunks = new Map(outcome.chunks.map((chunk) => [chunk.partition, chunk]));
+        for (const scan of group) await this.#decode(scan, chunks.get(scan.window.partition)?.records ?? []);
+        // A successful response that advances no partition has waited for the disk, so no records remain.
+        const isAllRead = group.every(({ window, next }) => {
+          const chunk = chunks.get(window.partition);
+          return chunk?.error === "NONE" && chunk.next.offset <= next.offset;
+        });
+        const failures = group.flatMap((scan) => {
+          const { partition } = scan.window;
+          const error = this.#take(scan, chunks.get(partition), isAllRead);
+          return error === null ? [] : [{ partition, error }];
+        });
+        return failures[0] ?? null;
+      }),
+    );
+    return failures.find((failure) => failure !== null) ?? null;
+  }
+
+  async #decode({ range, decoded }: Scan, records: readonly LogRecord[]): Promise<void> {
+    const { decoder, matches } = this.#plan;
+    if (decoder === null) return;
+    // A fetch may return far more than the window.
+    const wanted = records.filter((record) => record.offset < range.until && this.#isCandidate(record));
+    await decoded.add(wanted, matches, decoder);
+  }
+
+  #isCandidate(record: LogRecord): boolean {
+    const { fromMs, untilMs, allows } = this.#plan;
+    return record.timestampMs >= fromMs && record.timestampMs < untilMs && allows?.(record) !== false;
+  }
+
+  /** Returns a retriable error, if any. */
+  #take(scan: Scan, chunk: PartitionChunk | undefined, isAllRead: boolean): ErrorName | null {
+    if (chunk === undefined) return "LEADER_NOT_AVAILABLE";
+    const end = { offset: scan.range.until, epoch: -1 };
+    if (chunk.error === "OFFSET_OUT_OF_RANGE") {
+      // Either retention deleted these offsets, or the log was truncated below them.
+      const { logStart } = chunk;
+      const count = Math.min(logStart, end.offset) - scan.next.offset;
+      if (count > 0)
+        scan.deleted = { count: (scan.deleted?.count ?? 0) + count, logStart, followsMatch: scan.found.length > 0 };
+      scan.next = count > 0 ? { offset: logStart, epoch: -1 } : end;
+      return null;
+    }
+    // The batch cannot be decoded.
+    if (isBatchError(chunk.error)) {
+      const offset = Math.min(chunk.damaged?.upTo ?? Infinity, end.offset);
+      scan.skipped += offset - scan.next.offset;
+      scan.next = { offset, epoch: -1 };
+      return null;
+    }
+    if (chunk.error !== "NONE") return chunk.error;
+    // A new leader's high watermark lags until its followers have fetched.
+    if (chunk.end <= scan.next.offset) return "OFFSET_NOT_AVAILABLE";
+    this.#collect(scan, chunk.records);
+    const isCut = this.#plan.order === "oldest" && scan.cutAt !== null;
+    scan.next = isAllRead || isCut ? end : { offset: chunk.next.offset, epoch: -1 };
+    return null;
+  }
+
+  #collect(scan: Scan, records: readonly LogRecord[]): void {
+    const isNewest = this.#plan.order === "newest";
+    for (const record of records) {
+      if (record.offset >= scan.range.until) break;
+      if (!isNewest && scan.foundBytes > scan.shareBytes) {
+        scan.cutAt = record.offset;
+        break;
+      }
+      scan.bytes += (record.value?.length ?? 0) + (record.key?.length ?? 0);
+      if (!isNewest || scan.readToMs === null) scan.readToMs = record.timestampMs;
+      if (!this.#isCandidate(record)) {
+        this.scannedBytes += heldBytesOf(record);
+        continue;
+      }
+      // The newest record per key is chosen later, in reverse offset order.
+      if (!this.#plan.isLatestByKey && !this.matches(scan, record)) continue;
+      scan.found.push(record);
+      scan.foundBytes += heldBytesOf(record);
+    }
+    if (isNewest) dropOldest(scan, scan.shareBytes);
+  }
+
+  matches({ window, decoded }: Scan, record: LogRecord): boolean {
+    if (this.#plan.decoder?.mayDecode(record) === true) return decoded.has(record);
+    return this.#plan.matches(new FilteredRecord(new RecordTexts(window.partition, record, null)));
+  }
+}
+
+/** A range is usually one batch, and further batches would be read for nothing. */
+function fetchBytesOf({ next, range }: Scan): number {
+  if (next.offset > range.from) return PARTITION_BYTES_MIN;
+  return Math.min(PARTITION_BYTES_MIN, (range.until - range.from) * FETCH_BYTES_PER_OFFSET);
+}
+
+export function isOpen({ next, range }: Scan): boolean {
+  return next.offset < range.until;
+}
+
+/** A newest-first search still fetches forwards. The matches that do not fit are read again in the next window. */
+function dropOldest(scan: Scan, bytesMax: number): void {
+  let count = 0;
+  while (scan.foundBytes > bytesMax && count < scan.found.length - 1)
+    scan.foundBytes -= heldBytesOf(scan.found[count++]!);
+  if (count === 0) return;
+  scan.found = scan.found.slice(count);
+  scan.cutAt = scan.found[0]!.offset;
+  scan.readToMs = scan.found[0]!.timestampMs;
+}
