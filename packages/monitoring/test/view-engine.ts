@@ -1,5 +1,5 @@
 /** An engine whose metadata the test sets directly, for live view tests. It does not serve requests. */
-import { Offset, randomUuid, seededRandom, type Action } from "@vitrine/core";
+import { Offset, randomUuid, seededRandom, type Action, type PartitionPositions } from "@vitrine/core";
 import type { BrokerInfo, CallResult, Engine, PartitionInfo, TopicInfo } from "@vitrine/kafka-client/engine";
 
 export class ViewEngine implements Engine {
@@ -174,3 +174,18 @@ export const nodeReport = {
   recordsOut: 0,
   bytesOut: 0,
 } as const;
+
+export function positionsOf(topic: string, partition: number, end: number, epoch: number): PartitionPositions {
+  return {
+    topic,
+    partition,
+    leaderEpoch: epoch,
+    logStart: 0,
+    highWatermark: Math.max(0, end - 1),
+    lastStableOffset: Math.max(0, end - 1),
+    replicas: [1, 2, 3].map((node) => ({ node, logEnd: end - (node - 1), durableEnd: end - node })),
+    sizeBytes: end * 100,
+    bytesIn: end * 100,
+    recordsIn: end,
+  };
+}

@@ -19,7 +19,7 @@ import {
 import { clearedOffsetOf, isHiddenIn, isHiddenTopic, partitionKey } from "@vitrine/core";
 import type { LiveCluster, TrackedGroup } from "@vitrine/monitoring/live-state";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
-import type { BrokerFacts } from "./rules/broker-rules.ts";
+import type { BrokerFacts } from "./rules/broker-facts.ts";
 import { clientOf, CLIENTS } from "./rules/clients.ts";
 import { BRIEF_MS } from "./rules/finding.ts";
 import type { GroupFacts, Position, Readers, TopicRetention } from "./rules/group-facts.ts";

@@ -1,5 +1,3 @@
-import { Session } from "node:inspector/promises";
-import type { PartitionPositions } from "@vitrine/core";
 import {
   type ClusterView,
   type DeltaFrame,
@@ -9,36 +7,15 @@ import {
   newClusterView,
   parseView,
   type SnapFrame,
-  metricsColumns,
-  nodeColumns,
-  topicColumns,
 } from "@vitrine/api";
 import * as fc from "fast-check";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { EventRing } from "./events/event-ring.ts";
 import { LiveCluster } from "./live-cluster.ts";
-import { BrokerPositionFeed } from "./feeds/position-feed.ts";
 import { ViewHub, type ViewMessage, type ViewSubscription } from "./views/view-hub.ts";
 import { viewQuery } from "./views/view-query.ts";
-import type { NodePositions } from "./source.ts";
-import { ViewEngine, nodeReport } from "../../test/view-engine.ts";
+import { ViewEngine, positionsOf } from "../../test/view-engine.ts";
 
 const VIEWS = ["clusters", "cluster", "metrics", "topics", "topic:a", "topic:*", "partition:b/1", "quorum", "events"];
-
-function positionsOf(topic: string, partition: number, end: number, epoch: number): PartitionPositions {
-  return {
-    topic,
-    partition,
-    leaderEpoch: epoch,
-    logStart: 0,
-    highWatermark: Math.max(0, end - 1),
-    lastStableOffset: Math.max(0, end - 1),
-    replicas: [1, 2, 3].map((node) => ({ node, logEnd: end - (node - 1), durableEnd: end - node })),
-    sizeBytes: end * 100,
-    bytesIn: end * 100,
-    recordsIn: end,
-  };
-}
 
 /** A subscriber that applies its frames and can simulate backpressure. */
 class Watcher {
@@ -347,146 +324,5 @@ describe("live views", () => {
     engine.delete("a");
     engine.create("a", 1);
     expect((cluster.tables.get("partitions", "a/0") as readonly number[])[4]).toBe(0);
-  });
-});
-
-describe("a broker's own positions", () => {
-  test("rates follow offset growth and fall to zero, and idle partitions cause no updates", () => {
-    const engine = new ViewEngine(1);
-    engine.create("a", 2);
-    let nowMs = 1_000_000;
-    const cluster = new LiveCluster({ engine, version: "1", run: "r", nowMs: () => nowMs });
-    let dirty: PartitionPositions[] = [];
-    const node: NodePositions = {
-      partitions: () => [positionsOf("a", 0, 0, 0)],
-      drainDirty: () => dirty.splice(0),
-      node: () => ({ ...nodeReport, cpuPercent: 1.4 }),
-      quorum: () => null,
-      clients: () => [],
-      producers: () => null,
-    };
-    new BrokerPositionFeed(cluster, 1, node);
-    const inMsgs = () => (cluster.tables.get("partitions", "a/0") as readonly number[])[10];
-    cluster.second();
-    dirty = [positionsOf("a", 0, 50, 0)];
-    nowMs += 1000;
-    cluster.second();
-    const pass = (seconds: number) =>
-      Array.from({ length: seconds }, () => {
-        nowMs += 1000;
-        cluster.second();
-        return inMsgs();
-      });
-    expect([inMsgs(), ...pass(5)]).toEqual([50, 25, 16.7, 12.5, 10, 0]);
-    dirty = [positionsOf("a", 0, 51, 0)];
-    expect(pass(6)).toEqual([0.2, 0.2, 0.2, 0.2, 0.2, 0]);
-    expect(topicColumns.get(cluster.tables.get("topics", "a")!, "write_ts")).toBe(nowMs - 5000);
-    const { version } = cluster.tables;
-    cluster.refresh();
-    expect(cluster.tables.version).toBe(version);
-    engine.delete("a");
-    engine.create("a", 2);
-    expect(cluster.lastWriteOf("a")).toBeNull();
-  });
-
-  /** Partition a/0 has 100 records, and has been idle since. */
-  function idlePartition() {
-    const engine = new ViewEngine(1);
-    engine.create("a", 1);
-    let nowMs = 1_000_000;
-    const cluster = new LiveCluster({ engine, version: "1", run: "r", nowMs: () => nowMs });
-    const dirty = [positionsOf("a", 0, 100, 0)];
-    const reported = new WeakRef(dirty[0]!);
-    const node: NodePositions = {
-      partitions: () => [],
-      drainDirty: () => dirty.splice(0),
-      node: () => ({ ...nodeReport, cpuPercent: 0 }),
-      quorum: () => null,
-      clients: () => [],
-      producers: () => null,
-    };
-    new BrokerPositionFeed(cluster, 1, node);
-    const second = (...changed: PartitionPositions[]) => {
-      dirty.push(...changed);
-      nowMs += 1000;
-      cluster.applyMetadata();
-      cluster.second();
-    };
-    for (let count = 0; count < 10; count++) second();
-    return { engine, cluster, reported, second };
-  }
-
-  test("rates count records, and the totals omit those of coordinators, across leader epochs", () => {
-    const { engine, cluster, second } = idlePartition();
-    engine.create("__transaction_state", 1);
-    for (let n = 1; n <= 6; n++)
-      second(
-        { ...positionsOf("a", 0, 100 + 8 * n, 0), recordsIn: 100 + 4 * n },
-        positionsOf("__transaction_state", 0, 12 * n, 0),
-      );
-    const topic = (name: string) => topicColumns.fields(cluster.tables.get("topics", name)!);
-    const brokerRate = () => nodeColumns.get(cluster.tables.get("nodes", "1")!, "in_msgs");
-    expect(topic("a")).toMatchObject({ in_msgs: 4, in_offsets: 8 });
-    expect(topic("__transaction_state").in_msgs).toBe(12);
-    expect([brokerRate(), metricsColumns.get(cluster.tables.snapshot("metrics").at(-1)!, "in_msgs")]).toEqual([4, 4]);
-    // The replica was moved away and back, so it has a longer log and a new counter.
-    second({ ...positionsOf("a", 0, 9_000, 2), recordsIn: 0 }, { ...positionsOf("a", 0, 9_008, 2), recordsIn: 4 });
-    expect(brokerRate()).toBe(4);
-    second({ ...positionsOf("a", 0, 9_028, 2), recordsIn: 14 });
-    expect(brokerRate()).toBe(10);
-  });
-
-  test("a partition that is deleted while idle is released", async () => {
-    const { engine, cluster, reported, second } = idlePartition();
-    engine.delete("a");
-    second();
-    const inspector = new Session();
-    inspector.connect();
-    onTestFinished(() => inspector.disconnect());
-    await inspector.post("HeapProfiler.collectGarbage");
-    expect([reported.deref(), cluster.hasPartition("a", 0)]).toEqual([undefined, false]);
-  });
-
-  test("the rate of a recreated topic does not start from the old log end", () => {
-    const { engine, cluster, second } = idlePartition();
-    engine.delete("a");
-    engine.create("a", 1);
-    second(positionsOf("a", 0, 0, 0), positionsOf("a", 0, 50, 0));
-    expect(topicColumns.get(cluster.tables.get("topics", "a")!, "in_msgs")).toBe(50);
-    expect(cluster.lastWriteOf("a")).not.toBeNull();
-  });
-});
-
-describe("the event ring", () => {
-  const event = (index: number) =>
-    ({ type: "controller", controller: index, from: 0, epoch: 1, has_quorum: true }) as const;
-  const position = (offset: number) => ({ offset: offset as never, epoch: 1 });
-
-  test("a cursor of this run resumes exactly, and an evicted one gets a gap", () => {
-    const ring = new EventRing({ run: "a", position: position(0), capacity: 10 });
-    const cursors = [ring.cursor];
-    for (let i = 1; i <= 40; i++) {
-      ring.advance(position(i));
-      cursors.push(ring.push(event(i), i).next);
-    }
-    expect(ring.resume(cursors[39]!)).toEqual({ index: 39, gap: null });
-    expect(ring.resume(cursors[0]!)).toMatchObject({ gap: "expired" });
-    expect(ring.resume("-3")).toEqual({ index: 37, gap: null });
-    expect(ring.resume("earliest")).toEqual({ index: ring.begin, gap: null });
-    expect(ring.resume("nonsense")).toBeNull();
-  });
-
-  test("another gateway's cursor resumes by metadata offset, without a gap", () => {
-    const here = new EventRing({ run: "here", position: position(0) });
-    const there = new EventRing({ run: "there", position: position(0) });
-    for (let i = 1; i <= 5; i++) {
-      here.advance(position(i));
-      here.push(event(i), i);
-    }
-    there.advance(position(3));
-    const { next } = there.push(event(3), 3);
-    expect(here.resume(next)).toEqual({ index: 3, gap: null });
-    there.advance(position(99));
-    expect(here.resume(there.push(event(9), 9).next)).toMatchObject({ gap: "restarted" });
   });
 });

@@ -1,11 +1,9 @@
 import {
   type Compaction,
-  isUnavailable,
   LiveTables,
   type LiveEvent,
   type ProcessRow,
   type ReplicaDamage,
-  topicColumns,
   type ViewSpec,
 } from "@vitrine/api";
 import { ContainedErrors, type FaultPoint, type NodeId } from "@vitrine/core";
@@ -17,86 +15,33 @@ import { topicDamage } from "./topics/damage-rows.ts";
 import { lastWriteOf } from "./topics/last-writes.ts";
 import { EventRing, type RingEntry } from "./events/event-ring.ts";
 import { FailoverTracker } from "./events/failover-tracker.ts";
+import { reachableCoordinator } from "./groups/group-summary.ts";
 import { GroupTracker } from "./groups/group-tracker.ts";
 import { GroupEnds } from "./groups/group-ends.ts";
 import type { GroupRead } from "./groups/group-reads.ts";
 import { GroupRows } from "./groups/group-rows.ts";
 import { GroupSchedule } from "./groups/group-schedule.ts";
 import { MemberFetches } from "./groups/member-fetches.ts";
+import type { LiveClusterOptions, PositionFeed } from "./live-cluster-options.ts";
+import { MetadataPacer } from "./metadata-pacer.ts";
 import { MetadataRows } from "./metadata-rows.ts";
-import { type KnownNode, NodeTracker } from "./nodes/node-tracker.ts";
+import { NodeTracker } from "./nodes/node-tracker.ts";
 import { PartitionTracker } from "./topics/partition-tracker.ts";
 import { PartitionSums } from "./topics/partition-sums.ts";
 import { ProcessStates } from "./nodes/process-states.ts";
 import { QuorumTracker } from "./nodes/quorum-tracker.ts";
 import { QuorumWatch } from "./nodes/quorum-watch.ts";
 import type { LiveSource, ProblemSource } from "./source.ts";
-import { TopicRows } from "./topics/topic-rows.ts";
+import { topicRates, TopicRows } from "./topics/topic-rows.ts";
 import { TransactionRows } from "./producers/transaction-rows.ts";
 import { everySecond } from "./every-second.ts";
 import { Disruptions } from "./nodes/disruptions.ts";
 import { ClientErrorRows } from "./nodes/client-error-rows.ts";
 
-export interface LiveClusterOptions {
-  readonly engine: Engine;
-  /** Version of Vitrine. */
-  readonly version: string;
-  /** Letters a-z and digits that differ at every start, for event cursors. */
-  readonly run: string;
-  /** The configured nodes. Dedicated controllers are not in the metadata. */
-  readonly nodes?: readonly KnownNode[];
-  /**
-   * Voters of the metadata quorum. Default: the nodes with the role controller, by configuration or by process control.
-   */
-  readonly voters?: () => readonly NodeId[];
-  /** Stores a day of chart data. Without it, there is no chart history. */
-  readonly minutes?: MetricHistory | null;
-  /** The engine represents a past point in time. */
-  readonly isPast?: boolean;
-  /** It is unknown whether the cluster had a quorum at that time, or was running at all. */
-  readonly isQuorumUnknown?: boolean;
-  /**
-   * For a broker behind a gateway. Until a view other than `node` is watched, it maintains only the rows of partitions
-   * that it leads, and no groups or totals. It leaves the alarms about groups to the gateway (V12).
-   */
-  readonly isLazy?: boolean;
-  /** Whether processes can be controlled through this node. */
-  readonly processControl?: boolean;
-  /** The process's handler for non-fatal errors. Without it, they are counted but not logged. */
-  readonly errors?: ContainedErrors;
-  /** Wall clock; tests pass their own. */
-  readonly nowMs?: () => number;
-}
-
-/**
- * From this many partitions on, metadata changes are batched. The delay is ROUND_PAUSE_MS, or ROUNDS_PAUSED times the
- * last round's duration if that is longer.
- */
-const LARGE_PARTITIONS = 2_000;
-const ROUND_PAUSE_MS = 200;
-const ROUNDS_PAUSED = 4;
-/** Partition rows that change in one iteration of the event loop, which this process shares with writes. */
-export const ROWS_PER_SLICE = 250;
-/** The pause after a slice, as a multiple of its duration. It leaves CPU time for the brokers. */
-const SLICES_PAUSED = 4;
-const SLICE_PAUSE_MAX_MS = 50;
-/** Queued row changes beyond this number are applied immediately. */
-const PENDING_ROWS_MAX = 200_000;
-/** Changes of process states that are retained for views of the past. */
-const PROCESS_LOG_MAX = 1_000;
 /** Readers of the tables get one to two times this long to learn of a removed row, or else take a snapshot. */
 const TOMBSTONE_SECONDS = 60;
 /** The gateway samples between the brokers' reports, so that each sample includes exactly one from each. */
 const GATEWAY_OFFSET_MS = 500;
-
-/** A source of partition positions: the local broker, the brokers' `node` views, or polling. */
-export interface PositionFeed {
-  /** Applies pending changes. Called before rows are read. Absent if changes apply as they arrive. */
-  refresh?(): void;
-  /** Once a second: rates, node reports. */
-  second(nowMs: number): void;
-  ages?(): ReadonlyMap<NodeId, number>;
-}
 
 /**
  * The cluster's live state in this process: the trackers that assemble rows, the event ring and the aggregates.
@@ -121,6 +66,7 @@ export class LiveCluster implements LiveSource {
   problems: ProblemSource | null = null;
   readonly #options: LiveClusterOptions;
   readonly #metadata: MetadataRows;
+  readonly #pacer: MetadataPacer;
   readonly #sums = new PartitionSums(this.tables);
   readonly #topicRows: TopicRows;
   readonly #groupRows: GroupRows;
@@ -128,7 +74,6 @@ export class LiveCluster implements LiveSource {
   readonly #summary: ClusterSummary;
   readonly #failovers: FailoverTracker;
   readonly #processes = new ProcessStates();
-  readonly #processLog: { readonly atMs: number; readonly rows: readonly ProcessRow[] }[] = [];
   readonly #quorumWatch = new QuorumWatch();
   readonly #nowMs: () => number;
   readonly #listeners = new Set<() => void>();
@@ -138,9 +83,6 @@ export class LiveCluster implements LiveSource {
   #caughtUp = false;
   #isResting: boolean;
   #stop: (() => void) | null = null;
-  #nextRound: NodeJS.Timeout | null = null;
-  #nextSlice: NodeJS.Timeout | null = null;
-  #pauseMs = ROUND_PAUSE_MS;
 
   constructor(options: LiveClusterOptions) {
     const { engine } = options;
@@ -164,6 +106,13 @@ export class LiveCluster implements LiveSource {
       );
     const onlyLedBy = this.#isResting ? engine.selfId : null;
     this.#metadata = new MetadataRows({ engine, partitions, nodes, hasQuorum, onlyLedBy });
+    this.#pacer = new MetadataPacer({
+      metadata: this.#metadata,
+      applyMetadata: () => this.applyMetadata(),
+      onSlice: () => this.#onSlice(),
+      isStarted: () => this.#stop !== null,
+      contained: (update) => this.#part("metadata", update),
+    });
     this.#groupRows = new GroupRows({
       tables,
       alarmsOf: (group) => (options.isLazy ? [] : this.problems?.groupAlarms(group)),
@@ -173,7 +122,7 @@ export class LiveCluster implements LiveSource {
       schedule: new GroupSchedule(this),
       errors: this.errors,
       ends: new GroupEnds(engine, tables),
-      coordinatorOf: (partition, reporter) => this.#coordinatorOf(partition, reporter),
+      coordinatorOf: (partition, reporter) => reachableCoordinator(this, partition, reporter),
       leaderOf: (topic, partition) => engine.topic(topic)?.partitions[partition]?.leader ?? -1,
     });
     this.#transactionRows = new TransactionRows({ engine, tables, errors: this.errors });
@@ -210,8 +159,7 @@ export class LiveCluster implements LiveSource {
       nowMs: () => timestampMs,
     });
     // Without a quorum no broker is fenced, so the metadata shows dead ones as online.
-    if (hasQuorum === false)
-      past.applyProcesses(this.#processLog.findLast(({ atMs }) => atMs <= timestampMs)?.rows ?? []);
+    if (hasQuorum === false) past.applyProcesses(this.#processes.rowsAt(timestampMs));
     return past;
   }
 
@@ -235,12 +183,7 @@ export class LiveCluster implements LiveSource {
 
   /** Records per second for each non-internal topic that is being written to. */
   topicRates(): ReadonlyMap<string, number> {
-    const rates = new Map<string, number>();
-    for (const row of this.tables.rows("topics")) {
-      const rate = topicColumns.get(row, "in_msgs");
-      if (rate > 0 && !topicColumns.get(row, "internal")) rates.set(topicColumns.get(row, "name"), rate);
-    }
-    return rates;
+    return topicRates(this.tables);
   }
 
   /** Includes partitions whose rows are still queued. */
@@ -265,16 +208,13 @@ export class LiveCluster implements LiveSource {
   /** Follows the engine and the clock until `stop`. With `ticks: false`, the caller runs `second` itself. */
   start({ ticks = true } = {}): void {
     if (this.#stop !== null) return;
-    const stopEngine = this.engine.onMetadata(() => this.#applySoon());
+    const stopEngine = this.engine.onMetadata(() => this.#pacer.applySoon());
     const offsetMs = this.selfId === null ? GATEWAY_OFFSET_MS : 0;
     const stopTimer = ticks ? everySecond(() => this.second(), offsetMs) : undefined;
     this.#stop = () => {
       stopEngine();
       stopTimer?.();
-      clearTimeout(this.#nextRound ?? undefined);
-      this.#nextRound = null;
-      clearTimeout(this.#nextSlice ?? undefined);
-      this.#nextSlice = null;
+      this.#pacer.stop();
     };
   }
 
@@ -284,25 +224,13 @@ export class LiveCluster implements LiveSource {
     this.#stop = null;
   }
 
-  /**
-   * `applyMetadata` visits all partitions of the changed topics. Large clusters batch changes, so that during start-up
-   * or a failover the views do not take CPU time from the brokers.
-   */
-  #applySoon(): void {
-    if (this.#nextRound !== null) return;
-    if (this.#metadata.partitionCount < LARGE_PARTITIONS) this.applyMetadata();
-    else this.#nextRound = setTimeout(() => this.#part("metadata", () => this.applyMetadata()), this.#pauseMs).unref();
-  }
-
   /** Applies the engine's current metadata, and publishes the resulting events immediately. */
   applyMetadata(): void {
-    clearTimeout(this.#nextRound ?? undefined);
-    this.#nextRound = null;
-    const beganAtMs = performance.now();
+    const beganAtMs = this.#pacer.beginRound();
     const nowMs = this.#nowMs();
     const wasCaughtUp = this.#caughtUp;
     const { events, topics } = this.#metadata.sync(nowMs);
-    this.#showRows();
+    this.#pacer.showRows();
     // Metadata replayed at start-up is old, so it produces rows but no events.
     this.#caughtUp ||= this.engine.hasCaughtUp?.() ?? this.engine.controllerId() >= 0;
     this.nodes.setController(this.engine.controllerId(), nowMs);
@@ -314,40 +242,19 @@ export class LiveCluster implements LiveSource {
       this.events.advance(this.engine.metadataPosition());
       this.#push(events, nowMs);
     }
-    this.#pauseMs = Math.max(ROUND_PAUSE_MS, ROUNDS_PAUSED * (performance.now() - beganAtMs));
+    this.#pacer.endRound(beganAtMs);
   }
 
-  /** Applies one slice of the queued row changes and schedules the next. Before `start`, it applies all of them. */
-  #showRows(): void {
-    const { pendingCount } = this.#metadata;
-    if (pendingCount === 0) return;
-    const startMs = performance.now();
-    this.#metadata.showPending(
-      this.#stop === null ? Infinity : Math.max(ROWS_PER_SLICE, pendingCount - PENDING_ROWS_MAX),
-    );
+  #onSlice(): void {
     // Updated with each slice, so that the next reader does not add up all rows at once.
     if (!this.#isResting) this.#sums.refresh();
     this.#summaryDirty = true;
-    if (this.#metadata.pendingCount === 0) return;
-    const pauseMs = Math.min(SLICES_PAUSED * (performance.now() - startMs), SLICE_PAUSE_MAX_MS);
-    this.#nextSlice ??= setTimeout(() => {
-      this.#nextSlice = null;
-      this.#part("metadata", () => this.#showRows());
-    }, pauseMs).unref();
   }
 
   /** Applies the supervisor's process rows, and publishes state changes as events. */
   applyProcesses(rows: readonly ProcessRow[]): void {
     const nowMs = this.#nowMs();
-    if (this.#processLog.push({ atMs: nowMs, rows: structuredClone(rows) }) > PROCESS_LOG_MAX) this.#processLog.shift();
-    const events: LiveEvent[] = [];
-    for (const row of rows) {
-      const from = this.nodes.stateOf(row.id);
-      this.nodes.setProcess(row, nowMs);
-      const event = this.#processes.take(row, { from, state: this.nodes.stateOf(row.id) });
-      if (event !== null) events.push(event);
-    }
-    this.nodes.retainProcesses(rows, nowMs);
+    const events = this.#processes.apply(rows, this.nodes, nowMs);
     this.#failovers.take(events, nowMs);
     this.#summaryDirty = true;
     this.#push(events, nowMs);
@@ -390,7 +297,7 @@ export class LiveCluster implements LiveSource {
     this.partitions.second();
     const nowMs = this.#nowMs();
     // A lost quorum causes no metadata change, so it must be polled for.
-    this.#part("metadata", () => this.#applySoon());
+    this.#part("metadata", () => this.#pacer.applySoon());
     this.#part("positions", () => this.#feed?.refresh?.());
     this.#part("nodes", () => this.#feed?.second(nowMs));
     if (!this.#isResting) this.#part("topics", () => this.#topicRows.refresh(this.#metadata.topics));
@@ -444,16 +351,6 @@ export class LiveCluster implements LiveSource {
     this.markChanged();
   }
 
-  /**
-   * Returns the partition's leader, or the reporting broker if the metadata lacks the partition. Returns -1 if that
-   * broker cannot serve clients.
-   */
-  #coordinatorOf(partition: number, reporter: NodeId): NodeId {
-    const leader = this.engine.topic(OFFSETS_TOPIC)?.partitions[partition]?.leader ?? reporter;
-    const state = leader < 0 ? "down" : this.nodes.stateOf(leader);
-    return state !== null && isUnavailable(state) ? -1 : leader;
-  }
-
   /** Contains errors, so that one failing part does not stop the others from updating. */
   #part(name: string, update: () => void): void {
     this.errors.run("view", `the live views: ${name}`, update);
@@ -484,5 +381,3 @@ export class LiveCluster implements LiveSource {
       for (const listener of this.#listeners) this.errors.run("news", "an event listener", listener);
   }
 }
-
-const OFFSETS_TOPIC = "__consumer_offsets";

@@ -2,7 +2,8 @@ import { partitionColumns, topicColumns } from "@vitrine/api";
 import { partitionKey } from "@vitrine/core";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { ViewEngine } from "../../test/view-engine.ts";
-import { LiveCluster, ROWS_PER_SLICE } from "./live-cluster.ts";
+import { LiveCluster } from "./live-cluster.ts";
+import { ROWS_PER_SLICE } from "./metadata-pacer.ts";
 
 const PARTITIONS = 4 * ROWS_PER_SLICE;
 

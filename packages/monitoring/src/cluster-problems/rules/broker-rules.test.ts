@@ -1,7 +1,8 @@
 import { ZERO_UUID } from "@vitrine/core";
 import type { Visibility } from "@vitrine/kafka-client/engine";
 import { expect, test } from "vitest";
-import { type BrokerFacts, brokerFindings, type NodeFacts, releaseFindings } from "./broker-rules.ts";
+import type { BrokerFacts, NodeFacts } from "./broker-facts.ts";
+import { brokerFindings, releaseFindings } from "./broker-rules.ts";
 import { type Finding, NO_QUORUM } from "./finding.ts";
 import { lossFindings } from "./loss-rules.ts";
 import { MoveRules } from "./move-rules.ts";

@@ -1,15 +1,9 @@
 /** Problems of nodes, the quorum, disks, certificates and replicas (PB6 to PB10, PB25, PB41, PB70, PB72). */
-import { durationText, type NodeFields, type ProblemResource, type ReplicaDamage } from "@vitrine/api";
-import {
-  describeDiskFault,
-  type DiskFault,
-  diskSpaceText,
-  partitionKey,
-  releaseLines,
-  upperFirst,
-} from "@vitrine/core";
-import type { Outage, PartitionInfo, TopicInfo } from "@vitrine/kafka-client/engine";
+import { durationText, type ProblemResource } from "@vitrine/api";
+import { describeDiskFault, diskSpaceText, releaseLines, upperFirst } from "@vitrine/core";
+import type { Outage } from "@vitrine/kafka-client/engine";
 import type { Releases } from "@vitrine/kafka-client";
+import { broker, type BrokerFacts, hasExited, type NodeFacts } from "./broker-facts.ts";
 import {
   amount,
   BRIEF_MS,
@@ -20,46 +14,8 @@ import {
   findingKey,
   NO_QUORUM,
   SUSTAINED_MS,
-  topicViewers,
 } from "./finding.ts";
-
-export interface NodeFacts extends Pick<
-  NodeFields,
-  | "id"
-  | "roles"
-  | "state"
-  | "state_since"
-  | "disk_free"
-  | "disk_used"
-  | "certificate_expiry"
-  | "stray_logs"
-  | "forgotten_producers"
-> {
-  readonly fault_rules?: number | null;
-  readonly superseding_voters?: readonly number[] | null;
-  readonly untracked_fetches?: number | null;
-  readonly diskFault: DiskFault | undefined;
-  /** Its reports do not reach the gateway. */
-  readonly isSilent: boolean;
-  /** It is cordoned and has no replicas. */
-  readonly isDrained?: boolean;
-}
-
-export interface BrokerFacts {
-  readonly nodes: readonly NodeFacts[];
-  readonly hasQuorum: boolean;
-  readonly isStarting: boolean;
-  /** At least the topics with a partition that is offline or lacks in-sync replicas. */
-  readonly degraded: readonly Pick<TopicInfo, "name" | "partitions" | "minInsyncReplicas">[];
-  /** The replicas that reassignments are adding, by partition key. */
-  readonly adding: ReadonlyMap<string, readonly number[]>;
-  readonly damage: ReadonlyMap<string, readonly ReplicaDamage[]>;
-  /** A topic keeps expired tombstones or transaction markers for the broker with this id. */
-  readonly compactionHolds: readonly { readonly id: number; readonly topic: string }[];
-  /** The keys of the partitions that a set-aside file keeps offline. */
-  readonly setAside: ReadonlySet<string>;
-  readonly gatewayCertificateExpiryMs: number | null;
-}
+import { replicaFindings } from "./replica-rules.ts";
 
 /** Twice the free space at which a broker rejects writes. */
 const DISK_LOW_BYTES = 1024 ** 3;
@@ -71,16 +27,10 @@ const CERTIFICATE_WARNING_MS = 14 * 86_400_000;
 /** Outlasts a rolling upgrade. */
 const MIXED_MS = 30 * 60_000;
 
-export const broker = (id: number): ProblemResource => ({ type: "broker", name: String(id) });
-const hasExited = ({ state }: NodeFacts) => state === "down" || state === "stopped";
 const isChanging = ({ state }: NodeFacts) => state === "starting" || state === "stopping" || state === "fenced";
 /** A lost quorum cannot cause these states. */
 const isCutOff = (node: NodeFacts) => hasExited(node) || node.state === "frozen" || node.state === "isolated";
 const typeOf = ({ roles }: NodeFacts) => (roles.includes("broker") ? "broker" : "controller");
-export const faultsOf = (id: number) => [
-  findingKey("node-unavailable", broker(id)),
-  findingKey("disk-fault", broker(id)),
-];
 
 export function unreachableCluster({ sinceMs, reason }: Outage): Finding {
   return {
@@ -126,9 +76,6 @@ export function* brokerFindings(facts: BrokerFacts, nowMs: number): Generator<Fi
   for (const node of facts.nodes) yield* nodeFindings(node, nowMs);
   yield* certificateFindings(CLUSTER, "the gateway", facts.gatewayCertificateExpiryMs, nowMs);
   yield* replicaFindings(facts);
-  for (const [topic, replicas] of facts.damage) yield damageFinding(topic, replicas);
-  for (const [id, holds] of Map.groupBy(facts.compactionHolds, (hold) => hold.id))
-    yield compactionFinding(id, [...new Set(holds.map(({ topic }) => topic))]);
 }
 
 export function* releaseFindings(releases: Releases | null): Generator<Finding> {
@@ -298,112 +245,5 @@ function* certificateFindings(
     nextStep:
       "Check the dates of the certificate and its CA, and renew it. Store files are reloaded without a restart.",
     audience: clusterViewers,
-  };
-}
-
-function* replicaFindings({ nodes, degraded, adding, setAside }: BrokerFacts): Generator<Finding> {
-  // Without a quorum, the metadata still names them as leaders.
-  const gone = new Set(nodes.filter((node) => hasExited(node) || node.state === "fenced").map(({ id }) => id));
-  const isOffline = ({ leader }: PartitionInfo) => leader < 0 || gone.has(leader);
-  const outOfSync = new Map<number, Map<string, number>>();
-  for (const { name, partitions, minInsyncReplicas } of degraded) {
-    const isSetAside = ({ partition }: PartitionInfo) => setAside.has(partitionKey(name, partition));
-    // Their replicas have no leader to catch up with, and the loss has the next step.
-    for (const { partition, leader, replicas, isr } of partitions.filter((at) => !isSetAside(at)))
-      for (const id of replicas) {
-        if (isr.includes(id) || adding.get(partitionKey(name, partition))?.includes(id)) continue;
-        if (leader < 0 && !gone.has(id) && replicas.some((other) => gone.has(other))) continue;
-        const topics = outOfSync.get(id) ?? new Map<string, number>();
-        outOfSync.set(id, topics.set(name, (topics.get(name) ?? 0) + 1));
-      }
-    const isBelow = (at: PartitionInfo) =>
-      at.isr.length <
-      Math.min(minInsyncReplicas, at.replicas.length - (adding.get(partitionKey(name, at.partition))?.length ?? 0));
-    const loss = partitions.some(isSetAside) ? [findingKey("data-loss", { type: "topic", name })] : [];
-    yield* topicFindings("partitions-offline", name, partitions.filter(isOffline), loss);
-    yield* topicFindings(
-      "below-min-isr",
-      name,
-      partitions.filter((at) => !isOffline(at) && isBelow(at)),
-    );
-  }
-  for (const [id, topics] of outOfSync)
-    yield {
-      kind: "under-replicated",
-      resource: broker(id),
-      severity: "warning",
-      title: `Replicas on broker ${id} are out of sync`,
-      evidence: Array.from(topics, ([topic, count]) => ({
-        text: `${topic} has ${amount(count, "under-replicated partition")}`,
-        audience: topicViewers(topic),
-      })),
-      nextStep:
-        "If the broker is running and does not catch up, check its disk, its network and replication throttles.",
-      audience: (viewer) => viewer.seesCluster || topics.keys().some((topic) => viewer.canSee("topic", topic)),
-      pendingMs: SUSTAINED_MS,
-      causes: faultsOf(id),
-    };
-}
-
-function* topicFindings(
-  kind: "partitions-offline" | "below-min-isr",
-  name: string,
-  partitions: readonly PartitionInfo[],
-  directCauses: readonly string[] = [],
-): Generator<Finding> {
-  if (partitions.length === 0) return;
-  const isOffline = kind === "partitions-offline";
-  const missing = partitions.flatMap(({ replicas, isr }) => replicas.filter((id) => isOffline || !isr.includes(id)));
-  const brokers = [...new Set(missing)].toSorted((a, b) => a - b);
-  const count = amount(partitions.length, "partition");
-  yield {
-    kind,
-    resource: { type: "topic", name },
-    severity: "critical",
-    title: `Topic ${name} has ${count} ${isOffline ? "offline" : "below min.insync.replicas"}`,
-    evidence: [isOffline ? "Reads and writes fail without a leader" : "Writes with acks=all get NOT_ENOUGH_REPLICAS"],
-    nextStep: `Restore the replicas on ${brokers.length === 1 ? "broker" : "brokers"} ${brokers.join(", ")}.`,
-    audience: topicViewers(name),
-    pendingMs: BRIEF_MS,
-    causes: [
-      ...directCauses,
-      ...brokers.flatMap(faultsOf),
-      ...brokers.map((id) => findingKey("under-replicated", broker(id))),
-    ],
-  };
-}
-
-/** It is not folded into the broker's failure, whose advice does not cover a broker that stays away. */
-function compactionFinding(id: number, topics: readonly string[]): Finding {
-  return {
-    kind: "compaction-held",
-    resource: broker(id),
-    severity: "warning",
-    title: `Broker ${id} holds back compaction`,
-    evidence: topics.map((topic) => ({
-      text: `${topic} keeps expired tombstones or transaction markers until the broker has applied them`,
-      audience: topicViewers(topic),
-    })),
-    nextStep:
-      `Start broker ${id}, or reassign its partitions if it will not return. If it is running, check that it is ` +
-      "upgraded, that its log cleaner is enabled and that it has free disk space.",
-    audience: (viewer) => viewer.seesCluster || topics.some((topic) => viewer.canSee("topic", topic)),
-    pendingMs: SUSTAINED_MS,
-  };
-}
-
-function damageFinding(name: string, replicas: readonly ReplicaDamage[]): Finding {
-  const lost = replicas.find(({ state }) => state === "no-copy");
-  return {
-    kind: "replica-damaged",
-    resource: { type: "topic", name },
-    severity: lost ? "critical" : "warning",
-    title: `Topic ${name} has damaged records${lost ? " without a good copy" : ""}`,
-    evidence: replicas.map((at) => `${amount(at.offsets, "offset")} of ${name}-${at.partition} on broker ${at.broker}`),
-    nextStep: lost
-      ? "Start any stopped replica, restore the data file, or run " +
-        `vitrine topics accept-loss ${name} --partition ${lost.partition}.`
-      : "Check the broker's disk. The records are being copied from another replica.",
-    audience: topicViewers(name),
   };
 }

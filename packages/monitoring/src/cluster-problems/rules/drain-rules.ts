@@ -2,7 +2,7 @@
 import { isLowered, replicationFactorOf } from "@vitrine/api";
 import { MOVE_RESERVE_BYTES } from "@vitrine/core";
 import type { BrokerInfo, TopicInfo } from "@vitrine/kafka-client/engine";
-import { broker } from "./broker-rules.ts";
+import { broker } from "./broker-facts.ts";
 import { amount, CLUSTER, clusterViewers, type Finding, SUSTAINED_MS, topicViewers } from "./finding.ts";
 
 type Brokers = readonly Pick<BrokerInfo, "id" | "fenced" | "cordoned">[];

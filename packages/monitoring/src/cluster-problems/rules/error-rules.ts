@@ -1,7 +1,7 @@
 /** Errors that clients keep receiving (PB29, PB30, PB62). */
 import { type ClientErrorFields, readOrigin, resourceOfError } from "@vitrine/api";
 import { OTHER_ERRORS, upperFirst } from "@vitrine/core";
-import type { BrokerFacts } from "./broker-rules.ts";
+import type { BrokerFacts } from "./broker-facts.ts";
 import { amount, clusterViewers, type Finding, MISSING_TOPIC_MS, SUSTAINED_MS, topicOutages } from "./finding.ts";
 
 const TRANSIENT_MS = 30_000;

@@ -1,121 +1,9 @@
-import type { ClusterProblem } from "@vitrine/api";
 import { randomBelow, seededRandom } from "@vitrine/core";
 import { expect, test } from "vitest";
+import { caughtUp, Scene } from "../../../test/group-scene.ts";
 import { unreachableCluster } from "./broker-rules.ts";
-import type { Position } from "./group-facts.ts";
-import type { GroupOwner } from "./group-finding.ts";
 import { GroupRules } from "./group-rules.ts";
-import { ProblemTracker } from "./problem-tracker.ts";
 import { ReadBackoff } from "./read-backoff.ts";
-import { TransactionRules } from "./transaction-rules.ts";
-
-/** One group on one partition, evaluated every second. */
-class Scene {
-  readonly rules = new GroupRules();
-  readonly transactions = new TransactionRules();
-  readonly tracker = new ProblemTracker();
-  readonly owners = new Map<string, GroupOwner>();
-  readonly topic = {
-    name: "orders",
-    topicId: "t",
-    canLoseRecords: true,
-    retentionMs: Infinity,
-    retentionBytes: Infinity,
-  };
-  /** Each offset's timestamp; undefined for a marker. */
-  readonly log: (number | undefined)[] = [];
-  readonly raised: string[] = [];
-  /** A second partition of the same member. */
-  other: { committed: number; end: number } | null = null;
-  missingTopics: string[] = [];
-  leftOverTopics: string[] = [];
-  topics = ["orders"];
-  generation = 0;
-  id = "billing";
-  nowMs = 0;
-  members = 1;
-  isRebalancing = false;
-  committed = 0;
-  commitMs = 0;
-  logStart = 0;
-  cleared = 0;
-  isReadable = true;
-  heldAt: number | null = null;
-
-  get problems(): ClusterProblem[] {
-    return this.tracker.list(undefined).problems;
-  }
-
-  /** Each second appends `produce` records. Every `commitEveryS` seconds, the group commits up to `step` more. */
-  run(seconds: number, { produce = 10, commitEveryS = 0, step = Infinity } = {}): string[] {
-    for (let second = 1; second <= seconds; second++) {
-      this.nowMs += 1_000;
-      if (second % commitEveryS === 0) {
-        this.committed = Math.min(this.log.length, Math.max(this.committed, this.logStart) + step);
-        this.commitMs = this.nowMs;
-      }
-      this.log.push(...Array.from({ length: produce }, () => this.nowMs));
-      this.#evaluate();
-    }
-    return this.problems.map(({ kind }) => kind);
-  }
-
-  dismiss(): void {
-    this.tracker.find(this.problems[0]!.id, undefined)!.dismiss!();
-  }
-
-  #evaluate(): void {
-    const { id, topic, committed, commitMs, logStart, members, isRebalancing, nowMs, log } = this;
-    const [end, lastStable] = [log.length, this.heldAt ?? log.length];
-    const member = members > 0 && !isRebalancing ? "m" : null;
-    const at: Position = {
-      topic,
-      partition: 0,
-      committed,
-      commitMs,
-      logStart,
-      cleared: this.cleared,
-      end,
-      lastStable,
-      sizeBytes: end - logStart,
-      member,
-    };
-    const positions = this.other ? [at, { ...at, ...this.other, partition: 1, lastStable: this.other.end }] : [at];
-    const group = {
-      id,
-      atMs: nowMs,
-      members,
-      isRebalancing,
-      hasCoordinator: true,
-      positions,
-      missingTopics: this.missingTopics,
-      readers: new Map(this.leftOverTopics.map((name) => [name, "none"] as const)),
-      expiryOf: () => undefined,
-      membership: { generation: this.generation, members: [], topics: this.topics },
-      unstarted: () => [],
-    };
-    const held = lastStable < end ? [{ topic: topic.name, p: 0, lso: lastStable, hw: end }] : [];
-    const findings = [
-      ...this.transactions.findings(held, nowMs),
-      ...this.rules.findings([group], this.owners, nowMs, this.transactions),
-    ];
-    for (const { event } of this.tracker.update(findings, nowMs))
-      if (event.change === "raised") this.raised.push(event.kind);
-    for (const hold of this.transactions.unidentified()) hold.transactionalId = "tx";
-    for (const wait of this.isReadable ? this.rules.unread(nowMs) : []) {
-      let offset = Math.max(committed, logStart);
-      while (offset < end && log[offset] === undefined) offset++;
-      wait.next = { offset, timestampMs: log[offset] };
-    }
-  }
-}
-
-function caughtUp(changes: Partial<Scene> = {}): Scene {
-  const scene = Object.assign(new Scene(), changes);
-  scene.run(20, { commitEveryS: 5 });
-  scene.run(5, { produce: 0, commitEveryS: 5 });
-  return scene;
-}
 
 test.each([1, 5, 30, 60])("PB11: a consumer that commits every %d s raises nothing, busy or idle", (commitEveryS) => {
   for (const members of [1, 0]) {
@@ -270,40 +158,6 @@ test("PB13: one-off consumers and command-line tools raise nothing when they fin
   }
 });
 
-test("PB14: a loss outlasts the consumer's reset, until it is dismissed", () => {
-  const scene = Object.assign(new Scene(), { members: 0, committed: 13 });
-  scene.run(10);
-  Object.assign(scene, { logStart: 100, committed: 100, members: 1 });
-  scene.run(60, { commitEveryS: 1 });
-  expect(scene.problems).toMatchObject([{ title: "Group billing lost up to 87 unread records of orders" }]);
-  scene.dismiss();
-  expect(scene.run(10, { commitEveryS: 1 })).toEqual([]);
-});
-
-test("PB14: retention that overtakes a slow consumer is a loss, but not the deletion of what it has read", () => {
-  for (const [step, expected] of [
-    [2, ["records-lost"]],
-    [Infinity, []],
-  ] as const) {
-    const scene = caughtUp();
-    scene.run(22, { commitEveryS: 5, step });
-    scene.logStart = scene.log.length;
-    expect(scene.run(20, { commitEveryS: 2 })).toEqual(expected);
-  }
-});
-
-test.each([{ retentionMs: 100_000 }, { retentionBytes: 1_000 }])(
-  "PB15: unread records near %o are expiring",
-  (limit) => {
-    const scene = Object.assign(new Scene(), { members: 0 });
-    Object.assign(scene.topic, limit);
-    expect([scene.run(75), scene.run(15)]).toEqual([[], ["records-expiring"]]);
-    scene.members = 1;
-    expect(scene.run(30, { commitEveryS: 1, step: 12 })).toEqual([]);
-    expect(scene.run(60, { commitEveryS: 1, step: 2 })).toEqual(["records-expiring"]);
-  },
-);
-
 test.each(["paused", "self-reported"] as const)("PB16: the group of a %s owner is not stuck", (progress) => {
   const scene = caughtUp();
   const subject = { resource: { type: "connector", name: "c" }, label: "Connector c", audience: () => true } as const;
@@ -369,20 +223,6 @@ test("PB12: failed reads back off until one succeeds", () => {
     backoff.update(new Map([["p", second > 10]]), second * 1_000);
   }
   expect(reads).toEqual([0, 1, 3, 7, 15, 16, 17]);
-});
-
-test("PB14: the dismissed loss of an abandoned group returns only after the group has committed", () => {
-  const scene = Object.assign(new Scene(), { members: 0 });
-  const overtake = () => {
-    scene.run(130);
-    scene.logStart = scene.log.length;
-    return scene.run(1);
-  };
-  overtake();
-  scene.dismiss();
-  expect(overtake()).toEqual([]);
-  scene.run(1, { commitEveryS: 1 });
-  expect(overtake()).toEqual(["records-lost"]);
 });
 
 test("PB33: only stored findings in existing topics are awaited, and for at most 30 s", () => {
@@ -464,12 +304,4 @@ test("PB12: a stall names the record behind a marker, and has candidates only if
   scene.other = { committed: 1, end: 5 };
   scene.run(1);
   expect(scene.problems[0]!.candidates).toEqual([0, 1].map((partition) => ({ topic: "orders", partition })));
-});
-
-test("unread records that a clear removed are not lost (PB14)", () => {
-  const scene = Object.assign(new Scene(), { members: 0, committed: 13 });
-  scene.run(10);
-  Object.assign(scene, { logStart: 100, cleared: 100, committed: 100, members: 1 });
-  scene.run(60, { commitEveryS: 1 });
-  expect(scene.problems).toEqual([]);
 });

@@ -1,7 +1,7 @@
 /** Reassignments that make no progress (PB71). */
 import { countedWithInternal, diskSpaceText, MOVE_RESERVE_BYTES } from "@vitrine/core";
 import { clusterViewers, type Finding } from "./finding.ts";
-import { broker, faultsOf, type NodeFacts } from "./broker-rules.ts";
+import { broker, faultsOf, type NodeFacts } from "./broker-facts.ts";
 
 /** A replica that a reassignment is adding, and the offsets that it lacks. */
 export type Copy = Readonly<Record<"node" | "lag", number> & { isInternal?: boolean }>;

@@ -20,7 +20,8 @@ import {
 import { type NodeId, partitionKey } from "@vitrine/core";
 import type { BrokerInfo, Engine } from "@vitrine/kafka-client/engine";
 import { BrokerRows, isBrokerTable } from "../nodes/broker-rows.ts";
-import type { LiveCluster, PositionFeed } from "../live-cluster.ts";
+import type { LiveCluster } from "../live-cluster.ts";
+import type { PositionFeed } from "../live-cluster-options.ts";
 import { NO_REPORT, type NodeReport } from "../nodes/node-tracker.ts";
 import { RETAINED_EVENTS_MAX } from "../topics/damage-rows.ts";
 import { positionsOfRow } from "../topics/partition-tracker.ts";

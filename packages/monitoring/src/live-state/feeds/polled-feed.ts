@@ -5,7 +5,8 @@
 import { isInternalTopic, type NodeId, partitionKey } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { Admin, EARLIEST, LATEST } from "@vitrine/kafka-client";
-import type { LiveCluster, PositionFeed } from "../live-cluster.ts";
+import type { LiveCluster } from "../live-cluster.ts";
+import type { PositionFeed } from "../live-cluster-options.ts";
 import { NO_REPORT, type NodeReport } from "../nodes/node-tracker.ts";
 import { SmoothedRate, tenths } from "../smoothed-rate.ts";
 import { LastWrites } from "../topics/last-writes.ts";

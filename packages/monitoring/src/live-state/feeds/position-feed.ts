@@ -1,6 +1,7 @@
 import { fetcherColumns, type Row, type TableName } from "@vitrine/api";
 import { isInternalTopic, partitionKey, type PartitionPositions } from "@vitrine/core";
-import type { LiveCluster, PositionFeed } from "../live-cluster.ts";
+import type { LiveCluster } from "../live-cluster.ts";
+import type { PositionFeed } from "../live-cluster-options.ts";
 import { ClientMetricRows } from "../nodes/client-metric-rows.ts";
 import { ClientRows } from "../nodes/client-rows.ts";
 import { CompactionRows } from "../topics/compaction-rows.ts";

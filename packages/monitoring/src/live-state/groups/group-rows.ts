@@ -6,30 +6,24 @@ import { setTimeout as delay } from "node:timers/promises";
 import {
   isLeftOver,
   isRebalancing,
-  type GroupAlarm,
   type GroupFields,
   groupColumns,
   groupPartitionColumns,
   groupPartitionKey,
-  type GroupViewInfo,
-  evaluateGroup,
   evaluatePartition,
   LAG_SAMPLE_MS,
   LAG_SAMPLES,
   type LiveTables,
-  MEMBERS_SHOWN,
   type PartitionHealth,
   type PartitionReader,
   partitionOfGroup,
-  TOPICS_SHOWN,
   type ViewSpec,
   withAlarms,
 } from "@vitrine/api";
-import { awaitedTopics, type ContainedErrors, type NodeId, nextUnreadOffset, partitionKey } from "@vitrine/core";
+import { awaitedTopics, type ContainedErrors, nextUnreadOffset, partitionKey } from "@vitrine/core";
 import { secondsSince } from "@vitrine/operations";
 import { ConsistentOffsets } from "./consistent-offsets.ts";
 import type { GroupTracker, TrackedCommit, TrackedGroup } from "./group-tracker.ts";
-import type { GroupEnds } from "./group-ends.ts";
 import {
   type GroupRead,
   groupReads,
@@ -39,23 +33,18 @@ import {
   type TopicProgress,
 } from "./group-reads.ts";
 import type { GroupSchedule } from "./group-schedule.ts";
+import { groupFields, type GroupSummaryParts, infoOf, noGroup } from "./group-summary.ts";
 import { LagSamples } from "./lag-samples.ts";
 import type { MemberFetches } from "./member-fetches.ts";
 import { mayBeMarkers, partitionFields, type PartitionProgress } from "./partition-progress.ts";
 import { type RowQuery, WaitingTimes } from "./waiting-times.ts";
 
-export interface GroupRowsParts {
+export interface GroupRowsParts extends GroupSummaryParts {
   readonly tables: LiveTables;
   readonly tracker: GroupTracker;
   readonly schedule: GroupSchedule;
-  readonly ends: GroupEnds;
   readonly fetches: MemberFetches;
   readonly errors: ContainedErrors;
-  readonly alarmsOf: (group: string) => readonly GroupAlarm[] | undefined;
-  readonly isBehindGateway?: boolean;
-  /** The coordinator of a `__consumer_offsets` partition, or -1 if it is unreachable. */
-  readonly coordinatorOf: (partition: number, reporter: NodeId) => NodeId;
-  readonly leaderOf: (topic: string, partition: number) => NodeId;
 }
 
 /**
@@ -326,7 +315,7 @@ export class GroupRows {
   }
 
   #showGroup(group: TrackedGroup, progress: readonly PartitionProgress[], nowMs: number): GroupFields {
-    const fields = this.#fields(group, progress, nowMs);
+    const fields = groupFields(this.#parts, group, progress, nowMs);
     this.#parts.tables.set("groups", group.id, groupColumns.row(fields));
     this.#reads.set(group.id, groupReads(group, progress));
     this.#hasNewReads = true;
@@ -337,80 +326,6 @@ export class GroupRows {
       fields.coordinator < 0 || (!this.#parts.isBehindGateway && progress.some(({ end }) => end === null));
     this.#parts.schedule.visited(group, isDormant && !awaitsReport);
     return fields;
-  }
-
-  #fields(
-    { id, fields, members, node, commits: offsets }: TrackedGroup,
-    progress: readonly PartitionProgress[],
-    nowMs: number,
-  ): GroupFields {
-    const lags = progress.flatMap((at) => at.lag ?? []);
-    const seconds = progress.flatMap((at) => at.lagS ?? []);
-    const hasPartitions = progress.length > 0 || this.#parts.alarmsOf(id)?.some((one) => one.partitions.length > 0);
-    const lag = hasPartitions && lags.length === 0 ? null : lags.reduce((sum, one) => sum + one, 0);
-    const worst = progress.reduce<PartitionProgress | null>(
-      (most, at) => ((at.lag ?? 0) > (most?.lag ?? 0) ? at : most),
-      null,
-    );
-    const commits = progress.flatMap((at) => at.commit?.commitMs ?? []);
-    const commitMs = commits.length === 0 ? null : Math.max(...commits);
-    const topics = [...new Set(progress.map((at) => at.topic))].sort();
-    const coordinator = this.#parts.coordinatorOf(fields.coordinator_partition, node);
-    const selfAssigned = fields.protocol_type === "" ? topics : [];
-    const health = evaluateGroup({
-      state: fields.state,
-      members: members.length,
-      coordinator,
-      stateSinceMs: fields.state_since,
-      alarms: this.#parts.alarmsOf(id),
-      isBehindGateway: this.#parts.isBehindGateway,
-      partitions: progress
-        .filter((at) => !at.isLeftOver)
-        .map((at) => ({
-          ...at.health,
-          name: partitionKey(at.topic, at.partition),
-          lag: at.backlog,
-          member: at.owner?.member_id,
-        })),
-      // The end offset of a partition without a leader may be outdated.
-      pastEnd: progress.flatMap(({ topic, partition, commit, end }) =>
-        commit !== null && end !== null && commit.offset > end && this.#parts.leaderOf(topic, partition) >= 0
-          ? { name: partitionKey(topic, partition), committed: commit.offset, end }
-          : [],
-      ),
-      leftOver: progress.filter((at) => at.isLeftOver),
-      abortedLag: progress.reduce((sum, at) => sum + (at.backlog === 0 && !at.isLeftOver ? (at.lag ?? 0) : 0), 0),
-      omitted: selfAssigned.flatMap((topic) => [...this.#parts.ends.unreadPartitions(topic, offsets.get(topic))])
-        .length,
-      lag,
-      commitMs,
-      nowMs,
-    });
-    return {
-      id,
-      state: fields.state,
-      state_since: fields.state_since,
-      type: fields.type,
-      protocol_type: fields.protocol_type,
-      protocol: fields.protocol,
-      generation: fields.generation,
-      members: members.length,
-      coordinator,
-      topics: topics.slice(0, TOPICS_SHOWN),
-      topics_count: topics.length,
-      partitions: progress.length,
-      lag,
-      worst_lag: worst?.lag ?? null,
-      worst: worst === null ? null : partitionKey(worst.topic, worst.partition),
-      // Null if any timestamp is unknown, because that partition may have the largest time lag.
-      lag_s: seconds.length < lags.length || lag === null ? null : Math.max(0, ...seconds),
-      commit_ts: commitMs,
-      level: health.level,
-      verdict: health.verdict,
-      // A flat copy. The text was concatenated, and would retain each of its parts.
-      verdict_text: JSON.parse(JSON.stringify(health.text)) as string,
-      drain_s: health.drainS,
-    };
   }
 
   #showPartitions(group: TrackedGroup, progress: readonly PartitionProgress[], fields: GroupFields): void {
@@ -442,22 +357,4 @@ export class GroupRows {
 function readerOf({ fields }: TrackedGroup, owner: PartitionProgress["owner"]): PartitionReader {
   if (owner !== null) return "member";
   return isRebalancing(fields.state) ? "changing" : "unassigned";
-}
-
-function infoOf(group: TrackedGroup, summary: GroupFields, history: GroupViewInfo["history"]): GroupViewInfo {
-  const members = group.members.toSorted(
-    (a, b) => a.client_id.localeCompare(b.client_id) || a.member_id.localeCompare(b.member_id),
-  );
-  return {
-    group: group.id,
-    summary,
-    coordinator_partition: group.fields.coordinator_partition < 0 ? null : group.fields.coordinator_partition,
-    members: members.slice(0, MEMBERS_SHOWN),
-    members_omitted: Math.max(0, members.length - MEMBERS_SHOWN),
-    history,
-  };
-}
-
-export function noGroup(id: string): GroupViewInfo {
-  return { group: id, summary: null, coordinator_partition: null, members: [], members_omitted: 0, history: [] };
 }

@@ -126,3 +126,12 @@ function numberOf(topic: TopicInfo, key: string): number | null {
   const text = topic.config.get(key);
   return text === undefined ? null : Number(text);
 }
+
+export function topicRates(tables: LiveTables): ReadonlyMap<string, number> {
+  const rates = new Map<string, number>();
+  for (const row of tables.rows("topics")) {
+    const rate = topicColumns.get(row, "in_msgs");
+    if (rate > 0 && !topicColumns.get(row, "internal")) rates.set(topicColumns.get(row, "name"), rate);
+  }
+  return rates;
+}

@@ -19,7 +19,7 @@ import {
 import { unreachable } from "@vitrine/core";
 import type { Visibility } from "@vitrine/kafka-client/engine";
 import type { RingEntry } from "../events/event-ring.ts";
-import { noGroup } from "../groups/group-rows.ts";
+import { noGroup } from "../groups/group-summary.ts";
 import { visibleClusterInfo, visibleClusterRow, visibleNodeRow } from "./visible-totals.ts";
 
 /** Decides by the key alone, because a removed row leaves nothing else. */

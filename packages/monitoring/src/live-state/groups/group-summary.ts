@@ -1,0 +1,133 @@
+/** Sums up a group's partitions as its row in `groups`, with its health, and as the header of its own view. */
+import {
+  isUnavailable,
+  type GroupAlarm,
+  type GroupFields,
+  type GroupViewInfo,
+  evaluateGroup,
+  MEMBERS_SHOWN,
+  TOPICS_SHOWN,
+} from "@vitrine/api";
+import { type NodeId, partitionKey } from "@vitrine/core";
+import type { Engine } from "@vitrine/kafka-client/engine";
+import type { NodeTracker } from "../nodes/node-tracker.ts";
+import type { TrackedGroup } from "./group-tracker.ts";
+import type { GroupEnds } from "./group-ends.ts";
+import type { PartitionProgress } from "./partition-progress.ts";
+
+export interface GroupSummaryParts {
+  readonly ends: GroupEnds;
+  readonly alarmsOf: (group: string) => readonly GroupAlarm[] | undefined;
+  readonly isBehindGateway?: boolean;
+  /** The coordinator of a `__consumer_offsets` partition, or -1 if it is unreachable. */
+  readonly coordinatorOf: (partition: number, reporter: NodeId) => NodeId;
+  readonly leaderOf: (topic: string, partition: number) => NodeId;
+}
+
+const OFFSETS_TOPIC = "__consumer_offsets";
+
+/**
+ * Returns the partition's leader, or the reporting broker if the metadata lacks the partition. Returns -1 if that
+ * broker cannot serve clients.
+ */
+export function reachableCoordinator(
+  { engine, nodes }: { readonly engine: Engine; readonly nodes: NodeTracker },
+  partition: number,
+  reporter: NodeId,
+): NodeId {
+  const leader = engine.topic(OFFSETS_TOPIC)?.partitions[partition]?.leader ?? reporter;
+  const state = leader < 0 ? "down" : nodes.stateOf(leader);
+  return state !== null && isUnavailable(state) ? -1 : leader;
+}
+
+export function groupFields(
+  parts: GroupSummaryParts,
+  { id, fields, members, node, commits: offsets }: TrackedGroup,
+  progress: readonly PartitionProgress[],
+  nowMs: number,
+): GroupFields {
+  const lags = progress.flatMap((at) => at.lag ?? []);
+  const seconds = progress.flatMap((at) => at.lagS ?? []);
+  const hasPartitions = progress.length > 0 || parts.alarmsOf(id)?.some((one) => one.partitions.length > 0);
+  const lag = hasPartitions && lags.length === 0 ? null : lags.reduce((sum, one) => sum + one, 0);
+  const worst = progress.reduce<PartitionProgress | null>(
+    (most, at) => ((at.lag ?? 0) > (most?.lag ?? 0) ? at : most),
+    null,
+  );
+  const commits = progress.flatMap((at) => at.commit?.commitMs ?? []);
+  const commitMs = commits.length === 0 ? null : Math.max(...commits);
+  const topics = [...new Set(progress.map((at) => at.topic))].sort();
+  const coordinator = parts.coordinatorOf(fields.coordinator_partition, node);
+  const selfAssigned = fields.protocol_type === "" ? topics : [];
+  const health = evaluateGroup({
+    state: fields.state,
+    members: members.length,
+    coordinator,
+    stateSinceMs: fields.state_since,
+    alarms: parts.alarmsOf(id),
+    isBehindGateway: parts.isBehindGateway,
+    partitions: progress
+      .filter((at) => !at.isLeftOver)
+      .map((at) => ({
+        ...at.health,
+        name: partitionKey(at.topic, at.partition),
+        lag: at.backlog,
+        member: at.owner?.member_id,
+      })),
+    // The end offset of a partition without a leader may be outdated.
+    pastEnd: progress.flatMap(({ topic, partition, commit, end }) =>
+      commit !== null && end !== null && commit.offset > end && parts.leaderOf(topic, partition) >= 0
+        ? { name: partitionKey(topic, partition), committed: commit.offset, end }
+        : [],
+    ),
+    leftOver: progress.filter((at) => at.isLeftOver),
+    abortedLag: progress.reduce((sum, at) => sum + (at.backlog === 0 && !at.isLeftOver ? (at.lag ?? 0) : 0), 0),
+    omitted: selfAssigned.flatMap((topic) => [...parts.ends.unreadPartitions(topic, offsets.get(topic))]).length,
+    lag,
+    commitMs,
+    nowMs,
+  });
+  return {
+    id,
+    state: fields.state,
+    state_since: fields.state_since,
+    type: fields.type,
+    protocol_type: fields.protocol_type,
+    protocol: fields.protocol,
+    generation: fields.generation,
+    members: members.length,
+    coordinator,
+    topics: topics.slice(0, TOPICS_SHOWN),
+    topics_count: topics.length,
+    partitions: progress.length,
+    lag,
+    worst_lag: worst?.lag ?? null,
+    worst: worst === null ? null : partitionKey(worst.topic, worst.partition),
+    // Null if any timestamp is unknown, because that partition may have the largest time lag.
+    lag_s: seconds.length < lags.length || lag === null ? null : Math.max(0, ...seconds),
+    commit_ts: commitMs,
+    level: health.level,
+    verdict: health.verdict,
+    // A flat copy. The text was concatenated, and would retain each of its parts.
+    verdict_text: JSON.parse(JSON.stringify(health.text)) as string,
+    drain_s: health.drainS,
+  };
+}
+
+export function infoOf(group: TrackedGroup, summary: GroupFields, history: GroupViewInfo["history"]): GroupViewInfo {
+  const members = group.members.toSorted(
+    (a, b) => a.client_id.localeCompare(b.client_id) || a.member_id.localeCompare(b.member_id),
+  );
+  return {
+    group: group.id,
+    summary,
+    coordinator_partition: group.fields.coordinator_partition < 0 ? null : group.fields.coordinator_partition,
+    members: members.slice(0, MEMBERS_SHOWN),
+    members_omitted: Math.max(0, members.length - MEMBERS_SHOWN),
+    history,
+  };
+}
+
+export function noGroup(id: string): GroupViewInfo {
+  return { group: id, summary: null, coordinator_partition: null, members: [], members_omitted: 0, history: [] };
+}
