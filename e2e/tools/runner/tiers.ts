@@ -90,6 +90,7 @@ export const SLOW_UNIT_FILES: readonly string[] = [
   "packages/http-api/test/principals.test.ts",
   "packages/http-api/test/produce-faults.test.ts",
   "packages/http-api/test/produce.test.ts",
+  "packages/http-api/test/read-failover.test.ts",
   "packages/http-api/test/read.test.ts",
   "packages/http-api/test/recreated.test.ts",
   "packages/http-api/test/rejected-uploads.test.ts",

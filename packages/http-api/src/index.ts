@@ -1,6 +1,6 @@
 export { listenHttp } from "./http/listen.ts";
 export { createHttpServer } from "./server.ts";
-export type { BrokerReading, BrokerTraffic, LedPartition } from "./metrics/broker-metrics.ts";
+export type { BrokerReading, BrokerTraffic, LedPartition } from "./metrics/broker-reading.ts";
 export type { BackupSource, HealthCheck, HttpApiOptions } from "./options.ts";
 export type { ServedClusters } from "./clusters/dispatch.ts";
 export { servedCluster } from "./clusters/served-cluster.ts";

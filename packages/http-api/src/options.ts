@@ -8,7 +8,7 @@ import type { PipelineSource } from "@vitrine/monitoring";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { OpenMetricsContentType, Registry } from "prom-client";
 import type { FaultRules, Lab, ProcessControl, StartOffsetOf } from "@vitrine/operations";
-import type { BrokerReading } from "./metrics/broker-metrics.ts";
+import type { BrokerReading } from "./metrics/broker-reading.ts";
 import type { SharedLimit } from "./access/shared-limit.ts";
 import type { ServedClusters } from "./clusters/dispatch.ts";
 import type { ControlGuard, GuardOptions } from "./access/control-guard.ts";

@@ -108,3 +108,15 @@ export async function valuesOf({ send }: Harness, topic: string): Promise<string
   const { json } = await send("GET", `/topics/${topic}/records?value_format=text&limit=10000`);
   return (json["records"] as unknown as { value: string }[]).map((record) => record.value);
 }
+
+/** Reads a page of records. Its positions are `PARTITION:OFFSET`. */
+export async function readPage(h: Harness, url: string) {
+  const { status, json } = await h.send("GET", url);
+  const records = (json["records"] ?? []) as unknown as { partition: number; offset: number }[];
+  return {
+    status,
+    positions: records.map((record) => `${record.partition}:${record.offset}`),
+    next: json["next"],
+    json,
+  };
+}
