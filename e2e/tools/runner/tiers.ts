@@ -43,6 +43,7 @@ export const SLOW_UNIT_FILES: readonly string[] = [
   "packages/broker/test/listener/tls.test.ts",
   "packages/broker/test/setting-ranges.test.ts",
   "packages/broker/test/share-queue-safety.test.ts",
+  "packages/connect/test/configuration.test.ts",
   "packages/connect/test/tasks.test.ts",
   "packages/connect/test/topics.test.ts",
   "packages/connect/test/worker.test.ts",
