@@ -17,6 +17,9 @@ import type { Row } from "../src/values/value.ts";
 
 export const ANYONE: Caller = { principal: ANONYMOUS, permissions: UNRESTRICTED };
 
+export const stream = (name: string, more = "") =>
+  `CREATE STREAM ${name} (k STRING KEY, v INT) WITH (KAFKA_TOPIC='${name}', VALUE_FORMAT='JSON', PARTITIONS=1${more});`;
+
 export function until<Result>(check: () => Result | Promise<Result>): Promise<Result> {
   return vi.waitFor(check, { timeout: 50_000, interval: 5 });
 }

@@ -1,72 +1,17 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import type { Accumulator, ScalarFunction } from "../functions/definition.ts";
+import { check, outcome, resolve, ROW } from "../../test/expression-cases.ts";
+import type { ScalarFunction } from "../functions/definition.ts";
 import { allFunctions } from "../functions/registry.ts";
-import { SqlError, ValueError } from "../language/errors.ts";
-import { type Expression, type ExpressionOf, rewrite } from "../language/expression.ts";
-import { parseExpression, parseType } from "../language/parse.ts";
+import { type ExpressionOf, rewrite } from "../language/expression.ts";
+import { parseType } from "../language/parse.ts";
 import { formatType, type SqlType } from "../language/types.ts";
 import { jsonWriterFor } from "../values/json-text.ts";
 import { LENGTH_MAX } from "../values/limits.ts";
-import type { Row, Value } from "../values/value.ts";
-import { compileAggregate, compileExpression, compileTableFunction } from "./compile.ts";
+import { compileExpression, compileTableFunction } from "./compile.ts";
 import { constantOf } from "./compiled.ts";
 import { lambdaOf } from "./lambda.ts";
 import { type Argument, resolveCall } from "./overloads.ts";
-
-const COLUMNS: readonly (readonly [name: string, type: string, value: Value])[] = [
-  ["I", "INT", 7],
-  ["L", "BIGINT", 9_007_199_254_740_993n],
-  ["MS", "BIGINT", Date.UTC(2019, 6, 30, 11)],
-  ["S", "STRING", "2019-07-30"],
-  ["TS", "TIMESTAMP", Date.UTC(2019, 6, 30)],
-  ["B", "BYTES", Uint8Array.of(1, 255)],
-  ["NI", "INT", null],
-  ["NS", "STRING", null],
-  ["NB", "BOOLEAN", null],
-  ["A", "ARRAY<INT>", [1, null, 3]],
-  ["M", "MAP<STRING, INT>", new Map([["__proto__", 1]])],
-  ["R", "STRUCT<NAME STRING, AGE INT>", ["Ann", null]],
-];
-const ROW = COLUMNS.map(([, , value]) => value);
-
-function resolve(sql: string, columns: readonly (readonly [string, string, ...unknown[]])[] = COLUMNS): Expression {
-  return rewrite(parseExpression(sql), (node) => {
-    const index = columns.findIndex(([name]) => node.kind === "column" && node.name === name);
-    return index === -1 ? undefined : { kind: "slot", index, type: parseType(columns[index]?.[1] ?? "") };
-  });
-}
-
-/** `TYPE json`, or `fails: ...` at run time, or `rejected: ...` at compile time. */
-function outcome(compute: () => string): string {
-  try {
-    return compute();
-  } catch (error) {
-    if (error instanceof SqlError) return `rejected: ${error.reason}`;
-    if (error instanceof ValueError) return `fails: ${error.message}`;
-    throw error;
-  }
-}
-
-function run(text: string): string {
-  const [sql = "", target] = text.split(" INTO ");
-  const node = resolve(sql);
-  return outcome(() => {
-    const { type, evaluate } = compileExpression(node, target === undefined ? undefined : parseType(target));
-    return `${formatType(type)} ${jsonWriterFor(type)(evaluate(ROW))}`;
-  });
-}
-
-/** Each line is `expression ==> outcome`. An expected error is a prefix of the actual one. */
-function check(lines: string, evaluate = run): void {
-  const cases = lines.trim().split(/\n\s*/);
-  const actual = cases.map((line) => {
-    const [sql = "", expected = ""] = line.split(" ==> ");
-    const result = evaluate(sql).replace(/^BOOLEAN /, "");
-    return `${sql} ==> ${/^(?:fails|rejected):/.test(expected) ? result.slice(0, expected.length) : result}`;
-  });
-  expect(actual).toEqual(cases);
-}
 
 describe("expressions", () => {
   test("literals and constants (XE1 XE2 XE3)", () => {
@@ -305,114 +250,5 @@ describe("calls", () => {
         return jsonWriterFor({ kind: "ARRAY", item: type })(evaluate(ROW));
       }),
     );
-  });
-});
-
-describe("aggregates", () => {
-  function aggregate(sql: string, columnType: string) {
-    const { type, args, accumulator } = compileAggregate(resolve(sql, [["X", columnType]]) as ExpressionOf<"call">);
-    const argsOf = (value: Value) => args.map((evaluate) => evaluate([value]));
-    const subtractor = accumulator as Required<Accumulator>;
-    return {
-      accumulator,
-      add: (values: Row, offset = 0) =>
-        values.reduce((state, value, n) => accumulator.add(state, argsOf(value), offset + n), accumulator.initial()),
-      subtract: (from: Value, values: Row) =>
-        values.reduce((state, value) => subtractor.subtract(state, argsOf(value)), from),
-      show: (state: Value) => outcome(() => jsonWriterFor(type)(accumulator.result(state))),
-    };
-  }
-
-  /** `call OVER array`. */
-  function runAggregate(text: string): string {
-    const [sql = "", values = "1, 2, 2, NULL"] = text.split(" OVER ");
-    const { type, evaluate } = compileExpression(resolve(`ARRAY[${values}]`));
-    return outcome(() => {
-      const { add, show } = aggregate(sql, formatType(type).slice("ARRAY<".length, -1));
-      return show(add(evaluate(ROW) as Row));
-    });
-  }
-
-  const examples = allFunctions().flatMap(({ kind, example }) => (kind === "aggregate" ? [example] : []));
-
-  test("examples, variants, nulls and extremes", () => {
-    expect(examples).toHaveLength(25);
-    const lines = `${examples.map((example) => example.join(" ==> ")).join("\n")}
-      COUNT(*) ==> 4
-      SUM(X) OVER NI ==> 0
-      AVG(X) OVER NI ==> 0.0
-      MAX(X) OVER NI ==> null
-      STDDEV_SAMPLE(X) OVER 5 ==> 0.0
-      SUM(X) OVER 2147483647, 1 ==> fails: 2147483648 is out of range for INTEGER
-      SUM(X) OVER 9223372036854775807, 9223372036854775807, -9223372036854775807 ==> 9223372036854775807
-      SUM(X) OVER 9.9, 9.9 ==> fails: 19.8 is out of range for DECIMAL(2, 1)
-      SUM(X) OVER 9.9, 9.9, -9.9 ==> 9.9
-      SUM(X) OVER 1e308, 1e308, 1, -1e308, -1e308 ==> 1.0
-      SUM(X) OVER 1e16, 1, 1e-16 ==> 1.0000000000000002E16
-      SUM(X) OVER 1e0 / 0, -1e0 / 0 ==> "NaN"
-      SUM(X) OVER 'a' ==> rejected: SUM does not accept (STRING)
-      AVG(X) OVER 9223372036854775807, 9223372036854775807 ==> 9.223372036854776E18
-      AVG(X) OVER 9.9, 9.1 ==> 9.5
-      STDDEV_SAMPLE(X) OVER 1e15, 1e15 + 1, 1e15 + 2 ==> 1.0
-      CORRELATION(X, 0.1) ==> "NaN"
-      CORRELATION(X, X) OVER 1, NULL ==> "NaN"
-      CORRELATION(X, X * X) OVER 1, 2, 3 ==> 0.989743318610787
-      MIN(X) OVER 'b', NULL, 'B' ==> "B"
-      MAX(X) OVER 1.5, 10.25, 9 ==> 10.25
-      MAX(X) OVER A ==> rejected: ARRAY<INTEGER> values have no order
-      TOPK(X, -X, 'c', 1) ==> [{"sort_col":2,"col0":-2,"col1":"c"}]
-      TOPK(X, X) ==> rejected: the number of values must be a constant
-      TOPKDISTINCT(X, 0) ==> rejected: the number of values must be a constant
-      LATEST_BY_OFFSET(X, FALSE) ==> null
-      LATEST_BY_OFFSET(X, 2) ==> [2,2]
-      LATEST_BY_OFFSET(X, 2, FALSE) ==> [2,null]
-      EARLIEST_BY_OFFSET(X, FALSE) OVER NULL, 1 ==> null
-      EARLIEST_BY_OFFSET(X, 2, TRUE) OVER NULL, 1, 2, 3 ==> [1,2]
-      COLLECT_SET(X) OVER A, A, ARRAY[1] ==> [[1,null,3],[1]]
-      COUNT_DISTINCT(X) OVER MAP('a' := 1, 'b' := 2), MAP('b' := 2, 'a' := 1), M ==> 2
-      MAX_BY(X, X) OVER '2026-03-01T09:00:00Z', '2026-03-01T10:00:00+02:00' ==> "2026-03-01T09:00:00Z"
-      MAX_BY(X, 0) OVER 1, 2 ==> 2
-      MIN_BY(X, 0) OVER 1, 2 ==> 1
-      MAX_BY(X, X) OVER A ==> rejected: ARRAY<INTEGER> values have no order
-      MEDIAN(X) OVER NI ==> null
-      PERCENTILE_CONT(0.75) WITHIN GROUP (ORDER BY X) OVER 10, 0, 2 ==> 6.0
-      PERCENTILE_DISC(X, 95) ==> rejected: the fraction must be a constant from 0 to 1
-      ATTR(X) OVER 1, 2 ==> null`;
-    check(lines, runAggregate);
-  });
-
-  test.each(examples.map(([sql]) => sql))("XE22: %s merges and subtracts", async (sql) => {
-    const { accumulator, add, subtract, show } = aggregate(sql, "DOUBLE");
-    const values = fc.array(fc.constantFrom(null, 0.1, 3, -7e-9, 1e17, 1e300, Infinity, Number.NaN), { maxLength: 6 });
-    const property = fc.property(values, values, (first, second) => {
-      const all = [...first, ...second];
-      expect(show(accumulator.merge(add(first), add(second, first.length)))).toBe(show(add(all)));
-      if ("subtract" in accumulator) expect(show(subtract(add(all), second))).toBe(show(add(first)));
-    });
-    await fc.assert(property, { seed: 31, numRuns: 40 });
-  });
-
-  test("XE22: merged sessions select by offset, not by time", () => {
-    const { accumulator, add, show } = aggregate("LATEST_BY_OFFSET(X)", "INT");
-    expect(show(accumulator.merge(add([1], 9), add([2], 5)))).toBe("1");
-  });
-
-  test("XE25: without a limit, every value is collected", () => {
-    const values = Array.from({ length: 1_200 }, (_, index) => index);
-    expect(aggregate("COLLECT_LIST(X)", "INT").add([...values, ...values])).toEqual([...values, ...values]);
-    expect(aggregate("COLLECT_SET(X)", "INT").add([...values, ...values])).toEqual(values);
-  });
-
-  test("XE24, XE25: state is bounded", () => {
-    const range = (start: number, end: number) => Array.from({ length: end - start }, (_, index) => start + index);
-    const { accumulator, add, show } = aggregate("COUNT_DISTINCT(X)", "INT");
-    expect(show(add([...range(0, 1_000), ...range(0, 1_000)]))).toBe("1000");
-    const merged = accumulator.merge(add(range(0, 1_500)), add(range(1_200, 2_000)));
-    expect(merged).toEqual(add(range(0, 2_000)));
-    expect(Math.abs(Number(show(merged)) / 2_000 - 1)).toBeLessThan(0.03);
-    for (const sql of ["COLLECT_LIST(X, 1000)", "COLLECT_SET(X, 1000)", "HISTOGRAM(CAST(X AS STRING))"]) {
-      const collector = aggregate(sql, "INT");
-      expect(collector.show(collector.add(range(0, 1_010))).split(",")).toHaveLength(1_000);
-    }
   });
 });
