@@ -17,49 +17,18 @@ import {
   NOT_EXERCISED,
   SECRET,
 } from "../../fixtures/cluster/route-expectations.ts";
-
-interface Route {
-  readonly method: string;
-  readonly url: string;
-  readonly config: { readonly permission?: unknown; readonly hasDefaultAudit?: true };
-}
-
-const HEALTH = ["/livez", "/healthy", "/readyz", "/ready", "/status/ready"].map((path) => `GET ${path}`);
-const SIGN_IN = ["GET /session", "POST /session", "DELETE /session", "GET /oidc/login", "GET /oidc/callback"];
-const gets = (paths: string) => paths.split(" ").map((path) => `GET ${path}`);
-const STATIC = gets("/ /client.js /stores.js /queues.js /openapi.json /asyncapi.json /docs/api /problems/:slug");
-const CONSOLE = gets("/c/* /settings /about /assets/* /:file /docs /docs/:page /docs/:folder/:page");
-
-/** `has` identifies the server's list of routes. Only the routes in `open` serve anonymous callers. */
-const SERVERS = [
-  { name: "gateway", has: "/assets/*", open: [...HEALTH, ...SIGN_IN, ...STATIC, ...CONSOLE] },
-  { name: "broker", has: "/topics", open: [...HEALTH, ...SIGN_IN, ...STATIC] },
-  { name: "Schema Registry", has: "/subjects", open: [] },
-  { name: "Connect", has: "/connectors", open: ["GET /health"] },
-  { name: "SQL", has: "/query-stream", open: gets("/healthcheck /sql/healthcheck") },
-] as const;
-type ServerName = (typeof SERVERS)[number]["name"];
-
-/** Every name and value that the administrator creates contains this. */
-const PLANTED = /planted/;
-const PARAMETERS = new Map(
-  Object.entries({
-    topic: "planted-topic",
-    group: "planted-group",
-    queue: "planted-queue",
-    application: "planted-application",
-    transaction: "vitrine-http-planted-user:0",
-    subject: "planted-topic-value",
-    name: "planted-user",
-    id: "1",
-    version: "1",
-    verb: "kill",
-  }),
-);
-const VIEWS = [
-  ..."clusters cluster metrics events topics topic:* quorum groups clients transactions node".split(" "),
-  ..."topic:planted-topic partition:planted-topic/0 group:planted-group client-metrics:planted-client".split(" "),
-];
+import {
+  mapRoutes,
+  nameOf,
+  pathOf,
+  PLANTED,
+  PROXIES,
+  type Route,
+  type ServerName,
+  SERVERS,
+  VIEWS,
+  withoutEchoes,
+} from "./served-routes.ts";
 
 const SCHEMA = {
   schema: JSON.stringify({ type: "record", name: "Secret", fields: [{ name: "planted", type: "int" }] }),
@@ -126,32 +95,6 @@ function routesOf(server: ServerName): Route[] {
   return lists.find((routes) => serverOf(routes) === server)!;
 }
 
-/** HEAD and /v1 are variants of another route. */
-function nameOf({ method, url }: Route): string {
-  return `${method.replace("HEAD", "GET")} ${url.replace(/^\/v1(?=\/)/, "")}`;
-}
-
-function pathOf({ url }: Route): string {
-  if (url.includes("/services/")) return url.replace(":name/*", "connect/connectors");
-  // A hidden table is reported as unknown, with its name. A suggestion for this misspelling would reveal the stream.
-  if (url.includes("/sql/tables/")) return url.replace(":name", "plantet-stream");
-  return url.replaceAll(/::|:(\w+)|\*/g, (match, name = "") => (match === "::" ? ":" : (PARAMETERS.get(name) ?? "0")));
-}
-
-/** An error may repeat what the request named. */
-function withoutEchoes(text: string, request: string): string {
-  return [...request.matchAll(/[\w:-]*planted[\w:-]*/g)]
-    .flatMap(([name]) => [name, name.replace(/^[\w-]+:(?=planted)/, "")])
-    .reduce((rest, name) => rest.replaceAll(name, ""), text);
-}
-
-/** In small batches, because each concurrent request needs a TLS handshake. */
-async function mapRoutes<Item, Result>(items: readonly Item[], run: (item: Item) => Promise<Result>) {
-  const results: Result[] = [];
-  for (let at = 0; at < items.length; at += 8) results.push(...(await Promise.all(items.slice(at, at + 8).map(run))));
-  return results;
-}
-
 /** The list is checked before the scope, so a token for an unused topic tests it without side effects. */
 async function pageToken(limit = {}): Promise<{ authorization: string }> {
   const created = await send(admin, "POST", "/page-tokens", {
@@ -161,13 +104,6 @@ async function pageToken(limit = {}): Promise<{ authorization: string }> {
   });
   return { authorization: `Bearer ${(JSON.parse(created) as { token: string }).token}` };
 }
-
-/** Where the gateway forwards a service's routes. */
-const PROXIES = new Map<ServerName, string>([
-  ["Schema Registry", "/services/schema_registry"],
-  ["Connect", "/services/connect"],
-  ["SQL", "/sql"],
-]);
 
 describe.each(SERVERS)("$name", ({ name: server, open }) => {
   test("every route declares a permission, and only the listed ones are public", () => {
