@@ -1,9 +1,10 @@
-/** The longest write pause while three hosts are upgraded from 0.3.0, and while they are restarted once more. */
+/** The longest write pause while three hosts are upgraded from the previous release, and restarted once more. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { Agent, request } from "undici";
 import { waitFor } from "../fixtures/cluster/cluster.ts";
+import { PREVIOUS_RELEASE } from "../fixtures/cluster/earlier-release.ts";
 import { jsonLines, RollingHosts, SLOWLY, upgradePrerequisites } from "../fixtures/cluster/rolling-hosts.ts";
 import { type Bench, type BenchOptions, type BenchRow, rounded, skipped } from "./result.ts";
 
@@ -29,7 +30,7 @@ export const rollingUpgrade: Bench = {
   title: "Rolling upgrade",
   shapes: CLIENTS.map(({ stage }) => stage),
   async run(options) {
-    const found = upgradePrerequisites();
+    const found = upgradePrerequisites(PREVIOUS_RELEASE);
     if (!found.ok) return skipped(found.reason, options);
     const rows: BenchRow[] = [];
     for (const client of CLIENTS.filter(({ stage }) => options.only?.includes(stage) ?? true)) {
@@ -45,7 +46,8 @@ export const rollingUpgrade: Bench = {
     }
     return {
       method:
-        "Three secured hosts on one machine are upgraded from 0.3.0 with `down`, `host` and `wait`, and then " +
+        `Three secured hosts on one machine are upgraded from ${PREVIOUS_RELEASE} ` +
+        "with `down`, `host` and `wait`, and then " +
         `restarted in the same way. Each client writes to ${PARTITIONS.length} partitions every ${INTERVAL_MS} ms. ` +
         "Each has a run of its own, because the hosts share the cores, and all clients together saturate two. " +
         "librdkafka has its default backoffs, and aborts every third transaction; the HTTP client moves to the next " +

@@ -77,7 +77,7 @@ async function stoppedCluster(entry: string, secure = false) {
   return { start, stop, startServer, startGateway, nodes, dataDir, json, untilPreferred, open, ready: cluster.ready };
 }
 
-describeWith(earlierRelease(), "release 0.3.0", ({ entry: earlier }) => {
+describeWith(earlierRelease("0.3.0"), "release 0.3.0", ({ entry: earlier }) => {
   test("a conditional write is rejected if it needs an old leader (GW3)", { timeout: 600_000 }, async () => {
     const { start, untilPreferred, json } = await stoppedCluster(earlier);
     for (const id of [1, 2, 3]) start(id, id === 3 ? earlier : await vitrineEntry());
