@@ -67,7 +67,11 @@ function writeConditionally(cluster: RollingHosts, key: string): Promise<number[
 async function checkReleases(cluster: RollingHosts, reported: string, upgraded: number): Promise<void> {
   const releases = BROKERS.map((id) => (id <= upgraded ? VERSION : reported));
   await expect.poll(() => brokerReleases(cluster), SLOW_POLL).toEqual([upgraded < BROKERS.length, ...releases]);
-  for (const id of BROKERS) await cluster.untilLeadersReturn(`led-by-${id}`);
+  for (const id of BROKERS) {
+    // A controller of 0.3.0 returns the preferred leaders only every five minutes.
+    await cluster.json("POST", `/elections?topic=led-by-${id}`, {});
+    await cluster.untilLeadersReturn(`led-by-${id}`);
+  }
   const key = `after-${upgraded}`;
   expect(await writeConditionally(cluster, key)).toEqual(BROKERS.map((id) => (id <= upgraded ? 201 : 501)));
   expect(await writeConditionally(cluster, key)).toEqual(BROKERS.map((id) => (id <= upgraded ? 412 : 501)));
