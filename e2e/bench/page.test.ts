@@ -47,13 +47,12 @@ test("the summary's latency at 1,000 records/s is that of the warm clusters unde
   const p50sMs = [
     ["1,000 records/s: Vitrine", 4],
     ["1,000 records/s: Kafka", 2],
-    ["1,000 records/s: Kafka, fsync", 5],
     ["200 records/s: Vitrine", 1],
     ["1,000 records/s, a new cluster's first 10 s: Vitrine", 1],
   ] as const;
   const rows = p50sMs.map(([shape, p50Ms]) => ({ shape, figures: { "p50 ms": p50Ms } }));
   const summary = summaryTable([{ ...resultWith(72, true), name: STEADY_LOAD_BENCH, rows }]);
-  expect(summary).toContain("| Produce latency at 1,000 records/s, p50 | 4.0 ms | **2.0 ms** | 5.0 ms |");
+  expect(summary).toContain("| Produce latency at 1,000 records/s, p50 | 4.0 ms | **2.0 ms** | not measured |");
 });
 
 test("a result without rows, or with a void row, does not replace the stored one", () => {

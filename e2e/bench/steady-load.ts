@@ -4,14 +4,14 @@ import { pacedProducerTool } from "../references/native/performance-tool.ts";
 import { cell } from "./comparison-tables.ts";
 import { CpuMeter } from "./cpu-seconds.ts";
 import { BROKERS, LOW_LATENCY, RECORD_BYTES, STEADY_LOAD_BENCH } from "./kafka-shapes.ts";
-import { createTopic, startKafkaPeer, startVitrine, type Target, withFsync } from "./kafka-targets.ts";
-import { PacedProducer, type PacedTopic, RATE_SHARE_MIN } from "./paced-producer.ts";
+import { createTopic, startKafkaPeer, startVitrine, type Target } from "./kafka-targets.ts";
+import { PacedProducer, RATE_SHARE_MIN } from "./paced-producer.ts";
 import { median } from "./percentiles.ts";
 import { type Bench, type BenchOptions, type BenchRow, rounded, skipped } from "./result.ts";
 import { settle } from "./settle.ts";
 import { WarmUps } from "./warm-up.ts";
 
-const PARTITIONS = 6;
+const TOPIC = { topic: "steady", partitions: 6 };
 /**
  * With idempotence, librdkafka busy-waits while a partition has five unacknowledged records. It would take a core from
  * whichever system falls behind. The limit on requests is the one that idempotence implies.
@@ -53,7 +53,7 @@ export const steadyLoad: Bench = {
       return {
         method:
           `librdkafka ${tool.version} sleeps between records of ${RECORD_BYTES} bytes, and writes them to ` +
-          `${PARTITIONS} partitions in turn, with \`linger.ms=1\`. A new cluster is measured ` +
+          `${TOPIC.partitions} partitions in turn, with \`linger.ms=1\`. A new cluster is measured ` +
           `once. The other loads are medians of ${options.repeat ?? ROUNDS} rounds of ` +
           `${ROUND_SECONDS * options.scale} s, after a warm-up that lasts until latency times CPU use levels off.`,
         cpuSeconds: { brokers: null, gateway: null, client: null, reason: "each row has its own" },
@@ -75,18 +75,9 @@ async function* startInTurn(options: BenchOptions): AsyncGenerator<Target> {
   else options.log(`  without a peer: ${peer.reason}`);
 }
 
-/** Apache Kafka with and without fsync is one cluster, with a topic for each. */
-function topicOf({ bootstrapServers, topicConfig }: Target): PacedTopic {
-  return { bootstrapServers, topic: ["steady", ...Object.keys(topicConfig)].join("-"), partitions: PARTITIONS };
-}
-
-async function openTopic(producer: PacedProducer, target: Target): Promise<void> {
-  await createTopic(target, topicOf(target).topic, { partitions: PARTITIONS, replication: BROKERS });
-  await producer.connect(topicOf(target));
-}
-
 async function measureCold(producer: PacedProducer, target: Target, options: BenchOptions): Promise<BenchRow[]> {
-  await openTopic(producer, target);
+  await createTopic(target, TOPIC.topic, { ...TOPIC, replication: BROKERS });
+  await producer.connect({ ...target, ...TOPIC });
   const rows: BenchRow[] = [];
   for (const ordinal of ["first", "second"]) {
     const title = `${rateTitle(HIGH_RATE)}, a new cluster's ${ordinal} ${LONG_ROUND_SECONDS * options.scale} s`;
@@ -107,15 +98,9 @@ async function measureWarm(
     // On a full machine only the latency improves, and later mostly the CPU use, so the score has both.
     return round.hasMissedRate ? 0 : rounded(1_000 / round.p50Ms / round.cores);
   });
-  const variants = options.peer === "kafka" ? targets.slice(1).map(withFsync) : [];
-  // A variant runs in its target's processes, which are warm by now.
-  for (const variant of variants) {
-    await openTopic(producer, variant);
-    await runRound(producer, variant, HIGH_RATE, LONG_ROUND_SECONDS, options);
-  }
   const rows: BenchRow[] = [];
   for (const rate of [HIGH_RATE, LOW_RATE]) {
-    const rounds = new Map<Target, Round[]>([...targets, ...variants].map((target) => [target, []]));
+    const rounds = new Map<Target, Round[]>(targets.map((target) => [target, []]));
     for (let i = 0; i < (options.repeat ?? ROUNDS); i++) {
       for (const [target, counted] of rounds) {
         await settle(targets);
@@ -142,7 +127,7 @@ async function runRound(
   options: BenchOptions,
 ): Promise<Round> {
   const coresSoFar = measureCores(target);
-  const run = await producer.run(topicOf(target), { rate, seconds: seconds * options.scale, isSpread: true });
+  const run = await producer.run({ ...target, ...TOPIC }, { rate, seconds: seconds * options.scale, isSpread: true });
   const cores = coresSoFar();
   const ms = (percentile: number) => run.latencyUs!.getValueAtPercentile(percentile) / 1_000;
   options.log(`  ${rateTitle(rate)}, ${target.name}: p50 ${ms(50)} ms, p99 ${ms(99)} ms, ${cores} cores`);

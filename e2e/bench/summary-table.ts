@@ -53,8 +53,7 @@ function sidesOf(result: BenchResult | undefined, shapeName: string): Side[] {
 
 function steadySidesOf(result: BenchResult | undefined): Side[] {
   const rows = result?.rows.filter(({ shape }) => shape.startsWith(`${STEADY_RATE}: `)) ?? [];
-  const [ours, theirs] = result?.warmUps ?? [];
-  return rows.map(({ figures }, at) => sideOf(figures, at === 0 ? ours : theirs));
+  return rows.map(({ figures }, at) => sideOf(figures, result?.warmUps?.[at]));
 }
 
 function sideOf(figures: Side["figures"], warmUp: WarmUp | undefined): Side {
