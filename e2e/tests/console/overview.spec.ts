@@ -62,6 +62,8 @@ test("a broker that is killed from Overview goes dark, its leaders move, and its
   const victim = (await describeTopic(cluster, "orders")).partitions[0]!.leader;
   await page.getByTestId(`broker-${victim}-kill`).press("Enter");
   await expect(page.getByTestId("preflight-verdict")).toContainText("moves 3 leaders");
+  const moves = page.getByTestId("preflight-moves");
+  expect(await moves.evaluate((count) => count.scrollWidth - count.clientWidth), "its overflow").toBe(0);
   await page.getByTestId("process-confirm").press("Enter");
   const card = page.getByTestId(`picture-broker-${victim}`);
   await expect(card).toHaveAttribute("data-state", "down");

@@ -202,7 +202,7 @@ function Count({ label, of, bad = false, testId }: CountProps) {
       <dt className="text-xs text-ink-3">{label}</dt>
       <dd
         data-testid={testId}
-        className={`mt-0.5 text-sm font-semibold num ${bad && of.length > 0 ? "text-bad" : "text-ink"}`}
+        className={`mt-0.5 text-sm font-semibold tabular-nums ${bad && of.length > 0 ? "text-bad" : "text-ink"}`}
       >
         {countOwn(of, "partition")}
       </dd>
