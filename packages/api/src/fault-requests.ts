@@ -97,6 +97,3 @@ export const FAULT_LIMITS = {
   expiryMs: 300_000,
   expiryMsMax: 86_400_000,
 } as const;
-
-/** With this header set to `off`, no rule selects an HTTP request. `?faults=off` does the same. */
-export const FAULTS_HEADER = "vitrine-faults";

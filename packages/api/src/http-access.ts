@@ -50,3 +50,6 @@ export function readPathPrefix(text: string): string | null {
 
 /** Marks the requests that create declared state, which do not wait for it as other requests do. */
 export const INIT_HEADER = "vitrine-init";
+
+/** With this header set to `off`, no fault rule selects an HTTP request. `?faults=off` does the same. */
+export const FAULTS_HEADER = "vitrine-faults";
