@@ -52,18 +52,20 @@ export function problemOf(error: SqlError): Problem {
   const status = statusOf(error);
   const isStatement = error instanceof StatementError;
   const hasChanged = isStatement && error.entities.some((entity) => CHANGES.has(entity["@type"]));
+  const mayHaveChanged = isStatement && status >= 500 && !READS_ONLY.test(error.statementText);
   return httpProblem({
     status,
     slug: `sql-${words.replaceAll(" ", "-")}`,
     title: words[0]!.toUpperCase() + words.slice(1),
     detail: error.message,
     retriable: RETRIABLE.has(error.code) && !hasChanged,
-    sideEffects: hasChanged || (isStatement && status >= 500) ? "possible" : "none",
+    sideEffects: hasChanged || mayHaveChanged ? "possible" : "none",
     extra: { ...error.at, error_code: ERROR_CODES[error.code], ...(isStatement && { results: error.entities }) },
   });
 }
 
 const CHANGES: ReadonlySet<string> = new Set(["currentStatus", "inserted", "connector_info", "drop_connector"]);
+const READS_ONLY = /^[(\s]*(?:SELECT|WITH|PRINT|FROM|PIVOT|SHOW|LIST|DESCRIBE|EXPLAIN|ASSERT)\b/i;
 
 /** As bytes, because Fastify would add a charset to the type of a string. */
 export function sendJson(reply: FastifyReply, body: unknown, type = "application/json"): FastifyReply {
