@@ -48,6 +48,34 @@ test("a lost connection shows a banner within 2 s, and the reconnect delivers mi
   ]);
 });
 
+test("when an open connection falls silent, the top bar and the health panel become unknown together", async ({
+  ui,
+}) => {
+  const { page } = ui;
+  let isSilent = false;
+  await page.routeWebSocket(/\/v1\/ws/, (route) => {
+    route.connectToServer().onMessage((message) => {
+      if (!isSilent) route.send(message);
+    });
+  });
+  await ui.open("/topics");
+  // The panel appears later than the top bar, so timers of their own would fire at different times.
+  await page.getByTestId("nav-overview").click();
+  const parts = [page.getByTestId("problem-status"), page.getByTestId("verdict")];
+  for (const part of parts) await expect(part).toHaveAttribute("data-level", "ok");
+  await page.evaluate(`{
+    window.shownLevels = new Set();
+    const level = (id) => document.querySelector("[data-testid=" + id + "]").dataset.level;
+    const record = () => shownLevels.add(level("problem-status") + " " + level("verdict"));
+    new MutationObserver(record).observe(document.body, { subtree: true, attributeFilter: ["data-level"] });
+  }`);
+
+  isSilent = true;
+  for (const part of parts) await expect(part).toHaveAttribute("data-level", "unknown");
+  const shown = (await page.evaluate("[...shownLevels]")) as string[];
+  expect(shown.filter((levels) => levels !== "ok ok")).toEqual(["unknown unknown"]);
+});
+
 test("while the gateway is down, visited pages show their last state, and a new page explains and loads later", async ({
   ui,
 }) => {
