@@ -216,3 +216,22 @@ test.each(SEEDS)("DG34 DG35 both survivors of five voters keep their records (se
   if (isStale) start({ 1: rejoined(1) });
   expect([stopped(), state("t"), state("second")]).toEqual([[], ["ab", 3], ["b", 3]]);
 });
+
+test.each(SEEDS)("R68 a voter stops if older copies of the others have reused its epoch (seed %i)", (seed) => {
+  const { cluster, admin, disk, pass, kill, start } = setUp(seed, { added: [] });
+  const metadataLog = (id: NodeId) => cluster.nodes.get(id)!.store.logs.get(METADATA_LOG)!;
+  kill(1, 2, 3);
+  const older = { 2: disk(2), 3: disk(3) };
+  start({ 1: "own", 2: "own", 3: "own" });
+  admin.createTopic("newer", [[1, 2, 3]]);
+  pass(2_000);
+  const { logEndOffset, epochs } = metadataLog(1);
+  kill(1, 2, 3);
+  start(older);
+  for (let count = 0; metadataLog(2).logEndOffset <= logEndOffset; count++)
+    new AdminClient(cluster, 2).createTopic(`other-${count}`, [[2]]);
+  pass(2_000);
+  expect(metadataLog(2).epochs.latestEpoch).toBe(epochs.latestEpoch);
+  expect(() => start({ 1: "own" })).toThrow(/^node 1: .*committed records would be lost/);
+  expect(metadataLog(1).logEndOffset).toBe(logEndOffset);
+});

@@ -2,8 +2,9 @@
  * The follower: fetches from the leader, truncates where the logs diverge, and appends. A voter sends its next fetch
  * only after all of that is on disk (KAFKA-13884). A node that knows no leader queries the voters in rotation.
  */
-import { invariant, type NodeId, Offset, ZERO_UUID } from "@vitrine/core";
+import { type BatchMeta, invariant, type NodeId, Offset, ZERO_UUID } from "@vitrine/core";
 import { startPreVote, startVote } from "./election.ts";
+import { CONFLICT_ADVICE } from "./history-check.ts";
 import type { BeginQuorumEpochRequest, EndQuorumEpochRequest, FetchResponse } from "./messages.ts";
 import type { Follower, Unattached } from "./quorum-state.ts";
 import type { RaftCore } from "./raft-core.ts";
@@ -36,7 +37,10 @@ function maybeFetch(core: RaftCore, state: Follower, nowMs: number): void {
   if (!mayFetch(core, state, nowMs)) return;
   requestEpochs(core);
   if (state.download) return sendFetchSnapshot(core, state);
-  sendFetch(core, state.leaderId, core.config.timings.fetchMaxWaitMs);
+  const step = core.history.next(nowMs);
+  if (step.kind === "wait") state.fetchAtMs = step.untilMs;
+  else if (step.kind === "refetch") sendFetch(core, state.leaderId, 0, step.batch);
+  else sendFetch(core, state.leaderId, core.config.timings.fetchMaxWaitMs);
 }
 
 /**
@@ -53,7 +57,8 @@ export function tickUnattached(core: RaftCore, state: Unattached, nowMs: number)
   if (to !== undefined) sendFetch(core, to, 0);
 }
 
-function sendFetch(core: RaftCore, to: NodeId, maxWaitMs: number): void {
+/** Fetches from the log end offset, or only the batch `again`, which this node already has. */
+function sendFetch(core: RaftCore, to: NodeId, maxWaitMs: number, again?: BatchMeta): void {
   const { config, log } = core;
   const request = {
     type: "fetch" as const,
@@ -63,10 +68,10 @@ function sendFetch(core: RaftCore, to: NodeId, maxWaitMs: number): void {
     replicaDirectoryId: config.directoryId,
     ...(core.disk.avoidsLeadership && { avoidsLeadership: true }),
     currentLeaderEpoch: core.epoch,
-    fetchOffset: log.logEndOffset,
-    lastFetchedEpoch: core.lastEpoch(),
+    fetchOffset: again?.baseOffset ?? log.logEndOffset,
+    lastFetchedEpoch: again?.leaderEpoch ?? core.lastEpoch(),
     highWatermark: log.highWatermark,
-    maxBytes: config.limits.fetchMaxBytes,
+    maxBytes: again === undefined ? config.limits.fetchMaxBytes : 1,
     maxWaitMs,
   };
   core.send(to, request, config.timings.requestTimeoutMs + maxWaitMs);
@@ -118,6 +123,7 @@ export function resetFetchTimeout(core: RaftCore, state: Follower, nowMs: number
 
 function applyFetchResponse(core: RaftCore, state: Follower, response: FetchResponse, nowMs: number): void {
   resetFetchTimeout(core, state, nowMs);
+  if (core.history.isRefetching) return core.history.compare(response.batches[0]);
   state.leaderHighWatermark = response.highWatermark;
   // Until the leader records this voter's new position, it may commit records based on an acknowledgement that predates
   // the data loss.
@@ -129,6 +135,7 @@ function applyFetchResponse(core: RaftCore, state: Follower, response: FetchResp
   } else if (response.divergingEpoch) {
     truncateToEpoch(core, response.divergingEpoch);
   } else {
+    core.history.finish();
     appendAll(core, response);
     followHighWatermark(core, response.highWatermark);
     reviewAbstention(core);
@@ -153,7 +160,7 @@ function appendAll(core: RaftCore, response: FetchResponse): void {
     invariant(
       meta.baseOffset === log.logEndOffset,
       `leader ${response.leaderId} sent a batch at offset ${meta.baseOffset}, but the log ends at ` +
-        `${log.logEndOffset}`,
+        `${log.logEndOffset}${meta.baseOffset < log.logEndOffset ? `: ${CONFLICT_ADVICE}` : ""}`,
     );
     invariant(meta.leaderEpoch <= core.epoch, `received a batch of epoch ${meta.leaderEpoch} in epoch ${core.epoch}`);
     log.append(batch);
@@ -181,9 +188,7 @@ function truncateToEpoch(core: RaftCore, diverging: { readonly epoch: number; re
   invariant(target < log.logEndOffset, `cannot truncate to ${target}: the log ends at ${log.logEndOffset}`);
   invariant(
     target >= log.highWatermark,
-    `cannot truncate to ${target}, below the high watermark ${log.highWatermark}: committed records would be lost. ` +
-      "The other voters run on lost or older directories, and this node has newer data. To keep it, stop all nodes, " +
-      "move their directories away, and run `vitrine recover`. To give it up, move this node's directory away",
+    `cannot truncate to ${target}, below the high watermark ${log.highWatermark}: ${CONFLICT_ADVICE}`,
   );
   log.truncateTo(target, { unclean: target < log.highWatermark });
   core.writtenTicket = core.store.nextTicket;

@@ -7,6 +7,7 @@ import { invariant, type NodeId, randomBelow, type Uuid, ZERO_UUID } from "@vitr
 import type { LogStore, PartitionLog, QuorumStateRecord, Ticket } from "@vitrine/storage/log";
 import type { RaftConfig } from "./config.ts";
 import type { RaftEffect, RaftDisk } from "./events.ts";
+import { HistoryCheck } from "./history-check.ts";
 import type { RaftRequest, RaftResponse } from "./messages.ts";
 import { leaderIdOf, type QuorumState } from "./quorum-state.ts";
 import { RequestsInFlight } from "./requests-in-flight.ts";
@@ -26,6 +27,7 @@ export class RaftCore {
   readonly log: PartitionLog;
   readonly isVoter: boolean;
   readonly inFlight = new RequestsInFlight();
+  readonly history: HistoryCheck;
   /** When each node last refused a connection. Any contact with the node clears its entry. */
   readonly connectionRefusedAtMs = new Map<NodeId, number>();
   state: QuorumState;
@@ -62,6 +64,7 @@ export class RaftCore {
     this.config = config;
     this.store = store;
     this.log = log;
+    this.history = new HistoryCheck(config, log);
     this.isVoter = config.voters.includes(config.nodeId);
     this.state = initial;
     const saved = store.quorumState;
@@ -124,6 +127,7 @@ export class RaftCore {
     }
     this.inFlight.clear();
     this.state = state;
+    if (state.role === "leader") this.history.finish();
     this.save();
     if (before.role === "leader") this.#onLeadershipLost(before.epoch, before.parked);
     this.announce();

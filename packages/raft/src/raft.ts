@@ -275,9 +275,11 @@ export class Raft {
       case "requestFailed":
         return this.#handleFailure(event.to, event.requestId, event.reason, nowMs);
       case "read":
-        return finishColdRead(core, event.id, { batches: event.batches });
-      case "readFailed":
-        return finishColdRead(core, event.id, { error: event.error });
+      case "readFailed": {
+        const batches = event.type === "read" ? event.batches : [];
+        if (core.history.onRead(event.id, batches) && core.state.role === "follower") core.state.fetchAtMs = nowMs;
+        return finishColdRead(core, event.id, event.type === "read" ? { batches } : { error: event.error });
+      }
       case "peerRefused":
         return this.#onConnectionRefused(event.nodeId, nowMs);
       case "peerConnected":

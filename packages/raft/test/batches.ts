@@ -1,3 +1,4 @@
+import { crc32 } from "node:zlib";
 import { Offset } from "@vitrine/core";
 import type { Batch } from "@vitrine/storage/log";
 
@@ -18,7 +19,7 @@ export function makeBatch(options: {
       lastOffset: Offset(options.baseOffset + count - 1),
       leaderEpoch: options.epoch,
       sizeBytes: bytes.length,
-      crc: 0,
+      crc: crc32(bytes),
       attributes: options.isControl ? 0x20 : 0,
       baseTimestampMs: 0,
       maxTimestampMs: 0,

@@ -55,6 +55,59 @@ describe("following", () => {
     ).toThrow(/below the high watermark 3/);
   });
 
+  /** A restarted follower with committed records at offsets 0 to 2, which has requested the last one again. */
+  function restarted(): ScriptedNode {
+    const scripted = new ScriptedNode().replicate(3).restart();
+    scripted.tick();
+    expect(scripted.lastSent("fetch")!.request).toMatchObject({ fetchOffset: 2, lastFetchedEpoch: 1, maxWaitMs: 0 });
+    return scripted;
+  }
+  const leaderHas = (at: number, text: string) =>
+    fetched({ epoch: 1, leaderId: 2, texts: [{ at, epoch: 1, text }], highWatermark: 3 });
+
+  test("R68 a restarted node continues if the leader has its last batch, and compares only once", () => {
+    const scripted = restarted();
+    scripted.respond(2, leaderHas(2, "r"));
+    expect(scripted.lastSent("fetch")!.request).toMatchObject({ fetchOffset: 3 });
+    scripted.respond(2, leaderHas(3, "next"));
+    scripted.commit();
+    expect(scripted.lastSent("fetch")!.request).toMatchObject({ fetchOffset: 4 });
+  });
+
+  test.each([
+    ["other records", leaderHas(2, "other")],
+    ["other batch boundaries", leaderHas(1, "r")],
+  ])("R68 %s in the same epoch are a fatal error", (_name, response) => {
+    const scripted = restarted();
+    expect(() => scripted.respond(2, response)).toThrow(/offset 2 of epoch 1: committed records would be lost/);
+  });
+
+  test("R68 the comparison is repeated after a failed fetch", () => {
+    const scripted = restarted();
+    scripted.fail(2, "fetch");
+    scripted.tick(100);
+    expect(() => scripted.respond(2, leaderHas(2, "other"))).toThrow(/committed records would be lost/);
+  });
+
+  test("R68 after an uncommitted batch is truncated, the batch before it is compared", () => {
+    const scripted = new ScriptedNode().replicate(3);
+    scripted.respond(2, leaderHas(3, "uncommitted"));
+    scripted.commit();
+    scripted.restart().request(begin({ leaderId: 3, epoch: 2 }), 3);
+    const newLeader = { epoch: 2, leaderId: 3 };
+    scripted.respond(3, fetched({ ...newLeader, texts: [{ at: 3, epoch: 2, text: "leader 3" }] }));
+    scripted.respond(3, fetched({ ...newLeader, diverging: { epoch: 1, endOffset: 3 } }));
+    scripted.commit();
+    expect(() => scripted.respond(3, fetched({ ...newLeader, texts: [{ at: 2, epoch: 1, text: "other" }] }))).toThrow(
+      /offset 2 of epoch 1: committed records would be lost/,
+    );
+  });
+
+  test("R19 a batch that overlaps a running node's log is a fatal error with the same advice", () => {
+    const scripted = new ScriptedNode().replicate(3);
+    expect(() => scripted.respond(2, leaderHas(2, "r"))).toThrow(/ends at 3: committed records would be lost/);
+  });
+
   test("R20 the high watermark is capped at the local log end offset", () => {
     const scripted = new ScriptedNode().follow();
     scripted.respond(2, fetched({ epoch: 1, leaderId: 2, texts: [{ at: 0, epoch: 1, text: "a" }], highWatermark: 50 }));

@@ -59,6 +59,8 @@ test("R40 a voter with a partially recovered log starts no election, even after 
   scripted.tick(10_000);
   expect(scripted.view).toMatchObject({ role: "unattached", epoch: 9 });
   expect(scripted.lastSent("vote")).toBeUndefined();
+  // After a restart, the first fetch is for the last stored batch.
+  fetch(scripted, 10, 1, [1], 5);
   fetch(scripted, 10, 2, [1, 1, 10], 5);
   scripted.node.crash(0);
   scripted.node.start(scripted.nowMs);

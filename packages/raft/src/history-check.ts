@@ -1,0 +1,91 @@
+/**
+ * Compares a starting node's last batch with the leader's (R68). Raft assumes that an epoch and an offset identify a
+ * record. That fails if a majority has run on older copies of its directories, because it elects the same epochs again.
+ */
+import { type BatchMeta, invariant, Offset } from "@vitrine/core";
+import type { Batch, PartitionLog } from "@vitrine/storage/log";
+import type { RaftConfig } from "./config.ts";
+
+export const CONFLICT_ADVICE =
+  "committed records would be lost. " +
+  "The other voters run on lost or older directories, and this node has newer data. To keep it, stop all nodes, " +
+  "move their directories away, and run `vitrine recover`. To give it up, move this node's directory away";
+
+export type HistoryStep =
+  /** The last batch is being read from the disk. */
+  | { readonly kind: "wait"; readonly untilMs: number }
+  /** Fetch this batch from the leader, and pass the result to `compare`. */
+  | { readonly kind: "refetch"; readonly batch: BatchMeta }
+  | { readonly kind: "proceed" };
+
+const PROCEED: HistoryStep = { kind: "proceed" };
+
+export class HistoryCheck {
+  readonly #config: RaftConfig;
+  readonly #log: PartitionLog;
+  #step: HistoryStep = PROCEED;
+  /** The log end offset to which `#step` applies. */
+  #endOffset = -1;
+  #readId: number | null = null;
+  #isFinished = false;
+
+  constructor(config: RaftConfig, log: PartitionLog) {
+    this.#config = config;
+    this.#log = log;
+  }
+
+  /** Whether the fetch in flight is for the comparison. */
+  get isRefetching(): boolean {
+    return this.#step.kind === "refetch";
+  }
+
+  /** Call it before each fetch from the leader. After a truncation, it starts again with the new last batch. */
+  next(nowMs: number): HistoryStep {
+    if (this.#isFinished) return PROCEED;
+    if (this.#endOffset !== this.#log.logEndOffset) this.#readLastBatch(nowMs);
+    if (this.#step.kind === "wait" && nowMs >= this.#step.untilMs) this.#step = PROCEED;
+    return this.#step;
+  }
+
+  /** Returns whether this read was awaited. A failed read has no batches, and leaves nothing to compare. */
+  onRead(id: number, batches: readonly Batch[]): boolean {
+    if (id !== this.#readId || this.#step.kind !== "wait") return false;
+    this.#takeLastBatch(batches);
+    return true;
+  }
+
+  /** If the leader has another epoch there or no batch, the next fetch leads to a truncation or a snapshot. */
+  compare(leaderBatch: Batch | undefined): void {
+    const step = this.#step;
+    this.#step = PROCEED;
+    if (step.kind !== "refetch" || leaderBatch?.meta.leaderEpoch !== step.batch.leaderEpoch) return;
+    const { baseOffset, leaderEpoch, crc } = step.batch;
+    invariant(
+      leaderBatch.meta.baseOffset === baseOffset && leaderBatch.meta.crc === crc,
+      `the leader has other records at offset ${baseOffset} of epoch ${leaderEpoch}: ${CONFLICT_ADVICE}`,
+    );
+  }
+
+  /** This node leads, or the leader has accepted its log. */
+  finish(): void {
+    this.#isFinished = true;
+  }
+
+  #readLastBatch(nowMs: number): void {
+    const log = this.#log;
+    this.#endOffset = log.logEndOffset;
+    this.#step = PROCEED;
+    if (log.logEndOffset === log.logStartOffset) return;
+    const spec = { from: Offset(log.logEndOffset - 1), upTo: log.logEndOffset, maxBytes: 1 };
+    const read = log.readTail(spec);
+    if (read.kind === "batches") this.#takeLastBatch(read.batches);
+    if (read.kind !== "cold") return;
+    this.#step = { kind: "wait", untilMs: nowMs + this.#config.timings.requestTimeoutMs };
+    this.#readId = this.#config.nextReadId();
+    log.readCold(this.#readId, spec);
+  }
+
+  #takeLastBatch([last]: readonly Batch[]): void {
+    this.#step = last === undefined ? PROCEED : { kind: "refetch", batch: last.meta };
+  }
+}
