@@ -100,6 +100,8 @@ export function handleFetchResponse(core: RaftCore, from: NodeId, response: Fetc
   if (response.error === "NONE" && response.leaderEpoch === state.epoch)
     return applyFetchResponse(core, state, response, nowMs);
   if (response.leaderEpoch === state.epoch && response.leaderId === -1) return handleLeaderLoss(core, state, nowMs);
+  // A leader that cannot read an old batch may still serve the new ones from memory.
+  if (response.leaderEpoch === state.epoch && core.history.isRefetching) core.history.compare(undefined);
   state.fetchAtMs = nowMs + core.config.timings.retryBackoffMs;
 }
 

@@ -34,7 +34,7 @@ export class HistoryCheck {
     this.#log = log;
   }
 
-  /** Whether the fetch in flight is for the comparison. */
+  /** Whether a follower's fetches currently request the last batch. */
   get isRefetching(): boolean {
     return this.#step.kind === "refetch";
   }
@@ -54,14 +54,18 @@ export class HistoryCheck {
     return true;
   }
 
-  /** If the leader has another epoch there or no batch, the next fetch leads to a truncation or a snapshot. */
+  /** Throws if the histories conflict. Without a batch from the leader, only the usual divergence check applies. */
   compare(leaderBatch: Batch | undefined): void {
     const step = this.#step;
     this.#step = PROCEED;
-    if (step.kind !== "refetch" || leaderBatch?.meta.leaderEpoch !== step.batch.leaderEpoch) return;
+    if (step.kind !== "refetch" || leaderBatch === undefined) return;
     const { baseOffset, leaderEpoch, crc } = step.batch;
+    const { meta } = leaderBatch;
+    // A later epoch has replaced this batch, so a truncation follows. An earlier one conflicts, because an epoch starts
+    // at the same offset on all nodes. Only at offset 0 does a leader serve a fetch whose epoch it does not have.
+    if (meta.leaderEpoch > leaderEpoch || (meta.leaderEpoch < leaderEpoch && baseOffset === 0)) return;
     invariant(
-      leaderBatch.meta.baseOffset === baseOffset && leaderBatch.meta.crc === crc,
+      meta.leaderEpoch === leaderEpoch && meta.baseOffset === baseOffset && meta.crc === crc,
       `the leader has other records at offset ${baseOffset} of epoch ${leaderEpoch}: ${CONFLICT_ADVICE}`,
     );
   }

@@ -77,9 +77,26 @@ describe("following", () => {
   test.each([
     ["other records", leaderHas(2, "other")],
     ["other batch boundaries", leaderHas(1, "r")],
-  ])("R68 %s in the same epoch are a fatal error", (_name, response) => {
+    ["records of an earlier epoch", fetched({ epoch: 1, leaderId: 2, texts: [{ at: 2, epoch: 0, text: "r" }] })],
+  ])("R68 %s on the leader are a fatal error", (_name, response) => {
     const scripted = restarted();
     expect(() => scripted.respond(2, response)).toThrow(/offset 2 of epoch 1: committed records would be lost/);
+  });
+
+  test("R68 a node continues if the leader cannot read the batch", () => {
+    const scripted = restarted();
+    scripted.respond(2, fetched({ epoch: 1, leaderId: 2, error: "KAFKA_STORAGE_ERROR" }));
+    scripted.tick(100);
+    expect(scripted.lastSent("fetch")!.request).toMatchObject({ fetchOffset: 3 });
+  });
+
+  test("R68 an uncommitted first batch may be replaced by one of an earlier epoch", () => {
+    const scripted = new ScriptedNode().follow(2);
+    scripted.respond(2, fetched({ epoch: 2, leaderId: 2, texts: [{ at: 0, epoch: 2, text: "leader 2" }] }));
+    scripted.commit();
+    scripted.restart().request(begin({ leaderId: 3, epoch: 3 }), 3);
+    scripted.respond(3, fetched({ epoch: 3, leaderId: 3, texts: [{ at: 0, epoch: 1, text: "leader 3" }] }));
+    expect(scripted.lastSent("fetch")!.request).toMatchObject({ fetchOffset: 1, lastFetchedEpoch: 2 });
   });
 
   test("R68 the comparison is repeated after a failed fetch", () => {
