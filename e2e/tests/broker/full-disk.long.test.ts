@@ -212,8 +212,13 @@ describeWith(mountDisk(), "one broker's disk", ({ dir }) => {
     const progress = () => two.json<{ partitions: number; paused_for?: number[] }>("/reassignments");
     const status = async () => (await run(["status", "--data-dir", dataDir])).stdout;
     await two.fetch("/reassignments", json("POST", body));
-    await until("the problem", async () => (await status()).includes("is paused for lack of disk space"));
-    await follow(await status());
+    // Until the broker samples its free space again, the cancelled copy can pause this one briefly.
+    await until("the copy to use the space", () => freeMebibytes(dir) < 660);
+    const problem = await waitFor(async () => /is paused for lack of disk space.*/s.exec(await status())?.[0], {
+      what: "the problem",
+      timeoutMs: 90_000,
+    });
+    await follow(problem);
 
     await two.fetch("/reassignments", json("POST", body));
     await until("the pause", async () => (await progress()).paused_for?.includes(2));
