@@ -235,3 +235,20 @@ test.each(SEEDS)("R68 a voter stops if older copies of the others have reused it
   expect(() => start({ 1: "own" })).toThrow(/^node 1: .*committed records would be lost/);
   expect(metadataLog(1).logEndOffset).toBe(logEndOffset);
 });
+
+test.each(SEEDS)("DG35 a rebuilt node that yields to older copies says how to keep its data (seed %i)", (seed) => {
+  const { cluster, admin, disk, kill, write, rebuilt, start, stopped, state } = setUp(seed, { added: [] });
+  kill(1, 2, 3);
+  const older = { 2: disk(2), 3: disk(3) };
+  start({ 1: "own", 2: "own", 3: "own" });
+  admin.createTopic("newer", [[1, 2, 3]]);
+  write("b", "newer");
+  kill(1, 2, 3);
+  start(older);
+  for (let count = 0; count < 5; count++) new AdminClient(cluster, 2).createTopic(`other-${count}`, [[2]]);
+  start({ 1: rebuilt(1, "recover") });
+  expect(cluster.fatalErrors.get(1)).toMatch(/stays out.*move the other voters' log directories away/);
+  kill(2, 3);
+  start({ 1: "own", 2: "empty", 3: "empty" });
+  expect([stopped(), state("newer")]).toEqual([[], ["b", 3]]);
+});

@@ -94,7 +94,8 @@ export async function recover(given: string, options: RecoverOptions): Promise<v
       config === null
         ? `Start it with: ${commandFor("up", path)}`
         : "Start this node first, and then all the others: with their log directories where those survive, and " +
-          "otherwise with empty ones. It serves once every voter runs.";
+          "otherwise with empty ones. Do not put back a directory that you moved away. " +
+          "The cluster serves once every voter runs.";
     print({ event: "done", dir: path }, `The cluster is rebuilt. ${next}\n${CLIENT_STEPS}\n`, process.stdout);
   } catch (error) {
     fail(`Cannot ${rejoin ? "rejoin" : "rebuild"} from ${path}: ${errorMessageOf(error).replace(/\.$/, "")}.`);

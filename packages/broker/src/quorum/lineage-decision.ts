@@ -78,7 +78,11 @@ export function conflictMessage(nodeId: NodeId, { own, peers }: LineageFacts, ot
     ? `To rejoin them with its partition logs, run \`${recover} --rejoin\`, and start it again`
     : `To give up its records and join them, run \`${recover} --rejoin --accept-loss\`, and start it again`;
   if (own.isUnused && keepsLogs(own, other))
-    return `node ${nodeId} was ${originOf(own)}, but ${voters} have the cluster's data, so it stays out. ${rejoin}`;
+    return (
+      `node ${nodeId} was ${originOf(own)}, but ${voters} have the cluster's data, so it stays out. ${rejoin}; ` +
+      "topics that only this node knows are then not served. To continue from this node's data instead, and give " +
+      "up theirs, stop all nodes, move the other voters' log directories away, and start all nodes"
+    );
   const reason =
     other.generation > own.generation
       ? `the cluster was ${originOf(other)} without the data of node ${nodeId}, and ${voters} continue from there`
