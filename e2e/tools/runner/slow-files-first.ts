@@ -20,6 +20,7 @@ const SLOW_FILES = [
   "client-contract",
   "librdkafka-suite",
   "rolling-upgrade",
+  "npm-versions",
   "lab",
   "compare-sql-history",
   "queue-failures",
