@@ -2,7 +2,7 @@
  * The follower: fetches from the leader, truncates where the logs diverge, and appends. A voter sends its next fetch
  * only after all of that is on disk (KAFKA-13884). A node that knows no leader queries the voters in rotation.
  */
-import { type BatchMeta, invariant, type NodeId, Offset, ZERO_UUID } from "@vitrine/core";
+import { type BatchMetadata, invariant, type NodeId, Offset, ZERO_UUID } from "@vitrine/core";
 import { startPreVote, startVote } from "./election.ts";
 import { CONFLICT_ADVICE } from "./history-check.ts";
 import type { BeginQuorumEpochRequest, EndQuorumEpochRequest, FetchResponse } from "./messages.ts";
@@ -58,7 +58,7 @@ export function tickUnattached(core: RaftCore, state: Unattached, nowMs: number)
 }
 
 /** Fetches from the log end offset, or only the batch `again`, which this node already has. */
-function sendFetch(core: RaftCore, to: NodeId, maxWaitMs: number, again?: BatchMeta): void {
+function sendFetch(core: RaftCore, to: NodeId, maxWaitMs: number, again?: BatchMetadata): void {
   const { config, log } = core;
   const request = {
     type: "fetch" as const,

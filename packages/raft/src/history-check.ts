@@ -2,7 +2,7 @@
  * Compares a starting node's last batch with the leader's (R68). Raft assumes that an epoch and an offset identify a
  * record. That fails if a majority has run on older copies of its directories, because it elects the same epochs again.
  */
-import { type BatchMeta, invariant, Offset } from "@vitrine/core";
+import { type BatchMetadata, invariant, Offset } from "@vitrine/core";
 import type { Batch, PartitionLog } from "@vitrine/storage/log";
 import type { RaftConfig } from "./config.ts";
 
@@ -16,7 +16,7 @@ export type HistoryStep =
   /** The last batch is being read from the disk. */
   | { readonly kind: "wait"; readonly untilMs: number }
   /** Fetch this batch from the leader, and pass the result to `compare`. */
-  | { readonly kind: "refetch"; readonly batch: BatchMeta }
+  | { readonly kind: "refetch"; readonly batch: BatchMetadata }
   | { readonly kind: "proceed" };
 
 const PROCEED: HistoryStep = { kind: "proceed" };
