@@ -6,44 +6,18 @@
  * The driver calls `step` for every event and `propose` for records. It calls `drainEffects` once at the end of the
  * turn, before or after it submits the store's writes, and sends a tick at `nextDeadlineMs`.
  */
-import { type ErrorName, invariant, type NodeId, Offset, unreachable, type Uuid } from "@vitrine/core";
+import { type ErrorName, invariant, type NodeId, Offset, type Uuid } from "@vitrine/core";
 import type { Batch, LogStore, PartitionLog } from "@vitrine/storage/log";
 import type { RaftConfig } from "./config.ts";
-import {
-  handleVoteRequest,
-  handleVoteResponse,
-  voterReconnected,
-  startPreVote,
-  tickElection,
-  voteRequestFailed,
-} from "./election.ts";
 import { deadlineOf } from "./deadline.ts";
-import type { RaftEffect, RaftEvent, SendFailure } from "./events.ts";
-import { completeParkedFetches, finishColdRead, rejectFetch, serveFetch } from "./fetch-service.ts";
-import {
-  fetchFailed,
-  handleBeginQuorumEpoch,
-  handleEndQuorumEpoch,
-  handleFetchResponse,
-  handleLeaderLoss,
-  tickFollower,
-  tickUnattached,
-} from "./follower.ts";
-import {
-  advanceHighWatermark,
-  checkBatch,
-  announceLeadership,
-  quorumLostAtMs,
-  resign,
-  retryEndQuorumEpoch,
-  tickLeader,
-} from "./leader.ts";
-import type { FetchRequest, FetchSnapshotRequest, RaftRequest, RaftResponse } from "./messages.ts";
+import { dispatch, tick } from "./dispatch.ts";
+import type { RaftEffect, RaftEvent } from "./events.ts";
+import { completeParkedFetches } from "./fetch-service.ts";
+import { advanceHighWatermark, checkBatch, quorumLostAtMs, resign } from "./leader.ts";
 import type { QuorumState } from "./quorum-state.ts";
 import { RaftCore } from "./raft-core.ts";
 import { discardFrom } from "./recovery.ts";
-import { handleSnapshotResponse, moveLogStart, rejectFetchSnapshot, serveSnapshot } from "./snapshots.ts";
-import { observeEpoch } from "./transitions.ts";
+import { moveLogStart } from "./snapshots.ts";
 
 export type RaftRole = QuorumState["role"];
 
@@ -99,8 +73,8 @@ export class Raft {
     const core = this.#core;
     if (core.failed) return;
     this.#nowMs = Math.max(this.#nowMs, nowMs);
-    this.#dispatch(event, this.#nowMs);
-    this.#tick(this.#nowMs);
+    dispatch(core, event, this.#nowMs);
+    tick(core, this.#nowMs);
   }
 
   /**
@@ -241,161 +215,6 @@ export class Raft {
   get awaitsDisk(): boolean {
     return this.#core.awaitsDisk;
   }
-
-  #tick(nowMs: number): void {
-    const core = this.#core;
-    if (core.failed) return;
-    const { state } = core;
-    switch (state.role) {
-      case "unattached":
-        return tickUnattached(core, state, nowMs);
-      case "prospective":
-      case "candidate":
-        return tickElection(core, state, nowMs);
-      case "leader":
-        advanceHighWatermark(core);
-        return tickLeader(core, nowMs);
-      case "resigned":
-        if (nowMs >= state.electionAtMs) startPreVote(core, nowMs);
-        return;
-      case "follower":
-        return tickFollower(core, state, nowMs);
-      default:
-        return unreachable(state);
-    }
-  }
-
-  #dispatch(event: RaftEvent, nowMs: number): void {
-    const core = this.#core;
-    switch (event.type) {
-      case "request":
-        return this.#handleRequest(event.replyTo, event.request, nowMs);
-      case "response":
-        return this.#handleResponse(event.from, event.requestId, event.response, nowMs);
-      case "requestFailed":
-        return this.#handleFailure(event.to, event.requestId, event.reason, nowMs);
-      case "read":
-      case "readFailed": {
-        const batches = event.type === "read" ? event.batches : [];
-        if (core.history.onRead(event.id, batches) && core.state.role === "follower") core.state.fetchAtMs = nowMs;
-        return finishColdRead(core, event.id, event.type === "read" ? { batches } : { error: event.error });
-      }
-      case "peerRefused":
-        return this.#onConnectionRefused(event.nodeId, nowMs);
-      case "peerConnected":
-        return this.#onConnected(event.nodeId, nowMs);
-      case "storeFailed":
-        if (core.state.role === "leader") resign(core, nowMs);
-        core.failed = true;
-        return;
-      case "disk":
-        core.disk = event.disk;
-        return;
-      case "committed":
-      case "tick":
-        return;
-      default:
-        return unreachable(event);
-    }
-  }
-
-  #handleRequest(replyTo: unknown, request: RaftRequest, nowMs: number): void {
-    const core = this.#core;
-    core.connectionRefusedAtMs.delete(senderOf(request));
-    switch (request.type) {
-      case "vote":
-        return handleVoteRequest(core, replyTo, request, nowMs);
-      case "beginQuorumEpoch":
-        return handleBeginQuorumEpoch(core, replyTo, request, nowMs);
-      case "endQuorumEpoch":
-        return handleEndQuorumEpoch(core, replyTo, request, nowMs);
-      case "fetch": {
-        const error = this.#checkFetch(request, nowMs);
-        if (error !== null) return rejectFetch(core, replyTo, error);
-        if (core.state.role === "leader") serveFetch(core, core.state, { replyTo, request }, nowMs);
-        return;
-      }
-      case "fetchSnapshot": {
-        const error = this.#checkFetch(request, nowMs);
-        if (error !== null) return rejectFetchSnapshot(core, replyTo, request, error);
-        if (core.state.role === "leader") serveSnapshot(core, core.state, { replyTo, request }, nowMs);
-        return;
-      }
-      default:
-        return unreachable(request);
-    }
-  }
-
-  /** Validates the cluster id, epoch and leadership for Fetch and FetchSnapshot. Returns null if they are valid. */
-  #checkFetch(request: FetchRequest | FetchSnapshotRequest, nowMs: number): ErrorName | null {
-    const core = this.#core;
-    if (core.isOtherCluster(request)) return "INCONSISTENT_CLUSTER_ID";
-    if (request.currentLeaderEpoch > core.epoch) {
-      observeEpoch(core, { epoch: request.currentLeaderEpoch, leaderId: -1 }, nowMs);
-      return "UNKNOWN_LEADER_EPOCH";
-    }
-    if (core.state.role !== "leader") return "NOT_LEADER_OR_FOLLOWER";
-    if (request.currentLeaderEpoch !== -1 && request.currentLeaderEpoch < core.epoch) return "FENCED_LEADER_EPOCH";
-    return null;
-  }
-
-  #handleResponse(from: NodeId, requestId: number, response: RaftResponse, nowMs: number): void {
-    const core = this.#core;
-    core.connectionRefusedAtMs.delete(from);
-    const sent = core.inFlight.close(requestId, from, response.type);
-    if (!sent) return;
-    if (response.leaderEpoch >= 0) core.recovery?.pendingVoters.delete(from);
-    switch (response.type) {
-      case "vote":
-        return handleVoteResponse(core, { from, response, sentInEpoch: sent.epoch }, nowMs);
-      case "beginQuorumEpoch":
-      case "endQuorumEpoch":
-        return observeEpoch(core, { epoch: response.leaderEpoch, leaderId: response.leaderId }, nowMs);
-      case "fetch":
-        return handleFetchResponse(core, from, response, nowMs);
-      case "fetchSnapshot":
-        return handleSnapshotResponse(core, response, nowMs);
-      default:
-        return unreachable(response);
-    }
-  }
-
-  #handleFailure(to: NodeId, requestId: number, reason: SendFailure, nowMs: number): void {
-    const core = this.#core;
-    const sent = core.inFlight.fail(requestId, to);
-    if (reason === "refused") this.#onConnectionRefused(to, nowMs);
-    if (!sent) return;
-    if (sent.type === "vote") voteRequestFailed(core, to, reason === "refused", nowMs);
-    if (sent.type === "endQuorumEpoch" && reason !== "refused") retryEndQuorumEpoch(core, to);
-    const { state } = core;
-    if (state.role === "follower" && (sent.type === "fetch" || sent.type === "fetchSnapshot"))
-      fetchFailed(core, state, nowMs);
-  }
-
-  #onConnectionRefused(nodeId: NodeId, nowMs: number): void {
-    const core = this.#core;
-    core.connectionRefusedAtMs.set(nodeId, nowMs);
-    const { state } = core;
-    if (state.role === "follower" && state.leaderId === nodeId) handleLeaderLoss(core, state, nowMs);
-    else voteRequestFailed(core, nodeId, true, nowMs);
-  }
-
-  #onConnected(nodeId: NodeId, nowMs: number): void {
-    const core = this.#core;
-    core.connectionRefusedAtMs.delete(nodeId);
-    voterReconnected(core, nodeId);
-    announceLeadership(core, nodeId);
-    const { state } = core;
-    if (state.role !== "unattached" || !core.config.voters.includes(nodeId)) return;
-    state.discoverAtMs = nowMs;
-    if (!core.isVoter) return;
-    // Speeds up cluster startup by shortening the backoff of an election that failed before the other voters were up.
-    if (core.votedId === -1 || core.votedId === core.selfId)
-      state.electionAtMs = Math.min(
-        state.electionAtMs,
-        nowMs + core.staggerMs(-1) + core.config.timings.retryBackoffMs,
-      );
-  }
 }
 
 /** A restarted follower resumes following its leader. A restarted leader never resumes leadership (KAFKA-10527). */
@@ -419,19 +238,4 @@ function initialState(config: RaftConfig, store: LogStore, nowMs: number): Quoru
   const rank = [...config.voters].sort((a, b) => a - b).indexOf(config.nodeId);
   const electionAtMs = isVoter ? nowMs + rank * config.timings.electionStaggerMs : Number.POSITIVE_INFINITY;
   return { role: "unattached", epoch, electionAtMs, discoverAtMs: nowMs };
-}
-
-function senderOf(request: RaftRequest): NodeId {
-  switch (request.type) {
-    case "vote":
-      return request.candidateId;
-    case "beginQuorumEpoch":
-    case "endQuorumEpoch":
-      return request.leaderId;
-    case "fetch":
-    case "fetchSnapshot":
-      return request.replicaId;
-    default:
-      return unreachable(request);
-  }
 }
