@@ -215,6 +215,14 @@ export interface StatementText {
   readonly at: Position;
 }
 
+export function isQuery({ text }: Pick<StatementText, "text">): boolean {
+  return /^[(\s]*(?:SELECT|WITH|PRINT|FROM|PIVOT)\b/i.test(text);
+}
+
+export function isReadOnly(text: string): boolean {
+  return isQuery({ text }) || /^[(\s]*(?:SHOW|LIST|DESCRIBE|EXPLAIN|ASSERT)\b/i.test(text);
+}
+
 /** What earlier statements have defined. A script is therefore parsed one statement at a time. */
 export interface ParseContext {
   /** For `${name}`. */

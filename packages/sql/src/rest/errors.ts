@@ -3,6 +3,7 @@ import { httpProblem, type Problem } from "@vitrine/api";
 import { errorMessageOf } from "@vitrine/core";
 import type { FastifyReply } from "fastify";
 import { ERROR_CODES, SqlError } from "../language/errors.ts";
+import { isReadOnly } from "../language/statement.ts";
 import type { Entity } from "./entities.ts";
 
 /** A statement of a script failed after the statements of `entities` had succeeded. */
@@ -52,7 +53,7 @@ export function problemOf(error: SqlError): Problem {
   const status = statusOf(error);
   const isStatement = error instanceof StatementError;
   const hasChanged = isStatement && error.entities.some((entity) => CHANGES.has(entity["@type"]));
-  const mayHaveChanged = isStatement && status >= 500 && !READS_ONLY.test(error.statementText);
+  const mayHaveChanged = isStatement && status >= 500 && !isReadOnly(error.statementText);
   return httpProblem({
     status,
     slug: `sql-${words.replaceAll(" ", "-")}`,
@@ -65,7 +66,6 @@ export function problemOf(error: SqlError): Problem {
 }
 
 const CHANGES: ReadonlySet<string> = new Set(["currentStatus", "inserted", "connector_info", "drop_connector"]);
-const READS_ONLY = /^[(\s]*(?:SELECT|WITH|PRINT|FROM|PIVOT|SHOW|LIST|DESCRIBE|EXPLAIN|ASSERT)\b/i;
 
 /** As bytes, because Fastify would add a charset to the type of a string. */
 export function sendJson(reply: FastifyReply, body: unknown, type = "application/json"): FastifyReply {

@@ -12,10 +12,6 @@ import { StatementError, toSqlError } from "./errors.ts";
 /** Limits the results of one script, as JSON. */
 const RESULT_CHARS_MAX = 32 * 1024 * 1024;
 
-export function isQuery({ text }: StatementText): boolean {
-  return /^[(\s]*(?:SELECT|WITH|PRINT|FROM|PIVOT)\b/i.test(text);
-}
-
 export class ScriptRun {
   /** The results so far. */
   readonly entities: Entity[] = [];

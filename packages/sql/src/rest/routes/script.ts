@@ -3,7 +3,7 @@ import { closest } from "@vitrine/core";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { SqlError } from "../../language/errors.ts";
 import { splitScript } from "../../language/parse.ts";
-import type { StatementText } from "../../language/statement.ts";
+import { isQuery, type StatementText } from "../../language/statement.ts";
 import type { Session } from "../../server/caller.ts";
 import type { RestContext } from "../context.ts";
 import { badRequest, problemOf, sendJson, toSqlError } from "../errors.ts";
@@ -11,7 +11,7 @@ import { negotiate } from "../media-types.ts";
 import { configureSession, parseFields, readText, requiredText } from "../request-body.ts";
 import { ResponseStream } from "../response-stream.ts";
 import { sendResult } from "../result-encoding.ts";
-import { isQuery, ScriptRun } from "../run-script.ts";
+import { ScriptRun } from "../run-script.ts";
 import { csvEncoding, ndjsonEncoding, SSE_STREAM, sseEncoding, sseEvent } from "../sql-encodings.ts";
 import { startQuery } from "../start-query.ts";
 

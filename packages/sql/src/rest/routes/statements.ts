@@ -3,12 +3,13 @@ import { objectOf } from "@vitrine/core";
 import type { FastifyInstance } from "fastify";
 import { SqlError } from "../../language/errors.ts";
 import { splitScript } from "../../language/parse.ts";
+import { isQuery } from "../../language/statement.ts";
 import type { RestContext } from "../context.ts";
 import { commandStatusOf } from "../entities.ts";
 import { badRequest, StatementError, toSqlError } from "../errors.ts";
 import { sendKsqlJson } from "../media-types.ts";
 import { awaitSequenceNumber, configureSession, parseFields, readText, requiredText } from "../request-body.ts";
-import { isQuery, ScriptRun } from "../run-script.ts";
+import { ScriptRun } from "../run-script.ts";
 
 export function statementRoutes(app: FastifyInstance, context: RestContext): void {
   const { service, sessions } = context;
