@@ -75,5 +75,7 @@ export type RaftEffect =
    * on a leader (KAFKA-12958).
    */
   | { readonly type: "snapshotInstalled"; readonly endOffset: Offset; readonly epoch: number }
+  /** This node follows a leader although one of them could not provide the last batch for a comparison (R68). */
+  | { readonly type: "comparisonSkipped"; readonly endOffset: Offset }
   /** Uncommitted records at and above `offset` were removed. */
   | { readonly type: "truncated"; readonly offset: Offset };

@@ -137,6 +137,7 @@ function applyFetchResponse(core: RaftCore, state: Follower, response: FetchResp
   } else if (response.divergingEpoch) {
     truncateToEpoch(core, response.divergingEpoch);
   } else {
+    if (core.history.isUnconfirmed) core.emit({ type: "comparisonSkipped", endOffset: core.log.logEndOffset });
     core.history.finish();
     appendAll(core, response);
     followHighWatermark(core, response.highWatermark);

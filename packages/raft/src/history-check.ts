@@ -28,6 +28,7 @@ export class HistoryCheck {
   /** The log end offset to which `#step` applies. */
   #endOffset = -1;
   #readId: number | null = null;
+  #needsComparison = false;
   #isFinished = false;
 
   constructor(config: RaftConfig, log: PartitionLog) {
@@ -38,6 +39,11 @@ export class HistoryCheck {
   /** Whether a follower's fetches currently request the last batch. */
   get isRefetching(): boolean {
     return this.#step.kind === "refetch";
+  }
+
+  /** Whether the check is unfinished, and the last batch is not known to match the leader's. */
+  get isUnconfirmed(): boolean {
+    return this.#needsComparison && !this.#isFinished;
   }
 
   /** Call it before each fetch from the leader. After a truncation, it starts again with the new last batch. */
@@ -69,6 +75,7 @@ export class HistoryCheck {
       meta.leaderEpoch === leaderEpoch && meta.baseOffset === baseOffset && meta.crc === crc,
       `the leader has other records at offset ${baseOffset} of epoch ${leaderEpoch}: ${CONFLICT_ADVICE}`,
     );
+    this.#needsComparison = false;
   }
 
   /** This node leads, or the leader has accepted its log. */
@@ -80,7 +87,8 @@ export class HistoryCheck {
     const log = this.#log;
     this.#endOffset = log.logEndOffset;
     this.#step = PROCEED;
-    if (log.logEndOffset === log.logStartOffset) return;
+    this.#needsComparison = log.logEndOffset > log.logStartOffset;
+    if (!this.#needsComparison) return;
     const spec = { from: Offset(log.logEndOffset - 1), upTo: log.logEndOffset, maxBytes: 1 };
     const read = log.readTail(spec);
     if (read.kind === "batches") this.#takeLastBatch(read.batches);

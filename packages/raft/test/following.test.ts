@@ -64,6 +64,8 @@ describe("following", () => {
   }
   const leaderHas = (at: number, text: string) =>
     fetched({ epoch: 1, leaderId: 2, texts: [{ at, epoch: 1, text }], highWatermark: 3 });
+  const skippedComparisons = ({ wire }: ScriptedNode) =>
+    wire.effects.filter(({ type }) => type === "comparisonSkipped");
 
   test("R68 a restarted node continues if the leader has its last batch, and compares only once", () => {
     const scripted = restarted();
@@ -72,6 +74,7 @@ describe("following", () => {
     scripted.respond(2, leaderHas(3, "next"));
     scripted.commit();
     expect(scripted.lastSent("fetch")!.request).toMatchObject({ fetchOffset: 4 });
+    expect(skippedComparisons(scripted)).toEqual([]);
   });
 
   test.each([
@@ -83,11 +86,16 @@ describe("following", () => {
     expect(() => scripted.respond(2, response)).toThrow(/offset 2 of epoch 1: committed records would be lost/);
   });
 
-  test("R68 a node continues if the leader cannot read the batch", () => {
+  test("R68 a node continues if the leader cannot read the batch, and reports that once", () => {
     const scripted = restarted();
     scripted.respond(2, fetched({ epoch: 1, leaderId: 2, error: "KAFKA_STORAGE_ERROR" }));
     scripted.tick(100);
     expect(scripted.lastSent("fetch")!.request).toMatchObject({ fetchOffset: 3 });
+    for (const offset of [3, 4]) {
+      scripted.respond(2, leaderHas(offset, "next"));
+      scripted.commit();
+    }
+    expect(skippedComparisons(scripted)).toEqual([{ type: "comparisonSkipped", endOffset: 3 }]);
   });
 
   test("R68 an uncommitted first batch may be replaced by one of an earlier epoch", () => {

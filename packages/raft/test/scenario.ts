@@ -68,6 +68,8 @@ export class Scenario implements Wire {
         return this.#print(`${node.id} high watermark ${effect.offset}`);
       case "snapshotInstalled":
         return this.#print(`${node.id} installs snapshot ${effect.endOffset}@${effect.epoch}`);
+      case "comparisonSkipped":
+        return this.#print(`${node.id} skips the comparison before ${effect.endOffset}`);
       case "truncated":
         return this.#print(`${node.id} truncates to ${effect.offset}`);
       case "send":

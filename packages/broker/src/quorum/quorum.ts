@@ -201,6 +201,13 @@ export class Quorum {
       case "snapshotInstalled":
         this.#listener.onSnapshotInstalled();
         return;
+      case "comparisonSkipped":
+        runtime.logger(
+          "warn",
+          `could not compare the metadata before offset ${effect.endOffset} with the leader's. This is harmless ` +
+            "unless most voters run on older copies of their directories; then see Recovery in the manual",
+        );
+        return;
       case "truncated":
         runtime.logger(
           "warn",
