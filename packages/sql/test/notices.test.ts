@@ -1,5 +1,5 @@
 /** Notices about silently wrong results, whose advice is followed literally. */
-import { Admin } from "@vitrine/kafka-client";
+import { Admin, Producer } from "@vitrine/kafka-client";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { type OneBroker, startBroker } from "../../connect/test/one-broker.ts";
 import type { Notice } from "../src/queries/query-result.ts";
@@ -131,6 +131,36 @@ test("counts of skipped records are exact on every server, and after restarts an
   const offsets = await new Admin(cluster.engine).fetchOffsets((await third.client.queries())[0]!.applicationId!);
   const { metadata } = offsets.find(({ topic }) => topic === "views")!;
   for (const name of ["~subtopology", "~#unreadable", "~#drop:null_key"]) expect(metadata).toContain(`["${name}",`);
+});
+
+test("SY8 results from a table with a key in several partitions are doubtful, also after a restart", async () => {
+  const first = startService(cluster.engine, "misplaced");
+  const tablesOf = (name: string) => `${EARLIEST} CREATE TABLE ${name} (k STRING PRIMARY KEY, n INT) ${on(name)}
+    CREATE TABLE ${name}_copy AS SELECT * FROM ${name};
+    CREATE TABLE ${name}_sum AS SELECT k, SUM(n) FROM ${name} GROUP BY k;`;
+  const doubtsOf = async (client: Client, table: string) => {
+    const result = await client.query(`SELECT * FROM ${table}`);
+    result.close();
+    return result.upstream?.message;
+  };
+  await first.client.run(tablesOf("stock"));
+  const startMs = Date.now() - 3;
+  await new Producer(cluster.engine).produceAll(
+    [0, 1, 2].map((n) => ({ topic: "stock", partition: n, key: "a", value: `{"n":${n}}`, timestampMs: startMs + n })),
+  );
+  const results = ["stock_copy", "stock_sum"];
+  for (const table of results)
+    await until(async () => expect(await doubtsOf(first.client, table)).toContain("current rows to a new topic"));
+  await first.service.close();
+
+  const { client } = startService(cluster.engine, "misplaced");
+  for (const table of results) expect(await doubtsOf(client, table)).toContain("had keys in the wrong partition");
+  expect(await client.rows("SELECT * FROM stock")).toEqual([["a", 2]]);
+  await client.run(`${tablesOf("moved")} INSERT INTO moved VALUES ('a', 2);`);
+  for (const table of ["moved_copy", "moved_sum"]) {
+    await until(async () => expect(await client.rows(`SELECT * FROM ${table}`)).toEqual([["a", 2]]));
+    expect(await doubtsOf(client, table)).toBeUndefined();
+  }
 });
 
 test("a command for DuckDB never has a control character from a column's name (XL9)", async () => {

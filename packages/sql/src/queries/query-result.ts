@@ -57,6 +57,7 @@ export function isDoubt({ reason }: Pick<Notice, "reason">): boolean {
     "dates_as_text",
     "newer_row",
     "nothing_joined",
+    "misplaced_key",
     "expired_windows",
     "missing_year",
     "upstream",

@@ -9,7 +9,7 @@ import { withoutBlocking } from "../formats/registry-access.ts";
 import { readingForTopics } from "../formats/registry/record-schema.ts";
 import { sourcesOf, topicsOfPlan } from "../planner/sources.ts";
 import type { Notice } from "../queries/query-result.ts";
-import { QueryNotices, withClockAdvice } from "../topology/notices.ts";
+import { misplacedKeyNotices, QueryNotices, withClockAdvice } from "../topology/notices.ts";
 import { accessOfPlan, missingAccess } from "./authorization.ts";
 import type { Properties } from "./properties.ts";
 import { createApplication, type ApplicationHost, futureMaxMsOf } from "./query-application.ts";
@@ -89,8 +89,7 @@ export class QueryRunner {
     const { sink } = this.#query.definition.plan;
     const totals = this.#totals.sum(tasks);
     const notices = this.#notices.list(operators, totals).map((notice) => withClockAdvice(notice, aheadMs, sink));
-    if (misplacedKeys.length === 0) return notices;
-    return [...notices, { reason: "misplaced_key", message: misplacedKeys.join(". "), count: misplacedKeys.length }];
+    return [...notices, ...misplacedKeyNotices(misplacedKeys, totals)];
   }
 
   /** Makes the notices include other servers and earlier runs. Never rejects. */

@@ -107,6 +107,16 @@ export function newerRowNotices(operators: readonly Pick<OperatorMetrics, "newer
   return count === 0 ? [] : [{ reason: "newer_row", message, count }];
 }
 
+/** `warnings` are this run's, one per topic. The results stay wrong after a restart, so the notice stays too. */
+export function misplacedKeyNotices(warnings: readonly string[], totals: Totals): Notice[] {
+  const reason = "misplaced_key";
+  if (warnings.length > 0) return [{ reason, message: `${warnings.join(". ")}.`, count: warnings.length }];
+  const message =
+    "A source topic had keys in the wrong partition, so rows can be missing, outdated or counted twice. " +
+    'The SQL server\'s log names the topic. See "Keys in the wrong partition" in the manual.';
+  return totals.has(reason) ? [{ reason, message, count: null }] : [];
+}
+
 type Counters = ReadonlyMap<string, OperatorMetrics>;
 
 function streamJoinNotice({ id, type, within }: StepOf<"join">, counters: Counters): Notice | null {

@@ -8,7 +8,7 @@ import { Sink } from "./sink.ts";
 import type { TaskStore } from "./state.ts";
 import type { TaskHost } from "./task-host.ts";
 import { TaskState } from "./task-state.ts";
-import { enterTask, SUBTOPOLOGY_KEY } from "./task-totals.ts";
+import { enterTask, SUBTOPOLOGY_KEY, taskCounter } from "./task-totals.ts";
 import { LeadLimit } from "../watermarks/lead-limit.ts";
 import { ACCEPTED_KEY, HISTORY_KEY, LATEST_KEY, SEEN_KEY, WATERMARK_KEY } from "../watermarks/marks.ts";
 import { readOrder } from "../watermarks/record-order.ts";
@@ -62,6 +62,12 @@ export class Task {
 
   get stores(): ReadonlyMap<string, TaskStore> {
     return this.#state.stores;
+  }
+
+  /** Adds one to a total of a started task, for an event outside its operators. */
+  count(name: string): void {
+    enterTask(this.#state.metadata);
+    taskCounter(name)();
   }
 
   /** The latest time that a clock is known to have shown, even if it was set back since (SU23). */

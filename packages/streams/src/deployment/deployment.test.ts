@@ -92,5 +92,8 @@ test("SY8: keys are reported once per topic, unless one partitioner explains all
   expect(warnings(join, { b: librdkafka, a: java })).toEqual([expect.stringMatching(/^topic b .*murmur2_random/)]);
   expect(warnings(count(["a"]), { a: beforeGrowth })).toEqual([expect.stringContaining("Partitions were added")]);
   for (const same of [java, librdkafka]) expect(warnings(join, { a: same, b: same })).toEqual([]);
+  const copy: Define = (builder) => builder.table("a").toStream().to("b");
+  expect(warnings(copy, { a: beforeGrowth })).toEqual([expect.stringContaining("only the current rows")]);
+  for (const one of [java, librdkafka]) expect(warnings(copy, { a: one })).toEqual([]);
   expect(warnings(regrouped, { a: beforeGrowth })).toEqual([]);
 });

@@ -17,6 +17,7 @@ interface Batch {
 
 interface Source {
   readonly serde: Serde<unknown>;
+  readonly isTable: boolean;
   /** The topics that must be partitioned alike, this one included. */
   readonly peers: readonly string[];
   /** Whether librdkafka's default partitioner explains every sampled key. */
@@ -35,11 +36,13 @@ export class KeyPlacement {
       const inTask = nodes.filter(({ kind }) => kind !== "sink");
       const stateful = nodes.filter((node) => node.kind === "processor" && node.stores.length > 0);
       const groups = [...copartitionGroups, ...stateful.map((node) => topicsUpstreamOf([node], inTask))];
-      for (const { topics, key: serde } of nodes.filter((node) => node.kind === "source"))
+      for (const { topics, key: serde, isTable } of nodes.filter((node) => node.kind === "source"))
         for (const topic of topics) {
           const peers = [...new Set(groups.filter((group) => group.includes(topic)).flat())];
+          // Even without a store, a table needs each key's changes in order, and only a partition has an order.
+          if (isTable && peers.length === 0) peers.push(topic);
           if (peers.length > 0 && !repartitionTopics.has(topic))
-            this.#sources.set(topic, { serde, peers, isCrc32: true, example: null });
+            this.#sources.set(topic, { serde, isTable, peers, isCrc32: true, example: null });
         }
     }
   }
@@ -66,16 +69,27 @@ export class KeyPlacement {
     const source = this.#sources.get(topic);
     if (source === undefined || source.example === null || this.warnings.has(topic)) return null;
     if (source.peers.every((peer) => this.#sources.get(peer)?.isCrc32)) return null;
-    const fix = source.isCrc32
-      ? "Its keys match librdkafka's default partitioner; write it again with partitioner=murmur2_random"
-      : "Partitions were added, or a producer has another partitioner; unless all use the same custom one, " +
-        "copy its records to a new topic";
     const warning =
       `topic ${topic} has keys in the wrong partition, so joins can miss rows and aggregates can be split: ` +
-      `${source.example}. ${fix}, or repartition it before the first stateful operator`;
+      `${source.example}. ${adviceFor(source)}`;
     this.warnings.set(topic, warning);
     return warning;
   }
+}
+
+function adviceFor({ isCrc32, isTable }: Source): string {
+  const orRepartition = "or repartition it before the first stateful operator";
+  if (isCrc32)
+    return (
+      "Its keys match librdkafka's default partitioner; " +
+      `write it again with partitioner=murmur2_random, ${orRepartition}`
+    );
+  const cause = "Partitions were added, or a producer has another partitioner; unless all use the same custom one";
+  // Copying or repartitioning all records would interleave a key's partitions in any order.
+  return isTable
+    ? `${cause}, an old row or tombstone can replace a newer row. Write only the current rows to a new topic, ` +
+        "and give its producers one partitioner (librdkafka: partitioner=murmur2_random)"
+    : `${cause}, copy its records to a new topic, ${orRepartition}`;
 }
 
 function hashedPart(serde: Serde<unknown>, key: Uint8Array): Uint8Array {

@@ -157,7 +157,7 @@ export class TaskRunner {
     for (const batch of batches) {
       const local = this.#runningTaskOf(batch);
       if (local === undefined) continue;
-      this.#checkKeys(batch);
+      this.#checkKeys(local, batch);
       if (batch.reset === null) local.inputs.get(batch.topic)!.queue.add(batch.records, batch.next.offset);
       else this.#onReset(consumer, local, batch);
     }
@@ -176,9 +176,12 @@ export class TaskRunner {
     return batches.length > 0 || hasCaughtUp;
   }
 
-  #checkKeys(batch: ConsumerBatch<BinaryString>): void {
+  #checkKeys({ task }: LocalTask, batch: ConsumerBatch<BinaryString>): void {
     const partitionCount = this.#parts.group.layout.partitionCounts.get(batch.topic)!;
-    for (const warning of this.#context.status.keyPlacement.check(batch, partitionCount)) this.#report(warning);
+    for (const warning of this.#context.status.keyPlacement.check(batch, partitionCount)) {
+      this.#report(warning);
+      task.count("misplaced_key");
+    }
   }
 
   #runningTaskOf(at: { readonly topic: string; readonly partition: number }): LocalTask | undefined {
