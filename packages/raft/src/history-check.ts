@@ -8,9 +8,10 @@ import type { RaftConfig } from "./config.ts";
 
 export const CONFLICT_ADVICE =
   "committed records would be lost. " +
-  "The other voters run on lost or older directories, and this node has newer data. To keep it, stop all nodes, " +
-  "move the other voters' log directories away permanently, and run `vitrine recover` with the path of this " +
-  "node's host directory or configuration file. To give it up, move this node's log directory away";
+  "The other voters run on lost or older directories, and this node has newer data. To keep it, and discard what " +
+  "they have written since, stop all nodes, move the other voters' log directories away permanently, and run " +
+  "`vitrine recover` with the path of this node's host directory or configuration file. To give it up, move this " +
+  "node's log directory away. A log directory is the one in log.dirs: data/ in a host's directory, not logs/";
 
 export type HistoryStep =
   /** The last batch is being read from the disk. */

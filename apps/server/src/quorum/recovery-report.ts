@@ -33,8 +33,8 @@ export function recoveryReport({ source, losses, awaited, steps }: Rebuild, dama
     `The metadata of node ${source.id} ends at offset ${image.offset}${time}.`,
     `At that point, ${inSync} of ${counted(json.partitions, "partition")} had an in-sync replica here.`,
     ...section(
-      "These voters did not respond, and are presumed lost. If they are only stopped, start them instead: no rebuild " +
-        "is needed. After a rebuild, one that starts with its directory keeps its logs:",
+      "These voters did not respond, and are presumed lost. If they are only stopped and have current data, start " +
+        "them instead: no rebuild is needed. After a rebuild, one that starts with its directory keeps its logs:",
       silentVoters.map((id) => `Node ${id}`),
     ),
     ...[...new Set(awaited.flatMap(({ brokers }) => brokers))].flatMap((id) =>

@@ -155,7 +155,8 @@ const NODE_STATES = {
   isolated: ["It is cut off from the other nodes", "Reconnect it."],
   fenced: [
     "It is not an active member of the cluster, so it leads no partitions",
-    "Check its process and network. If its data is permanently lost, start it with an empty log directory.",
+    "Check its process, its network and its log: it may have stopped to protect data that the others lack. " +
+      "Start it with an empty log directory only if its data is permanently lost.",
   ],
   starting: ["It has not joined the cluster yet", "Check its log if this continues."],
   stopping: ["Its shutdown has not finished", "Check its log if this continues."],
