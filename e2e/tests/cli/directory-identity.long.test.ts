@@ -117,6 +117,10 @@ test("ND2 ND6 hosts reject each other's data, and wait if all have lost theirs",
       code: 1,
       stderr: expect.stringMatching(FOREIGN),
     });
+    const status = async (...flags: string[]) =>
+      (await run(["status", "--data-dir", join(out, names[0]!), ...flags])).stdout;
+    expect(/^Its start at .* failed: .*/m.exec(await status())?.[0]).toMatch(FOREIGN);
+    expect(JSON.parse(await status("--json")).start_failure.message).toMatch(FOREIGN);
     swap(dataOf(0), dataOf(1));
 
     for (const at of [0, 1, 2]) renameSync(dataOf(at), `${dataOf(at)}.lost`);
@@ -128,6 +132,8 @@ test("ND2 ND6 hosts reject each other's data, and wait if all have lost theirs",
     renameSync(`${dataOf(0)}.lost`, dataOf(0));
     await untilAll("The host is ready.");
     await expectKept();
+    await stopAll();
+    expect(JSON.parse(await status("--json"))).not.toHaveProperty("start_failure");
   } finally {
     await stopAll();
   }

@@ -148,7 +148,8 @@ export class HostSupervisor {
     const { node } = this;
     const { reason } = node.row().exit!;
     // A node that stops deliberately, as after a conflict of histories, has not crashed.
-    const failure = `${node.name} exited during start-up (${reason.replace(/^crashed: Error: /, "")})`;
+    const cause = reason.replace(/^crashed: (?:Error: |InvariantViolation: )+/, "");
+    const failure = `${node.name} exited during start-up (${cause})`;
     if (!this.#wasNodeReady) return this.#nodeStarted.resolve(node.failedWith ?? failure);
     const delayMs = node.restartDelayMs();
     this.#reportRestart(node.name, reason === "asked" ? "it received a signal" : reason, delayMs);

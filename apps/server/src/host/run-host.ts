@@ -26,6 +26,7 @@ import { serviceLines } from "../up/summary.ts";
 import { hostReport } from "./host-report.ts";
 import { makeRoomToStart } from "../data-directory/disk-space.ts";
 import { HostSupervisor } from "./host-supervisor.ts";
+import { recordStart } from "./start-failure.ts";
 
 const WAITING_NOTICE_MS = 15_000;
 
@@ -90,8 +91,14 @@ async function superviseDirectory(dataDir: string, raw: RawServerOptions): Promi
   const error = await supervisor.start().catch(errorMessageOf);
   clearTimeout(notice);
   if (stop.begun) return;
-  if (error !== null) {
-    failCommand(withoutPortAdvice(error));
+  const failure = error === null ? null : withoutPortAdvice(error);
+  try {
+    recordStart(dataDir, failure);
+  } catch (cause) {
+    print(`The result of this start was not stored for \`vitrine status\`: ${errorMessageOf(cause)}`);
+  }
+  if (failure !== null) {
+    failCommand(failure);
     return stop(1);
   }
   storeRequiredSettings(dataDir, fromEnvironment, print);
