@@ -88,7 +88,7 @@ function adviceFor({ isCrc32, isTable }: Source): string {
   // Copying or repartitioning all records would interleave a key's partitions in any order.
   return isTable
     ? `${cause}, an old row or tombstone can replace a newer row. Write only the current rows to a new topic, ` +
-        "and give its producers one partitioner (librdkafka: partitioner=murmur2_random)"
+        "give its producers one partitioner (librdkafka: partitioner=murmur2_random), and build the results from it"
     : `${cause}, copy its records to a new topic, ${orRepartition}`;
 }
 
