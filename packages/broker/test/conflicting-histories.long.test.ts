@@ -236,6 +236,29 @@ test.each(SEEDS)("R68 a voter stops if older copies of the others have reused it
   expect(metadataLog(1).logEndOffset).toBe(logEndOffset);
 });
 
+test.each(SEEDS)("R68 a running older copy stops if it elects a voter of the original history (seed %i)", (seed) => {
+  const { cluster, admin, disk, pass, kill, start } = setUp(seed, { added: [] });
+  const metadataLog = (id: NodeId) => cluster.nodes.get(id)!.store.logs.get(METADATA_LOG)!;
+  kill(1, 2, 3);
+  const older = { 2: disk(2), 3: disk(3) };
+  start({ 1: "own", 2: "own", 3: "own" });
+  for (let count = 0; count < 10; count++) admin.createTopic(`newer-${count}`, [[1]]);
+  pass(2_000);
+  kill(1, 2, 3);
+  start(older);
+  // With some sizes, this log ends between two batches of the other, so only their contents show the conflict.
+  new AdminClient(cluster, 2).createTopic(
+    "other",
+    Array.from({ length: seed }, () => [2]),
+  );
+  // Node 2 leads, so node 3 has already completed a comparison.
+  kill(2);
+  pass(10_000);
+  const { logEndOffset } = metadataLog(3);
+  expect(() => start({ 1: "own" })).toThrow(/^node 3: .*Nodes of either can report this/);
+  expect(metadataLog(3).logEndOffset).toBe(logEndOffset);
+});
+
 test.each(SEEDS)("DG35 a rebuilt node that yields to older copies says how to keep its data (seed %i)", (seed) => {
   const { cluster, admin, disk, kill, write, rebuilt, start, stopped, state } = setUp(seed, { added: [] });
   kill(1, 2, 3);

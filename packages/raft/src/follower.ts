@@ -166,7 +166,7 @@ function appendAll(core: RaftCore, response: FetchResponse): void {
         `${log.logEndOffset}${meta.baseOffset < log.logEndOffset ? `: ${CONFLICT_ADVICE}` : ""}`,
     );
     invariant(meta.leaderEpoch <= core.epoch, `received a batch of epoch ${meta.leaderEpoch} in epoch ${core.epoch}`);
-    log.append(batch);
+    core.append(batch);
   }
   if (response.batches.length > 0) core.writtenTicket = core.store.nextTicket;
 }

@@ -1,17 +1,19 @@
 /**
- * Compares a starting node's last batch with the leader's (R68). Raft assumes that an epoch and an offset identify a
+ * Compares a node's last batch with each new leader's (R68). Raft assumes that an epoch and an offset identify a
  * record. That fails if a majority has run on older copies of its directories, because it elects the same epochs again.
  */
 import { type BatchMetadata, invariant, Offset } from "@vitrine/core";
 import type { Batch, PartitionLog } from "@vitrine/storage/log";
 import type { RaftConfig } from "./config.ts";
 
+/** Either history can win an election, so a node cannot tell whether it is one of the older copies. */
 export const CONFLICT_ADVICE =
-  "committed records would be lost. " +
-  "The other voters run on lost or older directories, and this node has newer data. To keep it, and discard what " +
-  "they have written since, stop all nodes, move the other voters' log directories away permanently, and run " +
-  "`vitrine recover` with the path of this node's host directory or configuration file. To give it up, move this " +
-  "node's log directory away. A log directory is the one in log.dirs: data/ in a host's directory, not logs/";
+  "committed records would be lost. Most voters have run on lost or older directories, so the cluster has two " +
+  "histories. Nodes of either can report this, and only one history can be kept. Stop all nodes. To keep the " +
+  "original history, move the log directories of the restored or emptied voters away, and run `vitrine recover` with " +
+  "the host directory or configuration file of a voter that was not restored. To keep what the restored voters have " +
+  "written since, move the other nodes' log directories away instead. Then start all nodes. A log directory is the " +
+  "one in log.dirs: data/ in a host's directory, not logs/";
 
 export type HistoryStep =
   /** The last batch is being read from the disk. */
@@ -23,6 +25,8 @@ export type HistoryStep =
 const PROCEED: HistoryStep = { kind: "proceed" };
 
 export class HistoryCheck {
+  /** Saves a read, so that a stalled disk does not keep a running node from following a new leader. */
+  lastAppended: BatchMetadata | null = null;
   readonly #config: RaftConfig;
   readonly #log: PartitionLog;
   #step: HistoryStep = PROCEED;
@@ -79,7 +83,14 @@ export class HistoryCheck {
     this.#needsComparison = false;
   }
 
-  /** This node leads, or the leader has accepted its log. */
+  /** Call it in each new epoch, whose leader may have another history than the previous one. */
+  restart(): void {
+    this.#isFinished = false;
+    this.#endOffset = -1;
+    this.#step = PROCEED;
+  }
+
+  /** The leader has accepted this node's log. */
   finish(): void {
     this.#isFinished = true;
   }
@@ -90,6 +101,10 @@ export class HistoryCheck {
     this.#step = PROCEED;
     this.#needsComparison = log.logEndOffset > log.logStartOffset;
     if (!this.#needsComparison) return;
+    if (this.lastAppended?.lastOffset === log.logEndOffset - 1) {
+      this.#step = { kind: "refetch", batch: this.lastAppended };
+      return;
+    }
     const spec = { from: Offset(log.logEndOffset - 1), upTo: log.logEndOffset, maxBytes: 1 };
     const read = log.readTail(spec);
     if (read.kind === "batches") this.#takeLastBatch(read.batches);

@@ -42,7 +42,7 @@ export function becomeLeader(core: RaftCore, won: Candidate, nowMs: number): voi
     nowMs,
   });
   checkBatch(core, batch, epochStartOffset);
-  log.append(batch);
+  core.append(batch);
   core.emit({ type: "becameLeader", epoch: won.epoch, epochStartOffset });
   tickLeader(core, nowMs);
 }

@@ -4,7 +4,7 @@
  * state's requests.
  */
 import { invariant, type NodeId, randomBelow, type Uuid, ZERO_UUID } from "@vitrine/core";
-import type { LogStore, PartitionLog, QuorumStateRecord, Ticket } from "@vitrine/storage/log";
+import type { Batch, LogStore, PartitionLog, QuorumStateRecord, Ticket } from "@vitrine/storage/log";
 import type { RaftConfig } from "./config.ts";
 import type { RaftEffect, RaftDisk } from "./events.ts";
 import { HistoryCheck } from "./history-check.ts";
@@ -124,13 +124,18 @@ export class RaftCore {
     if (state.epoch > before.epoch) {
       this.votedId = -1;
       this.votedDirectoryId = ZERO_UUID;
+      this.history.restart();
     }
     this.inFlight.clear();
     this.state = state;
-    if (state.role === "leader") this.history.finish();
     this.save();
     if (before.role === "leader") this.#onLeadershipLost(before.epoch, before.parked);
     this.announce();
+  }
+
+  append(batch: Batch): void {
+    this.log.append(batch);
+    this.history.lastAppended = batch.meta;
   }
 
   /** Persists this node's vote. Asserts that it has not voted for another candidate in this epoch. */

@@ -108,7 +108,7 @@ export class Raft {
       end = Offset(batch.meta.lastOffset + 1);
     }
     invariant(end > firstOffset, "a proposal must not be empty");
-    for (const batch of batches) core.log.append(batch);
+    for (const batch of batches) core.append(batch);
     return { ok: true, firstOffset, lastOffset: Offset(end - 1), epoch: core.epoch };
   }
 

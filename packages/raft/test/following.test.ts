@@ -1,5 +1,5 @@
 /** Table-driven tests of the rules in SPEC.md. */
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import type { RaftRequest } from "../src/index.ts";
 import { ScriptedNode, begin, fetched, voteRequest } from "./scripted-node.ts";
 
@@ -105,6 +105,15 @@ describe("following", () => {
     scripted.restart().request(begin({ leaderId: 3, epoch: 3 }), 3);
     scripted.respond(3, fetched({ epoch: 3, leaderId: 3, texts: [{ at: 0, epoch: 1, text: "leader 3" }] }));
     expect(scripted.lastSent("fetch")!.request).toMatchObject({ fetchOffset: 1, lastFetchedEpoch: 2 });
+  });
+
+  test("R68 a running node compares its last batch with each new leader's, without reading its disk", () => {
+    const scripted = new ScriptedNode().replicate(3);
+    vi.spyOn(scripted.node.log!, "readTail").mockReturnValue({ kind: "cold" });
+    scripted.request(begin({ leaderId: 3, epoch: 2 }), 3);
+    expect(scripted.lastSent("fetch")!.request).toMatchObject({ fetchOffset: 2, currentLeaderEpoch: 2 });
+    const response = fetched({ epoch: 2, leaderId: 3, texts: [{ at: 2, epoch: 1, text: "other" }] });
+    expect(() => scripted.respond(3, response)).toThrow(/offset 2 of epoch 1: committed records would be lost/);
   });
 
   test("R68 the comparison is repeated after a failed fetch", () => {

@@ -29,6 +29,13 @@ function fetch(
   highWatermark: number,
 ): void {
   scripted.request(begin({ leaderId: 2, epoch }));
+  const { request } = scripted.lastSent("fetch")!;
+  // In a new epoch, the node first compares its last batch with the leader's (R68).
+  if (request.type === "fetch" && request.fetchOffset < from) {
+    const last = scripted.node.log!.readTail({ from: request.fetchOffset, upTo: Offset(from), maxBytes: 1 });
+    const batches = last.kind === "batches" ? last.batches : [];
+    scripted.respond(2, { ...fetched({ epoch, leaderId: 2, highWatermark }), batches });
+  }
   const texts = epochs.map((of, at) => ({ at: from + at, epoch: of, text: `${from + at}` }));
   scripted.respond(2, fetched({ epoch, leaderId: 2, texts, highWatermark }));
   scripted.commit();
