@@ -249,7 +249,7 @@ test.each(SEEDS)("R68 a running older copy stops if it elects a voter of the ori
   // With some sizes, this log ends between two batches of the other, so only their contents show the conflict.
   new AdminClient(cluster, 2).createTopic(
     "other",
-    Array.from({ length: seed }, () => [2]),
+    Array.from({ length: seed + 1 }, () => [2]),
   );
   // Node 2 leads, so node 3 has already completed a comparison.
   kill(2);
