@@ -16,10 +16,7 @@ export function deadlineOf(core: RaftCore): number {
       return state.electionAtMs;
     case "leader": {
       const single = core.config.voters.length === 1;
-      const parkedAt = state.parked.reduce(
-        (at, p) => (p.readId === null ? Math.min(at, p.deadlineMs) : at),
-        Number.POSITIVE_INFINITY,
-      );
+      const parkedAt = state.parked.reduce((at, p) => Math.min(at, p.deadlineMs), Number.POSITIVE_INFINITY);
       return Math.min(single ? Number.POSITIVE_INFINITY : state.beginAtMs, quorumLostAtMs(core, state), parkedAt);
     }
     case "follower": {

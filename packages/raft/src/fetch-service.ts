@@ -92,6 +92,7 @@ export function completeParkedFetches(core: RaftCore, state: Leader, nowMs: numb
   for (const parked of waiting) {
     if (parked.readId === null && (hasNewData(core, parked.request) || nowMs >= parked.deadlineMs))
       completeFetch(core, state, parked);
+    else if (nowMs >= parked.deadlineMs) core.reply(parked.replyTo, fetchResponse(core, {}));
     else state.parked.push(parked);
   }
 }
@@ -118,7 +119,10 @@ function completeFetch(core: RaftCore, state: Leader, parked: ParkedFetch): void
       return core.reply(replyTo, fetchResponse(core, { batches: read.batches }));
     case "cold": {
       const readId = core.config.nextReadId();
-      state.parked.push({ ...parked, readId });
+      // A follower that only compares a batch can continue without it, so slow reads must not block commits (R68).
+      const isComparison = request.maxBytes === 1 && request.maxWaitMs === 0;
+      const deadlineMs = isComparison ? parked.deadlineMs + core.config.timings.requestTimeoutMs / 2 : Infinity;
+      state.parked.push({ ...parked, readId, deadlineMs });
       return core.log.readCold(readId, spec);
     }
     case "out-of-range":

@@ -26,7 +26,7 @@ const PROCEED: HistoryStep = { kind: "proceed" };
 
 export class HistoryCheck {
   /** Saves a read, so that a stalled disk does not keep a running node from following a new leader. */
-  lastAppended: BatchMetadata | null = null;
+  lastBatch: BatchMetadata | null = null;
   readonly #config: RaftConfig;
   readonly #log: PartitionLog;
   #step: HistoryStep = PROCEED;
@@ -101,8 +101,8 @@ export class HistoryCheck {
     this.#step = PROCEED;
     this.#needsComparison = log.logEndOffset > log.logStartOffset;
     if (!this.#needsComparison) return;
-    if (this.lastAppended?.lastOffset === log.logEndOffset - 1) {
-      this.#step = { kind: "refetch", batch: this.lastAppended };
+    if (this.lastBatch?.lastOffset === log.logEndOffset - 1) {
+      this.#step = { kind: "refetch", batch: this.lastBatch };
       return;
     }
     const spec = { from: Offset(log.logEndOffset - 1), upTo: log.logEndOffset, maxBytes: 1 };
@@ -115,6 +115,7 @@ export class HistoryCheck {
   }
 
   #takeLastBatch([last]: readonly Batch[]): void {
+    this.lastBatch = last?.meta ?? null;
     this.#step = last === undefined ? PROCEED : { kind: "refetch", batch: last.meta };
   }
 }

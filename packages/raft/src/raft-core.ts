@@ -135,7 +135,7 @@ export class RaftCore {
 
   append(batch: Batch): void {
     this.log.append(batch);
-    this.history.lastAppended = batch.meta;
+    this.history.lastBatch = batch.meta;
   }
 
   /** Persists this node's vote. Asserts that it has not voted for another candidate in this epoch. */

@@ -1,5 +1,5 @@
 import { Offset } from "@vitrine/core";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { makeBatch } from "./batches.ts";
 import { fetchRequest, ScriptedNode } from "./scripted-node.ts";
 
@@ -54,4 +54,18 @@ test("only a proposal that continues the log in the leader's epoch is appended (
   expect(raft.view()).toMatchObject({ leaderHighWatermark: 0, epochStartOffset: 0 });
   expect(raft.replicaStates(0)[0]).toMatchObject({ isVoter: true, logEndOffset: 5, durableEndOffset: 1 });
   expect(raft.awaitsDisk).toBe(true);
+});
+
+test("R68 a comparison stops waiting for the leader's disk, but a fetch of missing records does not", () => {
+  const scripted = new ScriptedNode().lead();
+  vi.spyOn(scripted.node.log!, "readTail").mockReturnValue({ kind: "cold" });
+  vi.spyOn(scripted.node.log!, "readCold").mockReturnValue();
+  const position = { currentLeaderEpoch: scripted.view.epoch, fetchOffset: Offset(0) };
+  scripted.request(fetchRequest({ ...position, replicaId: 2, maxBytes: 1, maxWaitMs: 0 }), 2);
+  scripted.request(fetchRequest({ ...position, replicaId: 3, maxBytes: 100, maxWaitMs: 0 }), 3);
+  scripted.tick(999);
+  expect(scripted.wire.replies).toEqual([]);
+  expect(scripted.raft.nextDeadlineMs()).toBe(1_000);
+  scripted.tick(1);
+  expect(scripted.wire.replies).toMatchObject([{ envelope: { from: 2 }, response: { error: "NONE", batches: [] } }]);
 });
