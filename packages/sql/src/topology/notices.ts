@@ -112,7 +112,8 @@ export function misplacedKeyNotices(warnings: readonly string[], totals: Totals)
   const reason = "misplaced_key";
   if (warnings.length > 0) return [{ reason, message: `${warnings.join(". ")}.`, count: warnings.length }];
   const message =
-    "A source topic had keys in the wrong partition, so rows can be missing, outdated or counted twice. " +
+    "A source topic had keys in the wrong partition, so rows can be missing, outdated or counted twice, " +
+    "unless all its producers use the same custom partitioner. " +
     'The SQL server\'s log names the topic. See "Keys in the wrong partition" in the manual.';
   return totals.has(reason) ? [{ reason, message, count: null }] : [];
 }

@@ -178,10 +178,10 @@ export class TaskRunner {
 
   #checkKeys({ task }: LocalTask, batch: ConsumerBatch<BinaryString>): void {
     const partitionCount = this.#parts.group.layout.partitionCounts.get(batch.topic)!;
-    for (const warning of this.#context.status.keyPlacement.check(batch, partitionCount)) {
-      this.#report(warning);
-      task.count("misplaced_key");
-    }
+    const { keyPlacement } = this.#context.status;
+    for (const warning of keyPlacement.check(batch, partitionCount)) this.#report(warning);
+    // Every later batch counts too, because an aborted transaction rolls the total back.
+    if (keyPlacement.warnings.size > 0) task.count("misplaced_key");
   }
 
   #runningTaskOf(at: { readonly topic: string; readonly partition: number }): LocalTask | undefined {
