@@ -13,10 +13,11 @@ const QUERY_TIMEOUT_MS = 10_000;
  * time. Elsewhere it is the current time: a process with this pid that started later is a different one.
  */
 export function processIdentity(pid: number): string | null {
-  if (!exists(pid)) return null;
+  // In this order, a process that is reaped between the two checks is not mistaken for one on a system without /proc.
   const stat = statOf(pid);
+  if (!exists(pid)) return null;
   if (stat === null) return `${ALIVE_AT}${Date.now()}`;
-  return stat.state === "Z" ? null : `started-${stat.startTicks}`;
+  return stat.state === "Z" || stat.state === "X" ? null : `started-${stat.startTicks}`;
 }
 
 /** Whether the process that had this pid and identity is still running. True if that cannot be determined. */
@@ -30,7 +31,7 @@ export function isSameProcess(pid: number, identity: string): boolean {
 
 /** Whether any process has this pid. Cheap on every system. */
 export function isAlive(pid: number): boolean {
-  return exists(pid) && statOf(pid)?.state !== "Z";
+  return processIdentity(pid) !== null;
 }
 
 function exists(pid: number): boolean {
