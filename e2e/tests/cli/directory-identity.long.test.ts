@@ -119,8 +119,8 @@ test("ND2 ND6 hosts reject each other's data, and wait if all have lost theirs",
     });
     const status = async (...flags: string[]) =>
       (await run(["status", "--data-dir", join(out, names[0]!), ...flags])).stdout;
-    expect(/^Its start at .* failed: .*/m.exec(await status())?.[0]).toMatch(FOREIGN);
-    expect(JSON.parse(await status("--json")).start_failure.message).toMatch(FOREIGN);
+    expect(/^It failed at .*/m.exec(await status())?.[0]).toMatch(FOREIGN);
+    expect(JSON.parse(await status("--json")).last_failure.message).toMatch(FOREIGN);
     swap(dataOf(0), dataOf(1));
 
     for (const at of [0, 1, 2]) renameSync(dataOf(at), `${dataOf(at)}.lost`);
@@ -133,7 +133,22 @@ test("ND2 ND6 hosts reject each other's data, and wait if all have lost theirs",
     await untilAll("The host is ready.");
     await expectKept();
     await stopAll();
-    expect(JSON.parse(await status("--json"))).not.toHaveProperty("start_failure");
+    expect(JSON.parse(await status("--json"))).not.toHaveProperty("last_failure");
+
+    startAll();
+    await untilAll("The host is ready.");
+    const configFile = join(out, names[0]!, "broker.json");
+    const config = readFileSync(configFile, "utf8");
+    const { brokers } = JSON.parse(await status("--json"));
+    writeFileSync(configFile, JSON.stringify({ ...JSON.parse(config), "num.partitions": "many" }));
+    process.kill(brokers[0].pid, "SIGKILL");
+    await expect
+      .poll(() => status(), { timeout: 60_000 })
+      .toMatch(/^It failed at .*broker 1 exited .*num\.partitions/m);
+    writeFileSync(configFile, config);
+    await waitFor(() => hosts[0]!.stdout().includes("Restarted broker 1."), { what: "the restart", timeoutMs: 90_000 });
+    await stopAll();
+    expect(await status()).not.toContain("It failed at");
   } finally {
     await stopAll();
   }

@@ -7,7 +7,7 @@ import type { LockFile } from "@vitrine/app-server/cluster-lock";
 import { commandFor } from "@vitrine/app-server/command-name";
 import { failCommand } from "@vitrine/app-server/outcome";
 import { withoutSecrets } from "@vitrine/app-server/ready-file";
-import { readStartFailure } from "@vitrine/app-server/start-failure";
+import { readLastFailure } from "@vitrine/app-server/last-failure";
 import { escapeText, table } from "@vitrine/app-server/terminal-text";
 import { faultLines, readFaults } from "./status-faults.ts";
 import { type Health, healthLines, unknownHealth, fetchReleases, statusOfReleases } from "./status-problems.ts";
@@ -57,12 +57,12 @@ export async function bundleStatus(dataDir: string, lock: LockFile | null, isJso
     source.send,
     serving.map(({ host }) => host.brokerUrl),
   );
-  const startFailure = isOwnReady ? null : readStartFailure(source.path);
+  const lastFailure = isOwnReady ? null : readLastFailure(source.path);
   const report = {
     state,
     dataDir,
     ...(lock?.ready && withoutSecrets(lock.ready)),
-    ...(startFailure && { start_failure: startFailure }),
+    ...(lastFailure && { last_failure: lastFailure }),
     hosts,
     partitions,
     ...expiry,
@@ -88,7 +88,7 @@ export async function bundleStatus(dataDir: string, lock: LockFile | null, isJso
   const lines = [
     `The cluster of ${dataDir} is ${state}: ${serving.length} of ${hosts.length} brokers are ready.`,
     ...(isOwnReady ? [] : [`This host, ${source.own?.name}, ${ownState}.`]),
-    ...(startFailure ? [escapeText(`Its start at ${startFailure.at} failed: ${startFailure.message}`)] : []),
+    ...(lastFailure ? [escapeText(`It failed at ${lastFailure.at}: ${lastFailure.message}`)] : []),
     table(rows),
     ...(partitions
       ? [

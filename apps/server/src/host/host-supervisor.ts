@@ -24,6 +24,8 @@ export interface HostPlan {
   readonly onLine: (text: string) => void;
   /** `pids` or `adminPassword` may have changed. */
   readonly onChange: () => void;
+  /** Receives the reason when a node that has been ready exits, and null when it is ready again. */
+  readonly onNodeFailure?: (reason: string | null) => void;
 }
 
 /** Tasks and queries get 5 s to commit, and then leave their groups. The three limits fit in a pod's 30 s. */
@@ -136,7 +138,10 @@ export class HostSupervisor {
 
   #onNodeChange(): void {
     if (this.node.state === "running") {
-      if (this.#wasNodeReady) this.#plan.onLine(`Restarted ${this.node.name}.`);
+      if (this.#wasNodeReady) {
+        this.#plan.onNodeFailure?.(null);
+        this.#plan.onLine(`Restarted ${this.node.name}.`);
+      }
       this.#wasNodeReady = true;
       this.#nodeStarted.resolve(null);
     }
@@ -151,6 +156,7 @@ export class HostSupervisor {
     const cause = reason.replace(/^crashed: (?:Error: |InvariantViolation: )+/, "");
     const failure = `${node.name} exited during start-up (${cause})`;
     if (!this.#wasNodeReady) return this.#nodeStarted.resolve(node.failedWith ?? failure);
+    if (reason !== "asked") this.#plan.onNodeFailure?.(`${node.name} exited (${cause})`);
     const delayMs = node.restartDelayMs();
     this.#reportRestart(node.name, reason === "asked" ? "it received a signal" : reason, delayMs);
     setTimeout(() => this.#stopping || node.start(), delayMs);

@@ -26,7 +26,7 @@ import { serviceLines } from "../up/summary.ts";
 import { hostReport } from "./host-report.ts";
 import { makeRoomToStart } from "../data-directory/disk-space.ts";
 import { HostSupervisor } from "./host-supervisor.ts";
-import { recordStart } from "./start-failure.ts";
+import { recordFailure } from "./last-failure.ts";
 
 const WAITING_NOTICE_MS = 15_000;
 
@@ -43,15 +43,19 @@ async function superviseDirectory(dataDir: string, raw: RawServerOptions): Promi
     return failCommand(
       `${dataDir} is not a directory with a broker.json; pass a host's directory from \`vitrine bundle\`.`,
     );
+  const failStart = (message: string) => {
+    recordFailure(dataDir, message, print);
+    failCommand(message);
+  };
   const parsed = parseNodeConfig(text, process.env, configFile);
-  if (!parsed.ok) return failCommand(parsed.message);
+  if (!parsed.ok) return failStart(parsed.message);
   const { config } = parsed;
   const fromEnvironment = securityNamesIn(environmentSettings(process.env));
   // A setting may have moved from a variable into the file.
   const kept = checkRequiredSettings(dataDir, [...fromEnvironment, ...securityNamesIn(config.properties)]);
-  if (!kept.ok) return failCommand(kept.message);
+  if (!kept.ok) return failStart(kept.message);
   const gateway = planGateway({ ...raw, config: join(dataDir, "gateway.json") });
-  if (!gateway.ok) return failCommand(gateway.message);
+  if (!gateway.ok) return failStart(gateway.message);
   makeRoomToStart(dataDir);
   const lock = takeLock(dataDir);
   if ("heldBy" in lock) return failCommand(`${dataDir} is in use by process ${lock.heldBy}; stop that process first.`);
@@ -69,6 +73,7 @@ async function superviseDirectory(dataDir: string, raw: RawServerOptions): Promi
     env: nodeEnv(config, join(dataDir, "logs", `${roles[0]}-${config.nodeId}.log`)),
     onLine: (line) => print(withoutPortAdvice(line)),
     onChange: record,
+    onNodeFailure: (reason) => recordFailure(dataDir, reason, print),
   });
   await waitForLeftovers(lock.leftovers);
   const stop = onShutdown(async () => {
@@ -91,16 +96,11 @@ async function superviseDirectory(dataDir: string, raw: RawServerOptions): Promi
   const error = await supervisor.start().catch(errorMessageOf);
   clearTimeout(notice);
   if (stop.begun) return;
-  const failure = error === null ? null : withoutPortAdvice(error);
-  try {
-    recordStart(dataDir, failure);
-  } catch (cause) {
-    print(`The result of this start was not stored for \`vitrine status\`: ${errorMessageOf(cause)}`);
-  }
-  if (failure !== null) {
-    failCommand(failure);
+  if (error !== null) {
+    failStart(withoutPortAdvice(error));
     return stop(1);
   }
+  recordFailure(dataDir, null, print);
   storeRequiredSettings(dataDir, fromEnvironment, print);
   isReady = true;
   record();
