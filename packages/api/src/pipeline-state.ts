@@ -100,6 +100,8 @@ interface ObservedTopology extends Observed {
   /** Records read from the source topics, including skipped ones. */
   readonly processed: number;
   readonly skipped: readonly SkippedRecords[];
+  /** One instance's messages about source topics with keys in the wrong partition. They quote no keys. */
+  readonly misplacedKeys?: readonly string[];
 }
 
 export interface ObservedQuery extends ObservedTopology {

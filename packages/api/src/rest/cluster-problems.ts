@@ -50,6 +50,7 @@ export const ProblemKind = Type.Enum([
   "fault-rules",
   "timestamps-in-seconds",
   "group-id-shared",
+  "keys-misplaced",
 ]);
 export type ProblemKind = Static<typeof ProblemKind>;
 

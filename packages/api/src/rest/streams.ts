@@ -50,6 +50,9 @@ export const StreamsInstance = Type.Object({
   uptime_ms: Count,
   processing_guarantee: Type.String(),
   last_error: Nullable(Type.String()),
+  misplaced_keys: Type.Optional(
+    Type.Array(Type.String(), { description: "a message for each source topic with keys in the wrong partition" }),
+  ),
   has_other_topology: Type.Boolean({ description: "it runs another topology, so its operators and tasks are omitted" }),
   active_tasks: Count,
   restoring_tasks: Count,

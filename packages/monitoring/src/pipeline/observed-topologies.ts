@@ -18,6 +18,7 @@ export function applicationOf(detail: StreamsDetail, hasTopic: (name: string) =>
   const [failed] = instances
     .filter(({ status, last_error: error }) => error !== null && (state === "failed" || status === "live"))
     .toSorted((a, b) => a.report_age_ms - b.report_age_ms);
+  const misplacedKeys = instances.find((instance) => instance.misplaced_keys)?.misplaced_keys;
   return {
     group,
     state,
@@ -35,6 +36,7 @@ export function applicationOf(detail: StreamsDetail, hasTopic: (name: string) =>
       last: all.find(({ last }) => last !== null)?.last ?? null,
       message: null,
     })),
+    ...(misplacedKeys && { misplacedKeys }),
   };
 }
 
@@ -43,7 +45,7 @@ export function reportedQuery(
   { notices, ...query }: QueryReport,
   application: ObservedApplication | undefined,
 ): ObservedQuery {
-  const { internalTopics = [], processed = 0, skipped = [], isStale = false } = application ?? {};
+  const { internalTopics = [], processed = 0, skipped = [], isStale = false, misplacedKeys } = application ?? {};
   const messageOf = (reason: string) => notices.find((notice) => notice.reason === reason)?.message ?? null;
   return {
     ...query,
@@ -51,6 +53,7 @@ export function reportedQuery(
     internalTopics,
     processed,
     skipped: skipped.map((one) => ({ ...one, message: messageOf(one.reason) })),
+    ...(misplacedKeys && { misplacedKeys }),
   };
 }
 

@@ -101,6 +101,7 @@ function describeInstance(instance: Instance, hasOtherTopology: boolean): Stream
     uptime_ms: report.uptimeMs,
     processing_guarantee: report.processingGuarantee,
     last_error: report.lastError,
+    ...(report.misplacedKeys && { misplaced_keys: report.misplacedKeys }),
     has_other_topology: hasOtherTopology,
     active_tasks: active,
     restoring_tasks: restoring,

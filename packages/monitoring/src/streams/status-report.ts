@@ -47,6 +47,7 @@ const StatusReport = Type.Object({
   state: Name,
   processingGuarantee: Name,
   lastError: Nullable(Type.String({ maxLength: 1_000 })),
+  misplacedKeys: Type.Optional(list(Type.String({ maxLength: 1_000 }))),
   uptimeMs: Count,
   statusIntervalMs: Type.Number({ minimum: 0 }),
   subtopologies: list(Type.Object({ id: Count, isGlobal: Type.Boolean(), nodes: list(Node) })),

@@ -237,6 +237,25 @@ test("an aggregate that overflows stays listed while other groups are updated", 
   ]);
 });
 
+test("PB91: misplaced keys stay listed after a restart and a day, until they are dismissed", () => {
+  const findingsOf = (rules: PipelineRules, misplacedKeys: string[], nowMs: number) => {
+    const queries = [{ ...QUERY, processed: nowMs, misplacedKeys }];
+    const { findings, owners } = rules.evaluate({ ...EMPTY_PIPELINE, queries }, cleanupPolicyOf, nowMs);
+    expect(owners.get(QUERY.group)!.failures).toEqual([]);
+    return findings;
+  };
+  const [before, after, dayMs] = [new PipelineRules(), new PipelineRules(), 86_400_000];
+  expect(findingsOf(before, [], 0)).toEqual([]);
+  expect(findingsOf(before, ["topic in"], 1)).toMatchObject([{ kind: "keys-misplaced", evidence: ["Topic in"] }]);
+  after.restore(JSON.parse(JSON.stringify(before.saved(1))));
+  const remembered = findingsOf(after, [], dayMs);
+  expect(remembered).toMatchObject([{ sinceMs: 1, evidence: [expect.stringContaining("An earlier run")] }]);
+  remembered[0]!.dismiss!();
+  expect(findingsOf(after, [], dayMs)).toEqual([]);
+  findingsOf(after, ["topic in"], dayMs)[0]!.dismiss!();
+  expect(findingsOf(after, ["topic in"], dayMs)).toEqual([]);
+});
+
 test.each([
   [false, "Pause the queue"],
   [true, "then resume the queue"],

@@ -59,8 +59,10 @@ const RUNS_ANYWAY: ReadonlySet<Finding["kind"]> = new Set([
   "records-skipped",
   "connector-needs-action",
   "aggregate-failed",
+  "keys-misplaced",
 ]);
 const SUSPECT_RECORDS_MIN = 10;
+const MISPLACED_TOPICS_MAX = 3;
 const SERVICE_START_MS = 30_000;
 
 function subjectOf(type: keyof typeof LABELS, name: string, audience: Audience): Subject {
@@ -316,6 +318,26 @@ function* topologyFindings(
       evidence: quoted(aggregates?.message ?? null, sourceTopics, "Last error: "),
       nextStep: "Fix the cause, as with SUM(CAST(x AS DECIMAL(38, 2))) for an overflow, and create the table again.",
       dismiss: nulls.dismiss,
+    };
+  const { misplacedKeys = [] } = topology;
+  // Neither time nor a restart, after which the instances no longer report the keys, repairs the results.
+  const misplaced = counters.read("keys", { failed: misplacedKeys.length, succeeded: 0, retainedMs: Infinity }, nowMs);
+  if (misplaced !== null)
+    yield {
+      kind: "keys-misplaced",
+      resource,
+      audience,
+      severity: "warning",
+      sinceMs: misplaced.sinceMs,
+      title: `${label} may have wrong results`,
+      evidence:
+        misplacedKeys.length > 0
+          ? misplacedKeys.slice(0, MISPLACED_TOPICS_MAX).map(upperFirst)
+          : ["An earlier run found keys in the wrong partition, and its log names the topic"],
+      nextStep:
+        'Build the results again as described under "Keys in the wrong partition" in the manual. ' +
+        "Dismiss this problem if you have done so, or if all producers share a custom partitioner.",
+      dismiss: misplaced.dismiss,
     };
   const skipped = topology.skipped.filter(({ reason }) => SKIP_REASONS.has(reason));
   const succeeded = skipped.reduce((rest, { count }) => rest - count, processed);
