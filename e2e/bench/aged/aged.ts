@@ -184,7 +184,8 @@ function methodOf({ rounds }: Run): string {
     "fills the active file, and the figure is another client's longest write within " +
     `${AROUND_FILE_CHANGE_MS / 1_000} s of any change. Idle: ${IDLE_MS / 1_000} s that include the scrub and one ` +
     "retention check, with the last minute's CPU time extended to five minutes. Idle figures are the broker's, and " +
-    "omit the writes of access times and of Node's compile cache. " +
+    "omit the writes of access times and of Node's compile cache. Disk writes are an upper bound, because " +
+    "Linux counts every modified page cache folio in full, and on recent kernels one can be 2 MiB. " +
     "Memory is the sum of the resident set sizes of the broker, gateway and supervisor. " +
     `Finally, ${SAMPLES} old records, keys and group offsets each must be served correctly.`
   );
