@@ -65,6 +65,27 @@ test("a platform without WebSockets uses HTTP at once", () => {
   expect(request().line).toBe("POST /v1/queues/mail/receive?wait=100ms");
 });
 
+test("a cancelled receive over HTTP is short, and still returns its jobs (WK7)", async () => {
+  vi.stubGlobal("WebSocket", undefined);
+  const { queue, cancelled } = create();
+  const outcome = outcomeOf(queue.receive({ wait_ms: 20_000 }, cancelled.signal));
+  expect(request().line).toBe("POST /v1/queues/mail/receive?wait=1000ms");
+  const timersBefore = vi.getTimerCount();
+  cancelled.abort();
+  await tick(1_000);
+  request().response.resolve(Response.json({ jobs: [1] }));
+  await tick();
+  expect([outcome, vi.getTimerCount()]).toEqual([{ value: '{"jobs":[1]}' }, timersBefore]);
+});
+
+test("a cancelled receive over HTTP is aborted after ten seconds without a response (WK7)", async () => {
+  vi.stubGlobal("WebSocket", undefined);
+  const { receive, cancelled } = create();
+  receive();
+  cancelled.abort();
+  expect(await around(10_000, () => request().isAborted)).toEqual([false, true]);
+});
+
 test.each([create, connect])("a receive that is already cancelled is not sent (%#)", async (open) => {
   const { receive, cancelled } = await open();
   cancelled.abort("stop");

@@ -19,6 +19,8 @@ import { pause } from "./retry.ts";
 /** How long the first receive waits for the WebSocket, and a cancelled one for its response. */
 const CONNECT_MS = 5_000;
 const CANCEL_MS = 10_000;
+/** A stop waits for a receive over HTTP, so that must be short. */
+const HTTP_WAIT_MS = 1_000;
 /** The server's limit for one frame. */
 const ACCEPTS_MAX = 1_000;
 
@@ -66,7 +68,7 @@ export class SocketQueue implements QueueCalls {
       this.#firstAttempt.abort();
     }
     signal.throwIfAborted();
-    if (!this.#connection.isWelcomed) return this.#http.receive(request, signal);
+    if (!this.#connection.isWelcomed) return this.#receiveOverHttp(request, signal);
     const frame = { t: "receive", id: ++this.#lastId, queue: this.queue, ...request } as const;
     const response = this.#request(frame, request.wait_ms, signal);
     this.#flush();
@@ -96,6 +98,21 @@ export class SocketQueue implements QueueCalls {
     this.#flush();
     this.#http.close();
     this.#connection.stop();
+  }
+
+  /** Aborting at once could discard a response in transit, whose jobs would stay locked and lose an attempt. */
+  async #receiveOverHttp(request: ReceiveRequest, signal: AbortSignal): Promise<string> {
+    const overdue = new AbortController();
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const cancel = () => (timer = setTimeout(() => overdue.abort(signal.reason), CANCEL_MS));
+    signal.addEventListener("abort", cancel);
+    try {
+      const waitMs = Math.min(request.wait_ms ?? 0, HTTP_WAIT_MS);
+      return await this.#http.receive({ ...request, wait_ms: waitMs }, overdue.signal);
+    } finally {
+      clearTimeout(timer);
+      signal.removeEventListener("abort", cancel);
+    }
   }
 
   async #acknowledge(acknowledgements: Acknowledgement[]): Promise<AcknowledgementResult[]> {
