@@ -123,6 +123,12 @@ test("ND2 ND6 hosts reject each other's data, and wait if all have lost theirs",
     expect(JSON.parse(await status("--json")).last_failure.message).toMatch(FOREIGN);
     swap(dataOf(0), dataOf(1));
 
+    const certificate = join(out, names[0]!, "security/node-1.pem");
+    renameSync(certificate, join(out, "moved.pem"));
+    expect(await run(["host", join(out, names[0]!)])).toMatchObject({ code: 1 });
+    expect(await status()).toMatch(/is not ready\.\nIt failed at .*node-1\.pem/);
+    renameSync(join(out, "moved.pem"), certificate);
+
     for (const at of [0, 1, 2]) renameSync(dataOf(at), `${dataOf(at)}.lost`);
     startAll();
     await untilAll("It waits for another voter");

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import type { BrokerSummary, ClusterReply } from "@vitrine/api";
 import { errorMessageOf } from "@vitrine/core";
 import { nodeFetch } from "@vitrine/security/authentication";
+import { readIfExists } from "../data-directory/atomic-file.ts";
 import { readGatewayConfig } from "../gateway/gateway-config.ts";
 import { hostPort } from "../layout/layout.ts";
 import { readAdminFile } from "../node/security/admin-file.ts";
@@ -49,7 +50,8 @@ export async function openBundleDirectory(given: string): Promise<BundleDirector
   const { names, joined } = await currentHosts(stored, send);
   const bundle = { ...stored, hosts: names };
   const hosts = addressesOf(bundle);
-  const own = [...hosts, ...addressesOf(stored)].find(({ id }) => existsSync(files.keyStoreOf(`node-${id}`)));
+  const ownId = nodeIdOf(path);
+  const own = [...hosts, ...addressesOf(stored)].find(({ id }) => id === ownId);
   const members = [
     ...hosts.filter((host) => host !== own && (joined?.includes(host.id) ?? true)),
     ...(own ? [own] : []),
@@ -107,6 +109,14 @@ async function currentHosts(stored: Bundle, send: BundleDirectory["send"]) {
 const hostOf = (address: string) => address.trim().replace(/^\[?(.*?)\]?:\d+$/, "$1");
 const withoutHoles = (hosts: readonly (string | undefined)[]) => Array.from(hosts, (name) => name ?? "");
 
+/** Undefined for the operator's directory. A host is still recognized if its settings or its certificate are broken. */
+function nodeIdOf(dir: string): number | undefined {
+  const found =
+    /"node\.id"\s*:\s*"?(\d{1,4})\b/.exec(readIfExists(join(dir, "broker.json")) ?? "") ??
+    /\bnode-(\d{1,4})\.pem/.exec(readdirSync(securityFiles(dir).directory).join());
+  return found ? Number(found[1]) : undefined;
+}
+
 function bundleOfHost(dir: string): Bundle {
   const path = join(dir, "gateway.json");
   const config = readGatewayConfig(path);
@@ -117,8 +127,8 @@ function bundleOfHost(dir: string): Bundle {
     throw new Error(`${path} lacks settings that \`vitrine bundle\` wrote; use the operator's directory`);
   const hosts = bootstrap.split(",").map(hostOf);
   // The list may end before this host.
-  const ownId = /\bnode-(\d{1,4})\.pem/.exec(readdirSync(securityFiles(dir).directory).join())?.[1];
-  if (ownId) hosts[Number(ownId) - 1] ??= allowedHost[0] ?? "";
+  const ownId = nodeIdOf(dir);
+  if (ownId) hosts[ownId - 1] ??= allowedHost[0] ?? "";
   return {
     clusterId,
     secret: readFileSync(secretFile, "utf8").trim(),
