@@ -63,6 +63,8 @@ test("environment variables override the file", () => {
 test("an invalid variable's error mentions the environment, and unknown settings are reported", () => {
   const wrong = read({}, { VITRINE_SET_LOG_RETENTION_MS: "abc" });
   expect(wrong.ok ? "" : wrong.message).toMatch(/^broker\.json with the environment's VITRINE_SET_ variables: .*abc/);
+  const inFile = read({ "log.retention.ms": "abc" }, { VITRINE_SET_BROKER_RACK: "a" });
+  expect(inFile.ok ? "" : inFile.message).toMatch(/^broker\.json: .*abc/);
   const unknown = read({ "vitrine.log.level": "info" }, { VITRINE_SET_LOG_RETENTIN_MS: "5" });
   expect(unknown.ok && unknown.config.unknown).toEqual(["log.retentin.ms"]);
   const env = { VITRINE_SET_LOG_RETENTIN_MS: "5", VITRINE_SET_VITRINE_DURABILITY: "os", VITRINE_SET_BROKER_RACK: "a" };

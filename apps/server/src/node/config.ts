@@ -93,8 +93,13 @@ export function parseNodeConfig(
   const source = fromEnvironment.size === 0 ? path : `${path} with the environment's VITRINE_SET_ variables`;
   const normalized = parseStaticProperties(properties);
   const built = build(normalized.ok ? normalized.properties : properties, source);
-  if (!built.ok) return built;
-  if (!normalized.ok) return invalid(`${source}: ${normalized.message}.`);
+  const fail = (message: string) => {
+    // `vitrine host` sets variables itself, so they are not mentioned if the file alone has the same error.
+    const alone = fromEnvironment.size === 0 ? null : parseNodeConfig(json, {}, path);
+    return alone?.ok === false && alone.message === message.replace(source, () => path) ? alone : invalid(message);
+  };
+  if (!built.ok) return fail(built.message);
+  if (!normalized.ok) return fail(`${source}: ${normalized.message}.`);
   const unknown = normalized.unknown.filter((name) => !isOwnName(name));
   return { ok: true, config: { ...built.config, unknown } };
 }

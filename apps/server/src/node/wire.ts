@@ -307,7 +307,7 @@ function reportListenError(config: NodeConfig, logger: NodeLogger, error: unknow
     error instanceof ListenerSettingError
       ? `Node ${config.nodeId} cannot start: ${error.message}.`
       : `Node ${config.nodeId} cannot listen: ${messageOf(error)}; stop the process that uses the port, ` +
-        "or choose another port with --port P or the listeners setting.";
+        "or choose another port in the listeners setting, or with --port P of `vitrine up`.";
   logger.write("error", message);
   logger.flush();
   return message;
