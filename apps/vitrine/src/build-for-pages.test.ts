@@ -16,6 +16,9 @@ test("the client for pages is one file, below 24 kB compressed", async () => {
     // browser.js is client.js and the stores, which a bundler drops unless the page imports them.
     expect(gzipSync(code).length).toBeLessThan(name === "browser.js" ? 31_000 : 24_000);
   }
+  // Node prints the whole line of an uncaught error.
+  for (const name of ["browser.js", "queues.js"])
+    expect(/^.{2000}/m.test(readFileSync(join(dir, name), "utf8")), `a long line in ${name}`).toBe(false);
   rmSync(dir, { recursive: true });
 });
 

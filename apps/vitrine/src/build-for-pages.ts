@@ -2,8 +2,10 @@
  * Builds the browser code, one file each: `/client.js` and `/stores.js`, which clusters serve, and `vitrine/browser`
  * and `vitrine/react` for bundlers. `vitrine/queues` is for both.
  */
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { rolldown } from "rolldown";
+import { parseSync, Visitor } from "rolldown/utils";
 import { BUILD_TARGET } from "./build-target.ts";
 import { ROOT } from "./root.ts";
 
@@ -14,6 +16,8 @@ const ENTRIES = {
   queues: "packages/live-client/src/queues.ts",
   react: "packages/live-client/src/react.ts",
 };
+const ALSO_FOR_NODE = new Set(["browser", "queues"]);
+const LINE_CHARS_MIN = 400;
 
 /** Adds the files to `outDir`. Resolves with the paths of the bundled source files. */
 export async function buildForPages(outDir: string): Promise<readonly string[]> {
@@ -28,8 +32,20 @@ export async function buildForPages(outDir: string): Promise<readonly string[]> 
     });
     const file = join(outDir, `${name}.js`);
     const { output } = await bundle.write({ file, format: "esm", minify: true, comments: { annotation: false } });
+    if (ALSO_FOR_NODE.has(name)) await writeFile(file, withLineBreaks(file, output[0].code));
     files.push(...output[0].moduleIds);
     await bundle.close();
   }
   return files;
+}
+
+/** Node prints the source line of an uncaught error. A break after a block's opening brace cannot change the program. */
+function withLineBreaks(file: string, code: string): string {
+  const starts = [0];
+  new Visitor({
+    BlockStatement({ start }) {
+      if (start - starts.at(-1)! >= LINE_CHARS_MIN) starts.push(start + 1);
+    },
+  }).visit(parseSync(file, code).program);
+  return starts.map((start, at) => code.slice(start, starts[at + 1])).join("\n");
 }
