@@ -39,7 +39,7 @@ export async function buildForPages(outDir: string): Promise<readonly string[]> 
   return files;
 }
 
-/** Node prints the source line of an uncaught error. A break after a block's opening brace cannot change the program. */
+/** Node prints the source line of an uncaught error. A break after a block's opening brace is always safe. */
 function withLineBreaks(file: string, code: string): string {
   const starts = [0];
   new Visitor({

@@ -57,8 +57,8 @@ export function* queueFindings(
           : []),
       ],
       nextStep: deadLetterTopic
-        ? "Read the errors of the dead letters, fix the worker, then redrive them. Prefer mode=in_place, which Apache " +
-          "Kafka lacks: the topic's other readers would take a copy for a new record."
+        ? "Read the errors of the dead letters, fix the worker, then redrive them with ?mode=in_place. " +
+          "With mode=copy, the only one on Apache Kafka, the topic's other readers see each job again."
         : "Fix the worker, and add the failed jobs again. Give the queue a dead-letter topic to keep such jobs.",
       dismiss: failing.dismiss,
     };
