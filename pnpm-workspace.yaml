@@ -78,7 +78,7 @@ catalog:
   ksqldb-js: 1.1.2
   lz4-napi: 2.10.0
   marked: 18.4.5
-  minisearch: 7.2.0
+  minisearch: 7.3.0
   mqtt: 5.18.1
   mqtt-packet: 10.0.0
   node-rdkafka: 3.6.1
