@@ -162,6 +162,15 @@ test("PB21: failed jobs clear with a redrive, and old ones that were redriven ar
   ).toBe("ok critical critical ok");
 });
 
+test("PB21: a job that failed just before the first reading counts, although it has no dead letter yet", () => {
+  const erredAt = (timeMs: number) => ({
+    last_error: { topic: "in", partition: 0, offset: 0, time_ms: timeMs, reason: "" },
+  });
+  const [, second] = lists([queue({ failed: 1, ...erredAt(-1) }), queue({ failed: 2, dead: 2, ...erredAt(9_000) })]);
+  expect(second!.problems).toMatchObject([{ evidence: ["2 jobs failed permanently", "dead holds 2 dead letters"] }]);
+  expect(statuses(queue({ failed: 1, ...erredAt(-120_000) }))).toBe("ok");
+});
+
 test("PB21: waiting jobs are a problem only without progress, and lost jobs stay reported", () => {
   const waiting = (changes: Partial<QueueDetail> = {}) => queue({ waiting: 5, ...changes });
   expect(statuses(waiting(), waiting(), waiting({ accepted: 2 }), waiting({ accepted: 3 }))).toBe("ok warning ok ok");

@@ -36,7 +36,10 @@ export function* queueFindings(
 
   // Apache Kafka reports only lag and dead letters.
   const failed = detail.failed ?? dead;
-  const settled = (failed ?? 0) - (dead ?? (accepted === 0 ? (failed ?? 0) : 0));
+  const handled = (failed ?? 0) - (dead ?? (accepted === 0 ? (failed ?? 0) : 0));
+  // A job that has just failed may have no dead letter yet, and would look like one that was redriven.
+  const hasRecentError = detail.last_error !== undefined && nowMs - detail.last_error.time_ms < PROLONGED_MS;
+  const settled = hasRecentError ? Math.min(handled, 0) : handled;
   const failing =
     failed === null ? null : counters.read("failed", { failed, succeeded: accepted ?? 0, settled }, nowMs);
   // Dead letters are counted a little later than failures.
