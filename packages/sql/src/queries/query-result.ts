@@ -34,6 +34,7 @@ export interface Notice {
     | "repeated_keys"
     | "at_least_once"
     | "earlier_release"
+    | "earlier_results"
     | "nonstandard"
     | "numbers_as_text"
     | "dates_as_text"

@@ -13,6 +13,7 @@ import { subjectsOf } from "./authorization.ts";
 import type { Cleanup } from "./cleanup.ts";
 import { type CommandLog, encodeCommand } from "./command-log.ts";
 import { withDefaultGuarantee } from "./default-guarantee.ts";
+import { withEarlierResultsAdvice } from "./earlier-results.ts";
 import { CATALOG_TIMEOUT_MS, WAITING_CHANGES_MAX } from "./limits.ts";
 import type { ApplicationHost } from "./query-application.ts";
 import { retainingOldResults } from "./result-retention.ts";
@@ -21,6 +22,14 @@ import type { Draft, Prepared, StatementContext } from "./statement-context.ts";
 import type { Supervisor } from "./supervisor.ts";
 import { forEveryServer } from "./mixed-releases.ts";
 import { withJoinKeyAdvice } from "./join-keys.ts";
+
+const REVISIONS = [
+  withDefaultGuarantee,
+  retainingOldResults,
+  forEveryServer,
+  withJoinKeyAdvice,
+  withEarlierResultsAdvice,
+];
 
 export function commandOf(change: Change, sql: string, { state, session }: StatementContext): Command {
   // A login ends with the request's session, and a query outlives it.
@@ -79,8 +88,7 @@ export class CatalogWriter {
       const prepared = await prepare(context);
       if ("unchanged" in prepared) return { kind: "unchanged", message: prepared.unchanged, warnings: [] };
       let draft: Draft = prepared;
-      for (const revise of [withDefaultGuarantee, retainingOldResults, forEveryServer, withJoinKeyAdvice])
-        draft = await revise(draft, context);
+      for (const revise of REVISIONS) draft = await revise(draft, context);
       const command = { ...commandOf(draft.change, sql, context), ...(draft.creator && { creator: draft.creator }) };
       // The topic is never shortened, and any user may send TERMINATE ALL.
       const isEmpty = "isAll" in draft.change && draft.change.queries.length === 0;

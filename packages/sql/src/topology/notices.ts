@@ -79,14 +79,21 @@ const DROP_MESSAGES = new Map<DropReason, (count: number, at: string) => string>
   ],
 ]);
 
+/** Without DELETE TOPIC, the new query would add its results to the old ones. */
+export function rebuildAdvice({ kind, name }: PersistentPlan["sink"]): string {
+  return (
+    "If only this query writes the result, and its sources still have all their records, " +
+    `run \`DROP ${kind} ${formatName(name)} DELETE TOPIC; SET 'auto.offset.reset' = 'earliest';\` ` +
+    "and create the query again."
+  );
+}
+
 /** Stream time cannot follow a clock back: the windows that it has passed are already emitted or deleted. */
 export function withClockAdvice(notice: Notice, aheadMs: number, sink: PersistentPlan["sink"]): Notice {
   if (notice.reason !== "late" || aheadMs <= CLOCK_SKEW_MS) return notice;
   const advice =
     `Stream time is about ${counted(Math.ceil(aheadMs / 60_000), "minute")} ahead of the clock, so new records are ` +
-    "late until the clock catches up. If only this query writes the result, and its sources still have all their " +
-    `records, run \`DROP ${sink.kind} ${formatName(sink.name)} DELETE TOPIC; ` +
-    "SET 'auto.offset.reset' = 'earliest';` and create the query again.";
+    `late until the clock catches up. ${rebuildAdvice(sink)}`;
   return { ...notice, message: notice.message.replace(GRACE_ADVICE, () => advice) };
 }
 
