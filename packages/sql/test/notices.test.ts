@@ -188,6 +188,7 @@ test("XC27 a query that is created again over its old results warns, with advice
   expect(await warningsOf(`${/`(.+)`/.exec(outdated!)![1]} CREATE ${sums(2)}`)).toEqual([]);
   await hasRows("paid_sums", ["2,1"]);
 
+  await client.run(`CREATE STREAM paid_view (n INT) ${on("PAID_COPY")}`);
   expect(await warningsOf(`DROP STREAM paid_copy; ${copy}`)).toEqual([expect.stringContaining("can have duplicates")]);
   const shared = "CREATE STREAM paid_more WITH (KAFKA_TOPIC='PAID_COPY') AS SELECT * FROM paid;";
   const fromLatest = `DROP STREAM paid_more; DROP STREAM paid_copy; SET 'auto.offset.reset' = 'latest'; ${copy}`;

@@ -28,9 +28,7 @@ async function adviceForNewQuery(query: QueryDefinition, context: StatementConte
   const { sink } = query.plan;
   const topic = context.admin.engine.topic(sink.topic);
   const repeatsNothing = sink.kind === "STREAM" && query.latestTopics.length > 0;
-  const isShared = context.state.sources
-    .values()
-    .some(({ definition }) => definition.topic === sink.topic && definition.name !== sink.name);
+  const isShared = context.state.queries.values().some(({ definition }) => definition.plan.sink.topic === sink.topic);
   if (topic === undefined || !query.createsSink || repeatsNothing || isShared) return undefined;
   const effect = sink.kind === "TABLE" ? "the table can have outdated rows" : "the stream can have duplicates";
   try {

@@ -84,7 +84,7 @@ export function rebuildAdvice({ kind, name }: PersistentPlan["sink"]): string {
   return (
     "If only this query writes the result, and its sources still have all their records, " +
     `run \`DROP ${kind} ${formatName(name)} DELETE TOPIC; SET 'auto.offset.reset' = 'earliest';\` ` +
-    "and create the query again."
+    "and create the query again in the same request, because SET ends with its request."
   );
 }
 
