@@ -1,6 +1,7 @@
 /** The names of these schemas are public: the OpenAPI document derives the class names of clients from them. */
 export * from "./actions.ts";
 export * from "./batches.ts";
+export * from "./replica-logs.ts";
 export * from "./brokers.ts";
 export * from "./cluster-problems.ts";
 export * from "./clusters.ts";
