@@ -6,6 +6,7 @@ export * from "./brokers.ts";
 export * from "./cluster-problems.ts";
 export * from "./clusters.ts";
 export * from "./common.ts";
+export * from "./compact.ts";
 export * from "./damage.ts";
 export * from "./faults.ts";
 export * from "./flow.ts";
