@@ -72,12 +72,12 @@ export const PartitionGroup = Type.Object({
 });
 export type PartitionGroup = Static<typeof PartitionGroup>;
 
-export const PartitionReader = Type.Object({
+export const GrouplessReader = Type.Object({
   client_id: Type.String(),
   position: Type.Integer({ ...OffsetSchema, description: "the offset of its latest fetch" }),
   lag: Nullable(Type.Integer({ description: "offsets from the position to this snapshot's high watermark" })),
 });
-export type PartitionReader = Static<typeof PartitionReader>;
+export type GrouplessReader = Static<typeof GrouplessReader>;
 
 export const PartitionLogs = Type.Object({
   partition: PartitionSchema,
@@ -89,7 +89,7 @@ export const PartitionLogs = Type.Object({
   replicas: Type.Array(ReplicaLog, { description: "in assignment order" }),
   groups: Type.Array(PartitionGroup, { description: "the consumer groups that have committed it or are assigned it" }),
   groups_omitted: Type.Integer({ description: "the number of further groups" }),
-  readers: Type.Union([Type.Array(PartitionReader), Type.Null()], {
+  readers: Type.Union([Type.Array(GrouplessReader), Type.Null()], {
     description: "the clients that read it without a group; null if unknown, as on Apache Kafka",
   }),
   readers_omitted: Type.Integer({ description: "the number of further readers" }),
