@@ -31,6 +31,7 @@ export type * from "./logger.ts";
 export * from "./kept-young.ts";
 export * from "./lru-map.ts";
 export type * from "./node-reports.ts";
+export type * from "./replica-state.ts";
 export * from "./offset.ts";
 export * from "./position.ts";
 export * from "./principal.ts";

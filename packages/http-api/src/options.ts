@@ -7,7 +7,7 @@ import type { RecordLimit } from "@vitrine/http-server";
 import type { PipelineSource } from "@vitrine/monitoring";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { OpenMetricsContentType, Registry } from "prom-client";
-import type { FaultRules, Lab, ProcessControl, StartOffsetOf } from "@vitrine/operations";
+import type { FaultRules, Lab, OwnReplicaSource, ProcessControl, StartOffsetOf } from "@vitrine/operations";
 import type { BrokerReading } from "./metrics/broker-reading.ts";
 import type { SharedLimit } from "./access/shared-limit.ts";
 import type { ServedClusters } from "./clusters/dispatch.ts";
@@ -181,6 +181,8 @@ export interface HttpApiOptions {
   readonly pollConnections?: () => ReadonlyMap<number, number>;
   /** Traces individual records through the local broker. Absent in the gateway. */
   readonly followRecords?: RecordFollower;
+  /** The local broker's replicas. Absent in the gateway. */
+  readonly ownReplicas?: OwnReplicaSource;
   /** Additional /readyz checks, such as replica lag, disks and draining. */
   readonly health?: () => readonly HealthCheck[];
   /** The further checks of `/readyz?sync=`. Absent for an attached cluster. */

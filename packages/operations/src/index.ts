@@ -1,5 +1,6 @@
 /** Multi-step cluster operations, with the result types of the public API. */
 export { describeBatches } from "./batches/describe-batches.ts";
+export type { BatchRange } from "./batches/outline-batch.ts";
 export type { Lab, LabPreview, LabRun } from "./cluster/lab.ts";
 export type * from "./cluster/process-control.ts";
 export { clearCluster } from "./cluster/clear-cluster.ts";
@@ -34,6 +35,12 @@ export {
 export { BrokerDrains } from "./reassignments/broker-drains.ts";
 export { moveLeader } from "./reassignments/move-leader.ts";
 export { Reassignments } from "./reassignments/reassignments.ts";
+export { kafkaReport } from "./replica-logs/kafka-report.ts";
+export { mergePartition } from "./replica-logs/merge-partition.ts";
+export { type OwnReplicaSource, ownReports } from "./replica-logs/own-report.ts";
+export { CONSUMERS_LISTED_MAX } from "./replica-logs/partition-consumers.ts";
+export type { BrokerReport, ReportQuery, Subscribers, TopicGroup } from "./replica-logs/reports.ts";
+export { SilentBrokers } from "./replica-logs/silent-brokers.ts";
 export type { ValueDecoder } from "./search/record-texts.ts";
 export type { OffsetRange, SearchOrder } from "./search/search-window.ts";
 export { type FoundRecord, heldBytesOf } from "./search/time-merge.ts";

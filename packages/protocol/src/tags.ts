@@ -92,7 +92,10 @@ export const CLEAR_TAG = FIRST_PRIVATE_TAG + 96;
 /** On DescribeCluster: the response has the node's `ReleaseReport`. */
 export const RELEASES_TAG = FIRST_PRIVATE_TAG + 110;
 
-/** On a partition of a Produce request: the batch's anonymous HTTP writers, as JSON pairs of name and record count. */
+/**
+ * On a partition of a Produce request: the batch's anonymous HTTP writers, as JSON pairs of name and record count. A
+ * third element of 0 means that the writer chose acks=0. Older brokers ignore it.
+ */
 export const WRITER_TAG = FIRST_PRIVATE_TAG + 125;
 
 /** On a partition's metadata record: JSON. On a partition of AlterPartitionReassignments: its intended replication. */

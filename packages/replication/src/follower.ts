@@ -161,7 +161,8 @@ export class Follower {
 
   #resetLogTo(offset: Offset, cause?: PartitionEffect): FetchOutcome {
     const { log } = this.#context;
-    const from = log.logEndOffset;
+    // An empty log that restarts at a lower offset loses nothing.
+    const from = log.logStartOffset === log.logEndOffset && offset < log.logEndOffset ? offset : log.logEndOffset;
     log.truncateFullyAndStartAt(offset);
     this.#context.push(cause ?? { type: "truncated", from, to: offset });
     this.#context.push({ type: "logStart", logStartOffset: offset });

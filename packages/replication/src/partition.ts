@@ -82,6 +82,8 @@ export class Partition {
   appendedRecords = 0;
   /** The log is damaged, and another replica may have a good copy (DR6). The broker maintains this. */
   isRepairing: boolean;
+  /** The offsets that the latest truncation removed, `to` exclusive. The broker maintains this, for display. */
+  discarded: { readonly from: number; readonly to: number; readonly atMs: number } | null = null;
   readonly #context: PartitionContext;
   #mayBeUnclean = false;
   #assignment: PartitionAssignment | null = null;

@@ -114,7 +114,7 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
     lastWriteOf: (topic) => live.lastWriteOf(topic),
     damageOf: (topic) => live.damageOf(topic),
     errors: broker.errors,
-    ...(config.roles.broker ? { followRecords: broker.observer } : {}),
+    ...(config.roles.broker ? { followRecords: broker.observer, ownReplicas: broker.observer.replicas } : {}),
     ...(hostDir !== undefined && { backups: new HostSnapshots(config.dataDir, hostDir) }),
     hold: parts.hold,
     health: () => healthOf(broker),

@@ -15,9 +15,11 @@
  * - A batch in a private tag is appended only if its conditions hold (`conditions/SPEC.md`).
  */
 import {
+  ANONYMOUS,
   diskSpaceText,
   errorCode,
   holdsOf,
+  HTTP_CLIENT_ID,
   isInternalTopic,
   isNode,
   type Offset,
@@ -62,6 +64,8 @@ export const produce: Handler = (parts, request, from, reply) => {
   const { receivedMs } = parts.writeStages;
   const clientId = request.clientId ?? "";
   const user = isNode(from.principal) ? "" : from.principal.name;
+  // All HTTP writers have the same client id, so a user's name says more.
+  const name = clientId === HTTP_CLIENT_ID && user !== "" && user !== ANONYMOUS.name ? user : clientId;
   const results: PartitionResult[] = [];
   const waiting: Waiting[] = [];
   /** Set if this request is sampled for the write latency metrics. */
@@ -156,8 +160,10 @@ export const produce: Handler = (parts, request, from, reply) => {
           if (check.ok && !appended.duplicate) {
             const { traffic, runtime } = parts;
             const seconds = timestampInSeconds(check.meta.maxTimestampMs, partition.topicName, parts.partitions);
-            for (const [agent, records] of recordsByAgent(item, check.meta.recordCount))
+            for (const [agent, records, chosenAcks = acks] of recordsByAgent(item, check.meta.recordCount)) {
               traffic.writers.add(partition.topicName, clientId, user, records, runtime.nowMs, agent, seconds);
+              traffic.partitionWriters.add(partition, agent || name, chosenAcks, requiredOffset - 1, runtime.nowMs);
+            }
           }
           settled();
         },

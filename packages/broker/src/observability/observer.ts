@@ -16,6 +16,7 @@ import type { Partition } from "@vitrine/replication";
 import { partitionLogKey } from "../replicas/partitions.ts";
 import type { BrokerParts } from "../requests/request.ts";
 import type { RecordListener } from "../write-stages/record-traces.ts";
+import { OwnReplicas } from "./own-replicas.ts";
 
 /** The current state of a partition that this node leads. */
 export interface ObservedPartition extends PartitionPositions {
@@ -28,6 +29,7 @@ export interface ObservedPartition extends PartitionPositions {
 export class Observer {
   /** Called within a turn when `drainDirty` gets something to return. It must not read the broker's state. */
   onDirty: (() => void) | null = null;
+  readonly replicas: OwnReplicas;
   readonly #parts: BrokerParts;
   readonly #dirty = new Set<LogKey>();
   readonly #now: () => number;
@@ -35,6 +37,7 @@ export class Observer {
   constructor(parts: BrokerParts, now: () => number) {
     this.#parts = parts;
     this.#now = now;
+    this.replicas = new OwnReplicas(parts, now);
   }
 
   /** A set of partition keys, so it is bounded by the number of partitions. */

@@ -30,6 +30,8 @@ export const CONNECTIONS_MAX = 5_000;
 const CLIENT_ID_CHARS_MAX = 256;
 /** A consumer that polls sends its next fetch well within this time. */
 const IDLE_MS = 10_000;
+/** The same for a picture that follows its readers closely, and should soon drop one that has stopped. */
+const PAUSED_MS = 3_000;
 /** Outlasts the default session timeout, for which a dead consumer stays in its group. */
 const CLOSED_RETAINED_MS = 60_000;
 const closed = () => true;
@@ -83,6 +85,15 @@ export class TopicFetchers {
       if (clientId !== client.clientId || host !== client.host || !last || isClosed()) continue;
       const start = topics.get(topicId)?.starts.get(partition);
       if (start !== undefined) yield { ...last, start };
+    }
+  }
+
+  /** The open connections that have fetched the topic, and whose last fetch is waiting or has just been answered. */
+  *fetching(topicId: string, nowMs: number) {
+    for (const { clientId, host, topics, last, dueMs, isClosed } of this.#connections.values()) {
+      const sinceMs = topics.get(topicId)?.sinceMs;
+      if (sinceMs !== undefined && last && nowMs - dueMs < PAUSED_MS && !isClosed())
+        yield { clientId, host, sinceMs, last };
     }
   }
 

@@ -32,15 +32,18 @@ interface TopicEntry {
   overflow: Writer | null;
 }
 
-/** Divides a batch among the writers that its tag names. Any client can send the tag, so it cannot change the total. */
+/**
+ * Divides a batch among the writers that its tag names. Any client can send the tag, so it cannot change the total. The
+ * HTTP API sends acks=0 as 1, so a third element has the acks that the writer chose.
+ */
 export function recordsByAgent(batch: { readonly unknownTags?: readonly UnknownTag[] }, total: number) {
   const named = batch.unknownTags?.every(({ data }) => data.length <= TAG_BYTES_MAX) && tagJson(batch, WRITER_TAG);
-  const shares: [agent: string, records: number][] = [];
+  const shares: [agent: string, records: number, acks?: 0][] = [];
   let rest = total;
   for (const pair of Array.isArray(named) ? named.slice(0, WRITERS_PER_TOPIC_MAX) : []) {
-    const [agent, records]: unknown[] = Array.isArray(pair) ? pair : [];
+    const [agent, records, acks]: unknown[] = Array.isArray(pair) ? pair : [];
     if (typeof agent !== "string" || typeof records !== "number" || records < 1 || records > rest) break;
-    shares.push([agent, records]);
+    shares.push(acks === 0 ? [agent, records, acks] : [agent, records]);
     rest -= records;
   }
   if (rest > 0) shares.push(["", rest]);

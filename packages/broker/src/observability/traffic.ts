@@ -1,6 +1,7 @@
 /** Monotonic counters of incoming and outgoing traffic, for the console's rates and for the metrics. */
 import { ErrorCounts } from "@vitrine/core";
 import type { LogKey } from "@vitrine/storage/log";
+import { PartitionWriters } from "./partition-writers.ts";
 import { TopicFetchers } from "./topic-fetchers.ts";
 import { TopicWriters } from "./topic-writers.ts";
 import { ConnectedProcesses } from "./connected-processes.ts";
@@ -23,6 +24,7 @@ export class Traffic {
   decodedRecords = 0;
   readonly byApi = new Map<number, number>();
   readonly writers = new TopicWriters();
+  readonly partitionWriters = new PartitionWriters();
   readonly fetchers = new TopicFetchers();
   readonly processes = new ConnectedProcesses();
   readonly errors = new ErrorCounts();

@@ -69,6 +69,11 @@ export class PartitionEffects {
         reporter.onDiverged(partition, effect.fromOffset);
         return;
       case "truncated":
+        if (effect.to < effect.from) {
+          // Finding the point of divergence can take several truncations, which count as one.
+          const to = partition.discarded?.from === effect.from ? partition.discarded.to : effect.from;
+          partition.discarded = { from: effect.to, to, atMs: this.#runtime.nowMs };
+        }
         this.#runtime.logger(
           "info",
           effect.to > effect.from

@@ -68,14 +68,14 @@ export function bindCallers(
       ? { principal: NODE_PRINCIPAL }
       : { principal: request.principal, visibility: aclVisibility(request.identity, cache) };
   // TL12: only a process that has the cluster's ACLs can authorize one user's read of what another's request fetched.
-  const tailsOf = (identity: Identity, isConsole: boolean): CallerTails => {
+  const tailsOf = (identity: Identity, isConsole: boolean, name = ""): CallerTails => {
     const { principal } = identity;
     const scope = hasAcls ? "" : (principal.loginId ?? principalText(principal));
     const engine =
       hasAcls && !isConsole
         ? cluster.internal
         : cluster.engineFor({ principal: hasAcls ? NODE_PRINCIPAL : principal, isConsole });
-    if (!isConsole) return { all: tails, identity, scope, engine };
+    if (!isConsole) return { all: tails, identity, scope, engine, name };
     // Each group of a demo fetches for itself, like the application that it stands for.
     const asGroupMember = (group: string) => ({
       engine: cluster.engineFor({ principal, visibility: aclVisibility(identity, cache) }),
@@ -113,7 +113,11 @@ export function bindCallers(
       ...template,
       faults: isExempt(request) ? null : context.faults,
       engine,
-      tails: tailsOf(identity, isFromConsole(request)),
+      tails: tailsOf(
+        identity,
+        isFromConsole(request),
+        principal.name === ANONYMOUS.name ? writerNameOf(request.headers) : principal.name,
+      ),
       schemas: schemas ? async () => authorizedSchemas(await schemas(principal), identity) : null,
       // A topic's readers need no access to the command topic. An attached cluster may accept only their credentials.
       declaredSerdes: (topic) => catalogs.serdesOf(engine.isAttached ? engine : cluster.internal, topic),

@@ -55,6 +55,7 @@ export function apiAreas(router: LazyRouter, context: HttpContext, options: Rout
   );
   add(/\/records\//, async (to) => (await import("./one-record.ts")).oneRecordRoutes(to, gate));
   add(/\/batches$/, async (to) => (await import("./batches.ts")).batchRoutes(to, gate));
+  add(/\/replica-logs$/, async (to) => (await import("./replica-logs.ts")).replicaLogRoutes(to, options));
   add(/\/latest$/, async (to) => (await import("./latest.ts")).latestRoute(to, gate));
   add(/\/(contents|ready|caught-up)$/, async (to) => (await import("./assertions.ts")).assertionRoutes(to, gate));
   add(/\/(search|serdes)$/, async (to) => (await import("./search.ts")).searchRoutes(to, context, gate));
@@ -96,9 +97,11 @@ export function apiAreas(router: LazyRouter, context: HttpContext, options: Rout
 
 /** Add these last, because the console serves any path of one segment. */
 export function unversionedAreas(router: LazyRouter, context: HttpContext, options: RouteOptions): void {
-  const { backups, clientFile } = options;
+  const { backups, clientFile, ownReplicas } = options;
   const add = adding(router, { isUnversioned: true });
   if (backups) add(/^\/backups/, async (to) => (await import("./backups.ts")).backupRoutes(to, backups));
+  if (ownReplicas)
+    add(/^\/replica-reports\//, async (to) => (await import("./replica-logs.ts")).replicaReportRoute(to, ownReplicas));
   add(/^\/(docs|problems)|api\.json$/, async (to) =>
     (await import("./documents.ts")).documentRoutes(to, context, options, router),
   );

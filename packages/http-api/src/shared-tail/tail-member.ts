@@ -17,6 +17,8 @@ export interface CallerTails {
   /** Callers with the same scope share a feed, which fetches with the engine of one of them (TL12). */
   readonly scope: string;
   readonly engine: Engine;
+  /** What the snapshot of a partition calls this caller's readers. */
+  readonly name?: string;
   /** Only for the console, whose reads are not consumption unless they use these handles of a group member. */
   readonly asGroupMember?: ((group: string) => Pick<TailContext, "engine" | "tails">) | undefined;
 }

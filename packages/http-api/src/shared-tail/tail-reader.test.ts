@@ -46,11 +46,12 @@ test("subscribers and their records are counted, except for group members and th
   const { engine, tails, context, open } = start();
   const ofConsole = { tails: { ...context.tails, asGroupMember: () => context } };
   const all = [await open(), await open({ isGroupMember: true }), await open({}, undefined, ofConsole), await open()];
-  const counts = tails.subscribers.join(TOPIC, 0);
-  tails.subscribers.leave(TOPIC);
+  const counts = tails.subscribers.join(TOPIC, 0, all[1]!.reader);
+  tails.subscribers.leave(TOPIC, all[1]!.reader);
   append(engine, 3);
   await settle();
-  expect(counts).toMatchObject({ count: 2, records: 6 });
+  expect(counts.records).toBe(6);
+  expect(tails.subscribers.report(0)).toMatchObject([{ count: 2 }]);
   for (const { reader } of [all[0]!, ...all.slice(0, 3)]) reader.close();
   expect(tails.subscribers.report(performance.now())).toMatchObject([{ topic: TOPIC, count: 1 }]);
   all[3]!.reader.close();

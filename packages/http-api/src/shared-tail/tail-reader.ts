@@ -3,7 +3,7 @@
  * from the delivery queue. With keys, a `records` event may be empty, and then only reports progress.
  */
 import type { Problem } from "@vitrine/api";
-import type { Uuid } from "@vitrine/core";
+import { HTTP_CLIENT_ID, type Uuid } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import {
   findTailTopic,
@@ -90,7 +90,17 @@ export class TailReader extends ReaderState {
     this.#member = new TailMember(context, options, this);
     const isConsole = context.tails.asGroupMember !== undefined;
     this.#counts =
-      options.isGroupMember || isConsole ? null : context.tails.all.subscribers.join(options.topic, performance.now());
+      options.isGroupMember || isConsole
+        ? null
+        : context.tails.all.subscribers.join(options.topic, performance.now(), this);
+  }
+
+  get name(): string {
+    return this.#context.tails.name || HTTP_CLIENT_ID;
+  }
+
+  reads(partition: number): boolean {
+    return this.source !== null && this.#options.partitions?.includes(partition) !== false;
   }
 
   get topicName(): string {
@@ -145,7 +155,7 @@ export class TailReader extends ReaderState {
 
   close(): void {
     this.end();
-    if (this.#counts !== null) this.#context.tails.all.subscribers.leave(this.#options.topic);
+    if (this.#counts !== null) this.#context.tails.all.subscribers.leave(this.#options.topic, this);
     this.#counts = null;
     this.#own?.close();
     this.#member.close();

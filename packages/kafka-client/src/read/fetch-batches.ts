@@ -50,6 +50,9 @@ export async function fetchBatches(
   };
 }
 
+/** What a record counts for at least, because the time to decode tiny records depends on their number. */
+const RECORD_COST_BYTES = 32;
+
 interface BatchContents {
   /** Null if the codec is unknown. */
   readonly compression: Compression | null;
@@ -57,12 +60,21 @@ interface BatchContents {
   readonly isReadable: boolean;
 }
 
-/** Decodes a batch one record at a time, so that the caller retains only those it needs. A marker has no records. */
-export function visitBatch({ bytes, meta }: BatchSlice, visit: (record: LogRecord) => void): BatchContents {
+/**
+ * Decodes a batch one record at a time, so that the caller retains only those it needs. A marker has no records. A
+ * batch that decompresses to more than `bytesMax` is not readable.
+ */
+export function visitBatch(
+  { bytes, meta }: BatchSlice,
+  visit: (record: LogRecord) => void,
+  bytesMax?: number,
+): BatchContents {
   const compression = compressionOf(meta.attributes);
+  if (meta.recordCount * RECORD_COST_BYTES > (bytesMax ?? Infinity))
+    return { compression, marker: null, isReadable: false };
   try {
     const type = meta.isControl ? readControlBatch(bytes)[0]?.type : undefined;
-    if (!meta.isControl) for (const record of iterateRecords(bytes)) visit(record);
+    if (!meta.isControl) for (const record of iterateRecords(bytes, bytesMax)) visit(record);
     return { compression, marker: type === "COMMIT" ? "commit" : type === "ABORT" ? "abort" : null, isReadable: true };
   } catch (error) {
     if (!(error instanceof ProtocolError)) throw error;

@@ -9,6 +9,8 @@ export interface ListedOffset {
   readonly error: ErrorName | CallFailure;
 }
 
+const DEBUGGING_REPLICA_ID = -2;
+
 /** Partitions of any topics that one broker leads. */
 export interface LeaderQuery {
   readonly node: NodeId;
@@ -18,6 +20,8 @@ export interface LeaderQuery {
   readonly isolation: "committed" | "uncommitted";
   /** `LATEST` then includes the records that are not replicated yet. */
   readonly asReplica?: boolean;
+  /** Apache Kafka then responds for the partitions that the broker only follows, too, with its own log end. */
+  readonly asDebugger?: boolean;
   /** Uses a connection of its own, so that it waits behind no write and its timeout fails none. */
   readonly longPoll?: boolean;
   readonly timeoutMs: number;
@@ -29,7 +33,7 @@ export async function offsetsOfLeader(engine: Engine, query: LeaderQuery): Promi
   const { node, partitions, timestamp, isolation, timeoutMs, signal, longPoll } = query;
   const topics = Map.groupBy(partitions, ({ topic }) => topic);
   const request = newListOffsetsRequest({
-    replicaId: query.asReplica === true ? node : -1,
+    replicaId: query.asReplica === true ? node : query.asDebugger === true ? DEBUGGING_REPLICA_ID : -1,
     isolationLevel: isolation === "committed" ? 1 : 0,
     timeoutMs,
     topics: Array.from(topics, ([name, rows]) => ({

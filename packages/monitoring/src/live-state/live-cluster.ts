@@ -177,6 +177,12 @@ export class LiveCluster implements LiveSource {
     return this.#groupRows.readsOf(group, this.#nowMs());
   }
 
+  trackedGroups(): GroupTracker {
+    this.#wake();
+    this.#part("positions", () => this.#feed?.refresh?.());
+    return this.groups;
+  }
+
   damageOf(topic: string): ReplicaDamage[] {
     return topicDamage(this.tables, topic);
   }

@@ -27,6 +27,7 @@ import type { PastCluster, Visibility } from "@vitrine/kafka-client/engine";
 import type { MetricHistory } from "./charts/metric-history.ts";
 import type { EventRing } from "./events/event-ring.ts";
 import type { GroupRead } from "./groups/group-reads.ts";
+import type { GroupTracker } from "./groups/group-tracker.ts";
 import type { StageSums } from "./nodes/recent-writes.ts";
 
 export interface LiveSource {
@@ -42,6 +43,8 @@ export interface LiveSource {
   gathered?(view: ViewSpec): Promise<void>;
   /** A group's progress in each topic, as of its row. */
   groupReads?(group: string): readonly GroupRead[];
+  /** Every group as its coordinator last reported it, without waiting for the group's row. */
+  trackedGroups?(): Pick<GroupTracker, "groups" | "assignedMs">;
   /** Calls the listener after events are added to the ring. */
   onEvents(listener: () => void): () => void;
   /**

@@ -1,5 +1,5 @@
 /** Describes a range of a partition's log without its values. It needs only ListOffsets and Fetch. */
-import type { BatchesReply } from "@vitrine/api";
+import type { BatchesReply, LogOutline } from "@vitrine/api";
 import { type Admin, EARLIEST, fail, fetchBatches, type FetchedBatch, LATEST, unreadable } from "@vitrine/kafka-client";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import type { BatchRange } from "./outline-batch.ts";
@@ -17,7 +17,7 @@ interface BatchQuery {
   readonly signal: AbortSignal;
 }
 
-interface Bounds {
+export interface Bounds {
   readonly logStart: number;
   readonly lastStable: number;
   readonly end: number;
@@ -25,16 +25,22 @@ interface Bounds {
 
 export async function describeBatches(engine: Engine, admin: Admin, query: BatchQuery): Promise<BatchesReply> {
   const bounds = await boundsOf(engine, admin, query);
+  return {
+    topic: query.topic.name,
+    partition: query.partition,
+    log_start: bounds.logStart,
+    last_stable_offset: bounds.lastStable,
+    high_watermark: bounds.end,
+    ...(await outlineWithin(engine, query, bounds)),
+  };
+}
+
+export async function outlineWithin(engine: Engine, query: BatchQuery, bounds: Bounds): Promise<LogOutline> {
   const { logStart, lastStable, end } = bounds;
   const from = Math.min(end, Math.max(logStart, query.range.from));
   const to = Math.min(end, Math.max(from, query.range.to));
   const scanned = await scanBatches(fetcher(engine, query, bounds), { ...query.range, from, to });
   return {
-    topic: query.topic.name,
-    partition: query.partition,
-    log_start: logStart,
-    last_stable_offset: lastStable,
-    high_watermark: end,
     ...scanned,
     batches: settleTransactions(scanned.batches, { lastStable, reachesEnd: scanned.to === end }),
   };

@@ -13,6 +13,8 @@ export interface BatchRange {
   readonly limit: number;
   /** The end of the range that is kept if it holds more than the limit. */
   readonly order: "newest" | "oldest";
+  /** A lower limit on the bytes that the scan reads and decodes. A batch above it is described without its records. */
+  readonly bytesMax?: number | undefined;
 }
 
 /**
@@ -21,16 +23,17 @@ export interface BatchRange {
  */
 export function outlineBatch(batch: FetchedBatch, range: BatchRange): { outline: BatchOutline; decodedBytes: number } {
   const { meta, isAborted } = batch;
-  const { from, to, limit, order } = range;
+  const { from, to, limit, order, bytesMax } = range;
   let records: LogRecord[] = [];
   let decodedBytes = 0;
-  const { compression, marker, isReadable } = visitBatch(batch, (record) => {
+  const visit = (record: LogRecord) => {
     decodedBytes += (record.key?.length ?? 0) + (record.value?.length ?? 0);
     for (const header of record.headers) decodedBytes += header.key.length + (header.value?.length ?? 0);
     if (record.offset < from || record.offset >= to || (order === "oldest" && records.length === limit)) return;
     records.push(record);
     if (records.length === 2 * limit) records = records.slice(limit);
-  });
+  };
+  const { compression, marker, isReadable } = visitBatch(batch, visit, bytesMax);
   const outline: BatchOutline = {
     base_offset: meta.baseOffset,
     last_offset: meta.lastOffset,

@@ -33,6 +33,7 @@ class Scan {
   readonly #range: BatchRange;
   /** In the order of the scan. */
   readonly #found: BatchOutline[] = [];
+  readonly #bytesMax: number;
   #missing: number;
   #fetches = 0;
   #fetchedBytes = 0;
@@ -41,6 +42,7 @@ class Scan {
   constructor(fetchAt: FetchAt, range: BatchRange) {
     this.#fetchAt = fetchAt;
     this.#range = range;
+    this.#bytesMax = range.bytesMax ?? SCAN_BYTES_MAX;
     this.#missing = range.limit;
   }
 
@@ -89,12 +91,12 @@ class Scan {
   }
 
   get #isDone(): boolean {
-    return this.#missing === 0 || this.#decodedBytes >= SCAN_BYTES_MAX;
+    return this.#missing === 0 || this.#decodedBytes >= this.#bytesMax;
   }
 
   async #fetch(offset: number): ReturnType<FetchAt> {
     // One oversized batch must not use up the budget before anything is described.
-    const isSpent = this.#fetchedBytes >= SCAN_BYTES_MAX && (this.#found.length > 0 || this.#fetches > 2);
+    const isSpent = this.#fetchedBytes >= this.#bytesMax && (this.#found.length > 0 || this.#fetches > 2);
     if (this.#isDone || isSpent || this.#fetches === SCAN_FETCHES_MAX) return null;
     this.#fetches += 1;
     const fetched = await this.#fetchAt(offset);
@@ -106,7 +108,7 @@ class Scan {
   #take(batches: readonly FetchedBatch[], from: number, to: number): number | null {
     const { order } = this.#range;
     for (const batch of batches) {
-      const { outline, decodedBytes } = outlineBatch(batch, { from, to, limit: this.#missing, order });
+      const { outline, decodedBytes } = outlineBatch(batch, { ...this.#range, from, to, limit: this.#missing });
       const { records, marker, base_offset: base, last_offset: last } = outline;
       this.#decodedBytes += decodedBytes;
       // Compaction can leave a batch without records, to preserve its producer's sequence number.

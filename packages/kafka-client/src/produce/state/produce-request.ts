@@ -68,9 +68,13 @@ function acksOf({ delivery }: ReadyBatch): number {
 
 function partitionDataOf({ delivery, bytes, jobs, conditions }: ReadyBatch) {
   let counts: Map<string, number> | undefined;
+  // The request says acks=1 instead of 0, so only the tag can tell the broker, even for a writer without a name.
+  const isUnawaited = delivery.acks === "0";
   for (const { writerName: name, records } of jobs)
-    if (name) (counts ??= new Map()).set(name, (counts.get(name) ?? 0) + records.length);
-  const unknownTags = counts ? [jsonTag(WRITER_TAG, [...counts].slice(0, WRITER_NAMES_MAX))] : [];
+    if (name !== undefined && (name !== "" || isUnawaited))
+      (counts ??= new Map()).set(name, (counts.get(name) ?? 0) + records.length);
+  const writers = counts && [...counts].slice(0, WRITER_NAMES_MAX).map((pair) => (isUnawaited ? [...pair, 0] : pair));
+  const unknownTags = writers ? [jsonTag(WRITER_TAG, writers)] : [];
   if (conditions !== null) unknownTags.push(...conditionalBatchTags(bytes, conditions));
   else if (jobs.some(({ isAtomic, records }) => isAtomic && records.some(({ key }) => key !== null)))
     unknownTags.push(REPORT_EPOCH);

@@ -2,6 +2,7 @@
 import { groupColumns, metricsColumns, type ProblemList, type ViewSpec } from "@vitrine/api";
 import { type NodeId, ownValue } from "@vitrine/core";
 import type { Visibility, VisibilitySource } from "@vitrine/kafka-client/engine";
+import type { TopicGroup } from "@vitrine/operations";
 import { CLUSTER_SERIES, type MetricValues } from "../charts/minute.ts";
 import type { RingEntry } from "../events/event-ring.ts";
 import type { LiveSource } from "../source.ts";
@@ -30,6 +31,33 @@ export class LiveViews {
 
   traffic(): TopicTraffic {
     return topicTraffic(this.#source, this.#visibility());
+  }
+
+  /** The groups that have commits in the topic, or members that subscribe to it. It includes hidden ones, as such. */
+  groupsOf(topic: string): TopicGroup[] {
+    const tracker = this.#source.trackedGroups?.();
+    if (tracker === undefined) return [];
+    const visibility = this.#visibility();
+    const nowMs = Date.now();
+    const found: TopicGroup[] = [];
+    for (const { id, fields, members, commits } of tracker.groups()) {
+      const committed = commits.get(topic);
+      if (!committed && !members.some(({ topics, assigned }) => topics.includes(topic) || ownValue(assigned, topic)))
+        continue;
+      found.push({
+        id,
+        isVisible: visibility?.canSee("group", id) !== false,
+        state: fields.state,
+        stateAgeMs: fields.state_since === null ? null : nowMs - fields.state_since,
+        members: members.map((member) => ({
+          ...member,
+          partitions: ownValue(member.assigned, topic) ?? [],
+          assignedMs: tracker.assignedMs(member),
+        })),
+        commits: committed ?? new Map(),
+      });
+    }
+    return found;
   }
 
   isEventCursor(text: string): boolean {

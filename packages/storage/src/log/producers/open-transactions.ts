@@ -31,6 +31,11 @@ export class OpenTransactions {
     return Infinity;
   }
 
+  /** The first offsets of the transactions without a marker, by producer id. */
+  get undecided(): ReadonlyMap<number, Offset> {
+    return this.#undecided;
+  }
+
   begin(producerId: number, firstOffset: Offset): void {
     if (this.#undecided === NONE) this.#undecided = new Map();
     this.#undecided.set(producerId, firstOffset);

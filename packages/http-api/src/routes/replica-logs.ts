@@ -1,0 +1,131 @@
+/** GET /topics/{topic}/replica-logs: one snapshot of each replica's own log, and the brokers' reports behind it. */
+import { type PartitionLogs, REPLICA_LOGS_PARTITIONS_MAX, ReplicaLogsReply } from "@vitrine/api";
+import type { NodeId, Uuid } from "@vitrine/core";
+import type { TopicInfo } from "@vitrine/kafka-client/engine";
+import {
+  type BrokerReport,
+  CONSUMERS_LISTED_MAX,
+  kafkaReport,
+  mergePartition,
+  type OwnReplicaSource,
+  ownReports,
+  type ReportQuery,
+  SilentBrokers,
+} from "@vitrine/operations";
+import type { FastifyRequest } from "fastify";
+import Type from "typebox";
+import { mayDescribeCluster, onCluster, onTopic } from "../access/permissions.ts";
+import type { RequestContext, RouteOptions } from "../options.ts";
+import { findTopicToRead, listedPartitions } from "../read/read-options.ts";
+import { ReplicaLogsQuery, reportQueryOf } from "../replica-logs/report-query.ts";
+import { requestReport } from "../replica-logs/request-report.ts";
+import { addRoute } from "./add-route.ts";
+import type { RouteList } from "./route-list.ts";
+import { replies, TopicParams } from "./schemas.ts";
+
+/** How long a broker may take before it counts as silent. An attached cluster may be far away. */
+const PATIENCE_MS = { own: 1_000, attached: 3_000 };
+
+export function replicaLogRoutes(routes: RouteList, { ownReplicas, live }: RouteOptions): void {
+  let silentBrokers: SilentBrokers | undefined;
+  addRoute(routes, "GET", "/topics/:topic/replica-logs", {
+    tags: ["records"],
+    operationId: "describeReplicaLogs",
+    permission: onTopic("DESCRIBE"),
+    summary: "Describe each replica's own log, where it diverges, and who writes and reads it, as one snapshot",
+    description:
+      "Outlines, writers and readers need READ on the topic, and are null without it. The client ids of writers " +
+      "and readers need DESCRIBE on the cluster, and are empty without it.",
+    params: TopicParams,
+    querystring: ReplicaLogsQuery,
+    response: replies({ 200: ReplicaLogsReply }, [404, 422, 503]),
+    async handler(request, reply): Promise<ReplicaLogsReply> {
+      const { context, engine, identity } = request;
+      const topic = await findTopicToRead(engine, request);
+      const listed = listedPartitions(topic, request.query.partitions);
+      const partitions = request.query.partitions ? listed : listed.slice(0, REPLICA_LOGS_PARTITIONS_MAX);
+      const mayRead = identity.permissions.allows("READ", "TOPIC", topic.name);
+      const parameters = { ...request.query, partitions: partitions.join(","), ...(!mayRead && { outline: "none" }) };
+      const query = reportQueryOf(partitions, parameters);
+      // The merge relies on these being read before the logs.
+      const groups = live ? request.live.groupsOf(topic.name) : [];
+      const subscribers = ownReplicas ? [] : subscribersOf(context, topic.topicId, query);
+      const silent = (silentBrokers ??= new SilentBrokers(engine.isAttached ? PATIENCE_MS.attached : PATIENCE_MS.own));
+      const reports = new Map<NodeId, BrokerReport>();
+      const requests = brokersToAsk(context, topic, partitions).map(async (broker) => {
+        const report = await silent.ask(broker.id, async () => {
+          if (ownReplicas && broker.id === engine.selfId) return ownReport(context, ownReplicas, topic.topicId, query);
+          const sent = await requestReport(context.security?.nodeCalls, broker, topic, parameters);
+          return sent === "unsupported" ? kafkaReport(engine, broker.id, topic, query) : sent;
+        });
+        if (report !== null) reports.set(broker.id, report);
+      });
+      await Promise.all(requests);
+      reply.header("cache-control", "no-store");
+      return {
+        topic: topic.name,
+        topic_id: topic.topicId,
+        min_isr: topic.minInsyncReplicas,
+        partitions: partitions.map((partition) => {
+          const logs = mergePartition({ metadata: topic.partitions[partition]!, reports, groups, subscribers });
+          return permittedPart(logs, request, mayRead);
+        }),
+      };
+    },
+  });
+}
+
+/**
+ * The report that another process requests from this broker. It names the topic by its id, which a recreated topic does
+ * not share, and needs no metadata, so a starting or isolated broker responds at once.
+ */
+export function replicaReportRoute(routes: RouteList, ownReplicas: OwnReplicaSource): void {
+  const internal = { permission: onCluster("CLUSTER_ACTION"), hide: true };
+  addRoute(routes, "GET", "/replica-reports/:id", {
+    ...internal,
+    params: Type.Object({ id: Type.String() }),
+    querystring: ReplicaLogsQuery,
+    handler({ context, params, query }) {
+      const partitions = query.partitions?.split(",").map(Number) ?? [];
+      return ownReport(context, ownReplicas, params.id as Uuid, reportQueryOf(partitions, query));
+    },
+  });
+}
+
+async function ownReport(
+  context: RequestContext,
+  source: OwnReplicaSource,
+  topicId: Uuid,
+  query: ReportQuery,
+): Promise<BrokerReport> {
+  const subscribers = subscribersOf(context, topicId, query);
+  return { replicas: await ownReports(source, topicId, query), logEnds: [], subscribers };
+}
+
+function subscribersOf({ engine, tails }: RequestContext, topicId: Uuid, { partitions }: ReportQuery) {
+  const topic = engine.topicById(topicId);
+  return topic ? tails.all.subscribers.positions(topic.name, partitions, CONSUMERS_LISTED_MAX) : [];
+}
+
+/** The brokers with a replica, and this one for its subscribers. Nobody waits for a broker that is known to be down. */
+function brokersToAsk({ engine, processControl }: RequestContext, topic: TopicInfo, partitions: readonly number[]) {
+  const hosts = new Set(partitions.flatMap((partition) => topic.partitions[partition]!.replicas));
+  for (const { id, state } of processControl?.rows() ?? []) if (state === "frozen") hosts.delete(id);
+  // A fenced Vitrine broker may be isolated, and still has a log to show. Apache Kafka does not even list its address.
+  return engine
+    .brokers()
+    .filter(({ id, fenced }) => id === engine.selfId || (hosts.has(id) && !(fenced && engine.isAttached)));
+}
+
+/** As in the data flow and in a trace, only a caller who may describe the cluster learns the names of other clients. */
+function permittedPart(logs: PartitionLogs, { identity }: FastifyRequest, mayRead: boolean): PartitionLogs {
+  const seesNames = mayDescribeCluster(identity);
+  const permitted = <Client extends { client_id: string }>(clients: Client[] | null) =>
+    mayRead && clients ? clients.map((client) => (seesNames ? client : { ...client, client_id: "" })) : null;
+  return {
+    ...logs,
+    replicas: logs.replicas.map((replica) => ({ ...replica, writers: permitted(replica.writers) })),
+    readers: permitted(logs.readers),
+    readers_omitted: mayRead ? logs.readers_omitted : 0,
+  };
+}
