@@ -40,11 +40,24 @@ interface RecordsOptions<Value> extends WaitOptions {
   readonly match?: (record: TopicRecord<Value>) => boolean;
 }
 
+/** The totals of the HTTP API's response. */
+export interface CompactionResult {
+  /** False if a replica was not compacted, for example because its broker is down. */
+  readonly complete: boolean;
+  /** A record counts once, however many replicas it had. */
+  readonly recordsRemoved: number;
+  readonly bytesRemoved: number;
+  /** What was held back and why, and which replicas were not compacted. */
+  readonly notes: readonly string[];
+}
+
 export interface Assertions {
   /** The topic's committed records, ordered by partition and offset. A topic that does not exist has none. */
   records<Value = unknown>(topic: string, options?: RecordsOptions<Value>): Promise<TopicRecord<Value>[]>;
   /** Resolves when the records are acknowledged. */
   produce(topic: string, records: RecordToProduce | readonly RecordToProduce[]): Promise<void>;
+  /** Compacts the topic now, on every reachable replica, so that the next read has one record per key. */
+  compact(topic: string, options?: { readonly partition?: number }): Promise<CompactionResult>;
   /** Waits until the group will receive each record written from now on to `topics`, by default its subscriptions. */
   untilGroupReady(group: string, options?: WaitOptions & { readonly topics?: readonly string[] }): Promise<void>;
   /** Waits until the group has committed all records of its topics. */
@@ -56,6 +69,11 @@ interface WireRecord extends Pick<TopicRecord, "partition" | "offset" | "timesta
   readonly key_b64?: string;
   readonly value?: string | null;
   readonly headers: readonly (readonly [string, string | null, "base64"?])[];
+}
+
+interface WireCompaction extends Pick<CompactionResult, "complete" | "notes"> {
+  readonly records_removed: number;
+  readonly bytes_removed: number;
 }
 
 const TIMEOUT_MS = 30_000;
@@ -83,6 +101,13 @@ export function assertions(send: Send): Assertions {
       const failure = `Vitrine could not write to ${topic}`;
       const body = [records].flat().map((record) => encodeRecord(record, failure));
       if (body.length > 0) await send(failure, "POST", `/v1/topics/${encodeURIComponent(topic)}/records`, body);
+    },
+    async compact(topic, { partition } = {}) {
+      const query = partition === undefined ? "" : `?partition=${partition}`;
+      const path = `/v1/topics/${encodeURIComponent(topic)}/compact${query}`;
+      const reply = await send<WireCompaction>(`Vitrine could not compact ${topic}`, "POST", path);
+      const { complete, records_removed: recordsRemoved, bytes_removed: bytesRemoved, notes } = reply;
+      return { complete, recordsRemoved, bytesRemoved, notes };
     },
     async untilGroupReady(group, { topics = [], timeoutMs = TIMEOUT_MS } = {}) {
       const query = wait(timeoutMs) + (topics.length > 0 ? `&topics=${encodeURIComponent(topics.join())}` : "");

@@ -15,7 +15,7 @@ import type { InitAcl, InitUser, VitrineInit } from "./init-types.ts";
 import { type Outage, type OutageOptions, startOutage } from "./outage.ts";
 import { findNodeForCluster } from "./runtime/newer-node.ts";
 
-export type { RecordToProduce, TopicRecord } from "./assertions.ts";
+export type { CompactionResult, RecordToProduce, TopicRecord } from "./assertions.ts";
 export type { FaultHit, FaultRequest, FaultStatus } from "./fault-injection.ts";
 export type { FaultOptions, InjectedFault, Outage, OutageOptions, VitrineInit };
 

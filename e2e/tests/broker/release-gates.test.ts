@@ -24,6 +24,7 @@ const UNGATED = new Map([
   ["sql-field spelling", "only pull queries read it, and they are not stored"],
   ["tag CLEANED_TO_TAG 70", "a replica that omits it holds purges back (PG2)"],
   ["tag CLEAR_TAG 96", "only an ephemeral cluster is cleared, and all its processes have one release"],
+  ["tag COMPACTION_TAG 183", "an older broker finds no partition to delete from, and is reported as unsupported"],
   ["tag CONDITIONS_TAG 150", "an older broker omits the result, and the gateway rejects the write"],
   ["tag CONDITION_BYTES_TAG 151", "an older broker finds no batch in the request, and stores nothing"],
   ["tag EARLIER_ASSIGNMENT_TAG 140", "an older node applies the same replicas, and remembers nothing"],

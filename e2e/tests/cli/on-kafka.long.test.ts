@@ -63,6 +63,14 @@ describeWith(kafkaJars(), "Apache Kafka", ({ classPath }) => {
     expect([...store.getSnapshot().values]).toEqual([["a", 1]]);
   });
 
+  test("an attached gateway cannot compact on request, and names the settings that help", async () => {
+    const attached = await attachTo(kafka.bootstrapServers);
+    onTestFinished(() => attached.stop());
+    await attached.fetch("/topics/prices", json("PUT", { config: { "cleanup.policy": "compact" } }));
+    const problem = { status: 501, hint: expect.stringContaining("segment.ms") };
+    expect(await attached.json("/topics/prices/compact", { method: "POST" })).toMatchObject(problem);
+  });
+
   test("an attached gateway protects _schemas unless its deletion is forced", async () => {
     const attached = await attachTo(kafka.bootstrapServers);
     onTestFinished(() => attached.stop());

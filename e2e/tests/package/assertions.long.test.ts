@@ -41,6 +41,18 @@ test("a command that times out exits with 1 and the reason", async () => {
   expect(result).toMatchObject({ exitCode: 1, output: expect.stringContaining("absent does not exist") });
 });
 
+test("compact leaves the newest record of each key, in one partition or in all", async () => {
+  await shell("vitrine topics create prices --partitions 2 --config cleanup.policy=compact");
+  const records = [0, 1].flatMap((partition) => ["1", "2"].map((value) => ({ key: "a", value, partition })));
+  await vitrine.produce("prices", records);
+  const values = async () => (await vitrine.records("prices")).map(({ value }) => value);
+  expect(await vitrine.compact("prices", { partition: 1 })).toMatchObject({ complete: true, recordsRemoved: 1 });
+  expect(await values()).toEqual(["1", "2", "2"]);
+  expect(await vitrine.compact("prices")).toMatchObject({ recordsRemoved: 1, notes: [] });
+  expect(await values()).toEqual(["2", "2"]);
+  await expect(vitrine.compact("orders")).rejects.toThrow("cleanup.policy");
+});
+
 test("a member that the gateway hosts is ready", async () => {
   const body = JSON.stringify({ topics: ["orders"], from: "latest" });
   const headers = { "content-type": "application/json" };

@@ -169,7 +169,7 @@ export class NodeAssembly {
       options,
     );
     this.parts = parts;
-    this.cleaner = new LogCleaner(runtime, this.partitions, parts.purgeLimits);
+    this.cleaner = new LogCleaner(runtime, this.partitions, parts.purgeLimits, parts.compactionRequests);
     const reporter = new ReplicaReporter({ ...parts, image, brokerEpoch });
     this.#effects = new PartitionEffects(runtime, {
       reporter,

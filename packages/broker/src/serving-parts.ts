@@ -10,6 +10,7 @@ import { ArrivingBatches, batchChecksOf } from "./log/arriving-batches.ts";
 import { KeyLookups } from "./conditions/key-lookups.ts";
 import { ReadBarrier } from "./conditions/read-barrier.ts";
 import { EchoedWrites } from "./log/echoed-writes.ts";
+import { CompactionRequests } from "./log/compaction-requests.ts";
 import { PurgeLimits } from "./log/purge-limits.ts";
 import { BrokerCalls } from "./requests/broker-calls.ts";
 import type { BrokerOptions } from "./broker-options.ts";
@@ -101,6 +102,7 @@ export function servingParts(node: ServedNode, options: BrokerOptions): Serving 
     partitions,
     repairs: new Repairs(runtime, partitions),
     purgeLimits: new PurgeLimits(runtime, partitions, image),
+    compactionRequests: new CompactionRequests(runtime, partitions, image),
     producerLimits: new ProducerLimits(runtime, image),
     arriving: new ArrivingBatches(runtime, partitions, options),
     keyLookups: new KeyLookups(runtime, purgatory, options.conditionKeysMax),

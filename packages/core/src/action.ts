@@ -5,6 +5,7 @@ export const ACTION_TYPES = [
   "delete-topics",
   "create-partitions",
   "delete-records",
+  "compact-topic",
   "accept-loss",
   "dismiss-loss",
   "alter-configs",

@@ -46,6 +46,7 @@ export type { OffsetRange, SearchOrder } from "./search/search-window.ts";
 export { type FoundRecord, heldBytesOf } from "./search/time-merge.ts";
 export { detached, TopicSearch, type SearchStep } from "./search/topic-search.ts";
 export { type SearchPlan, UNFILTERED } from "./search/search-plan.ts";
+export { compactTopic } from "./topics/compact-topic.ts";
 export { deleteRecords } from "./topics/delete-records.ts";
 export { leaderEpochs } from "./topics/leader-epochs.ts";
 export { logBounds } from "./topics/log-bounds.ts";

@@ -6,6 +6,7 @@ export * from "./gen/types.ts";
 export { ApiKey } from "./gen/api-map.ts";
 export type { RequestMap, ResponseMap } from "./gen/api-map.ts";
 export * from "./api-keys.ts";
+export * from "./compaction-tags.ts";
 export * from "./condition-tags.ts";
 export type { ConsumerGroupRecord, ConsumerGroupRecordType, GroupRecord } from "./group-record.ts";
 export * from "./key-search-tags.ts";

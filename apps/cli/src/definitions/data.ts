@@ -51,6 +51,11 @@ function defineTopics(topics: Command): void {
     .action((topic, options) =>
       run(options, async (api) => (await import("../commands/assertions.ts")).waitForRecords(api, topic, options)),
     );
+  dataCommand(topics, "compact <topic>", "compact a topic now; exits with 1 if a replica could not be compacted")
+    .option("-p, --partition <n>", "compact only this partition", integer(0))
+    .action((topic, options) =>
+      run(options, async (api) => (await import("../commands/compact-topic.ts")).compactTopic(api, topic, options)),
+    );
   dataCommand(topics, "accept-loss <topic>", "permanently give up damaged offsets or files that have no good copy")
     .requiredOption("-p, --partition <n>", "the damaged partition", integer(0))
     .option("--force", "even if a stopped replica may have a copy, or aborted records may appear")

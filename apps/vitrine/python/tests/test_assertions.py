@@ -108,3 +108,13 @@ def test_an_origin_is_allowed(vitrine):
     request = Request(f"{vitrine.url}/v1/topics", headers={"Origin": "http://localhost:5173"})
     with build_opener(ProxyHandler({})).open(request) as response:
         assert response.headers["Access-Control-Allow-Origin"] == "http://localhost:5173"
+
+
+def test_compact_leaves_the_newest_record_of_each_key(vitrine):
+    vitrine.request("PUT", "/v1/topics/prices", {"partitions": 2, "config": {"cleanup.policy": "compact"}})
+    vitrine.produce("prices", [{"key": "a", "value": value, "partition": at} for at in (0, 1) for value in "12"])
+    assert vitrine.compact("prices", partition=1)["records_removed"] == 1
+    assert [record.value for record in vitrine.records("prices")] == ["1", "2", "2"]
+    assert vitrine.compact("prices")["records_removed"] == 1
+    with pytest.raises(VitrineError, match=r"cleanup\.policy"):
+        vitrine.compact("orders")

@@ -155,6 +155,18 @@ class Cluster:
         if body := [encode_record(record) for record in listed]:
             self._api.request("POST", f"{_topic_path(topic)}/records", body)
 
+    def compact(self, topic: str, partition: int | None = None) -> dict[str, Any]:
+        """Compacts the topic now, on every reachable replica, so that the next read has one record per key.
+
+        Returns the HTTP API's response, with `records_removed`, `bytes_removed`, `complete` and `notes`.
+        """
+        __tracebackhide__ = True
+        query = ""
+        if partition is not None:
+            require_integer("partition", partition)
+            query = f"?partition={partition}"
+        return dict(self.request("POST", f"{_topic_path(topic)}/compact{query}"))
+
     def until_group_ready(self, group: str, *, topics: Sequence[str] = (), timeout: float = 30) -> None:
         """Waits until the group will receive each record written from now on to `topics`, or to its subscriptions."""
         __tracebackhide__ = True

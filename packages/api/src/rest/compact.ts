@@ -41,3 +41,10 @@ export const CompactReply = Type.Object({
   partitions: Type.Array(CompactedPartition),
 });
 export type CompactReply = Static<typeof CompactReply>;
+
+/** The data of a `progress` event. The bytes are those of all replicas, and a compaction reads new records twice. */
+export interface CompactProgress {
+  readonly replicas_finished: number;
+  readonly replicas: number;
+  readonly bytes_read: number;
+}

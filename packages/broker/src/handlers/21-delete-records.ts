@@ -8,15 +8,18 @@
  * - Rejected, in this order: unknown partitions, client requests for internal topics (INVALID_TOPIC_EXCEPTION),
  *   partitions led by another broker, and compact-only topics (POLICY_VIOLATION), except at the offset of a clear.
  * - With ACCEPT_LOSS_TAG, the leader gives up its damaged offsets instead (DR8), also in internal and compacted topics.
+ * - With COMPACTION_TAG, any replica is compacted instead (`compact-now.ts`).
  */
 import { errorCode, isInternalTopic, type ActionChange, type ErrorName } from "@vitrine/core";
 import { describeRanges } from "@vitrine/storage/log";
 import type { TopicConfig } from "@vitrine/metadata";
 import {
   ACCEPT_LOSS_TAG,
+  COMPACTION_TAG,
   jsonTag,
   newDeleteRecordsResponse,
   newDeleteRecordsResponseDeleteRecordsPartitionResult,
+  tagData,
   tagNumber,
   type DeleteRecordsRequest,
   type DeleteRecordsResponseDeleteRecordsPartitionResult,
@@ -26,6 +29,7 @@ import { clearedOffset } from "../log/cleared-offsets.ts";
 import { partitionLogKey } from "../replicas/partitions.ts";
 import type { BrokerParts, Handler } from "../requests/request.ts";
 import { recordAction } from "./audit.ts";
+import { compactNow } from "./compact-now.ts";
 
 interface Waiting {
   readonly partition: Partition;
@@ -35,6 +39,7 @@ interface Waiting {
 
 export const deleteRecords: Handler = (parts, request, from, reply) => {
   const body = request.body as DeleteRecordsRequest;
+  if (tagData(body, COMPACTION_TAG) !== null) return compactNow(parts, request, from, reply);
   const { runtime, purgatory } = parts;
   const pending = new Set<Waiting>();
   const changes: ActionChange[] = [];

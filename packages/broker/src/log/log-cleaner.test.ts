@@ -5,12 +5,23 @@ import { type CleanRequest, type CleanStep, FREE_BYTES_TO_COMPACT, type Partitio
 import { expect, test, vi } from "vitest";
 import { batchAt, LogHost, range, type Replica, type Settings } from "../../test/log-host.ts";
 import type { CleanResult } from "../runtime/runtime.ts";
+import { CompactionRequests } from "./compaction-requests.ts";
 import { LogCleaner } from "./log-cleaner.ts";
 import { PurgeLimits } from "./purge-limits.ts";
 
 const BACKOFF_MS = 5_000;
 const NOT_DUE = { "min.cleanable.dirty.ratio": 1 };
-const COUNTS = { keys: 10, recordsRead: 8, recordsKept: 2, recordsWithoutKey: 0, purgedTo: Offset(0), held: null };
+const COUNTS = {
+  keys: 10,
+  recordsRead: 8,
+  recordsKept: 2,
+  recordsRemoved: 6,
+  unexpiredTombstones: 0,
+  recentAt: null,
+  recordsWithoutKey: 0,
+  purgedTo: Offset(0),
+  held: null,
+};
 
 /** The log has five segments of two batches, so the offsets below 8 can be compacted. The key map has 40 slots. */
 function setUp(settings: Settings = {}, topicName = "t") {
@@ -25,7 +36,8 @@ function setUp(settings: Settings = {}, topicName = "t") {
   const survey = vi.spyOn(host.reads, "survey");
   const runtime = host.runtime({ clean });
   const limits = new PurgeLimits(runtime, host.partitions, () => host.image);
-  const cleaner = new LogCleaner(runtime, host.partitions, limits);
+  const requested = new CompactionRequests(runtime, host.partitions, () => host.image);
+  const cleaner = new LogCleaner(runtime, host.partitions, limits, requested);
   /** Returns the ranges that the turn surveyed. */
   const tick = (afterMs = 0) => {
     host.nowMs += afterMs;

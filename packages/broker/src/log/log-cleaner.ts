@@ -2,13 +2,12 @@
  * Compacts this broker's logs of compacted topics. As in Kafka, every replica compacts its own log, whether leader or
  * follower. The cleaner periodically checks each log for cleanable data and compacts the dirtiest log that is due, one
  * at a time and in steps. The cleaner thread reads and compresses. This class installs each resulting piece and
- * requests the next once that piece is committed.
+ * requests the next once that piece is committed. Compactions that a caller has requested run in the same way.
  */
 import { type CompactionReport, Offset } from "@vitrine/core";
 import {
   cleanableOf,
   type CleanableRules,
-  type CleanableState,
   cleanBytesOf,
   type CleanStep,
   type CompactionPlan,
@@ -16,18 +15,16 @@ import {
   KEY_SLOT_BYTES,
   type LogKey,
   type PartitionLog,
-  type SegmentRules,
-  type VirtualSegment,
 } from "@vitrine/storage/log";
 import type { MetadataDelta, TopicConfig } from "@vitrine/metadata";
 import type { Partition } from "@vitrine/replication";
+import type { CompactionRequests, RequestedRun } from "./compaction-requests.ts";
 import { CompactionStats } from "./compaction-stats.ts";
+import { DirtyRanges } from "./dirty-ranges.ts";
 import { cleanedOffsetOf, type PurgeLimits } from "./purge-limits.ts";
 import { partitionLogKey, type Partitions } from "../replicas/partitions.ts";
 import type { CleanResult, Runtime } from "../runtime/runtime.ts";
 
-/** Maximum number of dirty segments tracked per log. Later ones are scanned once these are compacted. */
-const SEGMENTS_MAX = 5_000;
 /** The delay before a new partition is scanned. It is short, so that the cleaner thread starts before it is needed. */
 const NEW_PARTITION_DELAY_MS = 1_000;
 /** The scan interval while nothing can be compacted, for example because the disk is full. */
@@ -36,22 +33,13 @@ const IDLE_MS = 15_000;
 const SETTINGS =
   /cleanup\.policy|cleaner\.|compaction\.lag|dirty\.ratio|delete\.retention\.ms|segment\.(?:bytes|ms)|roll\./;
 
-/** The scanned part of a log's dirty range, so that the next scan reads only newer batches. */
-interface Dirty {
-  readonly log: PartitionLog;
-  readonly rewrites: number;
-  readonly rules: SegmentRules;
-  readonly from: Offset;
-  readonly upTo: Offset;
-  /** The last segment may still grow. */
-  readonly segments: readonly VirtualSegment[];
-}
-
 interface Run {
   readonly number: number;
   readonly partition: Partition;
   readonly log: PartitionLog;
   readonly rewrites: number;
+  /** Null if the cleaner chose the log itself. */
+  readonly requested: RequestedRun | null;
   plan: CompactionPlan;
   readonly startedMs: number;
   from: Offset;
@@ -86,18 +74,21 @@ export class LogCleaner {
   readonly #runtime: Runtime;
   readonly #partitions: Partitions;
   readonly #purgeLimits: PurgeLimits;
-  readonly #dirty = new Map<LogKey, Dirty>();
+  readonly #requests: CompactionRequests;
+  readonly #dirty: DirtyRanges;
   /** Logs with a batch that cannot be decoded. They are skipped until the process restarts. */
   readonly #uncleanable = new Set<LogKey>();
   readonly #stats = new CompactionStats();
   #nextMs: number;
   #lastScanMs: number;
-  #pendingSurveys = 0;
+  #wasLastRunRequested = false;
   #run: Run | null = null;
   #runs = 0;
   #last = { maxDirtyPercent: 0, recopyPercent: 0, bufferUtilizationPercent: 0, cleanTimeMs: 0, compactions: 0 };
 
-  constructor(runtime: Runtime, partitions: Partitions, purgeLimits: PurgeLimits) {
+  constructor(runtime: Runtime, partitions: Partitions, purgeLimits: PurgeLimits, requests: CompactionRequests) {
+    this.#requests = requests;
+    this.#dirty = new DirtyRanges(runtime);
     this.#purgeLimits = purgeLimits;
     this.#runtime = runtime;
     this.#partitions = partitions;
@@ -107,7 +98,7 @@ export class LogCleaner {
 
   nextDeadlineMs(): number {
     if (this.#run) return this.#run.resumeAtMs ?? Infinity;
-    return this.#pendingSurveys > 0 ? Infinity : this.#nextMs;
+    return this.#dirty.isSurveying ? Infinity : Math.min(this.#nextMs, this.#requests.nextCheckMs);
   }
 
   applyDelta({ configs, partitions }: MetadataDelta): void {
@@ -121,7 +112,17 @@ export class LogCleaner {
     if (this.#run) {
       const { resumeAtMs } = this.#run;
       if (resumeAtMs !== null && resumeAtMs <= nowMs) this.#step(this.#run);
-    } else if (this.#pendingSurveys === 0 && this.#nextMs <= nowMs) this.#scan();
+    } else if (!this.#dirty.isSurveying) this.#startNext();
+  }
+
+  /** Requested runs and scans take turns while both have work, so that neither starves the other (CQ6). */
+  #startNext(): void {
+    const isScanDue = this.#nextMs <= this.#runtime.nowMs;
+    const isScanFirst = isScanDue && this.#wasLastRunRequested;
+    const requested = isScanFirst ? null : this.#requests.next((partition) => this.#obstacleOf(partition));
+    this.#wasLastRunRequested = requested !== null;
+    if (requested) this.#begin(requested.partition, requested.upTo, requested);
+    else if (isScanDue) this.#scan();
   }
 
   report(nowMs: number): CleanerReport {
@@ -148,10 +149,10 @@ export class LogCleaner {
     if (compacted.size === 0) return;
     this.#nextMs = nowMs + this.#number("log.cleaner.backoff.ms");
     this.#lastScanMs = nowMs;
-    for (const key of this.#dirty.keys()) if (!compacted.has(key)) this.#dirty.delete(key);
+    this.#dirty.prune((key) => compacted.has(key));
     this.#stats.prune((key) => this.#partitions.byKey(key) !== undefined);
     for (const [key, partition] of compacted) this.#survey(key, partition);
-    if (this.#pendingSurveys === 0) this.#choose();
+    if (!this.#dirty.isSurveying) this.#choose();
   }
 
   /** Partitions that may be compacted, by key. */
@@ -162,50 +163,31 @@ export class LogCleaner {
       if (!this.#uncleanable.has(key) && !isDamaged(partition)) found.set(key, partition);
     }
     for (const key of this.#uncleanable) if (!this.#partitions.byKey(key)) this.#uncleanable.delete(key);
-    return found.size > 0 && this.#mayRun() ? found : new Map<LogKey, Partition>();
+    return found.size > 0 && this.#brokerObstacle() === null ? found : new Map<LogKey, Partition>();
   }
 
-  /** Compaction frees space but needs some first, so it runs on a nearly full disk while that minimum remains. */
-  #mayRun(): boolean {
+  /** Why no log can be compacted; null if they can. The caller of a requested compaction reads it. */
+  #brokerObstacle(): string | null {
     const { settings, store } = this.#runtime;
     const { state, nearlyFull, freeBytes } = store.health;
-    const hasRoom = !nearlyFull || freeBytes >= FREE_BYTES_TO_COMPACT;
-    return settings.cleanerEnabled && this.#number("log.cleaner.threads") > 0 && state === "online" && hasRoom;
+    if (!settings.cleanerEnabled) return "it has log.cleaner.enable=false; set that to true";
+    if (!(this.#number("log.cleaner.threads") > 0)) return "it has log.cleaner.threads=0; set that to 1";
+    if (state !== "online") return "its disk has failed";
+    // Compaction frees space but needs some first, so it runs on a nearly full disk while that minimum remains.
+    return nearlyFull && freeBytes < FREE_BYTES_TO_COMPACT ? "its disk is full; free some space" : null;
   }
 
-  /** Scans the batches that were appended since the last survey. */
-  #survey(key: LogKey, { log, topicName }: Partition): void {
-    const config = this.#partitions.topicConfig(topicName);
-    const rules = {
-      segmentBytes: config.segmentBytes,
-      segmentMs: Math.min(config.segmentMs, numberIn(config, "max.compaction.lag.ms")),
-    };
-    const from = cleanedOffsetOf(log);
-    const before = this.#dirty.get(key);
-    const isContinuation =
-      before?.log === log &&
-      before.rewrites === log.rewrites &&
-      before.from === from &&
-      before.rules.segmentBytes === rules.segmentBytes &&
-      before.rules.segmentMs === rules.segmentMs;
-    const known: Dirty = isContinuation
-      ? before
-      : { log, rewrites: log.rewrites, rules, from, upTo: from, segments: [] };
-    this.#dirty.set(key, known);
-    // Records of open transactions cannot be compacted.
-    const upTo = log.lastStableOffset < log.durableEndOffset ? log.lastStableOffset : log.durableEndOffset;
-    // A new log is surveyed even if it is empty, so that the cleaner thread starts before it is needed.
-    if ((isContinuation && known.upTo >= upTo) || known.segments.length >= SEGMENTS_MAX) return;
-    this.#pendingSurveys += 1;
-    const spec = { from: known.upTo, upTo, rules, last: known.segments.at(-1) ?? null };
-    this.#runtime.survey(log, spec, (survey) => {
-      this.#pendingSurveys -= 1;
-      if (survey && this.#dirty.get(key) === known) {
-        const segments = [...known.segments.slice(0, -1), ...survey.segments];
-        this.#dirty.set(key, { ...known, upTo: survey.upTo, segments });
-      }
-      if (this.#pendingSurveys === 0 && !this.#run) this.#choose();
-    });
+  #obstacleOf(partition: Partition): string | null {
+    if (isDamaged(partition)) return "its log is damaged; compact again after the repair";
+    if (this.#uncleanable.has(partition.log.descriptor.key)) return "its log has a batch that cannot be decoded";
+    if (!this.#configOf(partition).cleanupPolicy.compact) return "its cleanup.policy does not include compact";
+    return this.#brokerObstacle();
+  }
+
+  #survey(key: LogKey, partition: Partition): void {
+    const config = this.#configOf(partition);
+    const segmentMs = Math.min(config.segmentMs, numberIn(config, "max.compaction.lag.ms"));
+    this.#dirty.survey(key, partition.log, { segmentBytes: config.segmentBytes, segmentMs }, () => this.#choose());
   }
 
   /** Starts compacting the log with the highest dirty ratio among those that are due. */
@@ -213,7 +195,7 @@ export class LogCleaner {
     let best: { readonly partition: Partition; readonly upTo: Offset; readonly ratio: number } | null = null;
     let maxRatio = 0;
     for (const [key, partition] of this.#compacted()) {
-      const state = this.#stateOf(key, partition);
+      const state = this.#dirty.stateOf(key, partition.log);
       if (!state) continue;
       const rules = this.#rulesOf(partition);
       const cleanable = cleanableOf(state, rules);
@@ -228,14 +210,7 @@ export class LogCleaner {
       if (upTo !== null && (!best || ratio > best.ratio)) best = { partition, upTo, ratio };
     }
     this.#last = { ...this.#last, maxDirtyPercent: Math.floor(100 * maxRatio) };
-    if (best) this.#begin(best.partition, best.upTo);
-  }
-
-  #stateOf(key: LogKey, { log }: Partition): CleanableState | null {
-    const dirty = this.#dirty.get(key);
-    // The log was truncated or its start offset advanced, so it needs a new survey.
-    if (!dirty || dirty.log !== log || dirty.rewrites !== log.rewrites || dirty.from < log.logStartOffset) return null;
-    return { segments: dirty.segments, sizeBytes: log.sizeBytes, nowMs: this.#runtime.clockGuard.expiryMs() };
+    if (best) this.#begin(best.partition, best.upTo, null);
   }
 
   #rulesOf(partition: Partition): CleanableRules {
@@ -247,8 +222,10 @@ export class LogCleaner {
     };
   }
 
-  #begin(partition: Partition, upTo: Offset): void {
+  #begin(partition: Partition, upTo: Offset, requested: RequestedRun | null): void {
     const { log } = partition;
+    // A scan applies the lag to whole segments. A requested run includes the active one, so it checks each batch.
+    const minLagMs = requested ? this.#rulesOf(partition).minLagMs : 0;
     const keys = this.#number("log.cleaner.dedupe.buffer.size") / KEY_SLOT_BYTES;
     const { wallMs, clockJumpMs } = this.#runtime.clockGuard.read();
     const plan: CompactionPlan = {
@@ -259,6 +236,8 @@ export class LogCleaner {
       // New delete horizons must also be correct if the clock jump turns out to be real.
       deleteRetentionMs: this.#configOf(partition).deleteRetentionMs + clockJumpMs,
       purgeLimit: Offset(0),
+      newestTimestampMs: minLagMs > 0 ? wallMs - clockJumpMs - minLagMs : undefined,
+      logStartOffset: log.logStartOffset,
       keysMax: Math.max(1, Math.floor(keys * this.#number("log.cleaner.io.buffer.load.factor"))),
       producers: { unpacked: log.producers.unpacked, blocks: log.producers.blocks },
     };
@@ -267,6 +246,7 @@ export class LogCleaner {
       partition,
       log,
       rewrites: log.rewrites,
+      requested,
       plan,
       startedMs: this.#runtime.nowMs,
       from: log.logStartOffset,
@@ -276,11 +256,13 @@ export class LogCleaner {
       resumeAtMs: null,
     };
     this.#run = run;
-    this.#purgeLimits.find(partition, (purgeLimit) => {
-      if (!this.#isStillWanted(run)) return this.#end();
+    const onLimit = (purgeLimit: Offset) => {
+      const interruption = this.#interruptionOf(run);
+      if (interruption !== null) return this.#end(run, interruption);
       run.plan = { ...plan, purgeLimit };
       this.#step(run);
-    });
+    };
+    this.#purgeLimits.find(partition, onLimit, requested?.silentBrokers);
   }
 
   #step(run: Run): void {
@@ -292,9 +274,12 @@ export class LogCleaner {
   }
 
   #onStep(run: Run, result: CleanResult): void {
-    if (!this.#isStillWanted(run)) return this.#end();
+    const interruption = this.#interruptionOf(run);
+    if (interruption !== null) return this.#end(run, interruption);
     if (!result.ok) return this.#failed(run, result);
     const { step } = result;
+    this.#requests.countCleanerStep();
+    run.requested?.onStep(step);
     if (step.kind === "mapped") return this.#resume(run, step.readBytes);
     run.readBytes += step.readBytes;
     run.keptBytes += step.keptBytes;
@@ -317,19 +302,10 @@ export class LogCleaner {
     else run.resumeAtMs = this.#runtime.nowMs + waitMs;
   }
 
-  /**
-   * False if the log was removed, damaged or truncated, or compaction was disabled. A run can safely stop after any
-   * step.
-   */
-  #isStillWanted({ partition, log, rewrites }: Run): boolean {
-    const hosted = this.#partitions.byKey(partitionLogKey(partition.topicId, partition.index));
-    if (isDamaged(partition)) return false;
-    return (
-      hosted?.log === log &&
-      log.rewrites === rewrites &&
-      this.#configOf(partition).cleanupPolicy.compact &&
-      this.#mayRun()
-    );
+  /** Why a run must stop; null if it may continue. A run can safely stop after any step. */
+  #interruptionOf({ partition, log, rewrites }: Run): string | null {
+    const isSame = this.#partitions.byKey(log.descriptor.key)?.log === log && log.rewrites === rewrites;
+    return isSame ? this.#obstacleOf(partition) : "its log was truncated, repaired or removed meanwhile";
   }
 
   #done(run: Run, { end, counts }: CleanStep & { readonly kind: "filtered" }): void {
@@ -361,10 +337,7 @@ export class LogCleaner {
         `${partition.label}: ${counts.recordsWithoutKey} records without a key were dropped by compaction; they were written before the topic was compacted`,
       );
     // The removed records stay on disk until the commit, and the next compaction must not read them.
-    this.#whenCommitted(run, () => {
-      this.#end();
-      this.#nextMs = this.#runtime.nowMs;
-    });
+    this.#whenCommitted(run, () => this.#end(run, null));
   }
 
   #whenCommitted(run: Run, resume: () => void): void {
@@ -378,7 +351,7 @@ export class LogCleaner {
 
   #failed(run: Run, { error, reason }: CleanResult & { readonly ok: false }): void {
     const { partition } = run;
-    this.#end();
+    this.#end(run, `its log could not be read: ${reason.replace(/\.$/, "")}`);
     if (error === "KAFKA_STORAGE_ERROR" || error === "CORRUPT_MESSAGE") {
       this.#runtime.logger("warn", `${partition.label} could not be compacted: ${reason}; retrying`);
       return;
@@ -391,9 +364,14 @@ export class LogCleaner {
     );
   }
 
-  #end(): void {
+  /** `failure` is null if the run was completed. */
+  #end({ requested }: Run, failure: string | null): void {
+    const { nowMs } = this.#runtime;
     this.#run = null;
-    this.#nextMs = this.#runtime.nowMs + this.#number("log.cleaner.backoff.ms");
+    requested?.onEnd(failure);
+    // A requested run must not postpone the next scan, which also updates the topic's statistics.
+    if (requested) this.#nextMs = Math.min(this.#nextMs, nowMs + NEW_PARTITION_DELAY_MS);
+    else this.#nextMs = nowMs + (failure === null ? 0 : this.#number("log.cleaner.backoff.ms"));
   }
 
   #configOf({ topicName }: Partition): TopicConfig {

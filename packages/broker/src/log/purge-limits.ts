@@ -46,6 +46,11 @@ export function cleanedOffsetOf({ cleanedTo, logStartOffset }: PartitionLog): Of
   return cleanedTo > logStartOffset ? cleanedTo : logStartOffset;
 }
 
+/** The offset below which a log may be compacted: its records are committed, on disk, and in no open transaction. */
+export function stableEndOf({ lastStableOffset, durableEndOffset }: PartitionLog): Offset {
+  return lastStableOffset < durableEndOffset ? lastStableOffset : durableEndOffset;
+}
+
 export class PurgeLimits {
   readonly #runtime: Runtime;
   readonly #partitions: Partitions;
@@ -61,10 +66,14 @@ export class PurgeLimits {
     this.#image = image;
   }
 
-  /** Finds the purge limit for one compaction (PG1). The result is an input of a later turn. */
-  find(partition: Partition, onLimit: (limit: Offset) => void): void {
+  /**
+   * Finds the purge limit for one compaction (PG1). The result is an input of a later turn. Brokers that do not respond
+   * are added to `silent`, and those in it count as unknown without a query. A series of compactions that shares the
+   * set therefore waits for a frozen broker once, and not once per partition.
+   */
+  find(partition: Partition, onLimit: (limit: Offset) => void, silent = new Set<NodeId>()): void {
     const own = cleanedOffsetOf(partition.log);
-    this.#query([partition], (offsetsOf) => {
+    this.#query([partition], silent, (offsetsOf) => {
       // Until its metadata is current, a starting broker does not know the replicas.
       const isAssigned = partition.replicas.includes(partition.localId);
       onLimit(Offset(isAssigned ? Math.max(0, Math.min(own, ...offsetsOf(partition).values())) : 0));
@@ -91,7 +100,7 @@ export class PurgeLimits {
     }
     const nextCheckMs = this.#runtime.nowMs + this.#partitions.brokerNumber("log.cleaner.backoff.ms");
     this.#nextCheckMs = Infinity;
-    this.#query(checked, (offsetsOf) => {
+    this.#query(checked, new Set(), (offsetsOf) => {
       this.#nextCheckMs = nextCheckMs;
       for (const partition of checked) this.#updateHold(partition, offsetsOf(partition));
     });
@@ -101,7 +110,7 @@ export class PurgeLimits {
   dueUpTo(partition: Partition): Offset | null {
     const { log } = partition;
     const cleaned = cleanedOffsetOf(log);
-    const stableEnd = Math.min(log.lastStableOffset, log.durableEndOffset);
+    const stableEnd = stableEndOf(log);
     const awaited = this.#awaited.get(partition);
     if (awaited?.rewrites === log.rewrites && awaited.offset > cleaned && awaited.offset <= stableEnd)
       return awaited.offset;
@@ -154,9 +163,15 @@ export class PurgeLimits {
   }
 
   /** Sends one request to each live broker that has another replica of these partitions. */
-  #query(partitions: readonly Partition[], onDone: (offsetsOf: (partition: Partition) => PeerOffsets) => void): void {
+  #query(
+    partitions: readonly Partition[],
+    silent: Set<NodeId>,
+    onDone: (offsetsOf: (partition: Partition) => PeerOffsets) => void,
+  ): void {
     const { brokers } = this.#image();
-    const live = [...new Set(partitions.flatMap(peersOf))].filter((id) => brokers.get(id)?.fenced === false);
+    const live = [...new Set(partitions.flatMap(peersOf))].filter(
+      (id) => brokers.get(id)?.fenced === false && !silent.has(id),
+    );
     const responses = new Map<NodeId, ReadonlyMap<Partition, number | undefined>>();
     // The replicas are read again, so that one that was assigned meanwhile counts as unknown.
     const offsetsOf = (partition: Partition) =>
@@ -165,6 +180,7 @@ export class PurgeLimits {
     for (const id of live) {
       const hosted = partitions.filter(({ replicas }) => replicas.includes(id));
       this.#request(id, hosted, (offsets) => {
+        if (offsets === null) silent.add(id);
         responses.set(id, new Map(hosted.map((partition, at) => [partition, offsets?.[at]])));
         if (responses.size === live.length) onDone(offsetsOf);
       });

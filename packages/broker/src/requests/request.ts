@@ -7,6 +7,7 @@ import type { MetadataImage } from "@vitrine/metadata";
 import type { FetchSessions } from "@vitrine/replication";
 import type { AccessControl } from "../authorization/access-control.ts";
 import type { ArrivingBatches } from "../log/arriving-batches.ts";
+import type { CompactionRequests } from "../log/compaction-requests.ts";
 import type { PurgeLimits } from "../log/purge-limits.ts";
 import type { KeyLookups } from "../conditions/key-lookups.ts";
 import type { ReadBarrier } from "../conditions/read-barrier.ts";
@@ -43,6 +44,7 @@ export interface BrokerParts {
   readonly partitions: Partitions;
   readonly repairs: Repairs;
   readonly purgeLimits: PurgeLimits;
+  readonly compactionRequests: CompactionRequests;
   readonly producerLimits: ProducerLimits;
   readonly arriving: ArrivingBatches;
   readonly keyLookups: KeyLookups;

@@ -2,14 +2,18 @@ import type { Engine } from "@vitrine/kafka-client/engine";
 import { rejectAs, rejectRequest } from "@vitrine/operations";
 
 /** Rejects a Vitrine-only feature with 501 on an attached cluster. `what` starts the error message. */
-export function rejectIfAttached({ isAttached }: Engine, what: string): void {
+export function rejectIfAttached(
+  { isAttached }: Engine,
+  what: string,
+  hint = "this feature requires a Vitrine cluster",
+): void {
   if (isAttached !== true) return;
   rejectRequest({
     status: 501,
     slug: "attached",
     title: "Not supported on an attached cluster",
     detail: `${what}: this gateway is attached to an Apache Kafka cluster`,
-    hint: "this feature requires a Vitrine cluster",
+    hint,
   });
 }
 

@@ -45,6 +45,7 @@ export function apiAreas(router: LazyRouter, context: HttpContext, options: Rout
   });
   add(/^\/topics(\/[^/]*(\/epochs)?)?$/, async (to) => (await import("./topics.ts")).topicRoutes(to, context));
   add(/^\/topics.*\/records$/, async (to) => (await import("./delete-records.ts")).deleteRecordsRoutes(to));
+  add(/\/compact$/, async (to) => (await import("./compact.ts")).compactRoute(to));
   add(/\/accept-loss$/, async (to) => (await import("./accept-loss.ts")).acceptLossRoute(to));
   add(/\/config$/, async (to) => (await import("./config.ts")).configRoutes(to, context));
   add(/\/(records|values)$/, (to) => produceRoutes(to, context.limits), { isEager: true });

@@ -55,6 +55,10 @@ export interface CompactionPlan {
   readonly deleteRetentionMs: number;
   /** Tombstones and markers at or above this offset stay even if they have expired: a replica may need them. */
   readonly purgeLimit: Offset;
+  /** The run ends before the first dirty batch with a later timestamp. Absent: the age of a batch does not matter. */
+  readonly newestTimestampMs?: number | undefined;
+  /** The first batch may have records below the log start offset. No reader sees them, so they are not counted. */
+  readonly logStartOffset?: Offset;
   /** The capacity of the key map. When it is full, the run ends there and the next one continues. */
   readonly keysMax: number;
   /** The log's producer state. A replica learns each producer's epoch and sequence number from its last batch. */
@@ -75,6 +79,12 @@ export interface CompactionCounts {
   readonly keys: number;
   readonly recordsRead: number;
   readonly recordsKept: number;
+  /** Those that a reader could have fetched. Transaction markers are not counted. */
+  readonly recordsRemoved: number;
+  /** Tombstones that stay because their `delete.retention.ms` has not passed. */
+  readonly unexpiredTombstones: number;
+  /** The offset at which `newestTimestampMs` ended the run; null if it did not. */
+  readonly recentAt: Offset | null;
   /** Records without a key, from before the topic was compacted. They are removed. */
   readonly recordsWithoutKey: number;
   /** The end of the last batch that lost an expired tombstone or marker; 0 if none did. */
@@ -95,6 +105,9 @@ export class Compaction {
   #mappedTo: number;
   #recordsRead = 0;
   #recordsKept = 0;
+  #recordsRemoved = 0;
+  #unexpiredTombstones = 0;
+  #recentAt: Offset | null = null;
   #recordsWithoutKey = 0;
   #purgedTo = Offset(0);
   #held: OffsetRange | null = null;
@@ -112,6 +125,9 @@ export class Compaction {
       keys: this.#newest.size,
       recordsRead: this.#recordsRead,
       recordsKept: this.#recordsKept,
+      recordsRemoved: this.#recordsRemoved,
+      unexpiredTombstones: this.#unexpiredTombstones,
+      recentAt: this.#recentAt,
       recordsWithoutKey: this.#recordsWithoutKey,
       purgedTo: this.#purgedTo,
       held: this.#held,
@@ -124,11 +140,15 @@ export class Compaction {
   }
 
   /**
-   * Adds the keys of the next dirty batch to the map, skipping aborted batches. Returns false if the map is full, which
-   * leaves the batch for the next run. The first batch always fits. `aborted` must include the transactions that
-   * overlap the batch.
+   * Adds the keys of the next dirty batch to the map, skipping aborted batches. Returns false if the map is full or the
+   * batch is too recent, which leaves the batch for a later run. The first batch always fits. `aborted` must include
+   * the transactions that overlap the batch.
    */
   mapKeys({ meta, bytes }: Batch, aborted: readonly AbortedTransaction[]): boolean {
+    if (meta.maxTimestampMs > (this.#plan.newestTimestampMs ?? Infinity)) {
+      this.#recentAt = Offset(Math.max(meta.baseOffset, this.#mappedTo));
+      return false;
+    }
     if (!meta.isControl && !isAborted(meta, aborted)) {
       const isFirst = this.#newest.size === 0;
       if (!isFirst && this.#newest.isFullWith(meta.recordCount)) return false;
@@ -154,6 +174,7 @@ export class Compaction {
     if (meta.recordCount === 0) return this.#mustRetain(meta) ? "unchanged" : "removed";
     if (isAborted(meta, aborted)) {
       this.#recordsRead += meta.recordCount;
+      this.#countRemoved(batch, []);
       return this.#emptied(batch);
     }
     const opened = this.#format.open(bytes);
@@ -168,17 +189,29 @@ export class Compaction {
       if (this.#newest.get(this.#format.digest(record.key)) > record.offset) continue;
       if (!record.hasValue) {
         if (horizonMs !== null && this.#purges(meta)) continue;
+        const isUnexpired = horizonMs === null || horizonMs > this.#plan.nowMs;
+        if (isUnexpired && record.offset >= (this.#plan.logStartOffset ?? 0)) this.#unexpiredTombstones++;
         hasTombstones = true;
       }
       retained.push(index);
     }
     this.#recordsRead += opened.records.length;
     this.#recordsKept += retained.length;
+    this.#countRemoved(batch, retained);
     if (retained.length === 0) return this.#emptied(batch);
     // The first compaction of a tombstone starts its `delete.retention.ms` period.
     const setsHorizon = hasTombstones && horizonMs === null;
     if (retained.length === opened.records.length && !setsHorizon) return "unchanged";
     return opened.keep(retained, setsHorizon ? this.#plan.nowMs + this.#plan.deleteRetentionMs : null);
+  }
+
+  /** `retained` has the indexes of the batch's surviving records. */
+  #countRemoved({ meta, bytes }: Batch, retained: readonly number[]): void {
+    const { logStartOffset = 0 } = this.#plan;
+    // Only a batch that straddles the log start offset has to be decoded for this.
+    const records = meta.baseOffset < logStartOffset ? this.#format.open(bytes).records : [];
+    const hidden = records.filter(({ offset }) => offset < logStartOffset).length;
+    this.#recordsRemoved += meta.recordCount - hidden - retained.filter((index) => index >= hidden).length;
   }
 
   /** A marker's retention depends on its transaction, never on its key (KAFKA-14055). */
