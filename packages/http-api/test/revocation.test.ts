@@ -115,6 +115,22 @@ test("a WebSocket loses only the denied subscriptions, and its views follow the 
   client.close();
 });
 
+test("HM8: a temporary group ends with its last member's connection, and needs DELETE", async () => {
+  users.set("fay", ...MEMBER);
+  const join = { t: "sub", id: 1, group: "practice", topics: ["orders"], grace_ms: 0, temporary: true };
+  const [first, second] = await Promise.all([1, 2].map(() => TestSocket.ready(port, headersOf("fay"))));
+  first!.send(join);
+  expect(await first!.next("error")).toMatchObject({ problem: { required: { operation: "DELETE" } } });
+
+  users.set("fay", ...MEMBER, "DELETE GROUP practice");
+  for (const client of [first!, second!]) client.send(join);
+  await Promise.all([first!.next("assigned"), second!.next("assigned")]);
+  first!.close();
+  await expect.poll(() => members("practice")).toBe(1);
+  second!.close();
+  await expect.poll(async () => (await get("alice", "/groups/practice")).status).toBe(404);
+});
+
 test("an auth frame replaces the credentials of a WebSocket, but not its user", async () => {
   users.set("carol", ...MEMBER);
   const [client, other] = await Promise.all([1, 2].map(() => TestSocket.ready(port, headersOf("carol.1"))));

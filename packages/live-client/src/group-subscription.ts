@@ -38,11 +38,11 @@ class GroupSubscription extends Subscription<GroupRequest, GroupHandlers> {
     this.processed.clear();
     this.#stopTimer();
     this.#isConfirmed = false;
-    const { group, member, assignor, commit, from, graceMs } = this.request;
+    const { group, member, assignor, commit, from, graceMs, temporary } = this.request;
     return {
       ...this.restart(id),
       group,
-      ...definedFields({ member, assignor, commit, from, grace_ms: graceMs }),
+      ...definedFields({ member, assignor, commit, from, grace_ms: graceMs, temporary }),
     };
   }
 

@@ -111,6 +111,8 @@ export interface GroupRequest extends Pick<
   readonly from?: "earliest" | "latest";
   /** How long the member stays when the connection is lost; default 10 s. */
   readonly graceMs?: number;
+  /** The server deletes the group when its last member has left, also if this page crashes. Needs DELETE on it. */
+  readonly temporary?: boolean;
 }
 
 export type PartitionsOfTopics = Readonly<Record<string, readonly number[]>>;

@@ -36,6 +36,12 @@ export const SubGroupFrame = Type.Object(
           "how long the member stays in the group after the socket closes, so a page can reconnect; default 10000",
       }),
     ),
+    temporary: Type.Optional(
+      Type.Boolean({
+        description:
+          "deletes the group and its offsets if it is empty when this member has left; needs DELETE on the group",
+      }),
+    ),
     filter: Type.Optional(RecordFilter),
     ...DeliveryFields,
   },

@@ -35,9 +35,11 @@ export const FRAME_PERMISSIONS: {
       topicsDenial(identity, "READ", topics) ?? filterDenial(identity, topics, filter),
   },
   sub_group: {
-    text: "READ on the group and on each topic",
-    denial: (identity, { group, topics }) =>
-      denialOf(identity, "READ", "GROUP", group) ?? topicsDenial(identity, "READ", topics),
+    text: "READ on the group and on each topic, and DELETE on a temporary group",
+    denial: (identity, { group, topics, temporary }) =>
+      denialOf(identity, "READ", "GROUP", group) ??
+      topicsDenial(identity, "READ", topics) ??
+      (temporary === true ? denialOf(identity, "DELETE", "GROUP", group) : null),
   },
   sub_view: {
     text:

@@ -6,7 +6,7 @@ import type { ErrorName, Position, TopicPartition } from "@vitrine/core";
 import { kafkaProblem, type Problem, type SubGroupFrame } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { partitionId } from "@vitrine/kafka-client/group-member";
-import type { OffsetToCommit, TopicPosition } from "@vitrine/kafka-client";
+import { Admin, type OffsetToCommit, type TopicPosition } from "@vitrine/kafka-client";
 import { toProblem } from "../errors/to-problem.ts";
 import { HostedMember, type ReleaseReason } from "../groups/hosted-member.ts";
 
@@ -77,6 +77,23 @@ export class GroupMembership extends HostedMember {
     // A subscriber that reconnects does not know what it received without acknowledging it.
     if (!this.commitsDelivered) this.#rewind();
     this.#graceTimer = setTimeout(() => void this.leave("its socket was closed"), graceMs).unref();
+  }
+
+  override async leave(reason: string): Promise<void> {
+    await super.leave(reason);
+    if (this.frame.temporary === true) await this.#deleteGroupIfEmpty();
+  }
+
+  /**
+   * Every member of a temporary group tries this after it has left. The coordinator rejects the request while another
+   * member remains, so only the last one succeeds, even if they are hosted by different processes.
+   */
+  async #deleteGroupIfEmpty(): Promise<void> {
+    const name = this.frame.group;
+    // If the coordinator cannot be reached, the group stays in the list of groups until its offsets expire.
+    const isDeleted = await new Admin(this.engine).deleteGroup(name).catch(() => false);
+    if (isDeleted)
+      this.engine.noteAction("delete-groups", [{ of: "group", name, field: "group", before: "empty", after: null }]);
   }
 
   /** Records were sent up to this position. */

@@ -51,6 +51,6 @@ export class GroupMemberships {
 }
 
 /** A subscription can resume another's membership only if these are equal. */
-function termsOf({ group, member, assignor, commit, from, isolation, topics }: SubGroupFrame): string {
-  return JSON.stringify([group, member, assignor, commit, from, isolation, topics.toSorted()]);
+function termsOf({ group, member, assignor, commit, from, isolation, temporary, topics }: SubGroupFrame): string {
+  return JSON.stringify([group, member, assignor, commit, from, isolation, temporary, topics.toSorted()]);
 }
