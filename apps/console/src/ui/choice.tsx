@@ -14,8 +14,7 @@ const LOOKS = {
   segments: {
     legend: "sr-only",
     row: "flex w-fit gap-px rounded-md border border-line-strong bg-raised p-0.5",
-    option:
-      "rounded px-2 py-0.5 text-xs text-ink-2 has-checked:bg-surface has-checked:font-medium has-checked:text-ink",
+    option: "rounded px-2 py-0.5 text-xs text-ink-2 has-checked:bg-bar has-checked:font-medium has-checked:text-ink",
     input: "sr-only",
   },
 } as const;
