@@ -473,6 +473,9 @@ importers:
       '@vitrine/live-client':
         specifier: workspace:*
         version: link:../../packages/live-client
+      '@vitrine/protocol':
+        specifier: workspace:*
+        version: link:../../packages/protocol
       '@vitrine/security':
         specifier: workspace:*
         version: link:../../packages/security

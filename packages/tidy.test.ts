@@ -9,7 +9,7 @@ import { isTest, ROOT, sources, text, withoutComments } from "../e2e/tools/repos
  * `protocol/types` and `protocol/batch` need no Node API.
  */
 const MAY_IMPORT: Readonly<Record<string, string>> = {
-  "apps/console": "api core formats/csv live-client live-client/queues security/acl sql/language",
+  "apps/console": "api core formats/csv live-client live-client/queues protocol/murmur2 security/acl sql/language",
   "packages/api": "core formats/decimal formats/json",
   "packages/broker": `api coordinators/group coordinators/share-partition coordinators/transaction core metadata
     protocol protocol/batch protocol/copy-into protocol/types raft replication security storage/log`,

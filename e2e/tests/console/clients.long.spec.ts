@@ -45,7 +45,7 @@ test("an idempotent kafkajs producer is shown with its connection, rate, produce
   await expect(page.getByTestId("client-drawer")).toContainText("till-42");
   await page.getByTestId("dialog-close").click();
 
-  await ui.open("/topics/exactly");
+  await ui.open("/topics/exactly?as=table");
   await page.getByTestId("partition-0").click();
   await expect(page.getByTestId("producer-none")).toBeVisible();
   await page.getByTestId("dialog-close").click();

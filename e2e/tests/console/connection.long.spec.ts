@@ -111,7 +111,7 @@ test("live data uses SSE if WebSocket is blocked from the start", async ({ ui })
   const { page, cluster } = ui;
   await createTopic(cluster, "sse-only");
   await page.routeWebSocket(/\/v1\/ws/, (route) => route.close({ code: 1011 }));
-  await ui.open("/topics/sse-only");
+  await ui.open("/topics/sse-only?as=table");
   await produce(cluster, "sse-only", "1");
   await expect(page.getByTestId("partition-0-high-watermark")).toHaveText("1");
   await page.getByTestId("tab-messages").click();
@@ -136,7 +136,7 @@ test("when the displayed partition's leader dies, the page shows its last known 
 test("the Pause button and Space freeze only the display, and resuming shows the current state", async ({ ui }) => {
   const { page, cluster } = ui;
   await createTopic(cluster, "still");
-  await ui.open("/topics/still");
+  await ui.open("/topics/still?as=table");
   await produce(cluster, "still", "1");
   await expect(page.getByTestId("partition-0-high-watermark")).toHaveText("1");
   await page.getByTestId("pause").click();
@@ -159,7 +159,7 @@ test("a hidden tab sends pause, and catches up with one snapshot when it is visi
   await createTopic(cluster, "hidden");
   const sent: string[] = [];
   page.on("websocket", (socket) => socket.on("framesent", ({ payload }) => sent.push(String(payload))));
-  await ui.open("/topics/hidden");
+  await ui.open("/topics/hidden?as=table");
   await expect(page.getByTestId("partition-0-leader")).toBeVisible();
   const hide = (state: string) =>
     page.evaluate(

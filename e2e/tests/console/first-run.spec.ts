@@ -23,7 +23,7 @@ test("first run: forms create a topic and a record, the URL restores the view, a
   await expect(page.getByTestId("create-topic-dialog")).toBeHidden();
 
   // Compare the table with an independent read.
-  await ui.open("/topics/first-run");
+  await ui.open("/topics/first-run?as=table");
   const described = await describeTopic(cluster, "first-run");
   expect(described.partitions).toHaveLength(3);
   for (const { partition, leader, leader_epoch } of described.partitions) {

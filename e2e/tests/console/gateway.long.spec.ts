@@ -67,9 +67,9 @@ for (const strips of [true, false])
     await page.getByTestId("create-topic-name").fill(topic);
     expect(await page.getByTestId("create-topic-curl").textContent()).toContain(`${url}/topics/${topic}`);
     await page.getByTestId("create-topic-submit").click();
-    await expect(page.getByTestId("partition-0-leader")).toBeVisible();
+    await expect(page.getByTestId("log-0").getByText("Leader")).toBeVisible();
     await page.reload();
-    await expect(page.getByTestId("partition-0-leader")).toBeVisible();
+    await expect(page.getByTestId("log-0").getByText("Leader")).toBeVisible();
 
     // The session cookie is scoped to the prefix, so other applications on the host do not receive it.
     const cookies = await context.cookies(`${url}/`);

@@ -15,7 +15,7 @@ test("killing the leader under acks=all load is shown, loses nothing acknowledge
 
   // A second tab stays on the topic page.
   const watcher = await page.context().newPage();
-  await watcher.goto(`${cluster.url}${ui.root}/topics/broken`);
+  await watcher.goto(`${cluster.url}${ui.root}/topics/broken?as=table`);
   await expect(watcher.getByTestId("partition-0-leader")).toHaveText(String(victim));
 
   await ui.open("/brokers");
@@ -44,9 +44,10 @@ test("killing the leader under acks=all load is shown, loses nothing acknowledge
   await expect(watcher.getByTestId("partition-0-isr")).toHaveText("2 of 3");
   const after = (await describeTopic(cluster, "broken")).partitions[0]!;
   await expect(watcher.getByTestId("partition-0-leader")).toHaveText(String(after.leader));
-  await expect(watcher.getByTestId("log-0").getByTestId("log-replicas")).toHaveText(
-    `Leader ${after.leader} ISR ${after.isr.toSorted((a, b) => a - b).join(", ")} Broker ${victim} is offline`,
-  );
+  await watcher.getByTestId("log-toggle").click();
+  await expect(watcher.getByTestId(`log-0-replica-${after.leader}`)).toHaveAttribute("data-role", "leader");
+  await expect(watcher.getByTestId(`log-0-replica-${victim}`)).toHaveText(/Out of sync.*down.*Log unknown/);
+  await expect(watcher.getByTestId("log-0").getByTestId("log-headline")).toHaveText("2 of 3 replicas in sync");
   await waitFor(() => load.acknowledgedSince(killedAtMs, 0) > 20, { what: "writes of partition 0 to resume" });
   await page.getByTestId("nav-overview").click();
   await expect(page.getByTestId("verdict-text")).toContainText(`because broker ${victim} has been down`);
@@ -75,7 +76,7 @@ test("killing the leader under acks=all load is shown, loses nothing acknowledge
   await ui.runProcessAction(`broker-${victim}`, "restart");
   await expect(page.getByTestId(`broker-${victim}-state`)).toHaveText("online");
   for (const partition of [0, 1, 2])
-    await expect(watcher.getByTestId(`partition-${partition}-isr`)).toHaveText("3 of 3");
+    await expect(watcher.getByTestId(`log-${partition}`).getByTestId("log-headline")).toContainText("3 of 3");
   await untilIsr(cluster, "broken", 3);
   const report = await load.stop();
   for (let partition = 0; partition < 3; partition++)
@@ -108,7 +109,7 @@ test("a dead leader is shown as dead even without a controller quorum", async ({
   await untilIsr(cluster, "orphaned", 3);
   const { leader } = (await describeTopic(cluster, "orphaned")).partitions[0]!;
   const other = [1, 2, 3].find((id) => id !== leader)!;
-  await ui.open("/topics/orphaned");
+  await ui.open("/topics/orphaned?as=table");
   await expect(page.getByTestId("partition-0-leader")).toHaveText(String(leader));
   for (const id of [other, leader]) expect((await cluster.control(`/brokers/${id}/kill`)).status).toBe(200);
   await expect(page.getByTestId("partition-0-leader")).toHaveText(`${leader} is offline`);

@@ -372,7 +372,7 @@ test("records are deleted up to an offset of a partition, or a topic is emptied"
     await page.getByTestId("delete-records-confirm").click();
     await expect(page.getByTestId("delete-records-dialog")).toHaveCount(0);
   };
-  await ui.open("/topics/outdated");
+  await ui.open("/topics/outdated?as=table");
   await remove("1", "4");
   expect(await left()).toEqual([0, 2, 3, 5, 6, 8, 9, 11, 12, 13, 14]);
   await remove("all");

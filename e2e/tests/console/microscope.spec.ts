@@ -35,6 +35,6 @@ test("a record is traced from its producer through every replica to the group th
   comesAfter("answered", "readable");
   comesAfter("delivered", "readable");
   comesAfter("committed", "delivered");
-  await expect(page.getByTestId(`replica-cells-${leader}-end`)).toHaveText(String(offset + 1));
+  await expect(page.getByTestId(`log-0-replica-${leader}`)).toHaveAttribute("data-log-end", String(offset + 1));
   await cluster.fetch(`${member}/m1`, { method: "DELETE" });
 });

@@ -35,6 +35,9 @@ test("with min.insync.replicas=3 and a broker down, the page explains rejected w
   const weak = await cluster.fetch("/topics/strict/values?partition=0&acks=1", { method: "POST", body: "3" });
   expect(weak.status).toBe(201);
   await page.getByTestId("tab-partitions").click();
+  await expect(page.getByTestId("log-0").locator("[data-role=leader] [data-fate=uncommitted]")).toHaveCount(1);
+  await expect(page.getByTestId("log-story")).toContainText("Writes with acks=all are rejected");
+  await page.getByTestId("log-toggle").click();
   await expect(page.getByTestId("partition-0-log-end")).toHaveText("2");
   await expect(page.getByTestId("partition-0-high-watermark")).toHaveText("1");
 

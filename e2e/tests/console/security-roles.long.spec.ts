@@ -206,12 +206,13 @@ test("Produce follows a key to its partition; with only WRITE it writes and warn
   expect(await (await cluster.fetch("/denials")).text()).not.toContain("User:writer");
 });
 
-test("without READ, a topic's page explains why its log is not drawn, and does not read it", async ({ ui }) => {
+test("without READ, a topic's page explains why its records are not drawn, and does not read them", async ({ ui }) => {
   const { page, cluster } = ui;
   const acls = [{ ...read("payroll"), operation: "DESCRIBE" as const }];
   await ui.signIn(await cluster.createUser("onlooker", { acls }), "/topics/payroll");
   await expect(page.getByTestId("log-unavailable")).toContainText("Requires READ on topic payroll.");
-  await expect(page.getByTestId("partition-0-high-watermark")).toHaveText("1");
+  await expect(page.getByTestId("log-0").getByTestId("log-end")).toHaveText("High watermark 1");
+  await expect(page.getByTestId("log").getByRole("option")).toHaveCount(0);
   expect(await (await cluster.fetch("/denials")).text()).not.toContain("User:onlooker");
 });
 
@@ -227,7 +228,7 @@ test("revoking an ACL hides the records being watched, and deleting the user lea
   await cluster.fetch("/acls", json("POST", { acls: [acl] }));
   await expect(page.getByTestId("tail-row")).toContainText("payroll-secret");
   await page.getByTestId("tab-partitions").click();
-  await expect(page.getByTestId("partition-0")).toBeVisible();
+  await expect(page.getByTestId("log-0")).toBeVisible();
   await page.getByTestId("tab-produce").click();
   await page.getByTestId("produce-value").fill("private draft");
 

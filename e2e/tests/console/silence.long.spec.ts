@@ -22,7 +22,7 @@ for (const [verb, undo, state] of [
     await ui.runProcessAction(`broker-${victim}`, verb);
     await expect(page.getByTestId(`broker-${victim}-state`)).toHaveText(state);
 
-    await ui.open(`/topics/${topic}`);
+    await ui.open(`/topics/${topic}?as=table`);
     await expect(page.getByTestId(`partition-0-replica-${victim}`)).not.toHaveAttribute("data-state", "in-sync", {
       timeout: 10_000,
     });
@@ -38,7 +38,7 @@ for (const [verb, undo, state] of [
     await expect(page.getByTestId("verdict-text")).toContainText(`because broker ${victim} has been ${state}`);
 
     expect((await cluster.control(`/brokers/${victim}/${undo}`)).status).toBe(200);
-    await ui.open(`/topics/${topic}`);
+    await ui.open(`/topics/${topic}?as=table`);
     await expect(page.getByTestId("partition-0-isr")).toHaveText("3 of 3");
     await expect(page.getByTestId(`partition-0-replica-${victim}`)).toHaveAttribute("data-state", "in-sync");
     const report = await load.stop();

@@ -16,7 +16,7 @@ export interface Preferences {
   readonly shortcuts: boolean;
   /** Overrides the cluster's shared colour in this browser, unless null. */
   readonly colour: ClusterColour | null;
-  /** Whether a topic's page draws the log, which fetches records from the brokers. */
+  /** Whether a topic's page draws its partitions, which reads records from the brokers, or shows their table. */
   readonly drawsLog: boolean;
 }
 

@@ -17,10 +17,3 @@ export function replicaState({
   if (isLeader) return "leader";
   return inIsr ? "in-sync" : "catching-up";
 }
-
-export const replicaColours: Readonly<Record<ReplicaState, string>> = {
-  leader: "var(--g-blue)",
-  "in-sync": "var(--g-green)",
-  "catching-up": "var(--g-orange)",
-  offline: "var(--g-muted)",
-};

@@ -1,5 +1,5 @@
 import { useEffect, useLayoutEffect, useRef, useState } from "react";
-import { useOnScreen } from "../log/use-on-screen.ts";
+import { useOnScreen } from "../../ui/use-on-screen.ts";
 
 /** A line between two elements that have a `data-port`. */
 export interface Wire {

@@ -1,41 +1,26 @@
-import { partitionColumns, replicasOf } from "@vitrine/api";
-import type { Row } from "@vitrine/api";
-import { ReplicaChip } from "../../replicas/replica-chip.tsx";
-import { ReplicaBars } from "../../replicas/replica-bars.tsx";
-import { useLiveView, useRows } from "../../live/selectors.ts";
-import { useOfflineNodes } from "../../nodes/offline-nodes.ts";
+import { useLiveView, useRowKeys } from "../../live/selectors.ts";
 import { TopicLink } from "../../shell/links.tsx";
+import { PartitionPictures } from "../log/partition-pictures.tsx";
 
-/** The live leaders, ISRs and log positions of a scenario's topic. */
+/** More pictures would push the scenario's steps off the screen. The topic's page has the others. */
+const PARTITIONS_DRAWN = 3;
+
+/** The first partitions of a scenario's topic, live. The scenario breaks the brokers, so the pictures do not. */
 export function LiveTopic({ topic }: { topic: string }) {
   const view = `topic:${topic}`;
   useLiveView(view);
-  const rows = useRows(view).toSorted((a, b) => partitionColumns.get(a, "p") - partitionColumns.get(b, "p"));
-  if (rows.length === 0) return null;
+  const count = useRowKeys(view).length;
+  if (count === 0) return null;
+  const partitions = Array.from({ length: Math.min(count, PARTITIONS_DRAWN) }, (_, partition) => partition);
   return (
-    <div className="animated-bars min-w-0">
+    <div className="min-w-0">
       <TopicLink topic={topic} className="link text-xs font-medium" />
-      <ul className="mt-1 flex flex-col gap-1.5">
-        {rows.map((row) => (
-          <LivePartition key={partitionColumns.get(row, "p")} row={row} />
-        ))}
-      </ul>
+      {count > PARTITIONS_DRAWN && (
+        <span className="ml-2 text-xs text-ink-3">
+          {PARTITIONS_DRAWN} of {count} partitions
+        </span>
+      )}
+      <PartitionPictures topic={topic} partitions={partitions} isPassive />
     </div>
-  );
-}
-
-function LivePartition({ row }: { row: Row }) {
-  const offline = useOfflineNodes();
-  const replicas = replicasOf(row).map((replica) => ({ ...replica, offline: offline.has(replica.node) }));
-  return (
-    <li className="grid grid-cols-[1.5rem_minmax(8rem,auto)_minmax(0,1fr)] items-center gap-2">
-      <span className="text-right text-xs text-ink-3 num">{partitionColumns.get(row, "p")}</span>
-      <span className="flex items-center gap-1">
-        {replicas.map((replica) => (
-          <ReplicaChip key={replica.node} replica={replica} />
-        ))}
-      </span>
-      <ReplicaBars replicas={replicas} highWatermark={partitionColumns.get(row, "hw")} />
-    </li>
   );
 }

@@ -27,7 +27,7 @@ export function RunProgress({ run }: { run: LabRun }) {
         <div className="flex flex-col gap-5">
           <ActivityChart samples={samples} steps={steps} isFinished={!isActive} />
           {isActive && (
-            <div className="grid grid-cols-1 gap-4 xl:grid-cols-2">
+            <div className={`grid grid-cols-1 gap-4 ${groups.length > 0 ? "xl:grid-cols-2" : ""}`}>
               {groups.length > 0
                 ? groups.map((group) => <LiveGroup key={group} group={group} />)
                 : topics.map((topic) => <LiveTopic key={topic} topic={topic} />)}

@@ -1,6 +1,6 @@
-/** Which part of its log each strip shows, and its form in the URL: `log=0:..120,2:88..`. */
+/** Which part of its log the window of each partition shows, and its form in the URL: `log=0:..120,2:88..`. */
 
-/** `until` and `from` fix the strip's right or left end at an offset. */
+/** `until` and `from` fix the window's right or left end at an offset. */
 export type Anchor = { readonly kind: "latest" } | { readonly kind: "until" | "from"; readonly offset: number };
 
 export const LATEST: Anchor = { kind: "latest" };

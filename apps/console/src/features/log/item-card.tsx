@@ -1,18 +1,21 @@
+import { use } from "react";
 import { formatBytes } from "../../format/numbers.ts";
 import { formatDateTime } from "../../format/time.ts";
 import { usePreference } from "../../prefs/preferences.ts";
 import { classNames } from "../../ui/class-names.ts";
-import { batchText, itemText } from "./item-text.ts";
-import type { Placed } from "./strip-layout.ts";
+import { batchText, cellText } from "./item-text.ts";
+import type { Cell } from "./partition-layout.ts";
+import { GeometryContext } from "./picture-row.tsx";
 
 const WIDTH_PX = 264;
 
 /** The tooltip of an item. Screen readers get the same facts from the item's label and the record drawer. */
-export function ItemCard({ placed, minX, maxX }: { placed: Placed; minX: number; maxX: number }) {
+export function ItemCard({ cell }: { cell: Cell }) {
   const zone = usePreference("zone");
-  const { item, x, width } = placed;
-  const { title, offsets, note } = itemText(item);
-  const left = Math.max(minX, Math.min(x + width / 2 - WIDTH_PX / 2, maxX - WIDTH_PX));
+  const { trackPx } = use(GeometryContext);
+  const { item, x, width } = cell;
+  const { title, offsets, note } = cellText(cell);
+  const left = Math.max(0, Math.min(x + width / 2 - WIDTH_PX / 2, trackPx - WIDTH_PX));
   return (
     <div
       aria-hidden

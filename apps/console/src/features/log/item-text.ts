@@ -1,8 +1,10 @@
-/** Describes an item of a strip, for its tooltip and for screen readers. */
-import type { BatchOutline, RecordOutline } from "@vitrine/api";
+/** Describes a cell of a row, for its tooltip and for screen readers. */
+import type { BatchOutline } from "@vitrine/api";
 import { formatBytes, formatInteger, plural } from "../../format/numbers.ts";
-import { keyText } from "./key-style.ts";
-import type { Item } from "./strip-items.ts";
+import type { Span } from "./axis.ts";
+import { keyTitle } from "./key-style.ts";
+import type { Item } from "./log-items.ts";
+import type { Cell, Fate } from "./partition-layout.ts";
 
 export interface ItemText {
   readonly title: string;
@@ -18,12 +20,27 @@ const TRANSACTION_NOTES: Readonly<Record<NonNullable<BatchOutline["transaction"]
   unknown: "Above the last stable offset: its transaction may still be open.",
 };
 
-export function itemText(item: Item): ItemText {
+const FATE_NOTES: Readonly<Record<Fate, string | null>> = {
+  committed: null,
+  unknown: null,
+  uncommitted: "Not yet on every in-sync replica, so consumers cannot read it.",
+  diverged: "The leader does not have it, so this broker will discard it.",
+};
+
+export function offsetsText({ from, to }: Span): string {
+  if (to - from === 1) return `offset ${formatInteger(from)}`;
+  return `offsets ${formatInteger(from)}\u2013${formatInteger(to - 1)}`;
+}
+
+export function cellText({ item, fate, isOnDisk }: Cell): ItemText {
+  const text = itemText(item);
+  const notes = [FATE_NOTES[fate], isOnDisk ? null : "Not yet on this broker's disk.", text.note];
+  return { ...text, note: notes.filter((note) => note !== null).join(" ") || null };
+}
+
+function itemText(item: Item): ItemText {
   const count = item.to - item.from;
-  const offsets =
-    count === 1
-      ? `offset ${formatInteger(item.from)}`
-      : `offsets ${formatInteger(item.from)}\u2013${formatInteger(item.to - 1)}`;
+  const offsets = offsetsText(item);
   switch (item.kind) {
     case "gap":
       return { title: "Compacted", offsets, note: `Compaction removed ${plural(count, "offset")}.` };
@@ -42,14 +59,6 @@ export function itemText(item: Item): ItemText {
       return { title: keyTitle(item.record), offsets, note: notes.length === 0 ? null : notes.join(" ") };
     }
   }
-}
-
-function keyTitle(record: RecordOutline): string {
-  if (record.key_bytes === null) return "No key";
-  const text = keyText(record);
-  if (text === null) return `Binary key of ${formatBytes(record.key_bytes)}`;
-  if (text === "") return "Empty key";
-  return new TextEncoder().encode(text).length < record.key_bytes ? `${text}\u2026` : text;
 }
 
 export function batchText({ record_count, size_bytes, compression }: BatchOutline): string {

@@ -1,10 +1,14 @@
-import type { ReactNode } from "react";
-import { StripCell } from "./strip-cell.tsx";
-import type { Look } from "./strip-items.ts";
+import type { ReplicaLogsReply } from "@vitrine/api";
+import { type ReactNode, useState } from "react";
+import { type KeyHues, keyTitle } from "./key-style.ts";
+import { LogCell } from "./log-cell.tsx";
+import { itemsOf, type Look, lookOf } from "./log-items.ts";
+import type { Cell } from "./partition-layout.ts";
 
+const KEYS_SHOWN = 4;
 const LOOKS: readonly (readonly [Look, string])[] = [
   ["tombstone", "Tombstone"],
-  ["gap", "Compacted"],
+  ["gap", "Removed by compaction"],
   ["open", "Open transaction"],
   ["aborted", "Aborted"],
   ["commit", "Commit marker"],
@@ -12,32 +16,49 @@ const LOOKS: readonly (readonly [Look, string])[] = [
   ["unreadable", "Unreadable batch"],
 ];
 
-/** Explains the basic shapes, and the others once they have appeared. */
-export function LogLegend({ seen, hasGroups }: { seen: ReadonlySet<Look>; hasGroups: boolean }) {
+/** Names the keys of the drawn records in full, which shows that each key has one partition. */
+export function KeyList({ cells, hues }: { cells: readonly Cell[]; hues: KeyHues }) {
+  const keys = new Map<number, string>();
+  for (const { item } of cells)
+    if (item.kind === "record" && item.record.key_hash !== null) keys.set(item.record.key_hash, keyTitle(item.record));
+  // With many keys, any selection of them would change with every snapshot.
+  if (keys.size === 0 || keys.size > KEYS_SHOWN) return null;
   return (
-    <ul
-      aria-label="Legend"
-      className="log-legend flex flex-wrap gap-x-4 gap-y-1 border-t border-line px-4 py-2 text-xs text-ink-3"
-    >
-      <Entry label="Record, coloured by key">
-        <StripCell look="record" hue={250} />
-      </Entry>
-      <Entry label="Batch">
-        <span className="log-bracket absolute inset-x-0 top-1.5" />
-      </Entry>
-      {hasGroups && (
-        <Entry label="Group position">
-          <span className="log-pole top-0! left-1/2 h-full!" />
-        </Entry>
-      )}
-      {LOOKS.filter(([look]) => seen.has(look)).map(([look, label]) => (
+    <p data-testid="log-keys" className="flex min-w-0 items-center gap-x-2.5 text-ink-2">
+      <span className="text-ink-3">{keys.size === 1 ? "Key" : "Keys"}</span>
+      {[...keys]
+        .toSorted(([, a], [, b]) => a.localeCompare(b))
+        .map(([hash, title]) => (
+          <span key={hash} className="flex min-w-0 items-center gap-1">
+            <span aria-hidden className="log-swatch relative size-2.5 shrink-0">
+              <LogCell look="record" hue={hues.of(hash)} />
+            </span>
+            <span className="max-w-28 truncate">{title}</span>
+          </span>
+        ))}
+    </p>
+  );
+}
+
+/** Explains the special shapes, once they have appeared. Ordinary records need no legend. */
+export function LogLegend({ reply }: { reply: ReplicaLogsReply }) {
+  const [seen, setSeen] = useState<ReadonlySet<Look>>(new Set());
+  const looks = reply.partitions
+    .flatMap(({ replicas }) => replicas)
+    .flatMap(({ outline, log_start }) => (outline === null ? [] : itemsOf(outline, log_start ?? 0).map(lookOf)));
+  if (looks.some((look) => !seen.has(look))) setSeen(new Set([...seen, ...looks]));
+  const entries = LOOKS.filter(([look]) => seen.has(look));
+  if (entries.length === 0) return null;
+  return (
+    <ul aria-label="Legend" className="flex flex-wrap gap-x-4 gap-y-1 border-t border-line py-2 text-xs text-ink-3">
+      {entries.map(([look, label]) => (
         <Entry key={look} label={label}>
-          <StripCell look={look} hue={250} />
+          <LogCell look={look} hue={250} />
         </Entry>
       ))}
       {seen.has("open") && (
         <Entry label="Last stable offset">
-          <span className="log-stable absolute inset-y-0 left-1.5" />
+          <span className="log-stable left-1.5" />
         </Entry>
       )}
     </ul>
@@ -47,7 +68,7 @@ export function LogLegend({ seen, hasGroups }: { seen: ReadonlySet<Look>; hasGro
 function Entry({ label, children }: { label: string; children: ReactNode }) {
   return (
     <li className="flex items-center gap-1.5">
-      <span aria-hidden className="relative size-3.5">
+      <span aria-hidden className="log-swatch relative size-3.5">
         {children}
       </span>
       {label}

@@ -1,6 +1,7 @@
 import { partitionColumns } from "@vitrine/api";
 import { useParams } from "@tanstack/react-router";
 import { ChevronRight, Microscope } from "lucide-react";
+import { usePointInTime } from "../../live/point-in-time.ts";
 import { useLiveView, usePartitionInfo, useRow } from "../../live/selectors.ts";
 import { TopicLink } from "../../shell/links.tsx";
 import { Page } from "../../shell/page.tsx";
@@ -8,14 +9,14 @@ import { EmptyState } from "../../ui/empty-state.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { useDelayedFlag } from "../../ui/use-delayed-flag.ts";
 import { parseInteger } from "../../url/search.ts";
+import { PartitionPictures } from "../log/partition-pictures.tsx";
 import { PartitionDetails, Producers } from "../topic/partitions/partition-drawer.tsx";
 import { LeaderEpochsTable } from "./leader-epochs.tsx";
-import { ReplicaCellGrid } from "./replica-cells.tsx";
 import { TracePanel } from "./trace-panel.tsx";
 
 const absentAfterMs = 2_500;
 
-/** The partition detail page: the latest offsets of each replica, and the record trace. */
+/** The partition detail page: its picture, leader epochs and producers, and the record trace. */
 export function PartitionPage() {
   const params = useParams({ from: "/c/$id/topics/$topic/p/$partition" });
   const { topic } = params;
@@ -25,6 +26,7 @@ export function PartitionPage() {
   const row = useRow(view ?? "", String(partition));
   const info = usePartitionInfo(topic, partition);
   const isAbsent = useDelayedFlag((ready || view === null) && row === undefined, absentAfterMs);
+  const isHistorical = usePointInTime() !== null;
   const fields = row === undefined ? null : partitionColumns.fields(row);
   const logEnd = fields === null ? null : (fields.leo[fields.replicas.indexOf(fields.leader)] ?? null);
   return (
@@ -44,19 +46,18 @@ export function PartitionPage() {
         </Panel>
       ) : (
         <div className="grid items-start gap-4 lg:grid-cols-[minmax(0,2fr)_minmax(0,1fr)]">
-          <div className="flex min-w-0 flex-col gap-4">
-            <Panel title="Latest offsets per replica">
-              <ReplicaCellGrid row={row} />
-              <p className="mt-3 text-xs text-ink-3">
-                Each cell is an offset. Solid: on the replica&rsquo;s disk. Light: in its log but not yet on disk. The
-                vertical line is the high watermark, up to which consumers can read.
-              </p>
+          {!isHistorical && (
+            <Panel flush className="px-4 lg:col-span-2">
+              <h2 className="sr-only">Replicas and readers</h2>
+              <PartitionPictures key={`${topic}/${partition}`} topic={topic} partitions={[partition]} />
             </Panel>
+          )}
+          <div className="flex min-w-0 flex-col gap-4">
             <TracePanel key={`${topic}/${partition}`} topic={topic} partition={partition} leader={fields.leader} />
           </div>
           <div className="flex min-w-0 flex-col gap-4">
             <Panel title="Current state">
-              <PartitionDetails fields={fields} />
+              <PartitionDetails fields={fields} hasOffsets={isHistorical} />
             </Panel>
             <Panel title="Leader epochs">
               <LeaderEpochsTable topic={topic} partition={partition} epoch={fields.epoch} logEnd={logEnd} />

@@ -1,69 +1,6 @@
-import { maskOf, partitionColumns } from "@vitrine/api";
 import { expect, test } from "vitest";
 import type { TraceStage } from "../../rest/trace-record.ts";
-import { offsetGrid } from "./offset-cells.ts";
 import { barShare, inOrder, describeStage } from "./trace-stages.ts";
-
-function partition({
-  leo,
-  durable,
-  hw,
-  logStart = 0,
-}: {
-  leo: number[];
-  durable: number[];
-  hw: number;
-  logStart?: number;
-}) {
-  const replicas = [1, 2, 3];
-  const rest = {
-    p: 0,
-    leader: 1,
-    epoch: 0,
-    size: 0,
-    in_msgs: 0,
-    in_offsets: 0,
-    in_bytes: 0,
-    elr: 0,
-    partition_epoch: 0,
-    min_isr: 2,
-  };
-  return partitionColumns.row({
-    ...rest,
-    leo,
-    durable,
-    hw,
-    replicas,
-    lso: hw,
-    log_start: logStart,
-    isr: maskOf(replicas, replicas),
-    adding: 0,
-    positions_epoch: 0,
-    topic: "t",
-  });
-}
-
-test("each offset is on disk, in the log, absent or deleted", () => {
-  const { from, highWatermark, replicas } = offsetGrid(
-    partition({ leo: [6, 5, -1], durable: [4, 5, -1], hw: 4, logStart: 2 }),
-  );
-  expect([from, highWatermark]).toEqual([0, 0.1]);
-  const shown = replicas.map(({ cells }) =>
-    cells
-      .slice(0, 7)
-      .map((cell) => cell[0])
-      .join(""),
-  );
-  expect(shown).toEqual(["ddddlln", "dddddnn", "nnnnnnn"]);
-  expect(replicas[0]!.cells.slice(0, 3)).toEqual(["deleted", "deleted", "disk"]);
-});
-
-test("the window advances in steps of ten and always includes the next offset", () => {
-  const at = (end: number) => offsetGrid(partition({ leo: [end, end, 3], durable: [end, end, 3], hw: end }));
-  expect([39, 40, 49, 50].map((end) => at(end).from)).toEqual([0, 10, 10, 20]);
-  expect(at(1_000).replicas[0]!.cells).toContain("none");
-  expect(at(1_000).replicas[2]!.cells.every((cell) => cell === "none")).toBe(true);
-});
 
 test("stages are sorted by time, and a delivery names its group if that is unambiguous", () => {
   const stages: TraceStage[] = [

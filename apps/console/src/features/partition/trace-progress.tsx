@@ -59,6 +59,6 @@ function describeState(
   return isRunning ? `Waiting for the next record, at offset ${offset}.` : "Stopped before a record arrived.";
 }
 
-function inMilliseconds(ms: number): string {
+export function inMilliseconds(ms: number): string {
   return ms < 1_000 ? `${ms.toFixed(ms < 100 ? 2 : 0)} ms` : `${(ms / 1_000).toFixed(2)} s`;
 }

@@ -25,7 +25,7 @@ import { topicQuerySearch } from "../sql/topic-query.ts";
 import { IsrState } from "../topics/isr-state.tsx";
 import { FlowLinks } from "../flow/flow-links.tsx";
 import { QuorumNotice } from "../live-map/quorum-notice.tsx";
-import { LogPanel } from "../log/log-panel.tsx";
+import { PartitionView } from "../log/partition-view.tsx";
 import { AddPartitionsDialog } from "./partitions/add-partitions-dialog.tsx";
 import { CompactionStats } from "./config/compaction-stats.tsx";
 import { ConfigTab } from "./config/config-tab.tsx";
@@ -36,7 +36,6 @@ import { DeleteTopicDialog } from "./delete-topic-dialog.tsx";
 import { GroupsTab } from "./groups-tab.tsx";
 import { Leaderless } from "./partitions/leaderless.tsx";
 import { MessagesTab } from "./messages/messages-tab.tsx";
-import { PartitionsTab } from "./partitions/partitions-tab.tsx";
 import { ProduceTab } from "./produce/produce-tab.tsx";
 import { TopicProblems } from "./topic-problems.tsx";
 
@@ -227,11 +226,8 @@ export function TopicPage() {
           {tab === "partitions" && (
             <div className="flex flex-col gap-3">
               <Leaderless topic={topic} />
+              {fields !== null && <PartitionView key={`${topic} ${fields.topic_id}`} topic={fields} />}
               {!isHistorical && noQuorum === null && <TopicLeaderImbalance topic={topic} />}
-              {fields !== null && (
-                <LogPanel key={`${topic} ${fields.topic_id}`} topic={topic} partitions={fields.partitions} />
-              )}
-              <PartitionsTab topic={topic} />
             </div>
           )}
           {!isHistorical && tab === "messages" && (

@@ -3,9 +3,9 @@ import type { PartitionFields, Row } from "@vitrine/api";
 import { Crown } from "lucide-react";
 import { WriteRateHeader } from "../../../clusters/write-unit.tsx";
 import { formatBytes, formatCompact, formatInteger, formatRate, known, plural } from "../../../format/numbers.ts";
+import { useRow } from "../../../live/selectors.ts";
 import { useOfflineNodes } from "../../../nodes/offline-nodes.ts";
 import { ReplicaChip } from "../../../replicas/replica-chip.tsx";
-import { ReplicaBars, type ReplicaPosition } from "../../../replicas/replica-bars.tsx";
 import { classNames } from "../../../ui/class-names.ts";
 import { ChangedMark } from "../../../ui/table/changed-mark.tsx";
 import type { Column } from "../../../ui/table/data-table.tsx";
@@ -17,6 +17,14 @@ export interface PartitionRow {
   readonly p: number | string;
   /** The row's live view. */
   readonly view?: string;
+}
+
+/** A table's `useRow` hook for the partitions of a topic's view. */
+export function partitionRowHook(view: string) {
+  return function usePartition(key: string): PartitionRow | undefined {
+    const row = useRow(view, key);
+    return row === undefined ? undefined : { row, p: Number(key), view };
+  };
 }
 
 const get = <K extends keyof PartitionFields>({ row }: PartitionRow, name: K): PartitionFields[K] =>
@@ -35,15 +43,6 @@ function Replicas({ partition }: { partition: PartitionRow }) {
       ))}
     </span>
   );
-}
-
-function LogBars({ partition }: { partition: PartitionRow }) {
-  const offline = useOfflineNodes();
-  const replicas: ReplicaPosition[] = replicasOf(partition.row).map((replica) => ({
-    ...replica,
-    offline: offline.has(replica.node),
-  }));
-  return <ReplicaBars replicas={replicas} highWatermark={get(partition, "hw")} />;
 }
 
 function Leader({ partition }: { partition: PartitionRow }) {
@@ -129,15 +128,6 @@ export const partitionTableColumns: readonly Column<PartitionRow>[] = [
     priority: 2,
     hint: "Crown: leader. Check mark: in sync. Dashed: catching up. Hatched: offline.",
     cell: (partition) => <Replicas partition={partition} />,
-  },
-  {
-    id: "lanes",
-    header: "Log ends",
-    min: 96,
-    grow: 2,
-    priority: 3,
-    hint: "One bar per replica, scaled per partition. The solid part is on disk. The vertical line is the high watermark.",
-    cell: (partition) => <LogBars partition={partition} />,
   },
   {
     id: "start",

@@ -90,15 +90,19 @@ export function PartitionDrawer({
   );
 }
 
-export function PartitionDetails({ fields }: { fields: PartitionFields }) {
+/** `hasOffsets` is false beside the partition's picture, which has the offsets of a slightly different moment. */
+export function PartitionDetails({ fields, hasOffsets = true }: { fields: PartitionFields; hasOffsets?: boolean }) {
   const writeUnit = useWriteUnit();
-  const details: readonly (readonly [label: string, value: string])[] = [
-    ["Leader", fields.leader < 0 ? "none" : `broker ${fields.leader}`],
-    ["Leader epoch", formatInteger(fields.epoch)],
+  const offsets = [
     ["Log start", formatInteger(known(fields.log_start))],
     ["High watermark", formatInteger(known(fields.hw))],
     ["Last stable offset", formatInteger(known(fields.lso))],
     ["Log end", formatInteger(known(fields.leo[fields.replicas.indexOf(fields.leader)] ?? -1))],
+  ] as const;
+  const details: readonly (readonly [label: string, value: string])[] = [
+    ["Leader", fields.leader < 0 ? "none" : `broker ${fields.leader}`],
+    ["Leader epoch", formatInteger(fields.epoch)],
+    ...(hasOffsets ? offsets : []),
     ["Size", formatBytes(known(fields.size))],
     [`${writeUnit} / s`, formatRate(fields.in_msgs)],
   ];

@@ -1,11 +1,6 @@
-/** Turns a described range into the items of a strip, which cover its offsets without holes. */
-import type { BatchesReply, BatchOutline, RecordOutline } from "@vitrine/api";
-
-interface Span {
-  readonly from: number;
-  /** Exclusive. */
-  readonly to: number;
-}
+/** Turns a described range into the items of a row, which cover its offsets without holes. */
+import type { BatchOutline, LogOutline, RecordOutline } from "@vitrine/api";
+import type { Span } from "./axis.ts";
 
 export type Item = Span &
   (
@@ -17,8 +12,8 @@ export type Item = Span &
 /** How an item is drawn. */
 export type Look = Item["kind"] | "tombstone" | "aborted" | "open";
 
-/** `logStart` may be newer than the range, whose deleted offsets are then left out. */
-export function itemsOf(range: BatchesReply, logStart: number): Item[] {
+/** A batch can begin before `logStart`. Its deleted offsets are left out. */
+export function itemsOf(range: LogOutline, logStart: number): Item[] {
   const items: Item[] = [];
   let next = Math.max(range.from, logStart);
   for (const item of range.batches.flatMap(itemsOfBatch)) {
@@ -45,6 +40,6 @@ export function lookOf(item: Item): Look {
   return item.record.value_bytes === null ? "tombstone" : "record";
 }
 
-export function isUndecided({ transaction }: BatchOutline): boolean {
+function isUndecided({ transaction }: BatchOutline): boolean {
   return transaction === "open" || transaction === "unknown";
 }

@@ -1,0 +1,110 @@
+/** Puts the state of a partition and of its replicas into words that need no knowledge of Kafka. */
+import type { PartitionLogs, ReplicaLog } from "@vitrine/api";
+import { formatInteger, plural } from "../../format/numbers.ts";
+import { divergedSpan, recentlyDiscarded } from "./partition-layout.ts";
+
+export type Role = "leader" | "former-leader" | "in-sync" | "out-of-sync";
+
+export function roleOf(replica: ReplicaLog, { leader }: PartitionLogs): Role {
+  if (replica.broker === leader) return "leader";
+  if (replica.acts_as_leader) return "former-leader";
+  return replica.in_sync ? "in-sync" : "out-of-sync";
+}
+
+interface Sentence {
+  readonly tone: "good" | "warn" | "bad";
+  readonly text: string;
+}
+
+export interface Story {
+  readonly headline: Sentence;
+  /** What it means for the records; null if all is well. */
+  readonly detail: Sentence | null;
+}
+
+export function storyOf(logs: PartitionLogs, minIsr: number): Story {
+  const inSync = logs.replicas.filter(({ in_sync }) => in_sync).length;
+  const required = Math.min(minIsr, logs.replicas.length);
+  const headline: Sentence =
+    logs.leader < 0
+      ? { tone: "bad", text: "No leader" }
+      : {
+          tone: inSync < required ? "bad" : inSync < logs.replicas.length ? "warn" : "good",
+          text: `${inSync} of ${plural(logs.replicas.length, "replica")} in sync`,
+        };
+  const detail =
+    unavailability(logs) ??
+    divergence(logs) ??
+    shortOfMinIsr(inSync, required) ??
+    silentFollower(logs) ??
+    outOfSync(logs) ??
+    discarding(logs);
+  return { headline, detail };
+}
+
+function unavailability({ leader, high_watermark }: PartitionLogs): Sentence | null {
+  if (leader < 0)
+    return { tone: "bad", text: "Nothing can be written or read until a replica with all records returns." };
+  if (high_watermark !== null) return null;
+  return { tone: "bad", text: `The leader, broker ${leader}, does not respond. Writes wait for a new leader.` };
+}
+
+function divergence({ replicas }: PartitionLogs): Sentence | null {
+  for (const replica of replicas) {
+    const span = divergedSpan(replica);
+    if (span === null) continue;
+    const records = plural(span.to - span.from, "record");
+    return {
+      tone: "bad",
+      text:
+        `Broker ${replica.broker} has ${records} that the new leader never received. ` +
+        "What the leader does not have is discarded when the broker rejoins.",
+    };
+  }
+  return null;
+}
+
+function shortOfMinIsr(inSync: number, required: number): Sentence | null {
+  if (inSync >= required) return null;
+  return { tone: "bad", text: `Writes with acks=all are rejected until ${required} replicas are in sync.` };
+}
+
+/** The moments between a follower's failure and its removal from the ISR. */
+function silentFollower({ replicas }: PartitionLogs): Sentence | null {
+  const silent = replicas.filter(({ in_sync, source }) => in_sync && source === "none");
+  if (silent.length === 0) return null;
+  return { tone: "warn", text: `No response from ${brokersOf(silent)}, for which writes with acks=all still wait.` };
+}
+
+function outOfSync({ replicas }: PartitionLogs): Sentence | null {
+  const outside = replicas.filter(({ in_sync }) => !in_sync);
+  if (outside.length === 0) return null;
+  return {
+    tone: "warn",
+    text:
+      `The ISR, the set of in-sync replicas, no longer includes ${brokersOf(outside)}. ` +
+      "Writes wait only for the ISR, and a replica returns to it by catching up.",
+  };
+}
+
+function discarding({ replicas }: PartitionLogs): Sentence | null {
+  for (const replica of replicas) {
+    const span = recentlyDiscarded(replica);
+    if (span === null) continue;
+    const records = plural(span.to - span.from, "record");
+    return { tone: "warn", text: `Broker ${replica.broker} discarded ${records} that the leader did not have.` };
+  }
+  return null;
+}
+
+function brokersOf(replicas: readonly ReplicaLog[]): string {
+  const ids = replicas.map(({ broker }) => broker).toSorted((a, b) => a - b);
+  return ids.length === 1 ? `broker ${ids[0]}` : `brokers ${ids.slice(0, -1).join(", ")} and ${ids.at(-1)}`;
+}
+
+/** "12 behind", for a follower whose log is shorter than the leader's. */
+export function distanceText(replica: ReplicaLog, { leader, replicas }: PartitionLogs): string | null {
+  const leaderEnd = replicas.find(({ broker }) => broker === leader)?.log_end ?? null;
+  if (leaderEnd === null || replica.log_end === null || replica.log_end >= leaderEnd) return null;
+  return `${formatInteger(leaderEnd - replica.log_end)} behind`;
+}

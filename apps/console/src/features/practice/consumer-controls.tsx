@@ -1,0 +1,80 @@
+import { Plus, Snail, X } from "lucide-react";
+import { useStore } from "zustand";
+import { onGroup, onTopic } from "../../access/permission.ts";
+import { ActionButton, Button } from "../../ui/button.tsx";
+import { type Consumer, CONSUMERS_MAX, type PracticeConsumers } from "./practice-consumers.ts";
+
+const PARTITIONS_NAMED = 4;
+
+/** Adds, slows and removes the members of the practice group, and shows the partitions of each. */
+export function ConsumerControls({ topic, consumers: group }: { topic: string; consumers: PracticeConsumers }) {
+  const { consumers, error } = useStore(group.store);
+  return (
+    <>
+      <ActionButton
+        icon={<Plus aria-hidden size={13} />}
+        requires={[onTopic("READ", topic), onGroup("READ", group.group), onGroup("DELETE", group.group)]}
+        disabledReason={consumers.length >= CONSUMERS_MAX ? `The practice group has ${CONSUMERS_MAX} already.` : null}
+        onClick={() => group.add()}
+        data-testid="practice-add-consumer"
+      >
+        Add consumer
+      </ActionButton>
+      {consumers.length === 0 && error === null && (
+        <span className="text-ink-2 max-sm:hidden">
+          The consumers of a group share its partitions. These form a practice group, which ends when you leave.
+        </span>
+      )}
+      {consumers.map((consumer) => (
+        <div
+          key={consumer.number}
+          role="group"
+          aria-label={`Consumer ${consumer.number}`}
+          data-testid={`practice-consumer-${consumer.number}`}
+          data-partitions={consumer.partitions?.join()}
+          className="flex items-center gap-1 rounded-md border border-line bg-surface pl-2"
+        >
+          <span className="font-medium">Consumer {consumer.number}</span>
+          <span aria-live="polite" className="text-ink-2">
+            {/* A new key remounts the element, which replays the highlight. */}
+            <span key={assignmentText(consumer)} className="flash rounded px-1">
+              {assignmentText(consumer)}
+            </span>
+          </span>
+          <Button
+            size="small"
+            tone="ghost"
+            icon={<Snail aria-hidden size={13} />}
+            aria-pressed={consumer.isSlow}
+            className="px-1.5! aria-pressed:bg-warn-soft aria-pressed:text-warn"
+            onClick={() => group.setSlow(consumer.number, !consumer.isSlow)}
+            data-testid="practice-slow"
+          >
+            Slow
+          </Button>
+          <Button
+            size="small"
+            tone="ghost"
+            icon={<X aria-hidden size={13} />}
+            aria-label={`Remove consumer ${consumer.number}`}
+            title="Remove"
+            onClick={() => group.remove(consumer.number)}
+            data-testid="practice-remove"
+          />
+        </div>
+      ))}
+      {error !== null && (
+        <span role="alert" className="text-bad">
+          {error}
+        </span>
+      )}
+    </>
+  );
+}
+
+function assignmentText({ partitions, memberId }: Consumer): string {
+  if (partitions === null) return memberId === null ? "joining" : "rebalancing";
+  if (partitions.length === 0) return "idle: no partition is left";
+  if (partitions.length > PARTITIONS_NAMED) return `${partitions.length} partitions`;
+  return `${partitions.length === 1 ? "partition" : "partitions"} ${partitions.toSorted((a, b) => a - b).join(", ")}`;
+}

@@ -1,0 +1,84 @@
+/** The lessons of the partition view, performed only with its own controls, and checked through the HTTP API. */
+import type { Locator } from "@playwright/test";
+import { axeViolations } from "../../fixtures/browser/axe.ts";
+import { type Console, expect, test, untilIsr } from "../../fixtures/browser/browser-cluster.ts";
+import { createTopic, describeTopic } from "../../fixtures/cluster/topics.ts";
+
+async function openNewTopic(ui: Console, topic: string, partitions: number): Promise<void> {
+  await createTopic(ui.cluster, topic, { partitions });
+  await untilIsr(ui.cluster, topic, 3);
+  await ui.open(`/topics/${topic}`);
+}
+
+async function confirm({ page }: Console): Promise<void> {
+  await expect(page.getByTestId("preflight")).toBeVisible();
+  await page.getByTestId("process-confirm").press("Enter");
+  await expect(page.getByTestId("process-dialog")).toBeHidden();
+}
+
+const numberOf = async (element: Locator, name: string) => Number(await element.getAttribute(`data-${name}`));
+
+test("writes with acks=1 to an isolated leader are seen to diverge and to be discarded", async ({ ui }) => {
+  const { page, cluster } = ui;
+  await openNewTopic(ui, "clicks", 1);
+  const { leader } = (await describeTopic(cluster, "clicks")).partitions[0]!;
+  const row = page.getByTestId(`log-0-replica-${leader}`);
+  await page.getByTestId("practice-write").click();
+  await expect(page.getByTestId("practice-step")).toHaveCount(4);
+  await expect(page.getByTestId("practice-step").last()).toContainText("acknowledged (acks=all)");
+
+  await page.getByTestId("setting-practice-acks-1").press("Space");
+  await page.getByTestId("practice-flow").click();
+  await expect(row.getByTestId("log-writers")).toContainText("acks=1");
+  await row.getByTestId("log-break").press("Enter");
+  await page.getByTestId("log-break-isolate").press("Enter");
+  await confirm(ui);
+  await expect(row).toHaveAttribute("data-role", "former-leader");
+  await expect(row.getByTestId("log-restore")).toBeFocused();
+  await page.getByTestId("practice-flow").click();
+  const counts = page.getByTestId("practice-counts");
+  await expect(counts).toHaveAttribute("data-waiting", "0");
+
+  // The single write, and those of the flow.
+  const acknowledged = 1 + (await numberOf(counts, "acknowledged"));
+  const readable = async () =>
+    (await cluster.json<{ records: unknown[] }>("/topics/clicks/records?offset=earliest&limit=1000")).records.length;
+  const diverged = async () => (await numberOf(row, "log-end")) - (await numberOf(row, "diverges-at"));
+  await expect.poll(async () => (await readable()) + (await diverged())).toBe(acknowledged);
+  const lost = await diverged();
+  expect(lost).toBeGreaterThan(0);
+  await expect(row).toContainText(`${lost} records only here`);
+  await page.emulateMedia({ reducedMotion: "reduce" });
+  expect(await axeViolations(page, (axe) => axe.include("[data-testid=log]"))).toEqual([]);
+
+  await row.getByTestId("log-restore").press("Enter");
+  await confirm(ui);
+  await expect(page.getByTestId(`log-0-discarded-${leader}`)).toContainText(`Discarded ${lost} records`);
+  await expect(row).toHaveAttribute("data-role", "in-sync");
+  await expect(row).toHaveAttribute("data-log-end", String(acknowledged - lost));
+});
+
+test("practice consumers share the partitions, a slow one lags, and their group ends with the page", async ({ ui }) => {
+  const { page, cluster } = ui;
+  await openNewTopic(ui, "jobs", 2);
+  const groups = async () => (await cluster.json<{ data: unknown[] }>("/groups")).data;
+  const cursorOf = (partition: string | null) => page.getByTestId(`log-${partition}`).getByTestId("log-practice-group");
+  const [first, second] = [page.getByTestId("practice-consumer-1"), page.getByTestId("practice-consumer-2")];
+  await page.getByTestId("practice-add-consumer").click();
+  await expect(first).toContainText("partitions 0, 1");
+  await page.getByTestId("practice-add-consumer").click();
+  for (const consumer of [second, first]) await expect(consumer).toHaveAttribute("data-partitions", /^\d$/);
+  const slowCursor = cursorOf(await second.getAttribute("data-partitions"));
+  await expect(slowCursor.getByTestId("log-member")).toHaveText("Consumer 2");
+
+  await second.getByTestId("practice-slow").click();
+  await page.getByTestId("practice-flow").click();
+  await expect.poll(() => numberOf(slowCursor, "lag")).toBeGreaterThan(6);
+  await page.getByTestId("practice-flow").click();
+  await second.getByTestId("practice-remove").click();
+  await expect(slowCursor).toHaveText(/Consumer 1.*caught up/);
+
+  expect(await groups()).toHaveLength(1);
+  await page.close();
+  await expect.poll(groups).toEqual([]);
+});
