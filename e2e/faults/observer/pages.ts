@@ -174,7 +174,8 @@ export function topicList(books: Books): Claim[] {
   ];
 }
 
-export function topicPage(books: Books, topic: TopicBook): Claim[] {
+/** A topic's page, apart from its partitions. */
+function topicPage(books: Books, topic: TopicBook): Claim[] {
   const reader = books.groups.find((group) => group.topic === topic)?.name ?? "emails";
   const compaction = says`Dirty ratio 0 % Last compaction ${ago({ ...lastWrite(topic), toMs: Date.now() })}
     Space reclaimed ${bytes(1, topic.offsets * 30)}`;
@@ -184,9 +185,14 @@ export function topicPage(books: Books, topic: TopicBook): Claim[] {
       Last written ${ago(lastWrite(topic))}`,
     ...(topic === books.profiles ? [compaction] : []),
     says`Upstream ${WRITER} (HTTP) Downstream ${reader} Show data flow`,
+    says`acks 0 1 all Write one`,
+    says`so it survives the leader's failure.`,
     ...leadersAway(topic.placements),
-    ...topic.logs.map((_, partition) => partitionRow(books, topic, partition)),
   ];
+}
+
+export function topicTable(books: Books, topic: TopicBook): Claim[] {
+  return [...topicPage(books, topic), ...topic.logs.map((_, partition) => partitionRow(books, topic, partition))];
 }
 
 export function groupList(books: Books): Claim[] {

@@ -14,7 +14,7 @@ import {
   queueList,
   queuePage,
   topicList,
-  topicPage,
+  topicTable,
 } from "./pages.ts";
 import { expectTrue, goTo, readText } from "./screen.ts";
 import type { Workload } from "./workload.ts";
@@ -26,7 +26,7 @@ export async function compareWithBooks(ui: Console, workload: Workload): Promise
   const pages: readonly (readonly [path: string, claims: (books: Books) => Claim[]])[] = [
     [MAP_PATH, liveMap],
     ["/topics", topicList],
-    [`/topics/${topic.name}`, () => topicPage(books, topic)],
+    [`/topics/${topic.name}?as=table`, () => topicTable(books, topic)],
     ["/queues", queueList],
     ["/queues/emails", queuePage],
     ["/groups", groupList],

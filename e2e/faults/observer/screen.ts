@@ -3,8 +3,8 @@ import { expect, type Page } from "@playwright/test";
 import type { Console } from "../../fixtures/browser/browser-cluster.ts";
 import { type Claim, discrepancies } from "./claims.ts";
 
-/** Plots and log strips are drawings, and events are not the current state. Other tests check them. */
-const UNREAD = "svg, [data-testid=chart-summary], [data-testid=log], section:has(> header a[href$='/events'])";
+/** Plots are drawings, and events are not the current state. Other tests check them. */
+const UNREAD = "svg, [data-testid=chart-summary], section:has(> header a[href$='/events'])";
 
 /** The text of the rendered elements, joined by spaces. */
 export function readText(page: Page, selector = "main"): Promise<string> {
