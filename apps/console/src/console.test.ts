@@ -221,6 +221,17 @@ describe("collapsed events", () => {
     expect(rowsOf([...burst(100), later])).toEqual([...burstRows, later]);
   });
 
+  test("a broker's discards collapse into one row for the harmless ones and one for the losses", () => {
+    const range = { topic: "t", broker: 3, epoch: 1, first_offset: 5, last_offset: 9, exact: true, leader: 1 };
+    const discards = Array.from({ length: 10 }, (_, p) =>
+      at(100, { type: "discard", ...range, cause: "restart", p, acknowledged: p % 2, omitted: p === 9 ? 20 : 0 }),
+    );
+    expect(rowsOf(discards)).toEqual([
+      expect.stringMatching(/^Broker 3 discarded 5 ranges .*none of these writes was acknowledged$/),
+      expect.stringMatching(/^Broker 3 discarded 25 ranges .*may be lost$/),
+    ]);
+  });
+
   test("two failures of a broker within a second get separate rows", () => {
     const again = fenced(900, 3);
     expect(rowsOf([...burst(100), again, ...burst(901, 6)])).toEqual([...burstRows, again, ...burstRows]);

@@ -27,6 +27,7 @@ const UNGATED = new Map([
   ["tag COMPACTION_TAG 183", "an older broker finds no partition to delete from, and is reported as unsupported"],
   ["tag CONDITIONS_TAG 150", "an older broker omits the result, and the gateway rejects the write"],
   ["tag CONDITION_BYTES_TAG 151", "an older broker finds no batch in the request, and stores nothing"],
+  ["tag DISCARDS_TAG 193", "an older node skips the record, and a broker repeats its report until it is confirmed"],
   ["tag EARLIER_ASSIGNMENT_TAG 140", "an older node applies the same replicas, and remembers nothing"],
   ["tag FETCH_STARTS_TAG 167", "an older broker omits the result, and only committed offsets make a group ready"],
   ["tag FORCE_DELETION_TAG 95", "an older controller deletes the topic without it"],

@@ -23,7 +23,7 @@ const HEADINGS = {
   "Controller quorum metrics": /quorum|metadata/,
   "Disk and storage metrics": /^vitrine_(?:disk|stray|clock|producer|recent)/,
   "Compaction metrics": /^vitrine_cleaner/,
-  "Damage and repair metrics": /^vitrine_(?:damaged|repaired|lost|scrub)/,
+  "Damage and repair metrics": /^vitrine_(?:damaged|repaired|lost|discarded|scrub)/,
   "HTTP and WebSocket metrics": /^vitrine_(?:http|poll)/,
   "Process memory and CPU metrics": /^(?:process|nodejs)_/,
 };

@@ -104,6 +104,11 @@ export class Broker {
     return this.#node.cleaner.report(this.#options.clock.nowMs());
   }
 
+  /** The records that this process has truncated although this broker wrote them as leader. */
+  get discarded(): { readonly records: number; readonly acknowledgedRecords: number } {
+    return { ...this.#node.discards.totals };
+  }
+
   /** The status of the safeguards against data loss. */
   safeguards() {
     return {

@@ -14,7 +14,12 @@ export type { RecordMark } from "./write-stages/record-traces.ts";
 export { readSettings } from "./config/settings.ts";
 export { hasNoEffect, parseStaticProperties } from "./config/static-properties.ts";
 export { decodeDeadLetterPrincipal, encodeDeadLetterPrincipal } from "./authorization/dead-letter-principal.ts";
-export { apiTokenRequest, dismissLossesRequest, userChangeRequest } from "./controller/account-requests.ts";
+export {
+  apiTokenRequest,
+  dismissDiscardsRequest,
+  dismissLossesRequest,
+  userChangeRequest,
+} from "./controller/account-requests.ts";
 export { authorizerSettings } from "./authorization/authorizer-settings.ts";
 export * from "./quorum/lineage-decision.ts";
 export { assignmentHashOf, type History, historyOf, lineageOf, lineagesConflict, probeFrom } from "./quorum/lineage.ts";

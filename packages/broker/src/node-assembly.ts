@@ -29,6 +29,7 @@ import { MetadataRepair } from "./quorum/metadata-repair.ts";
 import { EventListeners } from "./runtime/event-listeners.ts";
 import { Observer } from "./observability/observer.ts";
 import { PartTicker } from "./runtime/part-ticker.ts";
+import { DiscardReporter } from "./replicas/discard-reporter.ts";
 import { PartitionEffects } from "./replicas/partition-effects.ts";
 import { partitionLogKey, Partitions } from "./replicas/partitions.ts";
 import { peerEndpoints } from "./config/peer-endpoints.ts";
@@ -68,6 +69,7 @@ export class NodeAssembly {
   readonly guard: LineageGuard;
   readonly quorum: Quorum;
   readonly metadataRepair: MetadataRepair;
+  readonly discards: DiscardReporter;
   readonly active: ActiveController | null;
   readonly channel: ControllerChannel;
   readonly partitions: Partitions;
@@ -171,7 +173,9 @@ export class NodeAssembly {
     this.parts = parts;
     this.cleaner = new LogCleaner(runtime, this.partitions, parts.purgeLimits, parts.compactionRequests);
     const reporter = new ReplicaReporter({ ...parts, image, brokerEpoch });
+    this.discards = new DiscardReporter(runtime, parts.channel, brokerEpoch);
     this.#effects = new PartitionEffects(runtime, {
+      discards: this.discards,
       reporter,
       partitions: this.partitions,
       coordinators,
@@ -199,6 +203,7 @@ export class NodeAssembly {
       parts.shares,
       parts.repairs,
       reporter,
+      this.discards,
       this.#retention,
       this.cleaner,
       this.metadata,

@@ -13,6 +13,7 @@ export * from "./contained-errors.ts";
 export { CSV_HEADER_LINE_MAX, CSV_SEPARATORS, csvTextCell } from "./csv.ts";
 export * from "./deadline-heap.ts";
 export { closest, editDistance } from "./did-you-mean.ts";
+export type * from "./discard.ts";
 export * from "./error-category.ts";
 export * from "./error-counts.ts";
 export * from "./error-message.ts";

@@ -18,6 +18,7 @@ function reading(change: Partial<BrokerReading> = {}): BrokerReading {
     requests: new Map([["Fetch", 5]]),
     connections: 3,
     repair: { replicas: [{ state: "no-copy" }], damagedOffsets: 9, repairedOffsets: 5, lostOffsets: 1 },
+    discarded: { records: 11, acknowledgedRecords: 6 },
     scrub: { bytes: 800, passes: 1, completedMs: 5_000 },
     disk: {
       online: true,
@@ -93,6 +94,8 @@ test("broker metrics are read at each scrape, and every sample is valid OpenMetr
     'vitrine_damaged_replicas{state="repairing"}': "0",
     vitrine_repaired_offsets_total: "5",
     vitrine_lost_offsets_total: "1",
+    vitrine_discarded_records_total: "11",
+    vitrine_discarded_acknowledged_records_total: "6",
     vitrine_scrub_bytes_total: "800",
     vitrine_scrub_completed_timestamp_seconds: "5",
     vitrine_disk_faults_total: "2",

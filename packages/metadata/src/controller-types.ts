@@ -50,7 +50,7 @@ export interface At {
    * broker that registers.
    */
   readonly nextOffset: Offset;
-  /** Only dates the losses that the decision records. */
+  /** Only dates the losses and discards that the decision records. */
   readonly wallMs?: number;
 }
 
@@ -162,6 +162,7 @@ export interface CommandTable {
   alterUser: { input: { change: UserChange }; reply: { errorCode: number; errorMessage: string | null } };
   alterApiToken: { input: ApiTokenChange; reply: { errorCode: number; errorMessage: string | null } };
   dismissLosses: { input: { topicId: Uuid }; reply: { errorCode: number; errorMessage: string | null } };
+  dismissDiscards: { input: { topicId: Uuid }; reply: { errorCode: number; errorMessage: string | null } };
   updateFeatures: { input: { request: wire.UpdateFeaturesRequest }; reply: wire.UpdateFeaturesResponse };
   allocateProducerIds: { input: { request: wire.AllocateProducerIdsRequest }; reply: wire.AllocateProducerIdsResponse };
   /** An action on records, groups or processes that another node performed, for the audit log. */

@@ -20,6 +20,7 @@ import { alterClientQuotas } from "./control/client-quotas.ts";
 import { alterConfigs, incrementalAlterConfigs } from "./control/config-changes.ts";
 import { createTopics } from "./control/create-topics.ts";
 import { type Control, Draft } from "./control/draft.ts";
+import { dismissDiscards } from "./control/discards.ts";
 import { electLeaders, rebalanceLeaders } from "./control/elections.ts";
 import { updateFeatures } from "./control/features.ts";
 import { brokerHeartbeat } from "./control/heartbeats.ts";
@@ -132,6 +133,7 @@ export class Controller {
     alterApiToken,
     alterUser,
     dismissLosses,
+    dismissDiscards,
     updateFeatures,
     electLeaders,
     allocateProducerIds,

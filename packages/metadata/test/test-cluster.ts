@@ -55,6 +55,7 @@ export class TestCluster {
   epoch = 1;
   controller: Controller;
   /** The image of a node that replays the log. */
+  wallMs = 0;
   follower: MetadataImage = emptyImage(CLUSTER_ID);
 
   constructor(settings: Partial<ControllerSettings> = {}) {
@@ -71,7 +72,11 @@ export class TestCluster {
   }
 
   run<T extends CommandType>(command: { readonly type: T } & Command<T>): Decision<ReplyOf<T>> {
-    const decision = this.controller.decide(command, { nowMs: this.nowMs, nextOffset: Offset(this.log.length) });
+    const decision = this.controller.decide(command, {
+      nowMs: this.nowMs,
+      wallMs: this.wallMs,
+      nextOffset: Offset(this.log.length),
+    });
     this.events.push(...decision.events);
     for (const record of decision.records) {
       this.log.push(record);

@@ -1,4 +1,5 @@
 /** The private tags with which brokers report the state of their replicas and copy batches between them. */
+import type { Discard, Uuid } from "@vitrine/core";
 import { FIRST_PRIVATE_TAG } from "./tags.ts";
 
 /** On a peer's Fetch without topics, and on its response: a range of a replica, in any role. */
@@ -40,6 +41,19 @@ export type ReplicaReport = {
   | { readonly type: "diverged"; readonly fromOffset: number; readonly toOffset: number; readonly isCertain: boolean }
   | { readonly type: "loss-accepted"; readonly fromOffset: number; readonly toOffset: number }
 );
+
+/**
+ * Records that former leaders have truncated, as JSON. On an AlterPartition request without topics: an array of
+ * `DiscardReport`, and on its response: true. On a NoOpRecord: what the controller has recorded. On a request that
+ * alters no configs: the id of a topic whose discards are dismissed.
+ */
+export const DISCARDS_TAG = FIRST_PRIVATE_TAG + 193;
+
+export interface DiscardReport {
+  readonly topicId: Uuid;
+  readonly partition: number;
+  readonly discard: Discard;
+}
 
 /** On BrokerRegistration: a `StartReport`. On its response: a `StartVerdict`. Both are JSON. */
 export const START_REPORT_TAG = FIRST_PRIVATE_TAG + 28;

@@ -2,7 +2,7 @@
  * The actions that a partition requests from its broker. All partitions push their effects to one shared list, which
  * the broker drains each turn.
  */
-import type { NodeId, Offset } from "@vitrine/core";
+import type { Discard, NodeId, Offset } from "@vitrine/core";
 import type { AlterPartitionItem } from "./types.ts";
 
 export type PartitionEffect =
@@ -36,6 +36,8 @@ export type PartitionEffect =
     }
   /** A follower truncated its log to `to`, because it diverges from the leader's there. */
   | { readonly type: "truncated"; readonly from: Offset; readonly to: Offset }
+  /** That truncation removed records that this replica wrote as leader. Report that to the controller (DW5). */
+  | { readonly type: "discarded"; readonly discard: Discard }
   /** A follower discarded its log, which ended below the leader's purged offset (F22). */
   | { readonly type: "outdated"; readonly logEndOffset: Offset; readonly purgedTo: number }
   /** The log start advanced, following the leader or because of a local DeleteRecords. */

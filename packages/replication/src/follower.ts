@@ -138,8 +138,9 @@ export class Follower {
     const from = log.logEndOffset;
     if (offset < from) this.#context.copy = null;
     // Truncate even at the log end offset, to remove epoch entries that have no records (KAFKA-10706).
-    log.truncateTo(offset, { unclean: this.unclean });
+    const discards = this.#context.writes.truncateTo(offset, this.leader, { unclean: this.unclean });
     this.#context.push({ type: "truncated", from, to: offset });
+    for (const discard of discards) this.#context.push({ type: "discarded", discard });
     return { kind: "truncated" };
   }
 

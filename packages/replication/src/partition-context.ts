@@ -2,6 +2,7 @@
 import type { NodeId, Offset, PartitionIndex, Uuid } from "@vitrine/core";
 import type { PartitionLog } from "@vitrine/storage/log";
 import type { EffectSink, PartitionEffect } from "./effects.ts";
+import { LeaderWrites } from "./leader-writes.ts";
 import type { PartitionTimers, TimedPartition } from "./partition-timers.ts";
 import type { ReplicationSettings } from "./settings.ts";
 import type { Liveness, TransactionMarkerSpec } from "./types.ts";
@@ -40,6 +41,7 @@ export class PartitionContext<Owner extends ContextOwner = ContextOwner> {
    * `settledTo` is the last log end at which no transaction was open.
    */
   copy: { cleanedTo: number; settledTo: Offset } | null = null;
+  readonly writes: LeaderWrites;
   readonly log: PartitionLog;
   readonly settings: ReplicationSettings;
   readonly markerBatch: (marker: TransactionMarkerSpec) => Uint8Array;
@@ -51,6 +53,7 @@ export class PartitionContext<Owner extends ContextOwner = ContextOwner> {
   constructor(partition: Owner, { log, settings, markerBatch, effects, timers }: ContextOptions<Owner>) {
     this.#partition = partition;
     this.log = log;
+    this.writes = new LeaderWrites(log);
     this.settings = settings;
     this.markerBatch = markerBatch;
     this.#effects = effects;

@@ -315,6 +315,7 @@ export class Harness {
       case "highWatermark":
       case "alterPartition":
       case "isrChanged":
+      case "discarded":
       case "outdated":
       case "logStart":
         return;

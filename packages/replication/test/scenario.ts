@@ -314,6 +314,8 @@ export class Scenario {
         return `${effect.role} in epoch ${effect.leaderEpoch}`;
       case "truncated":
         return `truncated from ${effect.from} to ${effect.to}`;
+      case "discarded":
+        return `discarded from ${effect.discard.toOffset} to ${effect.discard.fromOffset}`;
       case "outdated":
         return `outdated at ${effect.logEndOffset}`;
       case "logStart":

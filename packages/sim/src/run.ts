@@ -45,6 +45,8 @@ export interface RunReport {
   readonly damagedLogs: number;
   /** Directories that were rolled back or swapped, and spells of read errors. */
   readonly returnedDisks: number;
+  /** Records that were acknowledged with acks=1 and lost, and that the cluster reported. */
+  readonly reportedLosses: number;
   /** The last trace lines before a failure. */
   readonly trace: readonly string[];
 }
@@ -140,6 +142,7 @@ class Run {
       compactions: this.#checkers.compactions,
       damagedLogs: this.#faults.files.count,
       returnedDisks: this.#faults.returning.count,
+      reportedLosses: this.#checkers.discards.coveredRecords,
       trace: this.#failure === null ? [] : this.#traceLines,
     };
   }
@@ -188,7 +191,10 @@ class Run {
     invariant(this.#workload.acknowledgedSince > 0, "liveness: nothing was acknowledged after healing");
     this.#workload.checkQueue();
     this.#checkers.checkFinalState();
-    this.#checkers.checkRecordedLosses(DAMAGING_PROFILES.includes(this.#options.profile));
+    const hadDamage = DAMAGING_PROFILES.includes(this.#options.profile);
+    this.#checkers.checkRecordedLosses(hadDamage);
+    const sends = this.#workload.history.filter((op) => op.f === "send");
+    this.#checkers.discards.checkFinalState(sends, hadDamage);
     this.#readBack();
   }
 

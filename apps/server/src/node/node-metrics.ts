@@ -102,6 +102,7 @@ export function brokerReading({
     connections: connections(),
     disk: { ...disk, online: health.state === "online", fault: broker.disk.fault, faults: broker.disk.faultCount },
     repair: { ...broker.repairs.totals, replicas: broker.repairs.status() },
+    discarded: broker.discarded,
     writeStages: broker.writeStages.reading(),
     led: ledPartitions(broker, engine),
     pushing: broker.clientMetrics(),

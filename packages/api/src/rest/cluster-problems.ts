@@ -51,6 +51,7 @@ export const ProblemKind = Type.Enum([
   "timestamps-in-seconds",
   "group-id-shared",
   "keys-misplaced",
+  "writes-discarded",
 ]);
 export type ProblemKind = Static<typeof ProblemKind>;
 

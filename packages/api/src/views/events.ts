@@ -1,4 +1,4 @@
-import { unreachable, upperFirst } from "@vitrine/core";
+import { counted, type DiscardCause, unreachable, upperFirst } from "@vitrine/core";
 import { describeSpans } from "../records/offset-spans.ts";
 import type { ProblemSymptom } from "../rest/cluster-problems.ts";
 import type { OffsetSpan } from "../rest/damage.ts";
@@ -126,6 +126,28 @@ export interface RepairEvent {
   readonly ranges: readonly OffsetSpan[];
 }
 
+/** A former leader truncated records that it had written, because the new leader does not have them. */
+export interface DiscardEvent {
+  readonly type: "discard";
+  readonly topic: string;
+  readonly p: number;
+  /** The former leader. */
+  readonly broker: number;
+  /** The leader epoch in which it wrote the records. */
+  readonly epoch: number;
+  readonly first_offset: number;
+  readonly last_offset: number;
+  /** How many of the records were produced with acks=0 or acks=1. */
+  readonly acknowledged: number;
+  /** False if `acknowledged` is only an upper bound. */
+  readonly exact: boolean;
+  readonly cause: DiscardCause;
+  /** The leader whose log lacks the records. */
+  readonly leader: number;
+  /** The number of further discards in this topic at the same moment, which have no event of their own. */
+  readonly omitted: number;
+}
+
 /** A problem was raised or cleared. Symptoms have no events. */
 export interface ProblemEvent extends Pick<ProblemSymptom, "id" | "kind" | "severity" | "resource" | "title"> {
   readonly type: "problem";
@@ -143,6 +165,7 @@ export type LiveEvent =
   | ProcessEvent
   | GroupEvent
   | RepairEvent
+  | DiscardEvent
   | ProblemEvent;
 
 export type LiveEventType = LiveEvent["type"];
@@ -157,6 +180,7 @@ export const LIVE_EVENT_TYPES = [
   "process",
   "group",
   "repair",
+  "discard",
   "problem",
 ] as const;
 
@@ -181,6 +205,8 @@ export function describeEvent(e: LiveEvent): string {
       return describeGroup(e);
     case "repair":
       return describeRepair(e);
+    case "discard":
+      return describeDiscard(e);
     case "problem":
       return e.change === "raised" ? e.title : `Cleared: ${e.title}`;
     default:
@@ -202,6 +228,33 @@ function describeRepair(e: RepairEvent): string {
     default:
       return unreachable(e.change);
   }
+}
+
+function describeDiscard(e: DiscardEvent): string {
+  const records = counted(e.last_offset + 1 - e.first_offset, "record");
+  const what = `Broker ${e.broker} discarded ${records} at ${describeSpans([e])} of ${e.topic}-${e.p}`;
+  const more = e.omitted > 0 ? `. The topic has ${counted(e.omitted, "more discarded range")}` : "";
+  return `${what}: ${discardCause(e)}. ${discardConsequence(e)}${more}`;
+}
+
+function discardCause({ cause, leader }: DiscardEvent): string {
+  switch (cause) {
+    case "leader-change":
+      return `it lost its leadership before the new leader, broker ${leader}, had a copy`;
+    case "restart":
+      return `it stopped while it was the leader, before the new leader, broker ${leader}, had a copy`;
+    case "unclean-election":
+      return `it was the leader until an unclean election, and the new leader, broker ${leader}, has no copy`;
+    default:
+      return unreachable(cause);
+  }
+}
+
+function discardConsequence({ cause, acknowledged, exact }: DiscardEvent): string {
+  if (cause === "unclean-election") return "Acknowledged records may be lost, even with acks=all";
+  if (acknowledged === 0) return "No producer was told that these writes had succeeded";
+  const records = `${exact ? "" : "Up to "}${counted(acknowledged, "record")}`;
+  return `${records} written with acks=0 or acks=1 ${acknowledged === 1 ? "is" : "are"} lost`;
 }
 
 function describeLeader(e: LeaderEvent): string {

@@ -1,12 +1,13 @@
 /**
- * Kafka has no request for API tokens, user states or losses, so a node sends a change to the controller in a request
- * that alters no configs and carries a private tag. The response has one row with the result.
+ * Kafka has no request for API tokens, user states, losses or discards, so a node sends a change to the controller in a
+ * request that alters no configs and carries a private tag. The response has one row with the result.
  */
 import type { Uuid } from "@vitrine/core";
 import type { ApiTokenChange, UserChange } from "@vitrine/metadata";
 import {
   API_TOKEN_TAG,
   ApiKey,
+  DISCARDS_TAG,
   type IncrementalAlterConfigsRequest,
   jsonTag,
   newIncrementalAlterConfigsRequest,
@@ -27,6 +28,10 @@ export function dismissLossesRequest(topicId: Uuid): IncrementalAlterConfigsRequ
   return newIncrementalAlterConfigsRequest({ unknownTags: [jsonTag(RECORD_LOSS_TAG, topicId)] });
 }
 
+export function dismissDiscardsRequest(topicId: Uuid): IncrementalAlterConfigsRequest {
+  return newIncrementalAlterConfigsRequest({ unknownTags: [jsonTag(DISCARDS_TAG, topicId)] });
+}
+
 /** null for an ordinary request. Call it only for requests that one of the cluster's own nodes built. */
 export function accountCommandIn(apiKey: number, body: unknown) {
   if (apiKey !== ApiKey.IncrementalAlterConfigs) return null;
@@ -36,6 +41,8 @@ export function accountCommandIn(apiKey: number, body: unknown) {
   if (token !== null) return { type: "alterApiToken", ...token } as const;
   const topicId = tagJson(request, RECORD_LOSS_TAG) as Uuid | null;
   if (topicId !== null) return { type: "dismissLosses", topicId } as const;
+  const discardedIn = tagJson(request, DISCARDS_TAG) as Uuid | null;
+  if (discardedIn !== null) return { type: "dismissDiscards", topicId: discardedIn } as const;
   const change = tagJson(request, USER_CHANGE_TAG) as UserChange | null;
   return change && ({ type: "alterUser", change } as const);
 }

@@ -5,6 +5,7 @@
  * request authorizes it for its caller.
  */
 import {
+  dismissDiscardsRequest,
   dismissLossesRequest,
   onBehalf,
   type ApiRequest,
@@ -46,6 +47,7 @@ import type {
   SharedEngine,
   MetadataPosition,
   QuotaState,
+  RecordedDiscards,
   RecordedLosses,
   TopicInfo,
   ClusterHistory,
@@ -87,6 +89,10 @@ class EmbeddedEngine implements SharedEngine {
   readonly clusterId: string;
   readonly history: ClusterHistory;
   readonly losses: RecordedLosses = { list: () => this.#reader.losses(), dismissalRequest: dismissLossesRequest };
+  readonly discards: RecordedDiscards = {
+    list: () => this.#reader.discards(),
+    dismissalRequest: dismissDiscardsRequest,
+  };
   readonly removedBrokers = () => removedBrokers(this.#broker.image);
   readonly #broker: Broker;
   readonly #options: EmbeddedEngineOptions;

@@ -17,6 +17,7 @@ import type {
   MetadataPosition,
   LossInfo,
   PartitionInfo,
+  TopicDiscards,
   TopicInfo,
   TopicLosses,
 } from "@vitrine/kafka-client/engine";
@@ -31,6 +32,7 @@ export class ImageReader {
   readonly #topics = new WeakMap<TopicImage, { generation: number; info: TopicInfo }>();
   readonly #brokers = new WeakMap<BrokerRegistration, BrokerInfo>();
   readonly #losses = new WeakMap<MetadataImage, readonly TopicLosses[]>();
+  readonly #discards = new WeakMap<MetadataImage["discards"], readonly TopicDiscards[]>();
   #lastImage: MetadataImage | null = null;
   #generation = 0;
 
@@ -75,6 +77,13 @@ export class ImageReader {
     const losses = this.#losses.get(image) ?? [...topicLosses(image)];
     this.#losses.set(image, losses);
     return losses;
+  }
+
+  discards(): readonly TopicDiscards[] {
+    const image = this.#image();
+    const discards = this.#discards.get(image.discards) ?? [...topicDiscards(image)];
+    this.#discards.set(image.discards, discards);
+    return discards;
   }
 
   #topicInfo(topic: TopicImage): TopicInfo {
@@ -168,6 +177,17 @@ function* topicLosses(image: MetadataImage): Generator<TopicLosses> {
         }),
       );
     yield { topicId, topic: topic.name, losses };
+  }
+}
+
+function* topicDiscards(image: MetadataImage): Generator<TopicDiscards> {
+  for (const [topicId, entries] of Map.groupBy(image.discards.values(), (entry) => entry.topicId)) {
+    const topic = image.topicsById.get(topicId);
+    if (topic === undefined) continue;
+    const discards = entries
+      .toSorted((a, b) => a.partition - b.partition)
+      .flatMap(({ partition, discards: recorded }) => recorded.map((discard) => ({ partition, ...discard })));
+    yield { topicId, topic: topic.name, discards };
   }
 }
 

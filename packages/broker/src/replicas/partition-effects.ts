@@ -5,6 +5,7 @@
 import { invariant } from "@vitrine/core";
 import type { ReplicationEffect } from "@vitrine/replication";
 import type { CoordinatorHost } from "../coordinators/coordinators.ts";
+import type { DiscardReporter } from "./discard-reporter.ts";
 import type { IsrChannel } from "./isr-channel.ts";
 import type { Partitions } from "./partitions.ts";
 import type { ReplicaFetcher } from "./replica-fetcher.ts";
@@ -20,6 +21,7 @@ export interface EffectReceivers {
   readonly isr: IsrChannel;
   readonly fetcher: ReplicaFetcher;
   readonly reporter: ReplicaReporter;
+  readonly discards: DiscardReporter;
 }
 
 export class PartitionEffects {
@@ -81,6 +83,9 @@ export class PartitionEffects {
             : `replica ${partition.label} truncated offsets [${effect.to}, ${effect.from}): they diverge from the ` +
                 "leader's log",
         );
+        return;
+      case "discarded":
+        this.#receivers.discards.onDiscarded(partition, effect.discard);
         return;
       case "outdated":
         this.#runtime.logger(

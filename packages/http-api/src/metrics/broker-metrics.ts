@@ -44,6 +44,7 @@ export function brokerMetrics(registry: Metrics, read: () => BrokerReading, erro
     trafficFamilies(registry),
     diskFamilies(registry),
     repairFamilies(registry),
+    discardFamilies(registry),
     writeStageFamily(registry),
     partitionFamilies(registry),
     clientFamilies(registry),
@@ -187,6 +188,23 @@ function repairFamilies(registry: Metrics): Update {
     set(damaged, repair.damagedOffsets);
     set(repaired, repair.repairedOffsets);
     set(lost, repair.lostOffsets);
+  };
+}
+
+function discardFamilies(registry: Metrics): Update {
+  const records = counter(
+    registry,
+    "vitrine_discarded_records",
+    "Records that the broker wrote as leader, and truncated because the new leader lacks them",
+  );
+  const acknowledged = counter(
+    registry,
+    "vitrine_discarded_acknowledged_records",
+    "Discarded records that were, or may have been, produced with acks=0 or acks=1",
+  );
+  return ({ discarded }) => {
+    set(records, discarded.records);
+    set(acknowledged, discarded.acknowledgedRecords);
   };
 }
 

@@ -37,6 +37,8 @@ export interface BrokerReading {
     readonly repairedOffsets: number;
     readonly lostOffsets: number;
   };
+  /** Records that this broker wrote as leader and later truncated. */
+  readonly discarded: { readonly records: number; readonly acknowledgedRecords: number };
   readonly scrub: { readonly bytes: number; readonly passes: number; readonly completedMs: number | null };
   readonly disk: {
     readonly online: boolean;

@@ -8,7 +8,7 @@ import Type from "typebox";
 import { authorize } from "../access/permissions.ts";
 import { addRoute } from "../routes/add-route.ts";
 import { replies } from "../routes/schemas.ts";
-import { dismissLosses } from "./dismiss-losses.ts";
+import { dismissDiscards, dismissLosses } from "./dismiss-losses.ts";
 import type { RouteList } from "../routes/route-list.ts";
 
 export function problemRoutes(
@@ -67,6 +67,9 @@ export function problemRoutes(
           hint: finding.nextStep,
         });
       if (topics.length > 0) await dismissLosses(request, topics);
+      const discardedIn = new Set(finding.discardedIn);
+      const discarded = engine.discards?.list().filter(({ topicId }) => discardedIn.has(topicId)) ?? [];
+      if (discarded.length > 0) await dismissDiscards(request, discarded);
       monitor?.dismiss(finding);
       return reply.code(204).send();
     },

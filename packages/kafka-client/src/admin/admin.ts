@@ -3,7 +3,7 @@
  * then throw a `KafkaError`. Those marked "best effort" send one request per broker and omit what got no response.
  */
 import type { Acl, AclFilter, NodeId, TopicPartition, Uuid } from "@vitrine/core";
-import type { TopicInfo, TopicLosses } from "@vitrine/kafka-client/engine";
+import type { TopicDiscards, TopicInfo, TopicLosses } from "@vitrine/kafka-client/engine";
 import type { ProducerFilter } from "@vitrine/protocol/types";
 import { anyBroker, awaitMetadata, type ChangeOptions } from "../requests/admin-call.ts";
 import { fail, failureOf } from "../failure.ts";
@@ -187,6 +187,11 @@ export class Admin extends GroupAdmin {
   /** Vitrine only. The caller must have been authorized. Waits up to five seconds for the metadata to show it. */
   dismissLosses(of: TopicLosses) {
     return losses.dismissLosses(this.engine, of);
+  }
+
+  /** Vitrine only: like `dismissLosses`, for the records that former leaders have truncated. */
+  dismissDiscards(of: TopicDiscards) {
+    return losses.dismissDiscards(this.engine, of);
   }
 
   /** Where one leader epoch per partition ends, according to the leader `node`. Best effort. */

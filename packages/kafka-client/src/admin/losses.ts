@@ -1,7 +1,7 @@
-/** Vitrine only: dismisses recorded losses, and accepts the loss of a file that keeps a partition offline. */
+/** Vitrine only: dismisses losses and discards, and accepts the loss of a file that keeps a partition offline. */
 import { errorFromCode, type NodeId, type TopicPartition } from "@vitrine/core";
-import type { Engine, LossInfo, TopicLosses } from "@vitrine/kafka-client/engine";
-import { ApiKey, newElectLeadersRequest } from "@vitrine/protocol/types";
+import type { Engine, LossInfo, TopicDiscards, TopicLosses } from "@vitrine/kafka-client/engine";
+import { ApiKey, type IncrementalAlterConfigsRequest, newElectLeadersRequest } from "@vitrine/protocol/types";
 import { fail, failureOf } from "../failure.ts";
 import { ADMIN_MS, awaitMetadata, check, controllerCall } from "../requests/admin-call.ts";
 
@@ -23,15 +23,32 @@ function keyOf({ partition, cause, brokerId, fromOffset, toOffset, timeMs }: Los
 export async function dismissLosses(engine: Engine, { topicId, topic, losses }: TopicLosses): Promise<void> {
   const request = engine.losses?.dismissalRequest(topicId);
   if (request === undefined) return;
-  const errorPrefix = `the losses of ${topic} cannot be dismissed`;
+  await sendDismissal(engine, request, topic, `the losses of ${topic} cannot be dismissed`);
+  // A loss that is recorded right after the dismissal must not prolong the wait.
+  const dismissed = new Set(losses.map(keyOf));
+  await awaitMetadata(engine, () => !lossesOf(engine, topic).some((loss) => dismissed.has(keyOf(loss))), [topic]);
+}
+
+export async function dismissDiscards(engine: Engine, { topicId, topic, discards }: TopicDiscards): Promise<void> {
+  const request = engine.discards?.dismissalRequest(topicId);
+  if (request === undefined) return;
+  await sendDismissal(engine, request, topic, `the discarded writes of ${topic} cannot be dismissed`);
+  const dismissed = new Set(discards.map(({ metadataOffset }) => metadataOffset));
+  const remaining = () => engine.discards?.list().find((entry) => entry.topicId === topicId)?.discards ?? [];
+  await awaitMetadata(engine, () => !remaining().some(({ metadataOffset }) => dismissed.has(metadataOffset)), [topic]);
+}
+
+async function sendDismissal(
+  engine: Engine,
+  request: IncrementalAlterConfigsRequest,
+  topic: string,
+  errorPrefix: string,
+): Promise<void> {
   const response = await controllerCall(engine, ApiKey.IncrementalAlterConfigs, request, (body) => body.responses[0]);
   const result =
     response.responses[0] ??
     fail(failureOf("UNSUPPORTED_VERSION", `${errorPrefix}: the active controller runs an older release; upgrade it`));
   check(result.errorCode, result.errorMessage, errorPrefix, { topic });
-  // A loss that is recorded right after the dismissal must not prolong the wait.
-  const dismissed = new Set(losses.map(keyOf));
-  await awaitMetadata(engine, () => !lossesOf(engine, topic).some((loss) => dismissed.has(keyOf(loss))), [topic]);
 }
 
 export async function acceptOfflineLoss(

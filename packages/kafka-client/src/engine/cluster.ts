@@ -13,7 +13,7 @@ import {
 } from "@vitrine/core";
 import { ApiKey, type FetchRequest } from "@vitrine/protocol/types";
 import type { CallOptions, CallResult, ClusterHistory, Engine, PastCluster } from "./engine.ts";
-import type { RecordedLosses } from "./losses.ts";
+import type { RecordedByTopic, RecordedDiscards, RecordedLosses } from "./losses.ts";
 import type { TopicInfo } from "./metadata.ts";
 import { type Visibility, type VisibilitySource, visibleActions } from "./visibility.ts";
 
@@ -125,11 +125,20 @@ class BoundEngine implements Required<Omit<Engine, "isAttached" | "controllerEpo
   }
 
   get losses(): RecordedLosses | undefined {
-    const { losses } = this.#shared;
-    if (losses === undefined || this.visibility === undefined) return losses;
+    return this.#ofVisibleTopics(this.#shared.losses);
+  }
+
+  get discards(): RecordedDiscards | undefined {
+    return this.#ofVisibleTopics(this.#shared.discards);
+  }
+
+  #ofVisibleTopics<Entry extends { readonly topic: string }>(
+    recorded: RecordedByTopic<Entry> | undefined,
+  ): RecordedByTopic<Entry> | undefined {
+    if (recorded === undefined || this.visibility === undefined) return recorded;
     return {
-      list: () => losses.list().filter(({ topic }) => this.visibility?.canSee("topic", topic) !== false),
-      dismissalRequest: (topicId) => losses.dismissalRequest(topicId),
+      list: () => recorded.list().filter(({ topic }) => this.visibility?.canSee("topic", topic) !== false),
+      dismissalRequest: (topicId) => recorded.dismissalRequest(topicId),
     };
   }
 

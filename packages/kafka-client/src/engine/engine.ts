@@ -6,7 +6,7 @@
 import type { Action, ActionChange, ActionType, NodeId, Offset, Uuid } from "@vitrine/core";
 import type { ApiKeyNumber, RequestOf, ResponseOf } from "@vitrine/protocol/types";
 import type { HistoryPoint, ClusterStep, QuorumLoss } from "./history.ts";
-import type { RecordedLosses } from "./losses.ts";
+import type { RecordedDiscards, RecordedLosses } from "./losses.ts";
 import type { BrokerInfo, TopicInfo } from "./metadata.ts";
 import type { Visibility } from "./visibility.ts";
 
@@ -122,6 +122,8 @@ export interface Engine {
   readonly history?: ClusterHistory | undefined;
   /** Absent if the cluster does not record them, or is reached through the Kafka protocol. */
   readonly losses?: RecordedLosses | undefined;
+  /** Absent on other clusters than Vitrine's. */
+  readonly discards?: RecordedDiscards | undefined;
   /** Vitrine only: the brokers that were drained and unregistered. */
   removedBrokers?(): NodeId[];
   /** Calls the listener after each metadata change, and causes no request. Returns a function that unsubscribes. */

@@ -1,5 +1,5 @@
-/** The losses of records that a Vitrine controller has recorded, and that have not been dismissed. */
-import type { NodeId, PartitionIndex, Uuid } from "@vitrine/core";
+/** The losses and discards of records that a Vitrine controller has recorded, and that have not been dismissed. */
+import type { NodeId, PartitionIndex, RecordedDiscard, Uuid } from "@vitrine/core";
 import type { IncrementalAlterConfigsRequest } from "@vitrine/protocol/types";
 
 export interface LossInfo {
@@ -22,8 +22,24 @@ export interface TopicLosses {
   readonly losses: readonly LossInfo[];
 }
 
-export interface RecordedLosses {
-  list(): readonly TopicLosses[];
-  /** The controller request that dismisses a topic's losses. No broker authorizes it, so its sender must. */
+export interface RecordedByTopic<Entry> {
+  list(): readonly Entry[];
+  /** The controller request that dismisses a topic's entry. No broker authorizes it, so its sender must. */
   dismissalRequest(topicId: Uuid): IncrementalAlterConfigsRequest;
 }
+
+export type RecordedLosses = RecordedByTopic<TopicLosses>;
+
+export interface DiscardInfo extends RecordedDiscard {
+  readonly partition: PartitionIndex;
+}
+
+export interface TopicDiscards {
+  readonly topicId: Uuid;
+  readonly topic: string;
+  /** Ordered by partition, then oldest first. Never empty. */
+  readonly discards: readonly DiscardInfo[];
+}
+
+/** The records that former leaders have truncated, including recent ones that were never acknowledged. */
+export type RecordedDiscards = RecordedByTopic<TopicDiscards>;

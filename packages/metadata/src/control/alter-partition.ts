@@ -8,11 +8,16 @@ import type { Command, ReplyOf } from "../controller-types.ts";
 import { type MetadataImage, type TopicImage, isActive } from "../image/image.ts";
 import type { PartitionImage } from "../image/partition-map.ts";
 import { NO_LEADER_CHANGE } from "../image/records.ts";
-import type {
-  AlterPartitionRequest,
-  AlterPartitionRequestPartitionData,
-  AlterPartitionResponsePartitionData,
+import {
+  type AlterPartitionRequest,
+  type AlterPartitionRequestPartitionData,
+  type AlterPartitionResponsePartitionData,
+  type DiscardReport,
+  DISCARDS_TAG,
+  jsonTag,
+  tagJson,
 } from "@vitrine/protocol/types";
+import { recordDiscards } from "./discards.ts";
 import { checkBrokerEpoch, type Control, type Draft, uncleanElectionOf } from "./draft.ts";
 import { proposeChange } from "./partition-updates.ts";
 import { applyReplicaReports } from "./replica-reports.ts";
@@ -25,7 +30,11 @@ export function alterPartition(
   const stale = checkBrokerEpoch(draft.image, request.brokerId, request.brokerEpoch);
   if (stale) return { throttleTimeMs: 0, errorCode: errorCode(stale.error), topics: [] };
   applyReplicaReports(control, draft, request);
+  const discards = tagJson(request, DISCARDS_TAG) as DiscardReport[] | null;
+  if (discards !== null) recordDiscards(draft, request.brokerId, discards);
   return {
+    // An older controller ignores the reports, so the broker needs this confirmation.
+    ...(discards !== null && { unknownTags: [jsonTag(DISCARDS_TAG, true)] }),
     throttleTimeMs: 0,
     errorCode: 0,
     topics: request.topics.map(({ topicId, partitions }) => ({

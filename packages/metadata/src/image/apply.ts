@@ -18,6 +18,7 @@ import type { LeaderRecoveryState, PartitionImage } from "./partition-map.ts";
 import { type MetadataRecord, NO_LEADER_CHANGE, type RecordOf, resourceTypeOf } from "./records.ts";
 import { sharedDirectories, sharedNodes } from "./shared-lists.ts";
 import { diskFaultAfter } from "../disk-report.ts";
+import { discardChangeOf } from "../record-discards.ts";
 import { lossChangeOf } from "../record-losses.ts";
 
 /** The log position after a list of records. */
@@ -103,17 +104,8 @@ export function applyRecord(draft: ImageDraft, record: MetadataRecord): void {
       return draft.setAcl(record.id, null);
     case "ProducerIdsRecord":
       return draft.setNextProducerId(record.nextProducerId);
-    case "NoOpRecord": {
-      const action = actionOf(record);
-      if (action !== null) draft.addAction(action);
-      const change = apiTokenChangeOf(record);
-      if (change !== null) draft.setApiToken(change.id, change.token);
-      const deletions = deletionsOf(record);
-      if (deletions !== null) draft.setDeletions(deletions.since, deletions.topics);
-      const loss = lossChangeOf(record);
-      if (loss === null) return;
-      return "dismissedTopicId" in loss ? draft.removeLosses(loss.dismissedTopicId) : draft.setLosses(loss);
-    }
+    case "NoOpRecord":
+      return applyPrivateTags(draft, record);
     case "BeginTransactionRecord":
     case "EndTransactionRecord":
     case "AbortTransactionRecord":
@@ -124,6 +116,22 @@ export function applyRecord(draft: ImageDraft, record: MetadataRecord): void {
           "of Vitrine; start that version",
       );
   }
+}
+
+/** The state for which Kafka has no record type. A release that does not know a tag ignores it. */
+function applyPrivateTags(draft: ImageDraft, record: RecordOf<"NoOpRecord">): void {
+  const action = actionOf(record);
+  if (action !== null) draft.addAction(action);
+  const change = apiTokenChangeOf(record);
+  if (change !== null) draft.setApiToken(change.id, change.token);
+  const deletions = deletionsOf(record);
+  if (deletions !== null) draft.setDeletions(deletions.since, deletions.topics);
+  const discard = discardChangeOf(record);
+  if (discard !== null)
+    return "dismissedTopicId" in discard ? draft.removeDiscards(discard.dismissedTopicId) : draft.setDiscards(discard);
+  const loss = lossChangeOf(record);
+  if (loss !== null)
+    return "dismissedTopicId" in loss ? draft.removeLosses(loss.dismissedTopicId) : draft.setLosses(loss);
 }
 
 function brokerOf(record: RecordOf<"RegisterBrokerRecord">): BrokerRegistration {

@@ -17,6 +17,7 @@ import type {
 } from "./image.ts";
 import { ACTIONS_MAX, DELETED_TOPICS_MAX, quotaKey, scramKey } from "./image.ts";
 import { type PartitionImage, PartitionMap } from "./partition-map.ts";
+import type { PartitionDiscards } from "../record-discards.ts";
 import type { PartitionLosses } from "../record-losses.ts";
 
 interface TopicDraft extends TopicImage {
@@ -44,6 +45,7 @@ export class ImageDraft {
   #acls: Map<Uuid, Acl> | null = null;
   #apiTokens: Map<string, ApiToken> | null = null;
   #losses: Map<string, PartitionLosses> | null = null;
+  #discards: Map<string, PartitionDiscards> | null = null;
   #nextProducerId: number;
   #actions: Action[] | null = null;
   readonly #topicDrafts = new Map<Uuid, TopicDraft>();
@@ -77,6 +79,7 @@ export class ImageDraft {
       acls: this.#acls ?? this.#base.acls,
       apiTokens: this.#apiTokens ?? this.#base.apiTokens,
       losses: this.#losses ?? this.#base.losses,
+      discards: this.#discards ?? this.#base.discards,
       nextProducerId: this.#nextProducerId,
       actions: this.#actions ?? this.#base.actions,
     };
@@ -117,6 +120,7 @@ export class ImageDraft {
     this.#topicsByName.delete(topic.name);
     this.setConfigs("topic", topic.name, null);
     this.removeLosses(id);
+    this.removeDiscards(id);
     const deleted = (this.#deletedTopics ??= new Map(this.#base.deletedTopics));
     deleted.set(id, topic.name);
     if (deleted.size > DELETED_TOPICS_MAX) deleted.delete(deleted.keys().next().value!);
@@ -217,6 +221,18 @@ export class ImageDraft {
   removeLosses(topicId: Uuid): void {
     for (const [key, entry] of this.#losses ?? this.#base.losses)
       if (entry.topicId === topicId) (this.#losses ??= new Map(this.#base.losses)).delete(key);
+  }
+
+  setDiscards(entry: PartitionDiscards): void {
+    this.#discards ??= new Map(this.#base.discards);
+    const key = partitionKey(entry.topicId, entry.partition);
+    if (entry.discards.length === 0) this.#discards.delete(key);
+    else this.#discards.set(key, entry);
+  }
+
+  removeDiscards(topicId: Uuid): void {
+    for (const entry of (this.#discards ?? this.#base.discards).values())
+      if (entry.topicId === topicId) this.setDiscards({ ...entry, discards: [] });
   }
 
   setNextProducerId(next: number): void {

@@ -5,6 +5,7 @@
 import type { Acl, Action, ApiToken, NodeId, Offset, PartitionIndex, Uuid, DiskFault } from "@vitrine/core";
 import { Offset as offset } from "@vitrine/core";
 import type { PartitionImage, PartitionMap } from "./partition-map.ts";
+import type { PartitionDiscards } from "../record-discards.ts";
 import type { PartitionLosses } from "../record-losses.ts";
 
 /** One of a broker's listener endpoints. */
@@ -100,6 +101,8 @@ export interface MetadataImage {
   readonly apiTokens: ReadonlyMap<string, ApiToken>;
   /** The losses that are not dismissed, by `partitionKey` of the topic id. Replaced only when they change. */
   readonly losses: ReadonlyMap<string, PartitionLosses>;
+  /** What former leaders have truncated, keyed and replaced like `losses`. */
+  readonly discards: ReadonlyMap<string, PartitionDiscards>;
   /** The first unallocated producer id. */
   readonly nextProducerId: number;
   /** The audit log: at most ACTIONS_MAX entries, oldest first. */
@@ -135,6 +138,7 @@ export function emptyImage(clusterId: string): MetadataImage {
     acls: new Map(),
     apiTokens: new Map(),
     losses: new Map(),
+    discards: new Map(),
     nextProducerId: 0,
     actions: [],
   };

@@ -20,6 +20,7 @@ import {
   userScramCredentialRecord,
 } from "./records.ts";
 import { diskFaultTag } from "../disk-report.ts";
+import { discardRecord } from "../record-discards.ts";
 import { lossRecord } from "../record-losses.ts";
 
 /** Everything the image holds, in an order that can be replayed. */
@@ -41,6 +42,7 @@ export function snapshotRecords(image: MetadataImage): MetadataRecord[] {
   for (const [id, acl] of image.acls) records.push(aclRecord(id, acl));
   for (const [id, token] of image.apiTokens) records.push(apiTokenRecord({ id, token }));
   for (const entry of image.losses.values()) records.push(lossRecord(entry));
+  for (const entry of image.discards.values()) records.push(discardRecord(entry));
   if (image.nextProducerId > 0)
     records.push(producerIdsRecord({ brokerId: -1, brokerEpoch: -1, nextProducerId: image.nextProducerId }));
   for (const action of image.actions) records.push(actionRecord(action));

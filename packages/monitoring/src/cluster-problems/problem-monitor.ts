@@ -18,6 +18,7 @@ import { Lookups } from "./lookups.ts";
 import { brokerFindings, unreachableCluster, releaseFindings } from "./rules/broker-rules.ts";
 import { isDemoLeftover } from "./rules/demo-leftovers.ts";
 import { CLUSTER, everyViewer, type Finding, type LostRecords, NO_QUORUM } from "./rules/finding.ts";
+import { discardFindings } from "./rules/discard-rules.ts";
 import { drainFindings } from "./rules/drain-rules.ts";
 import { faultFindings } from "./rules/fault-findings.ts";
 import { GroupRules } from "./rules/group-rules.ts";
@@ -231,6 +232,7 @@ export class ProblemMonitor implements ProblemSource {
     if (!live.engine.isAttached) yield* drainFindings(live.engine.brokers(), [...live.engine.topics()], brokers.nodes);
     yield* releaseFindings(lookups.releases);
     yield* lossFindings(live.engine.losses?.list() ?? [], [...live.groups.groups()], nowMs);
+    yield* discardFindings(live.engine.discards?.list() ?? [], nowMs);
     if (live.selfId !== null && live.engine.brokers().length > 1)
       yield unknown(
         "partial",

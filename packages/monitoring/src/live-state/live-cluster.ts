@@ -13,6 +13,7 @@ import { ClusterSummary } from "./cluster-summary.ts";
 import { topicCompaction } from "./topics/compaction-rows.ts";
 import { topicDamage } from "./topics/damage-rows.ts";
 import { lastWriteOf } from "./topics/last-writes.ts";
+import { DiscardEvents } from "./events/discard-events.ts";
 import { EventRing, type RingEntry } from "./events/event-ring.ts";
 import { FailoverTracker } from "./events/failover-tracker.ts";
 import { reachableCoordinator } from "./groups/group-summary.ts";
@@ -73,6 +74,7 @@ export class LiveCluster implements LiveSource {
   readonly #transactionRows: TransactionRows;
   readonly #summary: ClusterSummary;
   readonly #failovers: FailoverTracker;
+  readonly #discards: DiscardEvents;
   readonly #processes = new ProcessStates();
   readonly #quorumWatch = new QuorumWatch();
   readonly #nowMs: () => number;
@@ -129,6 +131,7 @@ export class LiveCluster implements LiveSource {
     const sums = this.#sums;
     this.#topicRows = new TopicRows(tables, sums, (topic) => this.#groupRows.topicGroups(topic));
     this.#failovers = new FailoverTracker(engine, (id) => nodes.stateOf(id));
+    this.#discards = new DiscardEvents(engine);
     this.#summary = new ClusterSummary({
       ...options,
       disruptions: this.disruptions,
@@ -236,6 +239,7 @@ export class LiveCluster implements LiveSource {
     const nowMs = this.#nowMs();
     const wasCaughtUp = this.#caughtUp;
     const { events, topics } = this.#metadata.sync(nowMs);
+    const discards = this.#discards.take();
     this.#pacer.showRows();
     // Metadata replayed at start-up is old, so it produces rows but no events.
     this.#caughtUp ||= this.engine.hasCaughtUp?.() ?? this.engine.controllerId() >= 0;
@@ -246,7 +250,7 @@ export class LiveCluster implements LiveSource {
     if (!wasCaughtUp) this.events.restartAt(this.engine.metadataPosition());
     else {
       this.events.advance(this.engine.metadataPosition());
-      this.#push(events, nowMs);
+      this.#push([...events, ...discards], nowMs);
     }
     this.#pacer.endRound(beganAtMs);
   }

@@ -88,6 +88,7 @@ export class Leader {
           : `sent sequence ${baseSequence} to ${this.#context.label} out of order`;
       return reject(checked.error, `producer ${producerId} (epoch ${producerEpoch}) ${problem}`);
     }
+    this.#context.writes.beforeAppend(this.leaderEpoch, request.acks === -1 ? "all" : "leader", request.nowMs);
     return this.#write(request.bytes, request.meta, request.nowMs);
   }
 
@@ -103,6 +104,7 @@ export class Leader {
     const bytes = this.#context.markerBatch(marker);
     const meta = readBatchMetadata(bytes);
     invariant(!isBatchError(meta), "a transaction marker must be a valid batch");
+    this.#context.writes.beforeAppend(this.leaderEpoch, "all", marker.nowMs);
     return this.#write(bytes, meta, marker.nowMs);
   }
 

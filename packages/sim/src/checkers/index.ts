@@ -6,6 +6,7 @@ import type { SimNode } from "../cluster/sim-node.ts";
 import { type Acknowledged, checkAcknowledged } from "./acknowledged.ts";
 import { checkImage } from "./controller-rules.ts";
 import { CompactionRules } from "./compaction-rules.ts";
+import { DiscardRules } from "./discard-rules.ts";
 import { batchesOf } from "./ledger.ts";
 import { PartitionRules } from "./partition-rules.ts";
 import { QuorumRules } from "./quorum-rules.ts";
@@ -13,6 +14,7 @@ import { World } from "./world.ts";
 
 export class Checkers {
   readonly world: World;
+  readonly discards: DiscardRules;
   readonly #quorum: QuorumRules;
   readonly #partitions: PartitionRules;
   readonly #compaction: CompactionRules;
@@ -20,6 +22,7 @@ export class Checkers {
 
   constructor(cluster: Cluster) {
     this.world = new World(cluster);
+    this.discards = new DiscardRules(this.world);
     this.#quorum = new QuorumRules(this.world);
     this.#partitions = new PartitionRules(this.world, (end) => this.#quorum.committed(end));
     this.#compaction = new CompactionRules(this.world);
@@ -44,6 +47,7 @@ export class Checkers {
     if (newest && newest.offset > this.#imageChecked) {
       this.#imageChecked = newest.offset;
       checkImage(this.world, newest);
+      this.discards.onImage();
     }
   }
 

@@ -56,6 +56,13 @@ export const PLANTED_BUGS = [
     seeds: 10,
     firstSeed: 3,
   },
+  {
+    bug: "forgets-acks",
+    is: "a leader does not store which of its records were produced with acks=1",
+    profile: "leader",
+    seeds: 60,
+    firstSeed: 22,
+  },
   { bug: "no-duplicate-check", is: "a retried batch is appended twice", profile: "network", seeds: 20, firstSeed: 3 },
   { bug: "high-watermark-is-log-end", is: "appended records are treated as committed", profile: "crash", seeds: 10 },
   { bug: "loses-batches", is: "one append in thirty is dropped", profile: "no-fault", seeds: 10 },
@@ -205,6 +212,8 @@ function plantInLog(log: PartitionLog, bugs: Bugs): PartitionLog {
     overrides.epochs = overlay(log.epochs, {
       endOffsetFor: (epoch: number) => ({ epoch, endOffset: Number.MAX_SAFE_INTEGER }),
     });
+  if (bugs.has("forgets-acks"))
+    overrides.setLeaderWrites = (writes: PartitionLog["leaderWrites"]) => log.setLeaderWrites({ ...writes, marks: [] });
   if (bugs.has("no-duplicate-check")) overrides.producers = overlay(log.producers, { check: () => ({ kind: "ok" }) });
   if (bugs.has("high-watermark-is-log-end") && !isMetadata)
     overrides.setHighWatermark = () => {

@@ -12,7 +12,7 @@ import type { EpochCache } from "./store/epoch-cache.ts";
 import type { KeyMatches, KeySearch } from "./store/key-search.ts";
 import type { ProducerState } from "./producers/producer-state.ts";
 import type { Survey, SurveySpec } from "./compaction/virtual-segments.ts";
-import type { AbortedTransaction, ArrivalMark, Batch, OffsetRange } from "./types.ts";
+import type { AbortedTransaction, ArrivalMark, Batch, OffsetRange, StoredLeaderWrites } from "./types.ts";
 import type { ProducerBudget } from "./producers/producer-budget.ts";
 
 /** The sequence number of a write batch; 0 = none has been submitted yet. */
@@ -116,6 +116,8 @@ export interface PartitionLog {
   readonly purgedTo: Offset;
   /** In offset order. They are durable, and a truncation removes those beyond the new end (L136). */
   readonly arrivals: readonly ArrivalMark[];
+  /** Durable, and changed only by `setLeaderWrites` (L138). */
+  readonly leaderWrites: StoredLeaderWrites;
   /** The number of compactions that changed this log. After a change, rereading a range may give a different result. */
   readonly cleanings: number;
   /**
@@ -207,6 +209,8 @@ export interface PartitionLog {
   /** Raises `purgedTo`, at most to the log end. */
   markPurged(upTo: number): void;
   setArrivals(marks: readonly ArrivalMark[]): void;
+  /** Committed atomically with the appends and truncations of the same turn. */
+  setLeaderWrites(writes: StoredLeaderWrites): void;
 }
 
 /** Raft's own durable state; saved in the same write batch as the appends of its turn. */

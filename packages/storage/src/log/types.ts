@@ -1,5 +1,5 @@
 /** Types that the log's interface, its disk and its rules share. */
-import type { BatchMetadata, Offset } from "@vitrine/core";
+import type { BatchMetadata, Discard, Offset } from "@vitrine/core";
 
 export interface Batch {
   readonly meta: BatchMetadata;
@@ -27,3 +27,17 @@ export interface OffsetRange {
 
 /** Every record below the offset had reached this replica at that wall-clock time (L136). */
 export type ArrivalMark = readonly [offset: number, wallMs: number];
+
+/** `leader`: acks=0 or acks=1, which do not wait for the followers. `mixed`: any acks. */
+export type MarkedAcks = "leader" | "all" | "mixed";
+
+/** From this offset on, this replica appended records as the leader of that epoch, with these acks. */
+export type AcksMark = readonly [offset: number, leaderEpoch: number, acks: MarkedAcks];
+
+/** What a replica remembers about its own writes as leader (L138). Its JSON is a storage format. */
+export interface StoredLeaderWrites {
+  /** In offset order. */
+  readonly marks: readonly AcksMark[];
+  /** The truncations of such writes that the controller has not confirmed yet. */
+  readonly unreported: readonly Discard[];
+}

@@ -234,6 +234,24 @@ test("L136 arrival marks survive file changes, moves and restarts, and follow a 
   expect(afterRestart()).toBe("4,1000");
 });
 
+test("L138 the leader's writes survive file changes, moves, restarts of the node and of the log", () => {
+  const afterRestart = () => {
+    commit();
+    changeFile();
+    restart();
+    return node.log.leaderWrites;
+  };
+  const discard = { leaderEpoch: 1, fromOffset: 2, toOffset: 3, acknowledged: 1, isExact: true, newLeaderId: 2 };
+  const writes = { marks: [[0, 1, "leader"]], unreported: [{ ...discard, cause: "restart" }] } as const;
+  append(10);
+  node.log.setLeaderWrites(writes);
+  expect(afterRestart()).toEqual(writes);
+  node.store.create(descriptor(0, "compact"));
+  expect(afterRestart()).toEqual(writes);
+  node.log.truncateFullyAndStartAt(Offset(50));
+  expect(afterRestart()).toEqual(writes);
+});
+
 test("DF23 losing one file costs only its own batches, and its blocks get a second copy again", () => {
   age(14);
   for (const kind of ["segments", "producers", "producers"]) {

@@ -1,5 +1,6 @@
 import type { LiveEvent, ViewEvent } from "@vitrine/api";
 import { plural } from "../../format/numbers.ts";
+import { isHarmful } from "./event-attributes.ts";
 
 /** Events with a common cause, shown as one row. */
 export interface CollapsedEvents {
@@ -22,7 +23,7 @@ export function collapseEvents(events: readonly ViewEvent[]): readonly (ViewEven
     // A broker can fail, return and fail again within the gap. Each failure gets its own rows.
     if (e.type === "broker")
       for (const [cause, group] of open) if (isLossOf(group.events[0]!.e, e.broker)) open.delete(cause);
-    if (e.type !== "leader" && e.type !== "isr") continue;
+    if (e.type !== "leader" && e.type !== "isr" && e.type !== "discard") continue;
     const [cause, partition] = [causeOf(e), `${e.topic}/${e.p}`];
     let group = open.get(cause);
     if (group === undefined || group.partitions.has(partition) || event.ts - group.events.at(-1)!.ts > groupGapMs)
@@ -39,7 +40,8 @@ export function collapseEvents(events: readonly ViewEvent[]): readonly (ViewEven
 }
 
 /** The grouping key. */
-function causeOf(e: Extract<LiveEvent, { type: "leader" | "isr" }>): string {
+function causeOf(e: Extract<LiveEvent, { type: "leader" | "isr" | "discard" }>): string {
+  if (e.type === "discard") return `discard ${e.broker} ${isHarmful(e)}`;
   return e.type === "leader" ? `leader ${e.from} ${e.leader < 0}` : `isr +${e.added.join()} -${e.removed.join()}`;
 }
 
@@ -60,6 +62,12 @@ function textOf(events: readonly ViewEvent[]): string {
     );
     const before = e.from < 0 ? "got a leader" : `moved from broker ${e.from}`;
     return `${partitions} ${before}: now led by ${to.length === 1 ? "broker" : "brokers"} ${to.join(", ")}${took}`;
+  }
+  if (e.type === "discard") {
+    const count = events.reduce((sum, event) => sum + 1 + (event.e.type === "discard" ? event.e.omitted : 0), 0);
+    const consequence = isHarmful(e) ? "acknowledged records may be lost" : "none of these writes was acknowledged";
+    const ranges = plural(count, "range");
+    return `Broker ${e.broker} discarded ${ranges} of records that it had written as leader: ${consequence}`;
   }
   if (e.type !== "isr") return partitions;
   const who = (nodes: readonly number[]) => `${nodes.length === 1 ? "Broker" : "Brokers"} ${nodes.join(", ")}`;

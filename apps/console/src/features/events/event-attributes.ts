@@ -1,6 +1,6 @@
 import { isHiddenGroup } from "@vitrine/core";
 import { topicOf } from "@vitrine/api";
-import type { LiveEvent, LiveEventType } from "@vitrine/api";
+import type { DiscardEvent, LiveEvent, LiveEventType } from "@vitrine/api";
 import type { Tone } from "../../ui/status.tsx";
 import { isHidden } from "../topics/hidden-topics.ts";
 
@@ -12,6 +12,7 @@ export function nodesOf(e: LiveEvent): readonly number[] {
     case "isr":
       return [...e.added, ...e.removed];
     case "broker":
+    case "discard":
     case "repair":
       return [e.broker];
     case "controller":
@@ -59,12 +60,19 @@ export function toneOf(e: LiveEvent): Tone {
       return e.change === "member-left" || e.state === "PreparingRebalance" ? "note" : "quiet";
     case "repair":
       return e.change === "repaired" ? "good" : e.change === "no-copy" ? "bad" : "warn";
+    case "discard":
+      return isHarmful(e) ? "bad" : "quiet";
     case "problem":
       return e.change === "cleared" ? "good" : e.severity === "critical" ? "bad" : "warn";
     case "config":
     case "admin":
       return "quiet";
   }
+}
+
+/** Whether producers may rely on the discarded records. */
+export function isHarmful({ acknowledged, cause }: DiscardEvent): boolean {
+  return acknowledged > 0 || cause === "unclean-election";
 }
 
 export const typeLabels: Record<LiveEventType, string> = {
@@ -77,6 +85,7 @@ export const typeLabels: Record<LiveEventType, string> = {
   process: "Process",
   group: "Group",
   repair: "Repair",
+  discard: "Discard",
   problem: "Problem",
 };
 
@@ -99,6 +108,7 @@ export function subjectOf(e: LiveEvent): string | null {
 export function isInternal(e: LiveEvent): boolean {
   // Damage and problems need attention in any topic.
   if (e.type === "repair" || e.type === "problem") return false;
+  if (e.type === "discard" && isHarmful(e)) return false;
   if (e.type === "group") return isHiddenGroup(e.group);
   const topic = topicOf(e);
   return topic !== null && isHidden(topic);

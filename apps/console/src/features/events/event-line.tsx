@@ -1,6 +1,18 @@
 import { describeEvent } from "@vitrine/api";
 import type { LiveEvent, ViewEvent } from "@vitrine/api";
-import { Crown, Gavel, Boxes, Cpu, Server, Settings2, TriangleAlert, Users, UsersRound, Wrench } from "lucide-react";
+import {
+  Crown,
+  Gavel,
+  Boxes,
+  Cpu,
+  Scissors,
+  Server,
+  Settings2,
+  TriangleAlert,
+  Users,
+  UsersRound,
+  Wrench,
+} from "lucide-react";
 import type { LucideIcon } from "lucide-react";
 import { formatTime } from "../../format/time.ts";
 import { usePreference } from "../../prefs/preferences.ts";
@@ -18,6 +30,7 @@ const icons: Record<LiveEvent["type"], LucideIcon> = {
   process: Cpu,
   group: Users,
   repair: Wrench,
+  discard: Scissors,
   problem: TriangleAlert,
 };
 

@@ -60,7 +60,7 @@ export function pointAfter(
     );
     return point(duringLoss(ts + recordedAfterMs, longLosses) ?? effect);
   }
-  if (e.type === "group" || e.type === "repair" || e.type === "problem")
+  if (e.type === "group" || e.type === "repair" || e.type === "discard" || e.type === "problem")
     return { ...point(duringLoss(ts)), showsEffect: false };
   return point({ at: offset });
 }

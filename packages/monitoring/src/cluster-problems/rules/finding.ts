@@ -1,5 +1,6 @@
 /** What a rule reports, before it is timed, filtered for a viewer and grouped under its cause. */
 import type { DataLoss, GroupAlarm, ProblemKind, ProblemResource, ProblemSeverity, RecordLocation } from "@vitrine/api";
+import type { Uuid } from "@vitrine/core";
 import type { Visibility } from "@vitrine/kafka-client/engine";
 
 export type Audience = (viewer: Visibility) => boolean;
@@ -29,6 +30,8 @@ export interface Finding {
   readonly candidates?: readonly Omit<RecordLocation, "offset">[] | undefined;
   /** A viewer gets those of the topics that it may see. */
   readonly losses?: readonly DataLoss[];
+  /** The ids of the topics whose recorded discards it reports, and which its dismissal covers. */
+  readonly discardedIn?: readonly Uuid[];
   /** Determines the status in the rows of the group and of these partitions. */
   readonly progress?: Omit<GroupAlarm, "level"> & { readonly group: string };
   /** While the finding is not listed, the row of its group reads as busy since then. */
@@ -81,8 +84,9 @@ export function topicOutages(topics: readonly string[]): string[] {
   );
 }
 
-/** Recorded losses are dismissed at the controller, except while they keep a partition offline. */
-export function isDismissible({ dismiss, losses }: Finding): boolean {
+/** Recorded discards and losses are dismissed at the controller, except a loss that keeps a partition offline. */
+export function isDismissible({ dismiss, losses, discardedIn }: Finding): boolean {
+  if (discardedIn !== undefined) return true;
   return dismiss !== undefined || losses?.every(({ state }) => state !== "offline") === true;
 }
 

@@ -135,6 +135,7 @@ export function isEventVisible(visibility: Visibility | undefined, event: LiveEv
     case "isr":
     case "admin":
     case "repair":
+    case "discard":
       return visibility.canSee("topic", event.topic);
     case "group":
       return visibility.canSee("group", event.group);

@@ -5,7 +5,7 @@ import { abortedAfter } from "../producers/aborted-transactions.ts";
 import type { ProducerEntry } from "../producers/producer-entry.ts";
 import type { EpochEntry } from "../store/epoch-cache.ts";
 import type { LoadedLog, LogOp } from "../store/log-op.ts";
-import type { ArrivalMark, AbortedTransaction, Batch, OffsetRange } from "../types.ts";
+import type { ArrivalMark, AbortedTransaction, Batch, OffsetRange, StoredLeaderWrites } from "../types.ts";
 import { replaced } from "./memory-cleaner.ts";
 import { rangesWithin, withoutRange } from "../store/offset-ranges.ts";
 import type { StoredProducerBlock } from "../producers/producer-block.ts";
@@ -18,6 +18,7 @@ export interface StoredLog {
   cleanedTo: Offset;
   purgedTo: Offset;
   arrivals?: readonly ArrivalMark[];
+  leaderWrites?: StoredLeaderWrites;
   cleanings: number;
   batches: Batch[];
   epochs: readonly EpochEntry[];
@@ -64,6 +65,7 @@ export function loadedLog(log: StoredLog): LoadedLog {
     cleanedTo,
     purgedTo: Offset(Math.min(log.purgedTo, logEndOffset)),
     arrivals: log.arrivals,
+    leaderWrites: log.leaderWrites,
     cleanings,
     epochs,
     producers,
@@ -110,6 +112,9 @@ export function applyLogOp(log: StoredLog, op: Extract<LogOp, { key: LogKey }>):
       return;
     case "arrivals":
       log.arrivals = op.marks;
+      return;
+    case "leader-writes":
+      log.leaderWrites = op.writes;
       return;
     case "log-start":
       log.logStartOffset = op.offset;

@@ -1,5 +1,5 @@
 import type { Offset } from "@vitrine/core";
-import type { AbortedTransaction, ArrivalMark, Batch, OffsetRange } from "../types.ts";
+import type { AbortedTransaction, ArrivalMark, Batch, OffsetRange, StoredLeaderWrites } from "../types.ts";
 import type { EpochEntry } from "./epoch-cache.ts";
 import type { LogDescriptor, LogKey, QuorumStateRecord, SnapshotFile, Ticket } from "../partition-log.ts";
 import type { ProducerEntry } from "../producers/producer-entry.ts";
@@ -36,6 +36,7 @@ export type LogOp =
       readonly purgedTo: Offset;
     }
   | { readonly type: "arrivals"; readonly key: LogKey; readonly marks: readonly ArrivalMark[] }
+  | { readonly type: "leader-writes"; readonly key: LogKey; readonly writes: StoredLeaderWrites }
   | { readonly type: "high-watermark"; readonly key: LogKey; readonly offset: Offset }
   /** The entire epoch cache, which is small and rarely changes. */
   | { readonly type: "epochs"; readonly key: LogKey; readonly entries: readonly EpochEntry[] }
@@ -89,6 +90,7 @@ export interface LoadedLog {
   /** Unknown in the data of earlier releases. */
   readonly purgedTo?: Offset | undefined;
   readonly arrivals?: readonly ArrivalMark[] | undefined;
+  readonly leaderWrites?: StoredLeaderWrites | undefined;
   readonly cleanings: number;
   readonly epochs: readonly EpochEntry[];
   readonly producers: readonly ProducerEntry[];

@@ -8,7 +8,7 @@
 import { type BatchMetadata, invariant, Offset, releaseMemory } from "@vitrine/core";
 import { abortedAmong, abortedIn, byFirstOffset, RecentAborted } from "../producers/aborted-transactions.ts";
 import type { CleanRequest } from "../compaction/cleaning-run.ts";
-import type { ArrivalMark, AbortedTransaction, Batch, OffsetRange } from "../types.ts";
+import type { ArrivalMark, AbortedTransaction, Batch, OffsetRange, StoredLeaderWrites } from "../types.ts";
 import { EpochCache } from "./epoch-cache.ts";
 import type { KeySearch } from "./key-search.ts";
 import type { LoadedLog, LogOp, SizeReport } from "./log-op.ts";
@@ -49,6 +49,7 @@ interface PendingWrite {
 }
 
 const NO_RANGES: readonly OffsetRange[] = [];
+const NO_LEADER_WRITES: StoredLeaderWrites = { marks: [], unreported: [] };
 
 /** Shared, so that a log that is removed and created again never repeats a version. */
 let lastContentVersion = 0;
@@ -73,6 +74,7 @@ export class QueuedLog implements PartitionLog {
   #cleanedTo: Offset;
   #purgedTo: Offset;
   #arrivals: readonly ArrivalMark[];
+  #leaderWrites: StoredLeaderWrites;
   #cleanings: number;
   #rewrites = 0;
   #contentVersion = ++lastContentVersion;
@@ -91,6 +93,7 @@ export class QueuedLog implements PartitionLog {
     this.#cleanedTo = loaded.cleanedTo;
     this.#purgedTo = loaded.purgedTo ?? loaded.cleanedTo;
     this.#arrivals = (loaded.arrivals ?? []).filter(([offset]) => offset <= loaded.logEndOffset);
+    this.#leaderWrites = loaded.leaderWrites ?? NO_LEADER_WRITES;
     this.#cleanings = loaded.cleanings;
     this.tail = new RecentBatches(loaded.logEndOffset);
     this.epochs = new EpochCache(loaded.epochs, () => {
@@ -164,6 +167,15 @@ export class QueuedLog implements PartitionLog {
   setArrivals(marks: readonly ArrivalMark[]): void {
     this.#arrivals = marks;
     this.#queue.push(this, { type: "arrivals", key: this.#descriptor.key, marks });
+  }
+
+  get leaderWrites(): StoredLeaderWrites {
+    return this.#leaderWrites;
+  }
+
+  setLeaderWrites(writes: StoredLeaderWrites): void {
+    this.#leaderWrites = writes;
+    this.#queue.push(this, { type: "leader-writes", key: this.#descriptor.key, writes });
   }
 
   get cleanings(): number {
@@ -267,6 +279,8 @@ export class QueuedLog implements PartitionLog {
     this.#onTruncated(offset);
     this.#truncatedToThisTurn = Math.min(this.#truncatedToThisTurn, offset);
     this.#queue.push(this, { type: "restart", key: this.#descriptor.key, offset });
+    // The disk drops all of the old log's state.
+    if (this.#leaderWrites !== NO_LEADER_WRITES) this.setLeaderWrites(this.#leaderWrites);
   }
 
   #onTruncated(end: Offset): void {

@@ -21,6 +21,7 @@ const COLUMNS = {
   packed_epochs: "partition_id bytes".split(" "),
   purged_offsets: "partition_id purged_to".split(" "),
   arrivals: "partition_id marks".split(" "),
+  leader_writes: "partition_id state".split(" "),
   quorum_state: "id leader_epoch leader_id voted_id voted_directory_id".split(" "),
   snapshots: "end_offset epoch bytes".split(" "),
 };

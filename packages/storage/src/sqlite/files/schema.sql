@@ -154,6 +154,13 @@ CREATE TABLE arrivals (
   checksum INTEGER
 ) STRICT;
 
+-- JSON: with which acks this node wrote the end of a log as its leader, and the truncations that it has yet to report.
+CREATE TABLE leader_writes (
+  partition_id INTEGER PRIMARY KEY,
+  state TEXT NOT NULL,
+  checksum INTEGER
+) STRICT;
+
 -- Only metadata.db fills the next two: this node's vote, and the newest snapshot of the cluster's metadata.
 CREATE TABLE quorum_state (
   id INTEGER PRIMARY KEY CHECK (id = 1),

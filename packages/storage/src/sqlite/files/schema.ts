@@ -14,6 +14,8 @@ const ADDED_COLUMNS = [
   ["segments", "aborted_from", "INTEGER"],
 ] as const;
 export const FORMAT_4_TABLES = ["blocks", "packed_state", "packed_epochs", "purged_offsets"];
+/** A file of any format may lack these, and a release that does not know one ignores it (L136, L138). */
+export const OPTIONAL_TABLES = ["arrivals", "leader_writes"];
 
 function definitionOf(name: string): string {
   return new RegExp(`CREATE \\w+ ${name} [^;]*;`).exec(SCHEMA)![0];
@@ -24,9 +26,8 @@ export function hasFormat4Tables(db: Database.Database): boolean {
   return db.prepare("SELECT 1 FROM sqlite_schema WHERE name IN (?, ?, ?, ?)").get(...FORMAT_4_TABLES) !== undefined;
 }
 
-/** The table is optional in every format (L136). */
-export function hasArrivals(db: Database.Database): boolean {
-  return db.prepare("SELECT 1 FROM sqlite_schema WHERE name = 'arrivals' COLLATE NOCASE").get() !== undefined;
+export function hasOptionalTable(db: Database.Database, name: string): boolean {
+  return db.prepare("SELECT 1 FROM sqlite_schema WHERE name = ? COLLATE NOCASE").get(name) !== undefined;
 }
 
 /** Brings any file of format 1 to that format's final tables. Each step can be repeated after a crash. */
@@ -42,7 +43,7 @@ export function completeFormat1(db: Database.Database): void {
 
 /** For active files only: sealed files are never written, so they keep their format. */
 export function upgradeFormat(db: Database.Database): void {
-  if (!hasArrivals(db)) db.exec(definitionOf("arrivals"));
+  for (const name of OPTIONAL_TABLES) if (!hasOptionalTable(db, name)) db.exec(definitionOf(name));
   if (hasFormat4Tables(db)) return;
   const columns = db.prepare<[], string>("SELECT name FROM pragma_table_info('meta')").pluck().all();
   db.transaction(() => {

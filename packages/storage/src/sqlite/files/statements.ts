@@ -1,6 +1,6 @@
 import type { Database, Statement } from "better-sqlite3";
 import { prepareSave, type RowWriter, type Value } from "../damage/row-checksums.ts";
-import { hasArrivals } from "./schema.ts";
+import { hasOptionalTable } from "./schema.ts";
 
 /** In all rows, the optional columns are missing from files of earlier formats. */
 export interface MetaRow {
@@ -90,6 +90,8 @@ export interface Statements extends Format3Statements {
   /** Absent if the file lacks their table, which every active file gets when it is opened. */
   readonly saveArrivals?: RowWriter;
   readonly removeArrivals?: Statement<[number]>;
+  readonly saveLeaderWrites?: RowWriter;
+  readonly removeLeaderWrites?: Statement<[number]>;
   readonly savePackedEpochs: RowWriter;
   readonly removePackedEpochs: Statement<[number]>;
 }
@@ -135,9 +137,13 @@ export function prepareStatements(db: Database): Statements {
     removePackedState: db.prepare("DELETE FROM packed_state WHERE partition_id = ?"),
     savePurgedOffset: prepareSave(db, "purged_offsets"),
     removePurgedOffset: db.prepare("DELETE FROM purged_offsets WHERE partition_id = ?"),
-    ...(hasArrivals(db) && {
+    ...(hasOptionalTable(db, "arrivals") && {
       saveArrivals: prepareSave(db, "arrivals"),
       removeArrivals: db.prepare<[number]>("DELETE FROM arrivals WHERE partition_id = ?"),
+    }),
+    ...(hasOptionalTable(db, "leader_writes") && {
+      saveLeaderWrites: prepareSave(db, "leader_writes"),
+      removeLeaderWrites: db.prepare<[number]>("DELETE FROM leader_writes WHERE partition_id = ?"),
     }),
     savePackedEpochs: prepareSave(db, "packed_epochs"),
     removePackedEpochs: db.prepare("DELETE FROM packed_epochs WHERE partition_id = ?"),

@@ -5,6 +5,7 @@
 import { Offset, Uuid } from "@vitrine/core";
 import type {
   ArrivalMark,
+  StoredLeaderWrites,
   EpochEntry,
   LogKey,
   ProducerEntry,
@@ -19,13 +20,20 @@ import type { Shards } from "../files/shards.ts";
 import type { PackedStateRow, PartitionRow, ProducerRow, SegmentRow } from "../files/statements.ts";
 import type { Database } from "better-sqlite3";
 import { type CheckedTable, verifiedRow } from "../damage/row-checksums.ts";
-import { FORMAT_4_TABLES, hasArrivals, hasFormat4Tables } from "../files/schema.ts";
+import { FORMAT_4_TABLES, hasFormat4Tables, hasOptionalTable, OPTIONAL_TABLES } from "../files/schema.ts";
 import { epochsIn } from "../writing/epoch-rows.ts";
 import { type PackedState, packedStateOf } from "../writing/log-blocks.ts";
 import type { Segment } from "../writing/segments.ts";
 import { loadBlocks } from "./load-blocks.ts";
 
-export const SIDE_TABLES = ["leader_epochs", "packed_epochs", "producers", "purged_offsets", "arrivals"] as const;
+export const SIDE_TABLES = [
+  "leader_epochs",
+  "packed_epochs",
+  "producers",
+  "purged_offsets",
+  "arrivals",
+  "leader_writes",
+] as const;
 
 interface StateSource {
   readonly db: Database;
@@ -63,7 +71,7 @@ export function loadStates(shards: Shards): LoadedStates {
 
 /** Files of earlier formats lack some tables. */
 export function hasTable(db: Database, table: CheckedTable): boolean {
-  if (table === "arrivals") return hasArrivals(db);
+  if (OPTIONAL_TABLES.includes(table)) return hasOptionalTable(db, table);
   return !FORMAT_4_TABLES.includes(table) || hasFormat4Tables(db);
 }
 
@@ -102,7 +110,13 @@ export function packedStatesIn(file: StateSource): Map<number, PackedState> {
 export function loadSideTables(file: StateSource, only?: number): Map<number, SideTables> {
   const tables = new Map<
     number,
-    { epochs: EpochEntry[]; producers: ProducerEntry[]; purgedTo?: Offset; arrivals?: ArrivalMark[] }
+    {
+      epochs: EpochEntry[];
+      producers: ProducerEntry[];
+      purgedTo?: Offset;
+      arrivals?: ArrivalMark[];
+      leaderWrites?: StoredLeaderWrites;
+    }
   >();
   const of = (id: number) => {
     let table = tables.get(id);
@@ -119,6 +133,8 @@ export function loadSideTables(file: StateSource, only?: number): Map<number, Si
     of(row.partition_id).purgedTo = Offset(row.purged_to);
   for (const row of rowsOf<{ partition_id: number; marks: string }>(file, "arrivals", only))
     of(row.partition_id).arrivals = JSON.parse(row.marks) as ArrivalMark[];
+  for (const row of rowsOf<{ partition_id: number; state: string }>(file, "leader_writes", only))
+    of(row.partition_id).leaderWrites = JSON.parse(row.state) as StoredLeaderWrites;
   return tables;
 }
 

@@ -175,6 +175,7 @@ export function describeDirectory(open: OpenStorage): OpenedDirectory {
       cleanedTo: Offset(log.cleanedTo),
       purgedTo: tables?.purgedTo,
       arrivals: tables?.arrivals,
+      leaderWrites: tables?.leaderWrites,
       cleanings: log.cleanings,
       epochs: tables?.epochs ?? [],
       producers: tables?.producers ?? [],

@@ -1,5 +1,12 @@
 import type { Offset } from "@vitrine/core";
-import type { ArrivalMark, EpochEntry, LogDescriptor, ProducerEntry, StoredProducerBlock } from "@vitrine/storage/log";
+import type {
+  ArrivalMark,
+  EpochEntry,
+  LogDescriptor,
+  ProducerEntry,
+  StoredLeaderWrites,
+  StoredProducerBlock,
+} from "@vitrine/storage/log";
 import type { LogLayout, Extent } from "../transfer/messages.ts";
 import type { AbortedRow } from "../files/statements.ts";
 import { isIntact } from "../damage/row-checksums.ts";
@@ -43,6 +50,7 @@ export interface SideTables {
   readonly producers: readonly ProducerEntry[];
   readonly purgedTo?: Offset;
   readonly arrivals?: readonly ArrivalMark[];
+  readonly leaderWrites?: StoredLeaderWrites;
 }
 
 export const NO_SIDE_TABLES: SideTables = { epochs: [], producers: [] };

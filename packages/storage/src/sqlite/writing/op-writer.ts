@@ -123,6 +123,11 @@ export class OpWriter {
       case "arrivals":
         this.#with(op.key, (log, { statements }) => statements.saveArrivals?.run(log.id, JSON.stringify(op.marks)));
         return;
+      case "leader-writes":
+        this.#with(op.key, (log, { statements }) =>
+          statements.saveLeaderWrites?.run(log.id, JSON.stringify(op.writes)),
+        );
+        return;
       case "epochs":
         this.#with(op.key, (log, { statements }) => saveEpochs(statements, log.id, op.entries));
         return;
@@ -367,6 +372,7 @@ export function saveWholeLog(file: Pick<ShardFile, "statements">, log: LogState,
   savePackedState(file.statements, log);
   if (side.purgedTo !== undefined) file.statements.savePurgedOffset.run(log.id, side.purgedTo);
   if (side.arrivals !== undefined) file.statements.saveArrivals?.run(log.id, JSON.stringify(side.arrivals));
+  if (side.leaderWrites !== undefined) file.statements.saveLeaderWrites?.run(log.id, JSON.stringify(side.leaderWrites));
   if (side.epochs.length > 0) saveEpochs(file.statements, log.id, side.epochs);
   for (const entry of side.producers) saveProducer(file.statements, log.id, entry);
 }
@@ -380,6 +386,7 @@ export function removeRows({ statements }: Pick<ShardFile, "statements">, id: nu
   statements.removeProducers.run(id);
   statements.removePurgedOffset.run(id);
   statements.removeArrivals?.run(id);
+  statements.removeLeaderWrites?.run(id);
   statements.removePackedState.run(id);
 }
 
