@@ -11,7 +11,7 @@ import {
   newProduceRequest,
   tagJson,
 } from "@vitrine/protocol/types";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { bytesOf, CompactingCluster, NODES } from "./compacting-cluster.ts";
 import { ALICE, SecuredCluster } from "./secured-cluster.ts";
 import { TransactionalClient } from "./transactional-client.ts";
@@ -52,6 +52,15 @@ test("CQ2 a write with acks=1 and a commit count, although the request follows t
   expect(await site.compact()).toMatchObject({ complete: true, records_removed: 1, notes: [] });
   expect(NODES.map((id) => site.stored(id))).toEqual([["a=3@2"], ["a=3@2"], ["a=3@2"]]);
   expect(site.audited.map(({ after }) => after)).toEqual(["1 record removed", "1 record removed"]);
+});
+
+test("CQ2 a broker waits for the sender's metadata, which may have a new lag", () => {
+  const site = new CompactingCluster();
+  site.write("a=1 a=2");
+  query(site, { id: "x", start: { ...START, metadataOffset: site.cluster.broker(1).image.offset + 1 } });
+  site.configure("min.compaction.lag.ms", 60_000);
+  const replicas = [{ recordsRemoved: 0, holds: { recentAt: 0 } }];
+  expect(query(site, { id: "x", start: null }, "t", 1_000)).toMatchObject({ type: "done", replicas });
 });
 
 test("CQ2 records above the high watermark neither are removed nor remove others", async () => {
@@ -147,6 +156,20 @@ test("CQ1 a long compaction reports progress, and writes continue during it", ()
   }
   expect(new Set(states.map((state) => "readBytes" in state && state.readBytes)).size).toBeGreaterThan(3);
   expect(states.at(-1)).toMatchObject({ type: "done", replicas: [{ compactedTo: 4, recordsRemoved: 3 }] });
+});
+
+test("CQ11 a cleaner that makes no progress is not waited for, but a slow one is", async () => {
+  const compactAt = (bytesPerSecond: number) => {
+    const site = new CompactingCluster({ replicas: [1] });
+    vi.spyOn(performance, "now").mockImplementation(() => site.cluster.nowMs);
+    site.configure("log.cleaner.io.max.bytes.per.second", bytesPerSecond, "brokers");
+    for (const key of "aa") site.write(`${key}=${"x".repeat(700_000)}`);
+    return site.compact().finally(() => vi.restoreAllMocks());
+  };
+  // A pause of 100 s after the first step.
+  await expect(compactAt(7_000)).rejects.toThrow("no progress");
+  // Three pauses of 25 s each.
+  expect(await compactAt(28_000)).toMatchObject({ complete: true, records_removed: 1 });
 });
 
 test("CQ6 requests take turns with each other and with the cleaner's own work", () => {
