@@ -1,5 +1,5 @@
 /** "Compact now" on real files: through the gateway, a broker's HTTP port and the command, with a broker down. */
-import type { CompactReply } from "@vitrine/api";
+import type { ActionList, CompactReply } from "@vitrine/api";
 import { readRecords } from "@vitrine/protocol";
 import { Kafka, logLevel } from "kafkajs";
 import { expect, onTestFinished, test } from "vitest";
@@ -88,4 +88,13 @@ test("one broker compacts on request, and rejects a topic that is not compacted 
   const { code, stdout } = await vitrine.run(["topics", "compact", "plain", "--json"]);
   expect([code, JSON.parse(stdout)]).toMatchObject([0, { topic: "plain", complete: true, records_removed: 1 }]);
   expect(await valuesOf(cluster, "plain")).toEqual(["a2"]);
+  // This entry follows any that the compaction caused.
+  await createTopic(cluster, "last", { partitions: 1, replication: 1 });
+  const { data } = await cluster.json<ActionList>("/actions");
+  expect(data.map(({ action }) => action)).toEqual([
+    "create-topics",
+    "compact-topic",
+    "alter-configs",
+    "create-topics",
+  ]);
 }, 60_000);

@@ -26,6 +26,7 @@ const RECORDED_IN_DETAIL = [
   "PATCH /topics/:topic/config",
   "DELETE /topics/:topic/records",
   "DELETE /topics/:topic/partitions/:partition/records",
+  "POST /topics/:topic/compact",
   "POST /topics/:topic/partitions/:partition/accept-loss",
   "POST /topics/:topic/partitions/:partition/producers/:producer/abort",
   "POST /transactions/:transaction/abort",
