@@ -18,7 +18,7 @@ const SETTLE_MS = 3_000;
 const WATCHED_SECONDS = 10;
 const CHANGES = 100;
 
-interface Stage {
+export interface Stage {
   readonly cluster: RunningCluster;
   readonly page: Page;
   /** Opens a console page and waits for it to settle. */
@@ -63,7 +63,7 @@ export const consoleCost: Bench = {
   },
 };
 
-async function onStage(
+export async function onStage(
   measure: (stage: Stage) => Promise<readonly BenchRow[]>,
 ): Promise<{ rows: readonly BenchRow[]; cpuSeconds: CpuSeconds }> {
   await using cluster = await startCluster();
@@ -132,7 +132,7 @@ async function change({ cluster, page, open }: Stage): Promise<readonly BenchRow
   await open("/topics/seen");
   await page.evaluate(`{
     globalThis.seenAtMs = {};
-    const cell = () => document.querySelector("[data-testid=partition-0-log-end]")?.textContent;
+    const cell = () => document.querySelector("[data-testid=log-end]")?.dataset.offset;
     new MutationObserver(() => (seenAtMs[cell()] ??= Date.now())).observe(document.body, { subtree: true, childList: true, characterData: true });
   }`);
   const waits: number[] = [];

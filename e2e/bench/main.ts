@@ -16,6 +16,7 @@ import { failover } from "./failover.ts";
 import { kafkaReplicated } from "./kafka.ts";
 import { describeOtherWork, thisMachine } from "./machine.ts";
 import { keepResults, reasonNotToKeep } from "./page.ts";
+import { partitionView } from "./partition-view.ts";
 import { partitions } from "./partitions.ts";
 import { produceHttp } from "./produce-http.ts";
 import { clear } from "./clear.ts";
@@ -50,6 +51,7 @@ const BENCHES: readonly Bench[] = [
   rollingUpgrade,
   jobs,
   consoleCost,
+  partitionView,
   partitions,
   aged,
   streams,
