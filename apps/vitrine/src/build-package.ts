@@ -37,7 +37,7 @@ export async function buildPackage(outDir: string): Promise<void> {
   process.stderr.write("building the console ...\n");
   buildConsole(join(outDir, "console"));
   // Only the repository's README shows the animation, which is larger than all of the manual's images together.
-  const filter = (source: string) => !source.endsWith("kill.gif");
+  const filter = (source: string) => !source.endsWith("lost-write.gif");
   for (const name of ["docs", "examples"])
     cpSync(join(ROOT, "apps", name), join(outDir, name), { recursive: true, filter });
   writeFileSync(join(outDir, "THIRD-PARTY-NOTICES.txt"), thirdPartyNotices(files));

@@ -7,7 +7,7 @@ import { decodePng, paletteOf } from "./palette.ts";
 
 export const IMAGES = join(ROOT, "apps/docs/images");
 /** Only the README shows it, so the package leaves it out. */
-export const ANIMATION = "kill.gif";
+export const ANIMATION = "lost-write.gif";
 /** The images' share of the limit in `package.test.ts`. */
 const BUDGET_BYTES = 400_000;
 /** More colours would only refine the edges of letters. */

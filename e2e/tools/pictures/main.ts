@@ -9,6 +9,7 @@ import { parseArgs } from "node:util";
 import { chromium, type Locator } from "@playwright/test";
 import { findChromium } from "../chromium.ts";
 import { type RunningCluster, startCluster } from "../../fixtures/cluster/cluster.ts";
+import { createTopic } from "../../fixtures/cluster/topics.ts";
 import { recordGif } from "./animation.ts";
 import { Camera } from "./camera.ts";
 import { withSystemFonts } from "./fonts.ts";
@@ -69,13 +70,13 @@ const PANEL_SIZE = { width: 1100, height: 1000 };
 const ANIMATION_SIZE = { width: 1340, height: 760 };
 const ANIMATION_MAX_BYTES = 1_500_000;
 
-const USAGE = `Usage: pnpm pictures [--demo | --kill | --lab | --pages | --all DIR [--only PAGE,PAGE]]
+const USAGE = `Usage: pnpm pictures [--demo | --animation | --lab | --pages | --all DIR [--only PAGE,PAGE]]
 
 Retakes the manual's screenshots of the console, on a temporary cluster with traffic. Fails if the
 manual's images then exceed their size budget.
 
   --demo              retake only the data flow of the demo pipeline
-  --kill              retake only the animation of a kill
+  --animation         retake only the README's animation
   --lab               retake only the lab's result and the sample log
   --pages             retake only the other screenshots
   --all DIR           save every page to DIR instead: both themes, ${WIDTHS.join(", ")} px wide, healthy and with a failed broker
@@ -85,7 +86,7 @@ manual's images then exceed their size budget.
 const { values } = parseArgs({
   options: {
     demo: { type: "boolean" },
-    kill: { type: "boolean" },
+    animation: { type: "boolean" },
     lab: { type: "boolean" },
     pages: { type: "boolean" },
     all: { type: "string" },
@@ -105,9 +106,9 @@ const browser = await chromium.launch({
   env: { ...(process.env as Record<string, string>), ...withSystemFonts(scratch) },
 });
 try {
-  const takesEverything = !values.demo && !values.kill && !values.lab && !values.pages && values.all === undefined;
+  const takesEverything = !values.demo && !values.animation && !values.lab && !values.pages && values.all === undefined;
   if (takesEverything || values.demo) await takeDemoPipeline();
-  if (takesEverything || values.kill) await takeKill();
+  if (takesEverything || values.animation) await takeLostWrite();
   if (takesEverything || values.lab) await takeLabAndLog();
   if (takesEverything || values.pages || values.all !== undefined) await takeScene();
 } finally {
@@ -117,36 +118,45 @@ try {
 // The scene's clients can keep the process alive after their cluster has stopped.
 process.exit(0);
 
-/** The README's animation. The pauses give the reader time to look. */
-async function takeKill(): Promise<void> {
+/** The README's animation, made with the partition view's own controls. The pauses give the reader time to look. */
+async function takeLostWrite(): Promise<void> {
   await using cluster = await startCluster(CLUSTER);
-  const scene = new Scene(cluster, ["clicks", "orders", "payments"]);
-  try {
-    await scene.play();
-    const camera = await Camera.enter(browser, cluster);
-    await using page = camera.page;
-    await page.setViewportSize(ANIMATION_SIZE);
-    await camera.open("");
-    await runIn(camera);
-    const gif = await recordGif(page, async () => {
-      await page.waitForTimeout(2_500);
-      await page.getByTestId("broker-2-kill").hover();
-      await killBroker(cluster);
-      await page.getByTestId("picture-outage").waitFor();
-      await page.waitForTimeout(4_000);
-      await page.getByTestId("broker-2-restart").hover();
-      await cluster.control("/brokers/2/restart");
-      await page.locator("[data-testid=verdict][data-level=ok]").waitFor();
-      await page.waitForTimeout(2_000);
-    });
-    if (gif.length > ANIMATION_MAX_BYTES)
-      throw new Error(`the animation has ${gif.length} bytes, more than ${ANIMATION_MAX_BYTES}; shorten its pauses`);
-    const file = join(IMAGES, ANIMATION);
-    writeFileSync(file, gif);
-    console.log(file);
-  } finally {
-    await scene.stop();
-  }
+  await createTopic(cluster, "clicks", { partitions: 1 });
+  const camera = await Camera.enter(browser, cluster);
+  await using page = camera.page;
+  await page.setViewportSize(ANIMATION_SIZE);
+  await camera.open("/topics/clicks");
+  const broker = await page.getByTestId("log-0").getAttribute("data-leader");
+  const row = page.getByTestId(`log-0-replica-${broker}`);
+  const click = async (target: Locator, pauseMs: number) => {
+    await target.click();
+    await page.waitForTimeout(pauseMs);
+  };
+  const confirm = async () => {
+    await page.getByTestId("preflight").waitFor();
+    await click(page.getByTestId("process-confirm"), 0);
+  };
+  await click(page.getByTestId("practice-add-consumer"), 1_000);
+  const gif = await recordGif(page, async () => {
+    await click(page.getByTestId("practice-write"), 2_000);
+    await click(page.locator("label", { has: page.getByTestId("setting-practice-acks-1") }), 500);
+    await click(page.getByTestId("practice-flow"), 1_000);
+    await click(row.getByTestId("log-break"), 1_000);
+    await click(page.getByTestId("log-break-isolate"), 500);
+    await confirm();
+    await row.and(page.locator("[data-role=former-leader]")).waitFor();
+    await page.waitForTimeout(1_000);
+    await click(page.getByTestId("practice-flow"), 3_000);
+    await click(row.getByTestId("log-restore"), 500);
+    await confirm();
+    await page.getByTestId(`log-0-discarded-${broker}`).waitFor();
+    await page.waitForTimeout(5_000);
+  });
+  if (gif.length > ANIMATION_MAX_BYTES)
+    throw new Error(`the animation has ${gif.length} bytes, more than ${ANIMATION_MAX_BYTES}; shorten its pauses`);
+  const file = join(IMAGES, ANIMATION);
+  writeFileSync(file, gif);
+  console.log(file);
 }
 
 async function takeDemoPipeline(): Promise<void> {
