@@ -228,7 +228,10 @@ test("unsupported types and unknown parameters are rejected", async () => {
 
 test("producing creates a missing topic or gets 404 if that is disabled, and internal topics are rejected", async () => {
   const h = await serve();
+  for (const query of ["auto_create=false", "auto_create=false&split=lines"])
+    expect((await h.send("POST", `/topics/new/values?${query}`, "x")).status).toBe(404);
   expect((await h.send("POST", "/topics/new/values", "x")).status).toBe(201);
+  expect((await h.send("POST", "/topics/new/values?auto_create=false", "x")).status).toBe(201);
   expect(await h.send("POST", "/topics/a%20b/values", "x")).toMatchObject({
     status: 422,
     json: { kafka_error: "INVALID_TOPIC_EXCEPTION" },

@@ -184,7 +184,8 @@ function produceBuffered(request: WriteRequest, reply: FastifyReply, write: Omit
 const partitionsOf = ({ records }: Pick<BufferedWrite, "records">) => records.map(({ partition }) => partition);
 
 /** Without a quorum, the creation of a topic waits as a write does for a leader, and its caller may give up. */
-async function topicToWrite({ context: { engine }, services, params }: WriteRequest, options: WriteOptions) {
+async function topicToWrite({ context: { engine }, services, params, query }: WriteRequest, options: WriteOptions) {
+  if (query.auto_create === false) await findTopic(engine, params.topic);
   const isBlocked = engine.topic(params.topic) === undefined && !engine.hasQuorum();
   const topic = await services.topics.topicFor(params.topic, options.timeoutMs, engine);
   if (isBlocked && options.shouldWithdraw?.() === true) fail(WITHDRAWN);

@@ -131,7 +131,8 @@ export class PracticeProducer {
   async #send({ number, key, acks }: Write): Promise<Outcome> {
     const startMs = performance.now();
     try {
-      const query = { acks, timeout: WRITE_TIMEOUT, ...this.#placementOf(key) };
+      // A flow that is running while its topic is deleted must not create it again.
+      const query = { acks, timeout: WRITE_TIMEOUT, auto_create: false, ...this.#placementOf(key) };
       const reply = await liveHttp.produce(this.#topic, JSON.stringify({ key, value: { practice: number } }), query);
       if (acks === "0") return { kind: "sent" };
       const { partition, first_offset: offset } = reply.offsets[0]!;
