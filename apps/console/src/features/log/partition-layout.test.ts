@@ -186,7 +186,7 @@ test("PV3, PV11: an unknown log has no shape, and a truncation is drawn for two 
 test.each<[Partial<ReplicaLog>, Partial<ReplicaLog>, Partial<PartitionLogs>, string]>([
   [{}, {}, {}, "good: 3 of 3 replicas in sync. null"],
   [{}, { source: "none" }, {}, "warn: 3 of 3 replicas in sync. No response from broker 3"],
-  [{}, { in_sync: false }, {}, "warn: 2 of 3 replicas in sync. The ISR, the set of in-sync replicas, no longer"],
+  [{}, { in_sync: false }, {}, "warn: 2 of 3 replicas in sync. The ISR, the set of in-sync replicas, does not"],
   [{ in_sync: false }, { in_sync: false }, {}, "bad: 1 of 3 replicas in sync. Writes with acks=all are rejected"],
   [{}, { in_sync: false, diverges_at: 6 }, {}, "bad: 2 of 3 replicas in sync. Broker 3 has 4 records that"],
   [{}, { discarded: { from: 6, to: 7, age_ms: 5 } }, {}, "warn: 3 of 3 replicas in sync. Broker 3 discarded 1 record"],

@@ -82,8 +82,8 @@ function outOfSync({ replicas }: PartitionLogs): Sentence | null {
   return {
     tone: "warn",
     text:
-      `The ISR, the set of in-sync replicas, no longer includes ${brokersOf(outside)}. ` +
-      "Writes wait only for the ISR, and a replica returns to it by catching up.",
+      `The ISR, the set of in-sync replicas, does not include ${brokersOf(outside)}. ` +
+      "Writes wait only for the ISR, and a replica joins it by catching up.",
   };
 }
 

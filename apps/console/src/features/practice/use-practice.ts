@@ -1,5 +1,6 @@
 import { useEffect, useMemo, useState } from "react";
 import { useStore } from "zustand";
+import { usePointInTime } from "../../live/point-in-time.ts";
 import type { PracticeNames } from "../log/reader-rows.tsx";
 import { PracticeConsumers } from "./practice-consumers.ts";
 import { type Outcome, PracticeProducer } from "./practice-producer.ts";
@@ -12,16 +13,17 @@ export interface Practice {
   readonly written: Extract<Outcome, { kind: "acknowledged" }> | null;
 }
 
-/** The practice clients of a topic. They start on request, and stop when the component unmounts. */
+/** The practice clients of a topic. They start on request, and stop when their controls leave the page. */
 export function usePractice(topic: string): Practice {
   const [producer] = useState(() => new PracticeProducer(topic));
   const [consumers] = useState(() => new PracticeConsumers(topic));
+  const isHistorical = usePointInTime() !== null;
   useEffect(
     () => () => {
       producer.stop();
       consumers.stop();
     },
-    [producer, consumers],
+    [producer, consumers, isHistorical],
   );
   const members = useStore(consumers.store, (state) => state.consumers);
   const names = useMemo(

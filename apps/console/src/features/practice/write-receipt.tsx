@@ -9,7 +9,7 @@ import type { Acks, PracticeProducer, ProducerState, Write } from "./practice-pr
 const MEANINGS: Readonly<Record<Acks, string>> = {
   "0": "With acks=0, the producer does not wait, and never learns whether a record arrived.",
   "1": "With acks=1, a record is acknowledged once the leader has it. It is lost if the leader fails before a follower copies it.",
-  all: "With acks=all, a record is acknowledged once every in-sync replica has it, so it survives the leader's failure.",
+  all: "With acks=all, a record is acknowledged once every in-sync replica has it, so it survives if any one of them does.",
 };
 
 /** The real stages are milliseconds apart. They are revealed at this interval, so that their order can be seen. */
