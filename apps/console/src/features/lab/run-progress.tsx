@@ -26,11 +26,11 @@ export function RunProgress({ run }: { run: LabRun }) {
       <Panel title="Progress" testId="lab-story" aside={isActive ? <Status tone="accent">running</Status> : undefined}>
         <div className="flex flex-col gap-5">
           <ActivityChart samples={samples} steps={steps} isFinished={!isActive} />
-          {isActive && (
-            <div className={`grid grid-cols-1 gap-4 ${groups.length > 0 ? "xl:grid-cols-2" : ""}`}>
-              {groups.length > 0
-                ? groups.map((group) => <LiveGroup key={group} group={group} />)
-                : topics.map((topic) => <LiveTopic key={topic} topic={topic} />)}
+          {isActive && groups.length > 0 && (
+            <div className="grid grid-cols-1 gap-4 xl:grid-cols-2">
+              {groups.map((group) => (
+                <LiveGroup key={group} group={group} />
+              ))}
             </div>
           )}
           <ol aria-live="polite" className="flex flex-col gap-1.5" data-testid="lab-steps">
@@ -41,6 +41,7 @@ export function RunProgress({ run }: { run: LabRun }) {
               </li>
             ))}
           </ol>
+          {isActive && groups.length === 0 && topics.map((topic) => <LiveTopic key={topic} topic={topic} />)}
         </div>
       </Panel>
     </>

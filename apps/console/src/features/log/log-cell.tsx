@@ -2,7 +2,10 @@ import { Check, TriangleAlert, X } from "lucide-react";
 import type { CSSProperties } from "react";
 import { formatCompact } from "../../format/numbers.ts";
 import { type KeyHues, keyLabel } from "./key-style.ts";
-import { type Item, type Look, lookOf } from "./log-items.ts";
+import { type Look, lookOf } from "./log-items.ts";
+import type { Cell } from "./partition-layout.ts";
+
+const GAP_LABEL_MIN_PX = 80;
 
 const ICONS = new Map<Look, typeof Check>([
   ["commit", Check],
@@ -31,11 +34,10 @@ export function LogCell({ look, hue, label = "" }: { look: Look; hue?: number | 
 }
 
 /** An item's shape, in its key's colour and with its label. */
-export function ItemCell({ item, hues }: { item: Item; hues: KeyHues }) {
+export function ItemCell({ cell: { item, width }, hues }: { cell: Cell; hues: KeyHues }) {
   const hash = item.kind === "record" ? item.record.key_hash : null;
-  const count = item.to - item.from;
-  // A shorter gap has no room for a word, and a bare number would look like an offset.
-  const gapLabel = count >= 3 ? `${formatCompact(count)} removed` : "";
+  // A narrower gap has no room for a word, and a bare number would look like an offset.
+  const gapLabel = width >= GAP_LABEL_MIN_PX ? `${formatCompact(item.to - item.from)} removed` : "";
   return (
     <LogCell
       look={lookOf(item)}

@@ -24,6 +24,9 @@ import type { Requested } from "./use-snapshot.ts";
 /** The picture stands still for this long after the user points at a record, so that it can be clicked. */
 const STILL_MS = 1_500;
 
+/** The buttons that trace a record, and those that break a broker. */
+export type Control = "trace" | "break";
+
 interface Props {
   topic: string;
   minIsr: number;
@@ -39,8 +42,7 @@ interface Props {
   /** The offset of the record that the user has just written. */
   written: number | null;
   practice: PracticeNames | undefined;
-  /** The picture has no buttons that trace a record or break a broker. */
-  isPassive: boolean;
+  controls: readonly Control[];
   title: ReactNode;
   onAnchor: (anchor: Anchor) => void;
   onKey: (keyHash: number | null) => void;
@@ -50,7 +52,7 @@ interface Props {
 
 /** One partition: a row for each replica's log and for each reader, on one offset axis. */
 export function PartitionPicture(props: Props) {
-  const { topic, hues, isPassive, onAnchor, onKey } = props;
+  const { topic, hues, controls, onAnchor, onKey } = props;
   const { trackPx } = use(GeometryContext);
   const { pointed, isStill, point } = usePointed();
   // A move must not wait for the picture to thaw, and the picture of an earlier page does not move anyway.
@@ -103,7 +105,7 @@ export function PartitionPicture(props: Props) {
         <PictureButtons
           {...{ partition, axis, isTracing, onAnchor }}
           anchor={props.anchor}
-          onTrace={isPassive ? null : toggleTrace}
+          onTrace={controls.includes("trace") ? toggleTrace : null}
         />
       </div>
       <div className="live-value">
@@ -114,7 +116,7 @@ export function PartitionPicture(props: Props) {
             <ReplicaRow
               key={broker}
               {...{ logs, layout, axis, hues, watermarkX }}
-              controls={isPassive ? null : <BrokerMenu broker={broker} />}
+              controls={controls.includes("break") && <BrokerMenu broker={broker} />}
             >
               {layout.cells.length > 0 && (
                 <RecordCells

@@ -11,7 +11,7 @@ import { LATEST, parseAnchors, withAnchor } from "./anchor.ts";
 import { COLUMN_PX } from "./axis.ts";
 import { KeyHues } from "./key-style.ts";
 import { LogLegend } from "./log-legend.tsx";
-import { PartitionPicture } from "./partition-picture.tsx";
+import { type Control, PartitionPicture } from "./partition-picture.tsx";
 import { GeometryContext, geometryOf } from "./picture-row.tsx";
 import type { PracticeNames } from "./reader-rows.tsx";
 import { useSnapshot } from "./use-snapshot.ts";
@@ -28,12 +28,11 @@ interface Props {
   practice?: PracticeNames;
   /** The record that the user has just written. */
   written?: { readonly partition: number; readonly offset: number } | null;
-  /** The pictures have no buttons that trace a record or break a broker. */
-  isPassive?: boolean;
+  controls: readonly Control[];
 }
 
 /** The pictures of some partitions of a topic, all drawn from one snapshot. */
-export function PartitionPictures({ topic, partitions, titleOf, practice, written, isPassive = false }: Props) {
+export function PartitionPictures({ topic, partitions, titleOf, practice, written, controls }: Props) {
   const [search, change] = useViewState();
   const box = useRef<HTMLDivElement>(null);
   const geometry = geometryOf(useWidth(box, 0));
@@ -64,7 +63,7 @@ export function PartitionPictures({ topic, partitions, titleOf, practice, writte
             return (
               <PartitionPicture
                 key={partition}
-                {...{ topic, logs, requested, hues, keyHash, practice, isPassive }}
+                {...{ topic, logs, requested, hues, keyHash, practice, controls }}
                 minIsr={snapshot.reply.min_isr}
                 title={titleOf?.(partition) ?? `Partition ${partition}`}
                 anchor={anchors.get(partition) ?? LATEST}

@@ -104,6 +104,7 @@ export function PartitionView({ topic }: { topic: TopicFields }) {
                 topic={name}
                 partitions={expanded}
                 titleOf={titleOf}
+                controls={["trace", "break"]}
                 practice={practice.names}
                 written={practice.written}
               />

@@ -117,7 +117,7 @@ export function RecordCells({ label, cells, hues, pointed, marked, keyHash, isOp
                 keyHash !== null && item.kind === "record" && item.record.key_hash !== keyHash && "log-faded",
               )}
             >
-              <ItemCell item={item} hues={hues} />
+              <ItemCell cell={cell} hues={hues} />
             </div>
           );
         })}

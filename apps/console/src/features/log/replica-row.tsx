@@ -200,7 +200,7 @@ function DiscardedRow({ discarded, cells, axis, hues, watermarkX, testId }: Disc
         <span className="log-diverged" style={{ left: x, width }} />
         {inWindow.map((cell) => (
           <span key={cell.from} className="log-item" style={{ left: positionOf(axis, cell.from), width: cell.width }}>
-            <ItemCell item={cell.item} hues={hues} />
+            <ItemCell cell={cell} hues={hues} />
           </span>
         ))}
         <span className="log-strike" style={{ left: x, width }} />

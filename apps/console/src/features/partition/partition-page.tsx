@@ -49,7 +49,12 @@ export function PartitionPage() {
           {!isHistorical && (
             <Panel flush className="px-4 lg:col-span-2">
               <h2 className="sr-only">Replicas and readers</h2>
-              <PartitionPictures key={`${topic}/${partition}`} topic={topic} partitions={[partition]} />
+              <PartitionPictures
+                key={`${topic}/${partition}`}
+                topic={topic}
+                partitions={[partition]}
+                controls={["break"]}
+              />
             </Panel>
           )}
           <div className="flex min-w-0 flex-col gap-4">

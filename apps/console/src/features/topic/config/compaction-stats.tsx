@@ -45,8 +45,8 @@ function Stats({ compaction }: { compaction: Compaction }) {
       </dl>
       {last_run_ms === null && compaction.clean_bytes + compaction.dirty_bytes === 0 && (
         <p data-testid="compaction-newest" className="mt-2 text-sm text-ink-3">
-          All data is in the active segment, which is never compacted. The segment rolls with the first record after
-          segment.bytes or segment.ms is reached.
+          All data is in the active segment, which only Compact now reaches. Otherwise it is compacted after it rolls,
+          with the first record after segment.bytes or segment.ms is reached.
         </p>
       )}
       {uncleanable > 0 && (
