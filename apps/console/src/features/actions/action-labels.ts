@@ -7,6 +7,7 @@ export const actionLabels: ReadonlyMap<string, string> = new Map([
   ["delete-topics", "Topics deleted"],
   ["create-partitions", "Partitions added"],
   ["delete-records", "Records deleted"],
+  ["compact-topic", "Topic compacted"],
   ["accept-loss", "Data loss accepted"],
   ["dismiss-loss", "Data loss dismissed"],
   ["alter-configs", "Configs changed"],
