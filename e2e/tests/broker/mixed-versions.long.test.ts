@@ -13,6 +13,7 @@ import { createTopic, describeTopic } from "../../fixtures/cluster/topics.ts";
 import { vitrineEntry } from "../../fixtures/cluster/vitrine-entry.ts";
 import { describeWith } from "../../fixtures/system/prerequisite.ts";
 import { CompactedTopic, EAGER_CLEANER, EAGER_TOPIC } from "../../fixtures/workloads/compacted-topic.ts";
+import { itemsOf, untilLogs } from "../../fixtures/workloads/replica-logs.ts";
 import { freePorts } from "../../fixtures/system/free-ports.ts";
 
 const REPLICAS = { "led-by-new": [2, 3, 1], "led-by-old": [3, 2, 1] };
@@ -74,7 +75,19 @@ async function stoppedCluster(entry: string, secure = false) {
     }
   };
   const open = (name: keyof typeof REPLICAS) => new CompactedTopic(name, served, cluster.bootstrapServers);
-  return { start, stop, startServer, startGateway, nodes, dataDir, json, untilPreferred, open, ready: cluster.ready };
+  return {
+    start,
+    stop,
+    startServer,
+    startGateway,
+    nodes,
+    dataDir,
+    json,
+    served,
+    untilPreferred,
+    open,
+    ready: cluster.ready,
+  };
 }
 
 describeWith(earlierRelease("0.3.0"), "release 0.3.0", ({ entry: earlier }) => {
@@ -90,6 +103,23 @@ describeWith(earlierRelease("0.3.0"), "release 0.3.0", ({ entry: earlier }) => {
       for (const key of "abcd") expect(await create(topic, key)).toMatchObject({ status: 501, leader: 3 });
       expect(await json(`/topics/${topic}/records`)).toMatchObject({ records: [] });
     }
+  });
+
+  test("replica logs show what the Kafka protocol tells about an old broker", { timeout: 600_000 }, async () => {
+    const { start, stop, untilPreferred, served } = await stoppedCluster(earlier);
+    for (const id of [1, 2, 3]) start(id, id === 3 ? earlier : await vitrineEntry());
+    await untilPreferred();
+    const rowsOf = async (topic: string) => {
+      await served.fetch(`/topics/${topic}/values?key=k`, { method: "POST", body: "1" });
+      const { replicas } = await untilLogs(served, topic, ({ high_watermark }) => high_watermark === 1);
+      return replicas.map((row) => `${row.broker} ${row.source} ${row.log_end} ${itemsOf(row)?.join() ?? "unknown"}`);
+    };
+    expect(await rowsOf("led-by-new")).toEqual(["2 replica 1 0 k", "3 leader 1 unknown", "1 replica 1 0 k"]);
+    expect(await rowsOf("led-by-old")).toEqual(["3 replica 1 0 k", "2 replica 1 0 k", "1 replica 1 0 k"]);
+    await stop(3);
+    await untilLogs(served, "led-by-new", ({ replicas }) => replicas[1]!.source === "none");
+    start(3, await vitrineEntry());
+    await untilLogs(served, "led-by-new", ({ replicas }) => replicas[1]!.source === "replica");
   });
 
   test("PG2 it leads and follows beside upgraded nodes, and is then upgraded", { timeout: 600_000 }, async () => {

@@ -16,6 +16,7 @@ import { LiveClient } from "../../fixtures/http/live-client.ts";
 import { describeWith } from "../../fixtures/system/prerequisite.ts";
 import { createTopic, describeTopic, json, produce } from "../../fixtures/cluster/topics.ts";
 import { testDataFlow } from "../../fixtures/workloads/data-flow.ts";
+import { checkTransactions, untilLogs } from "../../fixtures/workloads/replica-logs.ts";
 import { findAnomalies, readAll, WriteLoad } from "../../fixtures/workloads/write-load.ts";
 import { queueContract } from "../queues/contract/jobs.ts";
 import { KAFKA_QUEUE_SETTINGS, kafkaLimits } from "../queues/contract/kafka-limits.ts";
@@ -89,6 +90,15 @@ describeWith(kafkaJars(), "attached to Apache Kafka", (jars) => {
 
   describe("browsers", () => {
     browsersOnKafka(() => kafka.bootstrapServers);
+  });
+
+  test("replica logs have the leader's outline, and the followers' log ends", async () => {
+    const { logs, open } = await checkTransactions(attached, kafka.bootstrapServers, "replica-logs", 3);
+    expect(logs).toMatchObject({ readers: null, replicas: [{ writers: null }, { writers: null }, { writers: null }] });
+    const follower = { source: "leader", in_sync: true, log_end: 6, outline: null, acts_as_leader: false };
+    expect(logs.replicas.filter(({ broker }) => broker !== logs.leader)).toMatchObject([follower, follower]);
+    await open.commit();
+    await untilLogs(attached, "replica-logs", ({ last_stable_offset }) => last_stable_offset === 7);
   });
 
   test("attaching without credentials fails with the reason", async () => {

@@ -1,5 +1,5 @@
 /** GET /topics/{topic}/replica-logs, compared with each replica's files and with what the test has written. */
-import type { PartitionLogs } from "@vitrine/api";
+import type { PartitionLogs, ReplicaLog } from "@vitrine/api";
 import { readRecords } from "@vitrine/protocol";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { type RunningCluster, type Served, startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
@@ -125,6 +125,16 @@ describe("three brokers", () => {
     await untilLogs(cluster, "ledger", allHave(TRANSACTION_ITEMS));
     await open.commit();
     await untilLogs(cluster, "ledger", allHave([...TRANSACTION_ITEMS.with(4, "4 c committed"), "6 commit"]));
+  });
+
+  test("compaction leaves gaps in the outlines", async () => {
+    await createTopic(cluster, "compacted", { config: { "cleanup.policy": "compact" } });
+    await write(cluster, "compacted", "abacb");
+    await expectKeys(cluster, "compacted", ["abacb", "abacb", "abacb"]);
+    expect((await cluster.fetch("/topics/compacted/compact", { method: "POST" })).status).toBe(200);
+    const isCompacted = (replica: ReplicaLog) => itemsOf(replica)?.join() === "2 a,3 c,4 b";
+    const logs = await untilLogs(cluster, "compacted", ({ replicas }) => replicas.every(isCompacted));
+    for (const { outline } of logs.replicas) expect(outline).toMatchObject({ from: 0, to: 5 });
   });
 
   test("writers and readers are listed by name, and a group's member is not among the readers", async () => {

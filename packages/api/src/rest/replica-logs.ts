@@ -19,8 +19,14 @@ export const LogOutline = Type.Object(
 );
 export type LogOutline = Static<typeof LogOutline>;
 
+const CLIENT_NAME = {
+  description:
+    "a Kafka client's id. For HTTP, the user, or else the page's origin or the product in the User-Agent. Empty " +
+    "without DESCRIBE on the cluster",
+};
+
 export const PartitionWriter = Type.Object({
-  client_id: Type.String(),
+  client_id: Type.String(CLIENT_NAME),
   acks: literals(["0", "1", "all"]),
   last_offset: Type.Integer({ ...OffsetSchema, description: "of the last record that it appended to this replica" }),
   age_ms: Type.Integer({ description: "the time since that write" }),
@@ -73,7 +79,7 @@ export const PartitionGroup = Type.Object({
 export type PartitionGroup = Static<typeof PartitionGroup>;
 
 export const GrouplessReader = Type.Object({
-  client_id: Type.String(),
+  client_id: Type.String(CLIENT_NAME),
   position: Type.Integer({ ...OffsetSchema, description: "the offset of its latest fetch" }),
   lag: Nullable(Type.Integer({ description: "offsets from the position to this snapshot's high watermark" })),
 });
