@@ -18,7 +18,7 @@ async function addOpenApi(app: FastifyInstance, context: HttpContext): Promise<v
         title: "Vitrine",
         version: context.version,
         description:
-          "Apache Kafka's semantics over HTTP. Every path is also served without /v1. Errors are problem documents (RFC 9457) with Kafka's code, `retriable` and `side_effects`. Streams (SSE, NDJSON) carry the frames of /asyncapi.json.",
+          "Apache Kafka's semantics over HTTP. Every path is also served without /v1. Permissions apply on a secured cluster. Errors are problem documents (RFC 9457) with Kafka's code, `retriable` and `side_effects`. Streams (SSE, NDJSON) carry the frames of /asyncapi.json.",
         license: { name: "Apache-2.0", identifier: "Apache-2.0" },
       },
       servers: [{ url: context.pathPrefix || "/" }],

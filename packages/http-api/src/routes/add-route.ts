@@ -32,7 +32,7 @@ export function addRoute<Params extends TSchema, Query extends TSchema>(
   const forPages = PAGE_TOKEN_ROUTES.api.has(name)
     ? ` Page tokens are accepted. They ${forKeys} have keys or a subject.`
     : "";
-  const needs = `Permission on a secured cluster: ${permissionText(permission)}.${forPages}`;
+  const needs = `Permission: ${permissionText(permission)}.${forPages}`;
   const description = schema.description === undefined ? needs : `${schema.description}\n\n${needs}`;
   routes.route<{ Params: Static<Params>; Querystring: Static<Query> }>({
     ...options,
