@@ -47,7 +47,7 @@ export function ReaderRows({ practice, ...shared }: Props) {
     .toSorted((a, b) => a.client_id.localeCompare(b.client_id))
     .map(({ client_id: client, position, lag }, at) => (
       <CursorRow key={`client ${at}`} {...shared} {...{ position, lag }} testId={`log-reader-${client}`} icon={Eye}>
-        <span className="truncate font-medium">{client}</span>
+        <span className="truncate font-medium">{client || "A client"}</span>
         <span className="shrink-0 text-ink-3">no group</span>
       </CursorRow>
     ));

@@ -156,16 +156,21 @@ function Writers({ writers }: { writers: readonly PartitionWriter[] }) {
   return (
     <span
       data-testid="log-writers"
-      title={writers.map(({ client_id, acks }) => `Producer ${client_id} writes with acks=${acks}`).join("\n")}
+      title={writers.map(({ client_id, acks }) => `${producerName(client_id)} writes with acks=${acks}`).join("\n")}
       className="flex min-w-0 items-center gap-1 text-accent"
     >
       <ArrowLeft aria-hidden size={13} strokeWidth={2.5} className="shrink-0" />
       <span className="truncate font-medium">
-        {names.length === 1 ? `Producer ${names[0]}` : `${names.length} producers`}
+        {names.length === 1 ? producerName(names[0]!) : `${names.length} producers`}
       </span>
       <span className="shrink-0">acks={levels.join(", ")}</span>
     </span>
   );
+}
+
+/** The server withholds client ids from a user without DESCRIBE on the cluster. */
+function producerName(clientId: string): string {
+  return `Producer ${clientId}`.trim();
 }
 
 /** The diverged cells that this row drew last. Once they are discarded, no broker can describe them any more. */
