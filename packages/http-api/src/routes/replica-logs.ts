@@ -24,7 +24,7 @@ import type { RouteList } from "./route-list.ts";
 import { replies, TopicParams } from "./schemas.ts";
 
 /** How long a broker may take before it counts as silent. An attached cluster may be far away. */
-const PATIENCE_MS = { own: 1_000, attached: 3_000 };
+const RESPONSE_TIMEOUT_MS = { own: 1_000, attached: 3_000 };
 
 export function replicaLogRoutes(routes: RouteList, { ownReplicas, live }: RouteOptions): void {
   let silentBrokers: SilentBrokers | undefined;
@@ -50,7 +50,9 @@ export function replicaLogRoutes(routes: RouteList, { ownReplicas, live }: Route
       // The merge relies on these being read before the logs.
       const groups = live ? request.live.groupsOf(topic.name) : [];
       const subscribers = ownReplicas ? [] : subscribersOf(context, topic.topicId, query);
-      const silent = (silentBrokers ??= new SilentBrokers(engine.isAttached ? PATIENCE_MS.attached : PATIENCE_MS.own));
+      const silent = (silentBrokers ??= new SilentBrokers(
+        engine.isAttached ? RESPONSE_TIMEOUT_MS.attached : RESPONSE_TIMEOUT_MS.own,
+      ));
       const reports = new Map<NodeId, BrokerReport>();
       const requests = brokersToAsk(context, topic, partitions).map(async (broker) => {
         const report = await silent.ask(broker.id, async () => {
@@ -107,7 +109,7 @@ function subscribersOf({ engine, tails }: RequestContext, topicId: Uuid, { parti
   return topic ? tails.all.subscribers.positions(topic.name, partitions, CONSUMERS_LISTED_MAX) : [];
 }
 
-/** The brokers with a replica, and this one for its subscribers. Nobody waits for a broker that is known to be down. */
+/** The brokers with a replica, and this one for its subscribers. A broker that is known to be frozen is left out. */
 function brokersToAsk({ engine, processControl }: RequestContext, topic: TopicInfo, partitions: readonly number[]) {
   const hosts = new Set(partitions.flatMap((partition) => topic.partitions[partition]!.replicas));
   for (const { id, state } of processControl?.rows() ?? []) if (state === "frozen") hosts.delete(id);

@@ -1,7 +1,7 @@
 /**
- * Keeps a broker that does not respond from slowing every snapshot. A frozen process accepts connections and answers
+ * Keeps a broker that does not respond from slowing every snapshot. A frozen process accepts connections and sends
  * nothing, which at first looks like being busy. So a broker gets a generous time once. After it has missed that, it
- * has one request at a time, for which nobody waits long, until it responds again.
+ * has one request at a time, for which no snapshot waits long, until it responds again.
  */
 import type { NodeId } from "@vitrine/core";
 import { waitAtMost } from "../wait-at-most.ts";
@@ -10,15 +10,15 @@ import { waitAtMost } from "../wait-at-most.ts";
 const PROBE_WAIT_MS = 100;
 
 export class SilentBrokers {
-  readonly #patienceMs: number;
-  /** The number of each silent broker's unfinished requests that nobody waits for any more, or its probe. */
+  readonly #timeoutMs: number;
+  /** The number of each silent broker's unfinished requests that no snapshot waits for any more, or its probe. */
   readonly #silent = new Map<NodeId, { pending: number }>();
 
-  constructor(patienceMs: number) {
-    this.#patienceMs = patienceMs;
+  constructor(timeoutMs: number) {
+    this.#timeoutMs = timeoutMs;
   }
 
-  /** Null if the broker is silent. `request` must end by itself, with null if it gets no response. */
+  /** Null if the broker is silent. `request` must time out, and resolve with null if it gets no response. */
   async ask<Report>(broker: NodeId, request: () => Promise<Report | null>): Promise<Report | null> {
     const silent = this.#silent.get(broker);
     if (silent && silent.pending > 0) return null;
@@ -27,7 +27,7 @@ export class SilentBrokers {
       return { report };
     });
     if (silent) this.#track(broker, finished);
-    const outcome = await waitAtMost(silent ? PROBE_WAIT_MS : this.#patienceMs, finished);
+    const outcome = await waitAtMost(silent ? PROBE_WAIT_MS : this.#timeoutMs, finished);
     if (outcome === null && !silent) this.#track(broker, finished);
     return outcome?.report ?? null;
   }
