@@ -109,3 +109,21 @@ test.each(["drop", "ignore-tags"] as const)(
     expect(recorded()).toMatchObject([{ fromOffset: 2, toOffset: 5, acknowledged: 3 }]);
   },
 );
+
+test("DW5 a discard is reported only once its truncation is on disk", () => {
+  const { cluster, recorded } = afterFailover(1);
+  cluster.restart(LEADER);
+  const { disk } = cluster.nodes.get(LEADER)!.store;
+  const write = disk.write.bind(disk);
+  const held: Parameters<typeof write>[0][] = [];
+  disk.write = (batch) => {
+    if (held.length > 0 || batch.ops.some(({ type }) => type === "leader-writes")) held.push(batch);
+    else write(batch);
+  };
+  cluster.until(() => held.length > 0, "the truncation");
+  cluster.pass(500);
+  expect(recorded()).toEqual([]);
+  disk.write = write;
+  for (const batch of held) write(batch);
+  cluster.until(() => recorded().length > 0, "the report");
+});
