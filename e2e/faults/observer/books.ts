@@ -71,13 +71,29 @@ export class GroupBook {
 
 type LogEnds = ReadonlyMap<TopicBook, readonly number[]>;
 
-/** A broker was killed or stopped. By `toMs`, a Kafka client had seen its partitions' new leaders. */
+/** A broker was killed, stopped or isolated. By `toMs`, a Kafka client had seen its partitions' new leaders. */
 export interface Departure extends Period {
   readonly broker: number;
-  readonly action: "kill" | "stop";
+  readonly action: "kill" | "stop" | "isolate";
   readonly leaders: number;
   /** The log ends at both times. Its own replicas end between them. */
   readonly ends: readonly [LogEnds, LogEnds];
+}
+
+/** A broker is cut off from the other nodes, and still accepts writes to the partitions that it led. */
+export interface Isolation {
+  readonly broker: number;
+  /** Those from before the isolation, which it still believes. */
+  readonly placements: ReadonlyMap<TopicBook, readonly Placement[]>;
+  readonly topic: TopicBook;
+  readonly partition: number;
+  /** It has acknowledged these, and no other broker has them. */
+  readonly records: BookedRecord[];
+}
+
+/** The records of an isolation, which began at `offset`, were truncated in this period. */
+export interface Discard extends Period, Omit<Isolation, "placements"> {
+  readonly offset: number;
 }
 
 export class Books {
@@ -102,7 +118,14 @@ export class Books {
   };
   internalTopics: ReadonlyMap<string, readonly Placement[]> = new Map();
   brokers = [1, 2, 3];
+  /** Is killed, stopped or isolated. */
   downBroker: number | null = null;
+  isolation: Isolation | null = null;
+  discard: Discard | null = null;
+  /** The writes of the Kafka producer, which uses acks=1. All other writes use HTTP and acks=all. */
+  readonly kafkaWrites: (Period & { readonly topic: TopicBook; readonly partition: number })[] = [];
+  /** These records were written while a fault or an operation was under way. */
+  readonly writtenDuringSteps = new Set<BookedRecord>();
   lastDeparture: Departure | null = null;
   outage: Period | null = null;
 

@@ -20,9 +20,11 @@ const RATE_WINDOW_MIN_SECONDS = 1;
 const payloadBytes = (records: readonly BookedRecord[]) =>
   sum(records.map(({ key, value }) => key.length + value.length));
 
-function recentRecords(topics: readonly TopicBook[], partition?: number): BookedRecord[] {
+export const isRecent = ({ toMs }: Period) => toMs > Date.now() - RATE_MEMORY_MS;
+
+export function recentRecords(topics: readonly TopicBook[], partition?: number): BookedRecord[] {
   return topics
-    .flatMap(({ writes }) => writes.filter(({ toMs }) => toMs > Date.now() - RATE_MEMORY_MS))
+    .flatMap(({ writes }) => writes.filter(isRecent))
     .flatMap(({ records }) => records.filter((record) => record.partition === (partition ?? record.partition)));
 }
 
@@ -70,9 +72,18 @@ export function coordinatorOf({ internalTopics }: Books, { name }: GroupBook) {
   return { partition, broker: placements[partition]!.leader };
 }
 
+const DEPARTURES = {
+  kill: { state: "down", event: "went down" },
+  stop: { state: "stopped", event: "stopped" },
+  isolate: { state: "isolated", event: "was isolated" },
+} as const;
+
+export const stateOf = ({ downBroker, lastDeparture }: Books, broker: number) =>
+  broker === downBroker ? DEPARTURES[lastDeparture!.action].state : "online";
+
 /** The duration is left out if the gateway learned of the moves before the failure. */
 export function failover({ broker, action, leaders, fromMs, toMs }: Departure): Claim {
-  const event = says`Broker ${broker} ${action === "kill" ? "went down" : "stopped"}:`;
+  const event = says`Broker ${broker} ${DEPARTURES[action].event}:`;
   const took = either("", says` in about ${duration(0, toMs - fromMs)}`);
   return says`${event} ${count(leaders, "leader")} moved${took}`;
 }

@@ -20,12 +20,14 @@ import {
   fadingByteRate,
   fadingRate,
   failover,
+  isRecent,
   lastWrite,
   oldestUnread,
   oldestWaitingJob,
   sizeOf,
+  stateOf,
 } from "./figures.ts";
-import { HOUR_MS, WRITER } from "./workload.ts";
+import { HOUR_MS, KAFKA_WRITER, WRITER } from "./workload.ts";
 
 /** A time after the next midnight has its date. */
 const CLOCK_TIME = /(?:\d\d-\d\d )?[\d:]{8}/;
@@ -46,7 +48,7 @@ export function overview(books: Books): Claim[] {
     ...(downBroker === null
       ? [maybe(allBehind)]
       : [says`${behind} under-replicated`, failover(lastDeparture!), allBehind]),
-    says`Producers ${WRITER} (HTTP) ${fadingRate(topics)} records/s Topics`,
+    producers(books),
     ...topics.map((topic) => says`${topic.name} ${fadingRate([topic])}/s ISR ${inSync(topic)}/3`),
     ...brokers.map((id) => brokerCard(books, id)),
     says`emails lag ${openJobs}`,
@@ -59,6 +61,13 @@ export function overview(books: Books): Claim[] {
     // Only the consumer of the orders and the queue's worker read. The console's own reads do not count.
     says`Records per second in ${fadingRate(topics)} out ${fadingRate([books.orders, emails])}`,
   ];
+}
+
+/** The Kafka producer is listed for a while after its last write. */
+function producers({ topics, kafkaWrites }: Books): Claim {
+  const rate = between(0, kafkaWrites.filter(isRecent).length);
+  const kafka = kafkaWrites.length === 0 ? "" : either("", says` ${KAFKA_WRITER} ${rate} records/s`);
+  return says`Producers${kafka} ${WRITER} (HTTP) ${fadingRate(topics)} records/s${kafka} Topics`;
 }
 
 function heading({ topics, placements, internalTopics, internalPlacements, brokers }: Books): Claim[] {
@@ -98,9 +107,6 @@ function leadersAway(placements: readonly Placement[]): Claim[] {
       : says`${preferred.length} partitions are not led by the preferred leader.`,
   ];
 }
-
-const stateOf = ({ downBroker, lastDeparture }: Books, broker: number) =>
-  broker !== downBroker ? "online" : lastDeparture!.action === "kill" ? "down" : "stopped";
 
 const roleOf = ({ leader, isr }: Placement, broker: number) =>
   broker === leader ? "Leader" : isr.includes(broker) ? "In sync" : "Offline";
@@ -175,8 +181,9 @@ export function topicList(books: Books): Claim[] {
 }
 
 /** A topic's page, apart from its partitions. */
-function topicPage(books: Books, topic: TopicBook): Claim[] {
+export function topicPage(books: Books, topic: TopicBook): Claim[] {
   const reader = books.groups.find((group) => group.topic === topic)?.name ?? "emails";
+  const kafkaWriter = books.kafkaWrites.some((one) => one.topic === topic) ? either("", says` ${KAFKA_WRITER}`) : "";
   const compaction = says`Dirty ratio 0 % Last compaction ${ago({ ...lastWrite(topic), toMs: Date.now() })}
     Space reclaimed ${bytes(1, topic.offsets * 30)}`;
   return [
@@ -184,9 +191,8 @@ function topicPage(books: Books, topic: TopicBook): Claim[] {
       Size ${sizeOf(books, topic)} Records / s ${fadingRate([topic])} Bytes in ${fadingByteRate(topic)}
       Last written ${ago(lastWrite(topic))}`,
     ...(topic === books.profiles ? [compaction] : []),
-    says`Upstream ${WRITER} (HTTP) Downstream ${reader} Show data flow`,
+    says`Upstream ${WRITER} (HTTP)${kafkaWriter} Downstream ${reader} Show data flow`,
     says`acks 0 1 all Write one`,
-    says`so it survives the leader's failure.`,
     ...leadersAway(topic.placements),
   ];
 }

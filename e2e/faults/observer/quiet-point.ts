@@ -16,6 +16,7 @@ import {
   topicList,
   topicTable,
 } from "./pages.ts";
+import { comparePictures } from "./pictures.ts";
 import { expectTrue, goTo, readText } from "./screen.ts";
 import type { Workload } from "./workload.ts";
 
@@ -26,12 +27,12 @@ export async function compareWithBooks(ui: Console, workload: Workload): Promise
   const pages: readonly (readonly [path: string, claims: (books: Books) => Claim[]])[] = [
     [MAP_PATH, liveMap],
     ["/topics", topicList],
-    [`/topics/${topic.name}?as=table`, () => topicTable(books, topic)],
     ["/queues", queueList],
     ["/queues/emails", queuePage],
     ["/groups", groupList],
     ["", overview],
     [`/groups/${group.name}`, () => groupPage(books, group)],
+    [`/topics/${topic.name}?as=table`, () => topicTable(books, topic)],
   ];
   for (const [path, claims] of pages) {
     await goTo(ui, path);
@@ -41,6 +42,11 @@ export async function compareWithBooks(ui: Console, workload: Workload): Promise
       () => claims(books),
     );
   }
+  await comparePictures(ui, books, topic);
+  const starts = topic.logs.map((log) => workload.between(0, log.length - 1));
+  await comparePictures(ui, books, topic, { starts });
+  if (workload.length === "long")
+    for (const other of books.topics.filter((one) => one !== topic)) await comparePictures(ui, books, other);
   await goTo(ui, MAP_PATH);
 
   const { run } = await commandLine(() => ({}));

@@ -3,13 +3,15 @@ import { test as base, type Console } from "../../fixtures/browser/browser-clust
 import { startCluster } from "../../fixtures/cluster/cluster.ts";
 import { demo, failingQueue, searches, steadyTransactions } from "./activities.ts";
 import { brokerFailure, drain, outage, workAndCompare } from "./disruptions.ts";
+import { isolate } from "./isolation.ts";
 import { MAP_PATH } from "./pages.ts";
 import { goTo } from "./screen.ts";
-import { Workload } from "./workload.ts";
+import { type RoundLength, Workload } from "./workload.ts";
 
 const STEPS = {
   kill: (ui: Console, workload: Workload) => brokerFailure(ui, workload, "kill"),
   stop: (ui: Console, workload: Workload) => brokerFailure(ui, workload, "stop"),
+  isolate,
   outage,
   drain,
   demo,
@@ -34,9 +36,9 @@ export const test = base.extend({
   contextOptions: { reducedMotion: "reduce" },
 });
 
-export async function runRound(ui: Console, seed: number, steps: readonly Step[]): Promise<void> {
+export async function runRound(ui: Console, seed: number, length: RoundLength, steps: readonly Step[]): Promise<void> {
   test.slow();
-  await using workload = new Workload(ui.cluster, seed);
+  await using workload = new Workload(ui.cluster, seed, length);
   await workload.start();
   await ui.open(MAP_PATH);
   await workload.settle();

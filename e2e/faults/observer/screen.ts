@@ -24,6 +24,8 @@ export async function goTo({ page, root }: Console, path: string): Promise<void>
   await page.evaluate(`history.pushState({}, "", ${JSON.stringify(root + path)})`);
 }
 
+export const POLL_INTERVALS_MS = [150, 150, 300, 500];
+
 /** Waits until one reading of a text agrees with all claims. */
 export async function expectTrue(
   what: string,
@@ -31,5 +33,5 @@ export async function expectTrue(
   claims: () => readonly Claim[],
 ): Promise<void> {
   const compare = async () => discrepancies(await read(), claims());
-  await expect.poll(compare, { message: what, intervals: [150, 150, 300, 500] }).toEqual([]);
+  await expect.poll(compare, { message: what, intervals: POLL_INTERVALS_MS }).toEqual([]);
 }

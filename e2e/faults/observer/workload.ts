@@ -10,28 +10,28 @@ import { callJson } from "../../fixtures/http/json-call.ts";
 import { type BookedRecord, Books, type Placement, timed, type TopicBook } from "./books.ts";
 
 export const WRITER = "checkout";
+export const KAFKA_WRITER = "till";
 export const HOUR_MS = 3_600_000;
+
+/** At a quiet point, a long round compares the pictures of every topic, and a short one those of one topic. */
+export type RoundLength = "short" | "long";
 
 export class Workload {
   readonly cluster: RunningCluster;
   readonly books: Books;
+  readonly length: RoundLength;
   readonly #random: Random;
   readonly #kafka: Kafka;
   readonly #consumer: Consumer;
   readonly #consumedKeys = new Set<string>();
   #lastId = 0;
 
-  constructor(cluster: RunningCluster, seed: number) {
+  constructor(cluster: RunningCluster, seed: number, length: RoundLength) {
     this.cluster = cluster;
+    this.length = length;
     this.#random = seededRandom(seed);
     this.books = new Books({ orders: this.between(3, 5), payments: this.between(1, 3) });
-    this.#kafka = new kafkajs.Kafka({
-      clientId: "observer",
-      brokers: cluster.bootstrapServers.split(","),
-      logLevel: kafkajs.logLevel.NOTHING,
-      connectionTimeout: 10_000,
-      retry: { initialRetryTime: 100, maxRetryTime: 500 },
-    });
+    this.#kafka = this.#client("observer");
     this.#consumer = this.#kafka.consumer({
       groupId: this.books.shipping.name,
       sessionTimeout: 6_000,
@@ -39,6 +39,18 @@ export class Workload {
       maxWaitTimeInMs: 500,
       // KafkaJS looks for a new coordinator only after its retries, when it restarts the consumer.
       retry: { retries: 2 },
+    });
+  }
+
+  #client(clientId: string): Kafka {
+    const { brokers } = this.cluster.ready;
+    return new kafkajs.Kafka({
+      clientId,
+      // An isolated broker would answer with its outdated metadata.
+      brokers: () => brokers.filter(({ id }) => id !== this.books.isolation?.broker).map(({ kafka }) => kafka),
+      logLevel: kafkajs.logLevel.NOTHING,
+      connectionTimeout: 10_000,
+      retry: { initialRetryTime: 100, maxRetryTime: 500 },
     });
   }
 
@@ -105,13 +117,30 @@ export class Workload {
     if (isTransaction) for (const at of new Set(records.map((one) => one.partition))) topic.logs[at]!.push("marker");
   }
 
+  /** A Kafka producer that never sends a record twice. The caller books each, and says which offset it must get. */
+  async connectWithAcks1() {
+    const createPartitioner = kafkajs.Partitioners.DefaultPartitioner;
+    const producer = this.#client(KAFKA_WRITER).producer({ createPartitioner, retry: { retries: 0 } });
+    await producer.connect();
+    const write = async (topic: TopicBook, record: BookedRecord, offset: number) => {
+      const messages = [{ ...record, value: JSON.stringify(record.value), timestamp: String(record.timestamp) }];
+      const fromMs = Date.now();
+      const [acknowledgement] = await producer.send({ topic: topic.name, acks: 1, messages });
+      expect(acknowledgement).toMatchObject({ errorCode: 0, baseOffset: String(offset) });
+      this.books.kafkaWrites.push({ fromMs, toMs: Date.now(), topic, partition: record.partition });
+    };
+    return { write, [Symbol.asyncDispose]: () => producer.disconnect() };
+  }
+
   /** Writes a record five times a second until the action ends. */
   async whileWriting(topic: TopicBook, action: () => Promise<unknown>): Promise<void> {
     const state = { isDone: false };
     const write = async () => {
       for await (const { isDone } of setInterval(200, state)) {
         if (isDone) return;
-        await this.write(topic, this.records(topic, 1));
+        const records = this.records(topic, 1);
+        this.books.writtenDuringSteps.add(records[0]!);
+        await this.write(topic, records);
       }
     };
     await Promise.all([write(), action().finally(() => (state.isDone = true))]);
@@ -170,7 +199,8 @@ export class Workload {
       return topics.every(({ partitions }) => partitions.every(isSettled)) ? topics : null;
     };
     await waitFor(() => this.withAdmin(read), { what: "the replicas to settle" });
-    await this.cluster.untilMetadataApplied();
+    // An isolated broker never gets the change.
+    if (books.isolation === null) await this.cluster.untilMetadataApplied();
     const topics = await waitFor(() => this.withAdmin(read), { what: "the settled metadata" });
     const byName = new Map(
       topics.map(({ name, partitions }) => [name, partitions.toSorted((a, b) => a.partitionId - b.partitionId)]),

@@ -7,5 +7,5 @@ test.describe.configure({ mode: "parallel" });
 
 for (let seed = first; seed <= last; seed++)
   test(`every figure agrees with the books through all faults and operations, seed ${seed}`, async ({ ui }) => {
-    await runRound(ui, seed, steps);
+    await runRound(ui, seed, "long", steps);
   });
