@@ -1,12 +1,15 @@
-/** Data of release 0.4.0 (log format 4): two brokers after a shutdown or a kill, written by `stored-release.ts`. */
+/** Data of 0.4.0 and 0.5.0 (log format 4): two brokers after a shutdown or a kill, written by `stored-release.ts`. */
+import Database from "better-sqlite3";
 import { expect, test } from "vitest";
 import type { RunningCluster } from "../../fixtures/cluster/cluster.ts";
 import { withStoredCluster } from "../../fixtures/cluster/stored-cluster.ts";
 import { produce, valuesOf } from "../../fixtures/cluster/topics.ts";
 import { eventuallyMatches } from "../../fixtures/http/queue-client.ts";
 import { runSql } from "../../fixtures/http/sql-client.ts";
+import { readStored } from "../../fixtures/storage/data-files.ts";
 import { untilRows } from "../../fixtures/storage/stored-queries.ts";
 import { archivedValue, COUNTS, insertClick, writeOrder } from "../../fixtures/storage/stored-release.ts";
+import { itemsOf, logsOf } from "../../fixtures/workloads/replica-logs.ts";
 
 const numbers = (length: number) => Array.from({ length }, (_, index) => String(index));
 
@@ -29,15 +32,38 @@ async function checkStoredState(cluster: RunningCluster): Promise<void> {
   expect(await valuesOf(cluster, "history")).toEqual(numbers(COUNTS.oldRecords));
 }
 
+async function checkArchive(cluster: RunningCluster): Promise<void> {
+  const expected = [...Array.from({ length: COUNTS.files }, (_, index) => archivedValue(index)), "last"];
+  for (const [offset, value] of expected.entries()) {
+    const stored = await cluster.fetch(`/topics/archive/partitions/0/records/${offset}/value`);
+    expect((await stored.text()) === value, `the value at offset ${offset}`).toBe(true);
+  }
+}
+
 test("packed producers and epochs, arrival times and a windowed query of 0.4.0, stopped", () =>
   withStoredCluster("2027-01-01-stopped", "2027-01-01T18:10:08Z", checkStoredState));
 
 test("the same and packed segments of 0.4.0, killed", () =>
   withStoredCluster("2027-01-01-killed", "2027-01-01T22:24:19Z", async (cluster) => {
     await checkStoredState(cluster);
-    const expected = [...Array.from({ length: COUNTS.files }, (_, index) => archivedValue(index)), "last"];
-    for (const [offset, value] of expected.entries()) {
-      const stored = await cluster.fetch(`/topics/archive/partitions/0/records/${offset}/value`);
-      expect((await stored.text()) === value, `the value at offset ${offset}`).toBe(true);
+    await checkArchive(cluster);
+  }));
+
+test("L138 the same of 0.5.0, killed, whose files have no table of leader writes", () =>
+  withStoredCluster("2027-01-04-killed", "2027-01-04T10:54:57Z", async (cluster) => {
+    await checkStoredState(cluster);
+    await checkArchive(cluster);
+
+    await produce(cluster, "prices", "3", "key=jam");
+    expect(await cluster.json("/topics/prices/compact", { method: "POST" })).toMatchObject({ complete: true });
+    expect(itemsOf((await logsOf(cluster, "prices")).replicas[0]!)).toEqual(["1 tea", "3 jam"]);
+
+    // Without the table, a broker would still run, but could not report what it discards after a restart.
+    const db = new Database(readStored(cluster.dataDir, 1, "orders")!.file, { readonly: true });
+    try {
+      const marked = db.prepare("SELECT topic_name FROM leader_writes JOIN partitions ON id = partition_id").pluck();
+      await expect.poll(() => marked.all()).toContain("orders");
+    } finally {
+      db.close();
     }
   }));
