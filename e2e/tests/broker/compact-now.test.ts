@@ -1,12 +1,11 @@
 /** "Compact now" on real files: through the gateway, a broker's HTTP port and the command, with a broker down. */
 import type { ActionList, CompactReply } from "@vitrine/api";
-import { readRecords } from "@vitrine/protocol";
 import { Kafka, logLevel } from "kafkajs";
 import { expect, onTestFinished, test } from "vitest";
 import { startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
 import { commandLine } from "../../fixtures/cluster/command-line.ts";
 import { createTopic, describeTopic, json, valuesOf } from "../../fixtures/cluster/topics.ts";
-import { readStored } from "../../fixtures/storage/data-files.ts";
+import { storedValues } from "../../fixtures/storage/data-files.ts";
 
 const POST = { method: "POST" };
 
@@ -25,10 +24,7 @@ test("CQ9 CQ11 each replica's files are compacted, across a failover and a resta
     written.push(...values);
     await waitFor(() => consumed.size >= written.length, { what: `the consumer to read ${values.join()}` });
   };
-  const stored = (broker: number) =>
-    readStored(cluster.dataDir, broker, "state")!.batches.flatMap(({ bytes }) =>
-      readRecords(bytes).map(({ value }) => Buffer.from(value!).toString()),
-    );
+  const stored = (broker: number) => storedValues(cluster.dataDir, broker, "state");
   const brokers = cluster.bootstrapServers.split(",");
   const kafka = new Kafka({ brokers, logLevel: logLevel.NOTHING, retry: { retries: 30, maxRetryTime: 300 } });
   const consumer = kafka.consumer({ groupId: "reader", maxWaitTimeInMs: 100 });

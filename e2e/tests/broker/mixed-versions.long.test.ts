@@ -1,94 +1,18 @@
 /** A cluster that release 0.3.0 created is upgraded node by node. Broker 3 is the last. */
 import { hash } from "node:crypto";
-import { mkdirSync, mkdtempSync, rmSync, cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, rmSync, cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ClusterReleases, CreatedApiToken } from "@vitrine/api";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { releaseLines, VERSION } from "@vitrine/core";
-import { startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
-import { type Started, startProgram } from "../../fixtures/cluster/command-line.ts";
+import { waitFor } from "../../fixtures/cluster/cluster.ts";
+import { startProgram } from "../../fixtures/cluster/command-line.ts";
 import { earlierRelease } from "../../fixtures/cluster/earlier-release.ts";
-import { createTopic, describeTopic } from "../../fixtures/cluster/topics.ts";
+import { stoppedCluster } from "../../fixtures/cluster/stopped-cluster.ts";
 import { vitrineEntry } from "../../fixtures/cluster/vitrine-entry.ts";
 import { describeWith } from "../../fixtures/system/prerequisite.ts";
-import { CompactedTopic, EAGER_CLEANER, EAGER_TOPIC } from "../../fixtures/workloads/compacted-topic.ts";
 import { itemsOf, untilLogs } from "../../fixtures/workloads/replica-logs.ts";
 import { freePorts } from "../../fixtures/system/free-ports.ts";
-
-const REPLICAS = { "led-by-new": [2, 3, 1], "led-by-old": [3, 2, 1] };
-
-/** Creates the cluster with `entry`, and leaves its nodes to be started separately. */
-async function stoppedCluster(entry: string, secure = false) {
-  const dataDir = mkdtempSync(join(tmpdir(), "vitrine-mixed-"));
-  const nodes = new Map<number, Started>();
-  const stop = async (id: number) => {
-    nodes.get(id)?.child.kill("SIGTERM");
-    await nodes.get(id)?.finished;
-  };
-  onTestFinished(async ({ task }) => {
-    for (const node of nodes.values()) node.child.kill("SIGKILL");
-    const outputs = await Promise.all(nodes.values().map(({ finished }) => finished));
-    if (task.result?.state === "fail") for (const { stdout, stderr } of outputs) console.error(stdout, stderr);
-    rmSync(dataDir, { recursive: true, force: true, maxRetries: 20 });
-  });
-  await using cluster = await startCluster({ entry, secure, dataDir, env: EAGER_CLEANER, readyTimeoutMs: 180_000 });
-  for (const [name, replicas] of Object.entries(REPLICAS))
-    await createTopic(cluster, name, { assignments: { 0: replicas }, config: EAGER_TOPIC });
-  const start = (id: number, version: string) => {
-    const args = [version, "broker", "--config", join(dataDir, `broker-${id}`, "broker.json")];
-    nodes.set(id, startProgram(process.execPath, args, { env: EAGER_CLEANER }));
-  };
-  /** Starts a gateway or service. Its port takes the place of a node id. */
-  const startServer = async (...args: string[]) => {
-    const port = (await freePorts(1))[0]!;
-    nodes.set(port, startProgram(process.execPath, [...args, "--port", String(port)], { cwd: dataDir }));
-    const address = Object.assign(new URL(cluster.url), { port }).origin;
-    await waitFor(async () => (await fetch(`${address}/readyz`)).status < 500, {
-      what: args.join(" "),
-      timeoutMs: 180_000,
-    });
-    return { port, address };
-  };
-  const startGateway = async (version: string) => {
-    const text = readFileSync(join(dataDir, "broker-1", "broker.json"), "utf8").replaceAll("node-1", "gateway");
-    const { securedSecret } = JSON.parse(readFileSync(join(dataDir, "cluster.json"), "utf8")) as {
-      securedSecret: string;
-    };
-    const [config, secret] = [join(dataDir, "broker-1", "gateway.json"), join(dataDir, "secret")];
-    writeFileSync(config, JSON.stringify({ ...(JSON.parse(text) as object), listeners: undefined }));
-    writeFileSync(secret, securedSecret);
-    return (await startServer(version, "gateway", "--config", config, "--secret-file", secret)).address;
-  };
-  const url = cluster.ready.brokers[0]!.http;
-  const send = (path: string, init?: RequestInit) => fetch(new URL(path, url), init);
-  const json = async <T>(path: string, init?: RequestInit) => (await (await send(path, init)).json()) as T;
-  const served = { url, fetch: send, json };
-  const untilPreferred = async () => {
-    for (const [name, [preferred]] of Object.entries(REPLICAS)) {
-      const isSettled = async () => {
-        await json("/elections", { method: "POST" });
-        const { leader, isr } = (await describeTopic(served, name)).partitions[0]!;
-        return leader === preferred && isr.length === 3;
-      };
-      await waitFor(isSettled, { what: `broker ${preferred} to lead ${name} with a full ISR` });
-    }
-  };
-  const open = (name: keyof typeof REPLICAS) => new CompactedTopic(name, served, cluster.bootstrapServers);
-  return {
-    start,
-    stop,
-    startServer,
-    startGateway,
-    nodes,
-    dataDir,
-    json,
-    served,
-    untilPreferred,
-    open,
-    ready: cluster.ready,
-  };
-}
 
 describeWith(earlierRelease("0.3.0"), "release 0.3.0", ({ entry: earlier }) => {
   test("a conditional write is rejected if it needs an old leader (GW3)", { timeout: 600_000 }, async () => {

@@ -1,0 +1,157 @@
+/** Discarded writes, "compact now" and replica logs beside release 0.5.0, which has none of them. */
+import type { ClusterReply, CompactReply, DiscardEvent, LiveEvent, ProblemList } from "@vitrine/api";
+import { expect, test } from "vitest";
+import { type Served, waitFor } from "../../fixtures/cluster/cluster.ts";
+import { earlierRelease } from "../../fixtures/cluster/earlier-release.ts";
+import { stoppedCluster } from "../../fixtures/cluster/stopped-cluster.ts";
+import { createTopic, describeTopic, produce, valuesOf } from "../../fixtures/cluster/topics.ts";
+import { vitrineEntry } from "../../fixtures/cluster/vitrine-entry.ts";
+import { storedValues } from "../../fixtures/storage/data-files.ts";
+import { describeWith } from "../../fixtures/system/prerequisite.ts";
+import { itemsOf, untilLogs } from "../../fixtures/workloads/replica-logs.ts";
+
+type Cluster = Awaited<ReturnType<typeof stoppedCluster>>;
+
+/** The node that is never upgraded. */
+const OLD = 3;
+
+const controllerOf = async (server: Served) => (await server.json<ClusterReply>("/cluster")).controller;
+
+async function untilInSync(server: Served, topic: string): Promise<void> {
+  const isInSync = async () => {
+    const { leader, isr, replicas } = (await describeTopic(server, topic)).partitions[0]!;
+    return leader > 0 && isr.length === replicas.length && (await server.fetch("/readyz")).ok;
+  };
+  await waitFor(isInSync, { what: `a full ISR of ${topic} at ${server.url}` });
+}
+
+async function restart(cluster: Cluster, id: number, entry: string): Promise<void> {
+  await cluster.stop(id);
+  cluster.start(id, entry);
+  await untilInSync(cluster.servedBy(id), "led-by-old");
+}
+
+/**
+ * Creates a topic, freezes its followers, writes with acks=1, and kills and restarts its leader. Returns the event that
+ * the writer's own books call for. A follower may still receive the first write, as the response to a waiting fetch.
+ */
+async function loseWrites(cluster: Cluster, topic: string, replicas: readonly number[], count: number) {
+  const [leader, ...followers] = replicas as [number, ...number[]];
+  const [server, old] = [cluster.servedBy(leader), cluster.servedBy(OLD)];
+  const signalFollowers = (signal: NodeJS.Signals) => {
+    for (const id of followers) cluster.nodes.get(id)!.child.kill(signal);
+  };
+  await createTopic(server, topic, { assignments: { 0: replicas } });
+  await produce(server, topic, "first");
+
+  const acknowledged = Array.from({ length: count }, (_, index) => `write ${index}`);
+  signalFollowers("SIGSTOP");
+  for (const value of acknowledged) await produce(server, topic, value, "partition=0&acks=1");
+  await cluster.stop(leader, "SIGKILL");
+  signalFollowers("SIGCONT");
+  await waitFor(async () => followers.includes((await describeTopic(old, topic)).partitions[0]!.leader), {
+    what: `a new leader of ${topic}`,
+  });
+  cluster.start(leader, await vitrineEntry());
+  await untilInSync(server, topic);
+
+  await produce(server, topic, "last");
+  const stored = await valuesOf(server, topic);
+  const lost = acknowledged.filter((value) => !stored.includes(value)).length;
+  expect(lost).toBeGreaterThan(count / 2);
+  expect(stored).toEqual(["first", ...acknowledged.slice(0, -lost), "last"]);
+  expect(await (await server.fetch("/metrics")).text()).toContain(`discarded_acknowledged_records_total ${lost}\n`);
+  const offsets = { first_offset: 1 + count - lost, last_offset: count };
+  return { topic, broker: leader, cause: "restart" as const, ...offsets, acknowledged: lost, exact: true };
+}
+
+async function reportsOf(server: Served, topic: string) {
+  const { data } = await server.json<{ data: { e: LiveEvent }[] }>("/cluster/events?limit=1000");
+  const { problems } = await server.json<ProblemList>("/cluster/problems");
+  return {
+    events: data.flatMap(({ e }) => (e.type === "discard" && e.topic === topic ? e : [])),
+    titles: JSON.stringify(problems).match(new RegExp(`Topic ${topic} lost [^:]*`, "g")) ?? [],
+  };
+}
+
+async function untilReported(server: Served, event: Partial<DiscardEvent>): Promise<void> {
+  const title = `Topic ${event.topic} lost ${event.acknowledged} records written with acks=0 or acks=1`;
+  await expect.poll(() => reportsOf(server, event.topic!)).toMatchObject({ events: [event], titles: [title] });
+}
+
+/** `replicas` has the leader first. */
+async function checkCompaction({ served, dataDir }: Cluster, replicas: readonly number[]): Promise<void> {
+  const topic = `state-${replicas[0]}`;
+  await createTopic(served, topic, { assignments: { 0: replicas }, config: { "cleanup.policy": "compact" } });
+  const written = ["a1", "b1", "a2"];
+  for (const value of written) await produce(served, topic, value, `key=${value[0]}`);
+  const reply = await served.json<CompactReply>(`/topics/${topic}/compact`, { method: "POST" });
+  expect(reply).toMatchObject({
+    complete: false,
+    records_removed: 1,
+    notes: [expect.stringMatching(`^Broker ${OLD} .*0\\.5\\.0 or earlier`)],
+    partitions: [
+      { replicas: replicas.map((id) => ({ broker: id, status: id === OLD ? "unsupported" : "compacted" })) },
+    ],
+  });
+  // The request is a tagged DeleteRecords, for which the old broker must not delete anything.
+  for (const id of replicas)
+    await expect.poll(() => storedValues(dataDir, id, topic)).toEqual(id === OLD ? written : ["b1", "a2"]);
+
+  const logs = await untilLogs(served, topic, (it) => it.replicas.every(({ log_end }) => log_end === written.length));
+  // Only the Kafka protocol tells about an old broker: a leader's records, and a follower's log end.
+  const oldRow = replicas[0] === OLD ? "replica 0 a,1 b,2 a" : "leader unknown";
+  expect(logs.replicas.map((row) => `${row.broker} ${row.source} ${itemsOf(row)?.join() ?? "unknown"}`)).toEqual(
+    replicas.map((id) => `${id} ${id === OLD ? oldRow : "replica 1 b,2 a"}`),
+  );
+}
+
+describeWith(earlierRelease("0.5.0"), "release 0.5.0", ({ entry: earlier }) => {
+  test("DW5 M143 discards wait for a new controller, and an old node keeps working", { timeout: 600_000 }, async () => {
+    const current = await vitrineEntry();
+    const cluster = await stoppedCluster(earlier);
+    const { start, stop, served, servedBy, dataDir } = cluster;
+    for (const id of [1, 2, OLD]) start(id, id === 1 ? current : earlier);
+    await cluster.untilPreferred();
+
+    // Only old nodes are left to elect a controller when node 1 is killed. The waiting report outlasts a restart.
+    const waiting = await loseWrites(cluster, "clicks", [1, 2, OLD], 20);
+    await restart(cluster, 1, current);
+    expect([2, OLD]).toContain(await controllerOf(served));
+    expect(await reportsOf(served, "clicks")).toEqual({ events: [], titles: [] });
+
+    // Only upgraded nodes are left to elect one. The old node then finds the new record when it catches up.
+    await restart(cluster, 2, current);
+    await stop(OLD);
+    for (const id of [1, 2]) await untilReported(servedBy(id), waiting);
+    await restart(cluster, OLD, earlier);
+
+    // This time the old node takes over the partition, and is running when the record is written.
+    const controller = await controllerOf(served);
+    expect([1, 2]).toContain(controller);
+    const other = controller === 1 ? 2 : 1;
+    const prompt = await loseWrites(cluster, "views", [other, OLD], 30);
+    await untilReported(servedBy(controller), { ...prompt, leader: OLD });
+    const { offset } = (await servedBy(controller).json<ClusterReply>("/cluster")).metadata;
+    const appliedByOld = async () => (await servedBy(OLD).json<ClusterReply>("/cluster")).metadata.offset;
+    await expect.poll(appliedByOld).toBeGreaterThanOrEqual(offset);
+
+    // It replays both records from its own log. Without the other node, every change needs its vote and its replica.
+    await stop(OLD, "SIGKILL");
+    await restart(cluster, OLD, earlier);
+    await stop(other);
+    await createTopic(servedBy(OLD), "later", { assignments: { 0: [controller, OLD] } });
+    await produce(servedBy(OLD), "later", "copied");
+    await expect.poll(() => storedValues(dataDir, OLD, "later")).toEqual(["copied"]);
+    await restart(cluster, other, current);
+
+    await checkCompaction(cluster, [1, 2, OLD]);
+    await checkCompaction(cluster, [OLD, 1, 2]);
+
+    for (const event of [waiting, prompt]) {
+      await untilReported(servedBy(controller), event);
+      const values = await valuesOf(served, event.topic);
+      for (const id of [event.broker, OLD]) expect(storedValues(dataDir, id, event.topic)).toEqual(values);
+    }
+  });
+});
