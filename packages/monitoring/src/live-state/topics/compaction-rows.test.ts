@@ -1,6 +1,6 @@
 /** Compaction in the live views: one broker's rows, and the gateway's merge of all brokers' rows. */
 import type { CompactionReport } from "@vitrine/core";
-import { LiveTables } from "@vitrine/api";
+import { LiveTables, nodeColumns } from "@vitrine/api";
 import { expect, test } from "vitest";
 import { BrokerRows } from "../nodes/broker-rows.ts";
 import { CompactionRows, topicCompaction } from "./compaction-rows.ts";
@@ -48,6 +48,18 @@ test("a topic's compaction sums its leaders' reports, excluding removed brokers"
   expect(topicCompaction(tables, "prices")).toMatchObject({ partitions: 1, dirty_ratio: 1, last_run_ms: null });
   merge.clear(2);
   expect(topicCompaction(tables, "prices")).toBeNull();
+});
+
+test.each(["isolated", "fenced"] as const)("a former leader that is %s is not added to the new one", (state) => {
+  const tables = new LiveTables();
+  const nodes = new NodeTracker(tables);
+  const merge = new BrokerRows(tables);
+  for (const id of [1, 2]) {
+    nodes.setKnown({ id, roles: ["broker"], host: "h", peerPort: 1 }, 0);
+    for (const row of rowsOf(id, report({ partitions: 1, wonBytes: id }))) merge.set(id, "compactions", row);
+  }
+  tables.set("nodes", "1", nodeColumns.row({ ...nodeColumns.fields(tables.get("nodes", "1")!), state }));
+  expect(topicCompaction(tables, "prices")).toMatchObject({ partitions: 1, won_bytes: 2 });
 });
 
 test("a topic's row is removed if it is no longer compacted or led by the broker", () => {

@@ -49,6 +49,9 @@ export class CompactionRows {
 export function topicCompaction(tables: LiveTables, topic: string): Compaction | null {
   const rows = [];
   for (const node of tables.rows("nodes")) {
+    // A broker that is cut off still reports the partitions that it led, and so do their new leaders.
+    const state = nodeColumns.get(node, "state");
+    if (state === "isolated" || state === "fenced") continue;
     const row = tables.get("compactions", compactionKey(nodeColumns.get(node, "id"), topic));
     if (row !== undefined) rows.push(row);
   }
