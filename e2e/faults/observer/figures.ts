@@ -44,10 +44,14 @@ export function sizeOf(books: Books, topic: TopicBook, partition?: number): Clai
   return bytes(payloadBytes(kept), payloadBytes(records) + entries.length * OVERHEAD_BYTES);
 }
 
-/** After an election, the new leader knows only the timestamp of the last record. */
-export function lastWrite({ writes }: TopicBook): Period {
-  const { records, toMs } = writes.at(-1)!;
-  return { fromMs: records[0]!.timestamp, toMs };
+/**
+ * After an election, the new leader knows only the timestamp of the last record. A write that an isolated leader has
+ * acknowledged may count too.
+ */
+export function lastWrite({ kafkaWrites }: Books, topic: TopicBook): Period {
+  const { records, toMs } = topic.writes.at(-1)!;
+  const lastKafkaMs = kafkaWrites.findLast((one) => one.topic === topic)?.toMs ?? 0;
+  return { fromMs: records[0]!.timestamp, toMs: Math.max(toMs, lastKafkaMs) };
 }
 
 /** The timestamp of the oldest unread record. Compaction may have removed any record that has a successor. */

@@ -168,7 +168,7 @@ export function topicList(books: Books): Claim[] {
   const rows = books.topics.map((topic) => {
     const group = books.groups.find((one) => one.topic === topic);
     return says`${topic.name} ${topic.logs.length} 3 ${replication(topic)} ${fadingRate([topic])}
-      ${fadingByteRate(topic)} ${ago(lastWrite(topic))} ${topic.offsets} ${sizeOf(books, topic)}
+      ${fadingByteRate(topic)} ${ago(lastWrite(books, topic))} ${topic.offsets} ${sizeOf(books, topic)}
       ${group ? [1, Math.max(...group.lags)] : [0, "\u2013"]}
       ${topic === books.profiles ? "compacted" : "default"}`;
   });
@@ -184,12 +184,12 @@ export function topicList(books: Books): Claim[] {
 export function topicPage(books: Books, topic: TopicBook): Claim[] {
   const reader = books.groups.find((group) => group.topic === topic)?.name ?? "emails";
   const kafkaWriter = books.kafkaWrites.some((one) => one.topic === topic) ? either("", says` ${KAFKA_WRITER}`) : "";
-  const compaction = says`Dirty ratio 0 % Last compaction ${ago({ ...lastWrite(topic), toMs: Date.now() })}
+  const compaction = says`Dirty ratio 0 % Last compaction ${ago({ ...lastWrite(books, topic), toMs: Date.now() })}
     Space reclaimed ${bytes(1, topic.offsets * 30)}`;
   return [
     says`Replicas ${replication(topic)} Partitions ${topic.logs.length} Replication 3 Min ISR 2 Offsets ${topic.offsets}
       Size ${sizeOf(books, topic)} Records / s ${fadingRate([topic])} Bytes in ${fadingByteRate(topic)}
-      Last written ${ago(lastWrite(topic))}`,
+      Last written ${ago(lastWrite(books, topic))}`,
     ...(topic === books.profiles ? [compaction] : []),
     says`Upstream ${WRITER} (HTTP)${kafkaWriter} Downstream ${reader} Show data flow`,
     says`acks 0 1 all Write one`,
