@@ -105,7 +105,7 @@ describe("a secured cluster", () => {
     await cluster.control("/brokers/1/rejoin");
     const healed = await expectKeys(cluster, "split", ["abcde", "abcde", "abcde"]);
     expect(column(healed, "diverges_at")).toEqual([null, null, null]);
-    expect(column(healed, "discarded")).toMatchObject([{ from: 3, to: 7 }, null, null]);
+    expect(column(healed, "discarded")).toMatchObject([{ from: 3, to: 7, acknowledged: 4, exact: true }, null, null]);
   });
 });
 

@@ -88,6 +88,13 @@ test.each([
       { records: 0, acknowledgedRecords: 0 },
     ]);
     expect(client.logOf("t", LEADER).leaderWrites.unreported).toEqual([]);
+    const { topicId } = client.logOf("t", LEADER).descriptor;
+    const shown = (id: NodeId) => cluster.broker(id).observer.replicas.of(topicId, [0])[0]!.state.discarded;
+    expect([LEADER, COPIER, SUCCESSOR].map(shown)).toMatchObject([
+      { from: 2, to: 5, acknowledged, isExact: true },
+      { from: 2, to: 5, acknowledged: null, isExact: false },
+      null,
+    ]);
   },
 );
 

@@ -19,6 +19,17 @@ export interface ReplicaFetcher {
   readonly position: number;
 }
 
+/** The offsets that a replica's latest truncation removed. */
+export interface ReplicaTruncation {
+  readonly from: number;
+  /** Exclusive. */
+  readonly to: number;
+  readonly ageMs: number;
+  /** As in `Discard`, but 0 only if the truncation is known to be harmless, and null if that is unknown. */
+  readonly acknowledged: number | null;
+  readonly isExact: boolean;
+}
+
 export interface ReplicaState {
   readonly partition: number;
   /** The leader and the epoch that this broker knows. Both are outdated on an isolated broker. */
@@ -35,7 +46,7 @@ export interface ReplicaState {
   readonly epochs: readonly { readonly epoch: number; readonly startOffset: number }[];
   /** Only on a leader: the log ends of the followers that have fetched in its epoch. */
   readonly followerEnds: readonly { readonly broker: NodeId; readonly logEnd: number }[];
-  readonly discarded: { readonly from: number; readonly to: number; readonly ageMs: number } | null;
+  readonly discarded: ReplicaTruncation | null;
   /** Latest first. Both lists are null if the broker does not report them. */
   readonly writers: readonly ReplicaWriter[] | null;
   readonly fetchers: readonly ReplicaFetcher[] | null;

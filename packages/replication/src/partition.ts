@@ -8,7 +8,7 @@
  * A new leader epoch replaces the role object and all state from the old epoch. Metadata with an older leader epoch or
  * an older partition epoch is ignored.
  */
-import { type ErrorName, type NodeId, Offset, type PartitionIndex, type Uuid } from "@vitrine/core";
+import { type Discard, type ErrorName, type NodeId, Offset, type PartitionIndex, type Uuid } from "@vitrine/core";
 import type { PartitionLog } from "@vitrine/storage/log";
 import { checkFetch, readableEnd } from "./fetch/check-fetch.ts";
 import { type PartitionKey, partitionKey } from "./fetch/planned-fetch.ts";
@@ -83,7 +83,13 @@ export class Partition {
   /** The log is damaged, and another replica may have a good copy (DR6). The broker maintains this. */
   isRepairing: boolean;
   /** The offsets that the latest truncation removed, `to` exclusive. The broker maintains this, for display. */
-  discarded: { readonly from: number; readonly to: number; readonly atMs: number } | null = null;
+  discarded: {
+    readonly from: number;
+    readonly to: number;
+    readonly atMs: number;
+    /** The parts that this replica had written itself. */
+    readonly own: Discard[];
+  } | null = null;
   readonly #context: PartitionContext;
   #mayBeUnclean = false;
   #assignment: PartitionAssignment | null = null;

@@ -34,8 +34,17 @@ export const PartitionWriter = Type.Object({
 export type PartitionWriter = Static<typeof PartitionWriter>;
 
 export const DiscardedRange = Type.Object(
-  { from: OffsetSchema, to: OffsetSchema, age_ms: Type.Integer({ description: "the time since the truncation" }) },
-  { description: "Offsets that a replica truncated, because the leader's log does not have those records." },
+  {
+    from: OffsetSchema,
+    to: OffsetSchema,
+    age_ms: Type.Integer({ description: "the time since the truncation" }),
+    /** 0: it wrote them all with acks=all, and acknowledged none. Null: it copied them, or cannot know. */
+    acknowledged: Type.Optional(
+      Nullable(Type.Integer({ description: "those it wrote with acks=0 or 1; null if unknown" })),
+    ),
+    exact: Type.Optional(Type.Boolean({ description: "false: at most that many" })),
+  },
+  { description: "Offsets that a replica truncated, because the leader lacks them." },
 );
 export type DiscardedRange = Static<typeof DiscardedRange>;
 

@@ -1,5 +1,5 @@
 /** This broker's own replicas in any role, for GET /topics/{topic}/replica-logs. Nothing here changes a log. */
-import { Offset, type ReplicaFetcher, type ReplicaState, type Uuid } from "@vitrine/core";
+import { Offset, type ReplicaFetcher, type ReplicaState, type ReplicaTruncation, type Uuid } from "@vitrine/core";
 import type { Partition } from "@vitrine/replication";
 import type { AbortedTransaction, Batch } from "@vitrine/storage/log";
 import type { BrokerParts } from "../requests/request.ts";
@@ -63,7 +63,7 @@ export class OwnReplicas {
       followerEnds: replica
         .replicaViews(nowMs)
         .flatMap(({ replicaId: broker, logEndOffset: logEnd }) => (logEnd === null ? [] : { broker, logEnd })),
-      discarded: discarded && { from: discarded.from, to: discarded.to, ageMs: Math.round(nowMs - discarded.atMs) },
+      discarded: discarded && truncationOf(discarded, nowMs),
       writers: this.#parts.traffic.partitionWriters.recent(replica, nowMs),
       fetchers,
     };
@@ -104,4 +104,17 @@ export class OwnReplicas {
       });
     };
   }
+}
+
+/**
+ * A count of 0 tells the user that nothing was lost. The replica cannot say that of records that it copied, nor after
+ * an unclean election, which also removes records that were acknowledged with acks=all.
+ */
+function truncationOf({ from, to, atMs, own }: NonNullable<Partition["discarded"]>, nowMs: number): ReplicaTruncation {
+  const range = { from, to, ageMs: Math.round(nowMs - atMs) };
+  const acknowledged = own.reduce((sum, discard) => sum + discard.acknowledged, 0);
+  const written = own.reduce((sum, { fromOffset, toOffset }) => sum + toOffset - fromOffset, 0);
+  const knowsAll = written === to - from && own.every(({ cause }) => cause !== "unclean-election");
+  if (acknowledged === 0 && !knowsAll) return { ...range, acknowledged: null, isExact: false };
+  return { ...range, acknowledged, isExact: own.every(({ isExact }) => isExact) };
 }

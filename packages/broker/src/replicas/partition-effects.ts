@@ -73,8 +73,8 @@ export class PartitionEffects {
       case "truncated":
         if (effect.to < effect.from) {
           // Finding the point of divergence can take several truncations, which count as one.
-          const to = partition.discarded?.from === effect.from ? partition.discarded.to : effect.from;
-          partition.discarded = { from: effect.to, to, atMs: this.#runtime.nowMs };
+          const begun = partition.discarded?.from === effect.from ? partition.discarded : { to: effect.from, own: [] };
+          partition.discarded = { ...begun, from: effect.to, atMs: this.#runtime.nowMs };
         }
         this.#runtime.logger(
           "info",
@@ -85,6 +85,7 @@ export class PartitionEffects {
         );
         return;
       case "discarded":
+        partition.discarded?.own.push(effect.discard);
         this.#receivers.discards.onDiscarded(partition, effect.discard);
         return;
       case "outdated":

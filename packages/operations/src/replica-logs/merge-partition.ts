@@ -96,7 +96,13 @@ function reportedLog(broker: NodeId, isInSync: boolean, log: ReplicaReport, lead
     log_end: logEnd,
     durable_end: durableEnd === null ? null : Math.min(durableEnd, logEnd),
     diverges_at: divergesAt,
-    discarded: discarded && { from: discarded.from, to: discarded.to, age_ms: discarded.ageMs },
+    discarded: discarded && {
+      from: discarded.from,
+      to: discarded.to,
+      age_ms: discarded.ageMs,
+      acknowledged: discarded.acknowledged,
+      exact: discarded.isExact,
+    },
     outline: outline && outlineBelow(outline, logEnd),
     writers:
       writers?.map(({ clientId, acks, lastOffset, ageMs }) => ({
