@@ -59,6 +59,7 @@ test("DW6 PB92 PB93 the reported losses equal the producer's books, after an iso
     await produce(cluster, topic, "first");
   }
   const expected: object[] = [];
+  const expectedRows: string[][] = [];
   let total = 0;
   for (const [leader, cause] of [
     [1, "leader-change"],
@@ -75,6 +76,7 @@ test("DW6 PB92 PB93 the reported losses equal the producer's books, after an iso
     total += lost;
     const offsets = { first_offset: stored.length, last_offset: stored.length + lost };
     expected.push({ broker: leader, p: 0, cause, ...offsets, acknowledged: lost, exact: true });
+    expectedRows.push(["0", `${leader}`, `offsets ${offsets.first_offset} to ${offsets.last_offset}`, `${lost}`]);
     await expect.poll(() => discardsOf(cluster, "clicks"), POLL).toMatchObject(expected);
     const metrics = await fetch(`${cluster.ready.brokers.find(({ id }) => id === leader)!.http}/metrics`);
     expect((await metrics.text()).split("\n").filter((line) => line.startsWith("vitrine_discarded_"))).toEqual([
@@ -88,6 +90,9 @@ test("DW6 PB92 PB93 the reported losses equal the producer's books, after an iso
 
   const title = `Topic clicks lost ${total} records written with acks=0 or acks=1`;
   await expect.poll(() => problemsOf(cluster), POLL).toMatchObject([{ title: expect.stringContaining(title) }]);
+  const described = await vitrine.run(["topics", "describe", "clicks", "--data-dir", cluster.dataDir]);
+  const rows = described.stdout.split("LOST-RECORDS\n")[1]!.trim().split("\n");
+  expect(rows.map((row) => row.split(/ {2,}/))).toEqual(expectedRows);
   const { stdout } = await vitrine.run(["status", "--data-dir", cluster.dataDir]);
   const [, id] = new RegExp(`${title}[^]*?To dismiss: .*dismiss (\\w+)`).exec(stdout)!;
   expect(await vitrine.run(["dismiss", id!, "--data-dir", cluster.dataDir])).toMatchObject({ code: 0 });

@@ -1,5 +1,5 @@
 /** Recorded discards as events and problems, for different viewers, and their dismissal. */
-import { describeEvent, type LiveEvent, type ProblemList } from "@vitrine/api";
+import { describeEvent, type LiveEvent, type ProblemList, type TopicDetail, type TopicViewInfo } from "@vitrine/api";
 import type {
   CallOptions,
   CallResult,
@@ -75,7 +75,13 @@ async function start(engine = new DiscardEngine()) {
     return page.data.map(({ e }) => e).filter((e) => e.type === "discard");
   };
   const dismiss = async (user?: string) => send("DELETE", `/cluster/problems/${(await problems(user))[0]!.id}`, user);
-  return { engine, users, problems, events, dismiss };
+  /** The topic's list in its description, which its live view must equal. */
+  const listed = async (topic: string) => {
+    const { discarded } = JSON.parse((await send("GET", `/topics/${topic}`)).text) as TopicDetail;
+    expect((live.tables.info(`topic:${topic}`).value as TopicViewInfo).discarded).toEqual(discarded);
+    return discarded;
+  };
+  return { engine, users, problems, events, dismiss, listed };
 }
 
 test("DW6 PB92 each discard has one event, and only acknowledged records are a problem", async () => {
@@ -119,6 +125,23 @@ test("DW6 PB92 a thousand partitions have ten events, with the largest losses, a
     10, 700, 990,
   ]);
   expect(await problems()).toMatchObject([{ title: expect.stringContaining("lost 1,008 records") }]);
+});
+
+test("PB92 a topic lists every harmful range until the dismissal, and a shortened problem says where", async () => {
+  const { engine, problems, dismiss, listed } = await start();
+  engine.record("harmless", { acknowledged: 0 });
+  engine.record("a", { acknowledged: 0 }, { brokerId: 2, acknowledged: 4, isExact: false });
+  const range = { first_offset: 20, last_offset: 29 };
+  const first = { ...range, partition: 0, broker: 2, acknowledged: 4, exact: false };
+  expect((await problems())[0]!.evidence.join()).not.toContain("topics describe");
+  expect([await listed("a"), await listed("harmless")]).toEqual([[first], undefined]);
+  const partitions = Array.from({ length: 96 }, (_, at) => ({ partition: at + 1 }));
+  engine.record("a", ...partitions);
+  expect((await problems())[0]!.evidence.at(-1)).toBe("To list all 97 ranges, run vitrine topics describe a");
+  const others = partitions.map((one) => ({ ...one, ...range, broker: 1, acknowledged: 10, exact: true }));
+  expect(await listed("a")).toEqual([first, ...others]);
+  await dismiss();
+  expect(await listed("a")).toBeUndefined();
 });
 
 test("DW6 PB92 a gateway that starts later lists the problem, without announcing the discard again", async () => {

@@ -47,6 +47,7 @@ export { type FoundRecord, heldBytesOf } from "./search/time-merge.ts";
 export { detached, TopicSearch, type SearchStep } from "./search/topic-search.ts";
 export { type SearchPlan, UNFILTERED } from "./search/search-plan.ts";
 export { compactTopic } from "./topics/compact-topic.ts";
+export { discardedWritesOf } from "./topics/discarded-writes.ts";
 export { deleteRecords } from "./topics/delete-records.ts";
 export { leaderEpochs } from "./topics/leader-epochs.ts";
 export { logBounds } from "./topics/log-bounds.ts";

@@ -57,6 +57,13 @@ export async function describeTopic(
     describeSpans(row.ranges, row.offsets),
   ]);
   if (damage) sections.push(table([["PARTITION", "BROKER", "STATE", "DAMAGE"], ...damage]));
+  const discarded = topic.discarded?.map((row) => [
+    row.partition,
+    row.broker,
+    describeSpans([row]),
+    `${row.exact ? "" : "up to "}${row.acknowledged}`,
+  ]);
+  if (discarded) sections.push(table([["PARTITION", "FORMER-LEADER", "DISCARDED", "LOST-RECORDS"], ...discarded]));
   await print(options, all === null ? topic : { ...topic, all_configs: all }, sections.join("\n\n"));
 }
 

@@ -1,4 +1,4 @@
-/** Damaged replicas of a topic, recorded losses, and the response to accepting a loss. */
+/** Damaged replicas of a topic, recorded losses and discards, and the response to accepting a loss. */
 import Type from "typebox";
 import type { Static } from "typebox";
 import { NodeIdSchema, OffsetSchema, PartitionSchema } from "./common.ts";
@@ -17,6 +17,17 @@ export const ReplicaDamage = Type.Object({
   unavailable: Type.Array(NodeIdSchema, { description: "replicas that did not respond and may have a copy" }),
 });
 export type ReplicaDamage = Static<typeof ReplicaDamage>;
+
+/** Offsets that a former leader truncated, of which it had written `acknowledged` with acks=0 or acks=1. */
+export const DiscardedWrites = Type.Object({
+  partition: PartitionSchema,
+  broker: NodeIdSchema,
+  first_offset: OffsetSchema,
+  last_offset: OffsetSchema,
+  acknowledged: Type.Integer(),
+  exact: Type.Boolean({ description: "false: at most that many" }),
+});
+export type DiscardedWrites = Static<typeof DiscardedWrites>;
 
 export const DataLoss = Type.Object({
   topic: Type.String(),

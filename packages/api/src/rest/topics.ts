@@ -2,7 +2,7 @@
 import Type from "typebox";
 import type { Static } from "typebox";
 import { byPartition, NodeIdSchema, OffsetSchema, PageSchema, PartitionSchema, strictObject } from "./common.ts";
-import { ReplicaDamage } from "./damage.ts";
+import { DiscardedWrites, ReplicaDamage } from "./damage.ts";
 import { AffectedReaders } from "./flow.ts";
 
 /** The longest string that the Kafka protocol can carry. */
@@ -127,6 +127,7 @@ export const TopicDetail = Type.Object({
   damage: Type.Optional(
     Type.Array(ReplicaDamage, { description: "present while a running broker has a damaged replica" }),
   ),
+  discarded: Type.Optional(Type.Array(DiscardedWrites, { description: "lost acks=0 or 1 writes, until dismissed" })),
 });
 export type TopicDetail = Static<typeof TopicDetail>;
 

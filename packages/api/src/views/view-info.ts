@@ -1,5 +1,5 @@
 import type { ProducerFields } from "./client-rows.ts";
-import type { ReplicaDamage } from "../rest/damage.ts";
+import type { DiscardedWrites, ReplicaDamage } from "../rest/damage.ts";
 import type { Compaction } from "../rest/topics.ts";
 import type { HealthStatus } from "../health/cluster-health.ts";
 import type { NodeState } from "./views.ts";
@@ -75,6 +75,8 @@ export interface TopicViewInfo {
   readonly compaction: Compaction | null;
   /** Present while a running broker has a damaged replica. */
   readonly damage?: readonly ReplicaDamage[];
+  /** Every range of the problem `writes-discarded`, by partition, then oldest first. Present until its dismissal. */
+  readonly discarded?: readonly DiscardedWrites[];
 }
 
 /** `info` of `partition:NAME/N`. */

@@ -13,7 +13,7 @@ import { isInternalTopic, SCHEMAS_DELETION_MESSAGE } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import Type from "typebox";
 import { Admin, checkName, findTopic, unknownTopic } from "@vitrine/kafka-client";
-import { leaderEpochs, logBounds, putTopic, rejectAs, withSideEffects } from "@vitrine/operations";
+import { discardedWritesOf, leaderEpochs, logBounds, putTopic, rejectAs, withSideEffects } from "@vitrine/operations";
 import { authorize, authorizeOnTopicOrCluster, onTopic, VISIBLE_TOPICS } from "../access/permissions.ts";
 import { readJson } from "../body/read-json.ts";
 import type { HttpContext, RequestContext } from "../options.ts";
@@ -224,6 +224,7 @@ async function describe(
   const queried = topic.partitions.slice(0, newFrom + NEW_PARTITIONS_QUERIED).map((row) => row.partition);
   const bounds = await logBounds(new Admin(engine), topic, queried, OFFSETS_MS);
   const damage = damageOf(topic.name);
+  const discarded = discardedWritesOf(engine, topic);
   const lastWriteMs = lastWriteOf(topic.name);
   return {
     name: topic.name,
@@ -246,5 +247,6 @@ async function describe(
     compaction: compactionOf(topic.name),
     ...(lastWriteMs !== null && { last_write_ms: lastWriteMs }),
     ...(damage.length > 0 && { damage }),
+    ...(discarded.length > 0 && { discarded }),
   };
 }

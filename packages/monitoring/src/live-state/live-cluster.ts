@@ -129,7 +129,7 @@ export class LiveCluster implements LiveSource {
     });
     this.#transactionRows = new TransactionRows({ engine, tables, errors: this.errors });
     const sums = this.#sums;
-    this.#topicRows = new TopicRows(tables, sums, (topic) => this.#groupRows.topicGroups(topic));
+    this.#topicRows = new TopicRows(engine, tables, sums, (topic) => this.#groupRows.topicGroups(topic));
     this.#failovers = new FailoverTracker(engine, (id) => nodes.stateOf(id));
     this.#discards = new DiscardEvents(engine);
     this.#summary = new ClusterSummary({
@@ -244,13 +244,13 @@ export class LiveCluster implements LiveSource {
     // Metadata replayed at start-up is old, so it produces rows but no events.
     this.#caughtUp ||= this.engine.hasCaughtUp?.() ?? this.engine.controllerId() >= 0;
     this.nodes.setController(this.engine.controllerId(), nowMs);
-    this.#updateTopics(topics);
+    this.#updateTopics(new Set([...topics, ...discards.topics]));
     this.markSummary();
     this.#failovers.take(wasCaughtUp ? events : [], nowMs);
     if (!wasCaughtUp) this.events.restartAt(this.engine.metadataPosition());
     else {
       this.events.advance(this.engine.metadataPosition());
-      this.#push([...events, ...discards], nowMs);
+      this.#push([...events, ...discards.events], nowMs);
     }
     this.#pacer.endRound(beganAtMs);
   }

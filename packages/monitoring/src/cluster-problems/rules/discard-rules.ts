@@ -47,6 +47,9 @@ function topicFinding({ topicId, topic, discards }: TopicDiscards, causes: strin
   const lines = Map.groupBy(discards, ({ brokerId, cause, mergedCount }) =>
     mergedCount === undefined ? `${brokerId}/${cause}` : "merged",
   );
+  const evidence = [EXPLANATION, ...lines.values().map((line) => evidenceLine(line, nowMs))];
+  if (lines.values().some((line) => line.length > RANGES_PER_LINE))
+    evidence.push(`To list all ${amount(discards.length, "range")}, run vitrine topics describe ${topic}`);
   return {
     kind: "writes-discarded",
     resource,
@@ -54,7 +57,7 @@ function topicFinding({ topicId, topic, discards }: TopicDiscards, causes: strin
     sinceMs: earliestMs(discards),
     // A symptom may be shown by its title alone, so the title has offsets too.
     title: `Topic ${topic} lost ${lost}: ${rangeText(discards[0]!)}${more}`,
-    evidence: [EXPLANATION, ...lines.values().map((line) => evidenceLine(line, nowMs))],
+    evidence,
     nextStep: `${REMEDY}.`,
     audience: topicViewers(topic),
     // After an unclean election, acks=all would not have been enough, and the topic's loss says what else to do.

@@ -14,23 +14,24 @@ export class DiscardEvents {
     this.#engine = engine;
   }
 
-  /** The events of the discards that were recorded since the last call. */
-  take(): DiscardEvent[] {
+  /** The events of the discards that were recorded since the last call, and the topics whose list may have changed. */
+  take(): { readonly events: DiscardEvent[]; readonly topics: string[] } {
     const [topics, from, upTo] = [
       this.#engine.discards?.list(),
       this.#seenOffset,
       this.#engine.metadataPosition().offset,
     ];
-    const isUnchanged = topics === this.#seen;
+    const before = this.#seen;
     this.#seen = topics;
     this.#seenOffset = upTo;
-    if (topics === undefined || isUnchanged) return [];
-    return topics.flatMap(({ topic, discards }) => {
+    if (topics === undefined || topics === before) return { events: [], topics: [] };
+    const events = topics.flatMap(({ topic, discards }) => {
       const added = discards.filter(({ metadataOffset }) => metadataOffset >= from && metadataOffset < upTo);
       const shown = added.toSorted((a, b) => b.acknowledged - a.acknowledged).slice(0, EVENTS_PER_TOPIC_MAX);
       const omitted = added.length - shown.length;
       return shown.map((discard, at) => eventOf(topic, discard, at === shown.length - 1 ? omitted : 0));
     });
+    return { events, topics: [...(before ?? []), ...topics].map(({ topic }) => topic) };
   }
 }
 

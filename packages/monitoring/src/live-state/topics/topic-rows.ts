@@ -10,7 +10,8 @@ import {
   type TopicViewInfo,
   replicationFactorOf,
 } from "@vitrine/api";
-import type { TopicInfo } from "@vitrine/kafka-client/engine";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
+import { discardedWritesOf } from "@vitrine/operations";
 import { topicCompaction } from "./compaction-rows.ts";
 import { topicDamage } from "./damage-rows.ts";
 import { lastWriteOf } from "./last-writes.ts";
@@ -19,6 +20,7 @@ import type { PartitionSums } from "./partition-sums.ts";
 
 /** Rows of the `topics` table and the `info` of `topic:NAME`: sums over the partition rows. */
 export class TopicRows {
+  readonly #engine: Engine;
   readonly #tables: LiveTables;
   readonly #sums: PartitionSums;
   #version = 0;
@@ -26,7 +28,8 @@ export class TopicRows {
 
   readonly #groupsOf: (topic: string) => TopicGroups;
 
-  constructor(tables: LiveTables, sums: PartitionSums, groupsOf: (topic: string) => TopicGroups = () => NO_GROUPS) {
+  constructor(engine: Engine, tables: LiveTables, sums: PartitionSums, groupsOf: (topic: string) => TopicGroups) {
+    this.#engine = engine;
     this.#tables = tables;
     this.#sums = sums;
     this.#groupsOf = groupsOf;
@@ -107,6 +110,7 @@ export class TopicRows {
 
   #info(topic: TopicInfo): TopicViewInfo {
     const damage = topicDamage(this.#tables, topic.name);
+    const discarded = discardedWritesOf(this.#engine, topic);
     return {
       topic: topic.name,
       topic_id: topic.topicId,
@@ -115,12 +119,12 @@ export class TopicRows {
       replicas: Object.fromEntries(topic.partitions.map((partition) => [partition.partition, partition.replicas])),
       compaction: topicCompaction(this.#tables, topic.name),
       ...(damage.length > 0 && { damage }),
+      ...(discarded.length > 0 && { discarded }),
     };
   }
 }
 
 const NONE_DEAD: ReadonlySet<number> = new Set();
-const NO_GROUPS: TopicGroups = { groups: 0, lag: null };
 
 function numberOf(topic: TopicInfo, key: string): number | null {
   const text = topic.config.get(key);
