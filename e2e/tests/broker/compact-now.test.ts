@@ -48,7 +48,10 @@ test("CQ9 CQ11 each replica's files are compacted, across a failover and a resta
   });
   expect(await valuesOf(cluster, "state")).toEqual(["b1", "a2", "b2"]);
   const partly = await vitrine.run(["topics", "compact", "state"]);
-  expect(partly).toMatchObject({ code: 1, stdout: expect.stringMatching(`removed 3 records.*\nBroker ${leader} `) });
+  expect(partly).toMatchObject({
+    code: 1,
+    stdout: expect.stringMatching(`removed 3 records and freed \\d+ bytes\\.\nBroker ${leader} `),
+  });
   const survivors = replicas.filter((id) => id !== leader);
   expect(survivors.map(stored)).toEqual(survivors.map(() => ["a2", "b2"]));
 

@@ -151,11 +151,13 @@ test.each(SEEDS)("CQ2 CQ3 CQ4 CQ10 every replica and the reported counts match t
     const { end, removed, held, details } = books.compact(hasLag, hasRetention);
     const left = books.entries.map(({ key, value, offset }) => `${key}=${value}@${offset}`);
     expect(NODES.map((id) => site.stored(id))).toEqual([left, left, left]);
+    const freedBytes = Math.max(0, bytesBefore - site.client.logOf("t").sizeBytes);
+    const overhead = removed === 0 && freedBytes > 0 ? [`The ${freedBytes} byte`] : [];
     expect(reply).toMatchObject({
       complete: true,
       records_removed: removed,
-      bytes_removed: Math.max(0, bytesBefore - site.client.logOf("t").sizeBytes),
-      notes: details.map((detail) => expect.stringContaining(detail)),
+      bytes_removed: freedBytes,
+      notes: [...overhead, ...details].map((detail) => expect.stringContaining(detail)),
       partitions: [
         {
           held_back: held,

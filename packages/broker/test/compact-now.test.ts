@@ -54,6 +54,28 @@ test("CQ2 a write with acks=1 and a commit count, although the request follows t
   expect(site.audited.map(({ after }) => after)).toEqual(["1 record removed", "1 record removed"]);
 });
 
+test("CQ10 a note explains bytes that were freed without a record", async () => {
+  const site = new CompactingCluster({ configs: { "delete.retention.ms": "0" } });
+  const producer = new TransactionalClient(site.cluster, "till");
+  producer.keyOf = () => bytesOf("a");
+  producer.init();
+  producer.write("t", "1");
+  producer.end(true);
+  site.write("a=2");
+  const replies = [];
+  for (let round = 0; round < 4; round++) replies.push(await site.compact());
+  const freeing = replies.filter(({ bytes_removed }) => bytes_removed > 0);
+  const explained = freeing.map(({ records_removed, bytes_removed, notes }) => [
+    records_removed,
+    notes.some((note) => note.startsWith(`The ${bytes_removed} bytes freed in partition 0 held no readable records`)),
+  ]);
+  expect(explained.slice(0, 2)).toEqual([
+    [1, false],
+    [0, true],
+  ]);
+  expect(replies.at(-1)).toMatchObject({ bytes_removed: 0, notes: [] });
+});
+
 test("CQ2 a broker waits for the sender's metadata, which may have a new lag", () => {
   const site = new CompactingCluster();
   site.write("a=1 a=2");

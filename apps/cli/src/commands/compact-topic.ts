@@ -33,7 +33,7 @@ export async function compactTopic(
 
 async function printResult(reply: CompactReply, options: CommonOptions): Promise<void> {
   const { topic, complete, records_removed, bytes_removed, notes } = reply;
-  const removed = `removed ${counted(records_removed, "record")} (${counted(bytes_removed, "byte")})`;
+  const removed = `removed ${counted(records_removed, "record")} and freed ${counted(bytes_removed, "byte")}`;
   const summary = `${complete ? "Compacted" : "Partly compacted"} ${topic}: ${removed}.`;
   if (!complete) process.exitCode = EXIT.failed;
   await print(options, reply, [summary, ...notes].map((line) => escapeText(line)).join("\n"));

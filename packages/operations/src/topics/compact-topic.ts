@@ -75,7 +75,7 @@ export async function compactTopic(
   const summaries = partitions.map((partition) => summaryOf(partition, outcomes));
   const rows = summaries.map(({ row }) => row);
   const replicas = rows.flatMap((row) => row.replicas);
-  const notes = [...holdNotes(summaries), ...failureNotes(rows)];
+  const notes = [...overheadNotes(rows), ...holdNotes(summaries), ...failureNotes(rows)];
   if (!replicas.some(({ status, records_removed }) => status === "compacted" || records_removed > 0))
     throwProblem(nothingCompacted(topic, notes, replicas));
   const reply = {
@@ -130,6 +130,18 @@ function replicaOf(
     records_removed: result.recordsRemoved,
     bytes_removed: result.bytesRemoved,
   };
+}
+
+/** Explains a partition that became smaller without losing a record. */
+function overheadNotes(rows: readonly CompactedPartition[]): string[] {
+  const shrunk = rows.filter(({ records_removed, bytes_removed }) => records_removed === 0 && bytes_removed > 0);
+  if (shrunk.length === 0) return [];
+  const bytes = shrunk.reduce((sum, row) => sum + row.bytes_removed, 0);
+  const where = partitionList(shrunk.map(({ partition }) => String(partition)));
+  return [
+    `The ${counted(bytes, "byte")} freed in ${where} held no readable records, only expired transaction markers, ` +
+      "batch overhead, or records below the log start offset.",
+  ];
 }
 
 function holdNotes(summaries: readonly Summary[]): string[] {
