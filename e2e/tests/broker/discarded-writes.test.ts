@@ -75,8 +75,9 @@ test("DW6 PB92 PB93 the reported losses equal the producer's books, after an iso
     expect(lost).toBeGreaterThan(10);
     total += lost;
     const offsets = { first_offset: stored.length, last_offset: stored.length + lost };
-    expected.push({ broker: leader, p: 0, cause, ...offsets, acknowledged: lost, exact: true });
-    expectedRows.push(["0", `${leader}`, `offsets ${offsets.first_offset} to ${offsets.last_offset}`, `${lost}`]);
+    expected.push({ broker: leader, p: 0, cause, ...offsets, acknowledged: lost, exact: cause !== "restart" });
+    const count = cause === "restart" ? `up to ${lost}` : `${lost}`;
+    expectedRows.push(["0", `${leader}`, `offsets ${offsets.first_offset} to ${offsets.last_offset}`, count]);
     await expect.poll(() => discardsOf(cluster, "clicks"), POLL).toMatchObject(expected);
     const metrics = await fetch(`${cluster.ready.brokers.find(({ id }) => id === leader)!.http}/metrics`);
     expect((await metrics.text()).split("\n").filter((line) => line.startsWith("vitrine_discarded_"))).toEqual([
@@ -88,7 +89,7 @@ test("DW6 PB92 PB93 the reported losses equal the producer's books, after an iso
     .poll(() => discardsOf(cluster, "payments"), POLL)
     .toMatchObject([{ acknowledged: 0 }, { acknowledged: 0 }]);
 
-  const title = `Topic clicks lost ${total} records written with acks=0 or acks=1`;
+  const title = `Topic clicks lost up to ${total} records written with acks=0 or acks=1`;
   await expect.poll(() => problemsOf(cluster), POLL).toMatchObject([{ title: expect.stringContaining(title) }]);
   const described = await vitrine.run(["topics", "describe", "clicks", "--data-dir", cluster.dataDir]);
   const rows = described.stdout.split("LOST-RECORDS\n")[1]!.trim().split("\n");

@@ -78,7 +78,7 @@ test.each([
         fromOffset: 2,
         toOffset: 5,
         acknowledged,
-        isExact: true,
+        isExact: acknowledged === 0,
         cause: "restart",
         newLeaderId: SUCCESSOR,
       },
@@ -91,7 +91,7 @@ test.each([
     const { topicId } = client.logOf("t", LEADER).descriptor;
     const shown = (id: NodeId) => cluster.broker(id).observer.replicas.of(topicId, [0])[0]!.state.discarded;
     expect([LEADER, COPIER, SUCCESSOR].map(shown)).toMatchObject([
-      { from: 2, to: 5, acknowledged, isExact: true },
+      { from: 2, to: 5, acknowledged, isExact: acknowledged === 0 },
       { from: 2, to: 5, acknowledged: null, isExact: false },
       null,
     ]);

@@ -18,7 +18,7 @@ export interface Discard {
   readonly toOffset: number;
   /** How many of the records were produced with acks=0 or acks=1, so that their producers rely on them. */
   readonly acknowledged: number;
-  /** False if `acknowledged` is only an upper bound, because it includes records of unknown acks. */
+  /** False if that is an upper bound: some acks are unknown, or the process may have ended before responding. */
   readonly isExact: boolean;
   readonly cause: DiscardCause;
   /** The leader whose log lacks the records. */

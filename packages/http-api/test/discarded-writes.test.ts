@@ -102,13 +102,13 @@ test("DW6 PB92 each discard has one event, and only acknowledged records are a p
   expect(await problems()).toMatchObject([
     {
       resource: { type: "topic", name: "a" },
-      title: expect.stringMatching(/lost up to 14 records .*: offsets 20 to 29 of partition 1, and 1 more range$/),
+      title: expect.stringMatching(/lost up to 14 records .* \(offsets 20 to 29 of partition 1, and 1 more range\)$/),
       evidence: [
         expect.anything(),
         expect.stringMatching(/^Broker 1 .*: offsets 20 to 29 of partition 1 \(10 records\)$/),
         expect.stringMatching(/^Broker 3 stopped .*: among offsets 20 to 29 of partition 2 \(up to 4 records\)$/),
       ],
-      next_step: expect.stringMatching(/acks=all.*min\.insync\.replicas/),
+      next_step: expect.stringMatching(/^Check which .* retried\. .*acks=all.*min\.insync\.replicas/),
       dismissible: true,
     },
   ]);
@@ -150,6 +150,26 @@ test("DW6 PB92 a gateway that starts later lists the problem, without announcing
   const { problems, events } = await start(engine);
   engine.record("b", { acknowledged: 0 });
   expect([(await problems()).length, (await events()).map(({ topic }) => topic)]).toEqual([1, ["b"]]);
+});
+
+test("PB92 a problem names a broker only if that broker discarded everything in its topics", async () => {
+  const { engine, problems } = await start();
+  const listed = async () =>
+    (await problems())
+      .map(({ title, symptoms }) => [
+        title.replace(/ lost .* \(/, " ("),
+        ...symptoms.map((one) => one.resource.name).toSorted(),
+      ])
+      .toSorted(([a], [b]) => a!.localeCompare(b!));
+  engine.record("shop", { brokerId: 3 });
+  for (const brokerId of [1, 2, 3]) engine.record("one", { brokerId });
+  expect((await problems()).map(({ resource }) => resource.name).toSorted()).toEqual(["one", "shop"]);
+  engine.record("till", { brokerId: 3 }, { brokerId: 1, acknowledged: 0 });
+  engine.record("old", { brokerId: 3, mergedCount: 2 });
+  expect(await listed()).toEqual([
+    ["Several topics (discarded by former leader 3)", "shop", "till"],
+    ["Several topics (discarded by their former leaders)", "old", "one"],
+  ]);
 });
 
 test("PB93 viewers see and dismiss only their topics, and a dismissal needs ALTER on the cluster", async () => {

@@ -59,9 +59,15 @@ test("DW1 DW4 a truncation reports each epoch that the replica led, and nothing 
   replica.append(3, "leader").append(3, "all", 2).append(4, "copied");
   const common = { isExact: true, newLeaderId: 2 };
   expect(replica.truncate(0)).toEqual([
-    { ...common, leaderEpoch: 1, fromOffset: 0, toOffset: 5, acknowledged: 3, cause: "restart" },
+    { ...common, leaderEpoch: 1, fromOffset: 0, toOffset: 5, acknowledged: 3, cause: "restart", isExact: false },
     { ...common, leaderEpoch: 3, fromOffset: 9, toOffset: 12, acknowledged: 1, cause: "leader-change" },
   ]);
+});
+
+test("DW4 after a crash, the count is an upper bound, because the last responses may not have been sent", () => {
+  const written = () => new Replica().append(1, "leader", 2);
+  expect(written().truncate(0)).toMatchObject([{ acknowledged: 2, isExact: true }]);
+  expect(written().crash().truncate(0)).toMatchObject([{ acknowledged: 2, isExact: false }]);
 });
 
 test("DW4 a truncation below the high watermark is attributed to an unclean election", () => {

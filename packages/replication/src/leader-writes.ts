@@ -78,7 +78,7 @@ export class LeaderWrites {
         fromOffset: spans[0]!.from,
         toOffset: spans.at(-1)!.upTo,
         acknowledged: spans.reduce((sum, { from, upTo, acks }) => (acks === "all" ? sum : sum + upTo - from), 0),
-        isExact: spans.every(({ acks }) => acks !== "mixed"),
+        isExact: spans.every((span) => this.#isCertain(span)),
         cause: end < committedTo ? "unclean-election" : this.#cleanCauseOf(leaderEpoch),
         newLeaderId,
       }),
@@ -88,6 +88,14 @@ export class LeaderWrites {
     const { marks, unreported } = log.leaderWrites;
     log.setLeaderWrites({ marks: below(marks, end), unreported: mostImportant([...unreported, ...discards]) });
     return discards;
+  }
+
+  /**
+   * A process can end after a record has reached its disk, and before the response has left. That producer has then
+   * sent the record again, so of an earlier process's acks=1 records, the last ones may not be lost at all.
+   */
+  #isCertain({ acks, epoch }: Span): boolean {
+    return acks === "all" || (acks === "leader" && epoch >= this.#firstEpochOfProcess);
   }
 
   #cleanCauseOf(epoch: number): Discard["cause"] {

@@ -1,39 +1,47 @@
 /** Records that a former leader had acknowledged with acks=0 or acks=1, and then truncated (PB92, PB93). */
 import { describeSpans, durationText, type ProblemResource } from "@vitrine/api";
 import type { DiscardInfo, TopicDiscards } from "@vitrine/kafka-client/engine";
-import { amount, type Finding, findingKey, topicViewers } from "./finding.ts";
+import { amount, CLUSTER, type Finding, findingKey, topicViewers } from "./finding.ts";
 
 const RANGES_PER_LINE = 8;
 
 const EXPLANATION =
   "With acks=0 or acks=1, a write counts as successful before any follower has copied it. " +
-  "Producers may have been told that these records were written, and do not send them again";
+  "Producers may have been told that these records were written, and then do not send them again";
 const REMEDY =
-  "Produce the missing records again if you need them. To prevent this, use acks=all in the producers, and " +
-  "min.insync.replicas=2 or more on a topic with three replicas. Then dismiss this problem";
+  "Check which records are missing before you produce them again, because a producer that received no response " +
+  "may have retried. To prevent this, use acks=all in the producers, and min.insync.replicas=2 or more on a topic " +
+  "with three replicas. Then dismiss this problem";
 
 export function* discardFindings(recorded: readonly TopicDiscards[], nowMs: number): Generator<Finding> {
   const topics = recorded
     .map((topic) => ({ ...topic, discards: topic.discards.filter(({ acknowledged }) => acknowledged > 0) }))
     .filter(({ discards }) => discards.length > 0);
-  for (const [brokerId, affected] of Map.groupBy(topics, ({ discards }) => newestOf(discards).brokerId)) {
-    const resource: ProblemResource = { type: "broker", name: String(brokerId) };
+  for (const [brokerId, affected] of Map.groupBy(topics, ({ discards }) => soleBrokerOf(discards))) {
+    const resource: ProblemResource = brokerId === null ? CLUSTER : { type: "broker", name: String(brokerId) };
     const isShared = affected.length > 1;
-    if (isShared) yield brokerFinding(resource, affected);
+    if (isShared) yield sharedFinding(resource, affected);
     for (const topic of affected)
       yield topicFinding(topic, isShared ? [findingKey("writes-discarded", resource)] : [], nowMs);
   }
 }
 
+/** Null if several brokers discarded records, or may have: a merged discard remembers only its latest broker. */
+function soleBrokerOf(discards: readonly DiscardInfo[]): number | null {
+  const { brokerId } = discards[0]!;
+  return discards.every((one) => one.brokerId === brokerId && one.mergedCount === undefined) ? brokerId : null;
+}
+
 /** It has no figures, because a viewer may see only some of the topics. */
-function brokerFinding(resource: ProblemResource, affected: readonly TopicDiscards[]): Finding {
+function sharedFinding(resource: ProblemResource, affected: readonly TopicDiscards[]): Finding {
+  const leaders = resource.type === "broker" ? `former leader ${resource.name}` : "their former leaders";
   return {
     kind: "writes-discarded",
     resource,
     severity: "warning",
     sinceMs: earliestMs(affected.map(({ discards }) => newestOf(discards))),
-    title: `Several topics lost records written with acks=0 or acks=1: former leader ${resource.name} discarded them`,
-    evidence: [EXPLANATION],
+    title: `Several topics lost records written with acks=0 or acks=1 (discarded by ${leaders})`,
+    evidence: [EXPLANATION, "To list all ranges of a topic, run vitrine topics describe with its name"],
     nextStep: `${REMEDY}, which dismisses it for all its topics.`,
     audience: (viewer) => affected.filter(({ topic }) => viewer.canSee("topic", topic)).length > 1,
     discardedIn: affected.map(({ topicId }) => topicId),
@@ -55,8 +63,9 @@ function topicFinding({ topicId, topic, discards }: TopicDiscards, causes: strin
     resource,
     severity: "warning",
     sinceMs: earliestMs(discards),
-    // A symptom may be shown by its title alone, so the title has offsets too.
-    title: `Topic ${topic} lost ${lost}: ${rangeText(discards[0]!)}${more}`,
+    // A symptom may be shown by its title alone, so the title has offsets too. They are in parentheses, because the
+    // problem's age may follow, and "1 more range for 5 s" would be misread.
+    title: `Topic ${topic} lost ${lost} (${rangeText(discards[0]!)}${more})`,
     evidence,
     nextStep: `${REMEDY}.`,
     audience: topicViewers(topic),
