@@ -1,5 +1,5 @@
 /** GET /topics/{topic}/replica-logs, compared with each replica's files and with what the test has written. */
-import type { PartitionLogs, ReplicaLog } from "@vitrine/api";
+import type { GroupLagReply, PartitionLogs, ReplicaLog, ReplicaLogsReply } from "@vitrine/api";
 import { readRecords } from "@vitrine/protocol";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { type RunningCluster, type Served, startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
@@ -171,6 +171,50 @@ describe("three brokers", () => {
     tails.abort();
     await untilLogs(cluster, "busy", ({ readers }) => readers?.length === 0);
     socket.destroy();
+  });
+
+  test("lag equals that of the group's own page, after a marker and in partitions without a commit", async () => {
+    await createTopic(cluster, "lagging", { partitions: 3 });
+    const kafka = kafkaOf(cluster.bootstrapServers, "lagging");
+    const producer = kafka.producer({ transactionalId: "lagging" });
+    await producer.connect();
+    const transaction = await producer.transaction();
+    await transaction.send({ topic: "lagging", messages: [0, 0, 1].map((partition) => ({ partition, value: "v" })) });
+    await transaction.commit();
+    await producer.disconnect();
+    const member = kafka.consumer({ groupId: "left", maxWaitTimeInMs: 100 });
+    await member.subscribe({ topic: "lagging", fromBeginning: true });
+    const joined = new Promise((resolve) => member.on(member.events.GROUP_JOIN, resolve));
+    await member.run({ autoCommit: false, eachBatchAutoResolve: false, eachBatch: async ({ pause }) => void pause() });
+    await joined;
+    await member.commitOffsets([{ topic: "lagging", partition: 0, offset: "2" }]);
+    await member.disconnect();
+    // A group that has never had members selects its partitions itself.
+    await cluster.fetch("/groups/manual/offsets", json("PUT", { lagging: { 0: 1 } }));
+    const expected = ["left 0: 0", "left 1: 2", "manual 0: 2"];
+
+    const inSnapshot = async () => {
+      const { partitions } = await cluster.json<ReplicaLogsReply>("/topics/lagging/replica-logs?outline=none");
+      return partitions.flatMap(({ partition, groups }) =>
+        groups.map((one) => `${one.group} ${partition}: ${one.lag}`),
+      );
+    };
+    await expect.poll(async () => (await inSnapshot()).toSorted(), { timeout: 30_000 }).toEqual(expected);
+    const pages = await Promise.all(["left", "manual"].map((id) => cluster.json<GroupLagReply>(`/groups/${id}/lag`)));
+    expect(
+      pages.flatMap(({ group, partitions }) => partitions.map((one) => `${group} ${one.partition}: ${one.lag}`)),
+    ).toEqual(expected);
+
+    // No group stands at the marker of partition 1, so nothing else has read it.
+    const { leader } = await logsOf(cluster, "lagging", "partitions=1");
+    const socket = await KafkaSocket.open(cluster.ready.brokers.find(({ id }) => id === leader)!.kafka);
+    onTestFinished(() => void socket.destroy());
+    const readersAtMarker = async () => {
+      socket.send(KEY.fetch, 4, fetchV4(-1, "lagging", 1, 1));
+      await socket.readResponse("a fetch");
+      return (await logsOf(cluster, "lagging", "partitions=1")).readers;
+    };
+    await expect.poll(readersAtMarker, { timeout: 30_000 }).toEqual([{ client_id: "e2e", position: 1, lag: 0 }]);
   });
 
   test("under a flow of writes and leader moves, every snapshot is consistent and shows no divergence", async () => {

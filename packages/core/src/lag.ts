@@ -22,6 +22,14 @@ export function lagOf(position: number | null, ends: Ends): number | null {
   return from === null || ends.end === null ? null : Math.max(0, ends.end - from);
 }
 
+/** A lag up to this size may consist only of transaction markers, so it is always worth a read to find out. */
+export const MARKER_LAG_MAX = 100;
+
+/** Whether a partition of an awaited topic counts for a group that has neither a commit nor an owner for it. */
+export function mayHaveRecords(ends: Ends): boolean {
+  return lagOf(null, ends) !== 0;
+}
+
 /**
  * The topics in which a group's lag includes partitions with neither a commit nor an owner. Members that return
  * get all of them, and an assignor may leave some unread if the subscriptions differ. A group without a protocol type

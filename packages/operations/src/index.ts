@@ -36,6 +36,7 @@ export { BrokerDrains } from "./reassignments/broker-drains.ts";
 export { moveLeader } from "./reassignments/move-leader.ts";
 export { Reassignments } from "./reassignments/reassignments.ts";
 export { kafkaReport } from "./replica-logs/kafka-report.ts";
+export { withoutMarkerLag } from "./replica-logs/marker-lag.ts";
 export { mergePartition } from "./replica-logs/merge-partition.ts";
 export { type OwnReplicaSource, ownReports } from "./replica-logs/own-report.ts";
 export { CONSUMERS_LISTED_MAX } from "./replica-logs/partition-consumers.ts";

@@ -80,7 +80,7 @@ export const PartitionGroup = Type.Object({
   group: Type.String(),
   is_rebalancing: Type.Boolean(),
   committed: Nullable(OffsetSchema),
-  lag: Nullable(Type.Integer({ description: "offsets from the commit to this snapshot's high watermark" })),
+  lag: Nullable(Type.Integer({ description: "as in /groups, up to this snapshot's high watermark" })),
   member: Type.Union([Type.Object({ member_id: Type.String(), client_id: Type.String() }), Type.Null()], {
     description: "the member that the partition is assigned to",
   }),
@@ -90,7 +90,7 @@ export type PartitionGroup = Static<typeof PartitionGroup>;
 export const GrouplessReader = Type.Object({
   client_id: Type.String(CLIENT_NAME),
   position: Type.Integer({ ...OffsetSchema, description: "the offset of its latest fetch" }),
-  lag: Nullable(Type.Integer({ description: "offsets from the position to this snapshot's high watermark" })),
+  lag: Nullable(Type.Integer({ description: "from the position, counted like a group's" })),
 });
 export type GrouplessReader = Static<typeof GrouplessReader>;
 
@@ -102,7 +102,7 @@ export const PartitionLogs = Type.Object({
   last_stable_offset: Nullable(OffsetSchema),
   high_watermark: Nullable(Type.Integer({ ...OffsetSchema, description: "null if the leader did not respond" })),
   replicas: Type.Array(ReplicaLog, { description: "in assignment order" }),
-  groups: Type.Array(PartitionGroup, { description: "the consumer groups that have committed it or are assigned it" }),
+  groups: Type.Array(PartitionGroup, { description: "the consumer groups whose lag includes it" }),
   groups_omitted: Type.Integer({ description: "the number of further groups" }),
   readers: Type.Union([Type.Array(GrouplessReader), Type.Null()], {
     description: "the clients that read it without a group; null if unknown, as on Apache Kafka",

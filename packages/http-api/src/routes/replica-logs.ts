@@ -11,6 +11,7 @@ import {
   ownReports,
   type ReportQuery,
   SilentBrokers,
+  withoutMarkerLag,
 } from "@vitrine/operations";
 import type { FastifyRequest } from "fastify";
 import Type from "typebox";
@@ -63,15 +64,20 @@ export function replicaLogRoutes(routes: RouteList, { ownReplicas, live }: Route
         if (report !== null) reports.set(broker.id, report);
       });
       await Promise.all(requests);
+      const times = (live && request.live.groupTimes) ?? request.services.times;
+      const merged = partitions.map((partition) => {
+        const memberStartOf = (group: string, member: string) =>
+          context.startOffsetOf?.(group, { topic: topic.name, partition, member }) ?? null;
+        const metadata = topic.partitions[partition]!;
+        const logs = mergePartition({ metadata, reports, groups, memberStartOf, subscribers });
+        return withoutMarkerLag(times, topic.name, permittedPart(logs, request, mayRead));
+      });
       reply.header("cache-control", "no-store");
       return {
         topic: topic.name,
         topic_id: topic.topicId,
         min_isr: topic.minInsyncReplicas,
-        partitions: partitions.map((partition) => {
-          const logs = mergePartition({ metadata: topic.partitions[partition]!, reports, groups, subscribers });
-          return permittedPart(logs, request, mayRead);
-        }),
+        partitions: await Promise.all(merged),
       };
     },
   });

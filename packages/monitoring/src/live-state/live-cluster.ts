@@ -8,6 +8,7 @@ import {
 } from "@vitrine/api";
 import { ContainedErrors, type FaultPoint, type NodeId } from "@vitrine/core";
 import type { Engine, PastCluster } from "@vitrine/kafka-client/engine";
+import { GroupTimes } from "@vitrine/operations";
 import type { MetricHistory } from "./charts/metric-history.ts";
 import { ClusterSummary } from "./cluster-summary.ts";
 import { topicCompaction } from "./topics/compaction-rows.ts";
@@ -57,6 +58,7 @@ export class LiveCluster implements LiveSource {
   readonly nodes: NodeTracker;
   readonly quorum = new QuorumTracker(this.tables, () => this.engine.removedBrokers?.() ?? []);
   readonly groups = new GroupTracker();
+  readonly groupTimes: GroupTimes;
   readonly fetches: MemberFetches = new MemberFetches(this);
   readonly clientErrors = new ClientErrorRows();
   readonly disruptions = new Disruptions();
@@ -115,6 +117,7 @@ export class LiveCluster implements LiveSource {
       isStarted: () => this.#stop !== null,
       contained: (update) => this.#part("metadata", update),
     });
+    this.groupTimes = new GroupTimes(engine);
     this.#groupRows = new GroupRows({
       tables,
       alarmsOf: (group) => (options.isLazy ? [] : this.problems?.groupAlarms(group)),
@@ -123,7 +126,7 @@ export class LiveCluster implements LiveSource {
       fetches: this.fetches,
       schedule: new GroupSchedule(this),
       errors: this.errors,
-      ends: new GroupEnds(engine, tables),
+      ends: new GroupEnds(engine, tables, this.groupTimes),
       coordinatorOf: (partition, reporter) => reachableCoordinator(this, partition, reporter),
       leaderOf: (topic, partition) => engine.topic(topic)?.partitions[partition]?.leader ?? -1,
     });

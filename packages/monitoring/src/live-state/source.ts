@@ -24,6 +24,7 @@ import type {
   WriterReport,
 } from "@vitrine/core";
 import type { PastCluster, Visibility } from "@vitrine/kafka-client/engine";
+import type { GroupTimes } from "@vitrine/operations";
 import type { MetricHistory } from "./charts/metric-history.ts";
 import type { EventRing } from "./events/event-ring.ts";
 import type { GroupRead } from "./groups/group-reads.ts";
@@ -45,6 +46,8 @@ export interface LiveSource {
   groupReads?(group: string): readonly GroupRead[];
   /** Every group as its coordinator last reported it, without waiting for the group's row. */
   trackedGroups?(): Pick<GroupTracker, "groups" | "assignedMs">;
+  /** What the groups' rows have read at their offsets, to tell records from transaction markers. */
+  readonly groupTimes?: GroupTimes;
   /** Calls the listener after events are added to the ring. */
   onEvents(listener: () => void): () => void;
   /**

@@ -1,5 +1,5 @@
 /** Computes consumer lag in offsets, and in seconds from the timestamp of the record at the committed offset. */
-import { awaitedTopics, compareText, type Ends, lagOf, nextUnreadOffset } from "@vitrine/core";
+import { awaitedTopics, compareText, type Ends, mayHaveRecords, nextUnreadOffset } from "@vitrine/core";
 import type { GroupLagReply, PartitionLag } from "@vitrine/api";
 import type { Admin, GroupDescription } from "@vitrine/kafka-client";
 import type { GroupTimes } from "./group-times.ts";
@@ -65,7 +65,7 @@ export async function groupLag(
   const ends = await endsOf(admin, wanted);
   for (const [topic, ofTopic] of ends)
     for (const [partition, offsets] of ofTopic)
-      if (!rows.has(`${topic}/${partition}`) && lagOf(null, offsets) !== 0)
+      if (!rows.has(`${topic}/${partition}`) && mayHaveRecords(offsets))
         rows.set(`${topic}/${partition}`, { topic, partition, committed: null, metadata: "" });
   const bounds = (row: { topic: string; partition: number }) =>
     ends.get(row.topic)?.get(row.partition) ?? { logStart: null, end: null };

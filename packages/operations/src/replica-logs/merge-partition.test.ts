@@ -16,7 +16,8 @@ function replicaOf(given: Partial<ReplicaReport>): ReplicaReport {
 const reportOf = (replica: ReplicaReport): BrokerReport => ({ replicas: [replica], logEnds: [], subscribers: [] });
 
 function groupOf(id: string, given: Partial<TopicGroup> = {}): TopicGroup {
-  return { id, isVisible: true, state: "Stable", stateAgeMs: null, members: [], commits: new Map(), ...given };
+  const idle = { awaitsTopic: false, members: [], commits: new Map() };
+  return { id, isVisible: true, state: "Stable", stateAgeMs: null, ...idle, ...given };
 }
 
 function batchOf(offset: number, given: Partial<BatchOutline> = {}): BatchOutline {
@@ -237,6 +238,16 @@ test("groups with members come first, hidden ones are not counted, and a commit 
     },
     { group: "idle-0", is_rebalancing: false, committed: 50, lag: 0, member: null },
   ]);
+});
+
+test("without a commit, lag counts from the member's first fetch, or from the log start if the group awaits it", () => {
+  const groups = [groupOf("owner", { members: [memberOf([0])] }), groupOf("away", { awaitsTopic: true }), groupOf("x")];
+  const memberStartOf = (group: string, member: string) => (group === "owner" && member === "m" ? 7 : null);
+  const lagsFrom = (logStart: number) =>
+    merge([reportOf(replicaOf({ logStart }))], { groups, memberStartOf }).groups.map(
+      (one) => `${one.group} ${one.lag}`,
+    );
+  expect([lagsFrom(2), lagsFrom(10)]).toEqual([["owner 3", "away 8"], ["owner 0"]]);
 });
 
 test("a member accounts for one connection, although a reader without a group has the same client id", () => {

@@ -13,7 +13,7 @@ import type { BatchOutline, LogOutline, PartitionLogs, ReplicaLog } from "@vitri
 import type { NodeId } from "@vitrine/core";
 import type { PartitionInfo } from "@vitrine/kafka-client/engine";
 import { divergenceOf } from "./divergence.ts";
-import { groupsOf, readersOf } from "./partition-consumers.ts";
+import { groupsOf, type MemberStartOf, readersOf } from "./partition-consumers.ts";
 import type { BrokerReport, ReplicaReport, Subscribers, TopicGroup } from "./reports.ts";
 
 export interface PartitionSources {
@@ -21,11 +21,13 @@ export interface PartitionSources {
   /** Without the brokers that did not respond. */
   readonly reports: ReadonlyMap<NodeId, BrokerReport>;
   readonly groups: readonly TopicGroup[];
+  readonly memberStartOf?: MemberStartOf;
   /** Those of a gateway. A broker's own are in its report. */
   readonly subscribers: readonly Subscribers[];
 }
 
-export function mergePartition({ metadata, reports, groups, subscribers }: PartitionSources): PartitionLogs {
+export function mergePartition(sources: PartitionSources): PartitionLogs {
+  const { metadata, reports, groups, memberStartOf, subscribers } = sources;
   const { partition } = metadata;
   const own = new Map<NodeId, ReplicaReport>();
   for (const broker of metadata.replicas) {
@@ -66,7 +68,7 @@ export function mergePartition({ metadata, reports, groups, subscribers }: Parti
     last_stable_offset: cut?.lastStableOffset ?? null,
     high_watermark: ends.end,
     replicas,
-    ...groupsOf(partition, groups, ends),
+    ...groupsOf({ partition, groups, memberStartOf }, ends),
     ...readersOf({ partition, leader, replicas: [...own.values()], subscribers: overHttp, groups }, ends),
   };
 }

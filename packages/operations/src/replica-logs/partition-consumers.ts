@@ -1,6 +1,6 @@
 /** Who reads a partition: its groups, and the clients that have none. */
 import type { GroupState, PartitionGroup, PartitionLogs } from "@vitrine/api";
-import { compareText, type Ends, lagOf, type ReplicaFetcher } from "@vitrine/core";
+import { compareText, type Ends, lagOf, mayHaveRecords, type ReplicaFetcher } from "@vitrine/core";
 import type { ReplicaReport, Subscribers, TopicGroup } from "./reports.ts";
 
 export const CONSUMERS_LISTED_MAX = 12;
@@ -13,25 +13,39 @@ const REBALANCING: ReadonlySet<GroupState> = new Set([
   "Reconciling",
 ]);
 
-/** Commits were read before the logs, so one that is above the high watermark really is, and is shown unchanged. */
+/** The offset at which a member began to fetch the partition; null if that is unknown. */
+export type MemberStartOf = (group: string, member: string) => number | null;
+
+interface GroupSources {
+  readonly partition: number;
+  readonly groups: readonly TopicGroup[];
+  readonly memberStartOf: MemberStartOf | undefined;
+}
+
+/**
+ * Lists a group on the same partitions as `groupLag`, and counts its lag from the same offset. Commits were read before
+ * the logs, so one that is above the high watermark really is, and is shown unchanged.
+ */
 export function groupsOf(
-  partition: number,
-  groups: readonly TopicGroup[],
+  { partition, groups, memberStartOf }: GroupSources,
   ends: Ends,
 ): Pick<PartitionLogs, "groups" | "groups_omitted"> {
-  const isReading = ({ isVisible, commits, members }: TopicGroup) =>
-    isVisible && (commits.has(partition) || members.some(({ partitions }) => partitions.includes(partition)));
+  const isReading = ({ commits, members, awaitsTopic }: TopicGroup) =>
+    commits.has(partition) ||
+    members.some(({ partitions }) => partitions.includes(partition)) ||
+    (awaitsTopic && mayHaveRecords(ends));
   const reading = groups
-    .filter(isReading)
+    .filter((group) => group.isVisible && isReading(group))
     .toSorted((a, b) => Number(b.members.length > 0) - Number(a.members.length > 0) || compareText(a.id, b.id));
   const listed = reading.slice(0, CONSUMERS_LISTED_MAX).map(({ id, state, commits, members }): PartitionGroup => {
     const committed = commits.get(partition)?.offset ?? null;
     const member = members.find(({ partitions }) => partitions.includes(partition));
+    const position = committed ?? (member && memberStartOf?.(id, member.member_id)) ?? null;
     return {
       group: id,
       is_rebalancing: REBALANCING.has(state),
       committed,
-      lag: lagOf(committed, ends),
+      lag: lagOf(position, ends),
       member: member ? { member_id: member.member_id, client_id: member.client_id } : null,
     };
   });

@@ -42,6 +42,8 @@ export interface TopicGroup {
   /** A group that the caller may not see is not listed, but its members must not be taken for readers. */
   readonly isVisible: boolean;
   readonly state: GroupState;
+  /** Its lag includes the partitions with neither a commit nor an owner; see `awaitedTopics`. */
+  readonly awaitsTopic: boolean;
   /** Null if unknown. */
   readonly stateAgeMs: number | null;
   readonly members: readonly (Pick<GroupMemberInfo, "member_id" | "client_id" | "host"> & {

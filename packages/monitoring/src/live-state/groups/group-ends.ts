@@ -6,7 +6,7 @@
 import { type Ends, lagOf, partitionKey } from "@vitrine/core";
 import { partitionColumns, type LiveTables } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { GroupTimes, type TimeQuery, endsOf } from "@vitrine/operations";
+import { type GroupTimes, type TimeQuery, endsOf } from "@vitrine/operations";
 import { Admin } from "@vitrine/kafka-client";
 
 /** The limit on timestamp lookups per round. The rest wait for a later one. */
@@ -20,10 +20,10 @@ export class GroupEnds {
   #remote = new Map<string, Map<number, Ends>>();
   #isPolling = false;
 
-  constructor(engine: Engine, tables: LiveTables) {
+  constructor(engine: Engine, tables: LiveTables, times: GroupTimes) {
     this.#engine = engine;
     this.#tables = tables;
-    this.#times = new GroupTimes(engine);
+    this.#times = times;
   }
 
   /** Uses the leader's report if there is one, and otherwise the last fetched offsets. */

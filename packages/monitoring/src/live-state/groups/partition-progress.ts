@@ -1,6 +1,6 @@
 /** A group's current progress in one partition. */
 import type { GroupPartitionFields, PartitionHealth } from "@vitrine/api";
-import type { NodeId } from "@vitrine/core";
+import { MARKER_LAG_MAX, type NodeId } from "@vitrine/core";
 import type { TrackedCommit } from "./group-tracker.ts";
 
 export interface PartitionProgress {
@@ -19,9 +19,7 @@ export interface PartitionProgress {
   readonly isLeftOver: boolean;
 }
 
-/** A persistent lag up to this size may consist only of transaction markers, so it is checked even without a viewer. */
-const MARKER_LAG_MAX = 100;
-
+/** Such a lag is checked even without a viewer. */
 export function mayBeMarkers({ backlog, health: { verdict } }: PartitionProgress): boolean {
   // An aborted transaction of any size holds the offset back without a problem, which leaves the status unknown.
   return !!backlog && (verdict === "unknown" || (backlog <= MARKER_LAG_MAX && verdict !== "caught_up"));

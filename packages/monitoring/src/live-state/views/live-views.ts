@@ -1,8 +1,8 @@
 /** The live state as one viewer may see it. Request handlers get this handle, never the source or the hub. */
 import { groupColumns, metricsColumns, type ProblemList, type ViewSpec } from "@vitrine/api";
-import { type NodeId, ownValue } from "@vitrine/core";
+import { awaitedTopics, type NodeId, ownValue } from "@vitrine/core";
 import type { Visibility, VisibilitySource } from "@vitrine/kafka-client/engine";
-import type { TopicGroup } from "@vitrine/operations";
+import type { GroupTimes, TopicGroup } from "@vitrine/operations";
 import { CLUSTER_SERIES, type MetricValues } from "../charts/minute.ts";
 import type { RingEntry } from "../events/event-ring.ts";
 import type { LiveSource } from "../source.ts";
@@ -44,10 +44,12 @@ export class LiveViews {
       const committed = commits.get(topic);
       if (!committed && !members.some(({ topics, assigned }) => topics.includes(topic) || ownValue(assigned, topic)))
         continue;
+      const { protocol_type: protocolType, state } = fields;
       found.push({
         id,
         isVisible: visibility?.canSee("group", id) !== false,
-        state: fields.state,
+        state,
+        awaitsTopic: awaitedTopics({ protocolType, state }, members, commits.keys()).includes(topic),
         stateAgeMs: fields.state_since === null ? null : nowMs - fields.state_since,
         members: members.map((member) => ({
           ...member,
@@ -58,6 +60,11 @@ export class LiveViews {
       });
     }
     return found;
+  }
+
+  /** Gives the same lag as the groups' views, also to a viewer who may not read the topic. */
+  get groupTimes(): GroupTimes | undefined {
+    return this.#source.groupTimes;
   }
 
   isEventCursor(text: string): boolean {
