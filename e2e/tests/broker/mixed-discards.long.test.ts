@@ -62,7 +62,7 @@ async function loseWrites(cluster: Cluster, topic: string, replicas: readonly nu
   expect(stored).toEqual(["first", ...acknowledged.slice(0, -lost), "last"]);
   expect(await (await server.fetch("/metrics")).text()).toContain(`discarded_acknowledged_records_total ${lost}\n`);
   const offsets = { first_offset: 1 + count - lost, last_offset: count };
-  return { topic, broker: leader, cause: "restart" as const, ...offsets, acknowledged: lost, exact: true };
+  return { topic, broker: leader, cause: "restart" as const, ...offsets, acknowledged: lost, exact: false };
 }
 
 async function reportsOf(server: Served, topic: string) {
@@ -70,12 +70,12 @@ async function reportsOf(server: Served, topic: string) {
   const { problems } = await server.json<ProblemList>("/cluster/problems");
   return {
     events: data.flatMap(({ e }) => (e.type === "discard" && e.topic === topic ? e : [])),
-    titles: JSON.stringify(problems).match(new RegExp(`Topic ${topic} lost [^:]*`, "g")) ?? [],
+    titles: JSON.stringify(problems).match(new RegExp(`Topic ${topic} lost .*?acks=1`, "g")) ?? [],
   };
 }
 
 async function untilReported(server: Served, event: Partial<DiscardEvent>): Promise<void> {
-  const title = `Topic ${event.topic} lost ${event.acknowledged} records written with acks=0 or acks=1`;
+  const title = `Topic ${event.topic} lost up to ${event.acknowledged} records written with acks=0 or acks=1`;
   await expect.poll(() => reportsOf(server, event.topic!)).toMatchObject({ events: [event], titles: [title] });
 }
 
