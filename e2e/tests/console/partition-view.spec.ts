@@ -189,11 +189,12 @@ test("a practice write asks before it adds to a topic's data, and Compact now sa
   await page.getByTestId("practice-write").click();
   await expect(page.getByTestId("practice-confirm")).toContainText("each replaces the value of its key");
   await page.getByTestId("practice-confirm-write").click();
-  await expect(page.getByTestId("practice-receipt")).toContainText("tea is in partition 0, at offset 1");
+  await expect(page.getByTestId("practice-receipt")).toContainText("The key tea selects partition 0. At offset 1");
   await page.getByTestId("practice-write").click();
   await expect.poll(() => itemsOn(picture)).toEqual(["0 record", "1 record", "2 record"]);
 
   await page.getByTestId("practice-compact").click();
+  await page.getByTestId("practice-compact-confirm").click();
   await expect(page.getByTestId("practice-compacted")).toContainText("Compaction removed 2 records");
   await expect.poll(() => itemsOn(picture)).toEqual(["0 gap", "2 record"]);
   await expectRecordsOfApi(picture, cluster, "prices", "committed");

@@ -61,7 +61,9 @@ export const actionButtons: Record<ProcessAction, ActionButton> = {
     action: "rejoin",
     label: "Rejoin",
     icon: Link2,
-    description: "Ends the network partition: the node reconnects to the other nodes.",
+    description:
+      "Ends the network partition: the node reconnects to the other nodes. " +
+      "It discards any records that it took as leader and that the new leaders do not have.",
     done: "has rejoined the cluster",
   },
 };

@@ -12,7 +12,10 @@ import { ProcessDialog, type ProcessRequest } from "../brokers/process-dialog.ts
 const FAULTS: readonly (readonly [action: ProcessAction, effect: string])[] = [
   ["kill", "It crashes at once."],
   ["freeze", "It hangs, and stops copying records."],
-  ["isolate", "It loses the other brokers, but still takes writes. Try it on a leader, with acks=1."],
+  [
+    "isolate",
+    "It loses the other brokers, but still takes writes. To lose some, first start a flow with acks=1, and then isolate a leader.",
+  ],
 ];
 
 /** Breaks a replica's broker, or restores it if it is broken. Each action is confirmed in the preflight dialog. */

@@ -8,7 +8,7 @@ import { setPreferences, usePreference } from "../../prefs/preferences.ts";
 import { Button } from "../../ui/button.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { useViewState } from "../../url/use-search.ts";
-import { PracticeBar } from "../practice/practice-bar.tsx";
+import { PracticeBar, SinglePartitionHint } from "../practice/practice-bar.tsx";
 import { usePractice } from "../practice/use-practice.ts";
 import { PartitionTable } from "../topic/partitions/partition-table.tsx";
 import { EXPANDED_MAX, expandedPartitions } from "./partition-choice.ts";
@@ -70,7 +70,7 @@ export function PartitionView({ topic }: { topic: TopicFields }) {
     </span>
   );
   const switches = (
-    <div className="ml-auto flex items-center gap-2">
+    <>
       {hasLines && !isTable && <PartitionFinder partitionCount={topic.partitions} onFind={expand} />}
       <Button
         size="small"
@@ -82,7 +82,7 @@ export function PartitionView({ topic }: { topic: TopicFields }) {
       >
         Table view
       </Button>
-    </div>
+    </>
   );
   return (
     <Panel flush testId="log">
@@ -110,6 +110,7 @@ export function PartitionView({ topic }: { topic: TopicFields }) {
               />
             )}
           </div>
+          <SinglePartitionHint topic={topic} practice={practice} />
           {hasLines && <PartitionLines topic={name} expanded={expanded} onExpand={expand} />}
         </>
       )}

@@ -1,72 +1,119 @@
 import type { CompactReply, TopicFields } from "@vitrine/api";
-import { useMutation } from "@tanstack/react-query";
-import { Link } from "@tanstack/react-router";
+import { useMutation, useQuery } from "@tanstack/react-query";
 import { FoldHorizontal, LoaderCircle } from "lucide-react";
+import { useState } from "react";
 import { onTopic } from "../../access/permission.ts";
 import { useIsAttached } from "../../clusters/use-clusters.ts";
 import { formatBytes, plural } from "../../format/numbers.ts";
+import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { ActionButton } from "../../ui/button.tsx";
+import { CommandLine } from "../../ui/command-line.tsx";
+import { FormDialog } from "../../ui/dialog.tsx";
+import { EditConfigDialog } from "../topic/config/edit-config-dialog.tsx";
+
+const DEFINITION =
+  "Compaction keeps the latest record of each key in each partition, and permanently removes the older ones.";
 
 export type CompactResult =
   | { readonly kind: "done"; readonly reply: CompactReply }
-  | { readonly kind: "failed"; readonly text: string }
-  | { readonly kind: "not-compacted"; readonly topic: string };
+  | { readonly kind: "failed"; readonly text: string };
 
-/** Compacts every replica of a topic now. On a topic without compaction, it explains how to turn that on. */
+/** Compacts every replica of a topic now. On a topic without compaction, it first offers to turn that on. */
 export function CompactButton({ topic, onResult }: { topic: TopicFields; onResult: (result: CompactResult) => void }) {
   const isAttached = useIsAttached();
+  const [isConfirming, setConfirming] = useState(false);
+  const path = `/topics/${encodeURIComponent(topic.name)}/compact`;
   const { mutate, isPending } = useMutation({
-    mutationFn: () => http.json<CompactReply>("POST", `/topics/${encodeURIComponent(topic.name)}/compact`),
+    mutationFn: () => http.json<CompactReply>("POST", path),
     onSuccess: (reply) => onResult({ kind: "done", reply }),
     onError: (error) => onResult({ kind: "failed", text: explain(error).text }),
   });
-  const compact = () => {
-    if (!topic.cleanup.includes("compact")) onResult({ kind: "not-compacted", topic: topic.name });
-    else if (!isPending) mutate();
-  };
+  const close = () => setConfirming(false);
   const Icon = isPending ? LoaderCircle : FoldHorizontal;
   return (
-    <ActionButton
-      className="ml-auto"
-      icon={<Icon aria-hidden size={13} className={isPending ? "motion-safe:animate-spin" : ""} />}
-      requires={onTopic("DELETE", topic.name)}
-      disabledReason={isAttached ? "Apache Kafka compacts only on its own schedule." : null}
-      aria-busy={isPending}
-      onClick={compact}
-      data-testid="practice-compact"
+    <>
+      <ActionButton
+        icon={<Icon aria-hidden size={13} className={isPending ? "motion-safe:animate-spin" : ""} />}
+        requires={onTopic("DELETE", topic.name)}
+        disabledReason={isAttached ? "Apache Kafka compacts only on its own schedule." : null}
+        aria-busy={isPending}
+        onClick={() => setConfirming(!isPending)}
+        data-testid="practice-compact"
+      >
+        Compact now
+      </ActionButton>
+      {isConfirming && !topic.cleanup.includes("compact") && <EnableDialog topic={topic} onClose={close} />}
+      {isConfirming && topic.cleanup.includes("compact") && (
+        <FormDialog
+          title={`Compact ${topic.name} now?`}
+          onClose={close}
+          onSubmit={() => {
+            close();
+            mutate();
+          }}
+          submit={{ tone: "danger", children: "Compact", "data-testid": "practice-compact-confirm" }}
+        >
+          <p className="text-sm">
+            {DEFINITION} A consumer that has not read those yet will never receive them. The brokers would do this later
+            anyway.
+          </p>
+          <CommandLine command={curl({ method: "POST", path })} label="Equivalent command" />
+        </FormDialog>
+      )}
+    </>
+  );
+}
+
+/** Leads to the Config tab's own dialog, without leaving this view, which would stop the practice clients. */
+function EnableDialog({ topic, onClose }: { topic: TopicFields; onClose: () => void }) {
+  const [isEditing, setEditing] = useState(false);
+  const config = useQuery({ queryKey: ["topic", topic.name, "config"], queryFn: () => http.topicConfig(topic.name) });
+  const entry = config.data?.data.find(({ name }) => name === "cleanup.policy");
+  if (isEditing && entry !== undefined)
+    return (
+      <EditConfigDialog
+        {...{ entry, onClose }}
+        topic={topic.name}
+        context={{ rf: topic.rf, cleanup: topic.cleanup }}
+        proposed="compact,delete"
+        reset={false}
+      />
+    );
+  return (
+    <FormDialog
+      title={`${topic.name} is not a compacted topic`}
+      onClose={onClose}
+      onSubmit={() => setEditing(true)}
+      submit={{
+        tone: "primary",
+        children: "Turn compaction on",
+        requires: onTopic("ALTER_CONFIGS", topic.name),
+        disabledReason: config.isError ? explain(config.error).text : null,
+        "data-testid": "practice-compact-enable",
+      }}
     >
-      Compact now
-    </ActionButton>
+      <p className="text-sm">
+        {DEFINITION} It suits a topic that holds the current value of each key, and a compacted topic rejects records
+        without a key. Turn it on, and then select Compact now again.
+      </p>
+    </FormDialog>
   );
 }
 
 export function CompactResultText({ result }: { result: CompactResult }) {
   return (
-    <p data-testid="practice-compacted" data-result={result.kind} className="text-ink-2">
-      {result.kind === "failed" && <span className="text-bad">{result.text}</span>}
-      {result.kind === "not-compacted" && (
-        <>
-          Compaction keeps only the latest record of each key, and this topic does not use it.{" "}
-          <Link
-            from="/c/$id"
-            to="/c/$id/topics/$topic"
-            params={{ topic: result.topic }}
-            search={{ tab: "config", edit: "cleanup.policy", to: "compact" }}
-            className="link underline"
-          >
-            Set its cleanup.policy to compact
-          </Link>
-        </>
-      )}
-      {result.kind === "done" && (
+    <p data-testid="practice-compacted" className="pt-1 text-ink-2">
+      {result.kind === "failed" ? (
+        <span className="text-bad">{result.text}</span>
+      ) : (
         <>
           <span className="font-medium text-ink">
             Compaction removed {plural(result.reply.records_removed, "record")} (
             {formatBytes(result.reply.bytes_removed)}).
           </span>{" "}
-          The latest record of each key stays, at its offset. {result.reply.notes.join(" ")}
+          In each partition, the latest record of each key stays at its offset. {result.reply.notes.join(" ")}
         </>
       )}
     </p>

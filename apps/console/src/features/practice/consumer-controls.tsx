@@ -1,4 +1,5 @@
 import { Plus, Snail, X } from "lucide-react";
+import { useId } from "react";
 import { useStore } from "zustand";
 import { onGroup, onTopic } from "../../access/permission.ts";
 import { ActionButton, Button } from "../../ui/button.tsx";
@@ -9,9 +10,16 @@ const PARTITIONS_NAMED = 4;
 /** Adds, slows and removes the members of the practice group, and shows the partitions of each. */
 export function ConsumerControls({ topic, consumers: group }: { topic: string; consumers: PracticeConsumers }) {
   const { consumers, error } = useStore(group.store);
+  const addId = useId();
+  const remove = (number: number) => {
+    group.remove(number);
+    // The button that had the focus is gone. Add consumer is replaced too if it was disabled, so this waits for that.
+    requestAnimationFrame(() => document.getElementById(addId)?.focus());
+  };
   return (
     <>
       <ActionButton
+        id={addId}
         icon={<Plus aria-hidden size={13} />}
         requires={[onTopic("READ", topic), onGroup("READ", group.group), onGroup("DELETE", group.group)]}
         disabledReason={consumers.length >= CONSUMERS_MAX ? `The practice group has ${CONSUMERS_MAX} already.` : null}
@@ -21,9 +29,7 @@ export function ConsumerControls({ topic, consumers: group }: { topic: string; c
         Add consumer
       </ActionButton>
       {consumers.length === 0 && error === null && (
-        <span className="text-ink-2 max-sm:hidden">
-          The consumers of a group share its partitions. These form a practice group, which ends when you leave.
-        </span>
+        <span className="text-ink-2 max-sm:hidden">Consumers join a practice group, which ends when you leave.</span>
       )}
       {consumers.map((consumer) => (
         <div
@@ -58,7 +64,7 @@ export function ConsumerControls({ topic, consumers: group }: { topic: string; c
             icon={<X aria-hidden size={13} />}
             aria-label={`Remove consumer ${consumer.number}`}
             title="Remove"
-            onClick={() => group.remove(consumer.number)}
+            onClick={() => remove(consumer.number)}
             data-testid="practice-remove"
           />
         </div>
@@ -72,9 +78,20 @@ export function ConsumerControls({ topic, consumers: group }: { topic: string; c
   );
 }
 
+/** Explains the group's rows in the pictures, while it has members. */
+export function ConsumerExplanation({ consumers: group }: { consumers: PracticeConsumers }) {
+  if (useStore(group.store, ({ consumers }) => consumers.length === 0)) return null;
+  return (
+    <p className="text-ink-2 sm:pl-13">
+      Each partition has one reader in a group, so the group rebalances when a consumer joins or leaves. A triangle
+      marks how far it has read, as of its last commit. The records after it are its lag.
+    </p>
+  );
+}
+
 function assignmentText({ partitions, memberId }: Consumer): string {
   if (partitions === null) return memberId === null ? "joining" : "rebalancing";
-  if (partitions.length === 0) return "idle: no partition is left";
+  if (partitions.length === 0) return "idle: more consumers than partitions";
   if (partitions.length > PARTITIONS_NAMED) return `${partitions.length} partitions`;
   return `${partitions.length === 1 ? "partition" : "partitions"} ${partitions.toSorted((a, b) => a - b).join(", ")}`;
 }

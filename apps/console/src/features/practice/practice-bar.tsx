@@ -1,7 +1,11 @@
 import type { TopicFields } from "@vitrine/api";
 import { type ReactNode, useState } from "react";
-import { CompactButton, type CompactResult, CompactResultText } from "./compact-button.tsx";
-import { ConsumerControls } from "./consumer-controls.tsx";
+import { useStore } from "zustand";
+import { onTopic } from "../../access/permission.ts";
+import { ActionButton } from "../../ui/button.tsx";
+import { AddPartitionsDialog } from "../topic/partitions/add-partitions-dialog.tsx";
+import { CompactButton, CompactResultText, type CompactResult } from "./compact-button.tsx";
+import { ConsumerControls, ConsumerExplanation } from "./consumer-controls.tsx";
 import type { Practice } from "./use-practice.ts";
 import { WriteControls } from "./write-controls.tsx";
 import { WriteReceipt } from "./write-receipt.tsx";
@@ -17,23 +21,44 @@ export function PracticeBar({ topic, practice, aside }: { topic: TopicFields; pr
       <div className="flex flex-wrap items-center gap-x-3 gap-y-1.5">
         <Title>Write</Title>
         <WriteControls topic={topic} producer={practice.producer} />
-        {aside}
+        <div className="ml-auto flex flex-wrap items-center gap-2">
+          <CompactButton topic={topic} onResult={setCompacted} />
+          {aside}
+        </div>
       </div>
       <div className="sm:pl-13">
         <WriteReceipt producer={practice.producer} />
+        <div role="status">{compacted !== null && <CompactResultText result={compacted} />}</div>
       </div>
       <div className="flex flex-wrap items-center gap-x-3 gap-y-1.5">
         <Title>Read</Title>
         <ConsumerControls topic={topic.name} consumers={practice.consumers} />
-        <CompactButton topic={topic} onResult={setCompacted} />
       </div>
-      <div role="status" className="empty:hidden sm:pl-13">
-        {compacted !== null && <CompactResultText result={compacted} />}
-      </div>
+      <ConsumerExplanation consumers={practice.consumers} />
     </section>
   );
 }
 
 function Title({ children }: { children: string }) {
   return <h3 className="w-10 font-semibold">{children}</h3>;
+}
+
+/** A new topic has one partition, on which neither keys nor a group can be seen to spread. Says so once it matters. */
+export function SinglePartitionHint({ topic, practice }: { topic: TopicFields; practice: Practice }) {
+  const [isAdding, setAdding] = useState(false);
+  const hasWritten = useStore(practice.producer.store, ({ write, flow }) => write !== null || flow !== null);
+  if (topic.partitions > 1 || !(hasWritten || practice.names.members.size > 0)) return null;
+  return (
+    <div className="flex flex-wrap items-center gap-x-3 gap-y-1 border-t border-line px-4 py-2 text-xs text-ink-2">
+      This topic has one partition. With more, each key always selects the same one, and consumers share them.
+      <ActionButton
+        requires={onTopic("ALTER", topic.name)}
+        onClick={() => setAdding(true)}
+        data-testid="practice-add-partitions"
+      >
+        Add partitions
+      </ActionButton>
+      {isAdding && <AddPartitionsDialog topic={topic.name} present={1} onClose={() => setAdding(false)} />}
+    </div>
+  );
 }

@@ -41,7 +41,7 @@ export interface Write {
 }
 
 export interface ProducerState {
-  /** Empty for the sample keys, in turn. */
+  /** Empty for the sample keys. */
   readonly key: string;
   readonly acks: Acks;
   /** The latest single write. */
@@ -71,7 +71,7 @@ export class PracticeProducer {
 
   /** `partitionCount` is null where records cannot be traced. */
   async writeOne(partitionCount: number | null): Promise<void> {
-    const write = this.#nextWrite();
+    const write = this.#nextWrite("in-turn");
     const update = (change: Partial<Write>) =>
       this.store.setState(({ write: shown }) =>
         shown?.number === write.number ? { write: { ...shown, ...change } } : {},
@@ -112,7 +112,7 @@ export class PracticeProducer {
     // Like any producer with a full buffer, the flow pauses while the cluster does not acknowledge.
     if (before === null || before.waiting >= WAITING_MAX) return;
     this.store.setState({ flow: { ...before, waiting: before.waiting + 1 } });
-    const outcome = await this.#send(this.#nextWrite());
+    const outcome = await this.#send(this.#nextWrite("random"));
     const { flow } = this.store.getState();
     if (flow === null) return;
     const error = outcome.kind === "failed" ? outcome.text : null;
@@ -122,9 +122,12 @@ export class PracticeProducer {
     if (outcome.kind === "failed" && !outcome.isRetriable) this.stopFlow();
   }
 
-  #nextWrite(): Write {
+  #nextWrite(order: "in-turn" | "random"): Write {
     const { key, acks } = this.store.getState();
-    const sampleKey = SAMPLE_KEYS[this.#written % SAMPLE_KEYS.length]!;
+    // A flow picks its keys at random. In a fixed order, a new leader would put the same keys at the same offsets as the
+    // former one did, and the lost records would look like copies of the surviving ones.
+    const turn = order === "in-turn" ? this.#written : Math.floor(Math.random() * SAMPLE_KEYS.length);
+    const sampleKey = SAMPLE_KEYS[turn % SAMPLE_KEYS.length]!;
     return { number: ++this.#written, key: key || sampleKey, acks, outcome: { kind: "waiting" }, trace: null };
   }
 

@@ -83,7 +83,7 @@ function Journey({ write }: { write: Write }) {
       return (
         <ol className="flex flex-wrap items-center gap-x-1.5 gap-y-0.5">
           <li>
-            {name} is in partition {outcome.partition}, at offset {formatInteger(outcome.offset)}:
+            The key {name} selects partition {outcome.partition}. At offset {formatInteger(outcome.offset)}:
           </li>
           {stepsOf(write, outcome).map(({ text, ms, isAcknowledgement }, at) => (
             <li
