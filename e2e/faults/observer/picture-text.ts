@@ -34,6 +34,7 @@ export function pictureText(subject: Partition): Claim {
     ...replicas.flatMap((replica) => replicaText(subject, replica)),
     ...books.groups.filter((group) => group.topic === topic).map((group) => groupText(subject, group)),
     ...story(subject),
+    ...discardStory(subject),
   ];
   // It extends to the next picture, the legend or whatever follows the view, so there can be no other sentence.
   return says`${parts}${/(?= Partition \d| Removed by compaction| Open transaction| Commit marker| \u2713|$)/}`;
@@ -65,12 +66,24 @@ function replicaText(subject: Partition, replica: Replica): Part[] {
     ...(divergesAt === null && behind > 0 ? [says`${behind} behind`] : []),
   ];
   const discarded = rowOf(subject, "discarded", replica);
-  return [says`${parts}${writers(subject, replica)}`, ...(discarded ? [discardedText(discarded)] : [])];
+  return [
+    says`${parts}${writers(subject, replica)}`,
+    ...(discarded ? [discardedText(subject, replica, discarded)] : []),
+  ];
 }
 
-function discardedText(row: DrawnRow): Claim {
+/** Only the isolation's records were acknowledged. Any others were in flight during a leader change, with acks=all. */
+function isLost({ books: { discard }, topic, partition }: Partition, { broker }: Replica, row: DrawnRow): boolean {
+  const isHere = discard?.broker === broker && discard.topic === topic && discard.partition === partition;
+  return isHere && discard.offset === spanOf(row).from;
+}
+
+function discardedText(subject: Partition, replica: Replica, row: DrawnRow): Claim {
   const { from, to } = spanOf(row);
-  return says`Discarded ${count(to - from, "record")} ${offsetsText(from, to)}`;
+  const label = isLost(subject, replica, row)
+    ? says`Lost ${count(to - from, "record")}`
+    : says`Discarded ${to - from} ${/unacknowledged writes?|records?/}`;
+  return says`${label} ${offsetsText(from, to)}`;
 }
 
 /** A producer is named for some seconds after its last write, and only beside a broker that accepts writes. */
@@ -101,16 +114,32 @@ function story(subject: Partition): Claim[] {
   if (diverged !== undefined)
     return [
       says`Broker ${diverged.broker} has ${count(diverged.stored!.end - diverged.divergesAt!, "record")} that the new
-        leader never received. ${EXPLANATION}`,
+        leader never received, and will discard its copy when it rejoins. A record that was written with acks=0 or
+        acks=1 is then lost.`,
     ];
   const outside = replicas.find((replica) => !isInSync(replica));
   if (outside !== undefined)
     return [says`The ISR, the set of in-sync replicas, does not include broker ${outside.broker}. ${EXPLANATION}`];
-  const inAssignmentOrder = subject.topic.placements[subject.partition]!.replicas.map((id) =>
-    replicas.find(({ broker }) => broker === id)!,
-  );
-  const truncated = inAssignmentOrder.find((replica) => rowOf(subject, "discarded", replica));
-  if (truncated === undefined) return [];
-  const { from, to } = spanOf(rowOf(subject, "discarded", truncated)!);
-  return [says`Broker ${truncated.broker} discarded ${count(to - from, "record")} that the leader did not have.`];
+  return [];
+}
+
+/** A loss is told before any harmless truncation. */
+function discardStory(subject: Partition): Claim[] {
+  const truncated = subject.replicas.flatMap((replica) => {
+    const row = rowOf(subject, "discarded", replica);
+    return row === undefined ? [] : { replica, row };
+  });
+  const loss = truncated.find(({ replica, row }) => isLost(subject, replica, row));
+  if (loss !== undefined) {
+    const { from, to } = spanOf(loss.row);
+    return [
+      says`Broker ${loss.replica.broker} discarded ${count(to - from, "record")} that the new leader did not have. A
+        producer with acks=0 or acks=1 does not notice, so its writes are lost.`,
+    ];
+  }
+  if (truncated.length === 0) return [];
+  const brokers = new RegExp(truncated.map(({ replica }) => replica.broker).join("|"));
+  return [
+    says`Broker ${brokers} discarded 1 record that the new leader did not have.${/(?: That is no loss[^\d.]+\.)?/}`,
+  ];
 }

@@ -53,7 +53,7 @@ test("writes with acks=1 to an isolated leader are seen to diverge and to be dis
 
   await row.getByTestId("log-restore").press("Enter");
   await confirm(ui);
-  await expect(page.getByTestId(`log-0-discarded-${leader}`)).toContainText(`Discarded ${lost} records`);
+  await expect(page.getByTestId(`log-0-discarded-${leader}`)).toContainText(`Lost ${lost} records`);
   await expect(row).toHaveAttribute("data-role", "in-sync");
   await expect(row).toHaveAttribute("data-log-end", String(acknowledged - lost));
 });
@@ -75,7 +75,8 @@ test("practice consumers share the partitions, a slow one lags, and their group 
   await page.getByTestId("practice-flow").click();
   await expect.poll(() => numberOf(slowCursor, "lag")).toBeGreaterThan(6);
   await page.getByTestId("practice-flow").click();
-  await second.getByTestId("practice-remove").click();
+  await second.getByTestId("practice-remove").press("Enter");
+  await expect(page.getByTestId("practice-add-consumer")).toBeFocused();
   await expect(slowCursor).toHaveText(/Consumer 1.*caught up/);
 
   expect(await groups()).toHaveLength(1);

@@ -36,7 +36,7 @@ function offlineSuffix({ isLeader, inIsr }: ReplicaStatus): string {
 export function ReplicaChip({ replica, testId }: { replica: ReplicaStatus; testId?: string }) {
   const state = replicaState(replica);
   const lag =
-    state === "catching-up" && replica.lag !== null && replica.lag > 0 ? `\u2212${formatInteger(replica.lag)}` : null;
+    state === "catching-up" && replica.lag !== null && replica.lag > 0 ? `(\u2212${formatInteger(replica.lag)})` : null;
   return (
     <span
       data-testid={testId}

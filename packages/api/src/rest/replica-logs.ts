@@ -39,10 +39,8 @@ export const DiscardedRange = Type.Object(
     to: OffsetSchema,
     age_ms: Type.Integer({ description: "the time since the truncation" }),
     /** 0: it wrote them all with acks=all, and acknowledged none. Null: it copied them, or cannot know. */
-    acknowledged: Type.Optional(
-      Nullable(Type.Integer({ description: "those it wrote with acks=0 or 1; null if unknown" })),
-    ),
-    exact: Type.Optional(Type.Boolean({ description: "false: at most that many" })),
+    acknowledged: Nullable(Type.Integer({ description: "those it wrote with acks=0 or 1; null if unknown" })),
+    exact: Type.Boolean({ description: "false: at most that many" }),
   },
   { description: "Offsets that a replica truncated, because the leader lacks them." },
 );

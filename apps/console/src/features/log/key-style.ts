@@ -21,6 +21,14 @@ export class KeyHues {
   }
 }
 
+let latest: { readonly topic: string; readonly hues: KeyHues } | undefined;
+
+/** A topic's keys keep their colours until another topic is drawn, so a visit to another tab does not change them. */
+export function huesOf(topic: string): KeyHues {
+  if (latest?.topic !== topic) latest = { topic, hues: new KeyHues() };
+  return latest.hues;
+}
+
 /** Null if the key is absent or binary. */
 function keyText({ key }: RecordOutline): string | null {
   return key === null || /\p{Cc}/u.test(key) ? null : key;

@@ -25,22 +25,37 @@ export function expandedPartitions(search: Search, partitionCount: number): numb
  * Unhealthy partitions first, then busy ones, then by number. Rates count only by their order of magnitude, because
  * lines that swap places with every fluctuation cannot be read.
  */
-export function byAttention(rows: readonly Row[], offlineNodes: ReadonlySet<number>): number[] {
+export function byAttention(
+  rows: readonly Row[],
+  offlineNodes: ReadonlySet<number>,
+  withLoss: ReadonlySet<number>,
+): number[] {
   return rows
     .map((row) => ({
       partition: partitionColumns.get(row, "p"),
-      trouble: troubleOf(row, offlineNodes),
+      trouble: troubleOf(row, offlineNodes, withLoss),
       activity: activityOf(partitionColumns.get(row, "in_msgs")),
     }))
     .toSorted((a, b) => b.trouble - a.trouble || b.activity - a.activity || a.partition - b.partition)
     .map(({ partition }) => partition);
 }
 
-function troubleOf(row: Row, offlineNodes: ReadonlySet<number>): number {
+function troubleOf(row: Row, offlineNodes: ReadonlySet<number>, withLoss: ReadonlySet<number>): number {
   // Without a controller quorum, the metadata still names a dead leader.
-  if (isOffline(row) || offlineNodes.has(partitionColumns.get(row, "leader"))) return 3;
-  if (isBelowMinIsr(row)) return 2;
+  if (isOffline(row) || offlineNodes.has(partitionColumns.get(row, "leader"))) return 5;
+  if (isBelowMinIsr(row)) return 4;
+  if (withLoss.has(partitionColumns.get(row, "p"))) return 3;
+  if (failedLeaderOf(row) !== null) return 2;
   return missingReplicas(row).length > 0 ? 1 : 0;
+}
+
+/**
+ * The preferred leader, if it is out of sync. A broker's failure leaves all its partitions under-replicated, but only
+ * in those that it led can it have records that no other replica has. It usually led those that prefer it.
+ */
+export function failedLeaderOf(row: Row): number | null {
+  const preferred = partitionColumns.get(row, "replicas")[0]!;
+  return missingReplicas(row).includes(preferred) ? preferred : null;
 }
 
 function activityOf(recordsPerSecond: number): number {

@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { type Anchor, LATEST } from "./anchor.ts";
 import { anchorAfter, axisOf, COLUMN_PX, nextScale, positionOf } from "./axis.ts";
 import { layOutPartition } from "./partition-layout.ts";
-import { storyOf } from "./partition-story.ts";
+import { discardedText, storyOf } from "./partition-story.ts";
 
 /** A replica's real log. Offsets for which `has` is false were removed by compaction. */
 interface Log {
@@ -173,7 +173,7 @@ describe("the axis", () => {
 
 test("PV3, PV11: an unknown log has no shape, and a truncation is drawn for two minutes", () => {
   const layoutAt = (ageMs: number) => {
-    const truncated = healthy(2, { discarded: { from: 8, to: 14, age_ms: ageMs } });
+    const truncated = healthy(2, { discarded: { from: 8, to: 14, age_ms: ageMs, acknowledged: 6, exact: true } });
     const dead = healthy(3, { source: "none", log_start: null, log_end: null, durable_end: null });
     const logs = partitionOf([healthy(1), truncated, dead]);
     return layOutPartition(logs, { anchor: LATEST, offsetsPerColumn: 1, widthPx: 600 }).replicas;
@@ -189,11 +189,32 @@ test.each<[Partial<ReplicaLog>, Partial<ReplicaLog>, Partial<PartitionLogs>, str
   [{}, { in_sync: false }, {}, "warn: 2 of 3 replicas in sync. The ISR, the set of in-sync replicas, does not"],
   [{ in_sync: false }, { in_sync: false }, {}, "bad: 1 of 3 replicas in sync. Writes with acks=all are rejected"],
   [{}, { in_sync: false, diverges_at: 6 }, {}, "bad: 2 of 3 replicas in sync. Broker 3 has 4 records that"],
-  [{}, { discarded: { from: 6, to: 7, age_ms: 5 } }, {}, "warn: 3 of 3 replicas in sync. Broker 3 discarded 1 record"],
   [{}, {}, { high_watermark: null }, "bad: 3 of 3 replicas in sync. The leader, broker 1, does not respond"],
   [{}, {}, { leader: -1, high_watermark: null }, "bad: No leader. Nothing can be written"],
 ])("the followers %j and %j of the partition %j are explained", (second, third, partition, expected) => {
   const logs = partitionOf([healthy(1), healthy(2, second), healthy(3, third)], partition);
   const { headline, detail } = storyOf(logs, 2);
   expect(`${(detail ?? headline).tone}: ${headline.text}. ${detail?.text ?? null}`).toContain(expected);
+});
+
+test("PV11: only acknowledged records are called lost, and a loss is told before a newer harmless truncation", () => {
+  const range = (acknowledged: number | null, ageMs = 0) => ({
+    from: 6,
+    to: 10,
+    age_ms: ageMs,
+    acknowledged,
+    exact: true,
+  });
+  expect([range(3), { ...range(4), exact: false }, range(0), range(null)].map(discardedText)).toEqual([
+    "Lost 3 records",
+    "Lost up to 4 records",
+    "Discarded 4 unacknowledged writes",
+    "Discarded 4 records",
+  ]);
+  const told = (...ranges: ReturnType<typeof range>[]) => {
+    const { discard } = storyOf(partitionOf(ranges.map((discarded, at) => healthy(at + 1, { discarded }))), 2);
+    return `${discard?.tone}: ${discard?.text}`;
+  };
+  expect(told(range(0, 5), range(4, 900), range(4, 70))).toMatch(/^bad: Broker 3 .* lost\.$/);
+  expect(told(range(0, 900), range(0, 5))).toMatch(/^quiet: Broker 2 .* no loss/);
 });

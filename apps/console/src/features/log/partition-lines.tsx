@@ -1,14 +1,16 @@
 import { partitionColumns } from "@vitrine/api";
 import { ChevronRight } from "lucide-react";
 import { useMemo } from "react";
-import { useServerSecond } from "../../live/selectors.ts";
+import { plural } from "../../format/numbers.ts";
+import { useServerSecond, useTopicInfo } from "../../live/selectors.ts";
 import { liveStore } from "../../live/store.ts";
 import { useOfflineNodes } from "../../nodes/offline-nodes.ts";
+import { Status } from "../../ui/status.tsx";
 import { type Column, DataTable } from "../../ui/table/data-table.tsx";
 import { useInteraction } from "../../ui/table/use-interaction.ts";
 import { useFrozen } from "../../ui/use-frozen.ts";
 import { type PartitionRow, partitionRowHook, partitionTableColumns } from "../topic/partitions/partition-columns.tsx";
-import { byAttention } from "./partition-choice.ts";
+import { byAttention, failedLeaderOf } from "./partition-choice.ts";
 
 /** The rate at which the activity bar is full. Its scale is logarithmic, and the same for every topic. */
 const FULL_RECORDS_PER_SECOND = 100_000;
@@ -29,10 +31,31 @@ const columns: readonly Column<PartitionRow>[] = [
   },
   shared("isr"),
   { ...shared("replicas"), priority: 0 },
+  {
+    id: "trouble",
+    header: <span className="sr-only">Trouble</span>,
+    min: 176,
+    priority: 2,
+    cell: (row) => <Trouble {...row} />,
+  },
   { id: "activity", header: "Activity", min: 96, grow: 2, priority: 8, cell: (row) => <ActivityBar {...row} /> },
   { ...shared("rate"), priority: 1 },
   { ...shared("hw"), priority: 4 },
 ];
+
+function Trouble({ row, view = "" }: PartitionRow) {
+  const info = useTopicInfo(view.slice("topic:".length));
+  const losses = info?.discarded?.filter(({ partition }) => partition === partitionColumns.get(row, "p")) ?? [];
+  if (losses.length > 0) {
+    const records = plural(
+      losses.reduce((sum, { acknowledged }) => sum + acknowledged, 0),
+      "record",
+    );
+    return <Status tone="bad">{`Lost ${losses.every(({ exact }) => exact) ? "" : "up to "}${records}`}</Status>;
+  }
+  const failed = failedLeaderOf(row);
+  return failed !== null && <Status tone="warn">Preferred leader {failed} is out</Status>;
+}
 
 function ActivityBar({ row }: PartitionRow) {
   const share = Math.log1p(partitionColumns.get(row, "in_msgs")) / Math.log1p(FULL_RECORDS_PER_SECOND);
@@ -56,17 +79,17 @@ interface Props {
 export function PartitionLines({ topic, expanded, onExpand }: Props) {
   const view = `topic:${topic}`;
   const offline = useOfflineNodes();
+  const discarded = useTopicInfo(topic)?.discarded;
   const second = useServerSecond();
   const rowCount = liveStore.getState().views.get(view)?.rows.size ?? 0;
   // Each line updates itself with every frame, but a thousand of them are sorted only once a second.
   const sorted = useMemo(
-    () =>
-      byAttention(
-        Array.from(liveStore.getState().views.get(view)?.rows.values() ?? [], ({ row }) => row),
-        offline,
-      ),
+    () => {
+      const rows = Array.from(liveStore.getState().views.get(view)?.rows.values() ?? [], ({ row }) => row);
+      return byAttention(rows, offline, new Set(discarded?.map(({ partition }) => partition)));
+    },
     // oxlint-disable-next-line react-hooks/exhaustive-deps -- `second` and `rowCount` say when to read the store.
-    [view, offline, second, rowCount],
+    [view, offline, discarded, second, rowCount],
   );
   const { isInteracting, handlers, watch } = useInteraction();
   const keys = useFrozen(sorted, isInteracting)

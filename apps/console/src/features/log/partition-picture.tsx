@@ -76,6 +76,7 @@ export function PartitionPicture(props: Props) {
   }, [activeKey, onKey]);
 
   const move = (to: Move) => onAnchor(anchorAfter(to, axis));
+  const show = (offset: number) => onAnchor({ kind: "from", offset: Math.max(axis.log.from, offset - 2) });
   const open = ({ item }: Cell) =>
     props.onOpen(item.from, item.from < (logs.last_stable_offset ?? 0) && lookOf(item) !== "aborted");
   const toggleTrace = () => {
@@ -116,6 +117,7 @@ export function PartitionPicture(props: Props) {
             <ReplicaRow
               key={broker}
               {...{ logs, layout, axis, hues, watermarkX }}
+              onShow={show}
               controls={controls.includes("break") && <BrokerMenu broker={broker} />}
             >
               {layout.cells.length > 0 && (
@@ -135,16 +137,19 @@ export function PartitionPicture(props: Props) {
             </ReplicaRow>
           );
         })}
-        <ReaderRows
-          {...{ logs, axis, watermarkX }}
-          practice={props.practice}
-          onShow={(offset) => onAnchor({ kind: "from", offset: Math.max(axis.log.from, offset - 2) })}
-        />
+        <ReaderRows {...{ logs, axis, watermarkX }} practice={props.practice} onShow={show} />
       </div>
-      {story.detail !== null && (
-        <p data-testid="log-story" className={classNames("mt-1 text-xs font-medium", toneText[story.detail.tone])}>
-          {story.detail.text}
-        </p>
+      {[story.detail, story.discard].map(
+        (sentence, at) =>
+          sentence !== null && (
+            <p
+              key={at}
+              data-testid="log-story"
+              className={classNames("mt-1 text-xs font-medium", toneText[sentence.tone])}
+            >
+              {sentence.text}
+            </p>
+          ),
       )}
       {isTracing && (
         <div className="mt-2 flex flex-col gap-2 rounded-md border border-line bg-raised px-3 py-2">

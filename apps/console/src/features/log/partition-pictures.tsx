@@ -9,7 +9,7 @@ import { useViewState } from "../../url/use-search.ts";
 import { RecordDrawer } from "../topic/record/record-drawer.tsx";
 import { LATEST, parseAnchors, withAnchor } from "./anchor.ts";
 import { COLUMN_PX } from "./axis.ts";
-import { KeyHues } from "./key-style.ts";
+import { huesOf } from "./key-style.ts";
 import { LogLegend } from "./log-legend.tsx";
 import { type Control, PartitionPicture } from "./partition-picture.tsx";
 import { GeometryContext, geometryOf } from "./picture-row.tsx";
@@ -37,7 +37,7 @@ export function PartitionPictures({ topic, partitions, titleOf, practice, writte
   const box = useRef<HTMLDivElement>(null);
   const geometry = geometryOf(useWidth(box, 0));
   const denial = useDenial(onTopic("READ", topic));
-  const [hues] = useState(() => new KeyHues());
+  const [hues] = useState(() => huesOf(topic));
   const [keyHash, setKeyHash] = useState<number | null>(null);
   const limit = Math.min(RECORDS_MAX, Math.floor(geometry.trackPx / COLUMN_PX));
   const isWanted = useOnScreen(box) && limit > 0;

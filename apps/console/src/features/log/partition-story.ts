@@ -1,5 +1,5 @@
 /** Puts the state of a partition and of its replicas into words that need no knowledge of Kafka. */
-import type { PartitionLogs, ReplicaLog } from "@vitrine/api";
+import type { DiscardedRange, PartitionLogs, ReplicaLog } from "@vitrine/api";
 import { formatInteger, plural } from "../../format/numbers.ts";
 import { divergedSpan, recentlyDiscarded } from "./partition-layout.ts";
 
@@ -12,14 +12,16 @@ export function roleOf(replica: ReplicaLog, { leader }: PartitionLogs): Role {
 }
 
 interface Sentence {
-  readonly tone: "good" | "warn" | "bad";
+  readonly tone: "good" | "quiet" | "warn" | "bad";
   readonly text: string;
 }
 
 export interface Story {
   readonly headline: Sentence;
-  /** What it means for the records; null if all is well. */
+  /** What the state means for the records; null if all is well. */
   readonly detail: Sentence | null;
+  /** What was discarded recently, if anything. */
+  readonly discard: Sentence | null;
 }
 
 export function storyOf(logs: PartitionLogs, minIsr: number): Story {
@@ -37,9 +39,8 @@ export function storyOf(logs: PartitionLogs, minIsr: number): Story {
     divergence(logs) ??
     shortOfMinIsr(inSync, required) ??
     silentFollower(logs) ??
-    outOfSync(logs) ??
-    discarding(logs);
-  return { headline, detail };
+    outOfSync(logs);
+  return { headline, detail, discard: discarding(logs) };
 }
 
 function unavailability({ leader, high_watermark }: PartitionLogs): Sentence | null {
@@ -57,8 +58,8 @@ function divergence({ replicas }: PartitionLogs): Sentence | null {
     return {
       tone: "bad",
       text:
-        `Broker ${replica.broker} has ${records} that the new leader never received. ` +
-        "What the leader does not have is discarded when the broker rejoins.",
+        `Broker ${replica.broker} has ${records} that the new leader never received, and will discard its copy when ` +
+        "it rejoins. A record that was written with acks=0 or acks=1 is then lost.",
     };
   }
   return null;
@@ -87,14 +88,32 @@ function outOfSync({ replicas }: PartitionLogs): Sentence | null {
   };
 }
 
+/** A loss is told before a harmless truncation, and a newer one before an older one. */
 function discarding({ replicas }: PartitionLogs): Sentence | null {
-  for (const replica of replicas) {
-    const span = recentlyDiscarded(replica);
-    if (span === null) continue;
-    const records = plural(span.to - span.from, "record");
-    return { tone: "warn", text: `Broker ${replica.broker} discarded ${records} that the leader did not have.` };
-  }
-  return null;
+  const [latest] = replicas
+    .flatMap((replica) => {
+      const range = recentlyDiscarded(replica);
+      return range === null ? [] : { broker: replica.broker, range };
+    })
+    .toSorted((a, b) => Number(isLoss(b.range)) - Number(isLoss(a.range)) || a.range.age_ms - b.range.age_ms);
+  if (latest === undefined) return null;
+  const { broker, range } = latest;
+  const what = `Broker ${broker} discarded ${plural(range.to - range.from, "record")} that the new leader did not have.`;
+  if (isLoss(range))
+    return { tone: "bad", text: `${what} A producer with acks=0 or acks=1 does not notice, so its writes are lost.` };
+  if (range.acknowledged === null) return { tone: "warn", text: what };
+  return { tone: "quiet", text: `${what} That is no loss: with acks=all, no producer was told that it had succeeded.` };
+}
+
+export function isLoss({ acknowledged }: DiscardedRange): boolean {
+  return acknowledged !== null && acknowledged > 0;
+}
+
+/** "Lost 6 records" only for those that a producer may rely on. */
+export function discardedText(range: DiscardedRange): string {
+  if (isLoss(range)) return `Lost ${range.exact ? "" : "up to "}${plural(range.acknowledged!, "record")}`;
+  const count = range.to - range.from;
+  return `Discarded ${plural(count, range.acknowledged === null ? "record" : "unacknowledged write")}`;
 }
 
 function brokersOf(replicas: readonly ReplicaLog[]): string {

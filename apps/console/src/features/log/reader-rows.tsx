@@ -46,7 +46,14 @@ export function ReaderRows({ practice, ...shared }: Props) {
   const clients = (logs.readers ?? [])
     .toSorted((a, b) => a.client_id.localeCompare(b.client_id))
     .map(({ client_id: client, position, lag }, at) => (
-      <CursorRow key={`client ${at}`} {...shared} {...{ position, lag }} testId={`log-reader-${client}`} icon={Eye}>
+      <CursorRow
+        key={`client ${at}`}
+        {...shared}
+        {...{ position, lag }}
+        testId={`log-reader-${client}`}
+        icon={Eye}
+        meaning="The offset that this client last fetched."
+      >
         <span className="truncate font-medium">{client || "A client"}</span>
         <span className="shrink-0 text-ink-3">no group</span>
       </CursorRow>
@@ -97,6 +104,7 @@ function GroupRow({ of: { group, member, committed, lag, is_rebalancing }, pract
       {...shared}
       {...{ lag, tone, position: committed }}
       testId={isPractice ? "log-practice-group" : `log-group-${group}`}
+      meaning="The offset that the group has committed. Consumers commit at intervals, so they may be further."
       icon={problem === undefined ? Users : toneIcons[tone]}
     >
       <Link
@@ -128,13 +136,15 @@ interface CursorProps extends Omit<Props, "practice"> {
   lag: number | null;
   tone?: Tone;
   icon: LucideIcon;
+  /** What the cursor stands for. */
+  meaning: string;
   testId: string;
   children: ReactNode;
 }
 
 /** A cursor at a reader's position, and a line from there to the high watermark, whose length is the lag. */
 function CursorRow(props: CursorProps) {
-  const { logs, axis, watermarkX, position, lag, tone = "note", icon: Icon, testId, onShow, children } = props;
+  const { logs, axis, watermarkX, position, lag, tone = "note", icon: Icon, meaning, testId, onShow, children } = props;
   const x = position === null ? null : positionOf(axis, position);
   const isOutside = position !== null && (position < axis.window.from || position > axis.window.to);
   const cursorClass = classNames("log-cursor", toneText[tone]);
@@ -152,7 +162,10 @@ function CursorRow(props: CursorProps) {
         </>
       }
       note={
-        <span className={classNames("num", (lag ?? 0) > 0 ? `font-medium ${toneText[tone]}` : "text-ink-3")}>
+        <span
+          title="The lag is the number of records between the reader's position and the high watermark"
+          className={classNames("num", (lag ?? 0) > 0 ? `font-medium ${toneText[tone]}` : "text-ink-3")}
+        >
           {lagText(position, lag, logs)}
         </span>
       }
@@ -160,12 +173,12 @@ function CursorRow(props: CursorProps) {
       {x !== null && watermarkX !== null && watermarkX > x && (
         <span aria-hidden className={`log-lag ${toneText[tone]}`} style={{ left: x, width: watermarkX - x }} />
       )}
-      {x !== null && !isOutside && <span aria-hidden className={cursorClass} style={{ left: x }} />}
+      {x !== null && !isOutside && <span aria-hidden title={meaning} className={cursorClass} style={{ left: x }} />}
       {x !== null && isOutside && (
         <button
           type="button"
           aria-label={`Show the records at offset ${formatInteger(position)}`}
-          title={`Show the records at offset ${formatInteger(position)}`}
+          title={`${meaning} Select it to see the records there.`}
           onClick={() => onShow(position)}
           className={cursorClass}
           style={{ left: x }}
@@ -176,7 +189,7 @@ function CursorRow(props: CursorProps) {
 }
 
 function lagText(position: number | null, lag: number | null, logs: PartitionLogs): string {
-  if (position === null) return "no commit yet";
+  if (position === null) return lag === null || lag === 0 ? "no commit yet" : `no commit, lag ${formatInteger(lag)}`;
   if (lag === null) return "lag unknown";
   if (position > (logs.high_watermark ?? position)) return "past the end";
   const missed = (logs.log_start ?? 0) - position;

@@ -1,5 +1,5 @@
-import { nodeColumns, type PartitionLogs, type PartitionWriter } from "@vitrine/api";
-import { ArrowLeft, Check, Crown, type LucideIcon, TriangleAlert } from "lucide-react";
+import { type DiscardedRange, nodeColumns, type PartitionLogs, type PartitionWriter } from "@vitrine/api";
+import { ArrowLeft, Check, CircleHelp, Crown, type LucideIcon, TriangleAlert } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { formatCompact, formatInteger, plural } from "../../format/numbers.ts";
 import { useRow } from "../../live/selectors.ts";
@@ -10,7 +10,7 @@ import { offsetsText } from "./item-text.ts";
 import type { KeyHues } from "./key-style.ts";
 import { ItemCell } from "./log-cell.tsx";
 import type { Cell, Range, ReplicaLayout } from "./partition-layout.ts";
-import { distanceText, type Role, roleOf } from "./partition-story.ts";
+import { discardedText, distanceText, isLoss, type Role, roleOf } from "./partition-story.ts";
 import { PictureRow } from "./picture-row.tsx";
 
 const ROLES: Readonly<Record<Role, { text: string; icon: LucideIcon; className: string; title: string }>> = {
@@ -40,6 +40,14 @@ const ROLES: Readonly<Record<Role, { text: string; icon: LucideIcon; className: 
   },
 };
 
+/** Only the controller removes a replica from the ISR. That takes a moment, and does not happen without a quorum. */
+const SILENT_FOLLOWER = {
+  text: "In ISR, silent",
+  icon: CircleHelp,
+  className: "bg-hover text-ink-2",
+  title: "Does not respond, but has not been removed from the ISR yet.",
+};
+
 /** A range is labelled with its size if the label fits. */
 const RANGE_LABEL_MIN_PX = 84;
 
@@ -51,15 +59,22 @@ interface Props {
   watermarkX: number | null;
   /** The controls of the replica's broker. */
   controls: ReactNode;
+  /** Moves the window to an offset. */
+  onShow: (offset: number) => void;
   /** The replica's cells. */
   children: ReactNode;
 }
 
 /** One replica's own log, and below it the records that it has discarded. */
-export function ReplicaRow({ logs, layout, axis, hues, watermarkX, controls, children }: Props) {
+export function ReplicaRow({ logs, layout, axis, hues, watermarkX, controls, onShow, children }: Props) {
   const { replica, ranges, diverged, discarded, endX } = layout;
   const role = roleOf(replica, logs);
-  const { text, icon: Icon, className, title } = ROLES[role];
+  const {
+    text,
+    icon: Icon,
+    className,
+    title,
+  } = role === "in-sync" && replica.source === "none" ? SILENT_FOLLOWER : ROLES[role];
   const { last_stable_offset: stable, high_watermark: watermark } = logs;
   const lastDiverged = useLastDiverged(layout);
   return (
@@ -86,7 +101,7 @@ export function ReplicaRow({ logs, layout, axis, hues, watermarkX, controls, chi
         }
         note={<ReplicaNote logs={logs} layout={layout} />}
       >
-        <span className={endX === null ? "log-unknown" : "log-lane"} />
+        {endX === null ? <span className="log-unknown" /> : <span className="log-lane" style={{ left: endX }} />}
         {diverged !== null && <span className="log-diverged" style={{ left: diverged.x, width: diverged.width }} />}
         {ranges.map((range, at) => (
           <RangeBar key={at} range={range} axis={axis} isKnown={replica.source === "replica"} />
@@ -96,12 +111,13 @@ export function ReplicaRow({ logs, layout, axis, hues, watermarkX, controls, chi
           <span data-testid="log-stable" className="log-stable" style={{ left: positionOf(axis, stable) }} />
         )}
       </PictureRow>
-      {discarded !== null && (
+      {discarded !== null && replica.discarded !== null && (
         <DiscardedRow
           key={`${discarded.from} ${discarded.to}`}
           testId={`log-${logs.partition}-discarded-${replica.broker}`}
           cells={lastDiverged.filter(({ from, to }) => from >= discarded.from && to <= discarded.to)}
-          {...{ discarded, axis, hues, watermarkX }}
+          range={replica.discarded}
+          {...{ discarded, axis, hues, watermarkX, onShow }}
         />
       )}
     </>
@@ -181,14 +197,15 @@ function useLastDiverged({ cells }: ReplicaLayout): readonly Cell[] {
   return seen?.diverged ?? [];
 }
 
-interface DiscardedProps extends Pick<Props, "axis" | "hues" | "watermarkX"> {
+interface DiscardedProps extends Pick<Props, "axis" | "hues" | "watermarkX" | "onShow"> {
+  range: DiscardedRange;
   discarded: Column;
   cells: readonly Cell[];
   testId: string;
 }
 
 /** The discarded records drop out of the log into this row, below the records that now have their offsets. */
-function DiscardedRow({ discarded, cells, axis, hues, watermarkX, testId }: DiscardedProps) {
+function DiscardedRow({ range, discarded, cells, axis, hues, watermarkX, testId, onShow }: DiscardedProps) {
   const { from, to, x, width } = discarded;
   const { window, offsetsPerColumn } = axis;
   const inWindow = offsetsPerColumn > 1 ? [] : cells.filter((cell) => cell.from >= window.from && cell.to <= window.to);
@@ -198,8 +215,21 @@ function DiscardedRow({ discarded, cells, axis, hues, watermarkX, testId }: Disc
       data-from={from}
       data-to={to}
       {...{ watermarkX, noteX: x + width, trackClassName: "h-8" }}
-      label={<span className="pl-3 font-medium text-bad">Discarded {plural(to - from, "record")}</span>}
-      note={<span className="text-ink-2 num">{offsetsText(discarded)}</span>}
+      data-loss={isLoss(range)}
+      label={
+        <span className={classNames("pl-3", isLoss(range) ? "font-semibold text-bad" : "text-ink-2")}>
+          {discardedText(range)}
+        </span>
+      }
+      note={
+        from < window.from ? (
+          <button type="button" title="Show these offsets" className="link min-h-6 num" onClick={() => onShow(from)}>
+            {offsetsText(discarded)}
+          </button>
+        ) : (
+          <span className="text-ink-2 num">{offsetsText(discarded)}</span>
+        )
+      }
     >
       <div aria-hidden className="log-dropped">
         <span className="log-diverged" style={{ left: x, width }} />
