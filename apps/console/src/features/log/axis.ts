@@ -34,8 +34,10 @@ export interface Column extends Span {
 }
 
 export interface AxisInput {
-  /** From the lowest log start to the highest log end. */
+  /** From the lowest log start to the highest log end, or to the end of the discarded records if that is higher. */
   readonly log: Span;
+  /** The highest log end. */
+  readonly logEnd: number;
   /** The runs of offsets that compaction has removed from every replica that described them. */
   readonly gaps: readonly Span[];
   readonly anchor: Anchor;
@@ -57,17 +59,24 @@ export function axisOf(input: AxisInput): Axis {
   const zonePx = Math.max(ZONE_MIN_PX, Math.round(widthPx * ZONE_SHARE));
   const slotsIn = (px: number) => Math.max(GAP_COLUMNS, Math.floor(px / COLUMN_PX));
   const clamp = (offset: number) => Math.max(log.from, Math.min(offset, log.to));
-  const origin = anchor.kind === "latest" ? roundUp(log.to, offsetsPerColumn) : clamp(anchor.offset);
 
+  let origin: number;
   let spans: Span[];
   if (anchor.kind === "from") {
+    origin = clamp(anchor.offset);
     spans = spansAfter(input, origin, slotsIn(widthPx - zonePx * (origin > log.from ? 2 : 1)));
   } else if (anchor.kind === "until") {
+    origin = clamp(anchor.offset);
     spans = spansBefore(input, origin, slotsIn(widthPx - 2 * zonePx));
   } else {
-    spans = spansBefore(input, origin, slotsIn(widthPx));
+    // Discarded records can reach far beyond every log. They get half of the window at most, and the rest of them is
+    // squeezed, so that the logs stay in sight.
+    const reach = input.logEnd + Math.floor(slotsIn(widthPx - 2 * zonePx) / 2) * offsetsPerColumn;
+    origin = roundUp(Math.min(log.to, reach), offsetsPerColumn);
+    const roomPx = origin < log.to ? widthPx - zonePx : widthPx;
+    spans = spansBefore(input, origin, slotsIn(roomPx));
     if ((spans[0]?.from ?? origin) > log.from) {
-      const slots = slotsIn(widthPx - zonePx);
+      const slots = slotsIn(roomPx - zonePx);
       spans = spansBefore(input, origin, Math.max(GAP_COLUMNS, slots - roomToGrow(origin / offsetsPerColumn, slots)));
     }
   }

@@ -137,7 +137,7 @@ describe("generated partitions", () => {
 
 describe("the axis", () => {
   const axisAt = (anchor: Anchor, to: number, widthPx = 700) =>
-    axisOf({ log: { from: 5, to }, gaps: [], anchor, offsetsPerColumn: 1, widthPx });
+    axisOf({ log: { from: 5, to }, logEnd: to, gaps: [], anchor, offsetsPerColumn: 1, widthPx });
 
   test("PV5: most new records move no earlier one", () => {
     const moves = offsetsOf(100, 160).filter(
@@ -169,6 +169,23 @@ describe("the axis", () => {
       1, 1, 10, 10, 1, 50_000, 50_000, 50_000, 50_000, 200, 1,
     ]);
   });
+});
+
+test("PV11: however many records were discarded, the end of the logs stays in the window", async () => {
+  const sizes = [
+    fc.integer({ min: 1, max: 400 }),
+    fc.integer({ min: 1, max: 5_000 }),
+    fc.integer({ min: 280, max: 1_600 }),
+  ] as const;
+  await fc.assert(
+    fc.property(...sizes, (end, count, widthPx) => {
+      const discarded = { from: end, to: end + count, age_ms: 0, acknowledged: count, exact: true };
+      const logs = partitionOf([healthy(1, { log_end: end, discarded })], { high_watermark: end });
+      const { axis, replicas } = layOutPartition(logs, { anchor: LATEST, offsetsPerColumn: 1, widthPx });
+      expect(positionOf(axis, end) - positionOf(axis, end - 1)).toBe(COLUMN_PX);
+      expect(replicas[0]!.discarded!.x + replicas[0]!.discarded!.width).toBeLessThanOrEqual(widthPx + 1e-9);
+    }),
+  );
 });
 
 test("PV3, PV11: an unknown log has no shape, and a truncation is drawn for two minutes", () => {

@@ -58,7 +58,7 @@ export function layOutPartition(logs: PartitionLogs, viewport: Viewport): Partit
   const items = replicas.map(({ outline, log_start }) =>
     outline === null || viewport.offsetsPerColumn > 1 ? [] : itemsOf(outline, log_start ?? 0),
   );
-  const axis = axisOf({ ...viewport, log: boundsOf(logs), gaps: commonGaps(items.flat()) });
+  const axis = axisOf({ ...viewport, ...boundsOf(logs), gaps: commonGaps(items.flat()) });
   return { axis, replicas: replicas.map((replica, at) => layOutReplica(replica, items[at]!, logs, axis)) };
 }
 
@@ -70,11 +70,12 @@ export function divergedSpan({ diverges_at: from, log_end: to }: ReplicaLog): Sp
   return from === null || to === null || to <= from ? null : { from, to };
 }
 
-function boundsOf({ replicas, log_start, high_watermark }: PartitionLogs): Span {
+function boundsOf({ replicas, log_start, high_watermark }: PartitionLogs): { log: Span; logEnd: number } {
   const starts = [log_start, ...replicas.map((replica) => replica.log_start)].filter((offset) => offset !== null);
-  const ends = replicas.flatMap((replica) => [replica.log_end ?? 0, recentlyDiscarded(replica)?.to ?? 0]);
   const from = starts.length === 0 ? 0 : Math.min(...starts);
-  return { from, to: Math.max(from, high_watermark ?? 0, ...ends) };
+  const logEnd = Math.max(from, high_watermark ?? 0, ...replicas.map(({ log_end }) => log_end ?? 0));
+  const to = Math.max(logEnd, ...replicas.map((replica) => recentlyDiscarded(replica)?.to ?? 0));
+  return { log: { from, to }, logEnd };
 }
 
 /**
