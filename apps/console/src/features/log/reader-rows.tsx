@@ -145,7 +145,9 @@ interface CursorProps extends Omit<Props, "practice"> {
 /** A cursor at a reader's position, and a line from there to the high watermark, whose length is the lag. */
 function CursorRow(props: CursorProps) {
   const { logs, axis, watermarkX, position, lag, tone = "note", icon: Icon, meaning, testId, onShow, children } = props;
-  const x = position === null ? null : positionOf(axis, position);
+  // A group that has committed only other partitions still has a lag here, which reaches back to where it will start.
+  const start = position ?? (lag === null || logs.high_watermark === null ? null : logs.high_watermark - lag);
+  const x = start === null ? null : positionOf(axis, start);
   const isOutside = position !== null && (position < axis.window.from || position > axis.window.to);
   const cursorClass = classNames("log-cursor", toneText[tone]);
   return (
@@ -170,10 +172,13 @@ function CursorRow(props: CursorProps) {
         </span>
       }
     >
-      {x !== null && watermarkX !== null && watermarkX > x && (
+      {/* There is no lag if only transaction markers follow, which no consumer receives. */}
+      {x !== null && watermarkX !== null && watermarkX > x && lag !== 0 && (
         <span aria-hidden className={`log-lag ${toneText[tone]}`} style={{ left: x, width: watermarkX - x }} />
       )}
-      {x !== null && !isOutside && <span aria-hidden title={meaning} className={cursorClass} style={{ left: x }} />}
+      {x !== null && position !== null && !isOutside && (
+        <span aria-hidden title={meaning} className={cursorClass} style={{ left: x }} />
+      )}
       {x !== null && isOutside && (
         <button
           type="button"

@@ -110,8 +110,8 @@ export function CompactResultText({ result }: { result: CompactResult }) {
       ) : (
         <>
           <span className="font-medium text-ink">
-            Compaction removed {plural(result.reply.records_removed, "record")} (
-            {formatBytes(result.reply.bytes_removed)}).
+            Compaction removed {plural(result.reply.records_removed, "record")} and freed{" "}
+            {formatBytes(result.reply.bytes_removed)}.
           </span>{" "}
           In each partition, the latest record of each key stays at its offset. {result.reply.notes.join(" ")}
         </>
