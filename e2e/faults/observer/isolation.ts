@@ -78,9 +78,10 @@ function problemText({ broker, topic, partition, offset, records, fromMs }: Disc
   const lost = count(records.length, "record");
   const range = says`${`offsets ${offset} to ${offset + records.length - 1}`} of partition ${partition}`;
   const age = ageOf({ fromMs, toMs: Date.now() });
-  return says`Topic ${topic.name} lost ${lost} written with acks=0 or acks=1: ${range} for ${age}
+  return says`Topic ${topic.name} lost ${lost} written with acks=0 or acks=1 (${range}) for ${age}
     With acks=0 or acks=1, ${/\D+/} Broker ${broker} lost its leadership ${/\D+/} ${age} ago: ${range} (${lost})
-    Next step: Produce the missing records again if you need them. To prevent this, use acks=all in the producers, and
+    Next step: Check which records are missing before you produce them again, because a producer that received no
+    response may have retried. To prevent this, use acks=all in the producers, and
     min.insync.replicas=2 or more on a topic with three replicas. Then dismiss this problem. Since ${/[\d-]+ [\d:]+/}`;
 }
 

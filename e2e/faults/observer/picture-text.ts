@@ -1,9 +1,8 @@
 /** What a picture must say in words and figures, from its title to its last sentence. */
-import type { GroupBook } from "./books.ts";
+import type { Books, GroupBook, TopicBook } from "./books.ts";
 import { type Claim, count, type Part, says } from "./claims.ts";
 import { isRecent, recentRecords, stateOf } from "./figures.ts";
-import { type DrawnRow, spanOf } from "./picture-reading.ts";
-import type { Partition } from "./pictures.ts";
+import { type DrawnPicture, type DrawnRow, spanOf } from "./picture-reading.ts";
 import { isInSync, offsetsText, type Replica } from "./replica-rows.ts";
 import { KAFKA_WRITER, WRITER } from "./workload.ts";
 
@@ -17,6 +16,15 @@ const ROLES = {
   "out-of-sync": "Out of sync",
 } as const;
 const BUTTONS = { online: "Break", down: "Restart", stopped: "Restart", isolated: "Rejoin" } as const;
+
+/** One partition, as it is drawn and as it really is. */
+export interface Partition {
+  readonly books: Books;
+  readonly topic: TopicBook;
+  readonly partition: number;
+  readonly replicas: readonly Replica[];
+  readonly picture: DrawnPicture;
+}
 
 /**
  * Ticks, the sizes of ranges and the discarded offsets are taken from the drawing, which has already been compared with

@@ -7,7 +7,7 @@ import { recentRecords } from "./figures.ts";
 import { topicPage } from "./pages.ts";
 import { geometryDiscrepancies } from "./picture-geometry.ts";
 import { type DrawnPicture, type DrawnRow, readPictures, spanOf } from "./picture-reading.ts";
-import { pictureText } from "./picture-text.ts";
+import { type Partition, pictureText } from "./picture-text.ts";
 import { differs, labelOf, type Replica, replicaDiscrepancies, replicasOf } from "./replica-rows.ts";
 import { goTo, POLL_INTERVALS_MS, readText } from "./screen.ts";
 import { storedDiscrepancies } from "./stored-logs.ts";
@@ -24,15 +24,6 @@ export interface Scene {
   readonly isWatched?: boolean;
   /** What else the page says. */
   readonly claims?: () => readonly Claim[];
-}
-
-/** One partition, as it is drawn and as it really is. */
-export interface Partition {
-  readonly books: Books;
-  readonly topic: TopicBook;
-  readonly partition: number;
-  readonly replicas: readonly Replica[];
-  readonly picture: DrawnPicture;
 }
 
 /** Waits until one reading of the page and of the files agrees with the books. */
