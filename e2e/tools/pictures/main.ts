@@ -10,6 +10,7 @@ import { chromium, type Locator } from "@playwright/test";
 import { findChromium } from "../chromium.ts";
 import { type RunningCluster, startCluster } from "../../fixtures/cluster/cluster.ts";
 import { createTopic } from "../../fixtures/cluster/topics.ts";
+import buildConsole from "../runner/build-console.ts";
 import { recordGif } from "./animation.ts";
 import { Camera } from "./camera.ts";
 import { withSystemFonts } from "./fonts.ts";
@@ -67,7 +68,7 @@ const FALL_BEHIND_MS = 15_000;
 const FLOW_SIZE = { width: 1360, height: 680 };
 /** Makes a panel about as wide as the manual's text, so that its picture stays legible. */
 const PANEL_SIZE = { width: 1100, height: 1000 };
-const ANIMATION_SIZE = { width: 1340, height: 760 };
+const ANIMATION_SIZE = { width: 1200, height: 720 };
 const ANIMATION_MAX_BYTES = 1_500_000;
 
 const USAGE = `Usage: pnpm pictures [--demo | --animation | --lab | --pages | --all DIR [--only PAGE,PAGE]]
@@ -98,6 +99,8 @@ if (values.help) {
   console.log(USAGE);
   process.exit(0);
 }
+// A checkout would otherwise serve its previous build of the console while it builds the new one.
+await buildConsole();
 const scratch = mkdtempSync(join(tmpdir(), "vitrine-pictures-"));
 const { executablePath, args } = await findChromium();
 const browser = await chromium.launch({
@@ -121,7 +124,7 @@ process.exit(0);
 /** The README's animation, made with the partition view's own controls. The pauses give the reader time to look. */
 async function takeLostWrite(): Promise<void> {
   await using cluster = await startCluster(CLUSTER);
-  await createTopic(cluster, "clicks", { partitions: 1 });
+  await createTopic(cluster, "clicks", { partitions: 3 });
   const camera = await Camera.enter(browser, cluster);
   await using page = camera.page;
   await page.setViewportSize(ANIMATION_SIZE);
@@ -137,6 +140,7 @@ async function takeLostWrite(): Promise<void> {
     await click(page.getByTestId("process-confirm"), 0);
   };
   await click(page.getByTestId("practice-add-consumer"), 1_000);
+  await page.getByTestId("log").evaluate((view) => view.scrollIntoView());
   const gif = await recordGif(page, async () => {
     await click(page.getByTestId("practice-write"), 2_000);
     await click(page.locator("label", { has: page.getByTestId("setting-practice-acks-1") }), 500);
