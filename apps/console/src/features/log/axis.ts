@@ -72,7 +72,8 @@ export function axisOf(input: AxisInput): Axis {
     // Discarded records can reach far beyond every log. They get half of the window at most, and the rest of them is
     // squeezed, so that the logs stay in sight.
     const reach = input.logEnd + Math.floor(slotsIn(widthPx - 2 * zonePx) / 2) * offsetsPerColumn;
-    origin = roundUp(Math.min(log.to, reach), offsetsPerColumn);
+    const fitsWhole = log.to - log.from <= slotsIn(widthPx);
+    origin = roundUp(fitsWhole ? log.to : Math.min(log.to, reach), offsetsPerColumn);
     const roomPx = origin < log.to ? widthPx - zonePx : widthPx;
     spans = spansBefore(input, origin, slotsIn(roomPx));
     if ((spans[0]?.from ?? origin) > log.from) {
@@ -144,7 +145,11 @@ export function positionOf({ log, window, columns, widthPx }: Axis, unclamped: n
   const offset = Math.max(log.from, Math.min(unclamped, log.to));
   const windowEndX = window.x + window.width;
   if (offset < window.from) return window.x * (1 - logShare(window.from - offset, window.from - log.from));
-  if (offset > window.to) return windowEndX + (widthPx - windowEndX) * logShare(offset - window.to, log.to - window.to);
+  if (offset > window.to) {
+    // A few offsets must not be stretched over the whole zone, where they would look like many.
+    const zonePx = Math.min(widthPx - windowEndX, (log.to - window.to) * COLUMN_PX);
+    return windowEndX + zonePx * logShare(offset - window.to, log.to - window.to);
+  }
   const column = columns.find(({ to }) => offset < to);
   if (column === undefined) return windowEndX;
   return column.x + (column.width * (offset - column.from)) / (column.to - column.from);

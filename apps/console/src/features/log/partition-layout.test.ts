@@ -182,6 +182,7 @@ test("PV11: however many records were discarded, the end of the logs stays in th
       const discarded = { from: end, to: end + count, age_ms: 0, acknowledged: count, exact: true };
       const logs = partitionOf([healthy(1, { log_end: end, discarded })], { high_watermark: end });
       const { axis, replicas } = layOutPartition(logs, { anchor: LATEST, offsetsPerColumn: 1, widthPx });
+      expect(replicas[0]!.discarded!.width).toBeLessThanOrEqual(count * COLUMN_PX + 1e-9);
       expect(positionOf(axis, end) - positionOf(axis, end - 1)).toBe(COLUMN_PX);
       expect(replicas[0]!.discarded!.x + replicas[0]!.discarded!.width).toBeLessThanOrEqual(widthPx + 1e-9);
     }),
