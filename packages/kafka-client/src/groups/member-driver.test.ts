@@ -31,6 +31,8 @@ const OFFSET = { topic: "orders", partition: 0, offset: 5, leaderEpoch: 0, metad
 /** The coordinator of a group with one member. Each join starts a generation, and the test decides each commit. */
 class Coordinator {
   readonly commits: number[] = [];
+  /** The offsets of the commits that succeeded, in order. */
+  readonly stored: number[] = [];
   onCommit: (generation: number) => Promise<ErrorName> = async () => "NONE";
   /** Also the member epoch. */
   generation = 0;
@@ -64,9 +66,10 @@ class Coordinator {
           assignment: { topicPartitions: [{ topicId: TOPIC_ID, partitions: [0] }] },
         });
       case ApiKey.OffsetCommit: {
-        const { generationIdOrMemberEpoch: generation } = body as OffsetCommitRequest;
+        const { generationIdOrMemberEpoch: generation, topics } = body as OffsetCommitRequest;
         this.commits.push(generation);
         const code = errorCode(await this.onCommit(generation));
+        if (code === 0) this.stored.push(topics[0]!.partitions[0]!.committedOffset);
         const partitions = [{ partitionIndex: 0, errorCode: code }];
         return newOffsetCommitResponse({ topics: [{ name: "orders", topicId: "" as never, partitions }] });
       }
@@ -107,6 +110,26 @@ test.each(["NOT_COORDINATOR", "ILLEGAL_GENERATION"] as const)(
     await driver.leave("the test is over");
   },
 );
+
+test.each<[ErrorName[], stored: number[], outcomes: string]>([
+  [["NOT_COORDINATOR", "NONE", "NONE"], [6, 7, 7], "5 true, 6 true, 7 true"],
+  [["NOT_COORDINATOR", "NONE", "OFFSET_METADATA_TOO_LARGE"], [6, 6], "5 true, 6 true, 7 false"],
+])("CO19 the retry of a commit does not undo a later one: %j", async (errors, stored, outcomes) => {
+  const coordinator = new Coordinator();
+  const { promise: isAssigned, resolve } = Promise.withResolvers<void>();
+  const hooks = { assigned: () => resolve(), revoke: () => {}, lost: () => {}, ended: () => {} };
+  const driver = new MemberDriver(coordinator.engine, SETTINGS, hooks);
+  driver.start();
+  await isAssigned;
+  const responses = [...errors];
+  coordinator.onCommit = async () => responses.shift() ?? "NONE";
+  const ended: string[] = [];
+  await Promise.all(
+    [5, 6, 7].map(async (offset) => ended.push(`${offset} ${(await driver.commit([{ ...OFFSET, offset }])).ok}`)),
+  );
+  expect([coordinator.stored, ended.join(", ")]).toEqual([stored, outcomes]);
+  await driver.leave("the test is over");
+});
 
 test("GM62 a commit with a stale member epoch is retried with the new epoch", async () => {
   const coordinator = new Coordinator();

@@ -64,6 +64,10 @@ export class MemberDriver {
   /** The leave request, which a process awaits before it exits. */
   #leaving: Promise<void> = Promise.resolve();
   #nextBroker = 0;
+  /** While commits are in progress: the offset that was requested last for each of their partitions. */
+  readonly #newestOffsets = new Map<string, OffsetToCommit>();
+  /** Resolves when all commits so far have ended. */
+  #lastCommit: Promise<unknown> = Promise.resolve();
 
   constructor(engine: Engine, settings: MemberSettings, hooks: MemberHooks) {
     this.#engine = engine;
@@ -107,14 +111,45 @@ export class MemberDriver {
   /**
    * Commits as the member. Retries stop once another member may have owned a partition, because a late commit could
    * overwrite that member's progress (GM14).
+   *
+   * Commits may overlap, and then retry independently. While a coordinator moves, a commit of offset 23 can wait at the
+   * old one while a later commit of 37 succeeds at the new one. Retrying 23 as it was would move the group back, and
+   * its next member would process those records again. Every attempt therefore sends the newest requested offsets, and
+   * the results are returned in the order of the calls (CO19).
    */
   async commit(offsets: readonly OffsetToCommit[]): Promise<CommitResult> {
     if (offsets.length === 0) return { ok: true };
+    const replaced = offsets.map((row) => this.#newestOffsets.get(partitionId(row)));
+    for (const row of offsets) this.#newestOffsets.set(partitionId(row), row);
+    const earlier = this.#lastCommit;
+    const commit = this.#commitWithRetries(offsets).then(async (result) => {
+      // What the coordinator has rejected must not make the earlier commits fail too.
+      if (!result.ok) this.#withdraw(offsets, replaced);
+      await earlier;
+      if (this.#lastCommit === ended) this.#newestOffsets.clear();
+      return result;
+    });
+    const ended: Promise<unknown> = commit.catch(() => earlier);
+    this.#lastCommit = ended;
+    return commit;
+  }
+
+  #withdraw(offsets: readonly OffsetToCommit[], replaced: readonly (OffsetToCommit | undefined)[]): void {
+    for (const [at, row] of offsets.entries()) {
+      const [id, before] = [partitionId(row), replaced[at]];
+      if (this.#newestOffsets.get(id) !== row) continue;
+      if (before === undefined) this.#newestOffsets.delete(id);
+      else this.#newestOffsets.set(id, before);
+    }
+  }
+
+  async #commitWithRetries(offsets: readonly OffsetToCommit[]): Promise<CommitResult> {
     const deadline = performance.now() + COMMIT_MS;
     const fence = this.member.commitFence(offsets);
     const attempts = new Attempts();
     for (;;) {
-      const failed = await this.#commitOnce(offsets, fence, attempts);
+      const newest = offsets.map((row) => this.#newestOffsets.get(partitionId(row)) ?? row);
+      const failed = await this.#commitOnce(newest, fence, attempts);
       if (failed === null) return { ok: true };
       const isRetriable = isRetriableCoordinatorError(failed.error) || failed.error === "STALE_MEMBER_EPOCH";
       if (!isRetriable || this.member.state === "ended" || performance.now() >= deadline)
