@@ -1,7 +1,7 @@
 import { nodeColumns, type ProcessAction } from "@vitrine/api";
 import { Zap } from "lucide-react";
 import { DropdownMenu } from "radix-ui";
-import { useRef, useState } from "react";
+import { memo, useRef, useState } from "react";
 import { ADMINISTRATOR } from "../../access/permission.ts";
 import { useClusterInfo, useRow } from "../../live/selectors.ts";
 import { ActionButton } from "../../ui/button.tsx";
@@ -19,7 +19,7 @@ const FAULTS: readonly (readonly [action: ProcessAction, effect: string])[] = [
 ];
 
 /** Breaks a replica's broker, or restores it if it is broken. Each action is confirmed in the preflight dialog. */
-export function BrokerMenu({ broker }: { broker: number }) {
+export const BrokerMenu = memo(function BrokerMenu({ broker }: { broker: number }) {
   const row = useRow("cluster", String(broker));
   const processControl = useClusterInfo()?.process_control === true;
   const isDenied = useDenial(ADMINISTRATOR) !== null;
@@ -99,4 +99,4 @@ export function BrokerMenu({ broker }: { broker: number }) {
       {request !== null && <ProcessDialog request={request} onClose={() => setRequest(null)} />}
     </span>
   );
-}
+});
