@@ -124,7 +124,7 @@ export class Books {
   discard: Discard | null = null;
   /** The writes of the Kafka producer, which uses acks=1. All other writes use HTTP and acks=all. */
   readonly kafkaWrites: (Period & { readonly topic: TopicBook; readonly partition: number })[] = [];
-  /** These records were written while a fault or an operation was under way. */
+  /** These records were written while a fault or an operation was in progress. */
   readonly writtenDuringSteps = new Set<BookedRecord>();
   lastDeparture: Departure | null = null;
   outage: Period | null = null;

@@ -115,6 +115,6 @@ async function expectReported(workload: Workload, discard: Discard, countersBefo
   ]);
   const [all, acknowledged] = await discardCounters(workload, broker);
   expect(acknowledged, "discarded records that were acknowledged").toBe(records.length);
-  // The broker may also have written a group's or a transaction's state, which nobody acknowledged.
+  // The broker may also have written a group's or a transaction's state, which was never acknowledged.
   expect(all! - countersBefore[0]!, "all discarded records").toBeGreaterThanOrEqual(records.length);
 }

@@ -185,7 +185,11 @@ describe("three brokers", () => {
     const member = kafka.consumer({ groupId: "left", maxWaitTimeInMs: 100 });
     await member.subscribe({ topic: "lagging", fromBeginning: true });
     const joined = new Promise((resolve) => member.on(member.events.GROUP_JOIN, resolve));
-    await member.run({ autoCommit: false, eachBatchAutoResolve: false, eachBatch: async ({ pause }) => void pause() });
+    await member.run({
+      autoCommit: false,
+      eachBatchAutoResolve: false,
+      eachBatch: async (batch) => void batch.pause(),
+    });
     await joined;
     await member.commitOffsets([{ topic: "lagging", partition: 0, offset: "2" }]);
     await member.disconnect();
@@ -208,7 +212,7 @@ describe("three brokers", () => {
     // No group stands at the marker of partition 1, so nothing else has read it.
     const { leader } = await logsOf(cluster, "lagging", "partitions=1");
     const socket = await KafkaSocket.open(cluster.ready.brokers.find(({ id }) => id === leader)!.kafka);
-    onTestFinished(() => void socket.destroy());
+    onTestFinished(() => socket.destroy());
     const readersAtMarker = async () => {
       socket.send(KEY.fetch, 4, fetchV4(-1, "lagging", 1, 1));
       await socket.readResponse("a fetch");

@@ -124,8 +124,8 @@ export class PracticeProducer {
 
   #nextWrite(order: "in-turn" | "random"): Write {
     const { key, acks } = this.store.getState();
-    // A flow picks its keys at random. In a fixed order, a new leader would put the same keys at the same offsets as the
-    // former one did, and the lost records would look like copies of the surviving ones.
+    // A flow picks its keys at random. In a fixed order, a new leader would put the same keys at the same offsets as
+    // the former one did, and the lost records would look like copies of the surviving ones.
     const turn = order === "in-turn" ? this.#written : Math.floor(Math.random() * SAMPLE_KEYS.length);
     const sampleKey = SAMPLE_KEYS[turn % SAMPLE_KEYS.length]!;
     return { number: ++this.#written, key: key || sampleKey, acks, outcome: { kind: "waiting" }, trace: null };
