@@ -6,7 +6,7 @@ import { type DrawnPicture, type DrawnRow, spanOf } from "./picture-reading.ts";
 import { isInSync, offsetsText, type Replica } from "./replica-rows.ts";
 import { KAFKA_WRITER, WRITER } from "./workload.ts";
 
-const KEYS_LISTED = 4;
+const KEYS_LISTED = 6;
 /** A sentence that teaches, and has no figure. */
 const EXPLANATION = /[^\d.]+\./;
 const ROLES = {
@@ -90,7 +90,7 @@ function discardedText(subject: Partition, replica: Replica, row: DrawnRow): Cla
   const { from, to } = spanOf(row);
   const label = isLost(subject, replica, row)
     ? says`Lost ${count(to - from, "record")}`
-    : says`Discarded ${to - from} ${/unacknowledged writes?|records?/}`;
+    : says`Discarded ${/(?:its copy of )?/}${to - from} ${/unacknowledged writes?|records?/}`;
   return says`${label} ${offsetsText(from, to)}`;
 }
 
@@ -122,8 +122,8 @@ function story(subject: Partition): Claim[] {
   if (diverged !== undefined)
     return [
       says`Broker ${diverged.broker} has ${count(diverged.stored!.end - diverged.divergesAt!, "record")} that the new
-        leader never received, and will discard its copy when it rejoins. A record that was written with acks=0 or
-        acks=1 is then lost.`,
+        leader never received, and will discard its copy when it rejoins. Writes with acks=0 or acks=1 are then
+        lost; those with acks=all were never acknowledged.`,
     ];
   const outside = replicas.find((replica) => !isInSync(replica));
   if (outside !== undefined)

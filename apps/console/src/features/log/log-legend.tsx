@@ -5,7 +5,7 @@ import { LogCell } from "./log-cell.tsx";
 import { itemsOf, type Look, lookOf } from "./log-items.ts";
 import type { Cell } from "./partition-layout.ts";
 
-const KEYS_SHOWN = 4;
+const KEYS_SHOWN = 6;
 const LOOKS: readonly (readonly [Look, string])[] = [
   ["tombstone", "Tombstone"],
   ["gap", "Removed by compaction"],
@@ -24,7 +24,7 @@ export function KeyList({ cells, hues }: { cells: readonly Cell[]; hues: KeyHues
   // With many keys, any selection of them would change with every snapshot.
   if (keys.size === 0 || keys.size > KEYS_SHOWN) return null;
   return (
-    <p data-testid="log-keys" className="flex min-w-0 items-center gap-x-2.5 text-ink-2">
+    <p data-testid="log-keys" className="flex min-w-0 flex-wrap items-center gap-x-2.5 text-ink-2">
       <span className="text-ink-3">{keys.size === 1 ? "Key" : "Keys"}</span>
       {[...keys]
         .toSorted(([, a], [, b]) => a.localeCompare(b))

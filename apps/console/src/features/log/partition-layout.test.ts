@@ -227,12 +227,13 @@ test("PV11: only acknowledged records are called lost, and a loss is told before
     "Lost 3 records",
     "Lost up to 4 records",
     "Discarded 4 unacknowledged writes",
-    "Discarded 4 records",
+    "Discarded its copy of 4 records",
   ]);
   const told = (...ranges: ReturnType<typeof range>[]) => {
     const { discard } = storyOf(partitionOf(ranges.map((discarded, at) => healthy(at + 1, { discarded }))), 2);
     return `${discard?.tone}: ${discard?.text}`;
   };
   expect(told(range(0, 5), range(4, 900), range(4, 70))).toMatch(/^bad: Broker 3 .* lost\.$/);
+  expect(told({ ...range(4), exact: false })).toMatch(/^bad: Broker 1 .* may have lost/);
   expect(told(range(0, 900), range(0, 5))).toMatch(/^quiet: Broker 2 .* no loss/);
 });

@@ -1,4 +1,4 @@
-import { partitionColumns } from "@vitrine/api";
+import { isOffline, partitionColumns } from "@vitrine/api";
 import { ChevronRight } from "lucide-react";
 import { useMemo } from "react";
 import { plural } from "../../format/numbers.ts";
@@ -45,6 +45,8 @@ const columns: readonly Column<PartitionRow>[] = [
 
 function Trouble({ row, view = "" }: PartitionRow) {
   const info = useTopicInfo(view.slice("topic:".length));
+  const isLeaderless = useOfflineNodes().has(partitionColumns.get(row, "leader")) || isOffline(row);
+  if (isLeaderless) return <Status tone="bad">No leader</Status>;
   const losses = info?.discarded?.filter(({ partition }) => partition === partitionColumns.get(row, "p")) ?? [];
   if (losses.length > 0) {
     const records = plural(

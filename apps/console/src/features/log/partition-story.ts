@@ -59,7 +59,7 @@ function divergence({ replicas }: PartitionLogs): Sentence | null {
       tone: "bad",
       text:
         `Broker ${replica.broker} has ${records} that the new leader never received, and will discard its copy when ` +
-        "it rejoins. A record that was written with acks=0 or acks=1 is then lost.",
+        "it rejoins. Writes with acks=0 or acks=1 are then lost; those with acks=all were never acknowledged.",
     };
   }
   return null;
@@ -99,8 +99,11 @@ function discarding({ replicas }: PartitionLogs): Sentence | null {
   if (latest === undefined) return null;
   const { broker, range } = latest;
   const what = `Broker ${broker} discarded ${plural(range.to - range.from, "record")} that the new leader did not have.`;
-  if (isLoss(range))
-    return { tone: "bad", text: `${what} A producer with acks=0 or acks=1 does not notice, so its writes are lost.` };
+  if (isLoss(range)) {
+    // A producer that got no response from a crashing leader may have sent the records again.
+    const consequence = range.exact ? "does not notice, so its writes are lost" : "may have lost those writes";
+    return { tone: "bad", text: `${what} A producer with acks=0 or acks=1 ${consequence}.` };
+  }
   if (range.acknowledged === null) return { tone: "warn", text: what };
   return { tone: "quiet", text: `${what} That is no loss: with acks=all, no producer was told that it had succeeded.` };
 }
@@ -113,7 +116,9 @@ export function isLoss({ acknowledged }: DiscardedRange): boolean {
 export function discardedText(range: DiscardedRange): string {
   if (isLoss(range)) return `Lost ${range.exact ? "" : "up to "}${plural(range.acknowledged!, "record")}`;
   const count = range.to - range.from;
-  return `Discarded ${plural(count, range.acknowledged === null ? "record" : "unacknowledged write")}`;
+  // The former leader may have a row for the same records, and the two must not read as twice as many.
+  if (range.acknowledged === null) return `Discarded its copy of ${plural(count, "record")}`;
+  return `Discarded ${plural(count, "unacknowledged write")}`;
 }
 
 function brokersOf(replicas: readonly ReplicaLog[]): string {

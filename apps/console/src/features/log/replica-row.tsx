@@ -207,8 +207,9 @@ interface DiscardedProps extends Pick<Props, "axis" | "hues" | "watermarkX" | "o
 /** The discarded records drop out of the log into this row, below the records that now have their offsets. */
 function DiscardedRow({ range, discarded, cells, axis, hues, watermarkX, testId, onShow }: DiscardedProps) {
   const { from, to, x, width } = discarded;
-  const { window, offsetsPerColumn } = axis;
-  const inWindow = offsetsPerColumn > 1 ? [] : cells.filter((cell) => cell.from >= window.from && cell.to <= window.to);
+  const { window } = axis;
+  // An offset has no column of its own outside the window, among ranges, or in a gap that compaction has left.
+  const inWindow = cells.filter((cell) => axis.columns.some((one) => one.from === cell.from && one.to === cell.to));
   return (
     <PictureRow
       data-testid={testId}

@@ -84,7 +84,7 @@ export function ConsumerExplanation({ consumers: group }: { consumers: PracticeC
   return (
     <p className="text-ink-2 sm:pl-13">
       Each partition has one reader in a group, so the group rebalances when a consumer joins or leaves. A triangle
-      marks how far it has read, as of its last commit. The records after it are its lag.
+      marks how far it has read, as of its last commit. Its distance from the line is its lag.
     </p>
   );
 }
