@@ -3,8 +3,10 @@ import { shellWord } from "@vitrine/core";
 import { expect, test } from "vitest";
 import { healthLines } from "./status-problems.ts";
 
-test.each(["billing", "it's $mine"])("the reset command of group %s is completed", (group) => {
-  const command = `groups reset ${shellWord(group)} --topic a.b:1,3 --to 0`;
+test.each([
+  ...["billing", "it's $mine"].map((group) => `groups reset ${shellWord(group)} --topic a.b:1,3 --to 0`),
+  "topics describe a.b",
+])("the suggested command %s is completed", (command) => {
   const problem: ClusterProblem = {
     id: "1",
     kind: "data-loss",

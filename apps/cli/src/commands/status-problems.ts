@@ -67,6 +67,7 @@ async function readHealth(send: typeof fetch, url: string): Promise<Health> {
 const NEXT_COMMAND =
   /vitrine (topics accept-loss \S+ --partition \w+|faults remove \d+|brokers \w+(?: \d+)?(?: --[a-z-]+)*)/g;
 const RESET_COMMAND = /vitrine (groups reset (?:[\w.:@=,/+-]+|'[^']*'(?:\\''[^']*')*) --topic [\w.:,-]+ --to \d+)$/;
+const DESCRIBE_COMMAND = /vitrine (topics describe [\w.-]+)$/;
 
 /** `commandLine` completes a suggested command, so that it cannot reach another cluster when it is pasted. */
 export function healthLines(
@@ -82,7 +83,7 @@ export function healthLines(
   const lines = rows.flatMap((problem) => [
     `${problem.severity.padEnd(11)}${problem.title} (since ${new Date(problem.since).toISOString()})`,
     ...[
-      ...problem.evidence.map((line) => line.replace(RESET_COMMAND, quoted)),
+      ...problem.evidence.map((line) => line.replace(RESET_COMMAND, quoted).replace(DESCRIBE_COMMAND, quoted)),
       ...problem.symptoms.map(({ title, evidence }) =>
         problem.foldedIds ? [title, ...evidence.slice(0, 1)].join(": ") : `Symptom: ${title}`,
       ),

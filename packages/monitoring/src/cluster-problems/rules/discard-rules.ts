@@ -41,7 +41,7 @@ function sharedFinding(resource: ProblemResource, affected: readonly TopicDiscar
     severity: "warning",
     sinceMs: earliestMs(affected.map(({ discards }) => newestOf(discards))),
     title: `Several topics lost records written with acks=0 or acks=1 (discarded by ${leaders})`,
-    evidence: [EXPLANATION, "To list all ranges of a topic, run vitrine topics describe with its name"],
+    evidence: [EXPLANATION, "To list all ranges of a topic, run vitrine topics describe TOPIC"],
     nextStep: `${REMEDY}, which dismisses it for all its topics.`,
     audience: (viewer) => affected.filter(({ topic }) => viewer.canSee("topic", topic)).length > 1,
     discardedIn: affected.map(({ topicId }) => topicId),
