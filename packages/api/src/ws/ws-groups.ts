@@ -38,8 +38,7 @@ export const SubGroupFrame = Type.Object(
     ),
     temporary: Type.Optional(
       Type.Boolean({
-        description:
-          "deletes the group and its offsets if it is empty when this member has left; needs DELETE on the group",
+        description: "deletes the group and its offsets when its last member has left",
       }),
     ),
     filter: Type.Optional(RecordFilter),

@@ -36,7 +36,7 @@ export const WriteQuery = querySchema({
   follow_keys: Type.Boolean({
     description: "send each keyed record without a partition to the one that the topic's producers use for its key",
   }),
-  auto_create: Type.Boolean({ description: "false: respond with 404 instead of creating a missing topic" }),
+  auto_create: Type.Boolean({ description: "false: a missing topic is a 404" }),
   delay_ms: Type.Integer({
     minimum: 0,
     maximum: QUEUE_LIMITS.delayMaxMs,
