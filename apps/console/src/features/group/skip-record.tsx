@@ -36,12 +36,12 @@ export function SkipRecordButton({ group, record, candidates, label = "Skip reco
       >
         {label}
       </ActionButton>
-      {chosen && <SkipDialog {...chosen} onClose={() => setChosen(null)} />}
+      {chosen && <SkipRecordDialog {...chosen} onClose={() => setChosen(null)} />}
     </>
   );
 }
 
-function SkipDialog({ group, record: given, candidates, onClose }: Skip & { onClose: () => void }) {
+export function SkipRecordDialog({ group, record: given, candidates, onClose }: Skip & { onClose: () => void }) {
   const [choice, setChoice] = useState(candidates ? undefined : given);
   const record = choice ?? given;
   const path = `/groups/${encodeURIComponent(group)}/offsets/skip`;
