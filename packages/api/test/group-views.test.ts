@@ -38,6 +38,7 @@ const billing: GroupFields = {
   verdict: "caught_up",
   verdict_text: "Keeping up",
   drain_s: null,
+  blocked_by: null,
 };
 
 function event(fields: Partial<GroupEvent>): GroupEvent {

@@ -128,7 +128,7 @@ export interface FaultPoint {
   /** Calls the listener when the outage of this node's client ports starts, changes or ends. */
   onOutage(listener: (mode: OutageMode | null) => void): void;
   /** Calls the listener whenever the rules change. */
-  onDisruptions(listener: (disruptions: readonly Disruption[]) => void): void;
+  onDisruptions(listener: (disruptions: readonly Disruption[], rules: readonly FaultRule[]) => void): void;
   /** Calls `onDecision` once, possibly at once. With `only`, no other rule is considered. */
   claim(subject: FaultSubject, onDecision: (fault: InjectedFault | null) => void, only?: FaultRule): void;
   /** Calls the listener for each new rule. Returns a function that unsubscribes. */

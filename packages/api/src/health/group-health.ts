@@ -1,7 +1,7 @@
 /** A consumer group's health status and its message, determined by the group's worst partition (V7 to V14). */
 import { counted, partitionKey, partitionText, unreachable } from "@vitrine/core";
 import { isRebalancing, type GroupMemberInfo, type GroupState } from "../views/group-rows.ts";
-import type { GroupStatus, HealthLevel } from "./health-status.ts";
+import type { BlockingCause, GroupStatus, HealthLevel } from "./health-status.ts";
 import { COMMITTING_MS, type PartitionHealth } from "./partition-health.ts";
 import { durationText } from "./cluster-health.ts";
 
@@ -11,6 +11,7 @@ export interface GroupHealth {
   readonly text: string;
   /** Estimated seconds until the lag reaches zero, or null if it is not shrinking. */
   readonly drainS: number | null;
+  readonly blockedBy?: BlockingCause;
 }
 
 /** A listed problem of a group in a topic, or the pause that explains why none is listed. */
@@ -27,12 +28,15 @@ export interface GroupAlarm {
     | "expiring"
     | "missing-topic"
     | "paused"
+    | "blocked"
     | "busy";
   readonly level: HealthLevel;
   readonly topic: string;
   readonly partitions: readonly number[];
   /** Since when a busy consumer has made no progress. */
   readonly sinceMs?: number;
+  /** What a blocked group waits for. */
+  readonly obstacle?: { readonly kind: BlockingCause; readonly reason: string } | undefined;
 }
 
 export interface GroupHealthInput {
@@ -85,6 +89,7 @@ const ALARMS = new Map<GroupAlarm["status"], { readonly verdict?: GroupStatus; r
   ["rewinding", { verdict: "rewound", text: "Rewound: it keeps returning to records that it has already committed" }],
   ["lost", { text: "Lost records: they were deleted before the group read them" }],
   ["stopped", { verdict: "stopped" }],
+  ["blocked", { verdict: "unknown" }],
   ["growing", { verdict: "growing" }],
   ["expiring", { text: "About to lose records: unread records are close to a retention limit" }],
   ["missing-topic", { text: "Waiting for a topic: its members subscribe to one that does not exist" }],
@@ -175,9 +180,14 @@ function subscribedHealth(group: GroupHealthInput): GroupHealth {
   );
   const alarmed = alarms.find(({ verdict }) => verdict !== undefined)?.verdict;
   const health = progressHealth(group, alarmed);
-  if (group.coordinator < 0) return health;
+  if (group.coordinator < 0) return { ...health, blockedBy: "coordinator" };
   if (group.isBehindGateway && !HARMLESS.has(health.verdict))
     return of("unknown", "ok", "Not evaluated: only the gateway has the status of this group", null);
+  const obstacle = group.alarms?.find(({ status }) => status === "blocked")?.obstacle;
+  if (obstacle && alarmed === "unknown") {
+    const text = alarms[0]?.text ?? `Waiting for the cluster: ${obstacle.reason}`;
+    return { ...of("unknown", levelOf("unknown", group), text, null), blockedBy: obstacle.kind };
+  }
   const text = alarms[0]?.text;
   return text === undefined ? health : { ...health, level: levelOf(health.verdict, group), text };
 }

@@ -22,3 +22,9 @@ export const GROUP_STATUSES = [
 ] as const;
 
 export type GroupStatus = (typeof GROUP_STATUSES)[number];
+
+/**
+ * What in the cluster keeps a client from making progress. coordinator, partition: it is unavailable, or has too few
+ * in-sync replicas. quorum: it is lost. fault: an injected one. recovery: one of these has just ended.
+ */
+export type BlockingCause = "coordinator" | "partition" | "quorum" | "fault" | "recovery";

@@ -27,6 +27,7 @@ export const ProblemKind = Type.Enum([
   "state-unknown",
   "group-stalled",
   "group-stopped",
+  "group-blocked",
   "group-falling-behind",
   "topic-missing",
   "records-rejected",

@@ -1,5 +1,5 @@
 /** Rows of the `groups` and `group:ID` views, and the `info` of `group:ID`. Null means not known yet. */
-import type { GroupStatus, HealthLevel } from "../health/health-status.ts";
+import type { BlockingCause, GroupStatus, HealthLevel } from "../health/health-status.ts";
 import { columns } from "./columns.ts";
 
 /** Kafka's group states. The classic and consumer protocols each have their own two rebalancing states. */
@@ -54,6 +54,8 @@ export interface GroupFields {
   readonly verdict_text: string;
   /** Estimated seconds until the lag reaches zero, based on the last minute. Null if it is not shrinking. */
   readonly drain_s: number | null;
+  /** Set while the cluster, and not the consumer, holds the group up. `verdict` is then `unknown`. */
+  readonly blocked_by: BlockingCause | null;
 }
 
 export const groupColumns = columns<GroupFields>()([
@@ -78,6 +80,7 @@ export const groupColumns = columns<GroupFields>()([
   "verdict",
   "verdict_text",
   "drain_s",
+  "blocked_by",
 ]);
 
 /** The maximum number of topic names in a row of `groups`. */

@@ -4,7 +4,6 @@
  */
 import {
   counted,
-  type Disruption,
   disruptionsOf,
   type FaultClaim,
   type FaultMatch,
@@ -48,7 +47,7 @@ export class NodeFaults implements BrokerPart {
   readonly #owners = new Map<string, Owner>();
   readonly #listeners: EventListeners<FaultRule>;
   readonly #outageListeners: EventListeners<OutageMode | null>;
-  readonly #disruptionListeners: EventListeners<readonly Disruption[]>;
+  readonly #disruptionListeners: EventListeners<readonly FaultSync[]>;
   #outages: readonly FaultRule[] = [];
   #claimCount = 0;
 
@@ -77,7 +76,13 @@ export class NodeFaults implements BrokerPart {
         return hasHttpOutage();
       },
       onOutage: (listener) => void this.#outageListeners.listen(listener),
-      onDisruptions: (listener) => void this.#disruptionListeners.listen(listener),
+      onDisruptions: (listener) =>
+        void this.#disruptionListeners.listen((polls) =>
+          listener(
+            polls.flatMap(disruptionsOf),
+            polls.flatMap(({ rules }) => rules),
+          ),
+        ),
       claim: (subject, onDecision, only) => this.#runtime.enqueue(() => this.claim(subject, onDecision, only)),
       onRule: (listener) => this.#listeners.listen(listener),
       sync: (poll, respond) => this.#runtime.enqueue(() => this.sync(poll, respond)),
@@ -217,7 +222,7 @@ export class NodeFaults implements BrokerPart {
   }
 
   #countRules(): void {
-    this.#disruptionListeners.emit([...this.#owners.values()].flatMap(({ last }) => disruptionsOf(last)));
+    this.#disruptionListeners.emit(Array.from(this.#owners.values(), ({ last }) => last));
     this.ruleCount = [...this.#owners.values()].reduce(
       (count, { last }) => count + last.rules.length + (last.holdingCount ?? 0),
       0,

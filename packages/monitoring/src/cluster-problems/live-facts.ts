@@ -23,6 +23,8 @@ import type { BrokerFacts } from "./rules/broker-facts.ts";
 import { clientOf, CLIENTS } from "./rules/clients.ts";
 import { BRIEF_MS } from "./rules/finding.ts";
 import type { GroupFacts, Position, Readers, TopicRetention } from "./rules/group-facts.ts";
+import type { GroupOwner } from "./rules/group-finding.ts";
+import type { Obstacles } from "./rules/obstacles.ts";
 import type { Copy } from "./rules/move-rules.ts";
 import { mixedSubscriptions } from "./rules/shared-group-id.ts";
 import { isMissingTopic } from "./rules/error-rules.ts";
@@ -90,12 +92,17 @@ export function currentErrors({ engine, groups, tables }: LiveCluster): ClientEr
   return errors.filter((error) => !isMissingTopic(error) || !isOmitted(error.resource));
 }
 
+interface GroupSources extends Pick<GroupFacts, "expiryOf"> {
+  readonly obstacles: Obstacles;
+  readonly owners: ReadonlyMap<string, GroupOwner>;
+}
+
 /** `defaults` has the brokers' values of the topic configs. */
 export function* groupFacts(
   live: LiveCluster,
   groups: Iterable<TrackedGroup>,
   defaults: ReadonlyMap<string, string>,
-  expiryOf: GroupFacts["expiryOf"],
+  { expiryOf, obstacles, owners: groupOwners }: GroupSources,
   nowMs: number,
 ): Generator<GroupFacts> {
   const { engine, tables } = live;
@@ -165,6 +172,12 @@ export function* groupFacts(
       readers: new Map(commits.keys().map((name) => [name, readersOf(members, name)])),
       mixed: isAssignedByClient ? mixedSubscriptions(members, partitionsOf) : undefined,
       expiryOf,
+      obstacleAt: (topic, partition, options) => {
+        const { roles, partitions = [] } = groupOwners.get(id)?.needs ?? { roles: ["consumer"] as const };
+        const clientIds = groupOwners.has(id) ? [] : members.map((member) => member.client_id);
+        const at = partition === undefined ? { topic } : { topic, partition };
+        return obstacles.of({ roles, group: id, clientIds, partitions: [at, ...partitions] }, options);
+      },
       positions,
       isIncomplete,
       atMs: polledMs ?? nowMs,

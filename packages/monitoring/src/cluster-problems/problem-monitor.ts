@@ -28,6 +28,7 @@ import { ProblemTracker } from "./rules/problem-tracker.ts";
 import { ErrorRules } from "./rules/error-rules.ts";
 import { withStallCauses } from "./rules/group-finding.ts";
 import { MoveRules } from "./rules/move-rules.ts";
+import { Obstacles } from "./rules/obstacles.ts";
 import { TimestampRules } from "./rules/timestamp-rules.ts";
 import { TransactionRules } from "./rules/transaction-rules.ts";
 import type { StateFile } from "./state-file.ts";
@@ -63,6 +64,7 @@ export class ProblemMonitor implements ProblemSource {
   readonly #groups = new GroupRules();
   readonly #schedule: GroupSchedule;
   readonly #expired = new ExpiredMembers();
+  readonly #obstacles = new Obstacles();
   readonly #errors = new ErrorRules();
   readonly #transactions = new TransactionRules();
   readonly #timestamps = new TimestampRules();
@@ -177,7 +179,11 @@ export class ProblemMonitor implements ProblemSource {
     const busy = findings.flatMap(({ progress, busySinceMs: sinceMs }) =>
       progress && sinceMs !== undefined ? ({ ...progress, status: "busy", level: "ok", sinceMs } as const) : [],
     );
-    this.#setGroupAlarms(Map.groupBy([...alarms, ...pauses, ...busy], ({ group }) => group));
+    // A group also waits while its obstacle is not listed yet, or no longer.
+    const blocked = findings.flatMap(({ progress }) =>
+      progress?.status === "blocked" ? ({ ...progress, level: "ok" } as const) : [],
+    );
+    this.#setGroupAlarms(Map.groupBy([...alarms, ...pauses, ...busy, ...blocked], ({ group }) => group));
     const published: PublishedProblems = { round: ++this.#round, shownTo: (viewer) => this.#shownTo(viewer) };
     live.tables.setInfo("problems", published);
     for (const { event, audience } of announcements) live.publish([event], audience);
@@ -217,13 +223,18 @@ export class ProblemMonitor implements ProblemSource {
 
   *#findings(nowMs: number): Generator<Finding> {
     const live = this.#live;
-    const lookups = this.#lookups;
+    const [lookups, obstacles] = [this.#lookups, this.#obstacles];
     const outage = live.engine.outage?.() ?? null;
+    if (outage !== null) obstacles.noteUnreachable(nowMs);
     if (outage !== null) return yield unreachableCluster(outage);
     const brokers = brokerFacts(live);
     const gatewayCertificateExpiryMs = this.#options.certificateExpiryMs?.() ?? null;
     yield* brokerFindings({ ...brokers, adding: lookups.adding, gatewayCertificateExpiryMs }, nowMs);
-    yield* faultFindings(live.disruptions.all(live.tables.snapshot("nodes")), live.disruptions.own);
+    const { own, rules: faultRules } = live.disruptions;
+    const faults = live.disruptions.all(live.tables.snapshot("nodes"));
+    yield* faultFindings(faults, own);
+    const foreignFaults = faults.filter((fault) => !own.includes(fault));
+    obstacles.update({ ...brokers, adding: lookups.adding, metadata: live.engine, faultRules, foreignFaults }, nowMs);
     if (brokers.isStarting)
       return yield unknown("starting", "The cluster's metadata has not been loaded yet", "Wait for the controllers.");
     this.#restore();
@@ -242,18 +253,24 @@ export class ProblemMonitor implements ProblemSource {
     this.#readPipeline();
     const cleanupPolicyOf = (topic: string) =>
       live.engine.topic(topic)?.config.get("cleanup.policy") ?? lookups.topicDefaults.get("cleanup.policy") ?? "delete";
-    const { findings, owners } = this.#pipelineRules.evaluate(this.#pipeline, cleanupPolicyOf, nowMs);
+    const { findings, owners } = this.#pipelineRules.evaluate(this.#pipeline, cleanupPolicyOf, nowMs, obstacles);
     this.#pausedGroups = [...owners].flatMap(([group, { progress }]) => (progress === "paused" ? group : []));
     yield* findings;
     yield* this.#errors.findings(currentErrors(live), brokers, nowMs);
     yield* this.#timestamps.findings(live.tables.rows("writers"), (name) => live.tables.get("topics", name));
-    yield* this.#transactions.findings(heldPartitions(live), nowMs);
+    yield* this.#transactions.findings(heldPartitions(live), nowMs, obstacles);
     this.#expired.update(live);
     const schedule = this.#schedule;
     // The findings of an owner's group also depend on the pipeline.
     for (const id of owners.keys()) this.#activate(id);
     const visited = [...schedule.active(), ...schedule.due(nowMs)];
-    const groups = groupFacts(live, visited, lookups.topicDefaults, this.#expired.of, nowMs);
+    const groups = groupFacts(
+      live,
+      visited,
+      lookups.topicDefaults,
+      { expiryOf: this.#expired.of, obstacles, owners },
+      nowMs,
+    );
     yield* this.#groups.findings(groups, owners, nowMs, this.#transactions);
     const unchecked = this.#groups.unchecked(() => live.engine.topics(), nowMs);
     if (unchecked.length > 0)

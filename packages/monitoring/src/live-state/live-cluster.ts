@@ -205,8 +205,8 @@ export class LiveCluster implements LiveSource {
 
   /** The health status and the problems change before the request that changed a rule is answered. */
   followFaults(faults: Pick<FaultPoint, "onDisruptions">): void {
-    faults.onDisruptions((disruptions) => {
-      this.disruptions.setOwn(disruptions);
+    faults.onDisruptions((disruptions, rules) => {
+      this.disruptions.setOwn(disruptions, rules);
       this.markSummary();
       // This runs within the broker's turn.
       queueMicrotask(() => this.#part("problems", () => this.problems?.refresh()));

@@ -335,6 +335,7 @@ describe("the groups view", () => {
     verdict: "caught_up",
     verdict_text: "Caught up: no lag",
     drain_s: null,
+    blocked_by: null,
   };
   test("an event shows a rebalance before the next frame, and a deleted group disappears", () => {
     const sent = {

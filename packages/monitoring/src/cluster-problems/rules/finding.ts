@@ -1,5 +1,13 @@
 /** What a rule reports, before it is timed, filtered for a viewer and grouped under its cause. */
-import type { DataLoss, GroupAlarm, ProblemKind, ProblemResource, ProblemSeverity, RecordLocation } from "@vitrine/api";
+import type {
+  BlockingCause,
+  DataLoss,
+  GroupAlarm,
+  ProblemKind,
+  ProblemResource,
+  ProblemSeverity,
+  RecordLocation,
+} from "@vitrine/api";
 import type { Uuid } from "@vitrine/core";
 import type { Visibility } from "@vitrine/kafka-client/engine";
 
@@ -12,6 +20,16 @@ export interface LostRecords {
   readonly group: string;
   readonly topic: string;
   readonly records: number;
+}
+
+/** A condition of the cluster that keeps a client from making progress (PB94). */
+export interface Obstacle {
+  readonly kind: BlockingCause;
+  /** A clause about the client, such as "its coordinator is unavailable". It names no topic. */
+  readonly reason: string;
+  readonly nextStep: string;
+  /** The keys of the findings that report it. */
+  readonly causes: readonly string[];
 }
 
 export interface Finding {
@@ -45,6 +63,8 @@ export interface Finding {
   readonly pendingMs?: number;
   /** The keys of the findings that would explain it, the most direct first. */
   readonly causes?: readonly string[];
+  /** Set on a finding that blames a client, while the cluster would explain it as well (PB98). */
+  readonly obstacle?: Obstacle | undefined;
   /** It describes this server, not a change in the cluster, so it has no events. */
   readonly isQuiet?: boolean;
   /** Makes the rule forget what it has counted so far. */
@@ -82,6 +102,12 @@ export function topicOutages(topics: readonly string[]): string[] {
   return topics.flatMap((name) =>
     (["partitions-offline", "below-min-isr"] as const).map((kind) => findingKey(kind, { type: "topic", name })),
   );
+}
+
+/** The finding as a symptom of the obstacle, with no advice about the client and no record to skip. */
+export function excused(finding: Finding, { reason, nextStep, causes }: Obstacle): Finding {
+  const evidence = [`It waits for the cluster: ${reason}`, ...finding.evidence];
+  return { ...finding, evidence, nextStep, causes, record: null, pendingMs: Infinity };
 }
 
 /** Recorded discards and losses are dismissed at the controller, except a loss that keeps a partition offline. */

@@ -1,5 +1,6 @@
 /** What the group rules know about one group at one time. */
 import type { GroupMemberInfo } from "@vitrine/api";
+import type { Obstacle } from "./finding.ts";
 import type { Client } from "./clients.ts";
 
 export interface TopicRetention {
@@ -73,6 +74,12 @@ export interface GroupFacts {
   /** For each topic with committed offsets. */
   readonly readers: ReadonlyMap<string, Readers>;
   readonly mixed?: MixedSubscriptions | undefined;
+  /** What keeps the group from consuming a partition, or any partition of the topic. Absent if nothing does. */
+  readonly obstacleAt?: (
+    topic: string,
+    partition?: number,
+    options?: { includesDelays: boolean },
+  ) => Obstacle | undefined;
   /** The timeout because of which a former member is known to have left. */
   readonly expiryOf: (member: string) => Expiry | undefined;
   /** The topics to which members subscribe and that do not exist. */

@@ -1,8 +1,9 @@
 /** The parts that all findings about a group share. */
 import type { GroupAlarm, ProblemResource } from "@vitrine/api";
-import { type Audience, type Finding, findingKey, NO_QUORUM, topicOutages } from "./finding.ts";
+import { type Audience, type Finding, findingKey } from "./finding.ts";
 import type { GroupFacts } from "./group-facts.ts";
 import type { GroupProgress } from "./group-progress.ts";
+import type { Needs } from "./obstacles.ts";
 import type { TransactionRules } from "./transaction-rules.ts";
 import { nextOffset, type Wait } from "./wait.ts";
 
@@ -13,6 +14,8 @@ export interface GroupOwner {
   /** self-reported: it may hold back commits by design, so its lag is only a symptom of its own failures. */
   readonly progress: "paused" | "self-reported" | "expected";
   readonly failures: readonly string[];
+  /** A query or application commits only after it has written its results, so it also waits for its output topics. */
+  readonly needs?: Needs;
 }
 
 export interface Subject {
@@ -44,8 +47,6 @@ export function progressOf({ id }: GroupFacts, status: GroupAlarm["status"], top
 export function nextRecord(wait: Wait) {
   return { topic: wait.at.topic.name, partition: wait.at.partition, offset: nextOffset(wait) };
 }
-
-export const outagesOf = (...topics: string[]) => [...topicOutages([...topics, "__consumer_offsets"]), NO_QUORUM];
 
 const CANDIDATES_MAX = 200;
 

@@ -3,7 +3,7 @@ import { CRASH_LOOP_STARTS, EarlyExits, noteDeparture, RESTART_DELAY_MAX_MS } fr
 import { SUSTAINED_MS } from "./finding.ts";
 import { GroupActivity } from "./group-activity.ts";
 import type { GroupFacts, Member, Position } from "./group-facts.ts";
-import { nextState, type Signs } from "./partition-states.ts";
+import { blamesConsumer, nextState, type Signs } from "./partition-states.ts";
 import { hasUncountedLoss, isAtRisk, Losses, updateRisk } from "./retention-rules.ts";
 import type { SavedGroup, SavedWait } from "./saved-state.ts";
 import { TopicReaders } from "./topic-readers.ts";
@@ -62,6 +62,10 @@ export class GroupProgress {
     this.losses.expire(group, this.readers);
     this.exits.update(membership, offsetsSum !== this.#offsetsSum, atMs, { hasLeftRecords, expiryOf });
     this.#offsetsSum = offsetsSum;
+    // Consumers that cannot reach their partitions or coordinator often exit, and are restarted.
+    const { series, topics } = this.exits;
+    if (series && series.count - this.exits.added < CRASH_LOOP_STARTS && topics.some((one) => group.obstacleAt?.(one)))
+      this.exits.series = null;
     this.activity.update(group, advances.size > 0, this.exits.added > 0);
 
     for (const wait of this.waits) {
@@ -73,6 +77,7 @@ export class GroupProgress {
       wait.owner = members.get(member) ?? wait.owner;
       wait.restarts = servedMs === IN_BACKLOG ? undefined : this.exits.restartsAt(wait, hasReturned, atMs);
       this.#followAbsence(wait, group);
+      followObstacle(wait, group);
       const hasResumed = servedMs !== undefined || (advances.size > 0 && !this.readers.isReadSeparately(topic.name));
       wait.state = nextState(wait.state, this.#signs(wait, group, hasResumed));
     }
@@ -82,6 +87,7 @@ export class GroupProgress {
   isSettled(nowMs: number): boolean {
     const isPending = (wait: Wait) =>
       wait.state === "crash-looping" ||
+      wait.state === "blocked" ||
       (wait.state === "progressing" && this.#isExpected(nowMs) && (wait.next?.offset ?? -1) < wait.at.end) ||
       (wait.risk !== null && !isAtRisk(wait, this.activity, nowMs)) ||
       hasUncountedLoss(wait);
@@ -89,8 +95,9 @@ export class GroupProgress {
   }
 
   #signs(wait: Wait, group: GroupFacts, hasResumed: boolean): Signs {
-    const { at, departure, goneSinceMs = Infinity, sinceMs } = wait;
+    const { at, departure, goneSinceMs = Infinity } = wait;
     const { atMs } = group;
+    const sinceMs = Math.max(wait.sinceMs, wait.obstructedMs ?? 0);
     const isDismissed = this.isBatchJob && at.member === null;
     return {
       consumer: this.#consumerOf(wait, group),
@@ -102,6 +109,7 @@ export class GroupProgress {
       keepsRestarting:
         attemptsAt(wait) >= CRASH_LOOP_STARTS && atMs - this.activity.memberSeenMs < RESTART_DELAY_MAX_MS,
       hasTimedOut: departure === "processing-timeout" && at.commitMs !== null && !isDismissed,
+      isBlocked: wait.obstacle !== undefined && atMs - wait.sinceMs >= this.activity.longPauseMs,
     };
   }
 
@@ -175,4 +183,17 @@ export class GroupProgress {
       return remaining.map(({ at }) => ({ ...at, ...logs.get(at.partition), member: null, isFetching: false }));
     });
   }
+}
+
+/**
+ * Nothing that happens during an obstacle counts against the consumer: its pause, its absence and its restarts begin
+ * again afterwards. A verdict that was reached before stands, because an outage does not repair a consumer that hangs.
+ */
+function followObstacle(wait: Wait, group: GroupFacts): void {
+  const { topic, partition } = wait.at;
+  wait.obstacle = blamesConsumer(wait.state) ? undefined : group.obstacleAt?.(topic.name, partition);
+  if (wait.obstacle === undefined) return;
+  wait.obstructedMs = wait.excusedMs = group.atMs;
+  wait.restarts = undefined;
+  if (wait.departure === "processing-timeout") wait.departure = "exit";
 }

@@ -8,10 +8,12 @@ import {
   type Finding,
   findingKey,
   MISSING_TOPIC_MS,
+  NO_QUORUM,
   SUSTAINED_MS,
+  topicOutages,
 } from "./finding.ts";
 import type { GroupFacts, Position } from "./group-facts.ts";
-import { type Context, type GroupOwner, onTopic, outagesOf, progressOf, type Subject } from "./group-finding.ts";
+import { type Context, type GroupOwner, onTopic, progressOf, type Subject } from "./group-finding.ts";
 import { GroupProgress } from "./group-progress.ts";
 import { type Growth, LagGrowth } from "./lag-growth.ts";
 import { expiring, losses } from "./retention-findings.ts";
@@ -195,7 +197,9 @@ function* findingsOf(context: Context, growthOf: (topicId: string) => LagGrowth)
   let positions: Map<string, Position[]> | undefined;
   for (const [topic, waits] of Map.groupBy(progress.waits, ({ at }) => at.topic.name)) {
     positions ??= Map.groupBy(group.positions, (at) => at.topic.name);
-    const growth = growthOf(waits[0]!.at.topic.topicId).update(positions.get(topic) ?? [], group.atMs);
+    const trend = growthOf(waits[0]!.at.topic.topicId);
+    if (group.obstacleAt?.(topic)) trend.excuse();
+    const growth = trend.update(positions.get(topic) ?? [], group.atMs);
     if (growth && owner?.progress !== "paused") yield fallingBehind(context, topic, waits, growth);
     if (owner?.progress !== "paused") yield* stuck(context, topic, waits);
     yield* expiring(context, topic, waits);
@@ -221,7 +225,7 @@ function unknownGroup({ resource, label, audience }: Subject): Finding {
     evidence: ["Its group coordinator is unreachable"],
     nextStep: "Restore the unavailable brokers.",
     pendingMs: SUSTAINED_MS,
-    causes: outagesOf(),
+    causes: [...topicOutages(["__consumer_offsets"]), NO_QUORUM],
   };
 }
 
@@ -248,6 +252,7 @@ function fallingBehind(context: Context, topic: string, waits: readonly Wait[], 
     kind: "group-falling-behind",
     severity: "warning",
     sinceMs: growth.sinceMs,
+    obstacle: group.obstacleAt?.(topic, undefined, { includesDelays: true }),
     progress: progressOf(
       group,
       "growing",

@@ -44,6 +44,11 @@ export class LagGrowth {
   #isGrowing = false;
   #commit = { atMs: Infinity, committed: -1, end: 0, lag: Infinity, rises: 0, isRare: false };
 
+  /** The lag that an outage adds is no trend, so the comparison starts again, unless it has found one already. */
+  excuse(): void {
+    if (!this.#isGrowing) this.#periods.length = 0;
+  }
+
   /** Takes the group's offsets in one topic. */
   update(partitions: readonly Offsets[], nowMs: number): Growth | null {
     const sum = (value: (at: Offsets) => number) => partitions.reduce((total, at) => total + value(at), 0);

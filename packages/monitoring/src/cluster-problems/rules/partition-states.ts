@@ -4,7 +4,7 @@
  */
 
 /** The most serious first. A topic is reported in the first state that one of its partitions has. */
-export const STATES = ["crash-looping", "timed-out", "stalled", "stopped", "busy", "progressing"] as const;
+export const STATES = ["crash-looping", "timed-out", "stalled", "stopped", "blocked", "busy", "progressing"] as const;
 export type PartitionState = (typeof STATES)[number];
 
 export interface Signs {
@@ -20,6 +20,8 @@ export interface Signs {
   readonly keepsRestarting: boolean;
   /** A member has left at this offset because its work took too long (PB43). */
   readonly hasTimedOut: boolean;
+  /** The offset has stayed for long, and the cluster explains it (PB97). */
+  readonly isBlocked: boolean;
 }
 
 type Transition = readonly [from: PartitionState | "any", to: PartitionState, when: (signs: Signs) => boolean];
@@ -34,8 +36,12 @@ const TRANSITIONS: readonly Transition[] = [
   ["stalled", "stopped", ({ consumer }) => consumer === "gone"],
   // A consumer that returns may crash again, so joining does not end a stop.
   ["stopped", "stopped", ({ consumer, hasResumed }) => consumer !== "finished" && !hasResumed],
+  ["any", "blocked", ({ consumer, isBlocked }) => isBlocked && consumer !== "finished"],
   ["any", "busy", ({ consumer, pause }) => consumer === "assigned" && pause === "long"],
 ];
+
+/** Whether the state is a finding against the consumer. */
+export const blamesConsumer = (state: PartitionState) => STATES.indexOf(state) < STATES.indexOf("blocked");
 
 export function nextState(state: PartitionState, signs: Signs): PartitionState {
   return TRANSITIONS.find(([from, , when]) => (from === "any" || from === state) && when(signs))?.[1] ?? "progressing";

@@ -31,6 +31,7 @@ import {
   topicOutages,
 } from "./finding.ts";
 import type { GroupOwner, Subject } from "./group-finding.ts";
+import { type Needs, Obstacles } from "./obstacles.ts";
 import { type CleanupPolicyOf, queueFindings } from "./queue-rules.ts";
 import { type SavedCounter, type SavedState, Unclaimed } from "./saved-state.ts";
 
@@ -61,6 +62,12 @@ const RUNS_ANYWAY: ReadonlySet<Finding["kind"]> = new Set([
   "aggregate-failed",
   "keys-misplaced",
 ]);
+/** These end with an outage that causes them. A failed connector or query does not, and keeps its own advice. */
+const FOLLOWS_OUTAGES: ReadonlySet<Finding["kind"]> = new Set([
+  "connector-retrying",
+  "queue-stalled",
+  "attempts-failing",
+]);
 const SUSPECT_RECORDS_MIN = 10;
 const MISPLACED_TOPICS_MAX = 3;
 const SERVICE_START_MS = 30_000;
@@ -87,6 +94,7 @@ export class PipelineRules {
     pipeline: PipelineSnapshot,
     cleanupPolicyOf: CleanupPolicyOf,
     nowMs: number,
+    obstacles = new Obstacles(),
   ): { findings: Finding[]; owners: Map<string, GroupOwner> } {
     const findings = [...pipeline.services.flatMap(serviceFindings), ...pipeline.gaps.map(gapFinding)];
     const owners = new Map<string, GroupOwner>();
@@ -95,18 +103,20 @@ export class PipelineRules {
     const check = (
       list: PipelineList,
       subject: Subject,
-      isStale: boolean,
+      { isStale, needs }: { readonly isStale: boolean; readonly needs: Needs },
       rule: (counters: FailureCounters) => Iterable<Finding>,
     ) => {
       const counters = this.#counters.get(subject.label) ?? new FailureCounters(this.#unclaimed.claim(subject.label));
       retained.set(subject.label, counters);
       const found = isStale ? staleFindings(list, subject, [...rule(counters)]) : [...rule(counters)];
-      findings.push(...found);
+      const obstacle = obstacles.of(needs);
+      findings.push(...found.map((one) => (FOLLOWS_OUTAGES.has(one.kind) ? { ...one, obstacle } : one)));
       return found.flatMap(({ kind, resource }) => (RUNS_ANYWAY.has(kind) ? [] : findingKey(kind, resource)));
     };
     for (const connector of pipeline.connectors) {
       const subject = subjectOf("connector", connector.name, (viewer) => seesConnector(viewer, connector));
-      const failures = check("connectors", subject, connector.isStale, (counters) =>
+      const needs = needsOf(connector.group, connector.topics, connector.type === "sink" ? ["consumer"] : undefined);
+      const failures = check("connectors", subject, { isStale: connector.isStale, needs }, (counters) =>
         connectorFindings(connector, subject, counters, nowMs),
       );
       if (connector.group !== null)
@@ -114,28 +124,40 @@ export class PipelineRules {
     }
     for (const query of pipeline.queries) {
       const subject = subjectOf("query", query.id, (viewer) => seesQuery(viewer, query));
-      const failures = check("queries", subject, query.isStale, (counters) =>
+      const needs = needsOf(query.group, topicsOf(query));
+      const failures = check("queries", subject, { isStale: query.isStale, needs }, (counters) =>
         topologyFindings(query, subject, counters, nowMs),
       );
-      owners.set(query.group, { subject, failures, progress: isPaused(query) ? "paused" : "expected" });
+      owners.set(query.group, { subject, failures, needs, progress: isPaused(query) ? "paused" : "expected" });
     }
     for (const application of pipeline.applications) {
       const { group, state, isStale } = application;
       const subject = subjectOf("streams", group, (viewer) => seesApplication(viewer, application));
-      const failures = check("applications", subject, isStale, (counters) =>
+      const needs = needsOf(group, topicsOf(application));
+      const failures = check("applications", subject, { isStale, needs }, (counters) =>
         topologyFindings(application, subject, counters, nowMs),
       );
-      owners.set(group, { subject, failures, progress: state === "rebalancing" ? "self-reported" : "expected" });
+      owners.set(group, { subject, failures, needs, progress: state === "rebalancing" ? "self-reported" : "expected" });
     }
     for (const queue of pipeline.queues) {
       const subject = subjectOf("queue", queue.detail.queue, (viewer) => seesQueue(viewer, queue));
-      check("queues", subject, queue.isStale, (counters) =>
+      const { queue: group, topics, settings } = queue.detail;
+      const needs = needsOf(group, topics.concat(settings.dead_letter_topic ?? []), ["worker"]);
+      check("queues", subject, { isStale: queue.isStale, needs }, (counters) =>
         queueFindings(queue, subject, counters, cleanupPolicyOf, nowMs),
       );
     }
     this.#counters = retained;
     return { findings, owners };
   }
+}
+
+function needsOf(group: string | null, topics: readonly string[], roles: Needs["roles"] = ["consumer", "producer"]) {
+  return { roles, group, partitions: topics.map((topic) => ({ topic })) };
+}
+
+function topicsOf({ sourceTopics, sinkTopics, internalTopics }: ObservedQuery | ObservedApplication): string[] {
+  return [...sourceTopics, ...sinkTopics, ...internalTopics];
 }
 
 function isPaused({ state }: { readonly state: string }): boolean {

@@ -9,12 +9,13 @@ import type {
 } from "@vitrine/api";
 import { compareText } from "@vitrine/core";
 import type { Visibility } from "@vitrine/kafka-client/engine";
-import { type Audience, CLUSTER, type Finding, findingKey, isDismissible, PROLONGED_MS } from "./finding.ts";
+import { type Audience, CLUSTER, excused, type Finding, findingKey, isDismissible, PROLONGED_MS } from "./finding.ts";
 
 interface Entry {
   finding: Finding;
   readonly id: string;
-  readonly foundMs: number;
+  /** Its pending time counts from here. */
+  foundMs: number;
   readonly sinceMs: number;
   /** Null while it is pending. */
   raisedMs: number | null;
@@ -72,8 +73,11 @@ export class ProblemTracker {
         raisedMs: null,
         announced: null,
       };
-      entry.finding = finding;
-      const { pendingMs = 0 } = finding;
+      // What was raised before the obstacle arose is not its victim.
+      const obstacle = entry.raisedMs === null ? finding.obstacle : undefined;
+      if (obstacle) entry.foundMs = nowMs;
+      entry.finding = obstacle ? excused(finding, obstacle) : finding;
+      const { pendingMs = 0 } = entry.finding;
       if (pendingMs === Infinity) entry.raisedMs = null;
       else if (nowMs - entry.foundMs >= pendingMs) entry.raisedMs ??= nowMs;
       entries.set(key, entry);

@@ -1,7 +1,7 @@
 /** What the problem list says about each state of a partition (PB12), and about a group that fails to start (PB32). */
 import { CRASH_LOOP_STARTS } from "./early-exits.ts";
-import { amount, type Finding, findingKey, INJECTED_OUTAGE, PROLONGED_MS } from "./finding.ts";
-import { candidatesOf, type Context, nextRecord, onTopic, outagesOf, progressOf } from "./group-finding.ts";
+import { amount, excused, type Finding, findingKey, PROLONGED_MS } from "./finding.ts";
+import { candidatesOf, type Context, nextRecord, onTopic, progressOf } from "./group-finding.ts";
 import type { GroupProgress } from "./group-progress.ts";
 import { STATES } from "./partition-states.ts";
 import { isAtRisk } from "./retention-rules.ts";
@@ -17,7 +17,8 @@ const isFailingToStart = ({ isBatchJob, exits }: GroupProgress) =>
 export function* stuck(context: Context, topic: string, all: readonly Wait[]): Generator<Finding> {
   const { group, progress, subject, owner, transactions } = context;
   const unread = all.filter(({ at }) => lagAt(at) > 0 && (at.commitMs !== null || !isFailingToStart(progress)));
-  const state = STATES.find((one) => unread.some((wait) => wait.state === one));
+  yield* waitingForCluster(context, topic, unread);
+  const state = STATES.find((one) => one !== "blocked" && unread.some((wait) => wait.state === one));
   if (state === undefined || state === "progressing") return;
   const [isStopped, hasFailed] = [state === "stopped", state === "crash-looping" || state === "timed-out"];
   const isConfirmed = unread.some((wait) => wait.state === state && hasRecord(wait));
@@ -56,14 +57,28 @@ export function* stuck(context: Context, topic: string, all: readonly Wait[]): G
     causes: [
       ...(owner?.failures ?? []),
       ...obstacles.map((kind) => findingKey(kind, { type: "topic", name: topic })),
-      ...outagesOf(topic),
-      INJECTED_OUTAGE,
       ...(isUnassigned ? [findingKey("group-id-shared", subject.resource, String(group.membership.generation))] : []),
     ],
     nextStep: blocked?.nextStep ?? STALL_ADVICE,
     ...remedy(context, first, candidates !== undefined),
     ...(isUnassigned && { nextStep: SHARED_ID_ADVICE, record: null }),
   };
+}
+
+function* waitingForCluster({ group, subject }: Context, topic: string, all: readonly Wait[]): Generator<Finding> {
+  const waits = all.filter(({ state }) => state === "blocked");
+  const obstacle = (waits.find((wait) => wait.obstacle?.kind !== "recovery") ?? waits[0])?.obstacle;
+  if (obstacle === undefined) return;
+  const finding: Finding = {
+    ...onTopic(subject, topic),
+    kind: "group-blocked",
+    severity: "warning",
+    title: `${subject.label} waits for the cluster to consume ${topic}`,
+    progress: { ...progressOf(group, "blocked", topic, waits), obstacle },
+    evidence: waits.map(offsetEvidence),
+    nextStep: obstacle.nextStep,
+  };
+  yield excused(finding, obstacle);
 }
 
 /** The next step and the dismissal, where they differ from those of a plain stall. */
@@ -141,7 +156,7 @@ export function* failingToStart({ group, progress, subject, owner }: Context): G
       record: { topic, partition: partitions[0].partition, offset: partitions[0].logStart },
       candidates,
       nextStep: `${advice} Dismiss this if they never commit.`,
-      causes: [...(owner?.failures ?? []), ...outagesOf(topic)],
+      causes: owner?.failures ?? [],
       dismiss: () => void (progress.isBatchJob = true),
     };
   }

@@ -2,6 +2,7 @@
 import type { HeldPartition } from "@vitrine/api";
 import { partitionKey } from "@vitrine/core";
 import { amount, type Finding, findingKey, PROLONGED_MS, SUSTAINED_MS, topicOutages, topicViewers } from "./finding.ts";
+import { Obstacles } from "./obstacles.ts";
 
 export interface Hold {
   at: HeldPartition;
@@ -29,7 +30,7 @@ export class TransactionRules {
     return hold?.seenMs === this.#evaluatedMs ? hold : undefined;
   }
 
-  *findings(held: readonly HeldPartition[], nowMs: number): Generator<Finding> {
+  *findings(held: readonly HeldPartition[], nowMs: number, obstacles = new Obstacles()): Generator<Finding> {
     this.#evaluatedMs = nowMs;
     this.#open = held.map((at) => this.#track(at, nowMs));
     for (const [key, { seenMs }] of this.#holds) if (nowMs - seenMs > PROLONGED_MS) this.#holds.delete(key);
@@ -43,6 +44,7 @@ export class TransactionRules {
           resource: { type: "transaction", name },
           title: `Transaction ${name} is blocking read_committed consumers`,
           nextStep: "Check its producer, or abort the transaction.",
+          obstacle: obstacleOf(holds, obstacles),
           audience: (viewer) => viewer.canSee("transaction", name),
           causes: topicOutages([...new Set(holds.map(({ at }) => at.topic)), "__transaction_state"]),
         };
@@ -55,6 +57,7 @@ export class TransactionRules {
         title: `Topic ${name} is blocked by ${hanging ? "a hanging" : "an open"} transaction`,
         nextStep: hanging ? hangingAdvice(hanging) : "Check the topic's transactional producers.",
         audience: topicViewers(name),
+        obstacle: obstacleOf(holds, obstacles),
         causes: hanging
           ? []
           : [
@@ -89,6 +92,15 @@ export function blockedBy(holds: readonly Hold[]): Pick<Finding, "evidence" | "n
       ? `A hanging transaction blocks its consumers. ${hangingAdvice(hanging)}`
       : "An open transaction blocks its consumers. Check the transaction's producer, or abort the transaction.",
   };
+}
+
+/** While its coordinator is down, a transaction's id cannot be looked up, so any coordinator may be its own. */
+function obstacleOf(holds: readonly Hold[], obstacles: Obstacles) {
+  const found = holds.flatMap(({ at: { topic, p: partition }, transactionalId = null }) => {
+    const partitions = [{ topic, partition }, ...(transactionalId === null ? [{ topic: "__transaction_state" }] : [])];
+    return obstacles.of({ roles: ["producer"], partitions, transactionalId }) ?? [];
+  });
+  return found[0];
 }
 
 function hangingAdvice({ at }: Hold): string {

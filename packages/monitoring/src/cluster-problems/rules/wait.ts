@@ -1,4 +1,5 @@
 /** What is known about a partition for as long as its committed offset stays below its end offset. */
+import type { Obstacle } from "./finding.ts";
 import type { Expiry, Member, Position } from "./group-facts.ts";
 import type { PartitionState } from "./partition-states.ts";
 import type { SavedWait } from "./saved-state.ts";
@@ -19,6 +20,9 @@ export interface Wait {
   sinceMs: number;
   /** When its member last made progress that explains the wait (PB11). */
   excusedMs: number;
+  /** What in the cluster explains the wait now, and when anything last did (PB97). */
+  obstacle?: Obstacle | undefined;
+  obstructedMs?: number;
   readonly initialEnd: number;
   /** Since when every commit has left older records unread. */
   readonly backlogSinceMs: number;
@@ -78,7 +82,8 @@ function newWait(at: Position, last: Wait | undefined, nowMs: number): Wait {
 /** An ordinary wait is not saved, because it changes with every commit. */
 export function savedWait({ at, state, lostUntil, isLossDismissed = false, sinceMs, goneSinceMs }: Wait): SavedWait[] {
   const { topic, partition, committed } = at;
-  const hasStopped = state === "stopped" || (state !== "progressing" && goneSinceMs !== undefined);
+  const hasStopped =
+    state === "stopped" || (state !== "progressing" && state !== "blocked" && goneSinceMs !== undefined);
   if (at.commitMs === null || (lostUntil <= committed && !isLossDismissed && !hasStopped)) return [];
   const stop = hasStopped ? { stoppedSinceMs: sinceMs } : {};
   return [{ topicId: topic.topicId, partition, committed, lostUntil, isLossDismissed, ...stop }];

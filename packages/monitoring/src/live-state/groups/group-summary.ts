@@ -111,6 +111,7 @@ export function groupFields(
     // A flat copy. The text was concatenated, and would retain each of its parts.
     verdict_text: JSON.parse(JSON.stringify(health.text)) as string,
     drain_s: health.drainS,
+    blocked_by: health.blockedBy ?? null,
   };
 }
 

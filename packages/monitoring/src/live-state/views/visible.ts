@@ -216,6 +216,7 @@ const NO_TOTALS = {
   verdict: "unknown",
   verdict_text: "Total lag is hidden: the group may consume topics that you are not authorized to describe",
   drain_s: null,
+  blocked_by: null,
 } as const satisfies Partial<GroupFields>;
 
 function visibleGroup(visibility: Visibility, group: GroupFields): GroupFields {
