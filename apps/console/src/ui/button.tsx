@@ -16,17 +16,30 @@ const tones: Record<Tone, string> = {
   ghost: "border-transparent bg-transparent text-ink-2 hover:bg-hover hover:text-ink",
 };
 
-export interface ButtonProps extends Omit<ButtonHTMLAttributes<HTMLButtonElement>, "disabled"> {
+/** What can disable a button or a menu item. */
+export interface Guard {
+  /** Why it cannot be used now. It stays reachable by keyboard so that the reason can be read. */
+  disabledReason?: string | null | undefined;
+  /** It changes the cluster or opens a dialog that does. Disabled in historical views and read-only mode. */
+  mutates?: boolean | undefined;
+  /** The permissions that the action needs. Without them, it is disabled and names the missing one. */
+  requires?: Requirement | undefined;
+}
+
+export interface ButtonProps extends Guard, Omit<ButtonHTMLAttributes<HTMLButtonElement>, "disabled"> {
   tone?: Tone;
   size?: "small" | "normal";
   icon?: ReactNode;
-  /** Why the button cannot be used now. It stays reachable by keyboard so that the reason can be read. */
-  disabledReason?: string | null | undefined;
-  /** The button changes the cluster or opens a dialog that does. Disabled in historical views and read-only mode. */
-  mutates?: boolean;
-  /** The permissions that the action needs. Without them, the button is disabled and names the missing one. */
-  requires?: Requirement | undefined;
   "data-testid"?: string | undefined;
+}
+
+/** Why an action is disabled, or null if it is available. */
+export function useDisabledReason({ disabledReason, mutates = false, requires }: Guard): string | null {
+  const historicalReason = useHistoricalReason();
+  const readOnlyReason = useReadOnlyReason();
+  const denial = useDenial(requires);
+  const reason = (mutates ? (readOnlyReason ?? historicalReason) : null) ?? denial ?? disabledReason ?? "";
+  return reason === "" ? null : reason;
 }
 
 function shape(size: "small" | "normal", iconOnly: boolean): string {
@@ -40,18 +53,15 @@ export function Button({
   size = "normal",
   icon,
   disabledReason: ownReason,
-  mutates = false,
+  mutates,
   requires,
   children,
   className,
   onClick,
   ...rest
 }: ButtonProps) {
-  const historicalReason = useHistoricalReason();
-  const readOnlyReason = useReadOnlyReason();
-  const denial = useDenial(requires);
-  const disabledReason = (mutates ? (readOnlyReason ?? historicalReason) : null) ?? denial ?? ownReason;
-  const disabled = disabledReason !== undefined && disabledReason !== null && disabledReason !== "";
+  const disabledReason = useDisabledReason({ disabledReason: ownReason, mutates, requires });
+  const disabled = disabledReason !== null;
   // Adding or removing the tooltip replaces the element, which must not cost a keyboard user the focus.
   const id = useId();
   const selector = `[data-button="${id}"]`;

@@ -1,9 +1,10 @@
 import { nodeColumns, type ProcessAction } from "@vitrine/api";
 import { Zap } from "lucide-react";
 import { DropdownMenu } from "radix-ui";
-import { memo, useRef, useState } from "react";
+import { memo, useState } from "react";
 import { ADMINISTRATOR } from "../../access/permission.ts";
 import { useClusterInfo, useRow } from "../../live/selectors.ts";
+import { MenuContent, MenuItem } from "../../ui/action-menu.tsx";
 import { ActionButton } from "../../ui/button.tsx";
 import { useDenial } from "../../access/use-access.ts";
 import { actionButtons, actionDisabledReason, recoveryAction } from "../brokers/process-actions.ts";
@@ -25,19 +26,14 @@ export const BrokerMenu = memo(function BrokerMenu({ broker }: { broker: number 
   const isDenied = useDenial(ADMINISTRATOR) !== null;
   const [isOpen, setOpen] = useState(false);
   const [request, setRequest] = useState<ProcessRequest | null>(null);
-  const button = useRef<HTMLSpanElement>(null);
   if (row === undefined || !processControl) return null;
   const node = nodeColumns.fields(row);
   const recovery = recoveryAction(node.state);
   const label = recovery === null ? "Break" : actionButtons[recovery].label;
   const faults = FAULTS.filter(([action]) => actionDisabledReason(action, { ...node, processControl }) === null);
-  const choose = (action: ProcessAction) => {
-    // The dialog returns the focus to the element that had it, and the menu's item will be gone by then.
-    button.current?.querySelector("button")?.focus();
-    setRequest({ node, action });
-  };
+  const choose = (action: ProcessAction) => setRequest({ node, action });
   return (
-    <span ref={button} className="flex">
+    <span className="flex">
       {/* One button serves both purposes, so that it keeps the focus when the broker's state changes. */}
       <DropdownMenu.Root
         modal={false}
@@ -66,35 +62,19 @@ export const BrokerMenu = memo(function BrokerMenu({ broker }: { broker: number 
             {label}
           </ActionButton>
         </DropdownMenu.Trigger>
-        <DropdownMenu.Portal>
-          <DropdownMenu.Content
-            align="start"
-            sideOffset={4}
-            collisionPadding={8}
-            onCloseAutoFocus={(event) => request !== null && event.preventDefault()}
-            className="z-40 w-72 rounded-lg border border-line bg-surface p-1 shadow-[var(--shadow-lg)]"
-          >
-            {faults.map(([action, effect]) => {
-              const { label: name, icon: Icon } = actionButtons[action];
-              return (
-                <DropdownMenu.Item
-                  key={action}
-                  onSelect={() => choose(action)}
-                  data-testid={`log-break-${action}`}
-                  className="flex cursor-pointer gap-2 rounded-md px-2 py-1.5 outline-none data-highlighted:bg-hover"
-                >
-                  <Icon aria-hidden size={14} className="mt-0.5 shrink-0 text-ink-2" />
-                  <span>
-                    <span className="block font-medium">
-                      {name} broker {broker}
-                    </span>
-                    <span className="block text-xs text-ink-2">{effect}</span>
-                  </span>
-                </DropdownMenu.Item>
-              );
-            })}
-          </DropdownMenu.Content>
-        </DropdownMenu.Portal>
+        <MenuContent align="start">
+          {faults.map(([action, effect]) => (
+            <MenuItem
+              key={action}
+              icon={actionButtons[action].icon}
+              description={effect}
+              onSelect={() => choose(action)}
+              testId={`log-break-${action}`}
+            >
+              {actionButtons[action].label} broker {broker}
+            </MenuItem>
+          ))}
+        </MenuContent>
       </DropdownMenu.Root>
       {request !== null && <ProcessDialog request={request} onClose={() => setRequest(null)} />}
     </span>
