@@ -124,11 +124,13 @@ test("the group page shows owners and lag through a member kill and a coordinato
     // The coordinator's broker is killed from the page that the link leads to.
     const before = (await page.getByTestId("group-coordinator").textContent())!;
     const victim = Number(/\d+/.exec(before)![0]);
+    await page.getByTestId("group-details").click();
     await page.getByTestId("group-coordinator").click();
     await ui.runProcessAction(`broker-${victim}`, "kill");
     await expect(page.getByTestId(`broker-${victim}-state`)).toHaveText("down");
     await page.getByTestId("nav-groups").click();
     await page.getByTestId("group-pair").click();
+    await page.getByTestId("group-details").click();
     await expect(page.getByTestId("group-coordinator")).not.toHaveText(before);
     await expect(page.getByTestId("group-coordinator")).toHaveText(/broker \d/);
     await expect(page.getByTestId("group-coordinator-moved")).toBeVisible();
@@ -188,7 +190,8 @@ test("the reset dialog rejects an active group and applies exactly its dry run, 
   for (const [p, text] of ["4", "10", "4"].entries())
     await expect(page.getByTestId(`group-partition-again-${p}-committed`)).toHaveText(text);
   // The problem list has nothing against a group that it never saw running, and the group's page is neutral.
-  await expect(page.getByTestId("group-verdict")).toContainText("lag of 12 offsets on 2 partitions");
+  await expect(page.getByTestId("group-verdict")).toContainText("records are waiting on 2 partitions");
+  await expect(page.getByTestId("group-lag")).toHaveText("12");
   await expect(page.getByTestId("group-verdict")).toHaveAttribute("data-level", "unknown");
   await page.getByTestId("nav-overview").click();
   const card = page.getByTestId("picture-consumers-group:rereader");
@@ -218,7 +221,7 @@ test("the reset dialog rejects an active group and applies exactly its dry run, 
   await loss.getByTestId("problem-dismiss").click();
   await expect(loss).toBeHidden();
 
-  await page.getByTestId("delete-group").click();
+  await ui.choose("group-menu", "delete-group");
   await page.getByTestId("delete-group-typed").fill("rereader");
   await page.getByTestId("delete-group-confirm").click();
   await expect(page.getByTestId("page-title")).toHaveText("Consumer groups");
@@ -356,7 +359,8 @@ test("a record is skipped from its partition's row and from its details, while t
   await ui.open("/groups/picky");
   const committed = page.getByTestId("group-partition-poisoned-0-committed");
   await expect(committed).toHaveText("1");
-  await page.getByTestId("group-partition-poisoned-0").getByTestId("skip-record").click();
+  await page.getByTestId("group-partition-poisoned-0").getByTestId("partition-menu").click();
+  await page.getByTestId("skip-partition-record").click();
   await skip(1);
   await expect(committed).toHaveText("3");
 

@@ -68,7 +68,7 @@ test("killing two of three brokers shows a warning and then the quorum loss, and
   await page.getByTestId("nav-overview").click();
   await expect(page.getByTestId("verdict")).toHaveAttribute("data-level", "critical");
   await expect(page.getByTestId("verdict-text")).toContainText("No controller quorum because");
-  for (const id of [2, 3]) await expect(page.getByTestId("verdict-text")).toContainText(`broker ${id} has been down`);
+  for (const id of [2, 3]) await expect(page.getByTestId("verdict-text")).toContainText(`broker ${id} is down`);
   await navigate(page, "quorum");
   await expect(page.getByTestId("quorum-state")).toHaveText("no quorum");
   // Committed records remain readable in the partition whose leader is alive.

@@ -57,7 +57,7 @@ test("a broker that is killed from Overview goes dark, its leaders move, and its
   await page.emulateMedia({ reducedMotion: "reduce" });
   expect(await dotsMove(page)).toBe(false);
   await expectDrawingEqualsApi(ui, "orders");
-  await expect(page.getByTestId("indicator-urp")).toBeHidden();
+  await expect(page.getByTestId("affected-topics")).toBeHidden();
 
   const victim = (await describeTopic(cluster, "orders")).partitions[0]!.leader;
   await page.getByTestId(`broker-${victim}-kill`).press("Enter");
@@ -76,7 +76,7 @@ test("a broker that is killed from Overview goes dark, its leaders move, and its
   await expect(page.getByTestId("picture-topic-orders").getByTestId("picture-isr")).toHaveText("ISR 2/3");
   // It led one partition of orders and two of demo-orders. Those of __consumer_offsets are not counted.
   await expect(page.getByTestId("picture-outage")).toContainText(`Broker ${victim} went down: 3 leaders moved`);
-  await expect(page.getByTestId("indicator-urp")).toHaveText("9 under-replicated");
+  await expect(page.getByTestId("affected-topics")).toHaveAttribute("href", /\/topics\?sort=-isr$/);
   await expect(page.getByTestId("verdict-text")).toContainText("; 9 partitions are under-replicated");
   await expect(page.getByTestId("chart-consumer-lag").locator(`[data-label="Broker ${victim} down"]`)).toBeAttached();
   await expect(page.getByTestId("chart-consumer-lag").getByRole("listitem")).toContainText([/^demo-slow\d/]);

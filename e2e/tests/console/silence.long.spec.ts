@@ -35,7 +35,7 @@ for (const [verb, undo, state] of [
       .poll(async () => Number(await page.getByTestId(`partition-0-lag-${victim}`).getAttribute("data-lag")))
       .toBeGreaterThan(10);
     await page.getByTestId("nav-overview").click();
-    await expect(page.getByTestId("verdict-text")).toContainText(`because broker ${victim} has been ${state}`);
+    await expect(page.getByTestId("verdict-text")).toContainText(`because broker ${victim} is ${state}`);
 
     expect((await cluster.control(`/brokers/${victim}/${undo}`)).status).toBe(200);
     await ui.open(`/topics/${topic}?as=table`);

@@ -25,14 +25,12 @@ export function Page({
   }, [documentTitle, name]);
   return (
     <div className="flex flex-col gap-4">
-      <header className="flex flex-wrap items-center gap-x-4 gap-y-2">
-        <div className="min-w-0">
-          <h1 className="truncate text-lg leading-7 font-semibold tracking-tight" data-testid="page-title">
-            {title}
-          </h1>
-          {meta !== undefined && <div className="text-sm text-ink-2">{meta}</div>}
-        </div>
+      <header className="flex flex-wrap items-center gap-x-4 gap-y-1">
+        <h1 className="min-w-0 truncate text-lg leading-7 font-semibold tracking-tight" data-testid="page-title">
+          {title}
+        </h1>
         {actions !== undefined && <div className="ml-auto flex flex-wrap items-center gap-2">{actions}</div>}
+        {meta !== undefined && <div className="w-full min-w-0 text-sm text-ink-2 empty:hidden">{meta}</div>}
       </header>
       {children}
     </div>

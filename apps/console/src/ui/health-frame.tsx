@@ -11,48 +11,86 @@ const styles: Record<HealthLevel | "unknown", { icon: typeof CircleCheck; text: 
     critical: { icon: CircleX, text: "text-bad", edge: "border-l-g-red", word: "Critical" },
   };
 
-/** A health status with its severity as icon, colour and screen reader text, and its details below. */
-export function HealthFrame({
-  label,
-  level,
-  text,
-  testId,
-  severityLabel,
-  children,
-}: {
+interface HealthFrameProps {
   label: string;
   level: HealthLevel | "unknown";
-  text: string;
+  /** The answer to the page's question, in a few words. */
+  title: ReactNode;
+  /** One sentence that explains the title. */
+  detail?: ReactNode;
+  /** Up to three `HeadlineFigure`s. */
+  figures?: ReactNode;
   testId: string;
   /** What screen readers hear instead of the name of `level`. */
   severityLabel?: string | undefined;
+  className?: string;
   children?: ReactNode;
-}) {
+}
+
+/** A page's headline, and its only large text: a health status, with its severity as icon, colour and spoken word. */
+export function HealthFrame(props: HealthFrameProps) {
+  const { label, level, title, detail, figures, testId, severityLabel, className, children } = props;
   const { icon: Icon, text: colour, edge, word } = styles[level];
   return (
     <section
       aria-label={label}
       data-testid={testId}
       data-level={level}
-      className={classNames("panel flex items-start gap-3 border-l-4 px-4 py-3.5", edge)}
+      className={classNames("panel @container border-l-4 px-4 py-3.5 sm:px-5 sm:py-4", edge, className)}
     >
-      <Icon aria-hidden size={22} strokeWidth={2} className={classNames("mt-px shrink-0", colour)} />
-      <div className="min-w-0 flex-1">
-        <p className="live-value text-base leading-6 font-semibold break-words text-ink" data-testid={`${testId}-text`}>
-          {!text.startsWith(word) && <span className="sr-only">{severityLabel ?? word}: </span>}
-          {text}
-        </p>
-        {children}
+      <div className="flex flex-col gap-x-8 gap-y-3 @3xl:flex-row @3xl:items-center">
+        <div className="flex min-w-0 flex-1 items-start gap-3">
+          <Icon aria-hidden size={26} strokeWidth={2} className={classNames("mt-px shrink-0", colour)} />
+          <p className="live-value min-w-0 break-words" data-testid={`${testId}-text`}>
+            {title !== word && <span className="sr-only">{severityLabel ?? word}: </span>}
+            <span className="block text-xl leading-7 font-semibold tracking-tight" data-testid={`${testId}-title`}>
+              {title}
+            </span>
+            {detail && (
+              <>
+                <span className="sr-only">: </span>
+                <span className="block text-ink-2 first-letter:uppercase" data-testid={`${testId}-detail`}>
+                  {detail}
+                </span>
+              </>
+            )}
+          </p>
+        </div>
+        {figures && <dl className="flex shrink-0 gap-x-6 pl-9.5 @3xl:pl-0">{figures}</dl>}
       </div>
+      {children}
     </section>
   );
 }
 
-/** Shown while the health status loads. */
+interface HeadlineFigureProps {
+  label: string;
+  hint?: string;
+  testId?: string;
+  /** A related, smaller figure below it. */
+  note?: ReactNode;
+  className?: string;
+  children: ReactNode;
+}
+
+/** A large figure in a headline. Its minimum width keeps its neighbours still while it changes. */
+export function HeadlineFigure({ label, hint, testId, note, className, children }: HeadlineFigureProps) {
+  return (
+    <div className={classNames("min-w-24 @3xl:min-w-28", className)} title={hint}>
+      <dt className="text-xs text-ink-3">{label}</dt>
+      <dd className="live-value text-xl leading-7 font-semibold tracking-tight num" data-testid={testId}>
+        {children}
+      </dd>
+      {note !== undefined && <dd className="live-value text-xs text-ink-3 num">{note}</dd>}
+    </div>
+  );
+}
+
+/** Shown while the health status loads. It is as high as a headline, so that the page does not shift. */
 export function HealthPending({ children }: { children: ReactNode }) {
   return (
-    <section className="panel flex items-center gap-3 border-l-4 px-4 py-4 text-ink-3">
-      <LoaderCircle aria-hidden size={20} className="motion-safe:animate-spin" />
+    <section className="panel flex min-h-20.5 items-center gap-3 border-l-4 px-4 text-ink-3 sm:px-5">
+      <LoaderCircle aria-hidden size={26} className="motion-safe:animate-spin" />
       <p>{children}</p>
     </section>
   );

@@ -15,7 +15,6 @@ import { describeFailover } from "../live-map/failover-text.ts";
 import { AddBrokerButton } from "../scaling/scaling-controls.tsx";
 import { BrokerGrid, topicPort } from "./broker-grid.tsx";
 import { ClientCards, clientPort } from "./client-cards.tsx";
-import { ClusterFigures } from "./cluster-figures.tsx";
 import { type ClientColumn, recordsPerDot } from "./selection.ts";
 import { useClients, useDrawnTopics } from "./use-picture.ts";
 import { type Wire, Wires } from "./wires.tsx";
@@ -43,7 +42,7 @@ export default function ClusterPicture({ actions }: { actions: ReactNode }) {
     <section aria-label="Cluster" className="panel min-w-0" data-testid="cluster-picture">
       <header className="flex min-h-10 flex-wrap items-center gap-x-4 border-b border-line px-4 py-1">
         <h2 className="panel-title">Cluster</h2>
-        <ClusterFigures />
+        <ActiveController />
         <span className="ml-auto flex flex-wrap items-center gap-2 py-1">
           <AddBrokerButton />
           {actions}
@@ -64,6 +63,22 @@ export default function ClusterPicture({ actions }: { actions: ReactNode }) {
         )}
       </div>
     </section>
+  );
+}
+
+/** The headline above the picture states the health, including a lost quorum, so the picture does not repeat it. */
+function ActiveController() {
+  const info = useClusterInfo();
+  if (info === null || !info.quorum.has || info.controller < 0) return null;
+  return (
+    <Link
+      from="/c/$id"
+      to="/c/$id/quorum"
+      className="live-value text-xs leading-6 text-ink-3 hover:underline max-sm:hidden"
+      data-testid="indicator-controller"
+    >
+      Active controller: node {info.controller}
+    </Link>
   );
 }
 

@@ -14,7 +14,7 @@ import { type SortableColumn, useSortedRows, useStableList } from "../../ui/tabl
 import { healthTones, healthLabels } from "../groups/group-state.tsx";
 import { displayedLag, lagShare } from "./lag-share.ts";
 import { MemberMark } from "./member-mark.tsx";
-import { SkipRecordButton } from "./skip-record.tsx";
+import { PartitionMenu } from "./partition-menu.tsx";
 
 /** A partition with the derived values that its cells need. */
 interface PartitionCell extends GroupPartitionFields {
@@ -70,7 +70,7 @@ export function GroupPartitions({
     <DataTable
       label={`Partitions of ${group}`}
       testId="group-partition-table"
-      columns={columns}
+      columns={partitions.some(({ metadata }) => metadata !== "") ? columns : columnsWithoutMetadata}
       keys={keys}
       useRow={usePartition}
       rowTestId={(key) => `group-partition-${key.replace("/", "-")}`}
@@ -161,28 +161,6 @@ const columns: readonly Column<PartitionCell>[] = [
   },
   { id: "p", header: "#", min: 28, align: "end", cell: ({ p }) => <span className="font-medium">{p}</span> },
   {
-    id: "committed",
-    header: "Committed",
-    min: 76,
-    grow: 0.3,
-    align: "end",
-    priority: 3,
-    hint: "Committed offset: the next offset to consume",
-    cell: (partition) => (
-      <span data-testid={`${idOf(partition)}-committed`}>{formatInteger(known(partition.committed))}</span>
-    ),
-  },
-  {
-    id: "end",
-    header: "End offset",
-    min: 70,
-    grow: 0.3,
-    align: "end",
-    priority: 3,
-    hint: "High watermark: consumers can read up to this offset",
-    cell: (partition) => <span data-testid={`${idOf(partition)}-end`}>{formatInteger(known(partition.end))}</span>,
-  },
-  {
     id: "lag",
     header: "Lag",
     min: 70,
@@ -218,14 +196,24 @@ const columns: readonly Column<PartitionCell>[] = [
     ),
   },
   {
-    id: "rate",
-    header: "Offsets / s",
-    min: 64,
-    grow: 0.3,
-    align: "end",
-    priority: 6,
-    hint: "Offsets committed per second over the last minute",
-    cell: (partition) => formatRate(partition.rate),
+    id: "verdict",
+    header: "Health",
+    min: 112,
+    priority: 2,
+    cell: (partition) => (
+      <span data-testid={`${idOf(partition)}-verdict`} data-verdict={partition.verdict}>
+        {partition.committed >= 0 && partition.committed < partition.log_start ? (
+          <span title={`The committed offset is below the log start offset, ${formatInteger(partition.log_start)}`}>
+            <Status tone="warn">out of range</Status>
+          </span>
+        ) : partition.verdict === "caught_up" ? (
+          // Plain, so that the partitions that do not keep up stand out.
+          <span className="text-ink-3">{healthLabels.caught_up}</span>
+        ) : (
+          <Status tone={healthTones[partition.verdict]}>{healthLabels[partition.verdict]}</Status>
+        )}
+      </span>
+    ),
   },
   {
     id: "owner",
@@ -235,6 +223,38 @@ const columns: readonly Column<PartitionCell>[] = [
     grow: 1,
     priority: 2,
     cell: (partition) => <Owner partition={partition} />,
+  },
+  {
+    id: "committed",
+    header: "Committed",
+    min: 76,
+    grow: 0.3,
+    align: "end",
+    priority: 3,
+    hint: "Committed offset: the next offset to consume",
+    cell: (partition) => (
+      <span data-testid={`${idOf(partition)}-committed`}>{formatInteger(known(partition.committed))}</span>
+    ),
+  },
+  {
+    id: "end",
+    header: "End offset",
+    min: 70,
+    grow: 0.3,
+    align: "end",
+    priority: 3,
+    hint: "High watermark: consumers can read up to this offset",
+    cell: (partition) => <span data-testid={`${idOf(partition)}-end`}>{formatInteger(known(partition.end))}</span>,
+  },
+  {
+    id: "rate",
+    header: "Offsets / s",
+    min: 64,
+    grow: 0.3,
+    align: "end",
+    priority: 6,
+    hint: "Offsets committed per second over the last minute",
+    cell: (partition) => formatRate(partition.rate),
   },
   {
     id: "commit",
@@ -248,32 +268,6 @@ const columns: readonly Column<PartitionCell>[] = [
         {partition.commit_ts === null ? "never" : `${formatAge(serverNow() - partition.commit_ts)} ago`}
       </span>
     ),
-  },
-  {
-    id: "verdict",
-    header: "Health",
-    min: 112,
-    priority: 2,
-    cell: (partition) => (
-      <span data-testid={`${idOf(partition)}-verdict`} data-verdict={partition.verdict}>
-        {partition.committed >= 0 && partition.committed < partition.log_start ? (
-          <span title={`The committed offset is below the log start offset, ${formatInteger(partition.log_start)}`}>
-            <Status tone="warn">out of range</Status>
-          </span>
-        ) : (
-          <Status tone={healthTones[partition.verdict]}>{healthLabels[partition.verdict]}</Status>
-        )}
-      </span>
-    ),
-  },
-  {
-    id: "skip",
-    header: "",
-    min: 56,
-    priority: 2,
-    cell: ({ group, topic, p, lag, verdict }) =>
-      (lag ?? 0) > 0 &&
-      verdict !== "caught_up" && <SkipRecordButton group={group} record={{ topic, partition: p }} label="Skip" />,
   },
   {
     id: "leader",
@@ -292,4 +286,13 @@ const columns: readonly Column<PartitionCell>[] = [
     hint: "Metadata committed with the offset",
     cell: ({ metadata }) => <span title={metadata}>{metadata}</span>,
   },
+  {
+    id: "menu",
+    header: "",
+    min: 26,
+    cell: (partition) => <PartitionMenu group={partition.group} partition={partition} />,
+  },
 ];
+
+/** Most clients commit no metadata. */
+const columnsWithoutMetadata = columns.filter(({ id }) => id !== "metadata");

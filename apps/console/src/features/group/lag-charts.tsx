@@ -1,6 +1,7 @@
 import { useMemo } from "react";
 import { formatInteger } from "../../format/numbers.ts";
 import { formatLagSeconds } from "../../format/time.ts";
+import { serverNow } from "../../live/clock.ts";
 import { useGroupInfo } from "../../live/selectors.ts";
 import { HistoryCharts } from "../charts/history-charts.tsx";
 import { SpanPicker, useSpan } from "../charts/span-picker.tsx";
@@ -41,9 +42,15 @@ export default function LagCharts({ group }: { group: string }) {
   );
 }
 
+/** The history has a sample every ten seconds. The live lag ends each line, so that the legends agree with the headline. */
 function RecentLag({ group }: { group: string }) {
-  const history = useGroupInfo(group)?.history;
-  const samples = useMemo(() => (history ?? []).map(([ts, lag, seconds]) => ({ ts, lag, lag_s: seconds })), [history]);
+  const info = useGroupInfo(group);
+  const samples = useMemo(() => {
+    const earlier = (info?.history ?? []).map(([ts, lag, seconds]) => ({ ts, lag, lag_s: seconds }));
+    if (!info?.summary) return earlier;
+    const ts = Math.max(serverNow(), (earlier.at(-1)?.ts ?? 0) + 1);
+    return [...earlier, { ts, lag: info.summary.lag, lag_s: info.summary.lag_s }];
+  }, [info]);
   return (
     <div className="grid gap-3 md:grid-cols-2">
       {charts.map((chart) => (

@@ -6,13 +6,11 @@ export function BootstrapAddress() {
   const servers = useBootstrapServers(LISTED_SERVERS_MAX);
   if (servers === "") return null;
   return (
-    <div className="flex items-center gap-1 text-xs">
-      <p>
-        <span className="block text-ink-3">Bootstrap servers</span>
-        <code className="mono wrap-anywhere" data-testid="bootstrap-servers">
-          {servers}
-        </code>
-      </p>
+    <div className="flex min-w-0 items-center gap-1.5">
+      <span className="shrink-0">Bootstrap servers</span>
+      <code className="mono truncate text-ink-2" title={servers} data-testid="bootstrap-servers">
+        {servers}
+      </code>
       <CopyButton text={servers} label="Copy bootstrap servers" />
     </div>
   );

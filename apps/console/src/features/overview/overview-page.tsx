@@ -1,20 +1,18 @@
-import { topicColumns } from "@vitrine/api";
-import { Link } from "@tanstack/react-router";
-import { lazy, Suspense, useMemo } from "react";
+import { type LiveEvent, topicColumns } from "@vitrine/api";
+import { lazy, Suspense } from "react";
 import { DESCRIBE_CLUSTER } from "../../access/permission.ts";
 import { Permitted } from "../../access/permitted.tsx";
 import { useDenial } from "../../access/use-access.ts";
 import { plural } from "../../format/numbers.ts";
-import { useClusterInfo, useEvents, useLiveView, useRows } from "../../live/selectors.ts";
+import { useClusterInfo, useLiveView, useRows } from "../../live/selectors.ts";
 import { usePointInTime } from "../../live/point-in-time.ts";
 import { Page } from "../../shell/page.tsx";
 import { Choice } from "../../ui/choice.tsx";
 import { Notice } from "../../ui/notice.tsx";
-import { Panel } from "../../ui/panel.tsx";
 import { useViewState } from "../../url/use-search.ts";
 import { DemoButton } from "../demo/demo-button.tsx";
 import { isInternal } from "../events/event-attributes.ts";
-import { EventLine } from "../events/event-line.tsx";
+import { RecentEvents } from "../events/recent-events.tsx";
 import { isHidden, useUserTopics } from "../topics/hidden-topics.ts";
 import { BootstrapAddress } from "./bootstrap-address.tsx";
 import { FirstTopic } from "./first-topic.tsx";
@@ -40,31 +38,32 @@ export function OverviewPage() {
     <Page
       title="Overview"
       actions={
-        <>
-          {!isHistorical && <BootstrapAddress />}
-          <Choice
-            look="segments"
-            label="View"
-            name="view"
-            value={view}
-            options={VIEWS}
-            onChange={(next) => change({ view: next }, { push: true })}
-          />
-        </>
+        <Choice
+          look="segments"
+          label="View"
+          name="view"
+          value={view}
+          options={VIEWS}
+          onChange={(next) => change({ view: next }, { push: true })}
+        />
       }
       meta={
-        info &&
-        hasTopicList && (
-          <span>
-            Vitrine <span data-testid="version">{info.version}</span>, <TopicCounts />
-          </span>
-        )
+        <div className="flex min-h-6 flex-wrap items-center justify-between gap-x-6 text-xs text-ink-3">
+          {info && hasTopicList && (
+            <span>
+              Vitrine <span data-testid="version">{info.version}</span>, <TopicCounts />
+            </span>
+          )}
+          {!isHistorical && <BootstrapAddress />}
+        </div>
       }
     >
-      <Suspense>{view === "map" ? <LiveMap /> : <Summary />}</Suspense>
+      <Suspense fallback={<Loading />}>{view === "map" ? <LiveMap /> : <Summary />}</Suspense>
     </Page>
   );
 }
+
+const isOfUsers = (event: LiveEvent) => !isInternal(event);
 
 function Summary() {
   const seesCluster = useDenial(DESCRIBE_CLUSTER) === null;
@@ -80,35 +79,28 @@ function Summary() {
         </Notice>
       )}
       <HealthPanel />
-      <Suspense fallback={<div className="panel h-64" />}>
+      {/* One placeholder for all that loads later. Each part alone would be an empty box, and move the others. */}
+      <Suspense fallback={<Loading />}>
         <ClusterPicture actions={!isEmpty && !isHistorical && <DemoButton />} />
-      </Suspense>
-      {isEmpty && <FirstTopic />}
-      <Suspense
-        fallback={
-          <div className="grid gap-3 md:grid-cols-2">
-            {[0, 1].map((at) => (
-              <div key={at} className="panel h-[230px]" />
-            ))}
-          </div>
-        }
-      >
+        {isEmpty && <FirstTopic />}
         <Permitted requires={DESCRIBE_CLUSTER} what="cluster metrics">
           <Charts />
         </Permitted>
+        <RecentEvents
+          includes={isOfUsers}
+          count={10}
+          empty="Leader elections and changes to ISRs, brokers and configs appear here."
+        />
       </Suspense>
-      <Panel
-        title="Recent events"
-        flush
-        aside={
-          <Link from="/c/$id" to="/c/$id/events" className="link text-xs">
-            All events
-          </Link>
-        }
-      >
-        <LastEvents />
-      </Panel>
     </>
+  );
+}
+
+function Loading() {
+  return (
+    <p role="status" className="py-16 text-center text-ink-3" data-testid="overview-loading">
+      Loading the cluster.
+    </p>
   );
 }
 
@@ -123,35 +115,14 @@ function TopicCounts() {
       "partition",
     );
   const counts = `${plural(user.length, "topic")}, ${partitions(user)}`;
-  return internal ? `${counts}, and ${plural(internal.length, "internal topic")} with ${partitions(internal)}` : counts;
-}
-
-const shown = 10;
-
-function LastEvents() {
-  const events = useEvents();
-  const untilMs = usePointInTime()?.ts ?? Infinity;
-  const last = useMemo(
-    () =>
-      events
-        .filter(({ e, ts }) => ts <= untilMs && !isInternal(e))
-        .slice(-shown)
-        .toReversed(),
-    [events, untilMs],
-  );
-  if (last.length === 0)
-    return (
-      <p className="px-4 py-6 text-sm text-ink-3">
-        No events yet. Leader elections and changes to ISRs, brokers and configs appear here.
-      </p>
-    );
   return (
-    <ol className="divide-y divide-line">
-      {last.map((event) => (
-        <li key={`${event.next}-${event.seq}`}>
-          <EventLine event={event} />
-        </li>
-      ))}
-    </ol>
+    <>
+      {counts}
+      {internal && (
+        <span className="max-sm:hidden">
+          , and {plural(internal.length, "internal topic")} with {partitions(internal)}
+        </span>
+      )}
+    </>
   );
 }

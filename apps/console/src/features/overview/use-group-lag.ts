@@ -1,9 +1,10 @@
-import { groupColumns, type GroupViewInfo } from "@vitrine/api";
+import { groupColumns, type GroupViewInfo, type Row } from "@vitrine/api";
 import { isHiddenGroup } from "@vitrine/core";
 import { useQuery } from "@tanstack/react-query";
+import { useMemo } from "react";
 import { shortName } from "../../format/short-name.ts";
 import { serverNow } from "../../live/clock.ts";
-import { useFreshness, useRowKeys } from "../../live/selectors.ts";
+import { useFreshness, useRowKeys, useRows } from "../../live/selectors.ts";
 import { viewState } from "../../live/store.ts";
 import { liveHttp } from "../../rest/http.ts";
 import type { ChartSpec, Sample } from "../../ui/charts/time-chart.tsx";
@@ -19,6 +20,12 @@ const LABEL_LENGTH_MAX = 28;
 
 export type GroupLag = Pick<ChartSpec<string>, "title" | "series" | "isLogarithmic" | "samples">;
 
+interface LagHistory extends GroupLag {
+  /** The group of each series. */
+  readonly groups: readonly string[];
+  readonly samples: readonly Sample<string>[];
+}
+
 /** The lag of the least healthy groups, with a line for each; null while there are none, or they cannot be read. */
 export function useGroupLag(span: Span): GroupLag | null {
   const hasGroups = useRowKeys("groups").some((id) => !isHiddenGroup(id));
@@ -29,10 +36,20 @@ export function useGroupLag(span: Span): GroupLag | null {
     refetchInterval: span === "minutes" ? 5_000 : 20_000,
     gcTime: 0,
   });
-  return hasGroups && !isError ? (data ?? null) : null;
+  const rows = useRows("groups");
+  const chart = useMemo(() => (data && span === "minutes" ? withLiveLag(data, rows) : data), [data, span, rows]);
+  return hasGroups && !isError ? (chart ?? null) : null;
 }
 
-async function readGroupLag(span: Span, signal: AbortSignal): Promise<GroupLag> {
+/** The history is polled. The live lag ends each line, so that the legend agrees with the group's card above it. */
+function withLiveLag(history: LagHistory, rows: readonly Row[]): GroupLag {
+  const lags = new Map(rows.map((row) => [groupColumns.get(row, "id"), groupColumns.get(row, "lag")]));
+  const live = Object.fromEntries(history.groups.map((group, index) => [`group${index}`, lags.get(group) ?? null]));
+  const ts = Math.max(serverNow(), (history.samples.at(-1)?.ts ?? 0) + 1);
+  return { ...history, samples: [...history.samples, { ...live, ts }] };
+}
+
+async function readGroupLag(span: Span, signal: AbortSignal): Promise<LagHistory> {
   const rows = viewState("groups")?.rows.values() ?? [];
   const groups = Array.from(rows, ({ row }) => groupColumns.fields(row)).filter(({ id }) => !isHiddenGroup(id));
   const ids = groups
@@ -46,6 +63,7 @@ async function readGroupLag(span: Span, signal: AbortSignal): Promise<GroupLag> 
     for (const { ts, lag } of line) byTime.set(ts, { ...byTime.get(ts), ts, [`group${index}`]: lag });
   return {
     title: drawn.length < ids.length ? `Consumer lag, worst ${drawn.length} of ${ids.length} groups` : "Consumer lag",
+    groups: drawn,
     isLogarithmic: drawn.length > 1,
     series: drawn.map((group, index) => ({
       name: `group${index}`,
@@ -62,8 +80,7 @@ async function readLine(group: string, span: Span, nowMs: number, signal: AbortS
     liveHttp.json<Body>("GET", path, { query: { ...query, accept: "application/json" }, signal });
   if (span === "minutes") {
     const { info } = await get<{ info: GroupViewInfo }>("/live", { view: `group:${group}` });
-    const earlier = info.history.flatMap(([ts, lag]) => (ts < nowMs ? { ts, lag } : []));
-    return [...earlier, { ts: nowMs, lag: info.summary?.lag ?? null }];
+    return info.history.map(([ts, lag]) => ({ ts, lag }));
   }
   const stored = await get<MetricHistory<"lag">>(`/groups/${encodeURIComponent(group)}/metrics`, { last: span });
   return withGaps(stored, ["lag"], { fromMs: nowMs - spanMinutes[span] * 60_000, nowMs });

@@ -15,7 +15,11 @@ function problem(severity: ProblemSeverity, symptoms: ClusterProblem[] = []): Cl
 const listOf = (one: ClusterProblem): ProblemList => ({ status: one.severity, problems: [one], omitted: 0 });
 
 test("a current and empty list is healthy", () => {
-  expect(summarizeHealth(healthy, empty, "live")).toEqual({ ...healthy, label: "Healthy" });
+  expect(summarizeHealth(healthy, empty, "live")).toEqual({
+    level: "ok",
+    label: "Healthy",
+    text: "the broker is online",
+  });
 });
 
 test.each([
@@ -35,8 +39,16 @@ test("the worse of the brokers' status and the list decides, and omitted problem
   expect(summarizeHealth(healthy, { ...listOf(problem("critical")), omitted: 2 }, "live")).toEqual({
     level: "critical",
     label: "3 problems",
-    text: "3 problems. The broker is online",
+    text: "the broker is online",
   });
+});
+
+test("the sentence leaves a node's duration to its problem, and keeps it if no problem is listed", () => {
+  const text = "Writable; broker 2 has been down for 41 s and broker 3 has been frozen for 3 min";
+  expect(summarizeHealth({ ...degraded, text }, listOf(problem("warning")), "live").text).toBe(
+    "Writable; broker 2 is down and broker 3 is frozen",
+  );
+  expect(summarizeHealth({ ...degraded, text }, listOf(problem("warning")), "past").text).toBe(text);
 });
 
 test("a resource's problems include symptoms, the most severe first", () => {

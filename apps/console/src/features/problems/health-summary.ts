@@ -17,8 +17,9 @@ export const levelTones: Record<Level, Tone> = { ok: "good", unknown: "quiet", w
 
 export interface HealthSummary {
   readonly level: Level;
-  /** For the top bar. */
+  /** A word or two, for the top bar and the title of the headline. */
   readonly label: string;
+  /** The sentence that explains the label. */
   readonly text: string;
 }
 
@@ -32,21 +33,25 @@ export function summarizeHealth(
   state: DataState,
 ): HealthSummary {
   if (state === "stale" || state === "connecting")
-    return { level: "unknown", label: "Unknown", text: "The health is unknown: no recent updates from the gateway" };
+    return { level: "unknown", label: "Unknown", text: "no recent updates from the gateway" };
   const current = state === "past" ? null : list;
   const status = current?.status ?? "unknown";
   const level = levelRanks[status] > levelRanks[verdict.level] ? status : verdict.level;
-  if (level === "ok") return { level, label: "Healthy", text: verdict.text };
   const count = current === null ? 0 : problemRows(current.problems).length + current.omitted;
-  const label = level === "unknown" ? "Unknown" : count > 0 ? plural(count, "problem") : "Degraded";
-  const brokers = withoutHealthy(verdict.text);
-  if (count === 0 || (count === 1 && verdict.level === level)) return { level, label, text: brokers };
-  const lead = level === "unknown" ? `The state of ${plural(count, "component")} is unknown` : label;
-  return { level, label, text: `${lead}. ${brokers}` };
+  const brokers = verdict.text.replace(/^Healthy: /, "");
+  const text = count > 0 ? withoutDurations(brokers) : brokers;
+  if (level === "ok") return { level, label: "Healthy", text };
+  if (level !== "unknown") return { level, label: count > 0 ? plural(count, "problem") : "Degraded", text };
+  const unknown = count === 0 ? "" : `the state of ${plural(count, "component")} is unknown. `;
+  return { level, label: "Unknown", text: unknown + (count === 0 ? text : upperFirst(text)) };
 }
 
-function withoutHealthy(text: string): string {
-  return upperFirst(text.replace(/^Healthy: /, ""));
+/**
+ * A node's problem shows how long it has lasted, by the browser's clock. The server's sentence has that duration as of
+ * its last update, so the page would say "down for 1 s" above "down for 3 s".
+ */
+function withoutDurations(text: string): string {
+  return text.replaceAll(/has been (\w+) for \d+ \w+/g, "is $1");
 }
 
 /** The causes and symptoms of each resource of a type, by its name, the most severe first. */

@@ -1,5 +1,5 @@
 /** The problem list in the page frame. Both badges count causes, so that they lead away from symptoms. */
-import { Link } from "@tanstack/react-router";
+import { Link, useRouterState } from "@tanstack/react-router";
 import { problemRows } from "@vitrine/api";
 import { plural } from "../../format/numbers.ts";
 import { useDataState } from "../../live/data-state.ts";
@@ -14,6 +14,10 @@ export function ProblemStatus() {
   const info = useClusterInfo();
   const list = useProblemList();
   const state = useDataState();
+  // Overview's headline says the same in large type, so there the icon is enough.
+  const isAboveHeadline = useRouterState({
+    select: ({ location, matches }) => matches.at(-1)?.routeId === "/c/$id/" && location.search["view"] !== "map",
+  });
   if (info === null || state === "past") return null;
   const { level, label, text } = summarizeHealth(info.verdict, list, state);
   const Icon = toneIcons[levelTones[level]];
@@ -23,13 +27,13 @@ export function ProblemStatus() {
       from="/c/$id"
       to="/c/$id"
       activeOptions={{ exact: true }}
-      title={text}
+      title={`${label}: ${text}`}
       data-testid="problem-status"
       data-level={level}
-      className={`inline-flex h-6 min-w-6 shrink-0 items-center justify-center gap-1 rounded-full border border-line text-xs font-medium hover:bg-hover px-1 lg:px-2 ${toneText[levelTones[level]]}`}
+      className={`inline-flex h-6 min-w-6 shrink-0 items-center justify-center gap-1 rounded-full border border-line text-xs font-medium hover:bg-hover px-1 ${isAboveHeadline ? "" : "lg:px-2"} ${toneText[levelTones[level]]}`}
     >
       <Icon aria-hidden size={14} strokeWidth={2.25} />
-      <span className="max-lg:sr-only">{label}</span>
+      <span className={isAboveHeadline ? "sr-only" : "max-lg:sr-only"}>{label}</span>
       {count > 0 && level !== "unknown" && (
         <span aria-hidden data-count={count} className="pr-0.5 num after:content-[attr(data-count)] lg:hidden" />
       )}
