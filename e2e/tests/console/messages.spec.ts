@@ -365,7 +365,7 @@ test("records are deleted up to an offset of a partition, or a topic is emptied"
     return found.map(({ value }) => value).toSorted((a, b) => a - b);
   };
   const remove = async (partition: string, before?: string) => {
-    await page.getByTestId("delete-records").click();
+    await ui.choose("topic-menu", "delete-records");
     await page.getByTestId("delete-records-partition").selectOption(partition);
     if (before !== undefined) await page.getByTestId("delete-records-before").fill(before);
     await page.getByTestId("delete-records-typed").fill("outdated");

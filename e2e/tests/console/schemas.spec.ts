@@ -49,7 +49,7 @@ test("schema versions are compared, a new one is checked before registration, an
   await expect(page.getByTestId("record-schema-fault")).toContainText("the schema 99");
 
   await ui.open("/topics/_schemas");
-  await page.getByTestId("delete-topic").click();
+  await ui.choose("topic-menu", "delete-topic");
   await page.getByTestId("delete-topic-typed").fill("_schemas");
   await page.getByTestId("delete-topic-confirm").click();
   await expect(page.getByText("vitrine topics delete _schemas --force")).toBeVisible();

@@ -111,6 +111,8 @@ test("a viewer sees every page, and each write control shows the permission it r
   };
   for (const [path, reasons] of Object.entries(controls)) {
     await ui.open(path);
+    const menu = page.getByTestId(/^(?:topic|group)-menu$/);
+    if ("delete-records" in reasons || "delete-group" in reasons) await menu.click();
     for (const [id, reason] of Object.entries(reasons)) await expectDenied(control(id), reason);
   }
   await expect(control("produce-curl")).toContainText(`--cacert "$VITRINE_CA_FILE" -u vera:"$VITRINE_PASSWORD"`);
@@ -129,7 +131,7 @@ test("an operator creates and deletes a topic; an admin also controls brokers an
   await ui.signIn(await cluster.createUser("otto", { role: "operator" }), "/topics?create=1");
   await page.getByTestId("create-topic-name").fill("scratch");
   await page.getByTestId("create-topic-submit").click();
-  await page.getByTestId("delete-topic").click();
+  await ui.choose("topic-menu", "delete-topic");
   await page.getByTestId("delete-topic-typed").fill("scratch");
   await page.getByTestId("delete-topic-confirm").click();
   await expect.poll(async () => (await cluster.fetch("/topics/scratch")).status).toBe(404);

@@ -23,7 +23,10 @@ test("a viewer signs in at a deep link and can only read; an operator can write,
 
   await ui.submit(viewer);
   await expect(page.getByTestId("tail-row")).toContainText("first order");
+  await page.getByTestId("topic-menu").click();
   await expectDenied(page.getByTestId("delete-topic"), "Requires DELETE on topic orders.");
+  await page.keyboard.press("Escape");
+  await expect(page.getByTestId("topic-menu")).toBeFocused();
   await page.getByTestId("import").focus();
   await expect(page.getByRole("tooltip")).toHaveText("Requires WRITE on topic orders.");
 

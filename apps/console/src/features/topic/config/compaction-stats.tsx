@@ -1,9 +1,8 @@
 import type { Compaction } from "@vitrine/api";
-import { formatBytes, plural } from "../../../format/numbers.ts";
+import { formatBytes } from "../../../format/numbers.ts";
 import { formatDuration } from "../../../format/time.ts";
 import { useServerSecond, useTopicInfo } from "../../../live/selectors.ts";
 import { Stat } from "../../../ui/panel.tsx";
-import { Status } from "../../../ui/status.tsx";
 
 /** A compacted topic's dirty ratio and compaction statistics. Renders nothing for other topics. */
 export function CompactionStats({ topic }: { topic: string }) {
@@ -13,9 +12,9 @@ export function CompactionStats({ topic }: { topic: string }) {
 
 function Stats({ compaction }: { compaction: Compaction }) {
   const now = useServerSecond();
-  const { dirty_ratio, due_ratio, last_run_ms, won_bytes, uncleanable } = compaction;
+  const { dirty_ratio, due_ratio, last_run_ms, won_bytes } = compaction;
   return (
-    <div data-testid="topic-compaction" className="mt-3 border-t border-line pt-3">
+    <div data-testid="topic-compaction" className="panel mb-3 px-4 py-3">
       <dl className="grid grid-cols-2 items-start gap-x-4 gap-y-3 sm:grid-cols-4">
         <div
           className="col-span-2 min-w-0"
@@ -24,7 +23,7 @@ function Stats({ compaction }: { compaction: Compaction }) {
             "A partition is compacted when it reaches the marker (min.cleanable.dirty.ratio)."
           }
         >
-          <dt className="text-xs text-ink-3">Dirty ratio</dt>
+          <dt className="text-xs text-ink-3">Not compacted yet (dirty ratio)</dt>
           <dd className="mt-0.5 flex items-center gap-3 text-sm font-medium num">
             <DirtyBar ratio={dirty_ratio} due={due_ratio} />
             <span data-testid="compaction-dirty" className="w-12 shrink-0 text-end">
@@ -47,13 +46,6 @@ function Stats({ compaction }: { compaction: Compaction }) {
         <p data-testid="compaction-newest" className="mt-2 text-sm text-ink-3">
           All data is in the active segment, which only Compact now reaches. Otherwise it is compacted after it rolls,
           with the first record after segment.bytes or segment.ms is reached.
-        </p>
-      )}
-      {uncleanable > 0 && (
-        <p className="mt-2 text-sm">
-          <Status tone="bad" testId="compaction-uncleanable">
-            {plural(uncleanable, "partition")} cannot be compacted because of a corrupt batch; see the broker log
-          </Status>
         </p>
       )}
     </div>
