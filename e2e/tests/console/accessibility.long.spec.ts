@@ -28,6 +28,7 @@ const PAGES = [
   "/schemas/seen-value",
   "/clients",
   "/brokers",
+  "/brokers/1",
   "/reassignments?goal=empty&broker=1&fewer=1",
   "/quorum",
   "/events?at=-1s",
@@ -139,9 +140,14 @@ test("axe finds nothing in the dialogs, the palette and a degraded cluster's pag
   };
   await page.emulateMedia({ reducedMotion: "reduce" });
   await ui.open("/brokers");
-  await ui.openProcessDialog("broker-1", "kill");
+  await page.getByTestId("broker-1-menu").press("Enter");
+  await expect(page.getByTestId("broker-1-stop")).toBeFocused();
+  await check("menu");
+  await page.keyboard.press("Enter");
+  await expect(page.getByTestId("preflight")).toBeVisible();
   await check("process dialog");
   await page.keyboard.press("Escape");
+  await expect(page.getByTestId("broker-1-menu"), "the focus is back on the menu's button").toBeFocused();
   await page.keyboard.press("Control+k");
   await expect(page.getByTestId("palette")).toBeVisible();
   await check("palette");

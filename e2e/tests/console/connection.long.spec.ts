@@ -124,7 +124,7 @@ test("when the displayed partition's leader dies, the page shows its last known 
   const { page, cluster } = ui;
   await createTopic(cluster, "led");
   const { leader } = (await describeTopic(cluster, "led")).partitions[0]!;
-  await ui.open("/brokers");
+  await ui.open(`/brokers/${leader}`);
   expect((await cluster.control(`/brokers/${leader}/kill`)).status).toBe(200);
   await expect(page.getByTestId(`broker-${leader}-state`)).toHaveText("down");
   await expect(page.getByTestId(`broker-${leader}-heard`)).toContainText(/last seen ([2-9]|\d\d)\.?\d* s ago/);

@@ -83,8 +83,9 @@ test("a used ticket cannot sign in again, and process control requires a sign-in
   await expect(page.getByTestId("token-sign-in")).toContainText("already used or has expired");
   await expect(page.getByTestId("token-sign-in")).toContainText("vitrine open");
   await page.goto(`${cluster.url}${session.root}/brokers`);
-  const freeze = page.getByTestId("broker-1-freeze");
-  await freeze.press("Enter");
+  const menu = page.getByTestId("broker-1-menu");
+  await menu.press("Enter");
+  await page.getByTestId("broker-1-freeze").press("Enter");
   const token = page.getByRole("dialog", { name: "Sign in to freeze broker 1" }).getByLabel("token");
   await token.fill("mistyped");
   await token.press("Enter");
@@ -100,6 +101,6 @@ test("a used ticket cannot sign in again, and process control requires a sign-in
   await expect(page.getByTestId("preflight")).toBeVisible();
   await expect(page.getByTestId("guest-sign-in")).toBeHidden();
   await page.getByTestId("process-cancel").press("Enter");
-  await expect(freeze).toBeFocused();
+  await expect(menu).toBeFocused();
   await context.close();
 });

@@ -38,6 +38,9 @@ test("killing the leader under acks=all load is shown, loses nothing acknowledge
   await dialog.getByTestId("process-confirm").click();
   const killedAtMs = performance.now();
   await expect(page.getByTestId(`broker-${victim}-state`)).toHaveText("down");
+  await expect(page.getByTestId("brokers-verdict-title")).toHaveText(`Broker ${victim} is down`);
+  await expect(page.getByTestId("broker-3")).toBeInViewport({ ratio: 1 });
+  await expect(watcher.getByTestId("topic-cause")).toHaveText(`Broker ${victim} is down.`);
   await expect(watcher.getByTestId("partition-0-leader")).not.toHaveText(String(victim));
   await expect(watcher.getByTestId("partition-0-epoch")).toHaveText(String(before[0]!.leader_epoch + 1));
   await expect(watcher.getByTestId(`partition-0-replica-${victim}`)).toHaveAttribute("data-state", "offline");
@@ -50,7 +53,7 @@ test("killing the leader under acks=all load is shown, loses nothing acknowledge
   await expect(watcher.getByTestId("log-0").getByTestId("log-headline")).toHaveText("2 of 3 replicas in sync");
   await waitFor(() => load.acknowledgedSince(killedAtMs, 0) > 20, { what: "writes of partition 0 to resume" });
   await page.getByTestId("nav-overview").click();
-  await expect(page.getByTestId("verdict-text")).toContainText(`because broker ${victim} has been down`);
+  await expect(page.getByTestId("verdict-text")).toContainText(`because broker ${victim} is down`);
   const cause = page.locator(`[data-kind=node-unavailable][data-resource="broker:${victim}"]`);
   await cause.getByTestId("problem-toggle").click();
   await expect(cause.getByTestId("symptom").first()).toBeVisible();
@@ -95,7 +98,9 @@ test("stopping a broker moves its leaderships first, so no acknowledged write wa
   await ui.open("/brokers");
   await ui.runProcessAction(`broker-${victim}`, "stop");
   await expect(page.getByTestId(`broker-${victim}-state`)).toHaveText("stopped");
+  await page.getByTestId(`broker-${victim}-menu`).click();
   await expect(page.getByTestId(`broker-${victim}-kill`)).toBeDisabled();
+  await page.keyboard.press("Escape");
   for (const partition of (await describeTopic(cluster, "handed")).partitions)
     expect(partition.leader).not.toBe(victim);
   await ui.runProcessAction(`broker-${victim}`, "restart");

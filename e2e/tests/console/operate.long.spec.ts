@@ -82,7 +82,7 @@ test("the cluster's name and colour apply to all users, on every page and in the
 test("a broker's configuration is listed with its sources, and tab bars do not scroll vertically", async ({ ui }) => {
   const { page, cluster } = ui;
   await ui.open("/brokers");
-  await page.getByTestId("broker-1").getByRole("link", { name: "Configuration" }).click();
+  await ui.choose("broker-1-menu", "broker-1-config");
   await page.getByTestId("config-search").fill("log.dir");
   await expect(page.getByTestId("config-log.dirs-value")).toContainText(cluster.dataDir);
   await expect(page.getByTestId("config-log.dir-source")).toHaveText("default");

@@ -24,7 +24,7 @@ test("writes continue through a controller failover and a quorum loss, which the
   await expect(page.getByTestId("quorum-voters")).toContainText("3 (majority 2)");
 
   await page.getByRole("link", { name: `node ${first}` }).click();
-  await expect(page.getByTestId(`controller-${first}-active-controller`)).toBeVisible();
+  await expect(page.getByTestId(`controller-${first}-role`)).toHaveText("active controller");
   await ui.runProcessAction(`controller-${first}`, "kill");
   await expect(page.getByTestId(`controller-${first}-state`)).toHaveText("down");
   await navigate(page, "quorum");

@@ -9,7 +9,7 @@ test("draining a broker reports too few brokers, then plans and reassigns; prefe
   await createTopic(cluster, "everywhere", { assignments: { 0: [1, 2, 3] } });
   await produce(cluster, "placed", "stays readable");
   await ui.open("/brokers");
-  await page.getByTestId("broker-2-empty").click();
+  await ui.choose("broker-2-menu", "broker-2-empty");
   await expect(page.getByTestId("reassign-refused")).toContainText("Too few brokers");
   await page.getByTestId("reassign-fewer").click();
   await expect(page.getByTestId("share-2")).toContainText("0");

@@ -57,11 +57,7 @@ test("figures on Overview, Topics and Brokers are those of an independent read",
   const details = await Promise.all(topics.map(({ name }) => describeTopic(cluster, name)));
   const own = details.flatMap(({ partitions }) => partitions);
   await ui.open("");
-  await expect(page.getByTestId("indicator-brokers")).toContainText(
-    `${overview.brokers_active} of ${overview.brokers}`,
-  );
-  // The figure appears only when it is not zero.
-  await expect(page.getByTestId("indicator-urp")).toHaveCount(Math.sign(overview.under_replicated));
+  await expect(page.getByTestId("affected-topics")).toHaveCount(Math.sign(overview.under_replicated));
   await expect(page.getByTestId("indicator-controller")).toContainText(String(overview.controller));
   await expect(page.getByTestId("verdict-text")).toContainText(
     `all ${overview.brokers} brokers are online, ${own.length} partitions are fully replicated`,
@@ -73,6 +69,7 @@ test("figures on Overview, Topics and Brokers are those of an independent read",
   await expect(page.getByTestId("topic-figures-partitions")).toHaveText("2");
   await expect(page.getByTestId("topic-figures-rf")).toHaveText("3");
   await page.getByTestId("nav-brokers").click();
+  await expect(page.getByTestId("brokers-verdict")).toContainText(`${overview.brokers_active} of ${overview.brokers}`);
   const { data } = await cluster.json<{
     data: { id: number; epoch: number; leaders: number; replicas: number; process: { pid: number } }[];
   }>("/brokers");
@@ -80,12 +77,14 @@ test("figures on Overview, Topics and Brokers are those of an independent read",
     await expect(page.getByTestId(`broker-${broker.id}-leaders`)).toHaveText(
       String(own.filter(({ leader }) => leader === broker.id).length),
     );
-    await expect(page.getByTestId(`broker-${broker.id}-replicas`)).toHaveText(
-      broker.replicas > own.length ? `${own.length} and ${broker.replicas - own.length} internal` : String(own.length),
-    );
+    await expect(page.getByTestId(`broker-${broker.id}-replicas`)).toHaveText(String(own.length));
+    await page.getByTestId(`broker-${broker.id}-open`).click();
+    const internal = broker.replicas > own.length ? `and ${broker.replicas - own.length} internal` : "";
+    await expect(page.getByTestId("node-verdict")).toContainText(`Replicas${own.length}${internal}`);
     await expect(page.getByTestId(`broker-${broker.id}-epoch`)).toHaveText(broker.epoch.toLocaleString("en-US"));
-    await expect(page.getByTestId(`broker-${broker.id}-pid`)).toHaveText(`pid ${broker.process.pid}`);
-    await expect(page.getByTestId(`broker-${broker.id}-release`)).toHaveText(/^release \d+\.\d+\.\d+/);
+    await expect(page.getByTestId(`broker-${broker.id}-pid`)).toHaveText(String(broker.process.pid));
+    await expect(page.getByTestId(`broker-${broker.id}-release`)).toHaveText(/^\d+\.\d+\.\d+/);
+    await page.goBack();
   }
 });
 
@@ -102,7 +101,7 @@ test("a compacted topic shows the same backlog and reclaimed bytes as the HTTP A
   const config = { "cleanup.policy": "compact", "segment.ms": "1000", "min.cleanable.dirty.ratio": "0.9" };
   await createTopic(cluster, "prices", { config });
   await write("tea", atMs);
-  await ui.open("/topics/prices");
+  await ui.open("/topics/prices?tab=config");
   await expect(page.getByTestId("compaction-newest")).toBeVisible();
   await write("rum", atMs + 2_000);
   // A config change triggers an immediate compaction check.
@@ -118,7 +117,7 @@ test("a compacted topic shows the same backlog and reclaimed bytes as the HTTP A
   await set("delete.retention.ms", "1000");
   await expect(page.getByTestId("compaction-dirty")).toHaveText(/^9\d %$/);
   await createTopic(cluster, "uncompacted");
-  await ui.open("/topics/uncompacted");
+  await ui.open("/topics/uncompacted?tab=config");
   await expect(page.getByTestId("topic-size")).toHaveText("0 B");
   await expect(page.getByTestId("topic-compaction")).toHaveCount(0);
 });

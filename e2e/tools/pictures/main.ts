@@ -54,6 +54,7 @@ const PAGES: readonly (readonly [name: string, path: string])[] = [
   ["schema", "/schemas/orders-value"],
   ["brokers", "/brokers"],
   ["reassign", "/reassignments?goal=empty&broker=1&fewer=1"],
+  ["broker", "/brokers/2"],
   ["quorum", "/quorum"],
   ["clients", "/clients"],
   ["events", "/events"],

@@ -4,7 +4,7 @@ import { CopyButton } from "../ui/command-line.tsx";
 
 interface BreadcrumbProps {
   /** The route and title of the list that the resource belongs to. */
-  to: "/c/$id/topics" | "/c/$id/groups" | "/c/$id/queues" | "/c/$id/schemas" | "/c/$id/streams";
+  to: `/c/$id/${"topics" | "groups" | "queues" | "schemas" | "streams" | "brokers"}`;
   list: string;
   name: string;
   /** Adds a button that copies the name. */

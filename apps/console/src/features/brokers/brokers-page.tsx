@@ -1,41 +1,50 @@
-import { nodeColumns } from "@vitrine/api";
+import type { ClusterInfo, LiveEvent } from "@vitrine/api";
 import { Link, useParams } from "@tanstack/react-router";
 import { Server } from "lucide-react";
 import { useState } from "react";
 import { DESCRIBE_CLUSTER } from "../../access/permission.ts";
 import { useDenial } from "../../access/use-access.ts";
 import { plural } from "../../format/numbers.ts";
+import { useDataState } from "../../live/data-state.ts";
 import { usePointInTime } from "../../live/point-in-time.ts";
-import { useClusterInfo, useRowKeys, useRows } from "../../live/selectors.ts";
+import { useClusterInfo, useRowKeys } from "../../live/selectors.ts";
 import { useBrokerIds } from "../../nodes/broker-ids.ts";
 import { curl } from "../../rest/curl.ts";
 import { Page } from "../../shell/page.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
-import { HealthPending } from "../../ui/health-frame.tsx";
+import { HealthFrame, HealthPending } from "../../ui/health-frame.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { useViewState } from "../../url/use-search.ts";
+import { RecentEvents } from "../events/recent-events.tsx";
+import { OutageButton } from "../faults/outage-buttons.tsx";
+import { levelRanks } from "../problems/health-summary.ts";
 import { ClusterLeaderImbalance } from "../reassign/leader-imbalance.tsx";
 import { AddBrokerButton } from "../scaling/scaling-controls.tsx";
-import { OutageButton } from "../faults/outage-buttons.tsx";
 import { BrokerConfigPage } from "./broker-config-page.tsx";
 import { NodeCard } from "./node-card.tsx";
-import { ProcessDialog } from "./process-dialog.tsx";
-import type { ProcessRequest } from "./process-dialog.tsx";
+import { NodePage } from "./node-page.tsx";
+import { type NodeTrouble, useNodeTroubles } from "./node-trouble.ts";
+import { ProcessDialog, type ProcessRequest } from "./process-dialog.tsx";
 import { MixedReleases } from "./releases.tsx";
 
-/** The Brokers page: state, load and process controls of every node. */
+/** More titles would push the cards off the screen. */
+const TROUBLES_NAMED = 3;
+
+const isOfNode = ({ type }: LiveEvent) => type === "process" || type === "broker" || type === "controller";
+
+/** The pages under `/brokers`: all nodes, one node, or one broker's configuration. */
 export function BrokersPage() {
-  const keys = useRowKeys("cluster");
-  const info = useClusterInfo();
   const { broker } = useParams({ strict: false });
-  const [request, setRequest] = useState<ProcessRequest | null>(null);
-  const brokers = useBrokerIds();
+  const [search] = useViewState();
+  if (broker === undefined) return <AllNodesPage />;
+  return search["tab"] === "config" ? <BrokerConfigPage broker={Number(broker)} /> : <NodePage nodeKey={broker} />;
+}
+
+function AllNodesPage() {
+  const info = useClusterInfo();
   const seesCluster = useDenial(DESCRIBE_CLUSTER) === null;
   const isLive = usePointInTime() === null;
-  const [search] = useViewState();
-  if (broker !== undefined && search["tab"] === "config") return <BrokerConfigPage broker={Number(broker)} />;
-  const controllers = keys.filter((key) => !brokers.includes(key)).toSorted((a, b) => Number(a) - Number(b));
   return (
     <Page
       title="Brokers"
@@ -45,17 +54,6 @@ export function BrokersPage() {
           <AddBrokerButton />
         </>
       }
-      meta={
-        info && (
-          <span>
-            {info.counts.brokers_online} of {plural(info.counts.brokers, "broker")} online
-            {controllers.length > 0
-              ? `, ${plural(controllers.length, "dedicated controller")}`
-              : ", combined broker and controller roles"}
-            <NotOnline />
-          </span>
-        )
-      }
     >
       {!seesCluster && (
         <Notice tone="quiet" testId="partial-view">
@@ -63,73 +61,102 @@ export function BrokersPage() {
         </Notice>
       )}
       {seesCluster && isLive && <MixedReleases />}
+      {info === null ? <HealthPending>Waiting for the brokers.</HealthPending> : <Nodes info={info} />}
       <ClusterLeaderImbalance />
-      {!info ? (
-        <HealthPending>Waiting for the brokers.</HealthPending>
-      ) : keys.length === 0 ? (
-        <Panel>
-          <EmptyState icon={Server} title="No brokers yet" command={curl({ method: "GET", path: "/brokers" })}>
-            Brokers appear here as soon as they report to the gateway.
-          </EmptyState>
-        </Panel>
-      ) : (
-        <>
-          <NodeList label="Brokers" nodes={brokers} focus={broker} onAction={setRequest} />
-          {controllers.length > 0 && (
-            <section aria-labelledby="controllers">
-              <h2 id="controllers" className="mb-2 text-base font-semibold">
-                Controllers
-              </h2>
-              <NodeList label="Controllers" nodes={controllers} focus={broker} onAction={setRequest} />
-            </section>
-          )}
-        </>
+      {info !== null && (
+        <RecentEvents includes={isOfNode} count={5} empty="Brokers that start, stop or are fenced appear here." />
       )}
-      {request && <ProcessDialog request={request} onClose={() => setRequest(null)} />}
     </Page>
   );
 }
 
-/** Links to the cards of nodes that are not online, which may be far down the page. */
-function NotOnline() {
-  const nodes = useRows("cluster")
-    .map((row) => nodeColumns.fields(row))
-    .filter(({ state }) => state !== "online")
-    .toSorted((a, b) => a.id - b.id);
-  return nodes.map((node) => (
-    <span key={node.id} className="whitespace-nowrap">
-      {"; "}
-      <Link
-        from="/c/$id"
-        to="/c/$id/brokers/$broker"
-        params={{ broker: String(node.id) }}
-        className="link font-medium"
-        data-testid="not-online"
-      >
-        {node.roles.includes("broker") ? "broker" : "controller"} {node.id} is {node.state}
-      </Link>
-    </span>
-  ));
-}
-
-function NodeList({
-  label,
-  nodes,
-  focus,
-  onAction,
-}: {
-  label: string;
-  nodes: readonly string[];
-  focus: string | undefined;
-  onAction: (request: ProcessRequest) => void;
-}) {
-  return (
-    <ul aria-label={label} className="grid gap-3 2xl:grid-cols-2">
+function Nodes({ info }: { info: ClusterInfo }) {
+  const keys = useRowKeys("cluster");
+  const brokers = useBrokerIds();
+  const troubles = useNodeTroubles();
+  const [request, setRequest] = useState<ProcessRequest | null>(null);
+  const controllers = keys.filter((key) => !brokers.includes(key)).toSorted((a, b) => Number(a) - Number(b));
+  if (keys.length === 0)
+    return (
+      <Panel>
+        <EmptyState icon={Server} title="No brokers yet" command={curl({ method: "GET", path: "/brokers" })}>
+          Brokers appear here as soon as they report to the gateway.
+        </EmptyState>
+      </Panel>
+    );
+  const cards = (label: string, nodes: readonly string[]) => (
+    <ul aria-label={label} className="grid grid-cols-[repeat(auto-fill,minmax(min(100%,18.5rem),1fr))] gap-3">
       {nodes.map((key) => (
         <li key={key}>
-          <NodeCard nodeKey={key} focused={focus === key} onAction={onAction} />
+          <NodeCard nodeKey={key} trouble={troubles.get(Number(key))} onAction={setRequest} />
         </li>
       ))}
     </ul>
+  );
+  return (
+    <>
+      <Headline info={info} troubles={troubles} dedicatedControllers={controllers.length} />
+      {cards("Brokers", brokers)}
+      {controllers.length > 0 && (
+        <section aria-labelledby="controllers">
+          <h2 id="controllers" className="mb-2 text-base font-semibold">
+            Controllers
+          </h2>
+          {cards("Controllers", controllers)}
+        </section>
+      )}
+      {request && <ProcessDialog request={request} onClose={() => setRequest(null)} />}
+    </>
+  );
+}
+
+interface HeadlineProps {
+  info: ClusterInfo;
+  troubles: ReadonlyMap<number, NodeTrouble>;
+  dedicatedControllers: number;
+}
+
+/** Answers the page's question: which broker is in trouble? */
+function Headline({ info: { counts, verdict }, troubles, dedicatedControllers }: HeadlineProps) {
+  const frame = { label: "Health", testId: "brokers-verdict" };
+  if (useDataState() === "stale")
+    return <HealthFrame {...frame} level="unknown" title="Unknown" detail="No recent updates from the gateway" />;
+  const worstFirst = [...troubles].toSorted(([, a], [, b]) => levelRanks[b.level] - levelRanks[a.level]);
+  const roles =
+    dedicatedControllers > 0
+      ? plural(dedicatedControllers, "dedicated controller")
+      : "combined broker and controller roles";
+  // The nodes can all be online while clients cannot reach them, or while they cannot elect a controller.
+  const shared = verdict.causes.find(({ kind }) => kind === "outage" || kind === "no-quorum");
+  const online = `${counts.brokers_online} of ${plural(counts.brokers, "broker")} online`;
+  const worst = worstFirst[0]?.[1];
+  return (
+    <HealthFrame
+      {...frame}
+      level={shared?.level ?? worst?.level ?? "ok"}
+      title={worst === undefined ? online : <TroubleLinks troubles={worstFirst} />}
+      detail={shared?.text ?? (worst === undefined ? roles : `${online}, ${roles}`)}
+    />
+  );
+}
+
+/** A node's card may be far down the page, so each title links to the node. */
+function TroubleLinks({ troubles }: { troubles: readonly (readonly [id: number, NodeTrouble])[] }) {
+  return (
+    <>
+      {troubles.slice(0, TROUBLES_NAMED).map(([id, { title }]) => (
+        <Link
+          key={id}
+          from="/c/$id"
+          to="/c/$id/brokers/$broker"
+          params={{ broker: String(id) }}
+          className="block w-fit hover:underline"
+          data-testid="node-in-trouble"
+        >
+          {title}
+        </Link>
+      ))}
+      {troubles.length > TROUBLES_NAMED && `and ${plural(troubles.length - TROUBLES_NAMED, "more node")}`}
+    </>
   );
 }

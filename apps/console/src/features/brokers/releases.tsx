@@ -1,5 +1,6 @@
 import type { ClusterReleases } from "@vitrine/api";
 import { releaseLines } from "@vitrine/core";
+import { unknown } from "../../format/numbers.ts";
 import { liveHttp } from "../../rest/http.ts";
 import { usePolled } from "../../rest/use-polled.ts";
 import { Notice } from "../../ui/notice.tsx";
@@ -12,9 +13,8 @@ function useReleases(): ClusterReleases | undefined {
   ).last?.data;
 }
 
-export function NodeRelease({ id, testId }: { id: number; testId: string }) {
-  const release = useReleases()?.processes.find(({ name }) => name === String(id))?.release;
-  return release ? <span data-testid={testId}>release {release}</span> : null;
+export function NodeRelease({ id }: { id: number }) {
+  return useReleases()?.processes.find(({ name }) => name === String(id))?.release ?? unknown;
 }
 
 export function MixedReleases() {
