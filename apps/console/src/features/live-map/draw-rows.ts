@@ -1,8 +1,7 @@
-import { offsetFraction } from "../../replicas/offset-window.ts";
-import type { ReplicaState } from "../../replicas/replica-state.ts";
-import type { RowPositions } from "./row-positions.ts";
+import { drawCrown, type DrawnReplica, drawReplica } from "./draw-replica.ts";
 import type { MapColours } from "./map-colours.ts";
-import type { MapColumns, Span } from "./map-columns.ts";
+import { type MapColumns, ROW_HEIGHT_PX, type Span } from "./map-columns.ts";
+import type { RowPositions } from "./row-positions.ts";
 
 /** A group's lag in a partition. */
 export interface GroupMark {
@@ -13,209 +12,117 @@ export interface GroupMark {
 
 /** A partition row, ready to draw. Labels are formatted when they change, not in every frame. */
 export interface DrawnRow {
-  readonly topic: string;
+  /** The y coordinate of its upper edge. */
+  readonly top: number;
   readonly partition: string;
   readonly positions: RowPositions;
-  readonly states: readonly (ReplicaState | null)[];
-  /** Log end by column. */
-  readonly endTexts: readonly string[];
+  /** By column; null: no replica there. */
+  readonly replicas: readonly (DrawnReplica | null)[];
   readonly rateText: string;
   /** The partition is receiving records. */
   readonly isWritten: boolean;
   readonly groups: readonly (GroupMark | null)[];
 }
 
+/** The row above a topic's partitions. */
+export interface DrawnHeading {
+  readonly top: number;
+  readonly name: string;
+  readonly note: string;
+  readonly tone: "quiet" | "warn" | "bad";
+}
+
 export interface DrawnMap {
   readonly columns: MapColumns;
-  readonly rowHeight: number;
-  /** The y coordinate of the first row. */
-  readonly top: number;
   readonly rows: readonly DrawnRow[];
+  readonly headings: readonly DrawnHeading[];
   readonly colours: MapColours;
   /** The phase of the producer animation, from 0 to 1; null if animation is off. */
   readonly phase: number | null;
 }
 
-const padPx = 6;
-const markPx = 16; // the replica state icon
-const endPx = 62; // the log end offset
-const partitionPx = 32; // the partition number
-const characterPx = 5.8; // on average; a wider name is condensed
-const numbersFromPx = 150; // narrower columns show only bars
+const PAD_PX = 12;
+const CHARACTER_PX = 7; // on average; a wider name is condensed
+const NOTE_PX = 130;
 
-/** Draws the visible partition rows. The table view has the same data as text. */
+const nameRoomPx = ({ width }: MapColumns) => Math.max(NOTE_PX, width - 3 * PAD_PX - NOTE_PX);
+export const nameLengthMax = (columns: MapColumns) => Math.floor(nameRoomPx(columns) / CHARACTER_PX);
+
+/** Draws the visible rows. The table view has the same data as text. */
 export function drawRows(context: CanvasRenderingContext2D, map: DrawnMap): void {
-  const { columns, rowHeight, colours } = map;
-  const textPx = rowHeight >= 18 ? 12 : 10;
-  context.font = `${textPx}px ${colours.font}`;
+  const { columns, colours } = map;
+  context.font = `12px ${colours.font}`;
   context.textBaseline = "middle";
-  drawNames(context, map);
-  map.rows.forEach((row, at) => {
-    const top = map.top + at * rowHeight;
-    const middle = top + rowHeight / 2;
-    if (rowHeight >= 18) {
-      context.fillStyle = colours.line;
-      context.fillRect(0, top + rowHeight - 1, columns.width, 1);
-    }
-    if (columns.producers !== null) drawProducers(context, map, { row, span: columns.producers, middle });
-    columns.brokers.forEach((span, column) => drawReplica(context, map, { row, span, column, middle }));
-    drawCrown(context, map, row, middle);
+  for (const row of map.rows) {
+    const { positions } = row;
+    const middle = row.top + ROW_HEIGHT_PX / 2;
+    context.textAlign = "left";
+    context.fillStyle = colours.quiet;
+    context.fillText(row.partition, columns.name.x + PAD_PX, middle);
+    if (columns.producers !== null && row.isWritten) drawProducers(context, map, row, columns.producers);
+    columns.brokers.forEach((span, column) => {
+      const replica = row.replicas[column] ?? null;
+      if (replica !== null) drawReplica(context, colours, { replica, positions, column, span, middle });
+    });
+    drawCrown(context, colours, { brokers: columns.brokers, leader: positions.leader, middle });
     columns.groups.forEach((span, column) => {
       const group = row.groups[column] ?? null;
-      if (group !== null) drawGroup(context, map, { row, span, middle, group });
+      if (group !== null) drawGroup(context, colours, { span, middle, group });
     });
-  });
+  }
+  // They come last, because the first one covers the rows that scroll beneath it.
+  for (const heading of map.headings) drawHeading(context, map, heading);
 }
 
-const nameRoomPx = ({ name }: MapColumns) => name.width - 2 * padPx - partitionPx;
-export const nameLengthMax = (columns: MapColumns) => Math.floor(nameRoomPx(columns) / characterPx);
-
-/** Draws topic names and partition numbers. */
-function drawNames(context: CanvasRenderingContext2D, { columns, rowHeight, top, rows, colours }: DrawnMap): void {
-  const { x, width } = columns.name;
-  const middleOf = (at: number) => top + (at + 0.5) * rowHeight;
-  context.fillStyle = colours.ink;
-  context.textAlign = "right";
-  rows.forEach(({ partition }, at) => context.fillText(partition, x + width - padPx, middleOf(at)));
-  context.fillStyle = colours.quiet;
+function drawHeading(
+  context: CanvasRenderingContext2D,
+  { columns, colours }: DrawnMap,
+  { top, name, note, tone }: DrawnHeading,
+): void {
+  const middle = top + ROW_HEIGHT_PX / 2 + 2;
+  context.fillStyle = colours.surface;
+  context.fillRect(0, top, columns.width, ROW_HEIGHT_PX);
   context.textAlign = "left";
-  rows.forEach(({ topic }, at) => context.fillText(topic, x + padPx + 4, middleOf(at), nameRoomPx(columns)));
-}
-
-interface Cell {
-  readonly row: DrawnRow;
-  readonly span: Span;
-  readonly middle: number;
+  context.font = `600 13px ${colours.font}`;
+  context.fillStyle = colours.ink;
+  context.fillText(name, PAD_PX, middle, nameRoomPx(columns));
+  const namePx = Math.min(context.measureText(name).width, nameRoomPx(columns));
+  context.font = `12px ${colours.font}`;
+  context.fillStyle = colours[tone];
+  context.fillText(note, PAD_PX + namePx + 10, middle);
 }
 
 /** Draws the produce rate, and moving dots while records arrive. */
 function drawProducers(
   context: CanvasRenderingContext2D,
-  { colours, phase, rowHeight }: DrawnMap,
-  { row, span, middle }: Cell,
+  { colours, phase }: DrawnMap,
+  { top, rateText }: DrawnRow,
+  span: Span,
 ): void {
-  if (!row.isWritten) return;
+  const middle = top + ROW_HEIGHT_PX / 2;
   context.textAlign = "right";
   context.fillStyle = colours.quiet;
-  context.fillText(row.rateText, span.x + 46, middle);
+  context.fillText(rateText, span.x + 46, middle);
   context.fillStyle = colours.dot;
-  const [from, to] = [span.x + 52, span.x + span.width - 2];
-  const radius = rowHeight >= 18 ? 2 : 1.5;
+  const [from, to] = [span.x + 54, span.x + span.width - 6];
   for (let dot = 0; dot < 3; dot++) {
     const share = ((phase ?? 0.5) + dot / 3) % 1;
     context.beginPath();
-    context.arc(from + (to - from) * share, middle, radius, 0, 2 * Math.PI);
+    context.arc(from + (to - from) * share, middle, 1.5, 0, 2 * Math.PI);
     context.fill();
   }
 }
 
-function barHeight(rowHeight: number): number {
-  return rowHeight >= 26 ? 10 : rowHeight >= 18 ? 8 : 6;
-}
-
-/** Draws the log as a bar, solid where it is on disk, and the high watermark as a vertical line. */
-function drawReplica(
-  context: CanvasRenderingContext2D,
-  { colours, rowHeight }: DrawnMap,
-  { row, span, column, middle }: Cell & { readonly column: number },
-): void {
-  const state = row.states[column] ?? null;
-  if (state === null) return;
-  const { positions } = row;
-  const hasNumber = span.width >= numbersFromPx && rowHeight >= 18;
-  const x = span.x + padPx + markPx;
-  const width = span.width - markPx - 2 * padPx - (hasNumber ? endPx : 0);
-  const height = barHeight(rowHeight);
-  const top = middle - height / 2;
-  context.fillStyle = colours.track;
-  context.fillRect(x, top, width, height);
-  context.fillStyle = colours.bars[state];
-  const end = positions.ends[column] ?? -1;
-  if (end >= 0) {
-    context.globalAlpha = 0.45;
-    context.fillRect(x, top, width * offsetFraction(end, positions), height);
-    context.globalAlpha = 1;
-    context.fillRect(x, top, width * offsetFraction(positions.durable[column] ?? end, positions), height);
-  }
-  if (state === "catching-up") {
-    context.strokeStyle = colours.bars[state];
-    context.setLineDash([3, 2]);
-    context.strokeRect(x + 0.5, top + 0.5, width - 1, height - 1);
-    context.setLineDash([]);
-  }
-  if (positions.highWatermark >= 0) {
-    context.fillStyle = colours.ink;
-    context.fillRect(x + width * offsetFraction(positions.highWatermark, positions) - 1, top - 2, 2, height + 4);
-  }
-  drawMark(context, colours, { state, x: span.x + padPx + 5, middle });
-  if (!hasNumber) return;
-  context.textAlign = "right";
-  context.fillStyle = state === "offline" ? colours.quiet : colours.ink;
-  context.fillText(row.endTexts[column] ?? "", span.x + span.width - padPx, middle);
-}
-
-/** Check mark: in the ISR. Circle: out of sync. Cross: offline. `drawCrown` marks the leader. */
-function drawMark(
-  context: CanvasRenderingContext2D,
-  colours: MapColours,
-  { state, x, middle }: { readonly state: ReplicaState; readonly x: number; readonly middle: number },
-): void {
-  if (state === "leader") return;
-  context.strokeStyle = colours.bars[state];
-  context.lineWidth = 1.75;
-  context.beginPath();
-  if (state === "in-sync") {
-    context.moveTo(x - 3.5, middle);
-    context.lineTo(x - 1, middle + 2.5);
-    context.lineTo(x + 3.5, middle - 3);
-  } else if (state === "offline") {
-    context.moveTo(x - 3, middle - 3);
-    context.lineTo(x + 3, middle + 3);
-    context.moveTo(x + 3, middle - 3);
-    context.lineTo(x - 3, middle + 3);
-  } else context.arc(x, middle, 3, 0, 2 * Math.PI);
-  context.stroke();
-  context.lineWidth = 1;
-}
-
-/** During a leader change, the crown moves between the two brokers' columns. */
-function drawCrown(
-  context: CanvasRenderingContext2D,
-  { columns, colours, rowHeight }: DrawnMap,
-  { positions: { leader } }: DrawnRow,
-  middle: number,
-): void {
-  if (leader < 0) return;
-  const [left, right] = [columns.brokers[Math.floor(leader)], columns.brokers[Math.ceil(leader)]];
-  if (left === undefined || right === undefined) return;
-  const x = left.x + (right.x - left.x) * (leader - Math.floor(leader)) + padPx + 5;
-  const size = rowHeight >= 18 ? 5.5 : 4.5;
-  const low = middle + size * 0.75;
-  context.fillStyle = colours.leader;
-  context.beginPath();
-  context.moveTo(x - size, low);
-  context.lineTo(x - size, middle - size * 0.6);
-  context.lineTo(x - size * 0.45, middle);
-  context.lineTo(x, middle - size * 0.9);
-  context.lineTo(x + size * 0.45, middle);
-  context.lineTo(x + size, middle - size * 0.6);
-  context.lineTo(x + size, low);
-  context.closePath();
-  context.fill();
-}
-
+/** The lag is aligned with its column's header, and its bar follows it. */
 function drawGroup(
   context: CanvasRenderingContext2D,
-  { colours, rowHeight }: DrawnMap,
-  { span, middle, group }: Cell & { readonly group: GroupMark },
+  colours: MapColours,
+  { span, middle, group }: { readonly span: Span; readonly middle: number; readonly group: GroupMark },
 ): void {
-  const height = barHeight(rowHeight) / 2;
-  const [x, width] = [span.x + padPx, span.width - 2 * padPx - 46];
-  context.fillStyle = colours.track;
-  context.fillRect(x, middle - height / 2, width, height);
-  context.fillStyle = colours.group;
-  context.fillRect(x, middle - height / 2, width * group.share, height);
-  context.textAlign = "right";
+  const [left, lagPx] = [span.x + 6, 44];
+  context.textAlign = "left";
   context.fillStyle = group.share > 0 ? colours.ink : colours.quiet;
-  context.fillText(group.text, span.x + span.width - padPx, middle);
+  context.fillText(group.text, left, middle);
+  context.fillStyle = colours.group;
+  context.fillRect(left + lagPx, middle - 2, (span.width - lagPx - 6 - PAD_PX) * group.share, 4);
 }

@@ -13,11 +13,15 @@ export function FailoverSummary({ showsInternal }: { showsInternal: boolean }) {
   const zone = usePreference("zone");
   const isAdministrator = useDenial(ADMINISTRATOR) === null;
   return (
-    <p role="status" className="flex min-h-6 flex-wrap items-baseline gap-x-2 text-sm" data-testid="live-map-departure">
+    <p
+      role="status"
+      className="flex flex-wrap items-baseline gap-x-2 text-sm sm:min-h-5"
+      data-testid="live-map-departure"
+    >
       {failover ? (
         <>
           <span className="text-xs text-ink-3 num">{formatTime(failover.since, zone)}</span>
-          <span className="font-medium">{describeFailover(failover, showsInternal ? "all" : "user")}.</span>
+          <span className="text-ink-2">{describeFailover(failover, showsInternal ? "all" : "user")}.</span>
           {failover.loss_topics > 0 ? (
             <Link from="/c/$id" to="/c/$id/events" search={{ type: "problem" }} className="text-bad underline">
               Since then, {plural(failover.loss_topics, "topic")} lost or may have lost records.
@@ -29,7 +33,7 @@ export function FailoverSummary({ showsInternal }: { showsInternal: boolean }) {
       ) : (
         isAdministrator &&
         hasControls && (
-          <span className="text-ink-3">
+          <span className="text-ink-3 max-sm:hidden">
             Use the buttons above a column to kill, freeze or restart a broker, and watch partition leadership move.
           </span>
         )

@@ -6,7 +6,9 @@ import { groupMark } from "./group-marks.ts";
 import { RowTween } from "./row-tween.ts";
 import { mapRowOf } from "./row-positions.ts";
 import { describeFailover } from "./failover-text.ts";
-import { rowHeight, visibleRows, mapColumns } from "./map-columns.ts";
+import { visibleRows, mapColumns } from "./map-columns.ts";
+import { linesOf, placeHeadings } from "./map-lines.ts";
+import { countReplicas, describeReplicas } from "./replica-counts.ts";
 import { emptyWindow, topicWindows } from "./topic-windows.ts";
 
 function partitionRow(fields: Partial<PartitionFields>): Row {
@@ -44,6 +46,26 @@ test("an offline broker has no crown, although the metadata still names it as th
   expect([crownOf(3), crownOf(2)]).toEqual([1, -1]);
 });
 
+test("only a replica that is offline or out of sync is said to be behind", () => {
+  const lagsOf = (...offline: number[]) => mapRowOf(partitionRow({}), [1, 2, 3], new Set(offline), emptyWindow).lags;
+  expect([lagsOf(), lagsOf(3)]).toEqual([
+    [60, 0, 0],
+    [60, 0, 10],
+  ]);
+});
+
+test("the headline counts the replicas that are not in sync, and the partitions without a leader", () => {
+  const [whole, lagging] = [partitionRow({ isr: 0b111, leader: 3 }), partitionRow({})];
+  const headline = (rows: Row[], ...offline: number[]) =>
+    Object.values(describeReplicas(countReplicas(rows, new Set(offline)))).join(": ");
+  expect(headline([whole, whole])).toBe("good: All 6 replicas are in sync");
+  expect(headline([whole, lagging])).toBe("warn: 1 of 6 replicas is out of sync");
+  expect(headline([whole, lagging], 1)).toBe("warn: 2 of 6 replicas are offline");
+  expect(headline([whole, lagging], 2)).toBe(
+    "bad: 1 partition has no leader, 2 of 6 replicas are offline, 1 out of sync",
+  );
+});
+
 test("a lag bar is empty without lag, and full at the group's largest lag", () => {
   const view = { version: 0, rows: new Map<string, { row: Row }>() };
   const sharesOf = (...lags: (number | null)[]) => {
@@ -78,16 +100,22 @@ describe("the layout", () => {
     expect(mapColumns({ width: 1050, brokers: 3, groups: 2 }).groups).toHaveLength(2);
   });
 
-  test("rows shrink to fit, down to a minimum height", () => {
-    expect([10, 30, 45, 5_000].map((rows) => rowHeight(rows, 600))).toEqual([26, 18, 13, 13]);
+  test("only fully or partly visible rows are drawn", () => {
+    const viewport = { height: 600, rows: 5_000 };
+    expect(visibleRows({ ...viewport, scrollTop: 0 })).toEqual({ first: 0, end: 25 });
+    expect(visibleRows({ ...viewport, scrollTop: 2_405 })).toEqual({ first: 100, end: 126 });
+    expect(visibleRows({ ...viewport, scrollTop: 119_410 })).toEqual({ first: 4_975, end: 5_000 });
+    expect(visibleRows({ ...viewport, scrollTop: 2_405, rows: 3 })).toEqual({ first: 3, end: 3 });
   });
 
-  test("only fully or partly visible rows are drawn", () => {
-    const viewport = { height: 600, rowHeight: 13, rows: 5_000 };
-    expect(visibleRows({ ...viewport, scrollTop: 0 })).toEqual({ first: 0, end: 47 });
-    expect(visibleRows({ ...viewport, scrollTop: 1_305 })).toEqual({ first: 100, end: 147 });
-    expect(visibleRows({ ...viewport, scrollTop: 64_400 })).toEqual({ first: 4_953, end: 5_000 });
-    expect(visibleRows({ ...viewport, scrollTop: 1_305, rows: 3 })).toEqual({ first: 3, end: 3 });
+  test("a topic's heading stays at the top while its partitions scroll, until the next one pushes it out", () => {
+    const lines = linesOf(["b/0", "b/1", "a/0"]);
+    expect(lines.map(({ topic, key }) => key ?? topic)).toEqual(["b", "b/0", "b/1", "a", "a/0"]);
+    const placed = (first: number, top: number) => placeHeadings(lines.slice(first), top).flatMap(Object.values);
+    expect(placed(0, 0)).toEqual(["b", 0, "a", 72]);
+    expect(placed(1, -5)).toEqual(["b", 0, "a", 43]);
+    expect(placed(2, -5)).toEqual(["b", -5, "a", 19]);
+    expect(placed(3, -5)).toEqual(["a", 0]);
   });
 
   test("of two partitions of a topic, the longer log has the longer bar", () => {

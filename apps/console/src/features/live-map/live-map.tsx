@@ -1,4 +1,5 @@
 import { useNavigate } from "@tanstack/react-router";
+import { ArrowUpToLine } from "lucide-react";
 import { useMemo, useRef, useState } from "react";
 import { WriteRateHeader } from "../../clusters/write-unit.tsx";
 import { plural } from "../../format/numbers.ts";
@@ -6,6 +7,8 @@ import { usePointInTime } from "../../live/point-in-time.ts";
 import { useLiveView, useRow } from "../../live/selectors.ts";
 import { useBrokerIds } from "../../nodes/broker-ids.ts";
 import { useOfflineNodes } from "../../nodes/offline-nodes.ts";
+import { Button } from "../../ui/button.tsx";
+import { toneIcons, toneText } from "../../ui/status.tsx";
 import { DataTable, type Column } from "../../ui/table/data-table.tsx";
 import { FilterBar, FilterSearch, FilterSwitch } from "../../ui/filter-bar.tsx";
 import { Panel } from "../../ui/panel.tsx";
@@ -19,11 +22,13 @@ import { FailoverSummary } from "./failover-summary.tsx";
 import { QuorumNotice } from "./quorum-notice.tsx";
 import { MapCanvas } from "./map-canvas.tsx";
 import type { MapScene } from "./map-animation.ts";
-import { rowHeight, mapColumns } from "./map-columns.ts";
+import { mapColumns, ROW_HEIGHT_PX } from "./map-columns.ts";
+import { MapKey } from "./map-key.tsx";
+import { linesOf, type MapLine, partitionOfKey, topicOfKey } from "./map-lines.ts";
+import { describeReplicas } from "./replica-counts.ts";
 import { BrokerHeader, GroupHeader } from "./map-headers.tsx";
 import {
-  topicOfKey,
-  consumedFirst,
+  useReplicaCounts,
   MAP_VIEW,
   usePartitionKeys,
   useLeads,
@@ -36,7 +41,7 @@ export default function LiveMap() {
   const [search] = useViewState();
   const [text, internal] = [search["q"] ?? "", search["internal"] === "1"];
   const ready = useLiveView(MAP_VIEW);
-  const { keys, topics } = usePartitionKeys(text, internal);
+  const { keys, topics, outOfOrder, sortAgain } = usePartitionKeys(text, internal);
   const navigate = useNavigate({ from: "/c/$id" });
   const isHistorical = usePointInTime() !== null;
   const boxRef = useRef<HTMLDivElement>(null);
@@ -52,46 +57,47 @@ export default function LiveMap() {
   );
   const groups = useMemo(() => reading.slice(0, columns.groups.length), [reading, columns.groups.length]);
   const [request, setRequest] = useState<ProcessRequest | null>(null);
+  /** A new canvas starts at the top. */
+  const [sorts, setSorts] = useState(0);
+  const lines = useMemo(() => linesOf(keys), [keys]);
   const scene = useMemo(
-    (): MapScene => ({
-      keys: consumedFirst(keys, groups),
-      topics,
-      brokers,
-      groups,
-      offline,
-      columns,
-      rowHeight: rowHeight(keys.length, size.height),
-    }),
-    [keys, topics, brokers, groups, offline, columns, size.height],
+    (): MapScene => ({ lines, topics, brokers, groups, offline, columns }),
+    [lines, topics, brokers, groups, offline, columns],
   );
-  const open = (key: string) =>
-    void navigate({
-      to: "/c/$id/topics/$topic/p/$partition",
-      params: { topic: topicOfKey(key), partition: key.slice(key.lastIndexOf("/") + 1) },
-    });
+  const open = ({ topic, key }: MapLine) =>
+    void (key === null
+      ? navigate({ to: "/c/$id/topics/$topic", params: { topic } })
+      : navigate({ to: "/c/$id/topics/$topic/p/$partition", params: { topic, partition: partitionOfKey(key) } }));
   const template = [columns.name, columns.producers, ...columns.brokers, ...columns.groups]
     .flatMap((span) => (span === null ? [] : `${span.width}px`))
     .join(" ");
   return (
     <>
-      <FilterBar>
-        <FilterSearch label="Topic contains" param="q" testId="live-map-search" />
-        <FilterSwitch label="Show internal topics and groups" param="internal" testId="live-map-internal" />
-        <TableSwitch testId="live-map-as-table" />
-      </FilterBar>
+      <div className="grid items-center gap-x-6 gap-y-1 xl:grid-cols-[1fr_auto]">
+        <Headline keys={keys} offline={offline} />
+        <div className="xl:order-last xl:col-span-full">
+          <FailoverSummary showsInternal={internal} />
+        </div>
+        <div className="max-xl:mt-2">
+          <FilterBar>
+            <FilterSearch label="Topic contains" param="q" testId="live-map-search" />
+            <FilterSwitch label="Show internal" param="internal" testId="live-map-internal" />
+            <TableSwitch testId="live-map-as-table" isCompact />
+          </FilterBar>
+        </div>
+      </div>
       <QuorumNotice />
-      <FailoverSummary showsInternal={internal} />
-      <Panel flush testId="live-map">
+      <Panel flush testId="live-map" className="overflow-hidden">
         <div ref={boxRef} className="overflow-x-auto">
           <div
             className="grid items-start border-b border-line bg-raised"
             style={{ gridTemplateColumns: template, width: columns.width }}
           >
-            <p className="px-2.5 py-2 text-xs text-ink-3" data-testid="live-map-count">
-              {plural(keys.length, "partition")}
+            <p className="self-end py-3 pl-3 text-xs whitespace-nowrap text-ink-3" data-testid="live-map-count">
+              <span className={columns.producers === null ? "sr-only" : ""}>{plural(keys.length, "partition")}</span>
             </p>
             {columns.producers !== null && (
-              <p className="px-1.5 py-2 text-xs text-ink-3">
+              <p className="self-end px-1.5 py-3 text-xs text-ink-3">
                 <WriteRateHeader />
               </p>
             )}
@@ -115,7 +121,7 @@ export default function LiveMap() {
               keys={keys}
               useRow={usePartitionRow}
               rowTestId={(key) => `lane-${key}`}
-              onActivate={open}
+              onActivate={(key) => open({ topic: topicOfKey(key), key })}
               height={`${size.height}px`}
             />
           ) : keys.length === 0 ? (
@@ -124,6 +130,7 @@ export default function LiveMap() {
             </p>
           ) : (
             <MapCanvas
+              key={sorts}
               scene={scene}
               heightPx={size.height}
               label={`Live replica positions of ${plural(keys.length, "partition")}; the table view has the same data as text`}
@@ -131,7 +138,22 @@ export default function LiveMap() {
             />
           )}
         </div>
-        <Legend more={reading.length - groups.length} />
+        {outOfOrder > 0 && lines.length * ROW_HEIGHT_PX > size.height && (
+          <div className="relative">
+            <Button
+              icon={<ArrowUpToLine aria-hidden size={14} />}
+              className="absolute bottom-3 left-1/2 -translate-x-1/2 shadow-[var(--shadow-lg)]"
+              onClick={() => {
+                sortAgain();
+                setSorts(sorts + 1);
+              }}
+              data-testid="live-map-sort"
+            >
+              Move up {plural(outOfOrder, "topic")} with a problem or traffic
+            </Button>
+          </div>
+        )}
+        <MapKey omittedGroups={reading.length - groups.length} />
       </Panel>
       {!isHistorical && <QueueLinks topics={topics} />}
       {request !== null && <ProcessDialog request={request} onClose={() => setRequest(null)} />}
@@ -149,13 +171,16 @@ const tableColumns: readonly Column<PartitionRow>[] = [
   ...partitionTableColumns.filter(({ id }) => id !== "p"),
 ];
 
-function Legend({ more }: { more: number }) {
+/** Answers whether any replica on the map is falling behind. */
+function Headline({ keys, offline }: { keys: readonly string[]; offline: ReadonlySet<number> }) {
+  const counts = useReplicaCounts(keys, offline);
+  if (counts.total === 0) return <div className="h-7" />;
+  const { tone, text } = describeReplicas(counts);
+  const Icon = toneIcons[tone];
   return (
-    <p className="border-t border-line px-4 py-2 text-xs text-ink-3">
-      Bars show each replica&rsquo;s log end offset, on one scale per topic that may not start at 0. Solid: on disk.
-      Light: not yet on disk. Vertical line: high watermark. Crown: leader. Check mark: in the ISR. Ring: out of sync.
-      Cross: offline. A group&rsquo;s bars show its lag in offsets, relative to its largest.
-      {more > 0 && ` ${plural(more, "more group")} not shown.`}
-    </p>
+    <h2 className="flex gap-2 text-xl leading-7 font-semibold tracking-tight num" data-testid="live-map-headline">
+      <Icon aria-hidden size={20} className={`mt-1 shrink-0 ${toneText[tone]}`} />
+      {text}
+    </h2>
   );
 }

@@ -1,39 +1,37 @@
-import { partitionColumns } from "@vitrine/api";
+import { partitionColumns, topicColumns } from "@vitrine/api";
 import type { Row } from "@vitrine/api";
-import { formatInteger, formatRate } from "../../format/numbers.ts";
+import { formatCompact, formatInteger, formatRate } from "../../format/numbers.ts";
 import { shortName } from "../../format/short-name.ts";
 import type { OffsetWindow } from "../../replicas/offset-window.ts";
 import { liveStore } from "../../live/store.ts";
 import { drawRows, nameLengthMax } from "./draw-rows.ts";
-import type { DrawnRow } from "./draw-rows.ts";
+import type { DrawnHeading, DrawnRow } from "./draw-rows.ts";
 import { groupMark } from "./group-marks.ts";
 import { RowTween } from "./row-tween.ts";
 import { mapRowOf } from "./row-positions.ts";
 import type { MapRow } from "./row-positions.ts";
 import { readMapColours } from "./map-colours.ts";
-import { visibleRows } from "./map-columns.ts";
+import { ROW_HEIGHT_PX, visibleRows } from "./map-columns.ts";
 import type { MapColumns } from "./map-columns.ts";
 import { emptyWindow, topicWindows } from "./topic-windows.ts";
-import { MAP_VIEW, topicOfKey } from "./use-map.ts";
+import { type MapLine, partitionOfKey, placeHeadings, topicNote, topicOfKey } from "./map-lines.ts";
+import { MAP_VIEW } from "./use-map.ts";
 
 /** The input of the drawing. React replaces it when any field changes. */
 export interface MapScene {
-  readonly keys: readonly string[];
+  readonly lines: readonly MapLine[];
   readonly topics: readonly string[];
   readonly brokers: readonly number[];
   readonly groups: readonly string[];
   readonly offline: ReadonlySet<number>;
   readonly columns: MapColumns;
-  readonly rowHeight: number;
 }
 
 interface CachedRow {
   readonly row: Row;
   readonly mapRow: MapRow;
   readonly tween: RowTween;
-  readonly texts: Pick<DrawnRow, "topic" | "partition" | "endTexts" | "rateText" | "isWritten">;
-  /** `topic/partition`, the row key in group views. */
-  readonly groupKey: string;
+  readonly texts: Pick<DrawnRow, "partition" | "replicas" | "rateText" | "isWritten">;
   readonly offline: ReadonlySet<number>;
 }
 
@@ -52,6 +50,8 @@ export class MapAnimation {
   readonly #stops: (() => void)[] = [];
   /** Only the visible rows. */
   #rows = new Map<string, CachedRow>();
+  /** Shortened topic names, which are costly to compute. */
+  readonly #names = new Map<string, string>();
   #scene: MapScene | null = null;
   #windows: ReadonlyMap<string, OffsetWindow> = new Map();
   /** Version of the view that the windows were computed from. */
@@ -78,13 +78,8 @@ export class MapAnimation {
   }
 
   show(scene: MapScene): void {
-    // The columns may now belong to other brokers, and the names may be shortened differently.
-    if (
-      this.#scene?.brokers !== scene.brokers ||
-      this.#scene.topics !== scene.topics ||
-      this.#scene.columns !== scene.columns
-    )
-      this.#rows.clear();
+    if (this.#scene?.brokers !== scene.brokers) this.#rows.clear();
+    if (this.#scene?.topics !== scene.topics || this.#scene.columns !== scene.columns) this.#names.clear();
     this.#scene = scene;
     this.#windowsVersion = -1;
     this.#schedule();
@@ -108,38 +103,46 @@ export class MapAnimation {
     if (scene === null || context === null) return;
     const { scrollTop, clientHeight: height } = this.#scroller;
     this.#resize(context, scene.columns.width, height);
-    const { rowHeight } = scene;
-    const { first, end } = visibleRows({ scrollTop, height, rowHeight, rows: scene.keys.length });
+    const { first, end } = visibleRows({ scrollTop, height, rows: scene.lines.length });
+    const lines = scene.lines.slice(first, end);
+    const top = first * ROW_HEIGHT_PX - scrollTop;
     const isStill = this.#reduced.matches || liveStore.getState().paused;
-    const rows = this.#rowsOf(scene, scene.keys.slice(first, end), { nowMs, isStill });
+    this.#updateRows(scene, lines, { nowMs, isStill });
     drawRows(context, {
       columns: scene.columns,
-      rowHeight,
-      top: first * rowHeight - scrollTop,
-      rows: rows.map(({ texts, tween, mapRow: { states }, groupKey }) => ({
-        ...texts,
-        positions: tween.at(nowMs),
-        states,
-        groups: scene.groups.map((group) => groupMark(liveStore.getState().views.get(`group:${group}`), groupKey)),
-      })),
+      rows: lines.flatMap(({ key }, at) => {
+        const row = key === null ? undefined : this.#rows.get(key);
+        if (key === null || row === undefined) return [];
+        const groups = scene.groups.map((group) => groupMark(liveStore.getState().views.get(`group:${group}`), key));
+        return { ...row.texts, top: top + at * ROW_HEIGHT_PX, positions: row.tween.at(nowMs), groups };
+      }),
+      headings: placeHeadings(lines, top).map((heading) => this.#headingOf(scene, heading)),
       colours: this.#colours,
       phase: isStill ? null : (nowMs % dotsEveryMs) / dotsEveryMs,
     });
+    const rows = [...this.#rows.values()];
     if (!isStill && rows.some(({ tween, texts }) => texts.isWritten || tween.isMoving(nowMs))) this.#schedule();
   }
 
-  #rowsOf(
+  #headingOf({ topics, columns }: MapScene, { topic, top }: { topic: string; top: number }): DrawnHeading {
+    const name = this.#names.get(topic) ?? shortName(topic, topics, nameLengthMax(columns));
+    this.#names.set(topic, name);
+    const row = liveStore.getState().views.get("topics")?.rows.get(topic)?.row;
+    return { top, name, ...(row === undefined ? { note: "", tone: "quiet" } : topicNote(topicColumns.fields(row))) };
+  }
+
+  #updateRows(
     scene: MapScene,
-    keys: readonly string[],
+    lines: readonly MapLine[],
     { nowMs, isStill }: { readonly nowMs: number; readonly isStill: boolean },
-  ): CachedRow[] {
+  ): void {
     const view = liveStore.getState().views.get(MAP_VIEW);
     if (view !== undefined && view.version !== this.#windowsVersion) {
       this.#windows = topicWindows(view.rows, topicOfKey);
       this.#windowsVersion = view.version;
     }
     const cached = new Map<string, CachedRow>();
-    for (const key of keys) {
+    for (const key of lines.flatMap((line) => line.key ?? [])) {
       const row = view?.rows.get(key)?.row;
       if (row === undefined) continue;
       const window = this.#windows.get(topicOfKey(key)) ?? emptyWindow;
@@ -151,7 +154,6 @@ export class MapAnimation {
       cached.set(key, isSame ? before : nextRow(scene, { key, row, window, before, nowMs, isStill }));
     }
     this.#rows = cached;
-    return [...cached.values()];
   }
 
   /** Matches the canvas to the device's pixel ratio and the theme, and clears it. */
@@ -171,7 +173,7 @@ export class MapAnimation {
 }
 
 function nextRow(
-  { brokers, offline, topics, columns }: MapScene,
+  { brokers, offline }: MapScene,
   {
     key,
     row,
@@ -193,13 +195,19 @@ function nextRow(
   if (isStill) tween.jumpTo(mapRow.positions);
   else if (before !== undefined) tween.moveTo(mapRow.positions, nowMs);
   const rate = partitionColumns.get(row, "in_msgs");
-  const slash = key.lastIndexOf("/");
   const texts = {
-    topic: before?.texts.topic ?? shortName(topicOfKey(key), topics, nameLengthMax(columns)),
-    partition: key.slice(slash + 1),
-    endTexts: mapRow.positions.ends.map((end) => formatInteger(end < 0 ? null : end)),
+    partition: partitionOfKey(key),
+    replicas: mapRow.states.map((state, column) => {
+      if (state === null) return null;
+      const [end, behind] = [mapRow.positions.ends[column] ?? -1, mapRow.lags[column] ?? 0];
+      return {
+        state,
+        endText: end < 0 && state === "offline" ? "offline" : formatInteger(end < 0 ? null : end),
+        behindText: behind > 0 ? `${formatCompact(behind)} behind` : "",
+      };
+    }),
     rateText: formatRate(rate),
     isWritten: rate > 0,
   };
-  return { row, mapRow, tween, texts, groupKey: key, offline };
+  return { row, mapRow, tween, texts, offline };
 }

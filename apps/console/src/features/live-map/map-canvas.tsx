@@ -1,8 +1,12 @@
 import { useEffect, useLayoutEffect, useRef, useState } from "react";
 import { MapAnimation } from "./map-animation.ts";
 import type { MapScene } from "./map-animation.ts";
+import { ROW_HEIGHT_PX } from "./map-columns.ts";
+import type { MapLine } from "./map-lines.ts";
 
-/** A scrollable canvas of partition rows. A click opens the partition. */
+const BOTTOM_MARGIN_PX = 8;
+
+/** A scrollable canvas of topics and their partitions. A click opens the topic or the partition. */
 export function MapCanvas({
   scene,
   label,
@@ -12,7 +16,7 @@ export function MapCanvas({
   scene: MapScene;
   label: string;
   heightPx: number;
-  onOpen: (key: string) => void;
+  onOpen: (line: MapLine) => void;
 }) {
   const canvasRef = useRef<HTMLCanvasElement>(null);
   const scrollRef = useRef<HTMLDivElement>(null);
@@ -24,11 +28,13 @@ export function MapCanvas({
     return () => created.stop();
   }, []);
   useEffect(() => animation?.show(scene), [animation, scene]);
-  const totalPx = scene.keys.length * scene.rowHeight;
+  const totalPx = scene.lines.length * ROW_HEIGHT_PX + BOTTOM_MARGIN_PX;
   const shownPx = Math.min(totalPx, heightPx);
-  const keyAt = (event: React.MouseEvent) => {
-    const y = event.clientY - event.currentTarget.getBoundingClientRect().top + (scrollRef.current?.scrollTop ?? 0);
-    return scene.keys[Math.floor(y / scene.rowHeight)];
+  const lineAt = (event: React.MouseEvent): MapLine | undefined => {
+    const y = event.clientY - event.currentTarget.getBoundingClientRect().top;
+    const line = scene.lines[Math.floor((y + (scrollRef.current?.scrollTop ?? 0)) / ROW_HEIGHT_PX)];
+    // The uppermost row is always covered by its topic's heading.
+    return line && y < ROW_HEIGHT_PX ? { topic: line.topic, key: null } : line;
   };
   return (
     <div
@@ -47,8 +53,8 @@ export function MapCanvas({
           className="sticky top-0 block cursor-pointer"
           style={{ width: scene.columns.width, height: shownPx }}
           onClick={(event) => {
-            const key = keyAt(event);
-            if (key !== undefined) onOpen(key);
+            const line = lineAt(event);
+            if (line !== undefined) onOpen(line);
           }}
         />
       </div>

@@ -6,6 +6,7 @@ export interface Span {
 
 export interface MapColumns {
   readonly width: number;
+  /** The partition number. */
   readonly name: Span;
   /** Null if the map is too narrow. */
   readonly producers: Span | null;
@@ -14,22 +15,19 @@ export interface MapColumns {
   readonly groups: readonly Span[];
 }
 
+export const ROW_HEIGHT_PX = 24;
+
 const narrowPx = 560;
 const producersPx = 88;
 const groupPx = 118;
 const groupsShare = 0.3; // the maximum share of the width
 const minBrokerPx = 44;
-const fullBrokerPx = 160; // has room for offsets
-const maxNamePx = 300;
 
-/** Lays out names and producers on the left and groups on the right. The brokers share the remaining width. */
+/** Lays out partition numbers and producers on the left and groups on the right. The brokers share the remaining width. */
 export function mapColumns({ width, brokers, groups }: { width: number; brokers: number; groups: number }): MapColumns {
   const isNarrow = width < narrowPx;
-  const narrowNamePx = Math.min(102, Math.max(84, width - brokers * 60));
   const shownGroups = isNarrow ? 0 : Math.min(groups, Math.floor((width * groupsShare) / groupPx));
-  const sparePx = width - producersPx - shownGroups * groupPx - brokers * fullBrokerPx;
-  const wideNamePx = Math.min(maxNamePx, Math.max(sparePx, Math.round(width * 0.16)));
-  const namePx = isNarrow ? narrowNamePx : wideNamePx;
+  const namePx = isNarrow ? 42 : 96;
   const sidesPx = namePx + (isNarrow ? 0 : producersPx) + shownGroups * groupPx;
   const brokerPx = brokers === 0 ? 0 : Math.max(minBrokerPx, Math.floor((width - sidesPx) / brokers));
   let x = 0;
@@ -47,26 +45,16 @@ export function mapColumns({ width, brokers, groups }: { width: number; brokers:
   };
 }
 
-/** Row heights: comfortable, compact, and the smallest legible. */
-const rowHeights = [26, 18, 13] as const;
-
-/** The largest height at which all rows fit, or else the smallest. */
-export function rowHeight(rows: number, roomPx: number): number {
-  return rowHeights.find((height) => height * rows <= roomPx) ?? rowHeights[2];
-}
-
 /** The range of visible rows, `[first, end)`. */
 export function visibleRows({
   scrollTop,
   height,
-  rowHeight: each,
   rows,
 }: {
   readonly scrollTop: number;
   readonly height: number;
-  readonly rowHeight: number;
   readonly rows: number;
 }): { readonly first: number; readonly end: number } {
-  const first = Math.min(rows, Math.max(0, Math.floor(scrollTop / each)));
-  return { first, end: Math.min(rows, Math.ceil((scrollTop + height) / each)) };
+  const first = Math.min(rows, Math.max(0, Math.floor(scrollTop / ROW_HEIGHT_PX)));
+  return { first, end: Math.min(rows, Math.ceil((scrollTop + height) / ROW_HEIGHT_PX)) };
 }

@@ -24,6 +24,11 @@ export interface MapRow {
   readonly positions: RowPositions;
   /** By column; null: no replica there. */
   readonly states: readonly (ReplicaState | null)[];
+  /**
+   * By column, the lag of a replica that is offline or out of sync; otherwise 0. The positions of ISR members differ
+   * all the time, because they are reported at different moments.
+   */
+  readonly lags: readonly number[];
 }
 
 /** Reads a row of `topic:*` or `topic:NAME` into the columns of these brokers, on the scale of its topic. */
@@ -36,14 +41,16 @@ export function mapRowOf(
   const ends = brokers.map(() => -1);
   const durable = brokers.map(() => -1);
   const states = brokers.map((): ReplicaState | null => null);
+  const lags = brokers.map(() => 0);
   for (const replica of replicasOf(row)) {
     const column = brokers.indexOf(replica.node);
     if (column < 0) continue;
     ends[column] = replica.logEnd ?? -1;
     durable[column] = Math.min(replica.durableEnd ?? -1, replica.logEnd ?? -1);
     states[column] = replicaState({ ...replica, offline: offline.has(replica.node) });
+    if (states[column] === "offline" || states[column] === "catching-up") lags[column] = replica.lag ?? 0;
   }
   const highWatermark = partitionColumns.get(row, "hw");
   const leader = states.indexOf("leader");
-  return { positions: { ends, durable, highWatermark, leader, ...window }, states };
+  return { positions: { ends, durable, highWatermark, leader, ...window }, states, lags };
 }
