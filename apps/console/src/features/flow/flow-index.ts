@@ -37,3 +37,19 @@ export function around(flow: FlowIndex, matches: ReadonlySet<FlowNode>): FlowInd
   const nodes = [...flow.nodes.values()].filter((node) => before.has(node) || after.has(node));
   return indexFlow({ nodes, edges: [...flow.edges] });
 }
+
+/**
+ * The ids of the topics that are written or read, and of the nodes with a problem, in addition to `before` (GV7).
+ * A busy client is left out, because everything around it would include its idle topics.
+ */
+export function activeIds({ nodes, edges }: FlowIndex, before: ReadonlySet<string> = new Set()): ReadonlySet<string> {
+  const moving = new Set(edges.flatMap(({ from, to, rate }) => ((rate ?? 0) > 0 ? [from, to] : [])));
+  const isActive = ({ id, kind, status, rate = 0 }: FlowNode) =>
+    before.has(id) || status !== "ok" || (kind === "topic" && (rate > 0 || moving.has(id)));
+  const ids = [...nodes.values()].filter(isActive).map(({ id }) => id);
+  return ids.length === before.size && ids.every((id) => before.has(id)) ? before : new Set(ids);
+}
+
+export function withoutIdle(flow: FlowIndex, active: ReadonlySet<string>): FlowIndex {
+  return around(flow, new Set([...flow.nodes.values()].filter(({ id }) => active.has(id))));
+}

@@ -1,7 +1,7 @@
 import type { FlowGraph, FlowNode } from "@vitrine/api";
 import { Link } from "@tanstack/react-router";
 import { Waypoints, X } from "lucide-react";
-import { useCallback, useDeferredValue, useLayoutEffect, useMemo } from "react";
+import { useCallback, useDeferredValue, useLayoutEffect, useMemo, useState } from "react";
 import { useIsRestricted } from "../../access/use-access.ts";
 import { formatInteger, plural, shownOf } from "../../format/numbers.ts";
 import { Page } from "../../shell/page.tsx";
@@ -14,7 +14,7 @@ import { PolledContent } from "../../ui/polled-content.tsx";
 import { useViewState } from "../../url/use-search.ts";
 import { TableSwitch } from "../../ui/table-switch.tsx";
 import { FlowCanvas } from "./flow-canvas.tsx";
-import { around, indexFlow } from "./flow-index.ts";
+import { activeIds, around, indexFlow, withoutIdle } from "./flow-index.ts";
 import { nameOf } from "./flow-labels.tsx";
 import { FlowTable } from "./flow-table.tsx";
 import { NodeDrawer } from "./node-drawer.tsx";
@@ -32,20 +32,29 @@ export function FlowPage() {
   const { focus, q = "" } = search;
   const internal = search["internal"] === "1";
   const onlyProblems = search["problems"] === "1";
+  const hidesIdle = search["active"] === "1";
   const asTable = search["as"] === "table";
   const polled = useFlow({ focus, internal });
   const graph = polled.last?.data;
   const text = useDeferredValue(q.trim().toLowerCase());
   const isFiltered = text !== "" || onlyProblems;
   const all = useMemo(() => indexFlow(graph ?? { nodes: [], edges: [] }), [graph]);
+  const [wasActive, setWasActive] = useState<ReadonlySet<string>>(new Set());
+  const active = useMemo(() => activeIds(all, wasActive), [all, wasActive]);
+  if (active !== wasActive) setWasActive(active);
   const { shown, marked } = useMemo(() => {
     const nodes = graph?.nodes ?? [];
-    if (!isFiltered) return { shown: all, marked: new Set(nodes.filter(({ id }) => id === graph?.focus)) };
+    // A search also finds idle resources.
+    if (!isFiltered)
+      return {
+        shown: hidesIdle ? withoutIdle(all, active) : all,
+        marked: new Set(nodes.filter(({ id }) => id === graph?.focus)),
+      };
     const matches = new Set(
       nodes.filter((node) => nameOf(node).toLowerCase().includes(text) && (!onlyProblems || hasProblem(node))),
     );
     return { shown: around(all, matches), marked: text === "" ? new Set<FlowNode>() : matches };
-  }, [graph, all, isFiltered, text, onlyProblems]);
+  }, [graph, all, isFiltered, text, onlyProblems, hidesIdle, active]);
   const isLoaded = graph !== undefined;
   // It runs only when the graph arrives, so that a later problem does not change what the user is reading.
   useLayoutEffect(() => {
@@ -54,7 +63,7 @@ export function FlowPage() {
       widthPx: innerWidth - FRAME_PX.width,
       heightPx: innerHeight - FRAME_PX.height,
     });
-    if ("problems" in opening) change(opening);
+    if (Object.keys(opening).length > 0) change(opening);
   }, [isLoaded]);
   const select = useCallback((node: string) => change({ node }, { push: true }), [change]);
   const selected = all.nodes.get(search["node"] ?? "");
@@ -71,9 +80,10 @@ export function FlowPage() {
       }
       actions={<TableSwitch testId="flow-as-table" />}
     >
-      <FilterBar clears={["q", "problems"]}>
+      <FilterBar clears={["q", "problems", "active"]}>
         <FilterSearch label="Name contains" param="q" testId="flow-search" />
         <FilterSwitch label="Only problems" param="problems" testId="flow-problems" />
+        <FilterSwitch label="Hide idle" param="active" testId="flow-active" />
         <FilterSwitch label="Show internal topics" param="internal" testId="flow-internal" />
         {focus !== undefined && (
           <Button
@@ -94,7 +104,7 @@ export function FlowPage() {
               {shown.nodes.size === 0 ? (
                 <NoResources isFiltered={all.nodes.size > 0} isFocused={focus !== undefined} />
               ) : asTable ? (
-                <FlowTable flow={shown} onSelect={select} />
+                <FlowTable flow={shown} active={active} onSelect={select} />
               ) : (
                 <FlowCanvas flow={shown} marked={marked} onSelect={select} />
               )}
@@ -106,7 +116,9 @@ export function FlowPage() {
         <NodeDrawer
           flow={all}
           node={selected}
-          onFocus={() => change({ q: undefined, problems: undefined, focus: selected.id, node: undefined })}
+          onFocus={() =>
+            change({ q: undefined, problems: undefined, active: undefined, focus: selected.id, node: undefined })
+          }
           onClose={() => change({ node: undefined })}
         />
       )}

@@ -66,8 +66,18 @@ const sortable: readonly SortableColumn<Row>[] = [
 
 const keyOf = ({ from, to }: Row) => `${from.id}>${to?.id ?? ""}`;
 
-export function FlowTable({ flow, onSelect }: { flow: FlowIndex; onSelect: (id: string) => void }) {
-  const all = useMemo(() => rowsOf(flow), [flow]);
+interface FlowTableProps {
+  flow: FlowIndex;
+  /** Among rows that sort equally, those of these nodes come first. */
+  active: ReadonlySet<string>;
+  onSelect: (id: string) => void;
+}
+
+export function FlowTable({ flow, active, onSelect }: FlowTableProps) {
+  const all = useMemo(() => {
+    const isActive = ({ from, to = from }: Row) => Number(active.has(from.id) || active.has(to.id));
+    return rowsOf(flow).toSorted((a, b) => isActive(b) - isActive(a));
+  }, [flow, active]);
   const { keys, sort } = useSortedRows(all, sortable, keyOf, { id: "problem", desc: true });
   const rows = useMemo(() => {
     const byKey = new Map(all.map((row) => [keyOf(row), row]));

@@ -1,6 +1,6 @@
 import type { FlowEdge, FlowNode } from "@vitrine/api";
 import { expect, test } from "vitest";
-import { around, type FlowIndex, indexFlow } from "./flow-index.ts";
+import { activeIds, around, type FlowIndex, indexFlow, withoutIdle } from "./flow-index.ts";
 import { layOutFlow, pathWithin, shapeOf } from "./flow-layout.ts";
 import { NODE_HEIGHT_PX, NODE_WIDTH_PX } from "./pipeline-layout.ts";
 import { openingSearch } from "./use-viewport.ts";
@@ -91,4 +91,35 @@ test.each([
   );
   const flow = indexFlow({ nodes: [...all.nodes.values(), ...broken.nodes.values()], edges: [...all.edges] });
   expect(openingSearch(flow, { widthPx: 1_200, heightPx: 600 })).toEqual(search);
+});
+
+/** One producer writes to 300 topics, and each has a group. */
+function manyTopics(busy: readonly string[], broken: readonly string[] = []): FlowIndex {
+  const { nodes, edges } = flowOf(times(300, (n) => `producer t${n} g${n}`));
+  return indexFlow({
+    nodes: [...nodes.values()].map((node) => ({
+      ...node,
+      kind: node.id.startsWith("t") ? "topic" : node.id === "producer" ? "producer" : "group",
+      status: broken.includes(node.id) ? "warning" : "ok",
+    })),
+    edges: edges.map((edge) => ({ ...edge, rate: busy.includes(edge.to) ? 5 : 0 })),
+  });
+}
+
+test.each([
+  ["no traffic", {}, [], []],
+  ["a few busy ones", { active: "1" }, ["t298", "t299"], []],
+  ["traffic and a problem", { active: "1" }, ["t298", "t299"], ["g7"]],
+  ["too much traffic to draw beside a problem", { problems: "1" }, times(100, (n) => `t${n}`), ["g7"]],
+  ["traffic everywhere", {}, times(300, (n) => `t${n}`), []],
+])("GV7: 300 topics with %s open with %j", (_name, search, busy, broken) => {
+  expect(openingSearch(manyTopics(busy, broken), { widthPx: 1_200, heightPx: 600 })).toEqual(search);
+});
+
+test("GV7: the idle topics of a busy producer are hidden, and a topic that pauses stays", () => {
+  const opened = activeIds(manyTopics(["t299"], ["g7"]));
+  expect(activeIds(manyTopics([]), opened)).toBe(opened);
+  const later = manyTopics(["g298"]);
+  const shown = withoutIdle(later, activeIds(later, opened));
+  expect([...shown.nodes.keys()]).toEqual(["g298", "g299", "g7", "producer", "t298", "t299", "t7"]);
 });

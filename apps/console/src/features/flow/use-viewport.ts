@@ -3,11 +3,13 @@ import { type PointerEvent, useLayoutEffect, useRef, useState } from "react";
 import { flushSync } from "react-dom";
 import { useWidth } from "../../ui/use-width.ts";
 import type { Search } from "../../url/search.ts";
-import { around, type FlowIndex } from "./flow-index.ts";
+import { activeIds, around, type FlowIndex, withoutIdle } from "./flow-index.ts";
 import { type Box, layOutFlow, shapeOf } from "./flow-layout.ts";
 import type { Point } from "./pipeline-layout.ts";
 
 const SCALE = { min: 0.3, legible: 0.58, readable: 0.72, max: 1.5 } as const;
+/** Fewer idle resources do not bury the others. */
+const IDLE_HIDDEN_MIN = 20;
 /** The drawn part moves in steps of this size, so that most scroll events render nothing. */
 const TILE_PX = 400;
 
@@ -28,11 +30,16 @@ function fit(canvas: Size, viewport: Size): number {
   return Math.min(1, (viewport.widthPx - 1) / canvas.widthPx, (viewport.heightPx - 1) / canvas.heightPx);
 }
 
-/** The query parameters with which all problems are on the screen (GV6). */
+/** The query parameters with which all problems, and then the traffic, are on the screen (GV6, GV7). */
 export function openingSearch(flow: FlowIndex, viewport: Size): Search {
   const problems = new Set([...flow.nodes.values()].filter(({ status }) => status !== "ok"));
   const scaleOf = (part: FlowIndex) => fit(layOutFlow(shapeOf(part)), viewport);
-  if (problems.size === 0 || scaleOf(flow) >= SCALE.readable) return {};
+  const active = withoutIdle(flow, activeIds(flow));
+  const hidesIdle = active.nodes.size > 0 && flow.nodes.size - active.nodes.size >= IDLE_HIDDEN_MIN;
+  if ((problems.size === 0 && !hidesIdle) || scaleOf(flow) >= SCALE.readable) return {};
+  if (problems.size === 0) return { active: "1" };
+  const hasOtherTraffic = active.nodes.size > around(flow, problems).nodes.size;
+  if (hidesIdle && hasOtherTraffic && scaleOf(active) >= SCALE.legible) return { active: "1" };
   return scaleOf(around(flow, problems)) >= SCALE.legible ? { problems: "1" } : { problems: "1", as: "table" };
 }
 
