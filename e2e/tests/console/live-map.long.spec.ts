@@ -23,6 +23,7 @@ test("the live map shows leader changes after a kill, with their count, duration
 
   await ui.runProcessAction(`broker-${victim}`, "kill");
   await expect(page.getByTestId(`map-broker-${victim}-leads`)).toHaveText("0");
+  await expect(page.getByTestId("live-map-headline")).toHaveText("12 of 36 replicas are offline");
   const summary = new RegExp(`: ${moved} leaders? moved( in about [\\d.]+ m?s)?\\.No loss was detected`);
   await expect(page.getByTestId("live-map-departure")).toHaveText(summary);
   const after = await leaders();
@@ -36,6 +37,29 @@ test("the live map shows leader changes after a kill, with their count, duration
   await expect(page.getByTestId("partition-mapped-0-leader")).toHaveText(String(after[0]));
   await ui.runProcessAction(`broker-${victim}`, "restart");
   await untilIsr(cluster, "mapped", 3);
+});
+
+test("the map opens on a written topic, and moves up another one only when the user asks", async ({ ui }) => {
+  const { page, cluster } = ui;
+  await createTopic(cluster, "ranked-idle", { partitions: 40 });
+  for (const topic of ["ranked-later", "ranked-written"]) await createTopic(cluster, topic, { partitions: 1 });
+  const firstRows = async () =>
+    (await page.locator("[data-row]").evaluateAll((rows) => rows.map((row) => row.getAttribute("data-row")))).slice(
+      0,
+      2,
+    );
+  await ui.open("?view=map&q=ranked&as=table");
+  await expect.poll(firstRows).toEqual(["ranked-idle/0", "ranked-idle/1"]);
+  await produce(cluster, "ranked-written", "first");
+  await expect(page.getByTestId("live-map-sort")).toContainText("Move up 1 topic");
+
+  await page.reload();
+  await expect.poll(firstRows).toEqual(["ranked-written/0", "ranked-idle/0"]);
+  await produce(cluster, "ranked-later", "second");
+  await expect(page.getByTestId("live-map-sort")).toContainText("Move up 1 topic");
+  expect(await firstRows()).toEqual(["ranked-written/0", "ranked-idle/0"]);
+  await page.getByTestId("live-map-sort").click();
+  await expect.poll(async () => new Set(await firstRows())).toEqual(new Set(["ranked-later/0", "ranked-written/0"]));
 });
 
 test("the map's former addresses keep their parameters, and a filtered map shows its topics' groups", async ({

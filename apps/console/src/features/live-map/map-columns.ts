@@ -27,7 +27,7 @@ const minBrokerPx = 44;
 export function mapColumns({ width, brokers, groups }: { width: number; brokers: number; groups: number }): MapColumns {
   const isNarrow = width < narrowPx;
   const shownGroups = isNarrow ? 0 : Math.min(groups, Math.floor((width * groupsShare) / groupPx));
-  const namePx = isNarrow ? 42 : 96;
+  const namePx = isNarrow ? 42 : 106;
   const sidesPx = namePx + (isNarrow ? 0 : producersPx) + shownGroups * groupPx;
   const brokerPx = brokers === 0 ? 0 : Math.max(minBrokerPx, Math.floor((width - sidesPx) / brokers));
   let x = 0;
