@@ -28,7 +28,7 @@ groups:
   - name: vitrine-backlogs
     rules:
       - alert: ConsumerLagging
-        expr: max by (group, topic) (vitrine_consumer_lag_seconds{job="vitrine",group!~".+[.]redrive"}) > 300
+        expr: max by (group, topic) (vitrine_consumer_behind_seconds{job="vitrine",group!~".+[.]redrive"}) > 300
         for: 5m
         labels: { severity: warning }
         annotations:

@@ -33,6 +33,7 @@ const billing: GroupFields = {
   worst_lag: 4,
   worst: "orders/1",
   lag_s: 1.5,
+  behind_s: 1.5,
   commit_ts: 900,
   level: "ok",
   verdict: "caught_up",

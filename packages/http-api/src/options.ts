@@ -7,7 +7,14 @@ import type { RecordLimit } from "@vitrine/http-server";
 import type { PipelineSource } from "@vitrine/monitoring";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { OpenMetricsContentType, Registry } from "prom-client";
-import type { FaultRules, Lab, OwnReplicaSource, ProcessControl, StartOffsetOf } from "@vitrine/operations";
+import type {
+  FaultRules,
+  Lab,
+  OwnReplicaSource,
+  ProcessControl,
+  LiveLagFacts,
+  StartOffsetOf,
+} from "@vitrine/operations";
 import type { BrokerReading } from "./metrics/broker-reading.ts";
 import type { SharedLimit } from "./access/shared-limit.ts";
 import type { ServedClusters } from "./clusters/dispatch.ts";
@@ -83,6 +90,7 @@ export interface HttpContext {
   readonly damageOf: (topic: string) => ReplicaDamage[];
   readonly lastWriteOf: (topic: string) => number | null;
   readonly startOffsetOf?: StartOffsetOf | undefined;
+  readonly longestWaitS?: LiveLagFacts["longestWaitS"];
   readonly registry: Registry<OpenMetricsContentType>;
   readonly version: string;
   /** A reverse proxy's path prefix, such as `/kafka`, or "". */
@@ -165,6 +173,8 @@ export interface HttpApiOptions {
   readonly lastWriteOf?: (topic: string) => number | null;
   /** Without it, the lag of a partition without a commit counts from the log start. */
   readonly startOffsetOf?: StartOffsetOf;
+  /** Without it, a time lag is the age of a timestamp. */
+  readonly longestWaitS?: LiveLagFacts["longestWaitS"];
   /** The console's built files. Without them, `/` always serves the JSON index. */
   readonly consoleDir?: string;
   /** The built client for pages, served at /client.js. The files stores.js and queues.js beside it are served too. */

@@ -80,6 +80,7 @@ export async function httpApi(
     closing: closing.signal,
     damageOf: options.damageOf ?? (() => []),
     startOffsetOf: options.startOffsetOf,
+    longestWaitS: options.longestWaitS,
     lastWriteOf: options.lastWriteOf ?? (() => null),
     compactionOf: options.compactionOf ?? (() => null),
     registry: options.metrics ?? openMetrics(),

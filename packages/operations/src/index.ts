@@ -11,7 +11,7 @@ export { CommittedTimes, type TimeQuery } from "./groups/committed-times.ts";
 export { asOffsets, groupDetail, groupSummaries, revokingOf } from "./groups/group-details.ts";
 export { RecordTexts } from "./search/record-texts.ts";
 export { GroupWait } from "./groups/group-wait.ts";
-export { endsOf, groupLag, secondsSince, type StartOffsetOf } from "./groups/group-lag.ts";
+export { endsOf, groupLag, secondsSince, type LiveLagFacts, type StartOffsetOf } from "./groups/group-lag.ts";
 export { surveyGroups, type SurveyOptions } from "./groups/group-survey.ts";
 export { LAG_SURVEY_LIMITS, surveyLag } from "./groups/lag-survey.ts";
 export {

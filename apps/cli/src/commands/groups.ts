@@ -27,7 +27,7 @@ export async function describeGroup(api: ClusterApi, name: string, options: Comm
     row.committed,
     row.end,
     row.lag,
-    row.lag_seconds === null ? null : `${Math.round(row.lag_seconds)}s`,
+    row.lag_seconds === null ? null : `${Math.round(row.behind_seconds ?? row.lag_seconds)}s`,
     row.member_id,
   ]);
   const members = group.members.map((row) => [

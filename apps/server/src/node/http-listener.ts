@@ -110,6 +110,7 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
     live: liveEndpoints(live),
     schemas,
     compactionOf: (topic) => live.compactionOf(topic),
+    longestWaitS: (topic, partition, offset) => live.appendTimes.longestWaitS(topic, partition, offset, Date.now()),
     startOffsetOf: (group, at) => live.fetches.of(group, at)?.start ?? null,
     lastWriteOf: (topic) => live.lastWriteOf(topic),
     damageOf: (topic) => live.damageOf(topic),

@@ -83,6 +83,7 @@ export const PartitionLag = Type.Object({
       description: "age of the oldest unconsumed record; 0: no lag; null: the record cannot be read",
     }),
   ),
+  behind_seconds: Type.Optional(Nullable(Type.Number({ description: "its time in the log, if that is less" }))),
   lost: Nullable(Type.Integer({ description: "offsets after the committed one that were deleted; null: unknown" })),
   member_id: Nullable(Type.String()),
   client_id: Nullable(Type.String()),

@@ -46,6 +46,8 @@ export interface GroupFields {
   readonly worst: string | null;
   /** The age in seconds of the oldest unconsumed record in any partition, or 0 without lag. */
   readonly lag_s: number | null;
+  /** The largest `behind_s` of its partitions. */
+  readonly behind_s: number | null;
   /** Time of the newest commit. */
   readonly commit_ts: number | null;
   readonly level: HealthLevel;
@@ -81,6 +83,7 @@ export const groupColumns = columns<GroupFields>()([
   "verdict_text",
   "drain_s",
   "blocked_by",
+  "behind_s",
 ]);
 
 /** The maximum number of topic names in a row of `groups`. */
@@ -99,6 +102,8 @@ export interface GroupPartitionFields {
   readonly lag: number | null;
   /** The age in seconds of the oldest unconsumed record, or 0 without lag. */
   readonly lag_s: number | null;
+  /** The time lag: how long that record has waited. It is less than `lag_s` if it was written with an old timestamp. */
+  readonly behind_s: number | null;
   /** The assigned member, or null if the partition is unassigned. */
   readonly member: string | null;
   readonly client_id: string | null;
@@ -126,6 +131,7 @@ export const groupPartitionColumns = columns<GroupPartitionFields>()([
   "rate",
   "verdict",
   "leader",
+  "behind_s",
 ]);
 
 export interface GroupMemberInfo {

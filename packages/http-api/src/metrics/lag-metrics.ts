@@ -7,18 +7,23 @@ import { surveyMetrics } from "./survey-metrics.ts";
 export function lagGauges(context: HttpContext, engine: Engine): void {
   const times = new GroupTimes(engine);
   const { gauge } = surveyMetrics(context, engine, "consumer lag", (options) =>
-    surveyLag(engine, times, options, context.startOffsetOf),
+    surveyLag(engine, times, options, context),
   );
-  const perPartition = (name: string, help: string, field: "lag" | "lag_seconds") =>
+  const perPartition = (name: string, help: string, field: "lag" | "lag_seconds" | "behind_seconds") =>
     gauge(name, help, ["group", "topic", "partition"], (series, lag) => {
       for (const { group, topic, partition, [field]: value } of lag?.partitions ?? [])
-        if (value !== null) series.set({ group, topic, partition }, value);
+        if (typeof value === "number") series.set({ group, topic, partition }, value);
     });
   perPartition("vitrine_consumer_lag_records", "Retained offsets from the group's commit to the high watermark", "lag");
   perPartition(
     "vitrine_consumer_lag_seconds",
     "Age of the oldest record that the group has not committed",
     "lag_seconds",
+  );
+  perPartition(
+    "vitrine_consumer_behind_seconds",
+    "How long the oldest uncommitted record has waited, even if it was written with an older timestamp",
+    "behind_seconds",
   );
   gauge(
     "vitrine_consumer_lag_omitted_groups",

@@ -143,7 +143,7 @@ export function serverGauges(context: HttpContext, gauges: HttpGauges): void {
 }
 
 /** These metrics reveal the timestamps or headers of records. */
-const READ_FROM_RECORDS = /^vitrine_(?:consumer_lag_seconds|queue_oldest_age_seconds|queue_dead_jobs)/;
+const READ_FROM_RECORDS = /^vitrine_(?:consumer_(?:lag|behind)_seconds|queue_oldest_age_seconds|queue_dead_jobs)/;
 
 /** Removes the series whose labels name something that the caller may not see. */
 export function visibleSeries(exposition: string, { visibility }: Engine): string {

@@ -108,7 +108,7 @@ export function groupRoutes(routes: RouteList, context: HttpContext): void {
       const { admin } = request;
       const group = await describeAnyGroup(admin, request.params.group);
       if (group.type === "share") return shareGroupDetail(admin, group);
-      const { lag } = await groupLag(admin, group, request.services.times, Date.now, context.startOffsetOf);
+      const { lag } = await groupLag(admin, group, request.services.times, Date.now, context);
       return { ...groupDetail(group), lag };
     },
   });
@@ -121,7 +121,7 @@ export function groupRoutes(routes: RouteList, context: HttpContext): void {
     params: GroupParams,
     response: replies({ 200: GroupLagReply }, [404, 409, 422, 503]),
     handler: async ({ admin, params, services }) =>
-      groupLag(admin, await admin.describeGroup(params.group), services.times, Date.now, context.startOffsetOf),
+      groupLag(admin, await admin.describeGroup(params.group), services.times, Date.now, context),
   });
 
   addRoute(routes, "GET", "/groups/:group/offsets", {

@@ -17,6 +17,7 @@ import { lastWriteOf } from "./topics/last-writes.ts";
 import { DiscardEvents } from "./events/discard-events.ts";
 import { EventRing, type RingEntry } from "./events/event-ring.ts";
 import { FailoverTracker } from "./events/failover-tracker.ts";
+import { AppendTimes } from "./groups/append-times.ts";
 import { reachableCoordinator } from "./groups/group-summary.ts";
 import { GroupTracker } from "./groups/group-tracker.ts";
 import { GroupEnds } from "./groups/group-ends.ts";
@@ -60,6 +61,7 @@ export class LiveCluster implements LiveSource {
   readonly groups = new GroupTracker();
   readonly groupTimes: GroupTimes;
   readonly fetches: MemberFetches = new MemberFetches(this);
+  readonly appendTimes = new AppendTimes();
   readonly clientErrors = new ClientErrorRows();
   readonly disruptions = new Disruptions();
   readonly errors: ContainedErrors;
@@ -124,6 +126,7 @@ export class LiveCluster implements LiveSource {
       isBehindGateway: options.isLazy === true,
       tracker: this.groups,
       fetches: this.fetches,
+      appendTimes: this.appendTimes,
       schedule: new GroupSchedule(this),
       errors: this.errors,
       ends: new GroupEnds(engine, tables, this.groupTimes),

@@ -36,13 +36,20 @@ export type StartOffsetOf = (
   at: { readonly topic: string; readonly partition: number; readonly member: string },
 ) => number | null;
 
+/** What only a server that follows the cluster knows. */
+export interface LiveLagFacts {
+  readonly startOffsetOf?: StartOffsetOf | undefined;
+  /** The longest time for which the record at an offset can have been in the log. */
+  readonly longestWaitS?: ((topic: string, partition: number, offset: number) => number) | undefined;
+}
+
 /** The lag of a group, in its committed and its assigned partitions, and in those that wait for its members. */
 export async function groupLag(
   admin: Admin,
   group: GroupDescription,
   times: GroupTimes,
   nowMs: () => number,
-  startOffsetOf?: StartOffsetOf,
+  { startOffsetOf, longestWaitS }: LiveLagFacts = {},
 ): Promise<GroupLagReply> {
   const committed = await admin.fetchOffsets(group.group);
   const rows = new Map<string, { topic: string; partition: number; committed: number | null; metadata: string }>();
@@ -84,13 +91,15 @@ export async function groupLag(
     const offset = nextUnreadOffset(position(row), bounds(row));
     const time = lag === null || lag === 0 || offset === null ? undefined : times.waitingSinceMs({ ...row, offset });
     const isAborted = offset !== null && times.hasOnlyAborted({ ...row, offset }, bounds(row));
+    const ageS = lag === 0 || isAborted ? 0 : time === undefined || time === null ? null : secondsSince(time, now);
     return {
       topic: row.topic,
       partition: row.partition,
       committed: row.committed,
       end: bounds(row).end,
       lag,
-      lag_seconds: lag === 0 || isAborted ? 0 : time === undefined || time === null ? null : secondsSince(time, now),
+      lag_seconds: ageS,
+      behind_seconds: ageS && Math.min(ageS, longestWaitS?.(row.topic, row.partition, offset ?? 0) ?? Infinity),
       lost:
         row.committed === null || offset === null ? 0 : bounds(row).logStart === null ? null : offset - row.committed,
       member_id: owners.get(key)?.memberId ?? null,

@@ -50,7 +50,9 @@ export class GroupWait {
       return typeof start === "number" ? start : null;
     };
     const rows =
-      starts.size === 0 ? partitions : (await groupLag(this.#admin, group, this.#times, Date.now, startOf)).partitions;
+      starts.size === 0
+        ? partitions
+        : (await groupLag(this.#admin, group, this.#times, Date.now, { startOffsetOf: startOf })).partitions;
     return rows.flatMap(({ lag, end, committed, ...at }) => {
       if (!this.#admin.engine.topic(at.topic) || (topics.length > 0 && !topics.includes(at.topic))) return [];
       if (lag === null || end === null) return [`the leader of ${nameOf(at)} does not respond`];

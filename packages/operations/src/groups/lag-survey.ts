@@ -3,7 +3,7 @@ import type { PartitionLag } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin, KafkaError } from "@vitrine/kafka-client";
 import type { GroupTimes } from "./group-times.ts";
-import { groupLag, type StartOffsetOf } from "./group-lag.ts";
+import { groupLag, type LiveLagFacts } from "./group-lag.ts";
 import { type Survey, surveyGroups, type SurveyOptions } from "./group-survey.ts";
 
 /** `withinMs` is half of Prometheus's default scrape timeout. */
@@ -20,12 +20,12 @@ export async function surveyLag(
   engine: Engine,
   times: GroupTimes,
   options: SurveyOptions,
-  startOffsetOf?: StartOffsetOf,
+  facts?: LiveLagFacts,
 ): Promise<LagSurvey> {
   const admin = new Admin(engine);
   const { groups, ...survey } = await surveyGroups<{ readonly partitions: readonly PartitionLag[] }>(admin, options, {
     includes: ({ protocolType }) => CONSUMER_PROTOCOLS.has(protocolType),
-    read: (group) => lagOfGroup(admin, times, group, startOffsetOf),
+    read: (group) => lagOfGroup(admin, times, group, facts),
     hasUnknownValues: ({ partitions }) =>
       partitions.some(({ lag, topic }) => lag === null && engine.topic(topic) !== undefined),
   });
@@ -35,10 +35,10 @@ export async function surveyLag(
   return { partitions, ...survey };
 }
 
-async function lagOfGroup(admin: Admin, times: GroupTimes, id: string, startOffsetOf?: StartOffsetOf) {
+async function lagOfGroup(admin: Admin, times: GroupTimes, id: string, facts?: LiveLagFacts) {
   try {
     const group = await admin.findGroup(id);
-    return group === null ? null : await groupLag(admin, group, times, Date.now, startOffsetOf);
+    return group === null ? null : await groupLag(admin, group, times, Date.now, facts);
   } catch (error) {
     if (error instanceof KafkaError) return "error";
     throw error;

@@ -30,8 +30,12 @@ export function GroupHeadline({ summary }: { summary: GroupFields }) {
           <HeadlineFigure label="Lag in offsets" testId="group-lag" hint="Consumer lag, summed over all partitions">
             {formatInteger(summary.lag)}
           </HeadlineFigure>
-          <HeadlineFigure label="Time lag" testId="group-lag-seconds" hint="Age of the oldest uncommitted record">
-            {formatLagSeconds(summary.lag_s)}
+          <HeadlineFigure
+            label="Time lag"
+            testId="group-lag-seconds"
+            hint="How long the oldest uncommitted record has waited"
+          >
+            {formatLagSeconds(summary.behind_s)}
           </HeadlineFigure>
         </>
       }

@@ -39,7 +39,7 @@ const sortable: readonly SortableColumn<Row>[] = [
   { id: "committed", value: get("committed") },
   { id: "end", value: get("end") },
   { id: "lag", value: get("lag") },
-  { id: "lag_s", value: get("lag_s") },
+  { id: "lag_s", value: get("behind_s") },
   { id: "rate", value: get("rate") },
   { id: "owner", value: get("client_id"), text: true },
   { id: "commit", value: get("commit_ts") },
@@ -188,10 +188,10 @@ const columns: readonly Column<PartitionCell>[] = [
     grow: 0.3,
     align: "end",
     priority: 1,
-    hint: "Age of the oldest uncommitted record",
+    hint: "How long the oldest uncommitted record has waited",
     cell: (partition) => (
-      <span data-testid={`${idOf(partition)}-lag-seconds`} data-seconds={partition.lag_s ?? ""}>
-        {formatLagSeconds(partition.lag_s)}
+      <span data-testid={`${idOf(partition)}-lag-seconds`} data-seconds={partition.behind_s ?? ""}>
+        {formatLagSeconds(partition.behind_s)}
       </span>
     ),
   },

@@ -24,6 +24,7 @@ const partition = (fields: Partial<GroupPartitionFields>) => [
     log_start: 0,
     lag: 4,
     lag_s: 2,
+    behind_s: 2,
     member: null,
     client_id: null,
     commit_ts: 1,
@@ -283,12 +284,12 @@ describe("the offset reset form", () => {
 describe("sorting groups by health", () => {
   test("orders by severity, then time lag, then lag in records", () => {
     const order = [
-      { level: "critical", lag_s: 0, lag: 1 },
-      { level: "warning", lag_s: 90, lag: 5 },
-      { level: "warning", lag_s: 30, lag: 1e9 },
-      { level: "ok", lag_s: 500, lag: 9 },
-      { level: "ok", lag_s: 0, lag: 10 },
-      { level: "ok", lag_s: null, lag: null },
+      { level: "critical", behind_s: 0, lag: 1 },
+      { level: "warning", behind_s: 90, lag: 5 },
+      { level: "warning", behind_s: 30, lag: 1e9 },
+      { level: "ok", behind_s: 500, lag: 9 },
+      { level: "ok", behind_s: 0, lag: 10 },
+      { level: "ok", behind_s: null, lag: null },
     ] as const;
     expect(order.toReversed().toSorted((a, b) => severityRank(b) - severityRank(a))).toEqual(order);
   });
@@ -297,14 +298,14 @@ describe("sorting groups by health", () => {
 describe("a group's lag on one topic", () => {
   test("sums the lag, takes the largest time lag and names the worst partition", () => {
     const rows = [
-      partition({ p: 0, lag: 4, lag_s: 2 }),
-      partition({ p: 1, lag: 9, lag_s: null }),
+      partition({ p: 0, lag: 4, behind_s: 2 }),
+      partition({ p: 1, lag: 9, behind_s: null }),
       partition({ topic: "other", lag: 1_000 }),
     ];
     expect(topicLagOf(rows, "orders")).toEqual({ partitions: 2, records: 13, seconds: 2, worst: { p: 1, lag: 9 } });
   });
   test("unknown lag is null, not zero", () =>
-    expect(topicLagOf([partition({ lag: null, lag_s: null })], "orders")).toEqual({
+    expect(topicLagOf([partition({ lag: null, behind_s: null })], "orders")).toEqual({
       partitions: 1,
       records: null,
       seconds: null,
@@ -330,6 +331,7 @@ describe("the groups view", () => {
     worst_lag: null,
     worst: null,
     lag_s: 0,
+    behind_s: 0,
     commit_ts: 1,
     level: "ok",
     verdict: "caught_up",

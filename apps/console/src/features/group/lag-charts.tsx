@@ -49,7 +49,7 @@ function RecentLag({ group }: { group: string }) {
     const earlier = (info?.history ?? []).map(([ts, lag, seconds]) => ({ ts, lag, lag_s: seconds }));
     if (!info?.summary) return earlier;
     const ts = Math.max(serverNow(), (earlier.at(-1)?.ts ?? 0) + 1);
-    return [...earlier, { ts, lag: info.summary.lag, lag_s: info.summary.lag_s }];
+    return [...earlier, { ts, lag: info.summary.lag, lag_s: info.summary.behind_s }];
   }, [info]);
   return (
     <div className="grid gap-3 md:grid-cols-2">

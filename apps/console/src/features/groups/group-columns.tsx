@@ -131,10 +131,10 @@ export const groupTableColumns: readonly Column<GroupFields>[] = [
     min: 78,
     align: "end",
     priority: 2,
-    hint: "Age of the oldest uncommitted record",
+    hint: "How long the oldest uncommitted record has waited",
     cell: (group) => (
-      <span data-testid={`group-${group.id}-lag-seconds`} data-seconds={group.lag_s ?? ""}>
-        {formatLagSeconds(group.lag_s)}
+      <span data-testid={`group-${group.id}-lag-seconds`} data-seconds={group.behind_s ?? ""}>
+        {formatLagSeconds(group.behind_s)}
       </span>
     ),
   },

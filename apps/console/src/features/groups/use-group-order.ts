@@ -12,8 +12,8 @@ import { groupHealth, type GroupProblems, useGroupProblems } from "./group-healt
 const get = (name: Exclude<keyof GroupFields, "topics">) => (row: Row) => groupColumns.get(row, name);
 
 /** Sort key for a group's health: severity, then time lag, then lag in offsets. */
-export function severityRank(group: Pick<GroupFields, "lag_s" | "lag"> & { readonly level: Level }): number {
-  const waited = Math.min(group.lag_s ?? 0, 1e8);
+export function severityRank(group: Pick<GroupFields, "behind_s" | "lag"> & { readonly level: Level }): number {
+  const waited = Math.min(group.behind_s ?? 0, 1e8);
   return levelRanks[group.level] * 1e9 + waited + Math.min(group.lag ?? 0, 1e15) / 1e16;
 }
 
@@ -26,7 +26,7 @@ const columnsOf = (problems: GroupProblems): readonly SortableColumn<Row>[] => [
   { id: "coordinator", value: get("coordinator") },
   { id: "lag", value: get("lag") },
   { id: "worst_lag", value: get("worst_lag") },
-  { id: "lag_s", value: get("lag_s") },
+  { id: "lag_s", value: get("behind_s") },
   {
     id: "verdict",
     value: (row) => {

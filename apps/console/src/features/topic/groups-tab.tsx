@@ -160,7 +160,7 @@ const columns: readonly Column<TopicGroup>[] = [
     grow: 0.3,
     align: "end",
     priority: 1,
-    hint: "Age of the oldest uncommitted record of this topic",
+    hint: "How long the oldest uncommitted record of this topic has waited",
     cell: ({ group, lag }) => (
       <span data-testid={`topic-group-${group.id}-lag-seconds`}>{formatLagSeconds(lag?.seconds)}</span>
     ),

@@ -19,7 +19,7 @@ export function topicLagOf(rows: readonly Row[], topic: string): TopicLag {
     if (groupPartitionColumns.get(row, "topic") !== topic) continue;
     partitions += 1;
     const lag = groupPartitionColumns.get(row, "lag");
-    const waits = groupPartitionColumns.get(row, "lag_s");
+    const waits = groupPartitionColumns.get(row, "behind_s");
     if (lag !== null) records = (records ?? 0) + lag;
     if (waits !== null) seconds = Math.max(seconds ?? 0, waits);
     if (lag !== null && lag > (worst?.lag ?? 0)) worst = { p: groupPartitionColumns.get(row, "p"), lag };

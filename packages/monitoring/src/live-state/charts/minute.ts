@@ -111,7 +111,7 @@ function topicValues(row: Row): Named {
 }
 
 function groupValues(row: Row): Named {
-  return [groupColumns.get(row, "id"), [groupColumns.get(row, "lag"), groupColumns.get(row, "lag_s")]];
+  return [groupColumns.get(row, "id"), [groupColumns.get(row, "lag"), groupColumns.get(row, "behind_s")]];
 }
 
 /** Most of thousands of rows are below the last cut, and are neither copied nor sorted. */

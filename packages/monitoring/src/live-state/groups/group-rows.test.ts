@@ -100,6 +100,29 @@ test("lag is the end minus the committed or start offset, and the worst partitio
   expect(row.lag_s).toBeNull();
 });
 
+test("a group that keeps up with old timestamps is behind only by the time that its records have waited", () => {
+  const at = cluster();
+  const twoDaysS = 2 * 86_400;
+  vi.spyOn(at.live.groupTimes, "waitingSinceMs").mockImplementation(() => at.now() - twoDaysS * 1_000);
+  at.live.watch({ kind: "group", group: "billing" });
+  const writeAndCommit = (end: number, committed: number) => {
+    position(at, 0, 0, end);
+    publish(at, [committed], { orders: [0] });
+    at.pass(1_000);
+    return groupColumns.fields(at.live.tables.get("groups", "billing")!);
+  };
+  writeAndCommit(0, 0);
+  for (let second = 1; second <= 60; second++) {
+    const row = writeAndCommit(10 * second, 50 * Math.floor((second - 1) / 5));
+    expect(row).toMatchObject({ lag_s: twoDaysS, verdict: "caught_up" });
+    expect(row.behind_s).toBeLessThanOrEqual(7);
+  }
+  const { history } = at.live.tables.info("group:billing").value as GroupViewInfo;
+  expect(Math.max(...history.map(([, , seconds]) => seconds ?? 0))).toBeLessThanOrEqual(7);
+  at.pass(100_000);
+  expect(writeAndCommit(600, 550).behind_s).toBeGreaterThan(100);
+});
+
 test.each([
   ["deleted", "stopped", true],
   ["deleted unseen", "stopped", false],

@@ -22,6 +22,7 @@ import {
 } from "@vitrine/api";
 import { awaitedTopics, type ContainedErrors, nextUnreadOffset, partitionKey } from "@vitrine/core";
 import { secondsSince } from "@vitrine/operations";
+import type { AppendTimes } from "./append-times.ts";
 import { ConsistentOffsets } from "./consistent-offsets.ts";
 import type { GroupTracker, TrackedCommit, TrackedGroup } from "./group-tracker.ts";
 import {
@@ -44,6 +45,7 @@ export interface GroupRowsParts extends GroupSummaryParts {
   readonly tracker: GroupTracker;
   readonly schedule: GroupSchedule;
   readonly fetches: MemberFetches;
+  readonly appendTimes: AppendTimes;
   readonly errors: ContainedErrors;
 }
 
@@ -151,7 +153,7 @@ export class GroupRows {
         if ((isViewed || mayBeMarkers(at)) && (at.backlog ?? 0) > 0 && at.waitingFrom !== null)
           queries.push({ key, topic: at.topic, partition: at.partition, offset: at.waitingFrom });
       }
-      if (sample && !this.#isDormant(group)) this.#remember(group.id, [nowMs, fields.lag, fields.lag_s]);
+      if (sample && !this.#isDormant(group)) this.#remember(group.id, [nowMs, fields.lag, fields.behind_s]);
       if (this.#watched.has(group.id)) this.#showPartitions(group, progress, fields);
     };
     for (const group of isRound ? [...schedule.active(), ...dormant] : dormant)
@@ -161,6 +163,7 @@ export class GroupRows {
     this.#consistentOffsets.retainOnly(keys);
     this.#samples.retainOnly(keys);
     this.#times.retainOnly(keys);
+    this.#parts.appendTimes.sweep(nowMs);
     return this.#hasNewReads ? this.#updateTopics() : NO_TOPICS;
   }
 
@@ -310,7 +313,10 @@ export class GroupRows {
     if (backlog === 0 && !isDormant) this.#times.markCaughtUp(key, nowMs);
     const time = backlog ? this.#times.timeOf(query, nowMs) : undefined;
     const lagS = backlog === 0 ? 0 : time === undefined || time === null ? null : secondsSince(time, nowMs);
-    const lags = { lag, backlog, lagS };
+    const { appendTimes } = this.#parts;
+    if (!isDormant && ends.end !== null) appendTimes.note(topic, partition, ends.end, nowMs);
+    const behindS = lagS && Math.min(lagS, appendTimes.longestWaitS(topic, partition, query.offset, nowMs));
+    const lags = { lag, backlog, lagS, behindS };
     return { topic, partition, commit, owner, ...bounds, ...lags, waitingFrom, health, isLeftOver: isUnsubscribed };
   }
 

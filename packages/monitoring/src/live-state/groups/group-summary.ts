@@ -47,9 +47,13 @@ export function groupFields(
   nowMs: number,
 ): GroupFields {
   const lags = progress.flatMap((at) => at.lag ?? []);
-  const seconds = progress.flatMap((at) => at.lagS ?? []);
   const hasPartitions = progress.length > 0 || parts.alarmsOf(id)?.some((one) => one.partitions.length > 0);
   const lag = hasPartitions && lags.length === 0 ? null : lags.reduce((sum, one) => sum + one, 0);
+  // Null if any timestamp is unknown, because that partition may have the largest time lag.
+  const longest = (field: "lagS" | "behindS") => {
+    const seconds = progress.flatMap((at) => at[field] ?? []);
+    return seconds.length < lags.length || lag === null ? null : Math.max(0, ...seconds);
+  };
   const worst = progress.reduce<PartitionProgress | null>(
     (most, at) => ((at.lag ?? 0) > (most?.lag ?? 0) ? at : most),
     null,
@@ -103,8 +107,8 @@ export function groupFields(
     lag,
     worst_lag: worst?.lag ?? null,
     worst: worst === null ? null : partitionKey(worst.topic, worst.partition),
-    // Null if any timestamp is unknown, because that partition may have the largest time lag.
-    lag_s: seconds.length < lags.length || lag === null ? null : Math.max(0, ...seconds),
+    lag_s: longest("lagS"),
+    behind_s: longest("behindS"),
     commit_ts: commitMs,
     level: health.level,
     verdict: health.verdict,

@@ -15,6 +15,7 @@ export interface PartitionProgress {
   readonly backlog: number | null;
   readonly waitingFrom: number | null;
   readonly lagS: number | null;
+  readonly behindS: number | null;
   readonly health: PartitionHealth;
   readonly isLeftOver: boolean;
 }
@@ -34,6 +35,7 @@ export function partitionFields(at: PartitionProgress, leader: NodeId): GroupPar
     log_start: at.logStart ?? -1,
     lag: at.lag,
     lag_s: at.lagS,
+    behind_s: at.behindS,
     member: at.owner?.member_id ?? null,
     client_id: at.owner?.client_id ?? null,
     commit_ts: at.commit?.commitMs ?? null,

@@ -87,7 +87,7 @@ export function visibleRow(visibility: Visibility, tables: LiveTables, table: Ta
     case "group_partitions":
       return visibility.canSee("records", groupPartitionColumns.get(row, "topic"))
         ? row
-        : groupPartitionColumns.patch(row, { lag_s: null });
+        : groupPartitionColumns.patch(row, { lag_s: null, behind_s: null });
     case "transactions":
       return visibleTransactionRow(visibility, row);
     default:
@@ -226,6 +226,7 @@ function visibleGroup(visibility: Visibility, group: GroupFields): GroupFields {
     ...group,
     topics,
     lag_s: lag.seconds ? group.lag_s : null,
+    behind_s: lag.seconds ? group.behind_s : null,
     worst: group.worst !== null && isPartitionVisible(visibility, group.worst) ? group.worst : null,
     verdict_text: group.verdict_text.replaceAll(/([\w.-]+)-\d+/g, (partition, topic: string) =>
       visibility.canSee("topic", topic) ? partition : "1 partition",
