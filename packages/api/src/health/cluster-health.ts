@@ -7,7 +7,7 @@ import type { HealthLevel } from "./health-status.ts";
 type PartitionCause = "offline" | "below-min-isr" | "under-replicated" | "data-loss";
 
 export interface HealthCause {
-  readonly kind: PartitionCause | "no-quorum" | "node" | "catching-up" | "outage" | "fault-rules";
+  readonly kind: PartitionCause | "no-quorum" | "quorum-unknown" | "node" | "catching-up" | "outage" | "fault-rules";
   readonly level: HealthLevel;
   readonly text: string;
   /** The console path, relative to `/c/:id`, that shows the cause. */
@@ -32,7 +32,7 @@ export interface HealthInput {
   readonly health: ClusterHealth;
   /** The part of `health` in hidden topics. Messages count it only where no other partition is affected. */
   readonly internal?: PartitionCounts;
-  readonly quorum: { readonly has: boolean; readonly voters: readonly number[] };
+  readonly quorum: { readonly has: boolean; readonly unknown?: true; readonly voters: readonly number[] };
   readonly losses?: readonly LossSummary[];
   readonly disruptions?: readonly Disruption[];
   /** The topics whose replication a drain has lowered. */
@@ -61,6 +61,12 @@ export interface ClusterHealth extends PartitionCounts {
 
 const HEALTHY = "Healthy: ";
 const WRITABLE = "Writable; ";
+const QUORUM_UNKNOWN: HealthCause = {
+  kind: "quorum-unknown",
+  level: "warning",
+  text: "The state of the controller quorum is unknown: the cluster has not responded in time",
+  link: "/quorum",
+};
 
 /** Whether a node in this state cannot serve clients. */
 export function isUnavailable(state: NodeState): boolean {
@@ -127,6 +133,7 @@ export function evaluateCluster(input: HealthInput): HealthStatus {
   const unhealthy = nodes.filter((node) => nodeColumns.get(node, "state") !== "online");
   const explanation = explainCauses(input, nodes);
   if (!input.quorum.has) causes.push(noQuorum(input, nodes));
+  if (input.quorum.unknown) causes.push(QUORUM_UNKNOWN);
   if (health.offline > 0) causes.push(offlineCause(input));
   if (health.belowMinIsr > 0) causes.push(belowMinIsrCause(input));
   if (health.underReplicated > 0) causes.push(underReplicatedCause(input));
@@ -162,6 +169,7 @@ function statusMessage(
 ): string {
   const { health, internal } = input;
   if (!input.quorum.has) return noQuorum(input, nodes).text;
+  if (input.quorum.unknown) return QUORUM_UNKNOWN.text;
   if (health.offline > 0) {
     return `${partitionsAre(health.offline, "offline", internal?.offline)}${explanation}: reads and writes there fail until a leader is available`;
   }

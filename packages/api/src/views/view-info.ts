@@ -21,7 +21,10 @@ export interface ClusterInfo {
     /** Epoch of the metadata log. */
     readonly epoch: number;
     readonly voters: readonly number[];
+    /** False only if the quorum is known to be lost. */
     readonly has: boolean;
+    /** An attached cluster has not confirmed its quorum, so the other fields are the last known. */
+    readonly unknown?: true;
   };
   readonly counts: {
     readonly brokers: number;

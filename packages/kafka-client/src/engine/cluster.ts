@@ -172,6 +172,10 @@ class BoundEngine implements Required<Omit<Engine, "isAttached" | "controllerEpo
     return this.#shared.hasQuorum();
   }
 
+  isQuorumUnknown() {
+    return this.#shared.isQuorumUnknown?.() ?? false;
+  }
+
   hasCaughtUp() {
     return this.#shared.hasCaughtUp?.() ?? true;
   }

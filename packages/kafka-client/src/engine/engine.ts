@@ -112,6 +112,8 @@ export interface Engine {
   controllerEpoch?(): number;
   /** False while a majority of the controllers is unreachable, as far as this node can tell. */
   hasQuorum(): boolean;
+  /** An attached cluster responds too slowly to tell. `hasQuorum` is then false only if no broker can be reached. */
+  isQuorumUnknown?(): boolean;
   /**
    * False from process start until the metadata is complete; until then, a missing topic or broker may still exist.
    * Absent if the metadata is always complete.

@@ -206,7 +206,12 @@ class AttachedEngine implements KafkaEngine {
 
   /** A client does not watch the quorum (MD11). */
   hasQuorum(): boolean {
-    return this.#options.tracksCluster !== true || this.#metadata.controller.hasQuorum();
+    if (this.#options.tracksCluster !== true) return true;
+    return this.#metadata.controller.state() !== "lost" && !(this.isQuorumUnknown() && this.outage() !== null);
+  }
+
+  isQuorumUnknown(): boolean {
+    return this.#options.tracksCluster === true && this.#metadata.controller.state() === "unknown";
   }
 
   /** Clients cannot see the metadata log offset, so this counts the changes seen since attaching. */

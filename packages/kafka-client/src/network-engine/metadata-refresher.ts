@@ -153,7 +153,9 @@ export class MetadataRefresher {
   async #refresh({ isFull, topics, configs }: Refresh): Promise<boolean> {
     const mayCreate = topics?.some((name) => isInternalTopic(name) && !this.cache.topics.has(name)) === true;
     const names = mayCreate ? null : topics;
+    const startMs = performance.now();
     const response = await this.#requestMetadata(names);
+    this.controller.noteMetadata(response && performance.now() - startMs);
     if (response === null) return false;
     this.clusterId = response.clusterId ?? this.clusterId;
     this.#reportedControllerId = response.controllerId;

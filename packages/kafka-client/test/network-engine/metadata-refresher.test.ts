@@ -16,7 +16,7 @@ const DYNAMIC_TOPIC_CONFIG = 1;
 /** A refresher on a virtual clock, for a cluster whose topics have one partition each. */
 async function start(topics: readonly string[], tracksCluster = false) {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
-  const cluster = { leaderId: 1, hasQuorum: true, isControllerFrozen: false, requested: new Set<string>() };
+  const cluster = { leaderId: 1, hasQuorum: true, isControllerFrozen: false, delayMs: 0, requested: new Set<string>() };
   const describe = (name: string) => {
     if (!topics.includes(name)) return newTopic({ name, errorCode: errorCode("UNKNOWN_TOPIC_OR_PARTITION") });
     const partitions = [newPartition({ leaderId: cluster.leaderId, replicaNodes: [1, 2] })];
@@ -37,10 +37,11 @@ async function start(topics: readonly string[], tracksCluster = false) {
   };
   const refresher = new MetadataRefresher({
     tracksCluster,
-    request(apiKey, body) {
+    async request(apiKey, body) {
+      if (cluster.delayMs > 0) await new Promise((resolve) => setTimeout(resolve, cluster.delayMs));
       if (apiKey === ApiKey.DescribeQuorum && cluster.isControllerFrozen) return new Promise(() => {});
       const response = respond(apiKey, body);
-      return Promise.resolve(response && { body: response as never, elapsedMs: 0 });
+      return response && { body: response as never, elapsedMs: 0 };
     },
     onBrokers() {},
     onChange() {},
@@ -99,11 +100,32 @@ test("MD11: a client sends controller requests to the broker that Metadata names
 
 test("MD11: a gateway knows the active controller, and notices a lost quorum", async () => {
   const { cluster, refresher } = await start([], true);
-  expect([refresher.controller.id, refresher.controller.hasQuorum()]).toEqual([3, true]);
+  expect([refresher.controller.id, refresher.controller.state()]).toEqual([3, "available"]);
   cluster.hasQuorum = false;
-  await vi.advanceTimersByTimeAsync(5_000);
-  expect(refresher.controller.hasQuorum()).toBe(false);
+  await vi.advanceTimersByTimeAsync(7_000);
+  expect(refresher.controller.state()).toBe("unknown");
+  await vi.advanceTimersByTimeAsync(30_000);
+  expect(refresher.controller.state()).toBe("lost");
+  cluster.hasQuorum = true;
+  await vi.advanceTimersByTimeAsync(2_000);
+  expect(refresher.controller.state()).toBe("available");
 });
+
+test.for([1_500, 4_000, 8_000])(
+  "MD11: a cluster that takes %d ms to respond has not lost its quorum",
+  async (delayMs) => {
+    const { cluster, refresher } = await start([], true);
+    cluster.delayMs = delayMs;
+    const states = new Set<string>();
+    for (let second = 0; second < 600; second++) {
+      // In the second half, the polls of the quorum time out.
+      cluster.hasQuorum = second < 300;
+      await vi.advanceTimersByTimeAsync(1_000);
+      states.add(refresher.controller.state());
+    }
+    expect([...states]).toEqual(["available", "unknown"]);
+  },
+);
 
 test.for([false, true])("MD12: a missing internal topic is never named (tracksCluster: %s)", async (tracksCluster) => {
   const { cluster, refresher, load } = await start(["a", "__consumer_offsets"], tracksCluster);

@@ -237,6 +237,12 @@ export class ProblemMonitor implements ProblemSource {
     obstacles.update({ ...brokers, adding: lookups.adding, metadata: live.engine, faultRules, foreignFaults }, nowMs);
     if (brokers.isStarting)
       return yield unknown("starting", "The cluster's metadata has not been loaded yet", "Wait for the controllers.");
+    if (live.engine.isQuorumUnknown?.() === true)
+      yield unknown(
+        "quorum",
+        "The state of the controller quorum is unknown",
+        "Check the controllers, and the latency to the brokers.",
+      );
     this.#restore();
     if (!live.engine.isAttached && brokers.nodes.some(({ state }) => state === "online")) lookups.pollReleases();
     yield* this.#moves.findings(copies(live), nowMs, live.engine.isAttached ? [] : brokers.nodes);

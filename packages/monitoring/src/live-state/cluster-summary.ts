@@ -64,7 +64,8 @@ export class ClusterSummary {
     const health = this.#health();
     const rows = tables.snapshot("nodes");
     const voters = this.#parts.voters();
-    const quorum = { has: this.#parts.hasQuorum(nowMs), voters };
+    const isUnconfirmed = engine.isQuorumUnknown?.() === true;
+    const quorum = { has: this.#parts.hasQuorum(nowMs), voters, ...(isUnconfirmed && { unknown: true as const }) };
     const losses = (engine.losses?.list() ?? []).map(({ topic, losses: ofTopic }): LossSummary => ({
       topic,
       isCertain: ofTopic.some(({ state }) => state === "certain"),

@@ -107,7 +107,7 @@ export class LiveCluster implements LiveSource {
     const hasQuorum = (nowMs: number) =>
       this.#quorumWatch.evaluate(
         nowMs,
-        engine.hasQuorum(),
+        engine.hasQuorum() || engine.isQuorumUnknown?.() === true,
         voters().map((id) => nodes.stateOf(id)),
       );
     const onlyLedBy = this.#isResting ? engine.selfId : null;
