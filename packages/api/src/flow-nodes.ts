@@ -9,6 +9,7 @@ export const FLOW_KINDS = [
   "group",
   "queue",
   "subscribers",
+  "reader",
 ] as const;
 export type FlowKind = (typeof FLOW_KINDS)[number];
 

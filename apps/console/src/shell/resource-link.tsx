@@ -37,6 +37,7 @@ export function resourceLink(id: string, { type, name }: Resource) {
       return linkOptions({ to: "/c/$id/streams/$application", params: { id, application: name } });
     // These have no page of their own: the Clients page lists only open Kafka connections.
     case "producer":
+    case "reader":
     case "subscribers": {
       const node = `${type}:${name}`;
       return linkOptions({ to: "/c/$id/flow", params: { id }, search: { focus: node, node } });

@@ -16,6 +16,7 @@ const FlowQuery = querySchema({
   depth: Type.Integer({ minimum: 0, description: "the most edges between the focus and a node; default unlimited" }),
   internal: Type.Boolean({ description: "include internal topics and groups" }),
   http_names: Type.Boolean({ description: "name HTTP producers by their user, origin or User-Agent" }),
+  readers: Type.Boolean({ description: "include clients without a group" }),
 });
 
 export function flowRoutes(routes: RouteList): void {

@@ -1,11 +1,11 @@
 import { type AffectedReaders, flowNodeId, type WouldDelete } from "@vitrine/api";
-import { compareText } from "@vitrine/core";
+import { compareText, counted } from "@vitrine/core";
 import { buildGraph, findNode, type FlowInput } from "./build-graph.ts";
 import { gapsOf } from "./gaps.ts";
 
 /** The readers of a topic, and the unread records that each would lose to a retention change (FW14). */
 export function affectedReaders(input: FlowInput, topic: string, loss: WouldDelete): AffectedReaders {
-  const graph = buildGraph(input, { internal: true });
+  const graph = buildGraph(input, { internal: true, readers: true });
   /** Each reader's next offset in a partition. */
   const positions = new Map<string | undefined, (partition: number) => number | null | undefined>();
   for (const { id, reads, isStale } of input.groups) {
@@ -34,10 +34,16 @@ export function affectedReaders(input: FlowInput, topic: string, loss: WouldDele
     .filter(({ from }) => from === topicId)
     .map(({ to }) => to)
     .concat(graph.owners.get(topicId) ?? []);
-  const readers = [...new Set(ids)]
-    .toSorted(compareText)
-    .map((id) => graph.nodes.get(id)!)
+  const nodes = [...new Set(ids)].toSorted(compareText).map((id) => graph.nodes.get(id)!);
+  const readers = nodes
+    .filter(({ kind }) => kind !== "reader")
     .map(({ id, kind, name }) => ({ kind, name, lost_records: lostBy(id) }))
     .toSorted((a, b) => (b.lost_records ?? 0) - (a.lost_records ?? 0));
-  return { readers, missing: gapsOf(input).filter(({ kind }) => kind !== "producer" && kind !== "topic") };
+  const missing = gapsOf(input).filter(({ kind }) => kind !== "producer" && kind !== "topic");
+  const groupless = nodes.filter(({ kind }) => kind === "reader").length;
+  const message = `The topic also has ${counted(groupless, "reader")} without a group, whose loss is unknown.`;
+  return {
+    readers,
+    missing: groupless > 0 ? [...missing, { kind: "group", reason: "unsupported", message }] : missing,
+  };
 }

@@ -37,6 +37,8 @@ export interface Graph {
 export interface GraphOptions {
   readonly internal?: boolean | undefined;
   readonly http_names?: boolean | undefined;
+  /** Adds the Kafka clients that read without a group. Clients of earlier releases do not know their kind. */
+  readonly readers?: boolean | undefined;
   /** This node is included even if it is internal, unless it has an owner. */
   readonly focus?: string | undefined;
 }
@@ -73,6 +75,7 @@ class GraphBuilder {
     this.#addTopics();
     this.#addStages();
     this.#addReaders();
+    if (this.#options.readers === true) this.#addGrouplessReaders();
     this.#addWriters();
     this.#markProblems();
     const edges = [...this.#edges.values()];
@@ -134,6 +137,20 @@ class GraphBuilder {
     for (const { topic, count, rate } of seesCluster ? subscribers : [])
       if (this.#nodes.has(topicId(topic)))
         read(this.#node("subscribers", topic, counted(count, "subscriber")).id, topic, { rate, lag: null });
+  }
+
+  /** Stages restore their state and follow watermarks without a group, and have their own nodes (FW15). */
+  #addGrouplessReaders(): void {
+    const { readers = [], seesCluster, coverage } = this.#input;
+    // A broker does not know the members of the other brokers' groups.
+    if (!seesCluster || coverage !== "cluster") return;
+    const ofStages = new Set([...SERVICE_CLIENT_IDS, ...this.#stages.flatMap(({ clientIds }) => clientIds)]);
+    for (const { topic, clientId } of readers) {
+      if (ofStages.has(clientId) || this.#owners.has(topicId(topic)) || !this.#nodes.has(topicId(topic))) continue;
+      const node = this.#node("reader", clientId || "(no client id)", "Kafka client without a group");
+      node.client_id = clientId;
+      this.#edge("read", node.id, topic);
+    }
   }
 
   /** Attributes each write to the stages that use its client id, or else to a producer (FW7). */

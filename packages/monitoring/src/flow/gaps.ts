@@ -34,6 +34,8 @@ export function gapsOf({
       add("producer", "unavailable", `Producers may be missing: broker ${id} is not reporting.`);
   if (coverage === "broker")
     add("group", "unsupported", "Only this broker's groups are shown; use the gateway to see all.");
+  if (coverage === "attached")
+    add("group", "unsupported", "Readers without a group are not shown: an attached cluster does not report them.");
   const crowded = new Set(writers.filter((writer) => writer.client_id === null).map(({ topic }) => topic)).size;
   if (seesCluster && crowded > 0)
     add(

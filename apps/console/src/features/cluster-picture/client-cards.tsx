@@ -1,6 +1,7 @@
 import { groupColumns } from "@vitrine/api";
 import { Link } from "@tanstack/react-router";
 import { useIsRestricted } from "../../access/use-access.ts";
+import { useIsAttached } from "../../clusters/use-clusters.ts";
 import { useWriteUnit } from "../../clusters/write-unit.tsx";
 import { formatCompact, formatInteger, formatRate } from "../../format/numbers.ts";
 import { useRow } from "../../live/selectors.ts";
@@ -9,7 +10,8 @@ import { classNames } from "../../ui/class-names.ts";
 import { ShortName } from "../../ui/short-name.tsx";
 import { toneIcons, toneText } from "../../ui/status.tsx";
 import { KINDS, cardNameOf, nameOf, problemOf, STATUSES } from "../flow/flow-labels.tsx";
-import { healthLabels } from "../groups/group-state.tsx";
+import { useFlow } from "../flow/use-flow.ts";
+import { healthLabel } from "../groups/group-state.tsx";
 import type { Client, ClientColumn } from "./selection.ts";
 import { UNNAMED_PRODUCERS } from "./use-picture.ts";
 
@@ -28,7 +30,7 @@ interface ClientCardsProps {
 export function ClientCards({ side, column, isBeside }: ClientCardsProps) {
   const { clients, omitted } = typeof column === "string" ? { clients: [], omitted: 0 } : column;
   const highestLag = Math.max(...clients.map(({ lag }) => lag ?? 0));
-  const none = useIsRestricted() ? `No ${side} that you can access` : `No ${side}`;
+  const none = useNoClientsText(side);
   const title = side === "producers" ? "Producers" : "Consumers";
   return (
     <section aria-label={title} data-port={side} className="flex min-w-0 flex-col gap-1">
@@ -49,7 +51,7 @@ export function ClientCards({ side, column, isBeside }: ClientCardsProps) {
             </Link>
           </li>
         )}
-        {clients.length === 0 && (
+        {clients.length + omitted === 0 && (
           <li
             className={classNames(
               "rounded-md px-2 py-3 text-center text-xs text-ink-3",
@@ -62,6 +64,15 @@ export function ClientCards({ side, column, isBeside }: ClientCardsProps) {
       </ul>
     </section>
   );
+}
+
+/** An empty column says that there are no clients only if the graph could have shown them all. */
+function useNoClientsText(side: Side): string {
+  const [isRestricted, isAttached] = [useIsRestricted(), useIsAttached()];
+  const missing = useFlow({}).last?.data.missing ?? [];
+  if (isRestricted) return `No ${side} that you can access`;
+  if (isAttached) return side === "producers" ? "No writes at the moment" : "No consumer groups";
+  return missing.some(({ kind }) => kind !== "topic") ? `No known ${side}` : `No ${side}`;
 }
 
 const EDGES = {
@@ -134,8 +145,9 @@ function ClientCard({ side, client, highestLag }: { side: Side; client: Client; 
             </span>
           </span>
         )}
+        {node.kind === "reader" && <span>no group</span>}
         {group !== null ? (
-          <span>{group.verdict_text.startsWith("Busy") ? "busy" : healthLabels[group.verdict]}</span>
+          <span>{healthLabel(group)}</span>
         ) : (
           lag !== null &&
           rate !== null && (

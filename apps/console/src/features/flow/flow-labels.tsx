@@ -2,6 +2,7 @@
 import type { FlowEdge, FlowKind, FlowNode } from "@vitrine/api";
 import {
   Boxes,
+  Eye,
   Globe,
   ListTodo,
   type LucideIcon,
@@ -25,6 +26,7 @@ export const KINDS: Record<FlowKind, { label: string; icon: LucideIcon; tone: To
   group: { label: "Consumer group", icon: UsersRound, tone: "quiet" },
   queue: { label: "Queue", icon: ListTodo, tone: "quiet" },
   subscribers: { label: "Subscribers", icon: Globe, tone: "quiet" },
+  reader: { label: "Reader without a group", icon: Eye, tone: "quiet" },
 };
 
 export const STATUSES: Record<FlowNode["status"], { label: string; tone: Tone; severity: number }> = {
@@ -57,9 +59,9 @@ export function briefProblemOf(node: FlowNode): string | undefined {
   return words?.filter((word, index) => index !== 1 || word !== node.name).join(" ");
 }
 
-/** Every reader but a queue or a subscriber is measured by its group's commits. */
+/** Every reader with a group is measured by its group's commits. */
 export function isOffsetRate({ kind, to }: Pick<FlowEdge, "kind" | "to">): boolean {
-  return kind === "read" && !/^(queue|subscribers):/.test(to);
+  return kind === "read" && !/^(queue|subscribers|reader):/.test(to);
 }
 
 /** "12.0 records/s, lag 40", without what was not measured. */

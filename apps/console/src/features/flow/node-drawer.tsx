@@ -39,7 +39,7 @@ export function NodeDrawer({ flow, node, onFocus, onClose }: NodeDrawerProps) {
           <Status soft tone={status.tone} className="mr-auto">
             {status.label}
           </Status>
-          {kind !== "producer" && kind !== "subscribers" && (
+          {kind !== "producer" && kind !== "subscribers" && kind !== "reader" && (
             <ResourceLink resource={{ type: kind, name }} className="link font-medium" data-testid="flow-open">
               {KINDS[kind].label} page
             </ResourceLink>

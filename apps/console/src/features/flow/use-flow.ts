@@ -6,6 +6,6 @@ import { stringifySearch } from "../../url/search.ts";
 /** Polls the data-flow graph, or the part of it that is within `depth` edges of the node `focus`. */
 export function useFlow(query: { focus?: string | undefined; depth?: number; internal?: boolean }): Polled<FlowGraph> {
   const internal = query.internal === true ? "true" : undefined;
-  const path = `/cluster/flow${stringifySearch({ ...query, internal, http_names: "true" })}`;
+  const path = `/cluster/flow${stringifySearch({ ...query, internal, http_names: "true", readers: "true" })}`;
   return usePolled(["flow", path], (signal) => liveHttp.json<FlowGraph>("GET", path, { signal }));
 }

@@ -100,12 +100,13 @@ export const groupTableColumns: readonly Column<GroupFields>[] = [
     id: "coordinator",
     header: "Coordinator",
     min: 76,
+    preferred: 104,
     priority: 4,
     hint: "The broker that manages the group's membership and offsets",
     cell: (group) =>
       group.coordinator < 0 ? (
         <Status tone="warn" testId={`group-${group.id}-coordinator`}>
-          none
+          unreachable
         </Status>
       ) : (
         <span data-testid={`group-${group.id}-coordinator`}>{`broker ${group.coordinator}`}</span>

@@ -1,4 +1,4 @@
-import type { GroupState, GroupStatus } from "@vitrine/api";
+import type { GroupFields, GroupState, GroupStatus } from "@vitrine/api";
 import { CircleCheck, CircleDashed, CircleOff, LoaderCircle, RefreshCw } from "lucide-react";
 import type { LucideIcon } from "lucide-react";
 import { Status } from "../../ui/status.tsx";
@@ -71,6 +71,12 @@ export const healthLabels: Record<GroupStatus, string> = {
   stopped: "stopped",
   unknown: "unknown",
 };
+
+/** A group's health in a word or two. Its `verdict` alone does not show why it makes no progress. */
+export function healthLabel({ verdict, verdict_text: text, blocked_by: cause }: GroupFields): string {
+  if (cause) return "waits for cluster";
+  return text.startsWith("Busy") ? "busy" : healthLabels[verdict];
+}
 
 /** Only a stall is always a problem. Otherwise the group's level says whether its lag is one. */
 export const healthTones: Record<GroupStatus, Tone> = {

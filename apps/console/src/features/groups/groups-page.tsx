@@ -48,6 +48,7 @@ export function GroupsPage() {
       <Panel flush>
         {ids.length === 0 ? (
           <NoGroups
+            readersOf={{}}
             title={
               !ready
                 ? "Loading consumer groups"

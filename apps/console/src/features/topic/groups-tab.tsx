@@ -72,6 +72,7 @@ function ConsumerGroups({ topic, hasQueues }: { topic: string; hasQueues: boolea
     <Panel flush>
       {shown.length === 0 ? (
         <NoGroups
+          readersOf={{ topic }}
           topic={topic}
           title={
             !ready

@@ -1,8 +1,16 @@
 /** The writers and groups of each topic that one viewer may see (FW12). */
-import { groupColumns, nodeColumns, topicColumns, writerColumns, type WriterFields } from "@vitrine/api";
+import {
+  fetcherColumns,
+  groupColumns,
+  nodeColumns,
+  topicColumns,
+  writerColumns,
+  type WriterFields,
+} from "@vitrine/api";
 import type { NodeId } from "@vitrine/core";
 import type { Visibility } from "@vitrine/kafka-client/engine";
 import type { GroupRead } from "../groups/group-reads.ts";
+import { type GrouplessReader, grouplessReaders } from "../groups/groupless-readers.ts";
 import type { LiveSource } from "../source.ts";
 
 export interface TopicTraffic {
@@ -18,6 +26,8 @@ export interface TopicTraffic {
     readonly isStale: boolean;
     readonly reads: readonly GroupRead[];
   }[];
+  /** As for writers, their names need DESCRIBE on the cluster. */
+  readonly readers?: readonly GrouplessReader[];
   /** The brokers that lead partitions and do not report. */
   readonly silentBrokers: readonly NodeId[];
 }
@@ -42,9 +52,26 @@ export function topicTraffic(source: LiveSource, visibility: Visibility | undefi
         isStale: groupColumns.get(row, "coordinator") < 0,
         reads: source.groupReads?.(groupColumns.get(row, "id")).filter(isVisible) ?? [],
       })),
+    readers: readersOf(source).filter(isVisible),
     silentBrokers: Array.from(tables.rows("nodes"), (row) => nodeColumns.fields(row))
       .filter(({ id, leaders }) => leaders > 0 && id !== source.selfId && (ages.get(id) ?? 0) > SILENCE_MS)
       .map(({ id }) => id)
       .toSorted((a, b) => a - b),
   };
+}
+
+function readersOf(source: LiveSource): GrouplessReader[] {
+  const { tables } = source;
+  const names = new Map<string, string>(
+    Array.from(tables.rows("topics"), (row) => [topicColumns.get(row, "topic_id"), topicColumns.get(row, "name")]),
+  );
+  const fetches = Array.from(tables.rows("fetchers"), (row) => fetcherColumns.fields(row)).flatMap((fetch) => {
+    const topic = names.get(fetch.topic_id);
+    return topic === undefined ? [] : { ...fetch, topic };
+  });
+  if (fetches.length === 0) return [];
+  return grouplessReaders(
+    fetches,
+    [...(source.trackedGroups?.().groups() ?? [])].flatMap(({ members }) => members),
+  );
 }
