@@ -13,9 +13,9 @@ export const FlowNode = Type.Object({
   client_id: Type.Optional(Type.String({ description: "of a producer that is a Kafka client" })),
   rate: Type.Optional(Type.Number({ description: "of a topic: offsets appended per second, by all writers" })),
   record_rate: Type.Optional(Type.Number({ description: "likewise in records; absent on an attached cluster" })),
-  detail: Nullable(Type.String({ description: "a short description for display, such as 3 partitions" })),
+  detail: Nullable(Type.String({ description: "for display, such as 3 partitions" })),
   status: literals(["ok", "warning", "critical", "unknown"], {
-    description: "the severity of its worst problem; unknown: its state cannot be read now",
+    description: "its worst severity; unknown: its state cannot be read",
   }),
   problems: Type.Array(Type.Object({ id: Type.String(), title: Type.String() }), {
     description: "its entries in the problem list, worst first",
@@ -42,11 +42,9 @@ export const FlowGap = Type.Object({
 export type FlowGap = Static<typeof FlowGap>;
 
 export const FlowGraph = Type.Object({
-  focus: Nullable(
-    Type.String({ description: "the requested node, or the node that it is part of; null: none, or not found" }),
-  ),
+  focus: Nullable(Type.String({ description: "the requested node, or its owner; null: none, or not found" })),
   nodes: Type.Array(FlowNode, { description: "sorted by id" }),
-  edges: Type.Array(FlowEdge, { description: "sorted by from and to; each joins a topic and another kind of node" }),
+  edges: Type.Array(FlowEdge, { description: "sorted; each joins a topic and another kind of node" }),
   missing: Type.Array(FlowGap, { description: "what the graph cannot show, and why" }),
   omitted_nodes: Count,
 });

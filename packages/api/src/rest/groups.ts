@@ -74,17 +74,16 @@ export const PartitionLag = Type.Object({
   end: Nullable(OffsetSchema),
   lag: Nullable(
     Type.Integer({
-      description:
-        "consumer lag in offsets: from the committed offset, or the log start offset if later, to the end offset",
+      description: "offsets from the committed one, or the log start if later, to the end",
     }),
   ),
   lag_seconds: Nullable(
     Type.Number({
-      description: "age of the oldest unconsumed record; 0: no lag; null: the record cannot be read",
+      description: "age of the oldest unconsumed record; null: unreadable",
     }),
   ),
-  behind_seconds: Type.Optional(Nullable(Type.Number({ description: "its time in the log, if that is less" }))),
-  lost: Nullable(Type.Integer({ description: "offsets after the committed one that were deleted; null: unknown" })),
+  behind_seconds: Type.Optional(Nullable(Type.Number({ description: "its time in the log, if less" }))),
+  lost: Nullable(Type.Integer({ description: "unconsumed offsets that were deleted; null: unknown" })),
   member_id: Nullable(Type.String()),
   client_id: Nullable(Type.String()),
   metadata: Type.Optional(Type.String()),
@@ -95,8 +94,8 @@ export const GroupLagReply = Type.Object({
   group: Type.String(),
   state: Type.String(),
   lag: Nullable(Type.Integer()),
-  lag_seconds: Nullable(Type.Number({ description: "the largest time lag of any partition" })),
-  lost: Type.Integer({ description: "offsets that were deleted before the group committed them" }),
+  lag_seconds: Nullable(Type.Number({ description: "the largest of any partition" })),
+  lost: Type.Integer({ description: "unconsumed offsets that were deleted" }),
   worst: Nullable(
     Type.Object(
       { topic: Type.String(), partition: PartitionSchema, lag: Type.Integer() },
