@@ -89,7 +89,7 @@ for (const [half, pages] of HALVES.entries()) {
       if (path.startsWith("/reassignments")) await expect(page.getByTestId("reassign-plan")).toBeVisible();
       if (path.startsWith("/flow")) await expect(page.getByTestId(/^flow-(graph|table)$/)).toBeVisible();
       if (path === "/transactions") await expect(page.getByTestId("held-held-0-by")).toHaveText("seen-open");
-      if (path === "/topics/seen") await expect(page.getByTestId("topic-compaction")).toBeVisible();
+      if (path.endsWith("tab=config")) await expect(page.getByTestId("topic-compaction")).toBeVisible();
       if (path.endsWith("messages")) await expect(page.getByTestId("tail-row").first()).toBeVisible();
       for (const { size, colorScheme, look: check } of AXE_PASSES) {
         await page.setViewportSize(size);

@@ -2,6 +2,7 @@ import type { NodeFields, ProcessAction } from "@vitrine/api";
 import { useNavigate } from "@tanstack/react-router";
 import { Settings2, Shuffle } from "lucide-react";
 import { ADMINISTRATOR } from "../../access/permission.ts";
+import { usePointInTime } from "../../live/point-in-time.ts";
 import { useClusterInfo } from "../../live/selectors.ts";
 import { processKind } from "../../rest/processes.ts";
 import { ActionMenu, MenuItem, MenuSeparator } from "../../ui/action-menu.tsx";
@@ -18,16 +19,18 @@ interface NodeActionsProps {
 export function NodeActions({ node, onAction }: NodeActionsProps) {
   const navigate = useNavigate({ from: "/c/$id" });
   const processControl = useClusterInfo()?.process_control ?? false;
+  // In a historical view, the controls stay in their places and say why they are disabled.
+  const hasControls = usePointInTime() !== null || processControl;
   const kind = processKind(node);
   const name = `${kind}-${node.id}`;
   const broker = String(node.id);
   const main: ProcessAction = recoveryAction(node.state) ?? "kill";
-  const others = processControl ? actionsShown(node.state).filter((action) => action !== main) : [];
+  const others = hasControls ? actionsShown(node.state).filter((action) => action !== main) : [];
   const isBroker = node.roles.includes("broker");
-  if (!processControl && !isBroker) return null;
+  if (!hasControls && !isBroker) return null;
   return (
     <div className="flex shrink-0 gap-1.5">
-      {processControl && <NodeControls node={node} name={name} actions={[main]} onAction={onAction} />}
+      {hasControls && <NodeControls node={node} name={name} actions={[main]} onAction={onAction} />}
       <ActionMenu label={`More actions for ${kind} ${node.id}`} testId={`${name}-menu`}>
         {others.map((action) => (
           <MenuItem
@@ -42,7 +45,7 @@ export function NodeActions({ node, onAction }: NodeActionsProps) {
             {actionButtons[action].label}
           </MenuItem>
         ))}
-        {isBroker && processControl && <MenuSeparator />}
+        {isBroker && hasControls && <MenuSeparator />}
         {isBroker && (
           <MenuItem
             icon={Settings2}
