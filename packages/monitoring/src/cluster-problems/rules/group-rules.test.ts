@@ -137,7 +137,6 @@ test("PB28: a hot partition is named", () => {
   scene.run(180, { commitEveryS: 5, step: 5 });
   expect(scene.problems[0]!.evidence).toEqual([
     "Offsets are written at 10/s and committed at 1/s",
-    "The lag is 1,620 offsets",
     "orders-0 receives 100 % of the records",
   ]);
 });
@@ -299,7 +298,7 @@ test("PB12: a stall names the record behind a marker, and has candidates only if
   const scene = caughtUp();
   scene.log.push(undefined);
   scene.run(70);
-  expect(scene.problems[0]!.evidence.at(-1)).toMatch(/stays at offset 200, .*; its next record is at offset 201$/);
+  expect(scene.problems[0]!.evidence.at(-1)).toMatch(/stays at offset 200; its next record is at offset 201$/);
   expect(scene.problems[0]!.candidates).toBeUndefined();
   scene.other = { committed: 1, end: 5 };
   scene.run(1);

@@ -2,7 +2,6 @@
 import { isHiddenGroup, SmallMap } from "@vitrine/core";
 import { type CommitTrail, falseProgress } from "./false-progress.ts";
 import {
-  amount,
   type Audience,
   BRIEF_MS,
   type Finding,
@@ -262,7 +261,6 @@ function fallingBehind(context: Context, topic: string, waits: readonly Wait[], 
     title: `${subject.label} is falling behind on ${topic}`,
     evidence: [
       `Offsets are written at ${rate(growth.producedPerSecond)} and committed at ${rate(growth.committedPerSecond)}`,
-      `The lag is ${amount(growth.lag, "offset")}`,
       ...(hot ? [`${topic}-${hot.partition} receives ${Math.round(100 * hot.share)} % of the records`] : []),
     ],
     nextStep: hot

@@ -19,7 +19,6 @@ interface Period {
 
 export interface Growth {
   readonly sinceMs: number;
-  readonly lag: number;
   readonly producedPerSecond: number;
   readonly committedPerSecond: number;
   /** A partition that receives far more than the others, and its share of the records. */
@@ -76,7 +75,6 @@ export class LagGrowth {
     const seconds = (nowMs - first.startMs) / 1_000;
     return {
       sinceMs: first.startMs,
-      lag,
       producedPerSecond: (end - first.end) / seconds,
       committedPerSecond: (committed - first.committed) / seconds,
       hot: this.#hotPartition(partitions),

@@ -3,7 +3,7 @@ import { durationText } from "@vitrine/api";
 import { amount, type Finding, findingKey } from "./finding.ts";
 import { type Context, nextRecord, onTopic, progressOf } from "./group-finding.ts";
 import { isAtRisk } from "./retention-rules.ts";
-import { lagAt, oldestUnreadMs, type Wait } from "./wait.ts";
+import { oldestUnreadMs, type Wait } from "./wait.ts";
 
 export function* expiring(context: Context, topic: string, all: readonly Wait[]): Generator<Finding> {
   const { group, progress, subject, owner } = context;
@@ -27,7 +27,7 @@ export function* expiring(context: Context, topic: string, all: readonly Wait[])
         text: limits.flatMap(([name, limit]) => (limit < Infinity ? `${name} is ${limit}` : [])).join(", "),
         audience: (viewer) => viewer.canSee("topic-config", topic),
       },
-      ...waits.map(({ at }) => `${topic}-${at.partition} has a lag of ${amount(lagAt(at), "offset")}`),
+      ...waits.map(({ at }) => `${topic}-${at.partition} is unread from offset ${Math.max(at.committed, at.logStart)}`),
     ],
     nextStep: "Extend the topic's retention, or start or add consumers. Delete the group if it is no longer used.",
     record: nextRecord(waits[0]),

@@ -111,8 +111,9 @@ function remedy({ group, progress }: Context, wait: Wait, isAmbiguous: boolean):
 
 function offsetEvidence({ at, next }: Wait): string {
   const isLater = next?.timestampMs !== undefined && next.offset > at.committed;
-  const lag = amount(lagAt(at), "offset") + (isLater ? `; its next record is at offset ${next.offset}` : "");
-  return `${at.topic.name}-${at.partition} stays at offset ${at.committed}, with a lag of ${lag}`;
+  const later = isLater ? `; its next record is at offset ${next.offset}` : "";
+  // It quotes no lag, which would be older than the one beside it on the group's page.
+  return `${at.topic.name}-${at.partition} stays at offset ${at.committed}${later}`;
 }
 
 /** What the heartbeats and fetches of the partition's member show. */
