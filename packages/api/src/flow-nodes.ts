@@ -17,3 +17,9 @@ export type FlowKind = (typeof FLOW_KINDS)[number];
 export function flowNodeId(kind: FlowKind, name: string): string {
   return `${kind}:${name}`;
 }
+
+/** Scales a writer's `part` of `total` to the topic's rate. Null if the topic has a rate and the share is unknown. */
+export function shareOf(topicRate: number, part: number | null, total: number | null): number | null {
+  if (topicRate === 0) return 0;
+  return part === null || total === null || total === 0 ? null : (topicRate * part) / total;
+}

@@ -7,7 +7,6 @@ import { usePointInTime } from "../../live/point-in-time.ts";
 import { useClusterInfo, useLiveView } from "../../live/selectors.ts";
 import { useBrokerIds } from "../../nodes/broker-ids.ts";
 import { useOfflineNodes } from "../../nodes/offline-nodes.ts";
-import type { Polled } from "../../rest/use-polled.ts";
 import { classNames } from "../../ui/class-names.ts";
 import { useWidth } from "../../ui/use-width.ts";
 import { useFlow } from "../flow/use-flow.ts";
@@ -16,7 +15,7 @@ import { AddBrokerButton } from "../scaling/scaling-controls.tsx";
 import { BrokerGrid, topicPort } from "./broker-grid.tsx";
 import { ClientCards, clientPort } from "./client-cards.tsx";
 import { type ClientColumn, recordsPerDot } from "./selection.ts";
-import { useClients, useDrawnTopics } from "./use-picture.ts";
+import { useClients, useDrawnTopics, useLiveRates } from "./use-picture.ts";
 import { type Wire, Wires } from "./wires.tsx";
 
 const BROKERS_DRAWN = 9;
@@ -90,11 +89,12 @@ function WithClients({ brokers }: { brokers: readonly number[] }) {
   const ref = useRef<HTMLDivElement>(null);
   const isBeside = useWidth(ref, 1_100) >= BESIDE_PX.clients + Math.max(3, brokers.length) * BESIDE_PX.broker;
   const flow = useFlow({});
-  const topics = useDrawnTopics(flow.last?.data);
+  const graph = useLiveRates(flow.last?.data);
+  const topics = useDrawnTopics(graph);
   const isLive = useDataState() === "live";
-  const producers = useClients(flow.last?.data, "producers", topics.names);
-  const consumers = useClients(flow.last?.data, "consumers", topics.names);
-  const wires = isBeside ? wiresByTopic(producers, consumers) : totalWires(flow);
+  const producers = useClients(graph, "producers", topics.names);
+  const consumers = useClients(graph, "consumers", topics.names);
+  const wires = isBeside ? wiresByTopic(producers, consumers) : totalWires(graph);
   const highestRate = Math.max(0, ...wires.map(({ rate }) => rate ?? 0));
   const perDot = recordsPerDot(highestRate);
   const absent = flow.error === null ? "loading" : "failed";
@@ -154,8 +154,8 @@ function wiresByTopic(producers: ClientColumn | null, consumers: ClientColumn | 
 }
 
 /** One wire into the brokers and one out of them, for a picture that is too narrow for more. */
-function totalWires({ last }: Polled<FlowGraph>): Wire[] {
-  const { nodes = [], edges = [] } = last?.data ?? {};
+function totalWires(graph: FlowGraph | undefined): Wire[] {
+  const { nodes = [], edges = [] } = graph ?? {};
   const sum = (items: readonly { rate?: number | null }[]) => items.reduce((total, { rate }) => total + (rate ?? 0), 0);
   return [
     { from: "producers", to: "brokers", rate: sum(nodes) },

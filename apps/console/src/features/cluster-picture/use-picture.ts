@@ -1,16 +1,18 @@
 /** Feeds the picture from the live views and the data-flow graph. */
-import { type FlowGraph, flowNodeId, topicColumns, type TopicFields } from "@vitrine/api";
+import { type FlowGraph, flowNodeId, groupColumns, topicColumns, type TopicFields } from "@vitrine/api";
 import { useEffect, useMemo, useState } from "react";
 import { useStore } from "zustand";
 import { connection } from "../../live/connection.ts";
 import { useProblemList, useRows } from "../../live/selectors.ts";
 import { liveStore } from "../../live/store.ts";
 import { useOfflineNodes } from "../../nodes/offline-nodes.ts";
+import { withLiveRates } from "../flow/live-figures.ts";
 import { isHidden } from "../topics/hidden-topics.ts";
 import { type Placement, placementOf } from "./placement.ts";
 import {
   chooseClients,
   chooseTopics,
+  type Client,
   type ClientColumn,
   clientSeverities,
   PARTITIONS_DRAWN,
@@ -79,6 +81,15 @@ export function usePlacements({ names, isGrouped }: DrawnTopics): readonly (Plac
   return useMemo(() => JSON.parse(json) as (Placement | null)[], [json]);
 }
 
+/** The polled graph with the rates that the topics' rows show. */
+export function useLiveRates(graph: FlowGraph | undefined): FlowGraph | undefined {
+  const rows = useRows("topics");
+  return useMemo(() => {
+    const rates = rows.map((row) => [topicColumns.get(row, "name"), topicColumns.get(row, "in_msgs")] as const);
+    return graph && withLiveRates(graph, new Map(rates));
+  }, [graph, rows]);
+}
+
 /** Null until the graph has loaded. */
 export function useClients(
   graph: FlowGraph | undefined,
@@ -92,7 +103,15 @@ export function useClients(
   );
   const ids = useSameJson(column?.clients.map(({ node }) => node.id) ?? []);
   useEffect(() => setPrevious(ids), [ids]);
-  return column;
+  // The selector renders the column again when a drawn group's lag changes, and for no other group.
+  useStore(liveStore, () => column?.clients.map(liveLagOf).join());
+  return column && { ...column, clients: column.clients.map((client) => ({ ...client, lag: liveLagOf(client) })) };
+}
+
+/** A group's lag is the one that the chart and the group's own page show. Other readers have only the polled one. */
+function liveLagOf({ node, lag }: Client): number | null {
+  const row = node.kind === "group" ? liveStore.getState().views.get("groups")?.rows.get(node.name)?.row : undefined;
+  return row === undefined || lag === null ? lag : groupColumns.get(row, "lag");
 }
 
 export const UNNAMED_PRODUCERS = flowNodeId("producer", "");

@@ -3,6 +3,7 @@ import {
   fetcherColumns,
   groupColumns,
   nodeColumns,
+  shareOf,
   topicColumns,
   writerColumns,
   type WriterFields,
@@ -40,10 +41,12 @@ export function topicTraffic(source: LiveSource, visibility: Visibility | undefi
   const isVisible = ({ topic }: { readonly topic: string }) => visibility?.canSee("topic", topic) !== false;
   const topics = tables.snapshot("topics", (_row, topic) => isVisible({ topic }));
   const ages = source.ages();
+  const recordRates = new Map(topics.map((row) => [topicColumns.get(row, "name"), topicColumns.get(row, "in_msgs")]));
+  const writers = Array.from(tables.rows("writers"), (row) => writerColumns.fields(row)).filter(isVisible);
   return {
     rates: new Map(topics.map((row) => [topicColumns.get(row, "name"), topicColumns.get(row, "in_offsets")])),
-    recordRates: new Map(topics.map((row) => [topicColumns.get(row, "name"), topicColumns.get(row, "in_msgs")])),
-    writers: Array.from(tables.rows("writers"), (row) => writerColumns.fields(row)).filter(isVisible),
+    recordRates,
+    writers: asSharesOf(recordRates, writers),
     groups: tables
       .snapshot("groups", (_row, id) => visibility?.canSee("group", id) !== false)
       .map((row) => ({
@@ -74,4 +77,24 @@ function readersOf(source: LiveSource): GrouplessReader[] {
     fetches,
     [...(source.trackedGroups?.().groups() ?? [])].flatMap(({ members }) => members),
   );
+}
+
+/**
+ * A topic has one rate, that of its partitions, and the writers' counters only divide it among the writers. Their own
+ * rates would not add up to it: after a failover, a partition shows its former leader's rate for a few seconds, while
+ * the counters of that leader's writers are gone. A share is unknown while the topic has a rate and no writer has one.
+ */
+export function asSharesOf<Writer extends { readonly topic: string; readonly rate: number | null }>(
+  topicRates: ReadonlyMap<string, number>,
+  writers: readonly Writer[],
+): Writer[] {
+  const totals = new Map<string, number | null>();
+  for (const { topic, rate } of writers) {
+    const total = totals.get(topic);
+    totals.set(topic, total === null || rate === null ? null : (total ?? 0) + rate);
+  }
+  return writers.map((writer) => ({
+    ...writer,
+    rate: shareOf(topicRates.get(writer.topic) ?? 0, writer.rate, totals.get(writer.topic) ?? null),
+  }));
 }
