@@ -35,7 +35,7 @@ interface RecordsListener {
   failed(problem: Problem): void;
 }
 
-const flushEveryMs = 100; // each view updates up to four times a second, at different times
+const flushEveryMs = 100; // views update up to four times a second, and events arrive at any time
 const recordsWaitMs = 50; // well below the interval at which a busy tail is drawn
 const hiddenFlushMs = 1_000; // a hidden tab gets no animation frames
 const lingerMs = 3_000; // keeps a subscription across page navigation
@@ -49,6 +49,13 @@ interface Watch {
 }
 
 const eventsView = "events";
+
+/**
+ * These summarize the partitions. The server sends views of the same rate together, so at the rate of the partitions'
+ * own views, a summary changes in the same frame as its parts. Their other figures still change once a second.
+ */
+const healthViews: ReadonlySet<string> = new Set(["cluster", "topics", "problems"]);
+const partitionViewsHz = 4;
 
 /** The timeline starts with the events that the gateway has retained. */
 const eventsFrom = "earliest";
@@ -214,7 +221,7 @@ class Connection {
         restart: () => this.#enqueue({ view: name, frame: { t: "restart" } }),
         failed: (problem) => this.#onViewFailed(name, problem),
       },
-      name === eventsView ? { from: eventsFrom } : {},
+      name === eventsView ? { from: eventsFrom } : healthViews.has(name) ? { hz: partitionViewsHz } : {},
     );
   }
 

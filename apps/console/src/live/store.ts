@@ -64,7 +64,7 @@ export function foldFrames(frames: readonly TaggedFrame[]): void {
       restartSequence(view);
       continue;
     }
-    foldFrame(view, frame);
+    foldFrame(view, frame, { waitsForDelta: true });
     if (name === "events" && frame.t === "event") {
       const newest = view.events.at(-1);
       if (newest) eventLog.add(newest);

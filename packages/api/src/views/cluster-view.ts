@@ -88,8 +88,11 @@ export function restartSequence(state: ClusterView): void {
   state.seq = 0;
 }
 
-/** Applies a frame to the view, in place. */
-export function foldFrame(state: ClusterView, frame: ViewFrame): FoldResult {
+/**
+ * Applies a frame to the view, in place. An event changes its row at once, and so before the totals that count that
+ * row. A client that shows both sets `waitsForDelta`, which leaves the rows to the next delta.
+ */
+export function foldFrame(state: ClusterView, frame: ViewFrame, { waitsForDelta = false } = {}): FoldResult {
   const seq = frame.seq ?? state.seq + 1;
   const hole = seq !== state.seq + 1;
   state.seq = seq;
@@ -102,7 +105,8 @@ export function foldFrame(state: ClusterView, frame: ViewFrame): FoldResult {
       foldDelta(state, frame, changed);
       break;
     case "event":
-      foldEvent(state, frame, changed);
+      foldEvent(state, frame);
+      if (!waitsForDelta) patchFromEvent(state, frame.e, frame.ts, changed);
       break;
     case "gap":
       // The rows remain until the snapshot that follows.
@@ -131,14 +135,13 @@ function foldDelta(state: ClusterView, frame: DeltaFrame, changed: string[]): vo
   state.ts = frame.ts;
 }
 
-function foldEvent(state: ClusterView, frame: EventFrame, changed: string[]): void {
+function foldEvent(state: ClusterView, frame: EventFrame): void {
   state.version++;
   const { e } = frame;
   state.events.push({ seq: frame.seq ?? state.seq, ts: frame.ts, next: frame.next, e });
   if (state.events.length > EVENTS_MAX) state.events.splice(0, state.events.length - EVENTS_MAX);
   state.next = frame.next;
   state.ts = Math.max(state.ts, frame.ts);
-  patchFromEvent(state, e, frame.ts, changed);
 }
 
 /** Applies an event to its row immediately. The next delta then replaces the whole row. */

@@ -22,7 +22,7 @@ import { throwProblem } from "@vitrine/operations";
 import { toProblem } from "../errors/to-problem.ts";
 import { readOnlyProblem } from "../access/read-only.ts";
 import type { SharedLimit } from "../access/shared-limit.ts";
-import type { LiveViews, ViewMessage, ViewSubscription } from "@vitrine/monitoring/live-state";
+import type { LiveViews, ViewSubscription } from "@vitrine/monitoring/live-state";
 import type { RequestContext } from "../options.ts";
 import { frameDenial } from "./frame-permissions.ts";
 import type { GroupMemberships } from "./group-memberships.ts";
@@ -30,6 +30,7 @@ import { GroupSubscription } from "./group-subscription.ts";
 import { RecordFlow, type RecordSocket } from "./record-flow.ts";
 import { RecordSubscription } from "./record-subscription.ts";
 import { badEventCursor, tooManySubs, unknownView, invalidFrame } from "./subscription-problems.ts";
+import { ViewFrames } from "./view-frames.ts";
 
 /** A connection's caller, and what all connections of the process share. */
 export interface SubscriptionHost {
@@ -75,6 +76,7 @@ export class SessionSubscriptions {
   readonly #host: SubscriptionHost;
   readonly #subs = new Map<SubId, OpenView | RecordSubscription | GroupSubscription>();
   readonly #recordSocket: RecordSocket;
+  readonly #viewFrames = new ViewFrames((text) => this.#connection.send(text));
 
   constructor(connection: SessionConnection, host: SubscriptionHost) {
     this.#connection = connection;
@@ -132,8 +134,9 @@ export class SessionSubscriptions {
       view,
       hz: focused ? Math.min(frame.hz ?? 4, 4) : frame.hz,
       from: frame.from,
+      peer: this.#viewFrames,
       sink: {
-        write: (messages) => this.#connection.send(viewText(head, messages)),
+        write: (messages) => this.#viewFrames.write(head, messages),
         blocked: () => this.#connection.bufferedAmount > VIEWS_BUFFER || this.#connection.roomBytes === 0,
         failed: (error) => this.#ended(frame.id, toProblem(error)),
       },
@@ -246,9 +249,4 @@ function withRequired(problem: Problem): Problem {
   const { kafka_error: error, topic } = problem;
   if (error !== "TOPIC_AUTHORIZATION_FAILED" || topic === undefined) return problem;
   return { ...problem, required: { operation: "READ", resource_type: "TOPIC", resource_name: topic } };
-}
-
-function viewText(head: string, messages: readonly ViewMessage[]): string {
-  const frames = messages.map((message) => `{"t":"${message.t}",${head},"seq":${message.seq},${message.body}}`);
-  return frames.length === 1 ? frames[0]! : `[${frames.join(",")}]`;
 }

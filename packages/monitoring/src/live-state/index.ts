@@ -11,7 +11,14 @@ export { RecentRate } from "./recent-rate.ts";
 export type { LiveSource, NodeMetrics, NodePositions, ProblemSource, PublishedProblems } from "./source.ts";
 export { type ChartRow, LiveViews } from "./views/live-views.ts";
 export type { TopicTraffic } from "./views/topic-traffic.ts";
-export { snapBody, ViewHub, type ViewMessage, type ViewSink, type ViewSubscription } from "./views/view-hub.ts";
+export {
+  snapBody,
+  ViewHub,
+  type ViewMessage,
+  type ViewPeer,
+  type ViewSink,
+  type ViewSubscription,
+} from "./views/view-hub.ts";
 export { areAttributesVisible, isEventVisible } from "./views/visible.ts";
 export { viewQuery } from "./views/view-query.ts";
 export { everySecond } from "./every-second.ts";

@@ -23,11 +23,21 @@ export interface ViewSink {
   failed?(error: unknown): void;
 }
 
+/**
+ * A client with several views. Those with the same rate are sent together, so the client never has a partition that is
+ * offline in one view while another still counts it as online.
+ */
+export interface ViewPeer {
+  /** Delivers at once all messages that `write` gives to the peer's sinks. */
+  together(write: () => void): void;
+}
+
 export interface ViewRequest {
   readonly view: ViewSpec;
   readonly hz?: number | undefined;
   readonly from?: string | undefined;
   readonly sink: ViewSink;
+  readonly peer?: ViewPeer;
 }
 
 export interface ViewSubscription {
@@ -51,6 +61,7 @@ interface Sub {
   visibility: Visibility | undefined;
   readonly intervalMs: number;
   readonly sink: ViewSink;
+  readonly peer: ViewPeer;
   seq: number;
   /** The table version that the subscriber has. */
   since: number;
@@ -119,6 +130,7 @@ export class ViewHub {
       visibility,
       intervalMs: hz === 0 ? 0 : Math.max(TICK_MS, Math.round(1000 / hz / TICK_MS) * TICK_MS),
       sink,
+      peer: options.peer ?? { together: (write) => write() },
       seq: 0,
       since: 0,
       eventIndex: this.#source.events.end,
@@ -162,18 +174,9 @@ export class ViewHub {
     // Without a refresh, changes may still be waiting in the source.
     this.#hasNews &&= due.length === 0 && this.#subs.values().some((sub) => sub.intervalMs > 0 && !sub.paused);
     const bodies: DeltaBodies = new Map();
-    const version = this.#source.tables.version;
-    for (const sub of due) {
-      const { seq } = sub;
-      this.#update(sub, () => {
-        this.#sendEvents(sub);
-        if (sub.needsSnap) this.#snap(sub);
-        else this.#delta(sub, nowMs, version, bodies);
-      });
-      // At most one frame is sent per interval. A fast view that has not had one stays due.
-      if (sub.seq !== seq || sub.intervalMs > FAST_INTERVAL_MS)
-        sub.dueMs = (Math.floor(nowMs / sub.intervalMs) + 1) * sub.intervalMs;
-    }
+    const { version } = this.#source.tables;
+    for (const [peer, subs] of Map.groupBy(due, (sub) => sub.peer))
+      peer.together(() => this.#servePeer(subs, nowMs, version, bodies));
     // Push-only subscribers catch up on events that they missed while blocked.
     for (const sub of waiting) {
       this.#update(sub, () => {
@@ -181,6 +184,22 @@ export class ViewHub {
         if (sub.needsSnap) this.#snap(sub);
       });
     }
+  }
+
+  #servePeer(due: readonly Sub[], nowMs: number, version: number, bodies: DeltaBodies): void {
+    const usedIntervals = new Set<number>();
+    for (const sub of due) {
+      const { seq } = sub;
+      this.#update(sub, () => {
+        this.#sendEvents(sub);
+        if (sub.needsSnap) this.#snap(sub);
+        else this.#delta(sub, nowMs, version, bodies);
+      });
+      if (sub.seq !== seq || sub.intervalMs > FAST_INTERVAL_MS) usedIntervals.add(sub.intervalMs);
+    }
+    // At most one frame is sent per interval. Fast views stay due until one of them has had a frame, and then all wait.
+    for (const sub of due)
+      if (usedIntervals.has(sub.intervalMs)) sub.dueMs = (Math.floor(nowMs / sub.intervalMs) + 1) * sub.intervalMs;
   }
 
   /** An error ends only this subscription, and is reported to its sink. */
@@ -206,6 +225,8 @@ export class ViewHub {
   }
 
   #begin(sub: Sub, from: string | undefined): void {
+    sub.dueMs =
+      this.#subs.values().find((one) => one.peer === sub.peer && one.intervalMs === sub.intervalMs)?.dueMs ?? 0;
     this.#subs.add(sub);
     sub.unwatch = this.#source.watch?.(sub.view) ?? sub.unwatch;
     this.#tickIn(TICK_MS);
