@@ -17,6 +17,7 @@ export * from "./views/node-rows.ts";
 export * from "./views/view-info.ts";
 export * from "./views/events.ts";
 export * from "./health/cluster-health.ts";
+export * from "./health/partition-counts.ts";
 export * from "./health/health-status.ts";
 export * from "./records/cursor.ts";
 export * from "./records/record-version.ts";

@@ -1,6 +1,9 @@
 import { describe, expect, test } from "vitest";
 import {
-  clusterHealth,
+  type ClusterHealth,
+  countPartitions,
+  placementOfRow,
+  unavailableNodes,
   durationText,
   maskOf,
   nodeColumns,
@@ -80,6 +83,15 @@ function partition(p: number, leader: number, isr: readonly number[], change: Pa
     topic: "orders",
     ...change,
   });
+}
+
+function clusterHealth(partitions: readonly Row[], nodes: readonly Row[]): ClusterHealth {
+  const placements = partitions.map((row) => [placementOfRow(row), 1] as const);
+  return {
+    ...countPartitions(placements, unavailableNodes(nodes)),
+    firstOffline: "orders",
+    firstBelowMinIsr: "orders",
+  };
 }
 
 function evaluate(nodes: readonly Row[], partitions: readonly Row[], hasQuorum = true) {

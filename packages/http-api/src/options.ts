@@ -105,8 +105,10 @@ export interface HttpContext {
   readonly hold?: ClientHold | undefined;
   /** Extensions add the expositions that they build for each scraper. */
   readonly callerMetrics: ((request: FastifyRequest) => Promise<string>)[];
-  /** The live extension sets `read`. Without a quorum, the metadata still lists dead nodes as active leaders. */
+  /** The live extension sets `read`. Without a quorum, the metadata still lists dead nodes as active. */
   readonly deadNodes: { read: () => ReadonlySet<number> };
+  /** The brokers that cannot serve clients, as the live views count them. The live extension sets `read`. */
+  readonly unavailableNodes: { read: () => ReadonlySet<number> };
 }
 
 /** The server's context together with the handles of one request's caller. */

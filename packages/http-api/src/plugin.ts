@@ -98,6 +98,7 @@ export async function httpApi(
     hold: options.hold,
     callerMetrics: [],
     deadNodes: { read: () => new Set() },
+    unavailableNodes: { read: () => new Set() },
     isClusterReady: () => internal.isAttached !== true && internal.clusterId !== "" && !isCatchingUp(internal),
   };
   const services = new PrincipalServices(cluster, context, schemas);

@@ -60,7 +60,7 @@ test("?at= returns the past state by offset, time or age", async () => {
     under_replicated: 0,
     metadata: { offset: 10 },
   });
-  expect((await get("/cluster?at=2025-01-02T12:01:30Z")).body).toMatchObject({ topics: 1, under_replicated: 1 });
+  expect((await get("/cluster?at=2025-01-02T12:01:30Z")).body).toMatchObject({ topics: 1, under_replicated: 2 });
   expect((await get("/cluster?at=-1s")).body).toMatchObject({ topics: 0 });
   expect((await get("/cluster")).body).toMatchObject({ topics: 0 });
   expect((await get("/brokers/2?at=11")).body).toMatchObject({ state: "fenced", process: null, heard_ms_ago: null });
@@ -91,10 +91,10 @@ test("a historical view has the past rows, with null for columns without history
   const partition = (await snap("topic:orders", 11)).rows.get("1")!.row;
   expect([partitionColumns.get(partition, "leader"), partitionColumns.get(partition, "hw")]).toEqual([3, null]);
   const topic = (await snap("topics", 11)).rows.get("orders")!.row;
-  expect([topicColumns.get(topic, "urp"), topicColumns.get(topic, "in_msgs")]).toEqual([1, null]);
+  expect([topicColumns.get(topic, "urp"), topicColumns.get(topic, "in_msgs")]).toEqual([2, null]);
   expect((await snap("topics", 12)).rows.size).toBe(0);
   expect((await snap("cluster", 11)).info).toMatchObject({
-    counts: { brokers_online: 2, urp: 1 },
+    counts: { brokers_online: 2, urp: 2 },
     process_control: false,
   });
   expect((await get("/live?view=groups&at=11")).body["detail"]).toContain("no history is stored for the view groups");

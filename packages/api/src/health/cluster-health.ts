@@ -1,8 +1,8 @@
 import { counted, countedOwn, type Disruption, upperFirst } from "@vitrine/core";
 import type { Row } from "../views/columns.ts";
-import { isBelowMinIsr, isOffline, missingReplicas } from "../views/view-rows.ts";
-import { nodeColumns, type NodeState, partitionColumns } from "../views/views.ts";
+import { nodeColumns, type NodeState } from "../views/views.ts";
 import type { HealthLevel } from "./health-status.ts";
+import type { PartitionCounts } from "./partition-counts.ts";
 
 type PartitionCause = "offline" | "below-min-isr" | "under-replicated" | "data-loss";
 
@@ -41,18 +41,6 @@ export interface HealthInput {
   readonly nowMs: number;
 }
 
-/** Counts over all partitions. They depend on leaders, replicas and node states, but not on offsets. */
-export interface PartitionCounts {
-  readonly partitions: number;
-  readonly singleReplica: number;
-  readonly underReplicated: number;
-  /** Partitions with no elected leader, or whose leader's process has exited. */
-  readonly offline: number;
-  readonly belowMinIsr: number;
-  /** For each node, the number of its replicas that are not in the ISR. */
-  readonly missing: ReadonlyMap<number, number>;
-}
-
 export interface ClusterHealth extends PartitionCounts {
   /** The topics of the first offline partition and of the first one below min.insync.replicas, for links. */
   readonly firstOffline: string | null;
@@ -68,12 +56,7 @@ const QUORUM_UNKNOWN: HealthCause = {
   link: "/quorum",
 };
 
-/** Whether a node in this state cannot serve clients. */
-export function isUnavailable(state: NodeState): boolean {
-  return state === "down" || state === "stopped" || state === "frozen" || state === "fenced" || state === "starting";
-}
-
-/** Ids of the nodes whose process has exited. Without a quorum, the metadata still lists them as leaders. */
+/** Ids of the nodes whose process has exited. */
 export function deadNodes(nodes: Iterable<Row>): ReadonlySet<number> {
   const dead = new Set<number>();
   for (const node of nodes) {
@@ -81,43 +64,6 @@ export function deadNodes(nodes: Iterable<Row>): ReadonlySet<number> {
     if (state === "down" || state === "stopped") dead.add(nodeColumns.get(node, "id"));
   }
   return dead;
-}
-
-/** Whether a partition has no elected leader, or its leader's process has exited. */
-export function isWithoutLeader(partition: Row, dead: ReadonlySet<number>): boolean {
-  return isOffline(partition) || dead.has(partitionColumns.get(partition, "leader"));
-}
-
-export function clusterHealth(partitions: Iterable<Row>, nodes: Iterable<Row>): ClusterHealth {
-  const dead = deadNodes(nodes);
-  const missing = new Map<number, number>();
-  let [count, singleReplica, underReplicated, offline, belowMinIsr] = [0, 0, 0, 0, 0];
-  let firstOffline: string | null = null;
-  let firstBelowMinIsr: string | null = null;
-  for (const row of partitions) {
-    count++;
-    if (partitionColumns.get(row, "replicas").length === 1) singleReplica++;
-    if (isWithoutLeader(row, dead)) {
-      offline++;
-      firstOffline ??= partitionColumns.get(row, "topic");
-    } else if (isBelowMinIsr(row)) {
-      belowMinIsr++;
-      firstBelowMinIsr ??= partitionColumns.get(row, "topic");
-    }
-    const behind = missingReplicas(row);
-    if (behind.length > 0) underReplicated++;
-    for (const node of behind) missing.set(node, (missing.get(node) ?? 0) + 1);
-  }
-  return {
-    partitions: count,
-    singleReplica,
-    underReplicated,
-    offline,
-    belowMinIsr,
-    missing,
-    firstOffline,
-    firstBelowMinIsr,
-  };
 }
 
 /**

@@ -290,24 +290,6 @@ export function isUnderReplicated(partition: Assignment): boolean {
   return partition.isr.length < replicationFactorOf(partition);
 }
 
-/** The brokers whose replicas make a partition row under-replicated; none if it is not. */
-export function missingReplicas(row: Row): number[] {
-  const replicas = partitionColumns.get(row, "replicas");
-  if (isrCount(row) === replicas.length) return [];
-  const [isr, adding] = [isrOf(row), fromMask(partitionColumns.get(row, "adding"), replicas)];
-  if (!isUnderReplicated({ replicas, isr, adding })) return [];
-  return replicas.filter((id) => !isr.includes(id) && !adding.includes(id));
-}
-
-export function isOffline(row: Row): boolean {
-  return partitionColumns.get(row, "leader") < 0;
-}
-
-/** Whether acks=all writes are rejected for lack of in-sync replicas. False for an offline partition. */
-export function isBelowMinIsr(row: Row): boolean {
-  return !isOffline(row) && isrCount(row) < partitionColumns.get(row, "min_isr");
-}
-
 /** The largest replica lag, in offsets. */
 export function worstLag(row: Row): number {
   const leo = partitionColumns.get(row, "leo");
@@ -316,11 +298,4 @@ export function worstLag(row: Row): number {
   let worst = 0;
   for (const end of leo) if (end >= 0) worst = Math.max(worst, lagOf(end, ends) ?? 0);
   return worst;
-}
-
-function isrCount(row: Row): number {
-  let mask = partitionColumns.get(row, "isr");
-  let count = 0;
-  for (; mask > 0; mask = Math.floor(mask / 2)) count += mask % 2;
-  return count;
 }

@@ -1,4 +1,4 @@
-import { deadNodes } from "@vitrine/api";
+import { deadNodes, unavailableNodes } from "@vitrine/api";
 import type { Principal } from "@vitrine/core";
 import type { FastifyRequest } from "fastify";
 import type { StateFile } from "@vitrine/monitoring";
@@ -32,9 +32,11 @@ export function liveEndpoints(
   return (app, context, gate, router) => {
     const hub = new ViewHub(source, { errors: context.errors });
     const hubs = new WeakMap([[source, hub]]);
-    // With a quorum, the controller fences a dead broker within seconds, and the metadata shows it.
-    if (source instanceof LiveCluster)
+    if (source instanceof LiveCluster) {
+      // With a quorum, the controller fences a dead broker within seconds, and the metadata shows it.
       context.deadNodes.read = () => deadNodes(source.engine.hasQuorum() ? [] : source.tables.rows("nodes"));
+      context.unavailableNodes.read = () => unavailableNodes(source.tables.rows("nodes"));
+    }
     const monitor = serveProblems(app, context, {
       shared: source,
       sourceOf: ({ principal }) => sourceOf?.(principal) ?? source,

@@ -1,5 +1,5 @@
 /** HTTP API metrics for /metrics (OpenMetrics): requests by route and status, durations and bytes in flight. */
-import { isUnderReplicated } from "@vitrine/api";
+import { countTopics } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { areAttributesVisible } from "@vitrine/monitoring/live-state";
 import type { FastifyInstance, onResponseHookHandler } from "fastify";
@@ -76,35 +76,23 @@ export function clusterGauges(context: HttpContext, engine: Engine): void {
   // NaN while the metadata is loading, because zero would be misleading.
   const ofMetadata = (name: string, help: string, read: () => number) =>
     gauge(name, help, () => (isCatchingUp(engine) ? Number.NaN : read()));
-  const count =
-    (test: (partition: { leader: number; isr: readonly number[]; replicas: readonly number[] }) => boolean) => () => {
-      let total = 0;
-      for (const topic of engine.topics()) for (const partition of topic.partitions) if (test(partition)) total += 1;
-      return total;
-    };
+  const counts = () => countTopics(engine.topics(), context.unavailableNodes.read());
   ofMetadata("vitrine_brokers_active", "Brokers that are neither fenced nor known to be dead", () => {
     const dead = context.deadNodes.read();
     return engine.brokers().filter(({ id, fenced }) => !fenced && !dead.has(id)).length;
   });
   ofMetadata("vitrine_brokers_registered", "Registered brokers", () => engine.brokers().length);
   ofMetadata("vitrine_topics", "Topics, including internal ones", () => [...engine.topics()].length);
-  ofMetadata(
-    "vitrine_partitions",
-    "Partitions of all topics",
-    count(() => true),
-  );
+  ofMetadata("vitrine_partitions", "Partitions of all topics", () => counts().partitions);
   ofMetadata(
     "vitrine_partitions_under_replicated",
     "Partitions with fewer in-sync replicas than the replication factor",
-    count(isUnderReplicated),
+    () => counts().underReplicated,
   );
   ofMetadata(
     "vitrine_partitions_leaderless",
     "Partitions without a leader, or whose leader is known to be dead",
-    () => {
-      const dead = context.deadNodes.read();
-      return count(({ leader }) => leader === -1 || dead.has(leader))();
-    },
+    () => counts().offline,
   );
   gauge("vitrine_controller_quorum", "1 if a majority of the controllers is reachable", () =>
     engine.hasQuorum() ? 1 : 0,

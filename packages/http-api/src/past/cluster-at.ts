@@ -33,6 +33,8 @@ export function contextOf(context: RequestContext, { engine }: PastCluster): Req
     ...context,
     engine,
     processControl: null,
+    deadNodes: { read: () => new Set() },
+    unavailableNodes: { read: () => new Set(engine.brokers().flatMap(({ id, fenced }) => (fenced ? id : []))) },
     compactionOf: () => null,
     damageOf: () => [],
     lastWriteOf: () => null,

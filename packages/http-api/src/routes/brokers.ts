@@ -1,5 +1,5 @@
 /** Broker and cluster state as this process knows it, and routing metadata for leader-aware clients. */
-import { BrokerList, BrokerSummary, ClusterReply, ClusterReleases, isUnderReplicated } from "@vitrine/api";
+import { BrokerList, BrokerSummary, ClusterReply, ClusterReleases, countTopics } from "@vitrine/api";
 import type { ProcessRow } from "@vitrine/api";
 import { CLUSTER_COLOUR, CLUSTER_NAME } from "@vitrine/core";
 import type { BrokerInfo, Engine } from "@vitrine/kafka-client/engine";
@@ -73,7 +73,7 @@ export function brokerRoutes(routes: RouteList): void {
               ...(faultRules > 0 && { fault_rules: faultRules }),
               ...(removed.length > 0 && { removed_brokers: removed }),
             }
-          : { ...clusterReply(contextOf(context, past), new Set()), quorum: past.hasQuorum };
+          : { ...clusterReply(contextOf(context, past)), quorum: past.hasQuorum };
       return reply.header("cache-control", "no-store").send(body);
     },
   });
@@ -147,17 +147,11 @@ function stateOf(broker: BrokerInfo): BrokerSummary["state"] {
   return broker.inControlledShutdown ? "shutting_down" : "active";
 }
 
-export function clusterReply(context: RequestContext, dead = context.deadNodes.read()): ClusterReply {
+export function clusterReply(context: RequestContext): ClusterReply {
   const { engine } = context;
-  const count = { topics: 0, partitions: 0, under: 0, leaderless: 0 };
-  for (const topic of engine.topics()) {
-    count.topics += 1;
-    count.partitions += topic.partitions.length;
-    for (const partition of topic.partitions) {
-      if (isUnderReplicated(partition)) count.under += 1;
-      if (partition.leader === -1 || dead.has(partition.leader)) count.leaderless += 1;
-    }
-  }
+  const dead = context.deadNodes.read();
+  const topics = [...engine.topics()];
+  const counts = countTopics(topics, context.unavailableNodes.read());
   const brokers = engine.brokers();
   return {
     cluster_id: engine.clusterId,
@@ -168,10 +162,10 @@ export function clusterReply(context: RequestContext, dead = context.deadNodes.r
     metadata: { ...engine.metadataPosition() },
     brokers: brokers.length,
     brokers_active: brokers.filter(({ id, fenced }) => !fenced && !dead.has(id)).length,
-    topics: count.topics,
-    partitions: count.partitions,
-    under_replicated: count.under,
-    leaderless: count.leaderless,
+    topics: topics.length,
+    partitions: counts.partitions,
+    under_replicated: counts.underReplicated,
+    leaderless: counts.offline,
     processes: [...processRows(context)],
   };
 }

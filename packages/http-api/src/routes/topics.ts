@@ -6,7 +6,7 @@ import {
   TopicDetail,
   TopicList,
   replicationFactorOf,
-  isUnderReplicated,
+  countTopics,
 } from "@vitrine/api";
 import type { PartitionDetail, TopicSummary } from "@vitrine/api";
 import { isInternalTopic, SCHEMAS_DELETION_MESSAGE } from "@vitrine/core";
@@ -100,9 +100,11 @@ export function topicRoutes(routes: RouteList, context: HttpContext): void {
     response: replies({ 200: TopicList }, [410, 422, 503]),
     handler(request, reply) {
       const { prefix = "", internal = false } = request.query;
-      const rows = [...contextAt(request.context, request.query.at).engine.topics()]
+      const { engine, unavailableNodes } = contextAt(request.context, request.query.at);
+      const unavailable = unavailableNodes.read();
+      const rows = [...engine.topics()]
         .filter((topic) => (internal || !topic.internal) && topic.name.startsWith(prefix))
-        .map(summary);
+        .map((topic) => summary(topic, unavailable));
       return page(request, reply, rows, (row) => row.name);
     },
   });
@@ -193,7 +195,8 @@ export function topicRoutes(routes: RouteList, context: HttpContext): void {
   });
 }
 
-function summary(topic: TopicInfo): TopicSummary {
+function summary(topic: TopicInfo, unavailable: ReadonlySet<number>): TopicSummary {
+  const counts = countTopics([topic], unavailable);
   return {
     name: topic.name,
     topic_id: topic.topicId,
@@ -201,8 +204,8 @@ function summary(topic: TopicInfo): TopicSummary {
     partitions: topic.partitions.length,
     replication: replicationFactorOf(topic.partitions[0]),
     min_isr: topic.minInsyncReplicas,
-    under_replicated: topic.partitions.filter(isUnderReplicated).length,
-    leaderless: topic.partitions.filter((row) => row.leader === -1).length,
+    under_replicated: counts.underReplicated,
+    leaderless: counts.offline,
   };
 }
 

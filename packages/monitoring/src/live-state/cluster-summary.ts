@@ -1,7 +1,6 @@
 import {
   clusterColumns,
   type ClusterHealth,
-  deadNodes,
   type ClusterInfo,
   groupColumns,
   isLowered,
@@ -13,6 +12,7 @@ import {
   type Row,
   type HealthStatus,
   evaluateCluster,
+  unavailableNodes,
 } from "@vitrine/api";
 import { CLUSTER_COLOUR, CLUSTER_NAME, INTERNAL_TOPICS, isHiddenGroup } from "@vitrine/core";
 import type { NodeId } from "@vitrine/core";
@@ -60,7 +60,8 @@ export class ClusterSummary {
     // An attached cluster that has never responded has no id or rows.
     if (engine.clusterId === "") return;
     const all = this.#parts.sums.all();
-    for (const id of nodes.ids()) nodes.setLoad(id, all.loadOf(id), nowMs);
+    const unavailable = unavailableNodes(tables.rows("nodes"));
+    for (const id of nodes.ids()) nodes.setLoad(id, all.loadOf(id, unavailable), nowMs);
     const health = this.#health();
     const rows = tables.snapshot("nodes");
     const voters = this.#parts.voters();
@@ -81,7 +82,7 @@ export class ClusterSummary {
     tables.setInfo("lowered", lowered);
     tables.setInfo("losses", losses);
     const hidden = this.#parts.sums.internal();
-    const internal = hidden.counts(deadNodes(rows));
+    const internal = hidden.counts(unavailable);
     const status =
       this.#parts.isQuorumUnknown === true
         ? UNKNOWN_PAST
@@ -97,7 +98,7 @@ export class ClusterSummary {
       controller,
       quorum: { leader: quorum.has ? controller : -1, epoch: controllerEpochOf(engine), ...quorum },
       counts,
-      internal_load: Array.from(nodes.ids(), (id) => ({ id, ...hidden.loadOf(id) })),
+      internal_load: Array.from(nodes.ids(), (id) => ({ id, ...hidden.loadOf(id, unavailable) })),
       ...(this.#parts.isQuorumUnknown === true && { health_unknown: true }),
       process_control: this.#parts.processControl === true,
       failover: this.#parts.failovers.latest(),
@@ -150,7 +151,7 @@ export class ClusterSummary {
   }
 
   #health(): ClusterHealth {
-    return this.#parts.sums.health(deadNodes(this.#parts.tables.rows("nodes")));
+    return this.#parts.sums.health(unavailableNodes(this.#parts.tables.rows("nodes")));
   }
 
   #clusterRow(status: HealthStatus, counts: ClusterInfo["counts"]): Row {

@@ -388,6 +388,7 @@ export class LiveCluster implements LiveSource {
 
   #summarize(nowMs: number): void {
     this.#summaryDirty = false;
+    this.#topicRows.followNodes(this.#metadata.topics);
     this.#summary.update(nowMs, this.#metadata.topics.size);
   }
 

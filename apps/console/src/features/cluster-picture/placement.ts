@@ -1,5 +1,5 @@
 /** Where a topic's replicas are, and in which state. It omits offsets, so it rarely changes. */
-import { partitionColumns, replicasOf, type Row } from "@vitrine/api";
+import { partitionColumns, placementOfRow, replicasOf, replicationState, type Row } from "@vitrine/api";
 import { replicaState, type ReplicaState } from "../../replicas/replica-state.ts";
 
 export interface PlacedReplica {
@@ -41,8 +41,9 @@ export function placementOf(rows: readonly Row[], offline: ReadonlySet<number>, 
   for (const row of rows) {
     const replicas = replicasOf(row);
     const leader = replicas.find(({ isLeader, node }) => isLeader && !offline.has(node));
-    const inSync = replicas.filter(({ inIsr, node }) => inIsr && !offline.has(node)).length;
-    if (leader === undefined) leaderless += 1;
+    const replication = replicationState(placementOfRow(row), offline);
+    const inSync = replication.inSync.length;
+    if (replication.isOffline) leaderless += 1;
     if (worst === null || replicas.length - inSync > worst.replicas - worst.inSync)
       worst = { inSync, replicas: replicas.length };
     const logLength = (leader?.logEnd ?? 0) - partitionColumns.get(row, "log_start");

@@ -69,12 +69,12 @@ describe("many partitions", () => {
       row(4, { isr: [1, 2] }),
       row(5, { isr: [1] }),
       row(6, { leader: -1 }),
-      row(7, { leader: 3 }),
+      row(7, { leader: 4 }),
       row(8, { rate: 0.1 }),
       row(9, { leader: 2, isr: [2, 3] }),
       row(10, {}),
     ];
-    expect(byAttention(rows.toReversed(), new Set([3]), new Set([10]))).toEqual([6, 7, 5, 10, 9, 4, 3, 1, 2, 8, 0]);
+    expect(byAttention(rows.toReversed(), new Set([4]), new Set([10]))).toEqual([6, 7, 5, 10, 9, 4, 3, 1, 2, 8, 0]);
   });
 });
 

@@ -1,5 +1,5 @@
 /** Decides which partitions of a topic are drawn in full, and in which order the others are listed. */
-import { isBelowMinIsr, isOffline, missingReplicas, partitionColumns, type Row } from "@vitrine/api";
+import { partitionColumns, placementOfRow, replicationState, type Row } from "@vitrine/api";
 import { parseInteger, type Search } from "../../url/search.ts";
 import { parseAnchors } from "./anchor.ts";
 
@@ -41,21 +41,21 @@ export function byAttention(
 }
 
 function troubleOf(row: Row, offlineNodes: ReadonlySet<number>, withLoss: ReadonlySet<number>): number {
-  // Without a controller quorum, the metadata still names a dead leader.
-  if (isOffline(row) || offlineNodes.has(partitionColumns.get(row, "leader"))) return 5;
-  if (isBelowMinIsr(row)) return 4;
+  const { isOffline, isBelowMinIsr, missing } = replicationState(placementOfRow(row), offlineNodes);
+  if (isOffline) return 5;
+  if (isBelowMinIsr) return 4;
   if (withLoss.has(partitionColumns.get(row, "p"))) return 3;
-  if (failedLeaderOf(row) !== null) return 2;
-  return missingReplicas(row).length > 0 ? 1 : 0;
+  if (failedLeaderOf(row, offlineNodes) !== null) return 2;
+  return missing.length > 0 ? 1 : 0;
 }
 
 /**
  * The preferred leader, if it is out of sync. A broker's failure leaves all its partitions under-replicated, but only
  * in those that it led can it have records that no other replica has. It usually led those that prefer it.
  */
-export function failedLeaderOf(row: Row): number | null {
+export function failedLeaderOf(row: Row, offlineNodes: ReadonlySet<number>): number | null {
   const preferred = partitionColumns.get(row, "replicas")[0]!;
-  return missingReplicas(row).includes(preferred) ? preferred : null;
+  return replicationState(placementOfRow(row), offlineNodes).missing.includes(preferred) ? preferred : null;
 }
 
 function activityOf(recordsPerSecond: number): number {

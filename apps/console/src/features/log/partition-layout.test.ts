@@ -211,8 +211,15 @@ test.each<[Partial<ReplicaLog>, Partial<ReplicaLog>, Partial<PartitionLogs>, str
   [{}, {}, { leader: -1, high_watermark: null }, "bad: No leader. Nothing can be written"],
 ])("the followers %j and %j of the partition %j are explained", (second, third, partition, expected) => {
   const logs = partitionOf([healthy(1), healthy(2, second), healthy(3, third)], partition);
-  const { headline, detail } = storyOf(logs, 2);
+  const { headline, detail } = storyOf(logs, 2, { leader: logs.leader, unavailable: new Set() });
   expect(`${(detail ?? headline).tone}: ${headline.text}. ${detail?.text ?? null}`).toContain(expected);
+});
+
+test("PV1: a failed broker that the metadata still lists is neither in sync nor a leader", () => {
+  const logs = partitionOf([healthy(1), healthy(2), healthy(3)]);
+  const headline = (...failed: number[]) => storyOf(logs, 2, { leader: 1, unavailable: new Set(failed) }).headline;
+  expect(headline(2, 3)).toEqual({ tone: "warn", text: "1 of 3 replicas in sync" });
+  expect(headline(1)).toEqual({ tone: "bad", text: "The leader is offline" });
 });
 
 test("PV11: only acknowledged records are called lost, and a loss is told before a newer harmless truncation", () => {
@@ -230,7 +237,8 @@ test("PV11: only acknowledged records are called lost, and a loss is told before
     "Discarded its copy of 4 records",
   ]);
   const told = (...ranges: ReturnType<typeof range>[]) => {
-    const { discard } = storyOf(partitionOf(ranges.map((discarded, at) => healthy(at + 1, { discarded }))), 2);
+    const logs = partitionOf(ranges.map((discarded, at) => healthy(at + 1, { discarded })));
+    const { discard } = storyOf(logs, 2, { leader: 1, unavailable: new Set() });
     return `${discard?.tone}: ${discard?.text}`;
   };
   expect(told(range(0, 5), range(4, 900), range(4, 70))).toMatch(/^bad: Broker 3 .* lost\.$/);

@@ -1,4 +1,4 @@
-import { isOffline, partitionColumns } from "@vitrine/api";
+import { partitionColumns, placementOfRow, replicationState } from "@vitrine/api";
 import { ChevronRight } from "lucide-react";
 import { useMemo } from "react";
 import { plural } from "../../format/numbers.ts";
@@ -45,8 +45,8 @@ const columns: readonly Column<PartitionRow>[] = [
 
 function Trouble({ row, view = "" }: PartitionRow) {
   const info = useTopicInfo(view.slice("topic:".length));
-  const isLeaderless = useOfflineNodes().has(partitionColumns.get(row, "leader")) || isOffline(row);
-  if (isLeaderless) return <Status tone="bad">No leader</Status>;
+  const offline = useOfflineNodes();
+  if (replicationState(placementOfRow(row), offline).isOffline) return <Status tone="bad">No leader</Status>;
   const losses = info?.discarded?.filter(({ partition }) => partition === partitionColumns.get(row, "p")) ?? [];
   if (losses.length > 0) {
     const records = plural(
@@ -55,7 +55,7 @@ function Trouble({ row, view = "" }: PartitionRow) {
     );
     return <Status tone="bad">{`Lost ${losses.every(({ exact }) => exact) ? "" : "up to "}${records}`}</Status>;
   }
-  const failed = failedLeaderOf(row);
+  const failed = failedLeaderOf(row, offline);
   return failed !== null && <Status tone="warn">Preferred leader {failed} is out</Status>;
 }
 

@@ -19,6 +19,7 @@ import { GeometryContext } from "./picture-row.tsx";
 import { type PracticeNames, ReaderRows } from "./reader-rows.tsx";
 import { cellNear, RecordCells } from "./record-cells.tsx";
 import { ReplicaRow } from "./replica-row.tsx";
+import { useLiveReplication } from "./use-live-replication.ts";
 import type { Requested } from "./use-snapshot.ts";
 
 /** The picture stands still for this long after the user points at a record, so that it can be clicked. */
@@ -57,7 +58,9 @@ export function PartitionPicture(props: Props) {
   const { pointed, isStill, point } = usePointed();
   // A move must not wait for the picture to thaw, and the picture of an earlier page does not move anyway.
   const isFollowing = anchorText(props.anchor) === "" && anchorText(props.requested.anchor) === "";
-  const { logs, requested } = useFrozen({ logs: props.logs, requested: props.requested }, isStill && isFollowing);
+  const shown = useFrozen({ logs: props.logs, requested: props.requested }, isStill && isFollowing);
+  const { requested } = shown;
+  const [logs, leadership] = useLiveReplication(topic, shown.logs);
   const { partition } = logs;
   const { axis, replicas } = useMemo(
     () => layOutPartition(logs, { ...requested, widthPx: trackPx }),
@@ -86,7 +89,7 @@ export function PartitionPicture(props: Props) {
   };
   const traced = isTracing && trace.stages.length > 0 ? trace.state?.offset : undefined;
   const watermarkX = logs.high_watermark === null ? null : positionOf(axis, logs.high_watermark);
-  const story = storyOf(logs, props.minIsr);
+  const story = storyOf(logs, props.minIsr, leadership);
   return (
     <div
       role="group"

@@ -1,5 +1,5 @@
 /** Puts the state of a partition and of its replicas into words that need no knowledge of Kafka. */
-import type { DiscardedRange, PartitionLogs, ReplicaLog } from "@vitrine/api";
+import { type DiscardedRange, type PartitionLogs, type ReplicaLog, replicationState } from "@vitrine/api";
 import { formatInteger, plural } from "../../format/numbers.ts";
 import { divergedSpan, recentlyDiscarded } from "./partition-layout.ts";
 
@@ -24,20 +24,27 @@ export interface Story {
   readonly discard: Sentence | null;
 }
 
-export function storyOf(logs: PartitionLogs, minIsr: number): Story {
-  const inSync = logs.replicas.filter(({ in_sync }) => in_sync).length;
-  const required = Math.min(minIsr, logs.replicas.length);
-  const headline: Sentence =
-    logs.leader < 0
-      ? { tone: "bad", text: "No leader" }
-      : {
-          tone: inSync < required ? "bad" : inSync < logs.replicas.length ? "warn" : "good",
-          text: `${inSync} of ${plural(logs.replicas.length, "replica")} in sync`,
-        };
+/** What the live view knows sooner than a snapshot. */
+export interface LiveLeadership {
+  readonly leader: number;
+  readonly unavailable: ReadonlySet<number>;
+}
+
+export function storyOf(logs: PartitionLogs, minIsr: number, { leader, unavailable }: LiveLeadership): Story {
+  const replicas = logs.replicas.map(({ broker }) => broker);
+  const isr = logs.replicas.flatMap(({ broker, in_sync }) => (in_sync ? broker : []));
+  const required = Math.min(minIsr, replicas.length);
+  const state = replicationState({ leader, replicas, isr, minIsr: required }, unavailable);
+  const headline: Sentence = state.isOffline
+    ? { tone: "bad", text: leader < 0 ? "No leader" : "The leader is offline" }
+    : {
+        tone: state.isBelowMinIsr ? "bad" : state.missing.length > 0 ? "warn" : "good",
+        text: `${state.inSync.length} of ${plural(replicas.length, "replica")} in sync`,
+      };
   const detail =
     unavailability(logs) ??
     divergence(logs) ??
-    shortOfMinIsr(inSync, required) ??
+    shortOfMinIsr(isr.length, required) ??
     silentFollower(logs) ??
     outOfSync(logs);
   return { headline, detail, discard: discarding(logs) };

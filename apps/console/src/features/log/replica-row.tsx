@@ -4,6 +4,7 @@ import { type ReactNode, useState } from "react";
 import { formatCompact, formatInteger, plural } from "../../format/numbers.ts";
 import { useRow } from "../../live/selectors.ts";
 import { NodeStateBadge } from "../../nodes/node-state.tsx";
+import { useOfflineNodes } from "../../nodes/offline-nodes.ts";
 import { classNames } from "../../ui/class-names.ts";
 import { type Axis, type Column, positionOf } from "./axis.ts";
 import { offsetsText } from "./item-text.ts";
@@ -69,12 +70,8 @@ interface Props {
 export function ReplicaRow({ logs, layout, axis, hues, watermarkX, controls, onShow, children }: Props) {
   const { replica, ranges, diverged, discarded, endX } = layout;
   const role = roleOf(replica, logs);
-  const {
-    text,
-    icon: Icon,
-    className,
-    title,
-  } = role === "in-sync" && replica.source === "none" ? SILENT_FOLLOWER : ROLES[role];
+  const isSilent = useOfflineNodes().has(replica.broker) || replica.source === "none";
+  const { text, icon: Icon, className, title } = role === "in-sync" && isSilent ? SILENT_FOLLOWER : ROLES[role];
   const { last_stable_offset: stable, high_watermark: watermark } = logs;
   const lastDiverged = useLastDiverged(layout);
   return (

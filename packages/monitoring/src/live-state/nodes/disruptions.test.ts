@@ -1,4 +1,4 @@
-import { clusterHealth, evaluateCluster, nodeColumns, type NodeState } from "@vitrine/api";
+import { countPartitions, evaluateCluster, nodeColumns, type NodeState } from "@vitrine/api";
 import type { Disruption } from "@vitrine/core";
 import { expect, test } from "vitest";
 import { Disruptions } from "./disruptions.ts";
@@ -20,7 +20,12 @@ test("PB73 reports add the rules of other gateways, but none that has ended", ()
 
 test.each(["online", "down"] as const)("PB73 an outage is neither healthy nor writable with a broker %s", (state) => {
   const nodes = [broker(state)];
-  const facts = { nodes, health: clusterHealth([], nodes), quorum: { has: true, voters: [1] }, nowMs: 0 };
+  const facts = {
+    nodes,
+    health: { ...countPartitions([], new Set()), firstOffline: null, firstBelowMinIsr: null },
+    quorum: { has: true, voters: [1] },
+    nowMs: 0,
+  };
   expect(evaluateCluster({ ...facts, disruptions: [own, other] })).toMatchObject({
     level: "critical",
     text: expect.stringMatching(/^Injected outage: clients cannot connect to any broker\. (The broker|Broker 1) /),

@@ -1,5 +1,13 @@
 import { partitionKey } from "@vitrine/core";
-import { clusterHealth, deadNodes, LiveTables, partitionColumns, worstLag } from "@vitrine/api";
+import {
+  countPartitions,
+  LiveTables,
+  partitionColumns,
+  placementOfRow,
+  type Row,
+  unavailableNodes,
+  worstLag,
+} from "@vitrine/api";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { NodeTracker } from "../nodes/node-tracker.ts";
@@ -60,22 +68,21 @@ test("incremental sums equal a full recomputation, whichever nodes are down", as
         0,
       );
       const sums = new PartitionSums(tables);
+      const unavailable = unavailableNodes(tables.rows("nodes"));
+      const count = (rows: readonly Row[]) =>
+        countPartitions(
+          rows.map((each) => [placementOfRow(each), 1]),
+          unavailable,
+        );
       for (const { topic, p, gone, isRead, ...fields } of changes) {
         if (gone) tables.remove("partitions", partitionKey(topic, p));
         else tables.set("partitions", partitionKey(topic, p), row(topic, p, fields));
-        if (isRead) sums.internal();
+        if (isRead) for (const tally of [sums.internal(), sums.all()]) tally.counts(unavailable);
       }
       const rows = tables.snapshot("partitions");
-      const expected = clusterHealth(rows, tables.rows("nodes"));
-      const { firstOffline, firstBelowMinIsr, ...health } = sums.health(deadNodes(tables.rows("nodes")));
-      expect(health).toEqual({
-        partitions: expected.partitions,
-        singleReplica: expected.singleReplica,
-        underReplicated: expected.underReplicated,
-        offline: expected.offline,
-        belowMinIsr: expected.belowMinIsr,
-        missing: expected.missing,
-      });
+      const expected = count(rows);
+      const { firstOffline, firstBelowMinIsr, ...health } = sums.health(unavailable);
+      expect(health).toEqual(expected);
       expect([firstOffline === null, firstBelowMinIsr === null]).toEqual([
         expected.offline === 0,
         expected.belowMinIsr === 0,
@@ -84,8 +91,8 @@ test("incremental sums equal a full recomputation, whichever nodes are down", as
       const ofA = rows.filter((each) => partitionColumns.get(each, "topic") === "a");
       expect(sums.of("a").records).toBe(ofA.reduce((sum, each) => sum + partitionColumns.get(each, "hw"), 0));
       const internal = rows.filter((each) => !ofA.includes(each));
-      expect(clusterHealth(internal, [])).toMatchObject(sums.internal().counts(new Set()));
-      expect(sums.all().loadOf(1).replicas).toBe(rows.length);
+      expect(sums.internal().counts(unavailable)).toEqual(count(internal));
+      expect(sums.all().loadOf(1, unavailable).replicas).toBe(rows.length);
     }),
   );
 });

@@ -1,119 +1,108 @@
 /**
  * Incremental sums over partition rows, per topic and in total. A second in which one partition changes costs one row
- * update, regardless of the partition count. Figures that depend on which processes are down take those processes as an
- * argument, because they change independently of the rows.
+ * update, regardless of the partition count. Figures that depend on which brokers are unavailable take those brokers as
+ * an argument, because they change independently of the rows.
  */
 import {
   type ClusterHealth,
-  isBelowMinIsr,
-  isOffline,
+  countPartitions,
   type LiveTables,
-  missingReplicas,
   partitionColumns,
   type PartitionCounts,
+  placementOfRow,
+  type ReplicaPlacement,
+  replicationState,
   type Row,
   worstLag,
 } from "@vitrine/api";
 import { isHiddenTopic, type NodeId, partitionKey } from "@vitrine/core";
 import type { NodeLoad } from "../nodes/node-tracker.ts";
 
-interface NodeCounts {
-  leaders: number;
-  /** Among the partitions that it leads. */
-  belowMinIsr: number;
-  replicas: number;
-  /** Among the partitions with a replica on it. */
-  underReplicated: number;
-  /** Its replicas that are not in the ISR. */
-  missing: number;
-}
+const PLACEMENT_COLUMNS = ["leader", "replicas", "isr", "adding", "min_isr"] as const;
+const placementKey = (row: Row) => PLACEMENT_COLUMNS.map((name) => partitionColumns.get(row, name)).join(" ");
 
-/** Counts are integers, so adding and later subtracting a row leaves no rounding error. */
-export class PartitionTally {
+const NO_LOAD: NodeLoad = { leaders: 0, replicas: 0, urp: 0 };
+
+/** Sums are integers, so adding and later subtracting a row leaves no rounding error. */
+class PartitionTally {
   partitions = 0;
-  singleReplica = 0;
-  underReplicated = 0;
   inBytes = 0;
   sizeBytes = 0;
   records = 0;
   inOffsetsTenths = 0;
   #inMsgsTenths = 0;
-  #leaderless = 0;
-  readonly #nodes = new Map<NodeId, NodeCounts>();
+  /** Many partitions share a placement: three brokers have six orders of replicas, however many partitions there are. */
+  readonly #placements = new Map<string, [placement: ReplicaPlacement, partitions: number]>();
+  /** Valid until a placement or the unavailable brokers change, which writes do not cause. */
+  #cached: { readonly unavailable: string; counts?: PartitionCounts; loads?: Map<NodeId, NodeLoad> } | null = null;
 
   get inMsgs(): number {
     return this.#inMsgsTenths / 10;
   }
 
-  /** A `sign` of -1 subtracts a previously added row. */
-  put(row: Row, sign: 1 | -1): void {
-    const missing = missingReplicas(row);
-    const isUnder = missing.length > 0;
+  /** Without `before` the partition is new, and without `after` it was removed. */
+  replace(before: Row | undefined, after: Row | undefined): void {
+    if (before) this.#add(before, -1);
+    if (after) this.#add(after, 1);
+    if (before && after && placementKey(before) === placementKey(after)) return;
+    if (before) this.#place(before, -1);
+    if (after) this.#place(after, 1);
+  }
+
+  counts(unavailable: ReadonlySet<NodeId>): PartitionCounts {
+    return (this.#cacheFor(unavailable).counts ??= countPartitions(this.#placements.values(), unavailable));
+  }
+
+  loadOf(id: NodeId, unavailable: ReadonlySet<NodeId>): NodeLoad {
+    return (this.#cacheFor(unavailable).loads ??= this.#loads(unavailable)).get(id) ?? NO_LOAD;
+  }
+
+  #add(row: Row, sign: 1 | -1): void {
     this.partitions += sign;
-    if (partitionColumns.get(row, "replicas").length === 1) this.singleReplica += sign;
-    if (isUnder) this.underReplicated += sign;
     this.#inMsgsTenths += sign * Math.round(10 * partitionColumns.get(row, "in_msgs"));
     this.inOffsetsTenths += sign * Math.round(10 * partitionColumns.get(row, "in_offsets"));
     this.inBytes += sign * partitionColumns.get(row, "in_bytes");
     this.sizeBytes += sign * partitionColumns.get(row, "size");
     this.records += sign * (partitionColumns.get(row, "hw") - partitionColumns.get(row, "log_start"));
-    if (isOffline(row)) this.#leaderless += sign;
-    else {
-      const leader = this.#node(partitionColumns.get(row, "leader"));
-      leader.leaders += sign;
-      if (isBelowMinIsr(row)) leader.belowMinIsr += sign;
+  }
+
+  #place(row: Row, sign: 1 | -1): void {
+    this.#cached = null;
+    const key = placementKey(row);
+    const entry = this.#placements.get(key) ?? [placementOfRow(row), 0];
+    entry[1] += sign;
+    if (entry[1] === 0) this.#placements.delete(key);
+    else this.#placements.set(key, entry);
+  }
+
+  #cacheFor(unavailable: ReadonlySet<NodeId>) {
+    const key = [...unavailable].join();
+    if (this.#cached?.unavailable !== key) this.#cached = { unavailable: key };
+    return this.#cached;
+  }
+
+  #loads(unavailable: ReadonlySet<NodeId>): Map<NodeId, NodeLoad> {
+    const loads = new Map<NodeId, NodeLoad>();
+    for (const [placement, partitions] of this.#placements.values()) {
+      const isUnder = replicationState(placement, unavailable).missing.length > 0;
+      for (const id of placement.replicas) {
+        const { leaders, replicas, urp } = loads.get(id) ?? NO_LOAD;
+        loads.set(id, {
+          leaders: leaders + (id === placement.leader ? partitions : 0),
+          replicas: replicas + partitions,
+          urp: urp + (isUnder ? partitions : 0),
+        });
+      }
     }
-    for (const id of partitionColumns.get(row, "replicas")) {
-      const node = this.#node(id);
-      node.replicas += sign;
-      if (isUnder) node.underReplicated += sign;
-      if (missing.includes(id)) node.missing += sign;
-    }
-  }
-
-  /** Counts partitions with no leader or a dead one. */
-  offline(dead: ReadonlySet<NodeId>): number {
-    let count = this.#leaderless;
-    for (const id of dead) count += this.#nodes.get(id)?.leaders ?? 0;
-    return count;
-  }
-
-  /** Excludes partitions with a dead leader. */
-  belowMinIsr(dead: ReadonlySet<NodeId>): number {
-    let count = 0;
-    for (const [id, node] of this.#nodes) if (!dead.has(id)) count += node.belowMinIsr;
-    return count;
-  }
-
-  counts(dead: ReadonlySet<NodeId>): PartitionCounts {
-    return {
-      partitions: this.partitions,
-      singleReplica: this.singleReplica,
-      underReplicated: this.underReplicated,
-      offline: this.offline(dead),
-      belowMinIsr: this.belowMinIsr(dead),
-      missing: new Map([...this.#nodes].flatMap(([id, { missing }]) => (missing > 0 ? [[id, missing] as const] : []))),
-    };
-  }
-
-  loadOf(id: NodeId): NodeLoad {
-    const { leaders = 0, replicas = 0, underReplicated = 0 } = this.#nodes.get(id) ?? {};
-    return { leaders, replicas, urp: underReplicated };
-  }
-
-  #node(id: NodeId): NodeCounts {
-    let node = this.#nodes.get(id);
-    if (!node)
-      this.#nodes.set(id, (node = { leaders: 0, belowMinIsr: 0, replicas: 0, underReplicated: 0, missing: 0 }));
-    return node;
+    return loads;
   }
 }
 
 /** The hidden topics among `topics`, and the sum of their rows. */
-export function internalTally(topics: ReadonlySet<string>, rows: Iterable<Row>) {
+function internalTally(topics: ReadonlySet<string>, rows: Iterable<Row>) {
   const hidden = new Set(topics.keys().filter((name) => isHiddenTopic(name, topics)));
   const tally = new PartitionTally();
-  for (const row of rows) if (hidden.has(partitionColumns.get(row, "topic"))) tally.put(row, 1);
+  for (const row of rows) if (hidden.has(partitionColumns.get(row, "topic"))) tally.replace(undefined, row);
   return { hidden, tally };
 }
 
@@ -131,8 +120,12 @@ export class PartitionSums {
   /** The largest replica lag of each partition that has any. It is usually small, unless a broker is down. */
   readonly #lags = new Map<string, number>();
 
-  constructor(tables: LiveTables) {
+  readonly #includes: (topic: string) => boolean;
+
+  /** `includes` limits the sums to some topics. */
+  constructor(tables: LiveTables, includes: (topic: string) => boolean = () => true) {
     this.#tables = tables;
+    this.#includes = includes;
   }
 
   all(): PartitionTally {
@@ -157,17 +150,14 @@ export class PartitionSums {
     return worst;
   }
 
-  health(dead: ReadonlySet<NodeId>): ClusterHealth {
-    const counts = this.all().counts(dead);
-    const first = (is: (tally: PartitionTally) => boolean) => {
-      for (const [topic, tally] of this.#topics) if (is(tally)) return topic;
+  health(unavailable: ReadonlySet<NodeId>): ClusterHealth {
+    const counts = this.all().counts(unavailable);
+    const firstWith = (figure: "offline" | "belowMinIsr") => {
+      if (counts[figure] > 0)
+        for (const [topic, tally] of this.#topics) if (tally.counts(unavailable)[figure] > 0) return topic;
       return null;
     };
-    return {
-      ...counts,
-      firstOffline: counts.offline > 0 ? first((tally) => tally.offline(dead) > 0) : null,
-      firstBelowMinIsr: counts.belowMinIsr > 0 ? first((tally) => tally.belowMinIsr(dead) > 0) : null,
-    };
+    return { ...counts, firstOffline: firstWith("offline"), firstBelowMinIsr: firstWith("belowMinIsr") };
   }
 
   /** Applies the changed rows. Every read calls it first. */
@@ -192,17 +182,13 @@ export class PartitionSums {
 
   #put(row: Row): void {
     const topic = partitionColumns.get(row, "topic");
+    if (!this.#includes(topic)) return;
     const key = partitionKey(topic, partitionColumns.get(row, "p"));
-    if (!this.#topics.has(topic)) this.#internal = null;
-    this.#remove(key);
+    this.#replace(topic, this.#rows.get(key), row);
     this.#rows.set(key, row);
-    const tally = this.#topics.get(topic) ?? new PartitionTally();
-    this.#topics.set(topic, tally);
-    tally.put(row, 1);
-    this.#all.put(row, 1);
-    if (this.#internal?.hidden.has(topic)) this.#internal.tally.put(row, 1);
     const lag = worstLag(row);
     if (lag > 0) this.#lags.set(key, lag);
+    else this.#lags.delete(key);
   }
 
   #remove(key: string): void {
@@ -210,11 +196,18 @@ export class PartitionSums {
     if (!row) return;
     this.#rows.delete(key);
     this.#lags.delete(key);
-    this.#all.put(row, -1);
-    const topic = partitionColumns.get(row, "topic");
-    const tally = this.#topics.get(topic);
-    tally?.put(row, -1);
-    if (this.#internal?.hidden.has(topic)) this.#internal.tally.put(row, -1);
-    if (tally?.partitions === 0) this.#topics.delete(topic);
+    this.#replace(partitionColumns.get(row, "topic"), row, undefined);
+  }
+
+  #replace(topic: string, before: Row | undefined, after: Row | undefined): void {
+    let tally = this.#topics.get(topic);
+    if (tally === undefined) {
+      this.#topics.set(topic, (tally = new PartitionTally()));
+      this.#internal = null;
+    }
+    tally.replace(before, after);
+    this.#all.replace(before, after);
+    if (this.#internal?.hidden.has(topic)) this.#internal.tally.replace(before, after);
+    if (tally.partitions === 0) this.#topics.delete(topic);
   }
 }

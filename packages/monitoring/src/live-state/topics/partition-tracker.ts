@@ -1,5 +1,5 @@
 import { LruMap, partitionKey, type PartitionPositions } from "@vitrine/core";
-import { LiveTables, maskOf, partitionColumns, type Row } from "@vitrine/api";
+import { effectiveMinIsr, LiveTables, maskOf, partitionColumns, type Row } from "@vitrine/api";
 import type { PartitionInfo } from "@vitrine/kafka-client/engine";
 
 /** A leader's reported positions, with their rates. */
@@ -130,7 +130,7 @@ function rowOf({ topic, info, minIsr, positions }: Entry, rates = positions): Ro
     replicas: info.replicas,
     elr: maskOf(info.elr, info.replicas),
     partition_epoch: info.partitionEpoch,
-    min_isr: info.awaitsSecondReplica ? 1 : Math.min(minIsr, info.replicas.length),
+    min_isr: effectiveMinIsr(info, minIsr),
     positions_epoch: positions?.leaderEpoch ?? -1,
     topic,
     adding: maskOf(info.adding ?? [], info.replicas),

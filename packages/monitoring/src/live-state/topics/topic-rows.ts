@@ -1,5 +1,4 @@
 import {
-  deadNodes,
   lastWriteColumns,
   type LiveTables,
   partitionColumns,
@@ -9,6 +8,7 @@ import {
   topicOfCompaction,
   type TopicViewInfo,
   replicationFactorOf,
+  unavailableNodes,
 } from "@vitrine/api";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { discardedWritesOf } from "@vitrine/operations";
@@ -24,7 +24,7 @@ export class TopicRows {
   readonly #tables: LiveTables;
   readonly #sums: PartitionSums;
   #version = 0;
-  #dead: ReadonlySet<number> = new Set();
+  #unavailable: ReadonlySet<number> = new Set();
 
   readonly #groupsOf: (topic: string) => TopicGroups;
 
@@ -49,17 +49,22 @@ export class TopicRows {
     }
   }
 
-  /** Rebuilds the rows of topics with changed partitions, or all rows if the set of dead nodes changed. */
+  /** Rebuilds all rows if a broker has failed or returned, which changes their counts before the metadata does. */
+  followNodes(topics: ReadonlyMap<string, TopicInfo>): void {
+    const unavailable = unavailableNodes(this.#tables.rows("nodes"));
+    if (unavailable.symmetricDifference(this.#unavailable).size === 0) return;
+    this.#unavailable = unavailable;
+    for (const topic of topics.values()) this.#tables.set("topics", topic.name, this.#row(topic));
+  }
+
+  /** Rebuilds the rows of topics with changed partitions. */
   refresh(topics: ReadonlyMap<string, TopicInfo>): void {
     const changes = this.#tables.changesSince("partitions", this.#version);
     const compactions = this.#tables.changesSince("compactions", this.#version);
     const damage = this.#tables.changesSince("damage", this.#version);
     const writes = this.#tables.changesSince("last_writes", this.#version);
     this.#version = this.#tables.version;
-    const dead = deadNodes(this.#tables.rows("nodes"));
-    const isSame = dead.symmetricDifference(this.#dead).size === 0;
-    this.#dead = dead;
-    if (!isSame || writes === "lost") return this.update(topics.keys(), topics);
+    if (writes === "lost") return this.update(topics.keys(), topics);
     const rows = changes === "lost" ? this.#tables.snapshot("partitions") : changes.rows;
     const names = new Set(rows.map((row) => partitionColumns.get(row, "topic")));
     for (const row of writes.rows) names.add(lastWriteColumns.get(row, "topic"));
@@ -83,15 +88,16 @@ export class TopicRows {
 
   #row(topic: TopicInfo): Row {
     const sums = this.#sums.of(topic.name);
+    const counts = sums.counts(this.#unavailable);
     const groups = this.#groupsOf(topic.name);
     return topicColumns.row({
       name: topic.name,
       topic_id: topic.topicId,
       partitions: topic.partitions.length,
       rf: replicationFactorOf(topic.partitions[0]),
-      urp: sums.underReplicated,
-      offline: sums.offline(this.#dead),
-      below_min_isr: sums.belowMinIsr(NONE_DEAD),
+      urp: counts.underReplicated,
+      offline: counts.offline,
+      below_min_isr: counts.belowMinIsr,
       min_isr: topic.minInsyncReplicas,
       in_msgs: sums.inMsgs,
       in_offsets: sums.inOffsetsTenths / 10,
@@ -123,8 +129,6 @@ export class TopicRows {
     };
   }
 }
-
-const NONE_DEAD: ReadonlySet<number> = new Set();
 
 function numberOf(topic: TopicInfo, key: string): number | null {
   const text = topic.config.get(key);

@@ -1,31 +1,26 @@
 /** Cluster totals and health for a restricted viewer. Unless it sees the cluster, they count only its own topics. */
 import {
   clusterColumns,
-  type ClusterHealth,
-  clusterHealth,
   type ClusterInfo,
-  deadNodes,
   type LiveTables,
   type LossSummary,
   nodeColumns,
-  partitionColumns,
   type Row,
   topicColumns,
+  unavailableNodes,
   evaluateCluster,
 } from "@vitrine/api";
 import type { Disruption } from "@vitrine/core";
 import type { Visibility } from "@vitrine/kafka-client/engine";
 import { countsOf } from "../cluster-summary.ts";
 import { NO_REPORT } from "../nodes/node-tracker.ts";
-import { internalTally, PartitionTally } from "../topics/partition-sums.ts";
+import { PartitionSums } from "../topics/partition-sums.ts";
 
 interface Totals {
   readonly tables: LiveTables;
   readonly version: number;
   readonly topics: number;
-  readonly tally: PartitionTally;
-  readonly hidden: PartitionTally;
-  readonly health: ClusterHealth;
+  readonly sums: PartitionSums;
 }
 
 /** The rows and the info of one frame share a pass over the partitions. */
@@ -33,7 +28,9 @@ const latestTotals = new WeakMap<Visibility, Totals>();
 
 export function visibleNodeRow(visibility: Visibility, tables: LiveTables, row: Row): Row {
   if (visibility.seesCluster) return row;
-  const load = totalsOf(visibility, tables).tally.loadOf(nodeColumns.get(row, "id"));
+  const load = totalsOf(visibility, tables)
+    .sums.all()
+    .loadOf(nodeColumns.get(row, "id"), unavailableNodes(tables.rows("nodes")));
   return nodeColumns.patch(row, { ...NO_REPORT, ...load });
 }
 
@@ -47,18 +44,20 @@ export function visibleClusterRow(visibility: Visibility, tables: LiveTables, ro
 
 export function visibleClusterInfo(visibility: Visibility, tables: LiveTables, info: ClusterInfo): ClusterInfo {
   if (!visibility.seesCluster) {
-    const { health, topics, hidden } = totalsOf(visibility, tables);
+    const { topics, sums } = totalsOf(visibility, tables);
     const nodes = tables.snapshot("nodes");
+    const unavailable = unavailableNodes(nodes);
+    const [health, hidden] = [sums.health(unavailable), sums.internal()];
     const recorded = (tables.info("losses").value as LossSummary[] | null) ?? [];
     const losses = recorded.filter(({ topic }) => visibility.canSee("topic", topic));
-    const internal = hidden.counts(deadNodes(nodes));
+    const internal = hidden.counts(unavailable);
     const disruptions = (tables.info("disruptions").value as Disruption[] | null) ?? [];
     const lowered = ((tables.info("lowered").value ?? []) as string[]).filter((one) => visibility.canSee("topic", one));
     const { quorum } = info;
     const status = info.health_unknown
       ? info.verdict
       : evaluateCluster({ nodes, health, internal, quorum, losses, lowered, disruptions, nowMs: Date.now() });
-    const load = (info.internal_load ?? []).map(({ id }) => ({ id, ...hidden.loadOf(id) }));
+    const load = (info.internal_load ?? []).map(({ id }) => ({ id, ...hidden.loadOf(id, unavailable) }));
     return { ...info, verdict: status, internal_load: load, failover: null, counts: countsOf(nodes, health, topics) };
   }
   // A cause that affects a single partition links to its topic.
@@ -75,17 +74,7 @@ function totalsOf(visibility: Visibility, tables: LiveTables): Totals {
   if (known?.tables === tables && known.version === version) return known;
   const rows = tables.snapshot("topics", (_row, name) => visibility.canSee("topic", name));
   const names = new Set(rows.map((row) => topicColumns.get(row, "name")));
-  const partitions = tables.snapshot("partitions", (row) => names.has(partitionColumns.get(row, "topic")));
-  const tally = new PartitionTally();
-  for (const row of partitions) tally.put(row, 1);
-  const totals = {
-    tables,
-    version,
-    topics: names.size,
-    tally,
-    hidden: internalTally(names, partitions).tally,
-    health: clusterHealth(partitions, tables.rows("nodes")),
-  };
+  const totals = { tables, version, topics: names.size, sums: new PartitionSums(tables, (name) => names.has(name)) };
   latestTotals.set(visibility, totals);
   return totals;
 }

@@ -1,4 +1,4 @@
-import { partitionColumns } from "@vitrine/api";
+import { placementOfRow, replicationState } from "@vitrine/api";
 import { useMemo } from "react";
 import { useStore } from "zustand";
 import { formatInteger, plural } from "../../../format/numbers.ts";
@@ -14,9 +14,7 @@ export function useLeaderless(topic: string): readonly number[] {
   const offline = useOfflineNodes();
   const text = useStore(liveStore, ({ views }) =>
     [...(views.get(`topic:${topic}`)?.rows ?? [])]
-      .filter(
-        ([, { row }]) => partitionColumns.get(row, "leader") < 0 || offline.has(partitionColumns.get(row, "leader")),
-      )
+      .filter(([, { row }]) => replicationState(placementOfRow(row), offline).isOffline)
       .map(([partition]) => partition)
       .toSorted((a, b) => Number(a) - Number(b))
       .join(),

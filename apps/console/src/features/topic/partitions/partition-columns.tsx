@@ -1,4 +1,4 @@
-import { isBelowMinIsr, partitionColumns, replicasOf } from "@vitrine/api";
+import { placementOfRow, replicationState, partitionColumns, replicasOf } from "@vitrine/api";
 import type { PartitionFields, Row } from "@vitrine/api";
 import { Crown } from "lucide-react";
 import { WriteRateHeader } from "../../../clusters/write-unit.tsx";
@@ -63,18 +63,12 @@ function Leader({ partition }: { partition: PartitionRow }) {
 }
 
 function Isr({ partition }: { partition: PartitionRow }) {
-  const replicas = replicasOf(partition.row);
-  const members = replicas.filter((replica) => replica.inIsr).map((replica) => replica.node);
-  const offline = useOfflineNodes();
-  const tone =
-    get(partition, "leader") < 0 || isBelowMinIsr(partition.row)
-      ? "bad"
-      : members.length < replicas.length || members.some((node) => offline.has(node))
-        ? "warn"
-        : "good";
+  const placement = placementOfRow(partition.row);
+  const { isOffline, isBelowMinIsr, inSync, missing } = replicationState(placement, useOfflineNodes());
+  const tone = isOffline || isBelowMinIsr ? "bad" : missing.length > 0 ? "warn" : "good";
   return (
-    <span data-testid={`partition-${partition.p}-isr`} data-isr={members.join(",")}>
-      <Status tone={tone}>{`${members.length} of ${replicas.length}`}</Status>
+    <span data-testid={`partition-${partition.p}-isr`} data-isr={placement.isr.join(",")}>
+      <Status tone={tone}>{`${inSync.length} of ${placement.replicas.length}`}</Status>
     </span>
   );
 }
