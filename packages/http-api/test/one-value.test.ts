@@ -95,8 +95,12 @@ test("REST, the metrics and the live views count the same partitions as offline 
     expect(rows).toMatchObject(books);
     expect(rows).toMatchObject(
       data.map(({ name, partitions, replication, min_isr, under_replicated, leaderless }) => ({
-        ...{ name, partitions, min_isr },
-        ...{ rf: replication, urp: under_replicated, offline: leaderless },
+        name,
+        partitions,
+        min_isr,
+        rf: replication,
+        urp: under_replicated,
+        offline: leaderless,
       })),
     );
     const { counts } = live.tables.info("cluster").value as ClusterInfo;

@@ -8,8 +8,11 @@ function node(kind: FlowNode["kind"], name: string, fields: Partial<FlowNode> = 
 }
 
 const graphOf = (nodes: FlowNode[], edges: FlowEdge[] = []): FlowGraph => ({
-  ...{ nodes, edges },
-  ...{ focus: null, missing: [], omitted_nodes: 0 },
+  nodes,
+  edges,
+  focus: null,
+  missing: [],
+  omitted_nodes: 0,
 });
 
 test("a topic's writers add up to its live rate, and keep their shares", async () => {
@@ -37,8 +40,11 @@ test("a topic's writers add up to its live rate, and keep their shares", async (
 
 test("a node has the problems of the live list, including those of its folded resources", () => {
   const problem = (id: string, type: string, name: string, severity: string) => ({
-    ...{ id, severity, title: `${id} now` },
-    ...{ resource: { type, name }, symptoms: [] },
+    id,
+    severity,
+    title: `${id} now`,
+    resource: { type, name },
+    symptoms: [],
   });
   const problems = [problem("new", "topic", "a", "critical"), problem("folded", "group", "connect-sink", "warning")];
   const polled = graphOf([
