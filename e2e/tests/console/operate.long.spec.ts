@@ -85,10 +85,21 @@ test("a broker's configuration is listed with its sources, and tab bars do not s
   await ui.choose("broker-1-menu", "broker-1-config");
   await page.getByTestId("config-search").fill("log.dir");
   await expect(page.getByTestId("config-log.dirs-value")).toContainText(cluster.dataDir);
-  await expect(page.getByTestId("config-log.dir-source")).toHaveText("default");
-  await page.getByTestId("config-own").click();
-  await expect(page.getByTestId("config-log.dir-source")).toBeHidden();
+  await expect(page.getByTestId("config-section-unchanged").getByTestId("config-log.dir")).toBeVisible();
+  await page.getByText("Changed only").click();
+  await expect(page.getByTestId("config-log.dir")).toBeHidden();
   await expect(page.getByTestId("config-log.dirs-source")).toHaveText("static");
+
+  await ui.open("/brokers/1?tab=config");
+  await expect(page.getByTestId("config-broker.session.timeout.ms-default")).toHaveText("default 9000");
+  await expect(page.getByTestId("config-background.threads")).toBeHidden();
+  await page.getByText(/^No effect \(\d+\)$/).click();
+  await expect(page.getByTestId("config-background.threads")).toBeVisible();
+  await ui.open("/brokers/1?tab=config&setting=background.threads");
+  await expect(page.getByTestId("config-background.threads-ignored")).toHaveText("no effect");
+  await createTopic(cluster, "compatible", { config: { preallocate: "true" } });
+  await ui.open("/topics/compatible?tab=config");
+  await expect(page.getByTestId("config-section-changed").getByTestId("config-preallocate-ignored")).toBeVisible();
 
   await createTopic(cluster, "tabbed");
   await ui.open("/topics/tabbed");

@@ -53,6 +53,7 @@ const PAGES: readonly (readonly [name: string, path: string])[] = [
   ["schemas", "/schemas"],
   ["schema", "/schemas/orders-value"],
   ["brokers", "/brokers"],
+  ["broker-config", "/brokers/1?tab=config"],
   ["reassign", "/reassignments?goal=empty&broker=1&fewer=1"],
   ["broker", "/brokers/2"],
   ["quorum", "/quorum"],

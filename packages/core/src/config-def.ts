@@ -25,6 +25,9 @@ export interface ConfigDef {
   readonly check?: (value: string) => string | null;
 }
 
+/** Ends the description of an `ignored` setting in DescribeConfigs. The console recognizes such settings by it. */
+export const NO_EFFECT_NOTE = "Has no effect in Vitrine.";
+
 export type ParsedConfigValue =
   /** In Kafka's canonical form: `true`, `60000`, `compact,delete`. */
   | { readonly ok: true; readonly value: string }

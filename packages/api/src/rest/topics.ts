@@ -25,7 +25,7 @@ export const CreateTopicBody = strictObject({
   replication: Type.Optional(Type.Integer({ ...COUNT, maximum: 32_767 })),
   assignments: Type.Optional(
     byPartition(Type.Array(NodeIdSchema, { minItems: 1 }), {
-      description: "broker ids by partition, preferred leader first; cannot be combined with partitions or replication",
+      description: "broker ids by partition, preferred leader first; excludes partitions and replication",
     }),
   ),
   config: Type.Optional(Type.Record(Type.String(), SettingValue)),
@@ -60,7 +60,7 @@ export type WouldDelete = Static<typeof WouldDelete>;
 export const WouldChangeConfig = Type.Object({
   topic: Type.String(),
   would_change: Type.Record(Type.String(), Type.Union([SettingText, Type.Null()])),
-  would_delete: Type.Union([WouldDelete, Type.Null()], { description: "null: no retention setting is being changed" }),
+  would_delete: Type.Union([WouldDelete, Type.Null()], { description: "null: retention is not changed" }),
   affected: Type.Optional(AffectedReaders),
 });
 export type WouldChangeConfig = Static<typeof WouldChangeConfig>;
@@ -72,7 +72,7 @@ export const TopicSummary = Type.Object({
   partitions: Type.Integer(),
   replication: Type.Integer(),
   min_isr: Type.Optional(Type.Integer({ description: "the effective min.insync.replicas" })),
-  under_replicated: Type.Integer({ description: "partitions with fewer in-sync replicas than the replication factor" }),
+  under_replicated: Type.Integer({ description: "partitions whose ISR is below the replication factor" }),
   leaderless: Type.Integer(),
 });
 export type TopicSummary = Static<typeof TopicSummary>;
@@ -107,7 +107,7 @@ export const Compaction = Type.Object({
     description: "when the last compaction ended, in milliseconds since 1970",
   }),
   won_bytes: Type.Integer({ description: "removed by compaction" }),
-  uncleanable: Type.Integer({ description: "partitions that cannot be compacted because a batch is corrupt" }),
+  uncleanable: Type.Integer({ description: "partitions where a corrupt batch stops compaction" }),
 });
 export type Compaction = Static<typeof Compaction>;
 
@@ -119,7 +119,7 @@ export const TopicDetail = Type.Object({
   partitions: Type.Array(PartitionDetail),
   config: Type.Record(Type.String(), Type.String(), { description: "topic-level overrides only" }),
   compaction: Type.Union([Compaction, Type.Null()], {
-    description: "null: the topic is not compacted, or no broker has checked it yet",
+    description: "null: the topic is not compacted, or not checked yet",
   }),
   last_write_ms: Type.Optional(
     Type.Integer({ description: "when it was last written, in milliseconds since 1970; absent if empty or unknown" }),
@@ -160,6 +160,7 @@ export const ConfigEntry = Type.Object({
   value: Type.Union([Type.String(), Type.Null()]),
   source: Type.String({ description: "topic, broker, cluster or default" }),
   default: Type.Boolean(),
+  default_value: Type.Optional(Type.String({ description: "if changed" })),
   read_only: Type.Boolean(),
   sensitive: Type.Boolean(),
   type: Type.String(),

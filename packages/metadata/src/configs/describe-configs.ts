@@ -2,7 +2,7 @@
  * DescribeConfigs: every setting of a topic or broker with its value, source, synonyms and documentation. The REST API
  * and the console's form use it too.
  */
-import { checkTopicName, type ConfigDef, errorCode, type ErrorName } from "@vitrine/core";
+import { checkTopicName, type ConfigDef, errorCode, type ErrorName, NO_EFFECT_NOTE } from "@vitrine/core";
 import { BROKER_CONFIGS, brokerConfigDef, isClusterWide } from "./broker-configs.ts";
 import { CLIENT_METRICS_CONFIGS } from "./client-metrics-configs.ts";
 import type { ConfigLayer, ConfigSource, NodeConfigs } from "./effective-configs.ts";
@@ -151,7 +151,7 @@ function entry(
     readOnly,
     sensitive,
     type: def.type,
-    documentation: def.ignored ? `${def.doc} Has no effect in Vitrine.` : def.doc,
+    documentation: def.ignored ? `${def.doc} ${NO_EFFECT_NOTE}` : def.doc,
     synonyms: synonyms.map(({ name, value, source }) => ({ name, value: sensitive ? null : value, source })),
   };
 }

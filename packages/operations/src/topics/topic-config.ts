@@ -4,6 +4,7 @@ import { closest } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import {
   type Admin,
+  type Config,
   type ConfigChanges,
   type ConfigResource,
   type ConfigSource,
@@ -27,16 +28,24 @@ const RETENTION_CONFIGS: ReadonlySet<string> = new Set(["retention.ms", "retenti
 
 /** Every config of a topic or broker, with its effective value. */
 export async function configEntries(admin: Admin, resource: ConfigResource): Promise<ConfigEntry[]> {
-  return (await admin.describeConfigs(resource, { includeDocumentation: true })).map((config) => ({
+  const options = { includeDocumentation: true, includeSynonyms: resource.type === "broker" };
+  return (await admin.describeConfigs(resource, options)).map((config) => ({
     name: config.name,
     value: config.isSensitive ? null : config.value,
     source: SOURCES[config.source],
     default: config.source === "DEFAULT_CONFIG",
+    ...overriddenDefault(config),
     read_only: config.isReadOnly,
     sensitive: config.isSensitive,
     type: config.type,
     doc: config.documentation,
   }));
+}
+
+/** A synonym of another name may have another unit: the default of `log.retention.ms` is in `log.retention.hours`. */
+function overriddenDefault({ name, source, isSensitive, synonyms }: Config): Pick<ConfigEntry, "default_value"> {
+  const value = synonyms.find((synonym) => synonym.source === "DEFAULT_CONFIG" && synonym.name === name)?.value ?? null;
+  return source === "DEFAULT_CONFIG" || isSensitive || value === null ? {} : { default_value: value };
 }
 
 /** Changes or validates a topic's configs. The problem for a misspelt name suggests the right one. */

@@ -10,7 +10,6 @@ import { curl } from "../../../rest/curl.ts";
 import { http } from "../../../rest/http.ts";
 import { explain } from "../../../rest/problem-error.ts";
 import { Button, ActionButton } from "../../../ui/button.tsx";
-import { type Column } from "../../../ui/table/data-table.tsx";
 import { EmptyState } from "../../../ui/empty-state.tsx";
 import { Panel } from "../../../ui/panel.tsx";
 import { ConfigTable } from "../../../ui/table/config-table.tsx";
@@ -35,7 +34,7 @@ export function ConfigTab({ topic }: { topic: string }) {
   /** A link can propose a change: `edit` names the setting and `to` its value. Without `to`, it proposes a reset. */
   const linked = entries.get(search["edit"] ?? "");
   const requires = useMemo(() => onTopic("ALTER_CONFIGS", topic), [topic]);
-  const actions = useMemo(() => editColumn(requires, setEditing), [requires]);
+  const actions = (entry: ConfigEntry) => <EditButtons entry={entry} requires={requires} onEdit={setEditing} />;
   if (config.isError)
     return (
       <Panel>
@@ -51,7 +50,7 @@ export function ConfigTab({ topic }: { topic: string }) {
     );
   return (
     <div className="flex flex-col gap-3">
-      {entries.size > 0 && !search["setting"] && search["own"] !== "1" && (
+      {entries.size > 0 && !search["setting"] && search["own"] !== "1" && search["ignored"] !== "1" && (
         <CommonSettings
           entries={entries}
           topic={context}
@@ -87,37 +86,34 @@ export function ConfigTab({ topic }: { topic: string }) {
   );
 }
 
-function editColumn(
-  requires: Requirement,
-  edit: (editing: { entry: ConfigEntry; reset: boolean }) => void,
-): Column<ConfigEntry> {
-  return {
-    id: "edit",
-    header: <span className="sr-only">Edit</span>,
-    min: 56,
-    align: "end",
-    cell: (entry) => (
-      <span className="inline-flex gap-1">
+interface EditButtonsProps {
+  entry: ConfigEntry;
+  requires: Requirement;
+  onEdit: (editing: { entry: ConfigEntry; reset: boolean }) => void;
+}
+
+function EditButtons({ entry, requires, onEdit }: EditButtonsProps) {
+  return (
+    <span className="flex w-13 shrink-0 gap-1">
+      <ActionButton
+        tone="ghost"
+        aria-label={`Edit ${entry.name}`}
+        icon={<Pencil aria-hidden size={13} />}
+        disabledReason={entry.read_only ? "This setting is read-only." : null}
+        onClick={() => onEdit({ entry, reset: false })}
+        requires={requires}
+        data-testid={`config-${entry.name}-edit`}
+      />
+      {entry.source === "topic" && (
         <ActionButton
           tone="ghost"
-          aria-label={`Edit ${entry.name}`}
-          icon={<Pencil aria-hidden size={13} />}
-          disabledReason={entry.read_only ? "This setting is read-only." : null}
-          onClick={() => edit({ entry, reset: false })}
+          aria-label={`Reset ${entry.name} to its default`}
+          icon={<RotateCcw aria-hidden size={13} />}
+          onClick={() => onEdit({ entry, reset: true })}
           requires={requires}
-          data-testid={`config-${entry.name}-edit`}
+          data-testid={`config-${entry.name}-reset`}
         />
-        {entry.source === "topic" && (
-          <ActionButton
-            tone="ghost"
-            aria-label={`Reset ${entry.name} to its default`}
-            icon={<RotateCcw aria-hidden size={13} />}
-            onClick={() => edit({ entry, reset: true })}
-            requires={requires}
-            data-testid={`config-${entry.name}-reset`}
-          />
-        )}
-      </span>
-    ),
-  };
+      )}
+    </span>
+  );
 }
