@@ -26,6 +26,8 @@ const MARK_PX = 16;
 /** Has room for 99,999,999. A longer offset is condensed, so that all bars of a column keep one scale. */
 const OFFSET_PX = 66;
 const BEHIND_PX = 70;
+/** Text that would be condensed further is illegible, and is left out. */
+const CONDENSED_MIN = 0.7;
 /** A narrower box has its bar below the offset. */
 const INLINE_BAR_FROM_PX = 150;
 
@@ -51,7 +53,8 @@ export function drawReplica(context: CanvasRenderingContext2D, colours: MapColou
   if (box.width < INLINE_BAR_FROM_PX) {
     // There is room for one number, and how far a replica is behind matters more than where it ends.
     const text = replica.behindText === "" ? replica.endText : replica.behindText;
-    context.fillText(text, left, middle - lift, Math.max(1, right - left));
+    if (context.measureText(text).width * CONDENSED_MIN <= right - left)
+      context.fillText(text, left, middle - lift, right - left);
     drawLog(context, colours, cell, { x: left, width: right - left, y: middle + 7.5, height: 2 });
     return;
   }

@@ -57,7 +57,7 @@ export default function LiveMap() {
   );
   const groups = useMemo(() => reading.slice(0, columns.groups.length), [reading, columns.groups.length]);
   const [request, setRequest] = useState<ProcessRequest | null>(null);
-  /** A new canvas starts at the top. */
+  /** It is the key of the canvas and the table, so that sorting again scrolls them to the top. */
   const [sorts, setSorts] = useState(0);
   const lines = useMemo(() => linesOf(keys), [keys]);
   const scene = useMemo(
@@ -115,6 +115,7 @@ export default function LiveMap() {
           </div>
           {search["as"] === "table" ? (
             <DataTable
+              key={sorts}
               label="Partitions of the live map"
               testId="live-map-table"
               columns={tableColumns}

@@ -95,7 +95,7 @@ export function useLeads(keys: readonly string[], brokers: readonly number[]): r
   );
 }
 
-const aroundPx = 330; // page content above and below the rows
+const aroundPx = 344; // page content above and below the rows
 const minPx = 240;
 
 /** The element's width, and the window height available for rows. */
