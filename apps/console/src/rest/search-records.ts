@@ -90,7 +90,6 @@ export const urlCharactersMax = 6_000;
 function queryOf({
   partition,
   partitions = partition === null ? undefined : [partition],
-  fromOffset,
   fromMs,
   untilMs,
   skipsLate,
@@ -101,7 +100,6 @@ function queryOf({
 }: Search): string[] {
   return [
     ...(partitions === undefined ? [] : [`partitions=${partitions.join()}`]),
-    ...(fromOffset === undefined ? [] : [`start=${partition ?? 0}:${fromOffset}`]),
     ...(fromMs === undefined ? [] : [`timestamp=${new Date(fromMs).toISOString()}`]),
     ...(untilMs === undefined ? [] : [`until=${new Date(untilMs).toISOString()}`]),
     ...(skipsLate === true ? ["skip_late=1"] : []),
@@ -119,6 +117,11 @@ export function groupCursor({ fromGroup, partition }: SearchRange): string | und
   return fromGroup.offsets.map((offset, at) => `${at}:${offset}`).join();
 }
 
+/** The lowest offsets of a search. A POST accepts them only in its body. */
+function startCursor(range: SearchRange): string | undefined {
+  return range.fromOffset === undefined ? groupCursor(range) : `${range.partition ?? 0}:${range.fromOffset}`;
+}
+
 /** The order of downloads and replays. */
 export function exportOrder({ isLatestPerKey }: Search): "newest" | "oldest" {
   return isLatestPerKey === true ? "newest" : "oldest";
@@ -131,7 +134,7 @@ function pathOf({ topic }: Search, terms: readonly string[]): string {
 /** The URL of a search, for curl and links. It omits an `end` that is too long, as with hundreds of partitions. */
 export function searchPath(search: Search): string {
   const { filter, positions, end } = search;
-  const start = groupCursor(search);
+  const start = startCursor(search);
   return pathOf(search, [
     // Not percent-encoded, which would double the length.
     ...(positions === undefined ? [] : [`records=${positions}`]),
@@ -163,7 +166,7 @@ export async function* searchLines(
     body: JSON.stringify({
       filter: filter || undefined,
       records,
-      start: groupCursor(search),
+      start: startCursor(search),
       end,
       cursor: cursor ?? undefined,
     }),
