@@ -366,7 +366,7 @@ test("a record is skipped from its partition's row and from its details, while t
 
   await ui.open("/topics/poisoned?tab=messages&from=group:picky&record=0:4");
   await page.getByTestId("skip-record").click();
-  await expect(page.getByTestId("form-error")).toContainText("reads offset 3 next, not 4");
+  await expect(page.getByTestId("skip-others")).toContainText("This also skips 1 record, at offset 3.");
   await page.keyboard.press("Escape");
   await page.getByTestId("record-before").click();
   await expect(page.getByTestId("record-offset")).toHaveText("3");

@@ -173,6 +173,16 @@ function defineGroups(groups: Command): void {
     .option("-t, --topic <topic>", "orders or orders:0,2; repeatable (default: all with committed offsets)", collect)
     .option("--dry-run", "show the new offsets without committing them")
     .action((group, options) => run(options, async (api) => (await load()).resetGroup(api, group, options)));
+  dataCommand(groups, "skip <group>", "move a group past a record that its consumer fails on")
+    .requiredOption("-t, --topic <topic>", "the record's topic")
+    .requiredOption("-p, --partition <n>", "the record's partition", integer(0))
+    .option("-o, --offset <n>", "the record's offset (default in a dry run: the group's next record)", integer(0))
+    .option("--from <n>", "the group's next record; confirms that all from it to --offset are skipped", integer(0))
+    .option("--remove-members", "remove the group's members first; they rejoin and repeat uncommitted work")
+    .option("--dry-run", "show which records would be skipped")
+    .action((group, options) =>
+      run(options, async (api) => (await import("../commands/skip-record.ts")).skipRecord(api, group, options)),
+    );
   dataCommand(groups, "delete <groups...>", "delete empty groups or queues, with their offsets; topics are kept")
     .option("--if-exists", "succeed if a group does not exist")
     .action((names, options) => run(options, async (api) => (await load()).deleteGroups(api, names, options)));

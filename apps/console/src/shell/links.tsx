@@ -2,7 +2,7 @@ import type { RecordLocation } from "@vitrine/api";
 import { Link } from "@tanstack/react-router";
 import type { HTMLAttributes } from "react";
 
-type LinkProps = HTMLAttributes<HTMLAnchorElement> & { search?: Record<string, string> };
+type LinkProps = HTMLAttributes<HTMLAnchorElement> & { search?: Record<string, string>; target?: "_blank" };
 
 /** A link to a topic's page. Its text defaults to the topic's name. */
 export function TopicLink({ topic, children = topic, ...link }: LinkProps & { topic: string }) {

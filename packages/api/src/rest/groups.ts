@@ -48,9 +48,7 @@ export const GroupMember = Type.Object({
   assigned: partitionsByTopic("current assignment: partitions by topic"),
   target: partitionsByTopic("target assignment; equal to assigned in a classic group"),
   revoking: partitionsByTopic("partitions that the member must still release to other members"),
-  served_by: Type.Optional(
-    Type.String({ description: "the process that hosts this member for an HTTP or WebSocket client" }),
-  ),
+  served_by: Type.Optional(Type.String({ description: "the process that hosts an HTTP or WebSocket member" })),
 });
 export type GroupMember = Static<typeof GroupMember>;
 
@@ -154,12 +152,10 @@ export const ResetOffsetsBody = strictObject({
   ),
   shift: Type.Optional(
     Type.Integer({
-      description: "number of records to move from the committed offset, backwards if negative; alternative to `to`",
+      description: "offsets to move by, backwards if negative; instead of `to`",
     }),
   ),
-  topics: Type.Optional(
-    Type.Array(Type.String(), { description: "reset only these topics; default: all topics with committed offsets" }),
-  ),
+  topics: Type.Optional(Type.Array(Type.String(), { description: "default: all with committed offsets" })),
   partitions: Type.Optional(
     Type.Record(Type.String(), Type.Array(PartitionSchema), { description: "reset only these partitions, by topic" }),
   ),
@@ -173,7 +169,7 @@ export const ResetOffset = Type.Object({
   after: OffsetSchema,
   log_start: OffsetSchema,
   end: OffsetSchema,
-  clamped: Type.Boolean({ description: "the requested offset is outside the log, so the nearest end was used" }),
+  clamped: Type.Boolean({ description: "the offset was limited to the log's start or end" }),
 });
 export type ResetOffset = Static<typeof ResetOffset>;
 
@@ -181,7 +177,7 @@ export const ResetOffsetsReply = Type.Object({
   group: Type.String(),
   dry_run: Type.Boolean(),
   etag: Type.String({
-    description: "ETag of the committed offsets after the reset; for a dry run, of the offsets the plan is based on",
+    description: "ETag of the offsets after the reset, or before it in a dry run",
   }),
   partitions: Type.Array(ResetOffset),
 });
@@ -194,14 +190,16 @@ export const SkipRecordBody = strictObject({
   topic: Type.String(),
   partition: PartitionSchema,
   offset: Type.Optional(Type.Integer({ minimum: 0, description: "of the record; optional only in a dry run" })),
-  remove_members: Type.Optional(Type.Boolean({ description: "remove the group's members first; they then rejoin" })),
+  from: Type.Optional(Type.Integer({ minimum: 0, description: "the next record; skips all from it to `offset`" })),
+  remove_members: Type.Optional(Type.Boolean({ description: "remove the members first; they rejoin" })),
 });
 export type SkipRecordBody = Static<typeof SkipRecordBody>;
 
 export const SkipRecordReply = Type.Object({
   offset: OffsetSchema,
-  before: Nullable(Type.Integer({ description: "the committed offset; null: none, so the oldest record is next" })),
-  resumed: Type.Boolean({ description: "whether a consumer has committed a later record since the skip" }),
-  caught_up: Type.Optional(Type.Boolean({ description: "if not resumed: whether no record follows the skipped one" })),
+  before: Nullable(Type.Integer({ description: "the committed offset; null: none" })),
+  others: Type.Optional(Nullable(Type.Integer({ description: "also skipped, with `from`; null: too many to count" }))),
+  resumed: Type.Boolean({ description: "a consumer has committed a later record since" }),
+  caught_up: Type.Optional(Type.Boolean({ description: "if not resumed: no record follows" })),
 });
 export type SkipRecordReply = Static<typeof SkipRecordReply>;

@@ -204,7 +204,7 @@ export function groupRoutes(routes: RouteList, context: HttpContext): void {
     tags: ["groups"],
     operationId: "skipRecord",
     permission: onGroup("READ"),
-    summary: "Move a group past one record, if that is still its next record in the partition",
+    summary: "Move a group past a record, unless its offset has moved",
     params: GroupParams,
     querystring: DryRunQuery,
     body: bodies({ "application/json": SkipRecordBody }),

@@ -1,4 +1,5 @@
 import { useNavigate } from "@tanstack/react-router";
+import type { SkipRecordBody } from "@vitrine/api";
 import { ArrowLeft, ArrowRight, PencilLine } from "lucide-react";
 import { useState } from "react";
 import { onTopic } from "../../../access/permission.ts";
@@ -8,6 +9,7 @@ import { explain } from "../../../rest/problem-error.ts";
 import { Button, ActionButton } from "../../../ui/button.tsx";
 import { useViewState } from "../../../url/use-search.ts";
 import { SkipRecordButton } from "../../group/skip-record.tsx";
+import { useTopicGroups } from "../messages/group-select.tsx";
 import { parseStart } from "../messages/start-choice.ts";
 import { originOf } from "../produce/dead-letter-replay.ts";
 import { SendRecordsDialog } from "../produce/send-records-dialog.tsx";
@@ -19,9 +21,7 @@ import { useIsolation } from "./use-isolation.ts";
 
 /** Buttons that go to the previous or next record, or open this one in the produce form. */
 export function RecordActions({ topic, record }: { topic: string; record: TailRecord }) {
-  const [search, change] = useViewState();
-  const start = parseStart(search["from"]);
-  const group = start.kind === "group" ? start.group : search["group"];
+  const [, change] = useViewState();
   const isolation = useIsolation();
   const navigate = useNavigate({ from: "/c/$id" });
   const [target, setTarget] = useState(topic);
@@ -65,7 +65,7 @@ export function RecordActions({ topic, record }: { topic: string; record: TailRe
       >
         Next
       </Button>
-      {group !== undefined && <SkipRecordButton group={group} record={{ topic, partition, offset }} />}
+      <SkipAction record={{ topic, partition, offset }} />
       {originOf(record.headers) !== null && (
         <ActionButton onClick={() => setReplaying(true)} requires={onTopic("WRITE", null)} data-testid="record-replay">
           Replay
@@ -104,4 +104,13 @@ export function RecordActions({ topic, record }: { topic: string; record: TailRe
       )}
     </div>
   );
+}
+
+/** Skips the record for the group that the URL names. Without one, the dialog asks for a group of the topic. */
+function SkipAction({ record }: { record: SkipRecordBody }) {
+  const [search] = useViewState();
+  const start = parseStart(search["from"]);
+  const group = start.kind === "group" ? start.group : search["group"];
+  const hasGroups = useTopicGroups(record.topic).length > 0;
+  return (group !== undefined || hasGroups) && <SkipRecordButton group={group ?? null} record={record} />;
 }
