@@ -219,3 +219,39 @@ test("replayed dead letters and resent records go to the partitions that librdka
   await expect(status).toHaveText("1 record written to refunds.");
   expect(stored("refunds").filter((line) => line.includes("original-topic=refunds"))).toHaveLength(1);
 });
+
+test("the dialog says where letters of several origins go, and an edit needs no target", async ({ ui }) => {
+  const { page, cluster } = ui;
+  for (const topic of ["sales", "returns", "failed"]) await createTopic(cluster, topic, { partitions: 3 });
+  await cluster.fetch(
+    "/topics/failed/records",
+    json("POST", [
+      { partition: 0, value: "bad sale", headers: { "dead-letter-topic": "sales", "dead-letter-partition": "1" } },
+      {
+        partition: 0,
+        value: "bad return",
+        headers: { "x-original-topic": "returns", "x-original-partition": "\0\0\0\x02" },
+      },
+    ]),
+  );
+  const stored = async (topic: string) =>
+    (await cluster.json<{ records: object[] }>(`/topics/${topic}/records`)).records;
+  const plan = page.getByTestId("send-records-plan");
+  await ui.open("/topics/failed?tab=messages&find=bad");
+  await page.getByTestId("search-send").click();
+  await page.getByTestId("send-records-target").selectOption("sales");
+  await expect(plan).toContainText(
+    "1 dead letter will be written to sales instead of its original topic: 1 from returns",
+  );
+  await expect(plan).not.toContainText("Each dead letter returns");
+
+  await page.getByTestId("send-records-target").selectOption("");
+  await page.getByTestId("send-records-edit").click();
+  const text = page.getByTestId("send-records-text");
+  await text.fill((await text.inputValue()).replaceAll("bad", "good"));
+  await expect(plan).toContainText("1 to returns, 1 to sales.");
+  await page.getByTestId("send-records-go").click();
+  await expect(page.getByTestId("send-records-status")).toHaveText("2 records written to their original topics.");
+  expect(await stored("sales")).toMatchObject([{ partition: 1, value: "good sale", headers: [] }]);
+  expect(await stored("returns")).toMatchObject([{ partition: 2, value: "good return", headers: [] }]);
+});

@@ -26,6 +26,29 @@ test.each([
   expect(route(headers, "other", true)).toEqual({ topic: "other", line: envelope(headers) });
 });
 
+test("Spring Cloud Stream adds a later failure behind the earlier ones, and Quarkus in front", () => {
+  const returned = { topic: "orders", line: envelope([["mine", "1"]], ',"partition":7') };
+  const spring = [
+    ...failure("x-original-", "earlier", "\0\0\0\x09"),
+    ...failure("x-original-", "orders", "\0\0\0\x07"),
+  ];
+  expect(route([["mine", "1"], ...spring, ["x-original-timestamp-type", "CreateTime"]])).toEqual(returned);
+  const quarkus = [...failure("dead-letter-", "orders", "7"), ...failure("dead-letter-", "earlier", "9")];
+  expect(route([["dead-letter-cause", "x"], ...quarkus, ["mine", "1"]])).toEqual(returned);
+  const retried = [...failure("delayed-retry-", "orders_retry_1000", "7"), ...failure("delayed-retry-", "orders", "7")];
+  expect(route([...retried, ["mine", "1"], ["delayed-retry-count", "1"]])).toEqual(returned);
+});
+
+test("an edited letter may have its headers as an object", () => {
+  expect(route({ "dead-letter-topic": "orders", a: "b" })).toEqual({ topic: "orders", line: envelope([["a", "b"]]) });
+});
+
+test("a value that Quarkus could not deserialize is not replayed as a tombstone", () => {
+  const headers = [...failure("dead-letter-", "orders", "0"), ["deserialization-failure-data", "{"]];
+  const line = JSON.stringify({ key: "k", headers, tombstone: true });
+  expect(replayRoute(line, { target: null, keepsErrorHeaders: false, partitionCountOf })).toHaveProperty("error");
+});
+
 test("a partition that no longer exists is left to the key, and other records are not changed", () => {
   expect(route(failure("__dlq.errors.", "orders", "201"))).toEqual({ topic: "orders", line: envelope([]) });
   expect(route({ a: "b" }, "other")).toEqual({ topic: "other", line: envelope({ a: "b" }) });

@@ -4,7 +4,7 @@
  */
 import { memberSlices } from "@vitrine/live-client";
 import { decodeForEdit, encodeEdited, schemaHeaderName, schemaSelector } from "../../../rest/schemas.ts";
-import { type Header, schemaHeaderOf, textAsBase64 } from "../record/stored-headers.ts";
+import { type Header, headersOfEnvelope, schemaHeaderOf, textAsBase64 } from "../record/stored-headers.ts";
 
 type Members = Map<string, string>;
 
@@ -23,7 +23,7 @@ export async function decodeEnvelopes(topic: string, lines: readonly string[], s
   for (const { name, asText, asBase64 } of parts) {
     const stored = envelopes.map((members) => {
       const text = members.get(asText);
-      const header = schemaHeaderOf(headersOf(members), name);
+      const header = schemaHeaderOf(headersOfEnvelope(members), name);
       if (text === undefined) {
         // With its schema in a header, a value's bytes may happen to be JSON.
         const json = header === null || members.has("tombstone") ? null : (members.get(name) ?? null);
@@ -52,11 +52,17 @@ export async function decodeEnvelopes(topic: string, lines: readonly string[], s
 }
 
 /** The inverse of `decodeEnvelopes`. Rejects before anything is sent if a record does not match its schema. */
-export async function encodeEnvelopes(topic: string, lines: readonly string[], signal: AbortSignal): Promise<string[]> {
+export async function encodeEnvelopes(
+  topicOf: (line: string) => string,
+  lines: readonly string[],
+  signal: AbortSignal,
+): Promise<string[]> {
   const envelopes = lines.map((line) => memberSlices(line, 0));
   const changed = new Set<Members>();
-  for (const { name, asBase64 } of parts) {
-    const edited = envelopes.filter((members) => members.has(`${name}_schema`));
+  const byTopic = [...Map.groupBy(envelopes, (_, at) => topicOf(lines[at]!))];
+  const requests = byTopic.flatMap(([topic, own]) => parts.map((part) => ({ topic, own, ...part })));
+  for (const { topic, own, name, asBase64 } of requests) {
+    const edited = own.filter((members) => members.has(`${name}_schema`));
     const wrong = (members: Members, detail: string) =>
       new Error(`Record ${envelopes.indexOf(members) + 1}, ${name}: ${detail}`);
     const items = edited.map((members) => {
@@ -65,7 +71,7 @@ export async function encodeEnvelopes(topic: string, lines: readonly string[], s
       const id = schema?.id;
       if ((typeof id !== "number" && typeof id !== "string") || typeof text !== "string" || members.has(asBase64))
         throw wrong(members, `put "${name}_schema":{"id":7} next to "${name}", and remove "${asBase64}"`);
-      const isInHeader = headersOf(members).some(([header]) => header === schemaHeaderName(name));
+      const isInHeader = headersOfEnvelope(members).some(([header]) => header === schemaHeaderName(name));
       return { schema: String(id), message: schema?.message ?? null, text, in_header: isInHeader };
     });
     for (const [at, encoded] of (await encodeEdited(topic, name, items, signal)).entries()) {
@@ -75,23 +81,12 @@ export async function encodeEnvelopes(topic: string, lines: readonly string[], s
       const { schema_header: header } = encoded;
       if (header !== undefined) {
         const replaced = (one: Header) => (one[0] === schemaHeaderName(name) ? [one[0], header, "base64"] : one);
-        members.set("headers", JSON.stringify(headersOf(members).map(replaced)));
+        members.set("headers", JSON.stringify(headersOfEnvelope(members).map(replaced)));
       }
       changed.add(members.set(asBase64, JSON.stringify(encoded.base64)));
     }
   }
   return envelopes.map((members, at) => (changed.has(members) ? lineOf(members) : lines[at]!));
-}
-
-/** Downloads have pairs, but the user may have typed an object. */
-function headersOf(members: Members): readonly Header[] {
-  const headers = JSON.parse(members.get("headers") ?? "[]") as
-    | readonly Header[]
-    | Record<string, string | null>
-    | null;
-  return Array.isArray(headers)
-    ? (headers as readonly Header[])
-    : Object.entries((headers ?? {}) as Record<string, string | null>);
 }
 
 function lineOf(members: Members): string {

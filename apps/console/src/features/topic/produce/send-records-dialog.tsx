@@ -1,141 +1,62 @@
 import { upperFirst } from "@vitrine/core";
 import { PencilLine, Send, Square } from "lucide-react";
-import { useEffect, useMemo, useRef, useState } from "react";
+import { useState } from "react";
 import { onTopic } from "../../../access/permission.ts";
 import { formatInteger, plural } from "../../../format/numbers.ts";
-import type { TailRecord } from "../../../live/tail-record.ts";
 import { usePreference } from "../../../prefs/preferences.ts";
-import { collectEnvelopes, searchEnvelopes, resendCommand, produceCommand } from "../../../rest/search-envelopes.ts";
-import { explain } from "../../../rest/problem-error.ts";
-import { exportOrder, type Search } from "../../../rest/search-records.ts";
-import { NONE_SENT, sendEnvelopes } from "../../../rest/send-envelopes.ts";
+import { produceCommand, resendCommand } from "../../../rest/search-envelopes.ts";
+import { exportOrder } from "../../../rest/search-records.ts";
 import { Button } from "../../../ui/button.tsx";
 import { CommandLine } from "../../../ui/command-line.tsx";
 import { Dialog } from "../../../ui/dialog.tsx";
-import { Checkbox, Field } from "../../../ui/field.tsx";
-import { originOf, replayRoute } from "./dead-letter-replay.ts";
-import { readEnvelopes } from "./edited-envelopes.ts";
-import { decodeEnvelopes, encodeEnvelopes } from "./schema-envelopes.ts";
+import { Checkbox } from "../../../ui/field.tsx";
+import { Notice } from "../../../ui/notice.tsx";
 import { rangeText } from "../messages/start-choice.ts";
+import { type EnvelopeDraft, EnvelopeEditor, useEnvelopeDraft } from "./envelope-editor.tsx";
+import type { SendPlan } from "./send-plan.ts";
 import { TargetTopic } from "./target-topic.tsx";
-import { useKeepsPartition, usePartitionCount, userPartitionCount } from "../use-partition-count.ts";
-
-type Run =
-  | { readonly state: "ready" | "sending" | "sent" | "stopped" }
-  | { readonly state: "failed"; readonly message: string };
-
-const ready: Run = { state: "ready" };
+import { type SendForm, type SendSource, useSendForm } from "./use-send-form.ts";
+import { type SendRun, useSendRun } from "./use-send-run.ts";
 
 /** Produces all matching records to a topic, optionally after editing. Used to replay a dead letter queue. */
-export function SendRecordsDialog({
-  search: matched,
-  listed,
-  count,
-  title,
-  onClose,
-}: {
-  search: Search;
-  /** The matches that are loaded. */
-  listed: readonly TailRecord[];
-  /** Records that match; null: the search has not finished. */
-  count: number | null;
-  title: string;
-  onClose: () => void;
-}) {
-  const [target, setTarget] = useState("");
-  const [choseToKeep, setChoseToKeep] = useState<boolean | null>(null);
-  const [partitions, targetPartitions] = [usePartitionCount(matched.topic), usePartitionCount(target)];
-  const hasFewer = (targetPartitions ?? Infinity) < (partitions ?? 0);
-  const origins = [...new Set(listed.flatMap(({ headers }) => originOf(headers)?.topic ?? []))].toSorted();
-  const isReplay = origins.length > 0 && (target === "" || origins.includes(target));
-  const destination = target || (origins.length === 1 && count !== null ? origins[0] : "their original topics");
-  const [choseErrorHeaders, setChoseErrorHeaders] = useState<boolean | null>(null);
-  const keepsErrorHeaders = choseErrorHeaders ?? !isReplay;
-  const keepsByDefault = useKeepsPartition(matched.topic, target);
-  const keepsPartition = !isReplay && !hasFewer && (choseToKeep ?? keepsByDefault);
-  const search = { ...matched, keepsPartition };
-  const scope = rangeText(matched, usePreference("zone"));
-  const [run, setRun] = useState<Run>(ready);
-  const [sent, setSent] = useState(NONE_SENT);
-  /** The edited records; null to send them unchanged. */
-  const [text, setText] = useState<string | null>(null);
-  const [editError, setEditError] = useState<string | null>(null);
-  const edited = useMemo(() => (text === null ? null : readEnvelopes(text)), [text]);
-  const running = useRef<AbortController | null>(null);
-  useEffect(() => () => running.current?.abort(), []);
-  const hasSchemas = /"(?:key|value)_schema"/.test(text ?? "");
+export function SendRecordsDialog({ title, onClose, ...source }: SendSource & { title: string; onClose: () => void }) {
+  const editor = useEnvelopeDraft();
+  const { draft } = editor;
+  const form = useSendForm(source, draft);
+  const { run, start, stop, reset } = useSendRun();
+  // Lines that were loaded for a target may name partitions that another target does not have.
+  const [isDraftForTarget, setDraftForTarget] = useState(false);
   const isSending = run.state === "sending";
-  const begin = () => {
-    running.current?.abort();
-    running.current = new AbortController();
-    return running.current.signal;
+  const edit = () => {
+    setDraftForTarget(form.target !== null);
+    void editor.load(form.search);
   };
-  const send = async () => {
-    const signal = begin();
-    setSent(NONE_SENT);
-    setEditError(null);
-    setRun({ state: "sending" });
-    let envelopes;
-    try {
-      envelopes =
-        edited?.ok === true ? [await encodeEnvelopes(target, edited.lines, signal)] : searchEnvelopes(search, signal);
-    } catch (error) {
-      if (!signal.aborted) setEditError(`Nothing was sent. ${explain(error).text}`);
-      return setRun(ready);
-    }
-    const replay = { target: target || null, keepsErrorHeaders, partitionCountOf: userPartitionCount };
-    sendEnvelopes(envelopes, (line) => replayRoute(line, replay), setSent, signal).then(
-      () => setRun({ state: "sent" }),
-      (error: unknown) =>
-        setRun(signal.aborted ? { state: "stopped" } : { state: "failed", message: explain(error).text }),
-    );
-  };
-  const edit = async () => {
-    const signal = begin();
-    setEditError(null);
-    try {
-      const lines = await collectEnvelopes(search, signal);
-      if (lines === null)
-        setEditError("Too many records to edit here. Download them as NDJSON, edit the file and import it.");
-      else setText((await decodeEnvelopes(search.topic, lines, signal)).join("\n"));
-    } catch (error) {
-      if (!signal.aborted) setEditError(explain(error).text);
-    }
+  const send = () => {
+    editor.cancel();
+    void start(form.plan, form.search, form.lines);
   };
   return (
     <Dialog
       onClose={onClose}
       title={title}
       description={
-        `Produces a copy of each record, ${exportOrder(search)} first, with its key, headers and value. ` +
+        `Produces a copy of each record, ${exportOrder(source.search)} first, with its key, headers and value. ` +
         "The originals are not changed."
       }
-      width={text === null ? "normal" : "wide"}
+      width={draft === null ? "normal" : "wide"}
       testId="send-records"
       footer={
         isSending ? (
-          <Button
-            icon={<Square aria-hidden size={13} />}
-            onClick={() => running.current?.abort()}
-            data-testid="send-records-stop"
-          >
+          <Button icon={<Square aria-hidden size={13} />} onClick={stop} data-testid="send-records-stop">
             Stop
           </Button>
         ) : (
           <Button
             tone="primary"
             icon={<Send aria-hidden size={13} />}
-            disabledReason={
-              target === "" && !isReplay
-                ? "Select a target topic."
-                : edited?.ok === false
-                  ? edited.message
-                  : run.state === "sent"
-                    ? "The records have been sent."
-                    : null
-            }
-            onClick={() => void send()}
-            requires={(target === "" ? origins : [target]).map((topic) => onTopic("WRITE", topic))}
+            disabledReason={obstacleOf(form, draft, run)}
+            onClick={send}
+            requires={form.plan.topics.map((topic) => onTopic("WRITE", topic))}
             data-testid="send-records-go"
           >
             Send all
@@ -143,128 +64,159 @@ export function SendRecordsDialog({
         )
       }
     >
-      {text === null && (
-        <p className="text-sm" data-testid="send-records-scope">
-          {count === null ? "Sends every match" : `Sends ${plural(count, "record")}`}
-          {scope === "" ? "" : ` ${scope}`}
-          {count === null ? ", including those that are not listed yet." : "."}
-        </p>
-      )}
+      {draft === null && <Scope source={source} />}
       <div className="flex flex-wrap items-center gap-2">
         <TargetTopic
-          currentTopic={search.topic}
-          value={target}
+          currentTopic={source.search.topic}
+          value={form.target ?? ""}
           className="max-w-full"
-          emptyLabel={
-            origins.length > 0 ? `Original topic (${origins.join(", ")}${count === null ? ", …" : ""})` : undefined
-          }
-          disabled={isSending || text !== null}
+          emptyLabel={originLabel(form)}
+          disabled={isSending || (draft !== null && isDraftForTarget)}
           onChange={(topic) => {
-            setTarget(topic);
-            setRun(ready);
+            form.setTarget(topic === "" ? null : topic);
+            reset();
           }}
           testId="send-records-target"
         />
-        {text === null && !isSending && (
-          <Button
-            icon={<PencilLine aria-hidden size={13} />}
-            disabledReason={target === "" ? "Select a target topic." : null}
-            onClick={() => void edit()}
-            data-testid="send-records-edit"
-          >
+        {draft === null && !isSending && (
+          <Button icon={<PencilLine aria-hidden size={13} />} onClick={edit} data-testid="send-records-edit">
             Edit before sending
           </Button>
         )}
       </div>
-      {origins.length > 0 && (
+      <SendOptions form={form} isEditing={draft !== null} isDisabled={isSending} />
+      <PlanSummary plan={form.plan} />
+      {draft !== null && (
+        <EnvelopeEditor
+          draft={draft}
+          isReadOnly={isSending}
+          onChange={(text) => {
+            editor.setText(text);
+            reset();
+          }}
+        />
+      )}
+      <div role="status" className="mt-3 min-h-10 text-sm" data-testid="send-records-status">
+        <Progress run={run} plan={form.plan} />
+        {draft === null && <MissingRecords run={run} source={source} />}
+        {editor.error !== null && <p className="text-bad">{editor.error}</p>}
+      </div>
+      <EquivalentCommand form={form} draft={draft} />
+    </Dialog>
+  );
+}
+
+function obstacleOf({ target, plan }: SendForm, draft: EnvelopeDraft | null, run: SendRun): string | null {
+  if (target === null && !plan.isReplay) return "Select a target topic.";
+  if (draft?.parsed.ok === false) return draft.parsed.message;
+  return run.state === "sent" ? "The records have been sent." : null;
+}
+
+function originLabel({ plan: { origins }, isComplete }: SendForm): string | undefined {
+  return origins.length === 0 ? undefined : `Original topic (${origins.join(", ")}${isComplete ? "" : ", …"})`;
+}
+
+function Scope({ source: { search, count } }: { source: SendSource }) {
+  const range = rangeText(search, usePreference("zone"));
+  return (
+    <p className="text-sm" data-testid="send-records-scope">
+      {count === null ? "Sends every match" : `Sends ${plural(count, "record")}`}
+      {range === "" ? "" : ` ${range}`}
+      {count === null ? ", including those that are not listed yet." : "."}
+    </p>
+  );
+}
+
+function SendOptions({ form, isEditing, isDisabled }: { form: SendForm; isEditing: boolean; isDisabled: boolean }) {
+  const { plan, partition, target } = form;
+  return (
+    <>
+      {plan.origins.length > 0 && (
         <Checkbox
           label="Keep the error headers"
-          value={keepsErrorHeaders}
-          disabled={isSending}
-          onChange={setChoseErrorHeaders}
+          value={plan.keepsErrorHeaders}
+          disabled={isDisabled}
+          onChange={form.setKeepsErrorHeaders}
           testId="send-records-error-headers"
         />
       )}
-      {isReplay && (
-        <p className="text-xs text-ink-2">
-          Each dead letter returns to its original partition, where every group and queue receives it.
-        </p>
-      )}
-      {text === null && !isReplay && (
+      {!isEditing && !plan.isReplay && (
         <Checkbox
           label={
-            hasFewer
+            partition.isImpossible
               ? `${target} has fewer partitions, so records are partitioned by key`
               : "Keep each record's partition"
           }
-          value={keepsPartition}
-          disabled={isSending || hasFewer}
-          onChange={setChoseToKeep}
+          value={partition.isKept}
+          disabled={isDisabled || partition.isImpossible}
+          onChange={partition.choose}
           testId="send-records-keep"
         />
       )}
-      {text !== null && (
-        <Field
-          label="Records, one per line"
-          help={
-            hasSchemas ? "Keys and values next to key_schema or value_schema are encoded with that schema." : undefined
-          }
-          error={edited?.ok === false ? edited.message : null}
-          className="mt-3 flex flex-col gap-1"
-        >
-          {(aria) => (
-            <textarea
-              {...aria}
-              className="field w-full"
-              rows={12}
-              wrap="off"
-              spellCheck={false}
-              value={text}
-              readOnly={isSending}
-              onChange={(event) => {
-                setText(event.target.value);
-                setRun(ready);
-              }}
-              data-testid="send-records-text"
-            />
-          )}
-        </Field>
+    </>
+  );
+}
+
+function PlanSummary({ plan: { summary, warnings } }: { plan: SendPlan }) {
+  if (summary === null) return null;
+  return (
+    <div className="flex flex-col gap-2" data-testid="send-records-plan">
+      <p className="text-sm wrap-anywhere text-ink-2">{summary}</p>
+      {warnings.map((warning) => (
+        <Notice key={warning} tone="warn">
+          {warning}
+        </Notice>
+      ))}
+    </div>
+  );
+}
+
+const PROGRESS_ENDINGS = {
+  sending: " so far",
+  sent: ".",
+  interrupted: ", and possibly some that were in flight. Sending again creates duplicates.",
+} as const;
+
+function Progress({ run: { state, sent, error }, plan }: { run: SendRun; plan: SendPlan }) {
+  return (
+    <>
+      {state !== "ready" && (
+        <p>
+          {plural(sent.written, "record")} written to {plan.destinationText}
+          {PROGRESS_ENDINGS[state]}
+        </p>
       )}
-      <div role="status" className="mt-3 min-h-10 text-sm" data-testid="send-records-status">
-        {run.state !== "ready" && (
-          <p>
-            {plural(sent.written, "record")} written to {destination}
-            {run.state === "sent"
-              ? "."
-              : isSending
-                ? " so far"
-                : ", and possibly some that were in flight. Sending again creates duplicates."}
-          </p>
-        )}
-        {run.state !== "ready" && sent.rejected > 0 && (
-          <p className="text-bad">
-            {formatInteger(sent.rejected)} rejected: {sent.reason}
-          </p>
-        )}
-        {run.state === "sent" && text === null && count !== null && sent.written + sent.rejected < count && (
-          <p className="text-warn">
-            {plural(count - sent.written - sent.rejected, "record")} could no longer be found in {search.topic}.
-          </p>
-        )}
-        {run.state !== "ready" && sent.warning !== null && <p className="text-warn">{upperFirst(sent.warning)}.</p>}
-        {run.state === "failed" && <p className="text-bad">{run.message}</p>}
-        {editError !== null && <p className="text-bad">{editError}</p>}
-      </div>
-      {isReplay || !keepsErrorHeaders ? null : text === null ? (
-        <CommandLine command={resendCommand(search, target || "TOPIC")} />
-      ) : (
-        !hasSchemas && (
-          <CommandLine
-            command={produceCommand(target || "TOPIC", "records.ndjson")}
-            label="Equivalent command, with these lines in a file"
-          />
-        )
+      {sent.rejected > 0 && (
+        <p className="text-bad">
+          {formatInteger(sent.rejected)} rejected: {sent.reason}
+        </p>
       )}
-    </Dialog>
+      {sent.warning !== null && <p className="text-warn">{upperFirst(sent.warning)}.</p>}
+      {error !== null && <p className="text-bad">{error}</p>}
+    </>
+  );
+}
+
+/** Records that were deleted or compacted after they were listed. */
+function MissingRecords({ run: { state, sent }, source: { search, count } }: { run: SendRun; source: SendSource }) {
+  const missing = (count ?? 0) - sent.written - sent.rejected;
+  if (state !== "sent" || missing <= 0) return null;
+  return (
+    <p className="text-warn">
+      {plural(missing, "record")} could no longer be found in {search.topic}.
+    </p>
+  );
+}
+
+/** There is none if the console changes the envelopes: it routes them, removes headers or encodes with a schema. */
+function EquivalentCommand({ form: { plan, search, target }, draft }: { form: SendForm; draft: EnvelopeDraft | null }) {
+  if (plan.isReplay || !plan.keepsErrorHeaders || draft?.hasSchemas === true) return null;
+  const topic = target ?? "TOPIC";
+  if (draft === null) return <CommandLine command={resendCommand(search, topic)} />;
+  return (
+    <CommandLine
+      command={produceCommand(topic, "records.ndjson")}
+      label="Equivalent command, with these lines in a file"
+    />
   );
 }

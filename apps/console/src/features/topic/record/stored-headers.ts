@@ -13,9 +13,16 @@ export function headerBase64([, text, encoding]: Header): string | null {
   return encoding === "base64" ? text : textAsBase64(text);
 }
 
-/** Spring Kafka writes these as big-endian integers. */
+/** Downloads have pairs, but the user may have typed an object. Other JSON is left for the server to reject. */
+export function headersOfEnvelope(members: ReadonlyMap<string, string>): readonly Header[] {
+  const headers: unknown = JSON.parse(members.get("headers") ?? "[]");
+  if (Array.isArray(headers)) return headers.every(Array.isArray) ? (headers as unknown as Header[]) : [];
+  return Object.entries((headers ?? {}) as Record<string, string | null>);
+}
+
+/** Spring Kafka and Spring Cloud Stream write these as big-endian integers. */
 const INTEGER_HEADER =
-  /^(?:kafka_(?:(?:dlt-)?original-(?:partition|offset|timestamp)|deliveryAttempt)|retry_topic-attempts)$/;
+  /^(?:(?:kafka_(?:dlt-)?|x-)original-(?:partition|offset|timestamp)|kafka_deliveryAttempt|retry_topic-attempts)$/;
 
 /** A header's value for display. `encoding` is set unless the value is text. */
 export function shownHeader([name, value, encoding]: Header): { text: string; encoding: string | undefined } {
