@@ -58,7 +58,7 @@ test("recreating the displayed topic shows a notice and only the new records", a
   await cluster.fetch("/topics/remade", { method: "DELETE" });
   await createTopic(cluster, "remade");
   await produce(cluster, "remade", "new");
-  await expect(page.getByTestId("tail-gaps")).toContainText("the topic was deleted and recreated");
+  await expect(page.getByTestId("tail-topic-deleted")).toContainText("The topic was deleted and recreated");
   await expect(rows).toHaveCount(1);
   await expect(rows).toContainText(["new"]);
 });

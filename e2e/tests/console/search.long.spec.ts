@@ -166,7 +166,11 @@ test("the typed filter sees whole records, and counts those that it cannot check
   await expect(count).toHaveText("7 records");
   await cluster.fetch("/topics/large/partitions/0/records?before=2", { method: "DELETE" });
   await filter.fill("paid");
-  await expect(count).toHaveText("3 records; 2 could not be checked (deleted or unreadable)");
+  await expect(count).toHaveText("3 records");
+  await expect(page.getByTestId("tail-deleted")).toContainText("2 records were deleted");
+  await page.route("**/search?*", (route) => route.abort());
+  await filter.fill("value.status = paid");
+  await expect(count).toHaveText("1 record; 7 could not be checked (deleted or unreadable)");
 });
 
 test("a page of large records loads completely with field columns", async ({ ui }) => {

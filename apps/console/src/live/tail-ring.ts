@@ -57,11 +57,13 @@ export class TailRing {
     for (const { record } of timed.sort((a, b) => a.atMs - b.atMs)) this.#items.push(record);
   }
 
-  /** Removes a partition's records from offset `from` on, after a log truncation. */
-  truncate(partition: number, from: number): void {
+  /** Removes and returns a partition's records from offset `from` on, after a log truncation. */
+  truncate(partition: number, from: number): readonly TailRecord[] {
     const gone = (record: TailRecord) => record.partition === partition && record.offset >= from;
-    for (const record of this.#items) if (gone(record)) this.#byKey.delete(recordKey(record));
+    const removed = this.#items.filter(gone);
+    for (const record of removed) this.#byKey.delete(recordKey(record));
     this.#items = this.#items.filter((record) => !gone(record));
+    return removed;
   }
 
   clear(): void {

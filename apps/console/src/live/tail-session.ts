@@ -31,9 +31,24 @@ export interface TailState {
   readonly isInterrupted?: boolean;
   readonly records: readonly TailRecord[];
   readonly dropped: number;
+  /** Records that were received, and then removed from the log by a truncation or with their topic. */
+  readonly truncatedCount: number;
+  /** The session has moved on to a new topic of the same name. */
+  readonly isRecreated: boolean;
   readonly gaps: readonly string[];
   readonly problem: Problem | null;
 }
+
+export const OPENING: TailState = {
+  version: 0,
+  status: "opening",
+  records: [],
+  dropped: 0,
+  truncatedCount: 0,
+  isRecreated: false,
+  gaps: [],
+  problem: null,
+};
 
 /** One subscription. Partitions that had no leader at the start get their own, so the others are not interrupted. */
 interface Reader {
@@ -73,7 +88,10 @@ export class TailSession {
   #cursor: string | null = null;
   /** The session starts at or near the log end, so it does not pause between pages. */
   readonly #beginsNearEnd: boolean;
-  #state: TailState = { version: 0, status: "opening", records: [], dropped: 0, gaps: [], problem: null };
+  #state = OPENING;
+  readonly #truncated = new WeakSet<TailRecord>();
+  #truncatedCount = 0;
+  #isRecreated = false;
   #gaps: string[] = [];
   #status: TailState["status"] = "opening";
   #problem: Problem | null = null;
@@ -209,6 +227,11 @@ export class TailSession {
     return this.#ring.get(key);
   }
 
+  /** Whether a record of an earlier state has since been removed by a truncation or with its topic. */
+  wasTruncated(record: TailRecord): boolean {
+    return this.#truncated.has(record);
+  }
+
   readonly subscribe = (listener: () => void): (() => void) => {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
@@ -253,7 +276,12 @@ export class TailSession {
 
   #onGap(gap: RecordsGap): void {
     this.#addGap(describeGap(gap));
-    if (gap.reason === "truncated" || gap.reason === "topic_recreated") this.#ring.truncate(gap.partition, gap.to);
+    this.#isRecreated ||= gap.reason === "topic_recreated";
+    if (gap.reason === "truncated" || gap.reason === "topic_recreated") {
+      const removed = this.#ring.truncate(gap.partition, gap.to);
+      for (const record of removed) this.#truncated.add(record);
+      this.#truncatedCount += removed.length;
+    }
     this.#schedule();
   }
 
@@ -288,6 +316,8 @@ export class TailSession {
       isInterrupted: this.#readers?.some(({ isCurrent }) => isCurrent === false) === true,
       records: [...this.#ring.items],
       dropped: this.#ring.dropped,
+      truncatedCount: this.#truncatedCount,
+      isRecreated: this.#isRecreated,
       gaps: this.#gaps,
       problem: this.#problem,
     };

@@ -12,14 +12,23 @@ import { replayRoute } from "../topic/produce/dead-letter-replay.ts";
 import { userPartitionCount } from "../topic/use-partition-count.ts";
 import { ValuePreview } from "../topic/record/stored-part-text.tsx";
 import { type DeadLetter, readDeadLetters } from "./read-dead-letters.ts";
+import { useTopicId } from "../topic/use-log-starts.ts";
 
 /** A connector's dead letter queue: each record with its error, and a button that resends it. */
 export function DeadLetters({ topic }: { topic: string }) {
+  // A recreated topic reuses the positions by which resent letters are remembered.
+  const topicId = useTopicId(topic);
+  return <LetterList key={topicId} topic={topic} topicId={topicId} />;
+}
+
+function LetterList({ topic, topicId }: { topic: string; topicId: string | null }) {
   const letters = useQuery({
-    queryKey: ["connect", "dead-letters", topic],
+    queryKey: ["connect", "dead-letters", topic, topicId],
     queryFn: ({ signal }) => readDeadLetters(topic, signal),
     refetchInterval: 5_000,
     retry: false,
+    // Letters from an earlier visit may have been deleted since.
+    gcTime: 0,
   });
   const [sent, setSent] = useState<ReadonlySet<string>>(new Set());
   const rows = letters.data ?? [];

@@ -29,6 +29,7 @@ import { PolledContent } from "../../ui/polled-content.tsx";
 import { useQueueRequirements } from "./queue-access.ts";
 import { LISTED_MAX, queuePath, QUEUES_KEY } from "./queue-http.ts";
 import { usePolled } from "../../rest/use-polled.ts";
+import { useLogStarts, useTopicId } from "../topic/use-log-starts.ts";
 
 const DRAWER_CHARACTERS = 65_536;
 
@@ -81,7 +82,9 @@ export function DeadJobs({ detail }: { detail: QueueDetail }) {
 /** A response can have megabytes of values, so it is polled rarely unless the counts show that it has changed. */
 function useDeadJobs({ queue, dead, failed }: QueueDetail, topic: string) {
   // Further failures do not change a full list, but a redrive does.
-  const revision = dead !== null && failed !== null && dead >= LISTED_MAX ? `${failed - dead}` : `${failed} ${dead}`;
+  const counts = dead !== null && failed !== null && dead >= LISTED_MAX ? `${failed - dead}` : `${failed} ${dead}`;
+  // The counts may be unknown, or the same again after letters were deleted and others written.
+  const revision = JSON.stringify([counts, useTopicId(topic), ...useLogStarts(topic)]);
   const read = async (signal: AbortSignal) => {
     const text = await liveHttp.text("GET", `${queuePath(queue)}/dead`, {
       query: { max: LISTED_MAX, value_format: "base64" },

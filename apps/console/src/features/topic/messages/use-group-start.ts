@@ -7,6 +7,7 @@ import { liveStore } from "../../../live/store.ts";
 import { http } from "../../../rest/http.ts";
 import type { GroupStart } from "../../../rest/search-records.ts";
 import { commitsPastEnd, type PastEnd, startOffsets } from "./group-offsets.ts";
+import { useTopicId } from "../use-log-starts.ts";
 
 export interface GroupStartState {
   /** Null while it loads, after an error, and without a group. It has a stable identity. */
@@ -24,7 +25,7 @@ export interface GroupStartState {
 export function useGroupStart(topic: string, partitions: number, group: string | null): GroupStartState {
   const hasEnds = useLiveView(`topic:${topic}`);
   const { data, error, refetch } = useQuery({
-    queryKey: ["group-start", topic, group],
+    queryKey: ["group-start", topic, useTopicId(topic), group],
     enabled: group !== null && hasEnds,
     queryFn: async ({ signal }) => {
       const reply = await http.json<GroupOffsetsReply>("GET", `/groups/${encodeURIComponent(group!)}/offsets`, {

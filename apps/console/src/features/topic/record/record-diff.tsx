@@ -7,6 +7,7 @@ import { findRecords, type Search } from "../../../rest/search-records.ts";
 import { Select } from "../../../ui/field.tsx";
 import { FormError } from "../../../ui/form-error.tsx";
 import { SchemaDiff } from "../../schemas/schema-diff.tsx";
+import { isDeleted, useLogStarts } from "../use-log-starts.ts";
 
 const PAGE = { order: "newest", limit: 21, previewBytes: 131_072 } as const;
 
@@ -17,9 +18,12 @@ export default function RecordDiff({ search, record }: { search: Search; record:
     queryKey: ["key-history", search, recordKey(record), record.timestampMs],
     queryFn: ({ signal }) =>
       findRecords(search, { ...PAGE, cursor: `${record.partition}:${record.offset + 1}` }, signal),
+    // The earlier records may be compacted before the dialog is opened again.
+    gcTime: 0,
   });
+  const logStarts = useLogStarts(search.topic);
   if (data === undefined) return error === null ? "Searching." : <FormError error={error} />;
-  const [after, ...earlier] = data;
+  const [after, ...earlier] = data.filter((one) => !isDeleted(one, logStarts));
   const before = earlier.find((one) => recordKey(one) === chosen) ?? earlier[0];
   if (after?.offset !== record.offset) return "This record is no longer in the log.";
   if (before === undefined) return "The partition has no earlier record with this key.";

@@ -1,5 +1,5 @@
 import { useQuery } from "@tanstack/react-query";
-import type { ReadRecord } from "@vitrine/api";
+import type { ReadRecord, RecordLocation } from "@vitrine/api";
 import { CONSUMER_OFFSETS_TOPIC } from "@vitrine/core";
 import { FileText } from "lucide-react";
 import { lazy, Suspense, useState } from "react";
@@ -14,12 +14,15 @@ import { curl } from "../../../rest/curl.ts";
 import { http } from "../../../rest/http.ts";
 import { explain } from "../../../rest/problem-error.ts";
 import { readRecords } from "../../../rest/read-records.ts";
+import type { Isolation } from "../../../rest/search-records.ts";
 import { Button } from "../../../ui/button.tsx";
 import { CommandLine, CopyButton } from "../../../ui/command-line.tsx";
 import { Drawer } from "../../../ui/dialog.tsx";
 import { DownloadLink } from "../../../ui/download-link.tsx";
 import { JsonView } from "../../../ui/json-view.tsx";
+import { Notice } from "../../../ui/notice.tsx";
 import { Tag } from "../../../ui/status.tsx";
+import { useLogStarts, useTopicId } from "../use-log-starts.ts";
 import { RecordActions } from "./record-actions.tsx";
 import { RecordKey } from "./record-key.tsx";
 import { SchemaValue, mayHaveSchema } from "./schema-value.tsx";
@@ -44,20 +47,9 @@ export function RecordDrawer({
   record: TailRecord | null;
   onClose: () => void;
 }) {
-  // The list holds decoded values, so a record with a schema or a serde is read again for its raw bytes.
-  const serdes = useSerdes(topic);
-  const isolation = useIsolation();
-  const record = listed?.schema === null && serdes.value === "auto" && topic !== CONSUMER_OFFSETS_TOPIC ? listed : null;
   const position = /^(\d+):(\d+)$/.exec(wanted ?? "");
-  const partition = Number(position?.[1] ?? -1);
-  const offset = Number(position?.[2] ?? -1);
-  const read = useQuery({
-    queryKey: ["record", topic, partition, offset, isolation],
-    enabled: position !== null && record === null,
-    queryFn: ({ signal }) => readRecords({ topic, partition, offset, limit: 1, isolation, signal }),
-  });
   if (position === null) return null;
-  const shown = record ?? read.data?.find((found) => found.offset === offset) ?? null;
+  const [partition, offset] = [Number(position[1]), Number(position[2])];
   return (
     <Drawer
       onClose={onClose}
@@ -68,20 +60,43 @@ export function RecordDrawer({
         </span>
       }
     >
-      {shown ? (
-        <RecordBody key={recordKey(shown)} topic={topic} record={shown} />
-      ) : (
-        <p className="text-sm text-ink-2">
-          {read.isError
-            ? `${explain(read.error).title}. ${explain(read.error).text}`
-            : read.isPending
-              ? "Loading the record."
-              : "No record at this offset: it was deleted, removed by compaction, " +
-                `${isolation === "committed" ? "is not committed, " : ""}or is a control record.`}
-        </p>
-      )}
+      <StoredRecord location={{ topic, partition, offset }} listed={listed} />
     </Drawer>
   );
+}
+
+/** The record for as long as it exists, and otherwise the reason why it does not. */
+function StoredRecord({ location, listed }: { location: RecordLocation; listed: TailRecord | null }) {
+  const { topic, partition, offset } = location;
+  const logStart = useLogStarts(topic).get(partition) ?? 0;
+  const serdes = useSerdes(topic);
+  const isolation = useIsolation();
+  // The list holds decoded values, so a record with a schema or a serde is read again for its raw bytes.
+  const record = listed?.schema === null && serdes.value === "auto" && topic !== CONSUMER_OFFSETS_TOPIC ? listed : null;
+  const read = useQuery({
+    queryKey: ["record", topic, useTopicId(topic), partition, offset, isolation],
+    enabled: record === null && offset >= logStart,
+    queryFn: ({ signal }) => readRecords({ topic, partition, offset, limit: 1, isolation, signal }),
+    // Compaction may remove the record, and a truncation may give its offset to another.
+    gcTime: 0,
+  });
+  if (offset < logStart)
+    return (
+      <Notice tone="quiet" testId="record-deleted">
+        This record was deleted, on request or by retention. Partition {partition} now starts at offset{" "}
+        {formatInteger(logStart)}.
+      </Notice>
+    );
+  const shown = record ?? read.data?.find((found) => found.offset === offset);
+  if (shown !== undefined) return <RecordBody key={recordKey(shown)} topic={topic} record={shown} />;
+  return <p className="text-sm text-ink-2">{absenceText(read, isolation)}</p>;
+}
+
+function absenceText({ error, isPending }: { error: unknown; isPending: boolean }, isolation: Isolation): string {
+  if (error !== null) return `${explain(error).title}. ${explain(error).text}`;
+  if (isPending) return "Loading the record.";
+  const uncommitted = isolation === "committed" ? "is not committed, " : "";
+  return `No record at this offset: it was deleted, removed by compaction, ${uncommitted}or is a control record.`;
 }
 
 function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
@@ -94,7 +109,7 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
   // JSON in a list may have been decoded from other bytes.
   const isExact = record.fullBytes === null && record.encoding !== "json" && serde === "auto";
   const fullValue = useQuery({
-    queryKey: ["value", recordPath, record.timestampMs, serde],
+    queryKey: ["value", recordPath, useTopicId(topic), record.timestampMs, serde],
     enabled: !isExact && record.value !== null && record.fullBytes === null,
     queryFn: async ({ signal }) => {
       const query = { value_format: "base64", isolation: "uncommitted" };

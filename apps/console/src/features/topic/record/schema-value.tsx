@@ -9,6 +9,7 @@ import { type DecodedPart, readDecoded, type RecordPart, schemaHeaderName } from
 import { CopyButton } from "../../../ui/command-line.tsx";
 import { JsonView } from "../../../ui/json-view.tsx";
 import { ValueText } from "./value-text.tsx";
+import { useTopicId } from "../use-log-starts.ts";
 
 /** Whether the part has a schema id header or starts with magic byte 0 or 1. A prefix with a small id is valid text. */
 export function mayHaveSchema({ key, keyBase64, value, encoding, headers }: TailRecord, part: RecordPart): boolean {
@@ -22,7 +23,7 @@ export function mayHaveSchema({ key, keyBase64, value, encoding, headers }: Tail
 export function useDecodedRecord(topic: string, record: TailRecord, part: RecordPart, isEnabled = true) {
   const { partition, offset } = record;
   return useQuery({
-    queryKey: ["decoded", topic, partition, offset],
+    queryKey: ["decoded", topic, useTopicId(topic), partition, offset, record.timestampMs],
     queryFn: ({ signal }) => readDecoded({ topic, partition, offset }, signal),
     select: ({ key, value }) => (part === "key" ? key : value),
     enabled: isEnabled && (topic === CONSUMER_OFFSETS_TOPIC || mayHaveSchema(record, part)),

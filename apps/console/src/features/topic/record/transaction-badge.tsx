@@ -3,6 +3,7 @@ import type { BatchesReply } from "@vitrine/api";
 import type { TailRecord } from "../../../live/tail-record.ts";
 import { http } from "../../../rest/http.ts";
 import { Status } from "../../../ui/status.tsx";
+import { useTopicId } from "../use-log-starts.ts";
 
 const POLL_MS = 2_000;
 /** A transaction is reported as open only if the described range reaches the high watermark. */
@@ -18,7 +19,7 @@ const BADGES = {
 export function TransactionBadge({ topic, record }: { topic: string; record: TailRecord }) {
   const { partition, offset, timestampMs } = record;
   const { data: state } = useQuery({
-    queryKey: ["record-transaction", topic, partition, offset, timestampMs],
+    queryKey: ["record-transaction", topic, useTopicId(topic), partition, offset, timestampMs],
     queryFn: async ({ signal }) => {
       const path = `/topics/${encodeURIComponent(topic)}/partitions/${partition}/batches`;
       const query = { offset, order: "oldest", limit: LOOKAHEAD };

@@ -1,0 +1,22 @@
+/** What is deleted leaves the screen. */
+import { expect, test } from "../../fixtures/browser/browser-cluster.ts";
+import { expectDeletedRecordsToLeave } from "../../fixtures/browser/deleted-records.ts";
+import { createTopic, produce } from "../../fixtures/cluster/topics.ts";
+
+test.use({ clusterOptions: { ephemeral: true } });
+
+for (const list of ["live", "paused", "search", "latest"] as const)
+  test(`deleted records leave the list: ${list}`, ({ ui }) =>
+    expectDeletedRecordsToLeave({ page: ui.page, cluster: ui.cluster, open: (path) => ui.open(path) }, list));
+
+test("a clear empties the list", async ({ ui }) => {
+  const { page, cluster } = ui;
+  await createTopic(cluster, "cleared");
+  await produce(cluster, "cleared", "before");
+  await ui.open("/topics/cleared?tab=messages");
+  await expect(page.getByTestId("tail-row")).toContainText(["before"]);
+  expect((await cluster.fetch("/v1/clear", { method: "POST" })).ok).toBe(true);
+  await produce(cluster, "cleared", "after");
+  await expect(page.getByTestId("tail-row")).toHaveText([/after/]);
+  await expect(page.getByTestId("tail-deleted")).toContainText("1 record was deleted");
+});
