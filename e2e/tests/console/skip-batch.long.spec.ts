@@ -19,10 +19,10 @@ test("the user names the failing record, and sees which others are skipped with 
     const crash = Promise.withResolvers<number>();
     await consumer.run({
       autoCommit: false,
-      async eachMessage({ topic, partition, message, pause }) {
+      async eachMessage({ topic, partition, message }) {
         const offset = Number(message.offset);
         if (String(message.value).includes("poison")) {
-          pause();
+          consumer.pause([{ topic }]);
           crash.resolve(offset);
         } else if (offset % 100 === 99) await consumer.commitOffsets([{ topic, partition, offset: `${offset + 1}` }]);
       },
