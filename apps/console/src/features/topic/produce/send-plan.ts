@@ -25,6 +25,8 @@ export interface SendPlan {
   readonly keepsErrorHeaders: boolean;
   /** The topics that are known to be written. */
   readonly topics: readonly string[];
+  /** The loaded records that cannot be sent. */
+  readonly rejectedCount: number;
   /** Completes "written to". */
   readonly destinationText: string;
   /** Where dead letters go; null for other records, whose target says it all. */
@@ -51,6 +53,7 @@ export function planSend(request: SendRequest): SendPlan {
     isReplay,
     keepsErrorHeaders,
     topics,
+    rejectedCount: isAboutLetters ? errors.length : 0,
     destinationText: target ?? (topics.length === 1 && isComplete ? topics[0]! : "their original topics"),
     summary: isAboutLetters ? summaryOf(request, written, isReplay) : null,
     warnings: isAboutLetters ? [...diversionWarning(request, diverted), ...rejectionWarning(request, errors)] : [],

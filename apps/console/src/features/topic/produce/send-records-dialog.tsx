@@ -64,7 +64,7 @@ export function SendRecordsDialog({ title, onClose, ...source }: SendSource & { 
         )
       }
     >
-      {draft === null && <Scope source={source} />}
+      {draft === null && <Scope source={source} plan={form.plan} />}
       <div className="flex flex-wrap items-center gap-2">
         <TargetTopic
           currentTopic={source.search.topic}
@@ -116,11 +116,11 @@ function originLabel({ plan: { origins }, isComplete }: SendForm): string | unde
   return origins.length === 0 ? undefined : `Original topic (${origins.join(", ")}${isComplete ? "" : ", …"})`;
 }
 
-function Scope({ source: { search, count } }: { source: SendSource }) {
+function Scope({ source: { search, count }, plan }: { source: SendSource; plan: SendPlan }) {
   const range = rangeText(search, usePreference("zone"));
   return (
     <p className="text-sm" data-testid="send-records-scope">
-      {count === null ? "Sends every match" : `Sends ${plural(count, "record")}`}
+      {count === null ? "Sends every match" : `Sends ${plural(count - plan.rejectedCount, "record")}`}
       {range === "" ? "" : ` ${range}`}
       {count === null ? ", including those that are not listed yet." : "."}
     </p>
