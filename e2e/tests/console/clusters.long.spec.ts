@@ -56,6 +56,9 @@ test.describe("one console over two clusters", () => {
       await page.getByTestId("flow-show").click();
       await expect(page.getByTestId("flow-node-topic:viewed")).toBeVisible();
       await expect(page.getByTestId("flow-missing")).toContainText("Producers are not shown");
+      await page.getByTestId("nav-clients").click();
+      await expect(page.getByTestId("clients-unknown")).toContainText("does not report its connections");
+      await expect(page.getByTestId("client-count")).toHaveCount(0);
     } finally {
       await attached.stop();
     }

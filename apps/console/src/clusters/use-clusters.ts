@@ -1,5 +1,6 @@
 import type { ServedCluster } from "@vitrine/api";
 import { useQuery } from "@tanstack/react-query";
+import { type Reported, reported } from "../live/known.ts";
 import { liveHttp } from "../rest/http.ts";
 import { root } from "../url/root.ts";
 
@@ -19,6 +20,11 @@ export function useClusters(): readonly ServedCluster[] {
 /** Whether this page's cluster is an Apache Kafka cluster served by `vitrine attach`. */
 export function useIsAttached(): boolean {
   return useClusters().find(isCurrentCluster)?.attached === true;
+}
+
+/** A value that only Vitrine's own brokers report. Pass undefined while it loads. */
+export function useReported<Value>(subject: Parameters<typeof reported>[0], value: Value | undefined): Reported<Value> {
+  return reported(subject, value, useClusters().find(isCurrentCluster)?.attached);
 }
 
 export function hasSeveralClusters(clusters: readonly ServedCluster[] = none): boolean {

@@ -197,3 +197,22 @@ test("FW14 each reader loses the offsets between its position and the new log st
   expect(lost("orders")).toEqual(["Q 4", "sums null"]);
   expect(lost("sums-store-changelog")).toEqual(["sums null"]);
 });
+
+test("FW15: clients that read without a group are nodes on request, unless they are a service or may not be seen", () => {
+  const readers = ["kcat", "vitrine-sql"].map((clientId) => ({ topic: "orders", clientId }));
+  const readersIn = (changes: Partial<FlowInput>, isRequested = true) =>
+    buildGraph({ ...INPUT, readers, ...changes }, { readers: isRequested }).edges.filter(({ to }) =>
+      to.startsWith("reader:"),
+    );
+  expect(readersIn({})).toEqual([{ from: "topic:orders", to: "reader:kcat", kind: "read", rate: null, lag: null }]);
+  expect([readersIn({}, false), readersIn({ seesCluster: false }), readersIn({ coverage: "broker" })]).toEqual([
+    [],
+    [],
+    [],
+  ]);
+  expect(
+    gapsOf({ ...INPUT, coverage: "attached" })
+      .map(({ message }) => message)
+      .join(),
+  ).toContain("Readers without a group");
+});

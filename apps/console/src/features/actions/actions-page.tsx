@@ -3,6 +3,7 @@ import { useQuery } from "@tanstack/react-query";
 import { History } from "lucide-react";
 import { useDeferredValue, useMemo } from "react";
 import { useIsRestricted } from "../../access/use-access.ts";
+import { useIsAttached } from "../../clusters/use-clusters.ts";
 import { shownOf } from "../../format/numbers.ts";
 import { formatSecond } from "../../format/time.ts";
 import { usePreference } from "../../prefs/preferences.ts";
@@ -36,6 +37,7 @@ export function ActionsPage() {
   const type = search["action"] ?? "";
   const shown = useMemo(() => all.filter((row) => matchesFilter(row, { type, name, by })), [all, type, name, by]);
   const rows = useMemo(() => new Map(shown.map((row) => [String(row.id), row])), [shown]);
+  const isAttached = useIsAttached();
   const isRestricted = useIsRestricted();
   const open = all.find((row) => String(row.id) === search["entry"]);
   return (
@@ -77,8 +79,10 @@ export function ActionsPage() {
           >
             {log.isError
               ? explain(log.error).text
-              : "The audit log records every change made in the console, over HTTP or with Kafka's tools, " +
-                "with the old and new values."}
+              : isAttached
+                ? "An attached cluster does not report its changes. The audit log records those made through Vitrine."
+                : "The audit log records every change made in the console, over HTTP or with Kafka's tools, " +
+                  "with the old and new values."}
           </EmptyState>
         ) : (
           <MapTable

@@ -8,6 +8,7 @@ import { useWriteUnit } from "../../clusters/write-unit.tsx";
 import { formatByteRate, formatBytes, formatInteger, formatRate, unknown } from "../../format/numbers.ts";
 import { formatDuration } from "../../format/time.ts";
 import { useDataState } from "../../live/data-state.ts";
+import { byteRateOf } from "../../live/known.ts";
 import { usePointInTime } from "../../live/point-in-time.ts";
 import type { NodeSeries } from "../../live/sampler.ts";
 import { useClusterInfo, useProblemList, useRow, useServerSecond } from "../../live/selectors.ts";
@@ -142,7 +143,7 @@ function Traffic({ node, name }: NodeProps) {
   const commitTime = node.commit_ms === null ? unknown : `${node.commit_ms.toFixed(1)} ms`;
   const rates: readonly (readonly [NodeSeries, label: string, value: string, testId: string, colour: string])[] = [
     ["in_msgs", `${writeUnit} in / s`, formatRate(node.in_msgs), "in-msgs", "var(--g-blue)"],
-    ["in_bytes", "Bytes in", formatByteRate(node.in_bytes), "in-bytes", "var(--g-blue)"],
+    ["in_bytes", "Bytes in", formatByteRate(byteRateOf(node)), "in-bytes", "var(--g-blue)"],
     ["out_bytes", "Bytes out", formatByteRate(node.out_bytes), "out-bytes", "var(--g-orange)"],
     ["commit_ms", "Commit time (fsync)", commitTime, "commit", "var(--g-purple)"],
   ];

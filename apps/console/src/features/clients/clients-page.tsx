@@ -1,6 +1,8 @@
+import { Link } from "@tanstack/react-router";
 import { Cable, Zap } from "lucide-react";
 import { useDeferredValue, useMemo } from "react";
 import { useUser } from "../../access/use-access.ts";
+import { useReported } from "../../clusters/use-clusters.ts";
 import { formatInteger, plural } from "../../format/numbers.ts";
 import { useClientsInfo, useLiveView, useRowKeys } from "../../live/selectors.ts";
 import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
@@ -25,7 +27,25 @@ import { useClientOrder } from "./use-client-order.ts";
 
 /** The Clients page: the errors that clients received, Kafka connections by application, and the fault rules. */
 export function ClientsPage() {
-  const ready = useLiveView("clients");
+  const connections = useReported("connections", useLiveView("clients") || undefined);
+  if (connections.state !== "unreported") return <Connections ready={connections.state === "known"} />;
+  return (
+    <Page title="Clients">
+      <ClientErrors text="" showsNormal={false} />
+      <Panel flush>
+        <EmptyState icon={Cable} title="The clients of this cluster are unknown" testId="clients-unknown">
+          {connections.reason} The members of each group are listed under{" "}
+          <Link from="/c/$id" to="/c/$id/groups" className="link">
+            Consumer groups
+          </Link>
+          .
+        </EmptyState>
+      </Panel>
+    </Page>
+  );
+}
+
+function Connections({ ready }: { ready: boolean }) {
   const isSecured = useUser() !== null;
   const omitted = useClientsInfo()?.omitted ?? 0;
   const servers = useBootstrapServers() || "127.0.0.1:9092";

@@ -3,6 +3,7 @@ import { Link } from "@tanstack/react-router";
 import { memo, type ReactNode, useRef, useState } from "react";
 import { useWriteUnit } from "../../clusters/write-unit.tsx";
 import { formatBytes, formatRate, plural } from "../../format/numbers.ts";
+import { topicSizeOf } from "../../live/known.ts";
 import { useRowKeys } from "../../live/selectors.ts";
 import { TopicLink } from "../../shell/links.tsx";
 import { classNames } from "../../ui/class-names.ts";
@@ -148,9 +149,9 @@ function TopicSummary({
           {formatRate(topic.in_msgs)}
           {hasDetails && ` ${writeUnit.toLowerCase()}`}/s
         </span>
-        {hasDetails && topic.size > 0 && (
+        {hasDetails && topicSizeOf(topic) !== 0 && (
           <span>
-            {plural(topic.records, "offset")}, {formatBytes(topic.size)}, last written{" "}
+            {plural(topic.records, "offset")}, {formatBytes(topicSizeOf(topic))}, last written{" "}
             <LastWritten ms={topic.write_ts} />
           </span>
         )}

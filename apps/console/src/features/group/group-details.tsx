@@ -1,7 +1,9 @@
 import type { GroupFields } from "@vitrine/api";
+import { useIsAttached } from "../../clusters/use-clusters.ts";
 import { formatInteger, plural, unknown } from "../../format/numbers.ts";
 import { formatAge } from "../../format/time.ts";
 import { serverNow } from "../../live/clock.ts";
+import { generationOf } from "../../live/known.ts";
 import { Stat } from "../../ui/panel.tsx";
 import { hasHiddenTotals } from "../groups/hidden-totals.ts";
 import { CoordinatorStat } from "./coordinator-stat.tsx";
@@ -28,7 +30,9 @@ interface GroupDetailsProps {
 export function GroupDetails({ summary, coordinatorPartition }: GroupDetailsProps) {
   const { epochLabel, epochHint, assignorHint } = summary.type === "classic" ? CLASSIC : CONSUMER;
   const isHidden = hasHiddenTotals(summary);
-  const lastCommit = summary.commit_ts === null ? "never" : `${formatAge(serverNow() - summary.commit_ts)} ago`;
+  // An attached cluster reports no commit times, so they are known only for the commits that the gateway has seen.
+  const never = useIsAttached() ? unknown : "never";
+  const lastCommit = summary.commit_ts === null ? never : `${formatAge(serverNow() - summary.commit_ts)} ago`;
   return (
     <details className="mt-3 -mb-1.5 border-t border-line pt-2">
       <summary className="w-fit text-xs leading-6 font-medium text-ink-2 marker:text-ink-3" data-testid="group-details">
@@ -37,7 +41,7 @@ export function GroupDetails({ summary, coordinatorPartition }: GroupDetailsProp
       <dl className="my-2 grid grid-cols-2 gap-x-4 gap-y-3 sm:grid-cols-3 lg:grid-cols-5">
         <CoordinatorStat summary={summary} partition={coordinatorPartition} />
         <Stat label={epochLabel} testId="group-generation" hint={epochHint}>
-          {formatInteger(summary.generation)}
+          {formatInteger(generationOf(summary))}
         </Stat>
         <Stat label="Assignor" hint={assignorHint}>
           <span className="block truncate" data-testid="group-protocol">

@@ -2,7 +2,7 @@ import { groupPartitionColumns } from "@vitrine/api";
 import type { GroupPartitionFields, Row } from "@vitrine/api";
 import { MoveRight } from "lucide-react";
 import { useMemo } from "react";
-import { formatInteger, formatRate, known } from "../../format/numbers.ts";
+import { formatInteger, formatRate, known, unknown } from "../../format/numbers.ts";
 import { CELL_LENGTH_MAX, shortName } from "../../format/short-name.ts";
 import { formatAge, formatLagSeconds } from "../../format/time.ts";
 import { serverNow } from "../../live/clock.ts";
@@ -265,7 +265,11 @@ const columns: readonly Column<PartitionCell>[] = [
     priority: 4,
     cell: (partition) => (
       <span data-testid={`${idOf(partition)}-commit`}>
-        {partition.commit_ts === null ? "never" : `${formatAge(serverNow() - partition.commit_ts)} ago`}
+        {partition.committed < 0
+          ? "never"
+          : partition.commit_ts === null
+            ? unknown
+            : `${formatAge(serverNow() - partition.commit_ts)} ago`}
       </span>
     ),
   },

@@ -3,6 +3,7 @@ import { Crown, Pin } from "lucide-react";
 import { useMemo, useRef } from "react";
 import { plural } from "../../format/numbers.ts";
 import { formatDuration } from "../../format/time.ts";
+import { sessionTimeoutOf } from "../../live/known.ts";
 import { useGroupInfo, useRows } from "../../live/selectors.ts";
 import { Tag } from "../../ui/status.tsx";
 import { useSliding } from "../../ui/use-sliding.ts";
@@ -79,6 +80,7 @@ function Assignment({ member, isDrawn }: { member: GroupMemberInfo; isDrawn: boo
 }
 
 function Member({ member, number, isClassic }: { member: GroupMemberInfo; number: number; isClassic: boolean }) {
+  const timeoutMs = sessionTimeoutOf(member);
   return (
     <div className="flex min-w-0 items-start gap-3 pt-1">
       <MemberMark number={number} />
@@ -104,10 +106,10 @@ function Member({ member, number, isClassic }: { member: GroupMemberInfo; number
           {!isClassic && member.protocols.length > 0 && <Tag>classic protocol</Tag>}
         </summary>
         <p className="mt-0.5 text-xs break-words text-ink-3">
-          <span className="mono break-all">{member.member_id}</span>, session timeout{" "}
-          {formatDuration(member.session_timeout_ms)}, subscribed to{" "}
-          {member.topics.length === 0 ? "no topics" : member.topics.join(", ")}
-          {isClassic && `, assignors: ${member.protocols.length === 0 ? "none" : member.protocols.join(", ")}`}
+          <span className="mono break-all">{member.member_id}</span>
+          {timeoutMs !== null && `, session timeout ${formatDuration(timeoutMs)}`}, subscribed to{" "}
+          {member.topics.length === 0 ? "no known topics" : member.topics.join(", ")}
+          {isClassic && member.protocols.length > 0 && `, assignors: ${member.protocols.join(", ")}`}
         </p>
       </details>
     </div>

@@ -1,5 +1,6 @@
 import type { GroupState } from "@vitrine/api";
 import { useMemo } from "react";
+import { useReported } from "../../clusters/use-clusters.ts";
 import { plural } from "../../format/numbers.ts";
 import { formatDuration, formatTime } from "../../format/time.ts";
 import { serverNow } from "../../live/clock.ts";
@@ -29,6 +30,8 @@ export function RebalanceTimeline({ group }: { group: string }) {
   const events = useEvents();
   const own = useMemo(() => groupEventsOf(events, group), [events, group]);
   const rounds = useMemo(() => rebalancesOf(own), [own]);
+  const history = useReported("rebalances", own);
+  if (history.state === "unreported") return <p className="px-4 py-6 text-sm text-ink-3">{history.reason}</p>;
   if (own.length === 0)
     return (
       <p className="px-4 py-6 text-sm text-ink-3" data-testid="rebalance-none">

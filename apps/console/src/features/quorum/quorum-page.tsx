@@ -2,8 +2,10 @@ import { quorumColumns } from "@vitrine/api";
 import type { QuorumFields, QuorumRole } from "@vitrine/api";
 import { Crown, Vote } from "lucide-react";
 import { useMemo } from "react";
-import { formatInteger, known } from "../../format/numbers.ts";
+import { useIsAttached } from "../../clusters/use-clusters.ts";
+import { formatInteger, known, unknown } from "../../format/numbers.ts";
 import { formatAge } from "../../format/time.ts";
+import { quorumStateOf } from "../../live/known.ts";
 import { fieldsHook, useClusterInfo, useLiveView, useRowKeys, useRows } from "../../live/selectors.ts";
 import { curl } from "../../rest/curl.ts";
 import { Page } from "../../shell/page.tsx";
@@ -29,10 +31,11 @@ export function QuorumPage() {
         .toSorted((a, b) => Number(b.voter) - Number(a.voter) || a.node - b.node),
     [rows],
   );
+  const isAttached = useIsAttached();
   const voters = members.filter((member) => member.voter);
   const leader = members.find((member) => member.role === "leader");
   const keys = useMemo(() => members.map((member) => String(member.node)), [members]);
-  const has = info?.quorum.has ?? true;
+  const state = quorumStateOf(info);
   return (
     <Page
       title="Quorum"
@@ -44,25 +47,33 @@ export function QuorumPage() {
             icon={Vote}
             title="No controller has reported yet"
             command={curl({ method: "GET", path: "/cluster" })}
-          />
+          >
+            {isAttached
+              ? "An attached cluster reports its quorum only with KRaft, and to a user with Describe on the cluster."
+              : undefined}
+          </EmptyState>
         </Panel>
       ) : (
         <>
           <Panel>
             <dl className="grid grid-cols-2 gap-4 sm:grid-cols-3 lg:grid-cols-6">
               <Stat label="Quorum">
-                <Status tone={has ? "good" : "bad"} testId="quorum-state">
-                  {has ? "available" : "no quorum"}
+                <Status tone={STATE_TONES[state]} testId="quorum-state">
+                  {state}
                 </Status>
               </Stat>
               <Stat label="Leader" testId="quorum-leader">
-                {has && (info?.quorum.leader ?? -1) >= 0 ? `node ${info?.quorum.leader}` : "none"}
+                {state === "unknown"
+                  ? unknown
+                  : (info?.quorum.leader ?? -1) >= 0
+                    ? `node ${info?.quorum.leader}`
+                    : "none"}
               </Stat>
               <Stat label="Epoch" testId="quorum-epoch">
                 {formatInteger(info?.quorum.epoch)}
               </Stat>
               <Stat label="Voters" testId="quorum-voters">
-                {`${voters.length} (majority ${Math.floor(voters.length / 2) + 1})`}
+                {voters.length === 0 ? unknown : `${voters.length} (majority ${Math.floor(voters.length / 2) + 1})`}
               </Stat>
               <Stat label="Metadata log end" testId="quorum-log-end">
                 {formatInteger(leader && leader.leo >= 0 ? leader.leo : null)}
@@ -71,7 +82,7 @@ export function QuorumPage() {
                 {formatInteger(leader && leader.hw >= 0 ? leader.hw : null)}
               </Stat>
             </dl>
-            {!has && (
+            {state === "no quorum" && (
               <p className="mt-4 border-t border-line pt-3 text-sm text-ink-2">
                 Without a quorum, no leader can be elected and no topic can be created or changed. Partitions with a
                 running leader can still be read, and accept writes while their in-sync replicas are running. The
@@ -105,6 +116,8 @@ export function QuorumPage() {
     </Page>
   );
 }
+
+const STATE_TONES = { available: "good", "no quorum": "bad", unknown: "quiet" } as const;
 
 function MemberName({ member }: { member: QuorumFields }) {
   const nodes = useRowKeys("cluster");

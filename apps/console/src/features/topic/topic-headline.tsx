@@ -2,6 +2,7 @@ import { type HealthLevel, nodeColumns, partitionColumns, type TopicFields } fro
 import { useStore } from "zustand";
 import { useWriteUnit } from "../../clusters/write-unit.tsx";
 import { formatByteRate, formatBytes, formatInteger, formatRate, plural } from "../../format/numbers.ts";
+import { byteRateOf, topicSizeOf } from "../../live/known.ts";
 import { usePointInTime } from "../../live/point-in-time.ts";
 import { useProblemList, useTopicInfo } from "../../live/selectors.ts";
 import { liveStore } from "../../live/store.ts";
@@ -99,7 +100,7 @@ function Figures({ fields }: { fields: TopicFields }) {
         note={
           <>
             <span className="max-sm:hidden">
-              <span data-testid="topic-in-bytes">{formatByteRate(fields.in_bytes)}</span>,{" "}
+              <span data-testid="topic-in-bytes">{formatByteRate(byteRateOf(fields))}</span>,{" "}
             </span>
             written <LastWritten ms={fields.write_ts} testId="topic-last-written" />
           </>
@@ -117,7 +118,7 @@ function Figures({ fields }: { fields: TopicFields }) {
           </span>
         }
       >
-        {formatBytes(fields.size)}
+        {formatBytes(topicSizeOf(fields))}
       </HeadlineFigure>
     </>
   );

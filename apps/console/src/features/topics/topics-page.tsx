@@ -9,6 +9,7 @@ import { DESCRIBE_CLUSTER, onTopic } from "../../access/permission.ts";
 import { useCreateTopicRequirement, useDenial, useIsRestricted } from "../../access/use-access.ts";
 import { formatByteRate, formatBytes, formatInteger, formatRate, shownOf, unknown } from "../../format/numbers.ts";
 import { formatRetention } from "../../format/time.ts";
+import { byteRateOf, topicSizeOf } from "../../live/known.ts";
 import { fieldsHook, useClusterInfo, useLiveView } from "../../live/selectors.ts";
 import { curl } from "../../rest/curl.ts";
 import { TopicLink } from "../../shell/links.tsx";
@@ -173,7 +174,7 @@ const columns: readonly Column<TopicFields>[] = [
     grow: 0.5,
     align: "end",
     priority: 7,
-    cell: (topic) => formatByteRate(topic.in_bytes),
+    cell: (topic) => formatByteRate(byteRateOf(topic)),
   },
   {
     id: "write_ts",
@@ -202,7 +203,7 @@ const columns: readonly Column<TopicFields>[] = [
     align: "end",
     priority: 3,
     hint: "Bytes on the leaders' disks",
-    cell: (topic) => <span data-testid={`topic-${topic.name}-size`}>{formatBytes(topic.size)}</span>,
+    cell: (topic) => <span data-testid={`topic-${topic.name}-size`}>{formatBytes(topicSizeOf(topic))}</span>,
   },
   {
     id: "groups",

@@ -26,7 +26,10 @@ const UNKNOWN_PARTITION = { partition: UNKNOWN, epoch: 0 };
 interface Known {
   readonly state: string;
   stateSinceMs: number;
-  /** Each partition's committed offset and when it was first observed, because OffsetFetch returns no commit time. */
+  /**
+   * Each partition's committed offset and when it was first observed, because OffsetFetch returns no commit time. That
+   * is 0 for the offsets of the group's first poll, which may be months old.
+   */
   readonly commits: Map<string, { readonly offset: number; readonly seenMs: number }>;
   readonly topics: ReadonlySet<string>;
 }
@@ -118,7 +121,7 @@ export class PolledGroups {
     for (const [topic, rows] of topics) {
       const seen = rows.map(({ partition: p, offset }) => {
         const held = before?.commits.get(partitionKey(topic, p));
-        const commit = held?.offset === offset ? held : { offset, seenMs: nowMs };
+        const commit = held?.offset === offset ? held : { offset, seenMs: before === undefined ? 0 : nowMs };
         commits.set(partitionKey(topic, p), commit);
         return commit.seenMs;
       });

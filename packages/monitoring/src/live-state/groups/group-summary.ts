@@ -109,7 +109,7 @@ export function groupFields(
     worst: worst === null ? null : partitionKey(worst.topic, worst.partition),
     lag_s: longest("lagS"),
     behind_s: longest("behindS"),
-    commit_ts: commitMs,
+    commit_ts: commitMs === 0 ? null : commitMs,
     level: health.level,
     verdict: health.verdict,
     // A flat copy. The text was concatenated, and would retain each of its parts.

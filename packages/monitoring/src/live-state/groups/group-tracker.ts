@@ -12,6 +12,7 @@ import { type NodeId, SmallMap } from "@vitrine/core";
 /** A group's committed offset in one partition. */
 export interface TrackedCommit {
   readonly offset: number;
+  /** 0 if unknown. */
   readonly commitMs: number;
   readonly metadata: string;
 }

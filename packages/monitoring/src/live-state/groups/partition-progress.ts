@@ -38,7 +38,7 @@ export function partitionFields(at: PartitionProgress, leader: NodeId): GroupPar
     behind_s: at.behindS,
     member: at.owner?.member_id ?? null,
     client_id: at.owner?.client_id ?? null,
-    commit_ts: at.commit?.commitMs ?? null,
+    commit_ts: at.commit?.commitMs || null,
     metadata: at.commit?.metadata ?? "",
     rate: Math.round(at.health.rate * 10) / 10,
     verdict: at.health.verdict,

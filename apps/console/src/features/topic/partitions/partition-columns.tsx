@@ -1,8 +1,10 @@
 import { placementOfRow, replicationState, partitionColumns, replicasOf } from "@vitrine/api";
 import type { PartitionFields, Row } from "@vitrine/api";
 import { Crown } from "lucide-react";
+import { useIsAttached } from "../../../clusters/use-clusters.ts";
 import { WriteRateHeader } from "../../../clusters/write-unit.tsx";
 import { formatBytes, formatCompact, formatInteger, formatRate, known, plural } from "../../../format/numbers.ts";
+import { partitionSizeOf } from "../../../live/known.ts";
 import { useRow } from "../../../live/selectors.ts";
 import { useOfflineNodes } from "../../../nodes/offline-nodes.ts";
 import { ReplicaChip } from "../../../replicas/replica-chip.tsx";
@@ -80,7 +82,11 @@ function logEnd(partition: PartitionRow): number {
 }
 
 function Lags({ partition }: { partition: PartitionRow }) {
-  const followers = replicasOf(partition.row).filter((replica) => !replica.isLeader);
+  const isAttached = useIsAttached();
+  // An attached cluster reports only that an in-sync follower has reached the high watermark.
+  const followers = replicasOf(partition.row)
+    .filter((replica) => !replica.isLeader)
+    .map((replica) => (isAttached ? { ...replica, lag: null } : replica));
   return (
     <span className="inline-flex gap-2" data-testid={`partition-${partition.p}-lag`}>
       {followers.map((replica) => (
@@ -188,7 +194,9 @@ export const partitionTableColumns: readonly Column<PartitionRow>[] = [
     align: "end",
     priority: 8,
     cell: (partition) => (
-      <span data-testid={`partition-${partition.p}-size`}>{formatBytes(known(get(partition, "size")))}</span>
+      <span data-testid={`partition-${partition.p}-size`}>
+        {formatBytes(partitionSizeOf(partitionColumns.fields(partition.row)))}
+      </span>
     ),
   },
 ];

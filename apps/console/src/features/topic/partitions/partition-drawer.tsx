@@ -3,12 +3,14 @@ import type { PartitionFields, ProducerFields } from "@vitrine/api";
 import { Link } from "@tanstack/react-router";
 import { Microscope, Shuffle } from "lucide-react";
 import { useMemo } from "react";
+import { useReported } from "../../../clusters/use-clusters.ts";
 import { useWriteUnit } from "../../../clusters/write-unit.tsx";
 import { ADMINISTRATOR, onTopic } from "../../../access/permission.ts";
 import { useDenial } from "../../../access/use-access.ts";
 import { formatBytes, formatInteger, formatRate, known } from "../../../format/numbers.ts";
 import { formatAge } from "../../../format/time.ts";
 import { serverNow } from "../../../live/clock.ts";
+import { partitionSizeOf } from "../../../live/known.ts";
 import { useLiveView, usePartitionInfo, useRow } from "../../../live/selectors.ts";
 import { useBootstrapServers } from "../../../nodes/bootstrap-servers.ts";
 import { connectionOptions } from "../../../rest/kafka-tools.ts";
@@ -103,7 +105,7 @@ export function PartitionDetails({ fields, hasOffsets = true }: { fields: Partit
     ["Leader", fields.leader < 0 ? "none" : `broker ${fields.leader}`],
     ["Leader epoch", formatInteger(fields.epoch)],
     ...(hasOffsets ? offsets : []),
-    ["Size", formatBytes(known(fields.size))],
+    ["Size", formatBytes(partitionSizeOf(fields))],
     [`${writeUnit} / s`, formatRate(fields.in_msgs)],
   ];
   return (
@@ -125,10 +127,12 @@ export function Producers({
 }) {
   const byId = useMemo(() => new Map((producers ?? []).map((row) => [String(row.producer_id), row])), [producers]);
   const denial = useDenial(onTopic("READ", topic));
+  const list = useReported("producers", producers);
   if (denial !== null) return <p className="text-sm text-ink-2">You do not have access to the producers. {denial}</p>;
-  if (producers === undefined)
+  if (list.state === "unreported") return <p className="text-sm text-ink-3">{list.reason}</p>;
+  if (list.state === "loading")
     return <p className="text-sm text-ink-3">The partition leader has not reported its producers.</p>;
-  if (producers.length === 0)
+  if (list.value.length === 0)
     return (
       <p className="text-sm text-ink-2" data-testid="producer-none">
         No idempotent producer has written to this partition recently. Producers without enable.idempotence are not

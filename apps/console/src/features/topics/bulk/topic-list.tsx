@@ -1,5 +1,6 @@
 import type { TopicFields } from "@vitrine/api";
 import { formatBytes, formatInteger, formatRate, plural } from "../../../format/numbers.ts";
+import { topicSizeOf } from "../../../live/known.ts";
 import { Status } from "../../../ui/status.tsx";
 import type { Tone } from "../../../ui/status.tsx";
 import type { Outcome } from "./run-all.ts";
@@ -40,7 +41,7 @@ export function TopicList({
             <tr key={topic.name} className="border-t border-line" data-testid={`many-${topic.name}`}>
               <td className="px-3 py-1 font-medium break-all">{topic.name}</td>
               <td className="px-3 py-1 text-right num">{formatInteger(topic.records)}</td>
-              <td className="px-3 py-1 text-right num max-sm:hidden">{formatBytes(topic.size)}</td>
+              <td className="px-3 py-1 text-right num max-sm:hidden">{formatBytes(topicSizeOf(topic))}</td>
               <td className="px-3 py-1">
                 <Note topic={topic} action={action} outcome={outcomes.get(topic.name)} loss={losses.get(topic.name)} />
               </td>
