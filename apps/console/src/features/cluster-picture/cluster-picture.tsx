@@ -68,7 +68,7 @@ export default function ClusterPicture({ actions }: { actions: ReactNode }) {
 /** The headline above the picture states the health, including a lost quorum, so the picture does not repeat it. */
 function ActiveController() {
   const info = useClusterInfo();
-  if (info === null || !info.quorum.has || info.controller < 0) return null;
+  if (info === null || !info.quorum.has || info.quorum.unknown || info.controller < 0) return null;
   return (
     <Link
       from="/c/$id"

@@ -3,6 +3,7 @@ import { useNavigate } from "@tanstack/react-router";
 import { List, SkipForward } from "lucide-react";
 import { useState } from "react";
 import { onGroup, onTopic } from "../../access/permission.ts";
+import { useGroupInfo } from "../../live/selectors.ts";
 import { ActionMenu, MenuItem } from "../../ui/action-menu.tsx";
 import { SkipRecordDialog } from "./skip-record.tsx";
 
@@ -11,6 +12,7 @@ export function PartitionMenu({ group, partition }: { group: string; partition: 
   const { topic, p, lag } = partition;
   const navigate = useNavigate({ from: "/c/$id" });
   const [isSkipping, setSkipping] = useState(false);
+  const isBlocked = Boolean(useGroupInfo(group)?.summary?.blocked_by);
   const search = { tab: "messages", from: `group:${group}`, p: String(p) };
   return (
     <>
@@ -27,7 +29,13 @@ export function PartitionMenu({ group, partition }: { group: string; partition: 
           mutates
           icon={SkipForward}
           requires={[onGroup("READ", group), onTopic("READ", topic)]}
-          disabledReason={lag === 0 ? "No record is waiting." : null}
+          disabledReason={
+            lag === 0
+              ? "No record is waiting."
+              : isBlocked
+                ? "The group waits for the cluster, not for a record."
+                : null
+          }
           onSelect={() => setSkipping(true)}
           testId="skip-partition-record"
         >
