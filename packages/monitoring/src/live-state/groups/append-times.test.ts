@@ -28,3 +28,11 @@ test("nothing is known about records from before the first reading, or from befo
   times.note("orders", 0, 15, 3_000);
   expect([10, 15].map((offset) => times.longestWaitS("orders", 0, offset, 5_000))).toEqual([Infinity, 2]);
 });
+
+test("an old timestamp is a member's time lag only once it has had time to commit", () => {
+  const times = new AppendTimes();
+  times.note("orders", 0, 10, 0);
+  const at = { topic: "orders", partition: 0, offset: 5 };
+  expect([1_000, 20_000].map((nowMs) => times.timeLagS(at, 86_400, true, nowMs))).toEqual([null, 86_400]);
+  expect([times.timeLagS(at, 86_400, false, 1_000), times.timeLagS(at, 3, true, 1_000)]).toEqual([86_400, 3]);
+});

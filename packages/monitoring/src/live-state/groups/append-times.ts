@@ -15,15 +15,20 @@ interface Mark {
 const PRECISION = 1 / 3;
 /** Outlasts a round without viewers. */
 const UNUSED_MS = 60_000;
+/** Three times the default commit interval. */
+const FIRST_COMMITS_MS = 15_000;
+const SUSPECT_AGE_S = 600;
 
 export class AppendTimes {
   /** Oldest first. */
   readonly #marks = new Map<string, Mark[]>();
+  readonly #followedSinceMs = new Map<string, number>();
 
   note(topic: string, partition: number, end: number, nowMs: number): void {
     const key = partitionKey(topic, partition);
     const marks = this.#marks.get(key) ?? [];
     const last = marks.at(-1);
+    if (last === undefined) this.#followedSinceMs.set(key, nowMs);
     if (last?.end === end) return void (last.seenMs = nowMs);
     // The log was truncated, or its topic created again.
     if (last === undefined || end < last.end) return void this.#marks.set(key, [{ end, seenMs: nowMs }]);
@@ -40,8 +45,28 @@ export class AppendTimes {
     return mark === undefined ? Infinity : Math.max(0, nowMs - mark.seenMs) / 1_000;
   }
 
+  /**
+   * The time lag of a group whose next record is `ageS` old. Just after a start, nothing is known about its
+   * records' arrival, and an old timestamp may be a backlog or a backfill. Its next commits decide, so it is null until then.
+   */
+  timeLagS(
+    at: { topic: string; partition: number; offset: number },
+    ageS: number,
+    isRead: boolean,
+    nowMs: number,
+  ): number | null {
+    const waitS = this.longestWaitS(at.topic, at.partition, at.offset, nowMs);
+    const followedMs = nowMs - (this.#followedSinceMs.get(partitionKey(at.topic, at.partition)) ?? -Infinity);
+    const isUndecided = isRead && waitS === Infinity && ageS >= SUSPECT_AGE_S && followedMs < FIRST_COMMITS_MS;
+    return isUndecided ? null : Math.min(ageS, waitS);
+  }
+
   /** Forgets the partitions that no active group reads. */
   sweep(nowMs: number): void {
-    for (const [key, marks] of this.#marks) if (nowMs - marks.at(-1)!.seenMs > UNUSED_MS) this.#marks.delete(key);
+    for (const [key, marks] of this.#marks) {
+      if (nowMs - marks.at(-1)!.seenMs <= UNUSED_MS) continue;
+      this.#marks.delete(key);
+      this.#followedSinceMs.delete(key);
+    }
   }
 }

@@ -315,7 +315,7 @@ export class GroupRows {
     const lagS = backlog === 0 ? 0 : time === undefined || time === null ? null : secondsSince(time, nowMs);
     const { appendTimes } = this.#parts;
     if (!isDormant && ends.end !== null) appendTimes.note(topic, partition, ends.end, nowMs);
-    const behindS = lagS && Math.min(lagS, appendTimes.longestWaitS(topic, partition, query.offset, nowMs));
+    const behindS = lagS && appendTimes.timeLagS(query, lagS, owner !== null, nowMs);
     const lags = { lag, backlog, lagS, behindS };
     return { topic, partition, commit, owner, ...bounds, ...lags, waitingFrom, health, isLeftOver: isUnsubscribed };
   }
