@@ -19,7 +19,8 @@ const EXPLANATIONS = [
   ["Behind", "How many offsets a replica that is offline or outside the ISR is behind its leader."],
   [
     "Bar",
-    "The log, on one scale per topic that may not start at 0. It is solid where it is on disk, and light where it is not yet.",
+    "The log, on one scale per topic that may not start at 0. It is solid where it is on disk, and light where " +
+      "it is not yet, or where that is unknown, as on an attached cluster.",
   ],
   ["Group", "Its lag in offsets. The bar is relative to the group's largest lag."],
   ["Order", "Topics with a problem come first, then the busiest. The order does not change while you look."],
