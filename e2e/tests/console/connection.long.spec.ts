@@ -33,6 +33,7 @@ test("a lost connection shows a banner within 2 s, and the reconnect delivers mi
   await expect(page.getByTestId("connection-banner")).toContainText(/The data shown is \d+ s old/);
   await expect(page.getByTestId("data-age")).not.toHaveAttribute("data-state", "live");
   await expect(page.getByTestId("problem-status")).toHaveAttribute("data-level", "unknown");
+  await expect(page.getByTestId("topic-headline")).toHaveAttribute("data-level", "unknown");
   for (let i = 0; i < 5; i++) await produce(cluster, "cut", `during-${i}`);
 
   isBlocked = false;

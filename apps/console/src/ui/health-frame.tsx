@@ -1,6 +1,7 @@
 import type { HealthLevel } from "@vitrine/api";
 import { CircleCheck, CircleDashed, CircleX, LoaderCircle, TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
+import { useDataState } from "../live/data-state.ts";
 import { classNames } from "./class-names.ts";
 
 const styles: Record<HealthLevel | "unknown", { icon: typeof CircleCheck; text: string; edge: string; word: string }> =
@@ -29,7 +30,11 @@ interface HealthFrameProps {
 
 /** A page's headline, and its only large text: a health status, with its severity as icon, colour and spoken word. */
 export function HealthFrame(props: HealthFrameProps) {
-  const { label, level, title, detail, figures, testId, severityLabel, className, children } = props;
+  const { label, title, detail, figures, testId, className, children } = props;
+  // Without updates, the text is the last that was known. A green check beside it would claim that it still holds.
+  const isStale = useDataState() === "stale";
+  const level = isStale ? "unknown" : props.level;
+  const severityLabel = isStale ? undefined : props.severityLabel;
   const { icon: Icon, text: colour, edge, word } = styles[level];
   return (
     <section

@@ -107,7 +107,7 @@ function Headline({ node, name }: NodeProps) {
   return (
     <HealthFrame
       label="Health"
-      level={dataState === "stale" ? "unknown" : (trouble?.level ?? "ok")}
+      level={trouble?.level ?? "ok"}
       title={trouble?.title ?? `${nodeName(node)} is online`}
       detail={
         <>
