@@ -32,8 +32,8 @@ export class ControllerWatch {
   #prompt: { readonly firstMs: number; lastMs: number } | null = null;
 
   /**
-   * A timeout alone shows only that something is slow. But Kafka has no response for a lost quorum: its brokers hold the
-   * request until a controller returns. That is told from slowness by their prompt responses to Metadata meanwhile.
+   * A timeout alone shows only that something is slow. But Kafka has no response for a lost quorum: its brokers hold
+   * the request until a controller returns. That is told from slowness by their prompt responses to Metadata.
    */
   state(): "available" | "lost" | "unknown" {
     const sinceMs = this.#unconfirmedSinceMs;

@@ -24,7 +24,7 @@ const NO_SELECTORS = {
 const NO_EFFECT = { delayMs: 0, responseDelayMs: 0, error: null, isApplied: false, disconnect: null };
 const FAILED_COMMITS = { request: "OffsetCommit", error: "COORDINATOR_NOT_AVAILABLE" } as const;
 
-/** Broker 1 coordinates the groups and leads orders-0, broker 2 leads orders-1, and broker 3 leads nothing of theirs. */
+/** Broker 1 coordinates the groups and leads orders-0, broker 2 leads orders-1, and broker 3 only follows. */
 function scene(pipeline: Partial<PipelineSnapshot> = {}) {
   const parts = cluster(async () => ({ ...EMPTY_PIPELINE, ...pipeline }));
   const { engine, live, monitor } = parts;

@@ -47,7 +47,7 @@ export class AppendTimes {
 
   /**
    * The time lag of a group whose next record is `ageS` old. Just after a start, nothing is known about its
-   * records' arrival, and an old timestamp may be a backlog or a backfill. Its next commits decide, so it is null until then.
+   * records' arrival, and an old timestamp may be a backlog or a backfill. It is null until commits decide.
    */
   timeLagS(
     at: { topic: string; partition: number; offset: number },
