@@ -10,9 +10,9 @@ export interface HeadlineText {
 /**
  * Splits a group's status message into a title and its explanation, and takes the lag out of it.
  *
- * The message is written for places that show nothing else, such as the CLI, so it counts the lag of the partitions that
- * it is about: "Stalled: lag of 6,024 offsets on 2 partitions". Beside the group's total of 7,522, that would read as a
- * second value of the same figure. The table below the headline has the lag of each partition.
+ * The message is written for places that show nothing else, such as the CLI, so it counts the lag of the partitions
+ * that it is about: "Stalled: lag of 6,024 offsets on 2 partitions". Beside the group's total of 7,522, that would read
+ * as a second value of the same figure. The table below the headline has the lag of each partition.
  */
 export function headlineText(group: Pick<GroupFields, "verdict_text" | "members">): HeadlineText {
   const message = group.verdict_text

@@ -42,7 +42,7 @@ export default function LagCharts({ group }: { group: string }) {
   );
 }
 
-/** The history has a sample every ten seconds. The live lag ends each line, so that the legends agree with the headline. */
+/** The history is sampled every ten seconds. The live lag ends each line, so the legends agree with the headline. */
 function RecentLag({ group }: { group: string }) {
   const info = useGroupInfo(group);
   const samples = useMemo(() => {
