@@ -16,6 +16,8 @@ afterEach(() => {
 function agedCluster(groups: number) {
   vi.useFakeTimers({ now: 1e12, toFake: ["Date", "performance"] });
   const engine = new ViewEngine();
+  // Brokers with an HTTP port are expected to send reports, and a silent one would explain every lag (PB94).
+  for (const id of [1, 2, 3]) engine.setBroker(id, { httpPort: 0 });
   for (const topic of ["old", "orders"]) engine.create(topic, 1);
   const live = new LiveCluster({ engine, version: "t", run: "r" });
   const options = { readPipeline: async () => EMPTY_PIPELINE, pipelineIntervalMs: 0, isAlwaysOn: true };
