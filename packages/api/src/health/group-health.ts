@@ -63,8 +63,9 @@ export interface GroupHealthInput {
   /** The partitions whose committed offset is beyond their end offset. */
   readonly pastEnd?: readonly { readonly name: string; readonly committed: number; readonly end: number }[];
   readonly lag: number | null;
-  /** Null without a commit, and 0 if its time is unknown. */
   readonly commitMs: number | null;
+  /** It has committed, although `commitMs` may be null: an attached cluster reports no commit times. */
+  readonly hasCommits?: boolean;
   readonly nowMs: number;
 }
 
@@ -210,7 +211,7 @@ function progressHealth(group: GroupHealthInput, alarmed: GroupStatus | undefine
   }
   if (worst === undefined) return of("idle", "ok", noPartitions(group), null);
   const mayStoreElsewhere = worst === "stalled" || (worst === "unknown" && group.members > 0);
-  if (mayStoreElsewhere && alarmed === undefined && group.commitMs === null)
+  if (mayStoreElsewhere && alarmed === undefined && group.commitMs === null && !group.hasCommits)
     return of("unknown", "ok", "No committed offsets: only the group's members know their positions", null);
   return of(worst, levelOf(worst, group), statusMessage(worst, group, drainS), drainS);
 }
@@ -250,7 +251,7 @@ function statusMessage(kind: GroupStatus, group: GroupHealthInput, drainS: numbe
   switch (kind) {
     case "stopped": {
       if (affected.length === 0) return "Stopped: its consumer ended before its first commit";
-      const last = !group.commitMs ? "" : `; last commit ${durationText(group.nowMs - group.commitMs)} ago`;
+      const last = group.commitMs === null ? "" : `; last commit ${durationText(group.nowMs - group.commitMs)} ago`;
       // A consumer that assigns its own partitions is recognized only at its second commit.
       const mayBeRead = group.alarms?.length === 0 && group.nowMs - (group.commitMs ?? -Infinity) < COMMITTING_MS;
       if (mayBeRead && group.members === 0) return `No members: ${waiting}${last}`;

@@ -59,7 +59,7 @@ export function groupFields(
     null,
   );
   const commits = progress.flatMap((at) => at.commit?.commitMs ?? []);
-  const commitMs = commits.length === 0 ? null : Math.max(...commits);
+  const commitMs = Math.max(0, ...commits) || null;
   const topics = [...new Set(progress.map((at) => at.topic))].sort();
   const coordinator = parts.coordinatorOf(fields.coordinator_partition, node);
   const selfAssigned = fields.protocol_type === "" ? topics : [];
@@ -89,6 +89,7 @@ export function groupFields(
     omitted: selfAssigned.flatMap((topic) => [...parts.ends.unreadPartitions(topic, offsets.get(topic))]).length,
     lag,
     commitMs,
+    hasCommits: commits.length > 0,
     nowMs,
   });
   return {
@@ -109,7 +110,7 @@ export function groupFields(
     worst: worst === null ? null : partitionKey(worst.topic, worst.partition),
     lag_s: longest("lagS"),
     behind_s: longest("behindS"),
-    commit_ts: commitMs === 0 ? null : commitMs,
+    commit_ts: commitMs,
     level: health.level,
     verdict: health.verdict,
     // A flat copy. The text was concatenated, and would retain each of its parts.
