@@ -1,39 +1,27 @@
 import { useQuery } from "@tanstack/react-query";
-import type { ReadRecord, RecordLocation } from "@vitrine/api";
+import type { RecordLocation } from "@vitrine/api";
 import { CONSUMER_OFFSETS_TOPIC } from "@vitrine/core";
-import { FileText } from "lucide-react";
-import { lazy, Suspense, useState } from "react";
-import { partText, storedBytes, visibleText } from "../../../format/stored-part.ts";
+import { storedBytes, visibleText } from "../../../format/stored-part.ts";
 import { useSerdes } from "../../../rest/use-serdes.ts";
 import { formatBytes, formatInteger, plural } from "../../../format/numbers.ts";
 import { formatDateTime } from "../../../format/time.ts";
-import { prettyJson } from "../../../format/pretty-json.ts";
 import { recordKey, type TailRecord } from "../../../live/tail-record.ts";
 import { usePreference } from "../../../prefs/preferences.ts";
 import { curl } from "../../../rest/curl.ts";
-import { http } from "../../../rest/http.ts";
 import { explain } from "../../../rest/problem-error.ts";
 import { readRecords } from "../../../rest/read-records.ts";
 import type { Isolation } from "../../../rest/search-records.ts";
-import { Button } from "../../../ui/button.tsx";
-import { CommandLine, CopyButton } from "../../../ui/command-line.tsx";
+import { CommandLine } from "../../../ui/command-line.tsx";
 import { Drawer } from "../../../ui/dialog.tsx";
-import { DownloadLink } from "../../../ui/download-link.tsx";
-import { JsonView } from "../../../ui/json-view.tsx";
 import { Notice } from "../../../ui/notice.tsx";
 import { Tag } from "../../../ui/status.tsx";
 import { useLogStarts, useTopicId } from "../use-log-starts.ts";
 import { RecordActions } from "./record-actions.tsx";
 import { RecordKey } from "./record-key.tsx";
-import { SchemaValue, mayHaveSchema } from "./schema-value.tsx";
+import { RecordValue, useStoredValue } from "./record-value.tsx";
 import { type Header, shownHeader } from "./stored-headers.ts";
 import { TransactionBadge } from "./transaction-badge.tsx";
 import { useIsolation } from "./use-isolation.ts";
-import { ValueText } from "./value-text.tsx";
-
-const BytesView = lazy(() => import("./bytes-view.tsx"));
-
-const displayedMax = 262_144; // characters; longer values must be downloaded
 
 /** Details of one record. If the list does not hold it, it is read by its offset. */
 export function RecordDrawer({
@@ -101,45 +89,8 @@ function absenceText({ error, isPending }: { error: unknown; isPending: boolean 
 
 function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
   const zone = usePreference("zone");
-  const [pretty, setPretty] = useState(true);
-  const serde = useSerdes(topic).value;
-  const recordPath = `/topics/${encodeURIComponent(topic)}/partitions/${record.partition}/records/${record.offset}`;
   const isUncommitted = useIsolation() === "uncommitted";
-  const path = `${recordPath}/value${isUncommitted ? "?isolation=uncommitted" : ""}`;
-  // JSON in a list may have been decoded from other bytes.
-  const isExact = record.fullBytes === null && record.encoding !== "json" && serde === "auto";
-  const fullValue = useQuery({
-    queryKey: ["value", recordPath, useTopicId(topic), record.timestampMs, serde],
-    enabled: !isExact && record.value !== null && record.fullBytes === null,
-    queryFn: async ({ signal }) => {
-      const query = { value_format: "base64", isolation: "uncommitted" };
-      const { value } = await http.json<ReadRecord>("GET", recordPath, { query, signal });
-      const bytes = storedBytes(value as string, true);
-      return { ...partText(bytes, serde), sizeBytes: bytes.length };
-    },
-  });
-  const readFullValue = async () => {
-    const { data, error } = await fullValue.refetch();
-    if (data !== undefined) return data.text;
-    // The record may have been deleted since it was listed.
-    if (record.fullBytes === null) return record.value ?? "";
-    throw error ?? new Error("the value was not read");
-  };
-  const { text, encoding } = fullValue.data ?? { text: record.value, encoding: record.encoding };
-  const listedBytes = isExact || record.value === null ? sizeOf(record.value, encoding === "base64") : record.fullBytes;
-  const isJson = encoding === "json";
-  const body = text === null ? null : (isJson && pretty ? prettyJson(text) : text).slice(0, displayedMax);
-  const isTruncated =
-    text !== null && (fullValue.data === undefined ? record.fullBytes !== null : text.length > displayedMax);
-  const mayBeNumber = serde !== "auto" && (encoding === serde || fullValue.isPending);
-  const asWritten = (written: string) =>
-    encoding === "base64" ? (
-      <Suspense>
-        <BytesView base64={text ?? ""} isTruncated={isTruncated} />
-      </Suspense>
-    ) : (
-      <ValueText>{isJson && pretty ? <JsonView text={written} /> : visibleText(written)}</ValueText>
-    );
+  const value = useStoredValue(topic, record);
   return (
     <div className="flex flex-col gap-4">
       <RecordActions topic={topic} record={record} />
@@ -157,7 +108,7 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
         </dd>
         <dt className="text-ink-3">Size</dt>
         <dd className="num" title="Before compression, without the batch's overhead" data-testid="record-size">
-          {sizeText(record, fullValue.data?.sizeBytes ?? listedBytes)}
+          {sizeText(record, value.sizeBytes)}
         </dd>
         <RecordKey topic={topic} record={record} />
       </dl>
@@ -176,67 +127,8 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
           </dl>
         )}
       </section>
-      <section>
-        <div className="mb-1 flex items-center gap-2">
-          <h3 className="text-xs font-medium text-ink-3">Value</h3>
-          {record.value !== null && <Tag>{encoding}</Tag>}
-          {isTruncated && record.fullBytes !== null && (
-            <span className="text-xs text-warn">
-              the first {formatBytes(new Blob([text.slice(0, displayedMax)]).size)} of {formatBytes(record.fullBytes)}
-              {fullValue.data !== undefined && "; download the full value"}
-            </span>
-          )}
-          <span className="ml-auto flex items-center gap-1">
-            {isJson && (
-              <Button size="small" tone="ghost" aria-pressed={pretty} onClick={() => setPretty(!pretty)}>
-                {pretty ? "Raw" : "Formatted"}
-              </Button>
-            )}
-            {text !== null && (
-              <CopyButton text={fullValue.data === undefined && !isExact ? readFullValue : text} label="Copy value" />
-            )}
-          </span>
-        </div>
-        {body === null ? (
-          <p
-            data-testid="record-tombstone"
-            className="rounded-md border border-dashed border-line-strong px-3 py-3 text-sm"
-          >
-            <Tag tone="note">tombstone</Tag>{" "}
-            <span className="ml-1 text-ink-2">A null value, which deletes the key on a compacted topic.</span>
-          </p>
-        ) : topic === CONSUMER_OFFSETS_TOPIC || (!mayBeNumber && mayHaveSchema(record, "value")) ? (
-          <SchemaValue topic={topic} record={record}>
-            {asWritten(body)}
-          </SchemaValue>
-        ) : (
-          asWritten(body)
-        )}
-        {fullValue.isError && (
-          <p role="status" className="mt-1 text-xs text-warn">
-            The stored value could not be read, so this is the list's preview. {explain(fullValue.error).text}
-          </p>
-        )}
-        {record.value !== null && (
-          <div className="mt-2 flex flex-wrap gap-2">
-            {record.fullBytes !== null && fullValue.data === undefined && (
-              <Button
-                size="small"
-                icon={<FileText aria-hidden size={13} />}
-                disabledReason={fullValue.isFetching ? "Loading." : null}
-                onClick={() => void fullValue.refetch()}
-                data-testid="record-whole"
-              >
-                Load full value
-              </Button>
-            )}
-            <DownloadLink path={path} testId="record-download">
-              Download
-            </DownloadLink>
-          </div>
-        )}
-      </section>
-      <CommandLine command={curl({ method: "GET", path })} />
+      <RecordValue topic={topic} record={record} value={value} />
+      <CommandLine command={curl({ method: "GET", path: value.path })} />
     </div>
   );
 }
