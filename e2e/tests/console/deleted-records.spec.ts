@@ -20,3 +20,19 @@ test("a clear empties the list", async ({ ui }) => {
   await expect(page.getByTestId("tail-row")).toHaveText([/after/]);
   await expect(page.getByTestId("tail-deleted")).toContainText("1 record was deleted");
 });
+
+test("after a compaction, the list offers to drop the records that it removed", async ({ ui }) => {
+  const { page, cluster } = ui;
+  await createTopic(cluster, "prices", { config: { "cleanup.policy": "compact" } });
+  for (const price of ["old-price", "new-price"]) await produce(cluster, "prices", price, "key=tea");
+  await ui.open("/topics/prices?tab=config");
+  await expect(page.getByTestId("topic-compaction")).toBeVisible();
+  await page.getByTestId("tab-messages").click();
+  await expect(page.getByTestId("tail-row")).toHaveText([/old-price/, /new-price/]);
+  const note = page.getByTestId("tail-compacted");
+  await expect(note).toBeHidden();
+  expect((await cluster.fetch("/topics/prices/compact", { method: "POST" })).ok).toBe(true);
+  await note.getByRole("button", { name: "Read the list again" }).click();
+  await expect(page.getByTestId("tail-row")).toHaveText([/new-price/]);
+  await expect(note).toBeHidden();
+});

@@ -1,6 +1,7 @@
 /** Takes deleted records out of a list, and says so. */
 import { useMemo, useRef, useState } from "react";
 import { formatInteger, plural } from "../../../format/numbers.ts";
+import { useTopicInfo } from "../../../live/selectors.ts";
 import type { TailRecord } from "../../../live/tail-record.ts";
 import { Notice } from "../../../ui/notice.tsx";
 import { isDeleted, type LogStarts, useTopicId } from "../use-log-starts.ts";
@@ -74,6 +75,27 @@ export function TopicDeletionNote({ deletion: { count, isRecreated } }: { deleti
       The topic was deleted{isRecreated && " and recreated"}
       {count > 0 && `, so ${plural(count, "record")} left this list`}.
       {isRecreated && " The records below belong to the new topic."}
+    </Notice>
+  );
+}
+
+/**
+ * Says that compaction has removed records since the note was mounted, together with its list. They are anywhere in the
+ * log, and the brokers report only their size, so the list cannot tell which of its records are gone.
+ */
+export function CompactionNote({ topic, onReadAgain }: { topic: string; onReadAgain: () => void }) {
+  const compaction = useTopicInfo(topic)?.compaction ?? null;
+  const [atReading, setAtReading] = useState(compaction);
+  if (atReading === null && compaction !== null) setAtReading(compaction);
+  // The total is that of the current leaders, so an election also changes it.
+  const hasRun = (compaction?.last_run_ms ?? 0) > (atReading?.last_run_ms ?? 0);
+  if (!hasRun || (compaction?.won_bytes ?? 0) <= (atReading?.won_bytes ?? Infinity)) return null;
+  return (
+    <Notice tone="quiet" testId="tail-compacted">
+      Compaction has removed records since this list was read, so some of those listed may be gone.{" "}
+      <button type="button" className="link font-medium underline" onClick={onReadAgain}>
+        Read the list again
+      </button>
     </Notice>
   );
 }

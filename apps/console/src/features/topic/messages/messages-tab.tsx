@@ -1,5 +1,5 @@
 import { CircleX } from "lucide-react";
-import { useEffect, useEffectEvent } from "react";
+import { Fragment, useEffect, useEffectEvent, useState } from "react";
 import { explain } from "../../../rest/problem-error.ts";
 import { Button } from "../../../ui/button.tsx";
 import { EmptyState } from "../../../ui/empty-state.tsx";
@@ -7,7 +7,7 @@ import { Checkbox } from "../../../ui/field.tsx";
 import { Panel } from "../../../ui/panel.tsx";
 import { useViewState } from "../../../url/use-search.ts";
 import { BlockingTransactions, useBlockedPartitions } from "../partitions/blocking-transactions.tsx";
-import { TopicDeletionNote, useTopicGeneration } from "./deleted-records.tsx";
+import { CompactionNote, TopicDeletionNote, useTopicGeneration } from "./deleted-records.tsx";
 import { GroupStartNote } from "./group-start-note.tsx";
 import { MessagesToolbar, useTypedFilter } from "./messages-toolbar.tsx";
 import { OmittedPartitions } from "./omitted-partitions.tsx";
@@ -33,6 +33,7 @@ interface TopicProps {
 export function MessagesTab({ topic, partitions }: TopicProps) {
   const { generation, deletion, reportListed } = useTopicGeneration(topic);
   const [, change] = useViewState();
+  const [readings, setReadings] = useState(1);
   const closeRecord = useEffectEvent(() => change({ record: undefined }));
   const isGone = deletion?.isRecreated === false;
   useEffect(() => {
@@ -41,7 +42,12 @@ export function MessagesTab({ topic, partitions }: TopicProps) {
   return (
     <div className="flex flex-col gap-3">
       {deletion !== null && <TopicDeletionNote deletion={deletion} />}
-      {!isGone && <Messages key={generation} topic={topic} partitions={partitions} onListed={reportListed} />}
+      {!isGone && (
+        <Fragment key={`${generation} ${readings}`}>
+          <CompactionNote topic={topic} onReadAgain={() => setReadings(readings + 1)} />
+          <Messages topic={topic} partitions={partitions} onListed={reportListed} />
+        </Fragment>
+      )}
     </div>
   );
 }
