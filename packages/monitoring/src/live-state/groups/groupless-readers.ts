@@ -1,5 +1,6 @@
 /** The Kafka clients that fetch without being a member of a group, as kcat and Spark do (FW15). */
 import type { FetcherFields, GroupMemberInfo } from "@vitrine/api";
+import { ownValue } from "@vitrine/core";
 
 export interface GrouplessReader {
   readonly topic: string;
@@ -38,7 +39,7 @@ export function grouplessReaders(fetches: readonly Fetch[], members: Iterable<Me
 }
 
 function isAssigned({ assigned }: Member, { topic, partitions }: Fetch): boolean {
-  return Object.hasOwn(assigned, topic) && partitions.some((partition) => assigned[topic]!.includes(partition));
+  return ownValue(assigned, topic)?.some((partition) => partitions.includes(partition)) === true;
 }
 
 function isSubscribed({ topics }: Member, { topic }: Fetch): boolean {
