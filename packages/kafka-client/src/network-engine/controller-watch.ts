@@ -26,10 +26,10 @@ export class ControllerWatch {
   #hasSeenQuorum = false;
   /** Since when polls have not confirmed a controller. Null after one that has. */
   #unconfirmedSinceMs: number | null = Number.NEGATIVE_INFINITY;
-  /** The last response said that there is no controller. */
-  #isLeaderless = false;
-  /** The first and last of the latest run of prompt Metadata responses. */
-  #prompt: { readonly firstMs: number; lastMs: number } | null = null;
+  /** Since when every Metadata response has been prompt. */
+  #promptSinceMs: number | null = null;
+  /** Only a confirmed controller ends this: a slow Metadata response is no sign that the quorum has returned. */
+  #isLost = false;
 
   /**
    * A timeout alone shows only that something is slow. But Kafka has no response for a lost quorum: its brokers hold
@@ -38,16 +38,15 @@ export class ControllerWatch {
   state(): "available" | "lost" | "unknown" {
     const sinceMs = this.#unconfirmedSinceMs;
     if (sinceMs === null || performance.now() - sinceMs < UNCONFIRMED_MS) return "available";
-    const promptMs = this.#prompt ? this.#prompt.lastMs - Math.max(sinceMs, this.#prompt.firstMs) : 0;
-    return this.#isLeaderless || promptMs >= LOST_MS ? "lost" : "unknown";
+    return this.#isLost ? "lost" : "unknown";
   }
 
   /** `elapsedMs` is null if no broker responded. */
   noteMetadata(elapsedMs: number | null): void {
     const nowMs = performance.now();
     if (elapsedMs === null) this.#unconfirmedSinceMs ??= nowMs;
-    if (elapsedMs === null || elapsedMs >= PROMPT_MS) this.#prompt = null;
-    else (this.#prompt ??= { firstMs: nowMs, lastMs: nowMs }).lastMs = nowMs;
+    this.#promptSinceMs = elapsedMs === null || elapsedMs >= PROMPT_MS ? null : (this.#promptSinceMs ?? nowMs);
+    this.#isLost ||= nowMs - Math.max(this.#unconfirmedSinceMs ?? nowMs, this.#promptSinceMs ?? nowMs) >= LOST_MS;
   }
 
   /** `reported` is the controller ID in the Metadata response. Returns true if the controller changed. */
@@ -68,7 +67,7 @@ export class ControllerWatch {
     // It is the controller that denies a request.
     const isDenied = response?.errorCode === errorCode("CLUSTER_AUTHORIZATION_FAILED");
     const isAnswered = quorum?.errorCode === 0 || isDenied || !this.#hasSeenQuorum;
-    this.#isLeaderless = isAnswered && this.id < 0;
+    if (isAnswered) this.#isLost = this.id < 0;
     if (isAnswered && this.id >= 0) this.#unconfirmedSinceMs = null;
     return this.id !== before;
   }

@@ -111,6 +111,18 @@ test("MD11: a gateway knows the active controller, and notices a lost quorum", a
   expect(refresher.controller.state()).toBe("available");
 });
 
+test("MD19: a lost quorum stays lost until a controller is confirmed, however slow Metadata becomes", async () => {
+  const { cluster, refresher } = await start([], true);
+  cluster.hasQuorum = false;
+  await vi.advanceTimersByTimeAsync(37_000);
+  cluster.delayMs = 1_500;
+  await vi.advanceTimersByTimeAsync(20_000);
+  expect(refresher.controller.state()).toBe("lost");
+  cluster.hasQuorum = true;
+  await vi.advanceTimersByTimeAsync(20_000);
+  expect(refresher.controller.state()).toBe("available");
+});
+
 test.for([1_500, 4_000, 8_000])(
   "MD11: a cluster that takes %d ms to respond has not lost its quorum",
   async (delayMs) => {
