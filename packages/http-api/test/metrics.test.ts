@@ -187,6 +187,12 @@ test("requests are counted by method, route and status, and timed by method and 
   ]);
 });
 
+test("a quorum that an attached cluster does not confirm is not reported as reachable", async () => {
+  const engine = Object.assign(new MemoryEngine(), { isQuorumUnknown: () => true });
+  const h = await serve({ engine });
+  expect(sample((await h.send("GET", "/metrics")).text, "vitrine_controller_quorum")).toMatch(/^nan$/i);
+});
+
 test("V15 without a quorum, a dead broker is not active and its partitions are leaderless", async () => {
   const engine = new MemoryEngine();
   engine.create("orders");

@@ -94,9 +94,10 @@ export function clusterGauges(context: HttpContext, engine: Engine): void {
     "Partitions without a leader, or whose leader is known to be dead",
     () => counts().offline,
   );
-  gauge("vitrine_controller_quorum", "1 if a majority of the controllers is reachable", () =>
-    engine.hasQuorum() ? 1 : 0,
-  );
+  gauge("vitrine_controller_quorum", "1 if a majority of the controllers is reachable; NaN if that is unknown", () => {
+    if (!engine.hasQuorum()) return 0;
+    return engine.isQuorumUnknown?.() === true ? Number.NaN : 1;
+  });
   gauge(
     "vitrine_metadata_offset",
     "Metadata log offset applied by this process",
