@@ -24,7 +24,7 @@ import { clientOf, CLIENTS } from "./rules/clients.ts";
 import { BRIEF_MS } from "./rules/finding.ts";
 import type { GroupFacts, Position, Readers, TopicRetention } from "./rules/group-facts.ts";
 import type { GroupOwner } from "./rules/group-finding.ts";
-import type { Obstacles } from "./rules/obstacles.ts";
+import type { Needs, Obstacles } from "./rules/obstacles.ts";
 import type { Copy } from "./rules/move-rules.ts";
 import { mixedSubscriptions } from "./rules/shared-group-id.ts";
 import { isMissingTopic } from "./rules/error-rules.ts";
@@ -95,6 +95,23 @@ export function currentErrors({ engine, groups, tables }: LiveCluster): ClientEr
 interface GroupSources extends Pick<GroupFacts, "expiryOf"> {
   readonly obstacles: Obstacles;
   readonly owners: ReadonlyMap<string, GroupOwner>;
+}
+
+/** The lookup runs every second for each partition with a lag, so what depends on the members is computed once. */
+function obstacleLookup(
+  obstacles: Obstacles,
+  group: string,
+  members: TrackedGroup["members"],
+  ofOwner: Needs = { roles: ["consumer"], partitions: [], clientIds: [] },
+): NonNullable<GroupFacts["obstacleAt"]> {
+  // The members do not show the client ids of an application's producers, which therefore stay unknown.
+  const clientIds = ofOwner.clientIds
+    ? [...new Set([...ofOwner.clientIds, ...members.map((one) => one.client_id)])]
+    : [];
+  return (topic, partition, options) => {
+    const at = partition === undefined ? { topic } : { topic, partition };
+    return obstacles.of({ roles: ofOwner.roles, group, clientIds, partitions: [at, ...ofOwner.partitions] }, options);
+  };
 }
 
 /** `defaults` has the brokers' values of the topic configs. */
@@ -172,12 +189,7 @@ export function* groupFacts(
       readers: new Map(commits.keys().map((name) => [name, readersOf(members, name)])),
       mixed: isAssignedByClient ? mixedSubscriptions(members, partitionsOf) : undefined,
       expiryOf,
-      obstacleAt: (topic, partition, options) => {
-        const { roles, partitions = [] } = groupOwners.get(id)?.needs ?? { roles: ["consumer"] as const };
-        const clientIds = groupOwners.has(id) ? [] : members.map((member) => member.client_id);
-        const at = partition === undefined ? { topic } : { topic, partition };
-        return obstacles.of({ roles, group: id, clientIds, partitions: [at, ...partitions] }, options);
-      },
+      obstacleAt: obstacleLookup(obstacles, id, members, groupOwners.get(id)?.needs),
       positions,
       isIncomplete,
       atMs: polledMs ?? nowMs,

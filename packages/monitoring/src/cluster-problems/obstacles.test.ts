@@ -1,5 +1,5 @@
-import type { ObservedQueue, PipelineSnapshot, QueueDetail } from "@vitrine/api";
-import { disruptionsOf, type FaultRule, randomBelow, seededRandom } from "@vitrine/core";
+import type { ObservedConnector, ObservedQueue, PipelineSnapshot, QueueDetail } from "@vitrine/api";
+import { disruptionsOf, type FaultRule, HTTP_CLIENT_ID, randomBelow, seededRandom } from "@vitrine/core";
 import { afterEach, expect, test, vi } from "vitest";
 import { cluster } from "../../test/consumed-cluster.ts";
 import { EMPTY_PIPELINE } from "../pipeline/pipeline-source.ts";
@@ -61,6 +61,7 @@ function scene(pipeline: Partial<PipelineSnapshot> = {}) {
     "another group's commits fail": rule({ ...FAILED_COMMITS, group: "other" }),
     "another client's commits fail": rule({ ...FAILED_COMMITS, clientId: "other" }),
     "another topic's commits fail": rule({ ...FAILED_COMMITS, topic: "other" }),
+    "commits over HTTP fail": rule({ ...FAILED_COMMITS, via: "http" }),
     "writes fail": rule({ request: "Produce", error: "NOT_ENOUGH_REPLICAS" }),
     "commits are a little slow": rule({ request: "OffsetCommit", delayMs: 200 }),
   };
@@ -71,7 +72,7 @@ function scene(pipeline: Partial<PipelineSnapshot> = {}) {
       live.applyMetadata();
       each?.(end);
     });
-  return { ...parts, pass, related, unrelated, rule, about };
+  return { ...parts, pass, related, unrelated, rule, change, about };
 }
 
 test.each(Array.from({ length: 9 }, (_, seed) => seed))(
@@ -135,6 +136,31 @@ test("PB97: a consumer that does not resume is stalled one allowance after the r
   expect([pass((RECOVERY_MAX_MS + STALLED_MS) / 1_000 - 3), pass(6)]).toEqual([[], ["warning group-stalled"]]);
   related["the quorum is lost"](true);
   expect([pass(60), consumer.row().verdict]).toEqual([["warning group-stalled"], "stalled"]);
+});
+
+test("PB95: a rule for one transport excuses only the members that use it", () => {
+  const { pass, join, rule } = scene();
+  const [native, http] = [join("billing"), join("web", { client_id: HTTP_CLIENT_ID })];
+  pass(10, (end) => [native, http].forEach((consumer) => consumer.commit(end, end)));
+  rule({ outage: "refuse", via: "kafka" })(true);
+  pass(STALLED_MS / 1_000 + 3);
+  expect([native.row().blocked_by, http.row().verdict]).toEqual(["fault", "stalled"]);
+});
+
+test.each([0, 60])("PB96: elections too short to be listed do not hide a stall, after an outage of %d s", (outageS) => {
+  const { pass, join, related, problems } = scene();
+  const consumer = join("billing");
+  const setOffline = related["the topic is offline"];
+  pass(10, (end) => consumer.commit(end, end));
+  setOffline(true);
+  pass(outageS);
+  for (let election = 0; election < 12; election++) {
+    setOffline(true);
+    pass(2);
+    setOffline(false);
+    pass(13);
+  }
+  expect(problems()).toMatchObject([{ kind: "group-stalled" }]);
 });
 
 test("PB97: an offline partition does not excuse the topic's other partition", () => {
@@ -203,5 +229,89 @@ test("PB98: a queue's workers and a transaction's producer are blamed only while
   expect(steps()).toEqual([
     expect.stringMatching(/^Start its workers/),
     expect.stringMatching(/transactional producers/),
+  ]);
+});
+
+/** Like `scene`, once the monitor has read the pipeline. Group `stage` has consumed orders, and has just stopped. */
+async function stageScene(pipeline: Partial<PipelineSnapshot>) {
+  const parts = scene(pipeline);
+  const consumer = parts.join("stage");
+  parts.pass(1);
+  await new Promise(setImmediate);
+  parts.pass(2, (end) => consumer.commit(end, end));
+  return { ...parts, consumer };
+}
+
+const TOPOLOGY = { group: "stage", isStale: false, error: null, sourceTopics: ["orders"], processed: 0, skipped: [] };
+const topologies = (outputs: { sinkTopics: string[]; internalTopics: string[] }) => ({
+  query: { queries: [{ ...TOPOLOGY, ...outputs, id: "Q", state: "RUNNING" as const }] },
+  streams: { applications: [{ ...TOPOLOGY, ...outputs, state: "running" as const, liveInstances: 1, lag: null }] },
+});
+/** A stage's stall is pending for as long again. */
+const STAGE_STALLED_S = (2 * STALLED_MS + RECOVERY_MAX_MS) / 1_000 + 5;
+
+test.each([
+  ["query", { sinkTopics: ["other"], internalTopics: [] }],
+  ["streams", { sinkTopics: [], internalTopics: ["other"] }],
+] as const)(
+  "PB97: a stage (%s) waits for the topics that it writes, and is stalled once they work",
+  async (type, outputs) => {
+    const written = { sinkTopics: [...outputs.sinkTopics], internalTopics: [...outputs.internalTopics] };
+    const { pass, change, rule, about, consumer } = await stageScene(topologies(written)[type]);
+    const causes = [
+      ["partition", change("other", { leader: -1 })],
+      ["fault", rule({ request: "Produce", topic: "other", error: "NOT_ENOUGH_REPLICAS" })],
+    ] as const;
+    for (const [cause, set] of causes) {
+      set(true);
+      pass(STAGE_STALLED_S);
+      expect([about("group").map(({ kind }) => kind), consumer.row().blocked_by]).toEqual([["group-blocked"], cause]);
+      set(false);
+    }
+    pass(STAGE_STALLED_S);
+    expect(about("group")).toMatchObject([{ kind: "group-stalled" }]);
+  },
+);
+
+const SINK: ObservedConnector = {
+  name: "export",
+  type: "sink",
+  state: "RUNNING",
+  isStale: false,
+  error: null,
+  tasks: [{ id: 0, state: "RUNNING", error: null, retryError: "timed out" }],
+  counts: null,
+  lastError: null,
+  lastFailedRecord: null,
+  topics: ["orders"],
+  deadLetterTopic: null,
+  group: "stage",
+};
+
+test.each([
+  ["a sink", "orders", SINK],
+  ["a sink's dead letter", "other", { ...SINK, deadLetterTopic: "other" }],
+  ["a source", "other", { ...SINK, type: "source" as const, topics: ["other"], group: null }],
+])("PB98: retries are the cluster's symptom while %s topic is offline", async (_, topic, connector) => {
+  const { pass, change, about, consumer } = await stageScene({ connectors: [connector] });
+  const step = () => about("connector").find(({ kind }) => kind === "connector-retrying")?.next_step;
+  change(topic, { leader: -1 })(true);
+  pass(STALLED_MS / 1_000 + 3);
+  expect(step()).toMatch(/^Restore the cluster/);
+  expect(consumer.row().blocked_by).toBe(connector.group && "partition");
+  change(topic, { leader: -1 })(false);
+  pass(RECOVERY_MAX_MS / 1_000 + 10);
+  expect(step()).toMatch(/^Check the system that it connects to/);
+});
+
+test("PB95: a rule for another client excuses neither a connector nor a query", async () => {
+  const connectors = [{ ...SINK, group: "connect-export" }];
+  const { query } = topologies({ sinkTopics: ["other"], internalTopics: [] });
+  const { pass, rule, about } = await stageScene({ connectors, ...query });
+  rule({ ...FAILED_COMMITS, clientId: "checkout" })(true);
+  pass(STAGE_STALLED_S);
+  expect([...about("connector"), ...about("group")].map((one) => one.next_step)).toEqual([
+    expect.stringMatching(/^Check the system that it connects to/),
+    expect.stringContaining("hangs"),
   ]);
 });

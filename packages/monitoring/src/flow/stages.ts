@@ -18,8 +18,8 @@ export interface Stage {
 
 /** Stands for `node-1`, `node-2` and so on, with which brokers write dead letters. */
 export const BROKER_CLIENT_ID = "node-N";
-const SQL_CLIENT_ID = "vitrine-sql";
-const CONNECT_CLIENT_ID = "vitrine-connect";
+export const SQL_CLIENT_ID = "vitrine-sql";
+export const CONNECT_CLIENT_ID = "vitrine-connect";
 export const SERVICE_CLIENT_IDS: ReadonlySet<string> = new Set([BROKER_CLIENT_ID, SQL_CLIENT_ID, CONNECT_CLIENT_ID]);
 
 export function stagesOf({ connectors, queries, applications, queues }: PipelineSnapshot): Stage[] {

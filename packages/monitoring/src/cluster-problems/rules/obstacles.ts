@@ -3,10 +3,18 @@
  * here first: a consumer whose commits fail because two brokers are dead looks exactly like one that hangs.
  */
 import { type BlockingCause, isUnavailable } from "@vitrine/api";
-import { type Disruption, type FaultRule, groupPartition, partitionKey, selectsType } from "@vitrine/core";
+import {
+  type Disruption,
+  type FaultRule,
+  groupPartition,
+  HTTP_CLIENT_ID,
+  partitionKey,
+  selectsType,
+} from "@vitrine/core";
 import type { PartitionInfo, TopicInfo } from "@vitrine/kafka-client/engine";
 import { broker, type BrokerFacts, faultsOf, type NodeFacts } from "./broker-facts.ts";
 import {
+  BRIEF_MS,
   CLUSTER,
   findingKey,
   INJECTED_OUTAGE,
@@ -36,8 +44,11 @@ export interface ObstacleFacts extends Pick<BrokerFacts, "nodes" | "hasQuorum" |
 
 interface Entry {
   readonly obstacle: Obstacle;
-  readonly sinceMs: number;
   readonly seenMs: number;
+  /** How long clients may take to recover after `seenMs`. It grows with the obstacle, and runs down in its gaps. */
+  readonly recoveryMs: number;
+  /** It has lasted long enough to be in the problem list. */
+  readonly isListed: boolean;
   readonly rule?: FaultRule | undefined;
 }
 
@@ -82,24 +93,25 @@ export class Obstacles {
   #rules: Entry[] = [];
   #metadata: ObstacleFacts["metadata"] | undefined;
   #nowMs = 0;
+  #previousMs = 0;
 
   /** Call instead of `update` while the cluster cannot be observed, so that the gap does not count as a pause. */
   noteUnreachable(nowMs: number): void {
-    this.#nowMs = nowMs;
+    this.#advanceTo(nowMs);
     this.#note(WHOLE_CLUSTER, RECOVERING);
   }
 
   update(facts: ObstacleFacts, nowMs: number): void {
-    [this.#metadata, this.#nowMs] = [facts.metadata, nowMs];
+    this.#metadata = facts.metadata;
+    this.#advanceTo(nowMs);
     if (facts.foreignFaults.some(({ kind }) => kind === "outage")) this.#note(WHOLE_CLUSTER, injected(true));
     if (!facts.hasQuorum)
       this.#note(WHOLE_CLUSTER, obstacle("quorum", "the cluster has no controller quorum", [NO_QUORUM]));
     for (const rule of facts.faultRules)
       if (isBlocking(rule) || delayOf(rule) > 0) this.#note(RULE + rule.id, injected(!!rule.outage), rule);
     this.#notePartitions(facts);
-    // An election of a second delays no client by 20 s, so the time to recover is at most that of the obstacle itself.
-    for (const [key, { sinceMs, seenMs }] of this.#entries)
-      if (nowMs - seenMs > Math.min(RECOVERY_MAX_MS, seenMs - sinceMs)) this.#entries.delete(key);
+    for (const [key, { seenMs, recoveryMs }] of this.#entries)
+      if (nowMs - seenMs > recoveryMs) this.#entries.delete(key);
     this.#rules = [...this.#entries.values()].filter(({ rule }) => rule !== undefined);
   }
 
@@ -121,13 +133,26 @@ export class Obstacles {
     return { ...current[0], causes: current.flatMap(({ causes }) => causes) };
   }
 
+  /**
+   * An obstacle restarts its clients' pauses. If an election of a second were one, a leader that changes twice a minute
+   * would hide a consumer that hangs for ever, with nothing in the problem list.
+   */
   #entryAt({ topic, partition }: Needs["partitions"][number]): Entry | undefined {
-    return this.#entries.get(partition === undefined ? topic : partitionKey(topic, partition));
+    const entry = this.#entries.get(partition === undefined ? topic : partitionKey(topic, partition));
+    return entry?.isListed ? entry : undefined;
+  }
+
+  #advanceTo(nowMs: number): void {
+    [this.#previousMs, this.#nowMs] = [this.#nowMs, nowMs];
   }
 
   #note(key: string, found: Obstacle, rule?: FaultRule): void {
-    const sinceMs = this.#entries.get(key)?.sinceMs ?? this.#nowMs;
-    this.#entries.set(key, { obstacle: found, sinceMs, seenMs: this.#nowMs, rule });
+    const last = this.#entries.get(key) ?? { seenMs: this.#nowMs, recoveryMs: 0, isListed: false };
+    const elapsedMs = this.#nowMs - last.seenMs;
+    const changeMs = last.seenMs === this.#previousMs ? elapsedMs : -elapsedMs;
+    const recoveryMs = Math.max(0, Math.min(RECOVERY_MAX_MS, last.recoveryMs + changeMs));
+    const isListed = last.isListed || recoveryMs >= BRIEF_MS;
+    this.#entries.set(key, { obstacle: found, seenMs: this.#nowMs, recoveryMs, isListed, rule });
   }
 
   #notePartitions(facts: ObstacleFacts): void {
@@ -167,11 +192,14 @@ export class Obstacles {
       this.#metadata
         ?.topic(topic)
         ?.partitions.some((at) => at.leader === rule.broker && (partition ?? at.partition) === at.partition);
+    // HTTP and WebSocket members share a client id, so a rule for one of the two counts for both.
+    const isClient = (id: string) =>
+      (rule.clientId ?? id) === id && (rule.via === null || (rule.via === "kafka") !== (id === HTTP_CLIENT_ID));
     return (
       (!!rule.outage || roles.some((role) => REQUESTS[role].some((request) => selectsType(rule, request)))) &&
       (rule.group === null || rule.group === group) &&
       (rule.transactionalId === null || rule.transactionalId === transactionalId) &&
-      (rule.clientId === null || clientIds.length === 0 || clientIds.includes(rule.clientId)) &&
+      (clientIds.length === 0 || clientIds.some(isClient)) &&
       (rule.topic === null || partitions.some(isRead)) &&
       (rule.broker === null || [...partitions, ...coordinators].some(isOnBroker))
     );

@@ -8,6 +8,7 @@ import type {
   PipelineSnapshot,
 } from "@vitrine/api";
 import { upperFirst } from "@vitrine/core";
+import { CONNECT_CLIENT_ID, SQL_CLIENT_ID } from "../../flow/stages.ts";
 import {
   seesApplication,
   seesConnector,
@@ -115,16 +116,16 @@ export class PipelineRules {
     };
     for (const connector of pipeline.connectors) {
       const subject = subjectOf("connector", connector.name, (viewer) => seesConnector(viewer, connector));
-      const needs = needsOf(connector.group, connector.topics, connector.type === "sink" ? ["consumer"] : undefined);
+      const needs = connectorNeeds(connector);
       const failures = check("connectors", subject, { isStale: connector.isStale, needs }, (counters) =>
         connectorFindings(connector, subject, counters, nowMs),
       );
-      if (connector.group !== null)
-        owners.set(connector.group, { subject, failures, progress: isPaused(connector) ? "paused" : "self-reported" });
+      const progress = isPaused(connector) ? "paused" : "self-reported";
+      if (connector.group !== null) owners.set(connector.group, { subject, failures, needs, progress });
     }
     for (const query of pipeline.queries) {
       const subject = subjectOf("query", query.id, (viewer) => seesQuery(viewer, query));
-      const needs = needsOf(query.group, topicsOf(query));
+      const needs = { ...needsOf(query.group, topicsOf(query)), clientIds: [SQL_CLIENT_ID] };
       const failures = check("queries", subject, { isStale: query.isStale, needs }, (counters) =>
         topologyFindings(query, subject, counters, nowMs),
       );
@@ -154,6 +155,12 @@ export class PipelineRules {
 
 function needsOf(group: string | null, topics: readonly string[], roles: Needs["roles"] = ["consumer", "producer"]) {
   return { roles, group, partitions: topics.map((topic) => ({ topic })) };
+}
+
+function connectorNeeds({ type, group, topics, deadLetterTopic }: ObservedConnector): Needs {
+  const isOnlyReader = type === "sink" && deadLetterTopic === null;
+  const needs = needsOf(group, topics.concat(deadLetterTopic ?? []), isOnlyReader ? ["consumer"] : undefined);
+  return { ...needs, clientIds: [CONNECT_CLIENT_ID] };
 }
 
 function topicsOf({ sourceTopics, sinkTopics, internalTopics }: ObservedQuery | ObservedApplication): string[] {
