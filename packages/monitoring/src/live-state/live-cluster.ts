@@ -127,6 +127,7 @@ export class LiveCluster implements LiveSource {
       tracker: this.groups,
       fetches: this.fetches,
       appendTimes: this.appendTimes,
+      ages: () => this.ages(),
       schedule: new GroupSchedule(this),
       errors: this.errors,
       ends: new GroupEnds(engine, tables, this.groupTimes),

@@ -24,18 +24,19 @@ export class AppendTimes {
   readonly #marks = new Map<string, Mark[]>();
   readonly #followedSinceMs = new Map<string, number>();
 
-  note(topic: string, partition: number, end: number, nowMs: number): void {
+  /** `seenMs` is when the leader reported this end offset. */
+  note(topic: string, partition: number, end: number, seenMs: number): void {
     const key = partitionKey(topic, partition);
     const marks = this.#marks.get(key) ?? [];
     const last = marks.at(-1);
-    if (last === undefined) this.#followedSinceMs.set(key, nowMs);
-    if (last?.end === end) return void (last.seenMs = nowMs);
+    if (last === undefined) this.#followedSinceMs.set(key, seenMs);
+    if (last?.end === end) return void (last.seenMs = seenMs);
     // The log was truncated, or its topic created again.
-    if (last === undefined || end < last.end) return void this.#marks.set(key, [{ end, seenMs: nowMs }]);
-    marks.push({ end, seenMs: nowMs });
+    if (last === undefined || end < last.end) return void this.#marks.set(key, [{ end, seenMs }]);
+    marks.push({ end, seenMs });
     for (let at = marks.length - 2; at > 0; at--) {
       const [older, newer] = [marks[at - 1]!, marks[at + 1]!];
-      if (newer.seenMs - older.seenMs <= PRECISION * (nowMs - newer.seenMs)) marks.splice(at, 1);
+      if (newer.seenMs - older.seenMs <= PRECISION * (seenMs - newer.seenMs)) marks.splice(at, 1);
     }
   }
 

@@ -3,7 +3,7 @@
  * the timestamps of the records at committed offsets. Leaders are queried at most once per second, with bounded
  * concurrency, and only while a view is open or a small lag may consist of transaction markers.
  */
-import { type Ends, lagOf, partitionKey } from "@vitrine/core";
+import { type Ends, lagOf, type NodeId, partitionKey } from "@vitrine/core";
 import { partitionColumns, type LiveTables } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { type GroupTimes, type TimeQuery, endsOf } from "@vitrine/operations";
@@ -18,6 +18,7 @@ export class GroupEnds {
   readonly #tables: LiveTables;
   readonly #times: GroupTimes;
   #remote = new Map<string, Map<number, Ends>>();
+  #remoteAtMs = 0;
   #isPolling = false;
 
   constructor(engine: Engine, tables: LiveTables, times: GroupTimes) {
@@ -32,6 +33,14 @@ export class GroupEnds {
     if (row !== undefined && partitionColumns.get(row, "positions_epoch") >= 0)
       return { logStart: partitionColumns.get(row, "log_start"), end: partitionColumns.get(row, "hw") };
     return this.#remote.get(topic)?.get(partition) ?? UNKNOWN_ENDS;
+  }
+
+  /** How old the result of `endsOf` is. `ages` has the time since each broker's last report. */
+  ageMsOf(topic: string, partition: number, ages: ReadonlyMap<NodeId, number>): number {
+    const row = this.#tables.get("partitions", partitionKey(topic, partition));
+    if (row === undefined || partitionColumns.get(row, "positions_epoch") < 0)
+      return performance.now() - this.#remoteAtMs;
+    return ages.get(partitionColumns.get(row, "leader")) ?? 0;
   }
 
   /** The partitions without a commit that are known to have records. */
@@ -65,7 +74,7 @@ export class GroupEnds {
     this.#isPolling = true;
     try {
       const [ends] = await Promise.all([endsOf(new Admin(this.#engine), unknown), this.readTimes(times)]);
-      this.#remote = ends;
+      [this.#remote, this.#remoteAtMs] = [ends, performance.now()];
     } catch {
       // A topic may have been deleted. The next round uses a new list.
     } finally {

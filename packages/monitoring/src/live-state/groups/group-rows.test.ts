@@ -123,6 +123,19 @@ test("a group that keeps up with old timestamps is behind only by the time that 
   expect(writeAndCommit(600, 550).behind_s).toBeGreaterThan(100);
 });
 
+test("the end offset that a silent leader last reported does not show that later records are new", () => {
+  const at = cluster();
+  at.live.watch({ kind: "groups" });
+  position(at, 0, 0, 10);
+  publish(at, [10], { orders: [0] });
+  at.pass(1_000);
+  const reportedMs = at.now();
+  vi.spyOn(at.live, "ages").mockImplementation(() => new Map([[1, at.now() - reportedMs]]));
+  for (let second = 0; second < 30; second++) at.pass(1_000);
+  // The REST API and the metrics ask the leader itself, and may find a record that has waited all this time.
+  expect(at.live.appendTimes.longestWaitS("orders", 0, 10, at.now())).toBe(30);
+});
+
 test.each([
   ["deleted", "stopped", true],
   ["deleted unseen", "stopped", false],

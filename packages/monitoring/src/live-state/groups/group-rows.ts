@@ -20,7 +20,7 @@ import {
   type ViewSpec,
   withAlarms,
 } from "@vitrine/api";
-import { awaitedTopics, type ContainedErrors, nextUnreadOffset, partitionKey } from "@vitrine/core";
+import { awaitedTopics, type ContainedErrors, nextUnreadOffset, type NodeId, partitionKey } from "@vitrine/core";
 import { secondsSince } from "@vitrine/operations";
 import type { AppendTimes } from "./append-times.ts";
 import { ConsistentOffsets } from "./consistent-offsets.ts";
@@ -46,6 +46,8 @@ export interface GroupRowsParts extends GroupSummaryParts {
   readonly schedule: GroupSchedule;
   readonly fetches: MemberFetches;
   readonly appendTimes: AppendTimes;
+  /** The time since each broker's last report. */
+  readonly ages: () => ReadonlyMap<NodeId, number>;
   readonly errors: ContainedErrors;
 }
 
@@ -78,6 +80,7 @@ export class GroupRows {
   #readsUsedMs = -Infinity;
   #listWatchers = 0;
   #topics = new Map<string, TopicGroups>();
+  #ages: { readonly atMs: number; readonly byNode: ReadonlyMap<NodeId, number> } | undefined;
   #sampledMs = 0;
   #roundMs = 0;
 
@@ -272,6 +275,12 @@ export class GroupRows {
     return withAlarms(progress, alarms);
   }
 
+  /** A leader whose reports do not arrive still accepts writes, so its end offset holds only for its last report. */
+  #endSeenMs({ topic, partition, nowMs }: { topic: string; partition: number; nowMs: number }): number {
+    if (this.#ages?.atMs !== nowMs) this.#ages = { atMs: nowMs, byNode: this.#parts.ages() };
+    return nowMs - this.#parts.ends.ageMsOf(topic, partition, this.#ages.byNode);
+  }
+
   #partitionProgress(at: {
     readonly group: TrackedGroup;
     readonly topic: string;
@@ -314,7 +323,7 @@ export class GroupRows {
     const time = backlog ? this.#times.timeOf(query, nowMs) : undefined;
     const lagS = backlog === 0 ? 0 : time === undefined || time === null ? null : secondsSince(time, nowMs);
     const { appendTimes } = this.#parts;
-    if (!isDormant && ends.end !== null) appendTimes.note(topic, partition, ends.end, nowMs);
+    if (!isDormant && ends.end !== null) appendTimes.note(topic, partition, ends.end, this.#endSeenMs(at));
     const behindS = lagS && appendTimes.timeLagS(query, lagS, owner !== null, nowMs);
     const lags = { lag, backlog, lagS, behindS };
     return { topic, partition, commit, owner, ...bounds, ...lags, waitingFrom, health, isLeftOver: isUnsubscribed };
