@@ -339,7 +339,7 @@ describe("the groups view", () => {
     drain_s: null,
     blocked_by: null,
   };
-  test("an event shows a rebalance before the next frame, and a deleted group disappears", () => {
+  test("a row changes with its delta and not with an earlier event, like the totals, and a deleted group disappears", () => {
     const sent = {
       t: "snap",
       seq: 1,
@@ -351,9 +351,12 @@ describe("the groups view", () => {
     foldFrames([{ view: "groups", frame: JSON.parse(JSON.stringify(sent)) as SnapFrame }]);
     const e = group(2, { state: "PreparingRebalance", from: "Stable", generation: 1, members: 1 }).e;
     foldFrames([{ view: "groups", frame: { t: "event", seq: 2, ts: 2, next: "e:1@1", e } }]);
-    const row = viewState("groups")?.rows.get("billing")?.row;
-    expect(row && groupColumns.get(row, "state")).toBe("PreparingRebalance");
-    foldFrames([{ view: "groups", frame: { t: "delta", seq: 3, ts: 3, rows: [], gone: ["billing"] } }]);
+    const state = () => groupColumns.get(viewState("groups")!.rows.get("billing")!.row, "state");
+    expect(state()).toBe("Stable");
+    const rows = [groupColumns.row({ ...billing, state: "PreparingRebalance" })];
+    foldFrames([{ view: "groups", frame: { t: "delta", seq: 3, ts: 3, rows } }]);
+    expect(state()).toBe("PreparingRebalance");
+    foldFrames([{ view: "groups", frame: { t: "delta", seq: 4, ts: 4, rows: [], gone: ["billing"] } }]);
     expect(viewState("groups")?.rows.size).toBe(0);
   });
 });
