@@ -5,17 +5,18 @@ import { http } from "./http.ts";
 /** The limits of one request. */
 const batchRecords = 1_000;
 const batchCharacters = 1_000_000;
+const REASONS_MAX = 5;
 
 export interface Sent {
   readonly written: number;
   readonly rejected: number;
-  /** The error of the first rejected record. */
-  readonly reason: string | null;
+  /** The first few different errors of the rejected records. */
+  readonly reasons: readonly string[];
   /** The first warning about a written record. */
   readonly warning: string | null;
 }
 
-export const NONE_SENT: Sent = { written: 0, rejected: 0, reason: null, warning: null };
+export const NONE_SENT: Sent = { written: 0, rejected: 0, reasons: [], warning: null };
 
 /** An envelope with its topic, or the reason why it cannot be sent. */
 export type Route = { readonly topic: string; readonly line: string } | { readonly error: string };
@@ -43,7 +44,7 @@ export async function sendEnvelopes(
     if (batch.length === 0) return;
     const routes = batch.map(routeOf);
     const errors = routes.filter((route) => "error" in route);
-    progress((sent = sum(sent, { ...NONE_SENT, rejected: errors.length, reason: errors[0]?.error ?? null })));
+    progress((sent = sum(sent, { ...NONE_SENT, rejected: errors.length, reasons: errors.map(({ error }) => error) })));
     const routed = routes.filter((route) => "topic" in route);
     for (const [topic, own] of Map.groupBy(routed, (route) => route.topic)) {
       const lines = own.map(({ line }) => line);
@@ -76,17 +77,17 @@ async function write(topic: string, lines: readonly string[], signal: AbortSigna
     .map((line) => JSON.parse(line) as Receipt);
   const count = (of: readonly Receipt[]) => of.reduce((all, { records }) => all + (records ?? 1), 0);
   const rejections = receipts.filter(({ error }) => error !== undefined);
-  const problem = rejections[0]?.error;
+  const reasons = receipts.flatMap(({ error }) => (error === undefined ? [] : (error.detail ?? error.title)));
   const rejected = count(rejections);
   const warning = receipts.find((receipt) => receipt.warning !== undefined)?.warning ?? null;
-  return { written: count(receipts) - rejected, rejected, reason: problem?.detail ?? problem?.title ?? null, warning };
+  return { written: count(receipts) - rejected, rejected, reasons, warning };
 }
 
 function sum(a: Sent, b: Sent): Sent {
   return {
     written: a.written + b.written,
     rejected: a.rejected + b.rejected,
-    reason: a.reason ?? b.reason,
+    reasons: [...new Set([...a.reasons, ...b.reasons])].slice(0, REASONS_MAX),
     warning: a.warning ?? b.warning,
   };
 }

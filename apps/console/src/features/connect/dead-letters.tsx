@@ -116,7 +116,9 @@ async function sendAll(letters: readonly DeadLetter[]): Promise<void> {
   let sent = NONE_SENT;
   await sendEnvelopes(searchEnvelopes(search, signal), routeOf, (now) => (sent = now), signal);
   if (sent.written < letters.length)
-    throw new Error(`${sent.written} of ${letters.length} were resent: ${sent.reason ?? "the others were deleted"}`);
+    throw new Error(
+      `${sent.written} of ${letters.length} were resent: ${sent.reasons[0] ?? "the others were deleted"}`,
+    );
 }
 
 function positionOf({ partition, offset }: DeadLetter): string {

@@ -87,3 +87,13 @@ test("counts of an unfinished search are not stated as totals", () => {
   ]);
   expect([null, "orders", "parked"].map((target) => plan(target).keepsErrorHeaders)).toEqual([false, false, true]);
 });
+
+test("a letter that names a partition which its topic lacks is said to be placed by its key", () => {
+  const lines = [PARTITIONS - 1, PARTITIONS].map((partition) =>
+    lineOf({ writer: WRITERS[0]!, origin: "orders", partition }),
+  );
+  const letters = lines.map(letterOfEnvelope);
+  const plan = planSend({ target: null, letters, isComplete: true, keepsErrorHeaders: false, partitionCountOf });
+  expect(plan.warnings).toEqual([expect.stringMatching(/^1 dead letter will be placed by key/)]);
+  expect(lines.map((line) => JSON.stringify(plan.route(line)).includes("partition"))).toEqual([true, false]);
+});

@@ -56,7 +56,9 @@ export function planSend(request: SendRequest): SendPlan {
     rejectedCount: isAboutLetters ? errors.length : 0,
     destinationText: target ?? (topics.length === 1 && isComplete ? topics[0]! : "their original topics"),
     summary: isAboutLetters ? summaryOf(request, written, isReplay) : null,
-    warnings: isAboutLetters ? [...diversionWarning(request, diverted), ...rejectionWarning(request, errors)] : [],
+    warnings: isAboutLetters
+      ? [...diversionWarning(request, diverted), ...relocationWarning(request), ...rejectionWarning(request, errors)]
+      : [],
     route: (line) => replayRoute(line, { ...request, keepsErrorHeaders }),
   };
 }
@@ -76,6 +78,18 @@ function diversionWarning({ target, isComplete }: SendRequest, sources: readonly
   const letters = `${isComplete ? "" : "At least "}${plural(sources.length, "dead letter")}`;
   const instead = sources.length === 1 ? "its original topic" : "their original topics";
   return [`${letters} will be written to ${target} instead of ${instead}: ${tally(sources, "from")}.`];
+}
+
+/** Letters that return to their topic, but name a partition that it does not have, or none. */
+function relocationWarning(request: SendRequest): string[] {
+  const count = request.letters.filter((letter) => {
+    const destination = destinationOf(letter, request);
+    const returns = "topic" in destination && destination.topic === originOf(letter.headers)?.topic;
+    return returns && destination.partition === null;
+  }).length;
+  if (count === 0) return [];
+  const letters = `${request.isComplete ? "" : "At least "}${plural(count, "dead letter")}`;
+  return [`${letters} will be placed by key, because the headers name no partition that the topic has.`];
 }
 
 function rejectionWarning({ isComplete }: SendRequest, errors: readonly string[]): string[] {

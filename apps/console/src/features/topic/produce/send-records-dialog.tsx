@@ -188,7 +188,7 @@ function Progress({ run: { state, sent, error }, plan }: { run: SendRun; plan: S
       )}
       {sent.rejected > 0 && (
         <p className="text-bad">
-          {formatInteger(sent.rejected)} rejected: {sent.reason}
+          {formatInteger(sent.rejected)} rejected: {sent.reasons.join("; ")}
         </p>
       )}
       {sent.warning !== null && <p className="text-warn">{upperFirst(sent.warning)}.</p>}

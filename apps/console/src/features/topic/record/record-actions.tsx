@@ -67,7 +67,12 @@ export function RecordActions({ topic, record }: { topic: string; record: TailRe
       </Button>
       <SkipAction record={{ topic, partition, offset }} />
       {originOf(record.headers) !== null && (
-        <ActionButton onClick={() => setReplaying(true)} requires={onTopic("WRITE", null)} data-testid="record-replay">
+        <ActionButton
+          tone="primary"
+          onClick={() => setReplaying(true)}
+          requires={onTopic("WRITE", null)}
+          data-testid="record-replay"
+        >
           Replay
         </ActionButton>
       )}
