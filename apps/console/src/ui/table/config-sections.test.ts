@@ -39,6 +39,12 @@ test("a search finds settings without effect, by name or description", () => {
   expect(namesOf("changed", "threads")).toEqual(["io.threads", "", ""]);
 });
 
+test("a search matches its words in any order, and in values", () => {
+  const listeners = { ...entry("listeners", "static", null), value: "CLIENT://:9092" };
+  expect(namesOf("main", "ms retention")).toEqual(["retention.ms", "", ""]);
+  expect(namesOf("main", "client 9092", "broker", [...ENTRIES, listeners])).toEqual(["listeners", "", ""]);
+});
+
 test("a value that a topic inherits is not a change", () => {
   expect(namesOf("main", "", "topic")).toEqual(["retention.ms", "cordoned.log.dirs plugin.secret", ""]);
 });

@@ -7,7 +7,7 @@ export type ConfigSection = "changed" | "unchanged" | "ignored";
 /** `main` has the changed settings and those with an effect. */
 export type ConfigScope = "main" | "changed" | "ignored";
 
-/** Kafka's protocol has no field for it, so Vitrine's brokers end the description with a note. Apache Kafka never does. */
+/** Kafka's protocol has no field for it, so Vitrine's brokers end the description with a note. */
 export function isIgnored({ doc }: ConfigEntry): boolean {
   return doc?.endsWith(NO_EFFECT_NOTE) === true;
 }
@@ -23,7 +23,7 @@ export function sectionsOf(
   { owner, scope, text }: { readonly owner: ConfigOwner; readonly scope: ConfigScope; readonly text: string },
 ): Readonly<Record<ConfigSection, readonly ConfigEntry[]>> {
   const wanted = text.trim().toLowerCase();
-  const matches = entries.filter(({ name, doc }) => name.includes(wanted) || doc?.toLowerCase().includes(wanted));
+  const matches = entries.filter((entry) => hasWords(entry, wanted.split(/\s+/)));
   if (scope === "ignored") return { changed: [], unchanged: [], ignored: matches.filter(isIgnored) };
   const changed = matches.filter((entry) => isChanged(owner, entry));
   const others = scope === "main" ? matches.filter((entry) => !isChanged(owner, entry)) : [];
@@ -32,4 +32,10 @@ export function sectionsOf(
     unchanged: others.filter((entry) => !isIgnored(entry)),
     ignored: wanted === "" ? [] : others.filter(isIgnored),
   };
+}
+
+/** "max message" finds message.max.bytes, and "9092" finds the listeners. */
+function hasWords({ name, value, doc }: ConfigEntry, words: readonly string[]): boolean {
+  const text = `${name} ${value ?? ""} ${doc ?? ""}`.toLowerCase();
+  return words.every((word) => text.includes(word));
 }

@@ -53,7 +53,7 @@ export function ConfigTable({ type: owner, name, entries, actions, children }: C
       <FilterBar>
         <FilterSearch
           label="Config name or description contains"
-          placeholder="Name or description"
+          placeholder="Name, value or description"
           param="setting"
           testId="config-search"
         />
