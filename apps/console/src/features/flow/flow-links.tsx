@@ -26,7 +26,11 @@ export const FlowLinks = memo(function FlowLinks({ kind, name, className = "pane
   const graph = isStale ? undefined : last?.data;
   const flow = useMemo(() => indexFlow(graph ?? { nodes: [], edges: [] }), [graph]);
   const own = flow.nodes.get(graph?.focus ?? "");
-  const next = (direction: Direction) => neighbours(flow, own?.id ?? "", direction).map(({ node }) => node);
+  const next = (direction: Direction) =>
+    neighbours(flow, own?.id ?? "", direction)
+      // Only the first few are named, so those with traffic come before the idle ones.
+      .toSorted((a, b) => Number(Boolean(b.edge.rate)) - Number(Boolean(a.edge.rate)))
+      .map(({ node }) => node);
   const upstream = next("upstream");
   const causes = [...reach(flow, upstream, "upstream")]
     .slice(upstream.length)
