@@ -1,6 +1,6 @@
-import { waitFor } from "../../fixtures/cluster/cluster.ts";
+import { type RunningCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
 import { expect, test, untilIsr } from "../../fixtures/browser/browser-cluster.ts";
-import { createTopic, describeTopic } from "../../fixtures/cluster/topics.ts";
+import { createTopic, describeTopic, json } from "../../fixtures/cluster/topics.ts";
 import { findAnomalies, readAll, WriteLoad } from "../../fixtures/workloads/write-load.ts";
 
 test("killing the leader under acks=all load is shown, loses nothing acknowledged, and a restart refills the ISR", async ({
@@ -108,18 +108,40 @@ test("stopping a broker moves its leaderships first, so no acknowledged write wa
   await untilIsr(cluster, "handed", 3);
 });
 
+/** Creates groups with an offset in `topic` until one has this coordinator. */
+async function groupCoordinatedBy(cluster: RunningCluster, broker: number, topic: string): Promise<string> {
+  for (let number = 0; number < 50; number++) {
+    const path = `/groups/reader-${number}`;
+    await cluster.json(`${path}/offsets`, json("PUT", { [topic]: { 0: 0 } }));
+    if ((await cluster.json<{ coordinator: number }>(path)).coordinator === broker) return `reader-${number}`;
+  }
+  throw new Error(`broker ${broker} coordinates none of 50 groups`);
+}
+
 test("a dead leader is shown as dead even without a controller quorum", async ({ ui }) => {
   const { page, cluster } = ui;
   await createTopic(cluster, "orphaned");
   await untilIsr(cluster, "orphaned", 3);
   const { leader } = (await describeTopic(cluster, "orphaned")).partitions[0]!;
   const other = [1, 2, 3].find((id) => id !== leader)!;
+  const survivor = 6 - leader - other;
+  await createTopic(cluster, "waiting", { assignments: { 0: [survivor, leader, other] } });
+  const group = await groupCoordinatedBy(cluster, leader, "waiting");
   await ui.open("/topics/orphaned?as=table");
   await expect(page.getByTestId("partition-0-leader")).toHaveText(String(leader));
   for (const id of [other, leader]) expect((await cluster.control(`/brokers/${id}/kill`)).status).toBe(200);
   await expect(page.getByTestId("partition-0-leader")).toHaveText(`${leader} is offline`);
   await expect(page.getByTestId("leaderless")).toContainText("1 partition without a leader");
   await expect(page.getByTestId(`partition-0-replica-${leader}`)).toHaveAttribute("data-state", "offline");
+
+  await ui.open("/topics/waiting");
+  await expect(page.getByTestId("topic-isr-state")).toHaveText(/^Writes with acks=all time out on 1 partition$/);
+  await ui.open(`/groups/${group}`);
+  await expect(page.getByTestId("group-verdict-title")).toHaveText("Coordinator unreachable");
+  for (const lag of ["group-lag", "group-partition-waiting-0-lag"])
+    await expect(page.getByTestId(lag), "an unknown lag").toHaveText("\u2013");
+
+  await ui.open("/topics/orphaned?as=table");
   for (const id of [other, leader]) expect((await cluster.control(`/brokers/${id}/restart`)).status).toBe(200);
   await expect(page.getByTestId("partition-0-leader")).toHaveText(/^\d$/, { timeout: 30_000 });
   await untilIsr(cluster, "orphaned", 3);

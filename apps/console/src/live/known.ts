@@ -2,11 +2,35 @@
  * Where released fields cannot say "unknown", they hold 0 or an empty list. These functions turn that into null or a
  * state of its own, so that a page has to decide what to show, and cannot print it as none.
  */
-import type { ClusterInfo, GroupFields, GroupMemberInfo, PartitionFields, TopicFields } from "@vitrine/api";
+import {
+  type ClusterInfo,
+  groupColumns,
+  type GroupFields,
+  type GroupMemberInfo,
+  type PartitionFields,
+  type Row,
+  type TopicFields,
+} from "@vitrine/api";
 
 /** A group's first generation is 1. An attached cluster does not report it. */
 export function generationOf({ generation }: Pick<GroupFields, "generation">): number | null {
   return generation > 0 ? generation : null;
+}
+
+/**
+ * Without its coordinator, a group's row keeps the last known commits. Its consumers may have read on since, so the lag
+ * that follows from those commits is not known.
+ */
+export function knownGroup(row: Row): GroupFields {
+  return withKnownLag(groupColumns.fields(row));
+}
+
+export function withKnownLag(group: GroupFields): GroupFields {
+  return hasKnownLag(group) ? group : { ...group, lag: null, behind_s: null, worst_lag: null, worst: null };
+}
+
+export function hasKnownLag(group: Pick<GroupFields, "coordinator"> | null | undefined): boolean {
+  return (group?.coordinator ?? 0) >= 0;
 }
 
 /** `has` is true until the quorum is known to be lost. */

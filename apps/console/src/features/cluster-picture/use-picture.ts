@@ -1,8 +1,10 @@
 /** Feeds the picture from the live views and the data-flow graph. */
-import { type FlowGraph, flowNodeId, groupColumns, topicColumns, type TopicFields } from "@vitrine/api";
+import { type FlowGraph, flowNodeId, type GroupFields, topicColumns, type TopicFields } from "@vitrine/api";
 import { useEffect, useMemo, useState } from "react";
 import { useStore } from "zustand";
+import { serverNow } from "../../live/clock.ts";
 import { connection } from "../../live/connection.ts";
+import { knownGroup } from "../../live/known.ts";
 import { useProblemList, useRows } from "../../live/selectors.ts";
 import { liveStore } from "../../live/store.ts";
 import { useOfflineNodes } from "../../nodes/offline-nodes.ts";
@@ -104,14 +106,42 @@ export function useClients(
   const ids = useSameJson(column?.clients.map(({ node }) => node.id) ?? []);
   useEffect(() => setPrevious(ids), [ids]);
   // The selector renders the column again when a drawn group's lag changes, and for no other group.
-  useStore(liveStore, () => column?.clients.map(liveLagOf).join());
-  return column && { ...column, clients: column.clients.map((client) => ({ ...client, lag: liveLagOf(client) })) };
+  useStore(liveStore, () => column?.clients.map((client) => [liveLagOf(client), hasHalted(client)]).join());
+  return (
+    column && {
+      ...column,
+      clients: column.clients.map((client) => ({
+        ...client,
+        lag: liveLagOf(client),
+        ...(hasHalted(client) && halted(client)),
+      })),
+    }
+  );
 }
 
 /** A group's lag is the one that the chart and the group's own page show. Other readers have only the polled one. */
-function liveLagOf({ node, lag }: Client): number | null {
+function liveLagOf(client: Client): number | null {
+  const group = groupOf(client);
+  return group === null || client.lag === null ? client.lag : group.lag;
+}
+
+/** Longer than the usual interval between commits. */
+const HALTED_AFTER_MS = 10_000;
+
+/** A group's rate is that of the last minute, so dots would keep flowing to a group that is said to be stuck. */
+function hasHalted(client: Client): boolean {
+  const group = groupOf(client);
+  if (group === null || serverNow() - (group.commit_ts ?? 0) < HALTED_AFTER_MS) return false;
+  return group.blocked_by !== null || group.verdict === "stalled" || group.verdict === "stopped";
+}
+
+function halted({ rates }: Client): Pick<Client, "rates"> {
+  return { rates: new Map(rates.keys().map((topic) => [topic, 0])) };
+}
+
+function groupOf({ node }: Client): GroupFields | null {
   const row = node.kind === "group" ? liveStore.getState().views.get("groups")?.rows.get(node.name)?.row : undefined;
-  return row === undefined || lag === null ? lag : groupColumns.get(row, "lag");
+  return row === undefined ? null : knownGroup(row);
 }
 
 export const UNNAMED_PRODUCERS = flowNodeId("producer", "");

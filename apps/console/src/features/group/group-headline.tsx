@@ -1,6 +1,7 @@
 import type { GroupFields } from "@vitrine/api";
 import { formatInteger, plural } from "../../format/numbers.ts";
 import { formatLagSeconds } from "../../format/time.ts";
+import { withKnownLag } from "../../live/known.ts";
 import { useRows } from "../../live/selectors.ts";
 import { HeadlineFigure, HealthFrame } from "../../ui/health-frame.tsx";
 import { FlowLinks } from "../flow/flow-links.tsx";
@@ -15,6 +16,7 @@ export function GroupHeadline({ summary }: { summary: GroupFields }) {
   const problemsOf = useGroupProblems();
   const problems = problemsOf(summary.id);
   const { level } = groupHealth(summary, problemsOf);
+  const { lag, behind_s: behindS } = withKnownLag(summary);
   const text =
     summary.level === "ok" && problems.length > 0
       ? { title: plural(problems.length, "problem") }
@@ -28,14 +30,14 @@ export function GroupHeadline({ summary }: { summary: GroupFields }) {
       figures={
         <>
           <HeadlineFigure label="Lag in offsets" testId="group-lag" hint="Consumer lag, summed over all partitions">
-            {formatInteger(summary.lag)}
+            {formatInteger(lag)}
           </HeadlineFigure>
           <HeadlineFigure
             label="Time lag"
             testId="group-lag-seconds"
             hint="How long the oldest uncommitted record has waited"
           >
-            {formatLagSeconds(summary.behind_s)}
+            {formatLagSeconds(behindS)}
           </HeadlineFigure>
         </>
       }

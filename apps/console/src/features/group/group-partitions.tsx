@@ -6,7 +6,9 @@ import { formatInteger, formatRate, known, unknown } from "../../format/numbers.
 import { CELL_LENGTH_MAX, shortName } from "../../format/short-name.ts";
 import { formatAge, formatLagSeconds } from "../../format/time.ts";
 import { serverNow } from "../../live/clock.ts";
-import { useRow, useRows } from "../../live/selectors.ts";
+import { hasKnownLag } from "../../live/known.ts";
+import { useGroupInfo, useRow, useRows } from "../../live/selectors.ts";
+import { useOfflineNodes } from "../../nodes/offline-nodes.ts";
 import { TopicLink } from "../../shell/links.tsx";
 import { DataTable, type Column } from "../../ui/table/data-table.tsx";
 import { Status } from "../../ui/status.tsx";
@@ -17,7 +19,8 @@ import { MemberMark } from "./member-mark.tsx";
 import { PartitionMenu } from "./partition-menu.tsx";
 
 /** A partition with the derived values that its cells need. */
-interface PartitionCell extends GroupPartitionFields {
+interface PartitionCell extends Omit<GroupPartitionFields, "rate"> {
+  readonly rate: number | null;
   readonly group: string;
   /** The owner's member number; null if the partition is unassigned. */
   readonly owner: number | null;
@@ -62,9 +65,11 @@ export function GroupPartitions({
   const partitions = rows.map((row) => groupPartitionColumns.fields(row));
   const maxLag = partitions.reduce((max, partition) => Math.max(max, displayedLag(partition)), 0);
   const consumers = useStableList([...new Set(partitions.map(consumerOf))]);
+  const isLagKnown = hasKnownLag(useGroupInfo(group)?.summary);
+  const offline = useOfflineNodes();
   const usePartition = useMemo(
-    () => rowHook({ group, view, next, numbers, maxLag, consumers }),
-    [group, view, next, numbers, maxLag, consumers],
+    () => rowHook({ group, view, next, numbers, maxLag, consumers, isLagKnown, offline }),
+    [group, view, next, numbers, maxLag, consumers, isLagKnown, offline],
   );
   return (
     <DataTable
@@ -81,26 +86,40 @@ export function GroupPartitions({
   );
 }
 
+const UNKNOWN_PROGRESS = { lag: null, behind_s: null, rate: null, verdict: "unknown" } as const;
+
 function rowHook({
   view,
   next,
   numbers,
+  isLagKnown,
+  offline,
   ...shared
 }: Pick<PartitionCell, "group" | "maxLag" | "consumers"> & {
   view: string;
   next: ReadonlyMap<string, string>;
   numbers: ReadonlyMap<string, number>;
+  isLagKnown: boolean;
+  offline: ReadonlySet<number>;
 }) {
   const numberOf = (member: string | null) => (member === null ? null : (numbers.get(member) ?? 0));
   return function usePartition(key: string): PartitionCell | undefined {
     const row = useRow(view, key);
     if (row === undefined) return undefined;
     const fields = groupPartitionColumns.fields(row);
-    return { ...fields, owner: numberOf(fields.member), next: numberOf(next.get(key) ?? null), ...shared };
+    return {
+      ...fields,
+      ...(!isLagKnown && UNKNOWN_PROGRESS),
+      // Without a quorum, the metadata still names a failed broker as the leader.
+      leader: offline.has(fields.leader) ? -1 : fields.leader,
+      owner: numberOf(fields.member),
+      next: numberOf(next.get(key) ?? null),
+      ...shared,
+    };
   };
 }
 
-const consumerOf = ({ client_id: client, member }: GroupPartitionFields) =>
+const consumerOf = ({ client_id: client, member }: Pick<GroupPartitionFields, "client_id" | "member">) =>
   (client === "" ? null : client) ?? member ?? "";
 
 const idOf = ({ topic, p }: PartitionCell) => `group-partition-${topic}-${p}`;
@@ -206,6 +225,8 @@ const columns: readonly Column<PartitionCell>[] = [
           <span title={`The committed offset is below the log start offset, ${formatInteger(partition.log_start)}`}>
             <Status tone="warn">out of range</Status>
           </span>
+        ) : partition.leader < 0 ? (
+          <Status tone="bad">no leader</Status>
         ) : partition.verdict === "caught_up" ? (
           // Plain, so that the partitions that do not keep up stand out.
           <span className="text-ink-3">{healthLabels.caught_up}</span>

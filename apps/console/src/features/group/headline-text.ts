@@ -18,7 +18,9 @@ export function headlineText(group: Pick<GroupFields, "verdict_text" | "members"
   const message = group.verdict_text
     // A busy group has no lag at one moment and a little at the next. Its title must not alternate with that.
     .replace(/^(?:Caught up: no lag|Keeping up: lag of [\d,]+ offsets?)/, () => `Keeping up: ${consumersText(group)}`)
-    .replace(/lag of [\d,]+ offsets? on /, "records are waiting on ");
+    .replace(/lag of [\d,]+ offsets? on /, "records are waiting on ")
+    // The explanation is capitalized, which must not change a topic's name.
+    .replace(/^Offset past the end: /, "$&partition ");
   const title = shortHealthText(message);
   return { title, detail: message.slice(title.length + ": ".length) };
 }

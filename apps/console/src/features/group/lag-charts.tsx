@@ -2,6 +2,7 @@ import { useMemo } from "react";
 import { formatInteger } from "../../format/numbers.ts";
 import { formatLagSeconds } from "../../format/time.ts";
 import { serverNow } from "../../live/clock.ts";
+import { withKnownLag } from "../../live/known.ts";
 import { useGroupInfo } from "../../live/selectors.ts";
 import { HistoryCharts } from "../charts/history-charts.tsx";
 import { SpanPicker, useSpan } from "../charts/span-picker.tsx";
@@ -49,7 +50,8 @@ function RecentLag({ group }: { group: string }) {
     const earlier = (info?.history ?? []).map(([ts, lag, seconds]) => ({ ts, lag, lag_s: seconds }));
     if (!info?.summary) return earlier;
     const ts = Math.max(serverNow(), (earlier.at(-1)?.ts ?? 0) + 1);
-    return [...earlier, { ts, lag: info.summary.lag, lag_s: info.summary.behind_s }];
+    const { lag, behind_s: seconds } = withKnownLag(info.summary);
+    return [...earlier, { ts, lag, lag_s: seconds }];
   }, [info]);
   return (
     <div className="grid gap-3 md:grid-cols-2">

@@ -8,7 +8,13 @@ import { ActionMenu, MenuItem } from "../../ui/action-menu.tsx";
 import { SkipRecordDialog } from "./skip-record.tsx";
 
 /** The actions on one partition of a group. A stalled partition's problem has a Skip button of its own. */
-export function PartitionMenu({ group, partition }: { group: string; partition: GroupPartitionFields }) {
+export function PartitionMenu({
+  group,
+  partition,
+}: {
+  group: string;
+  partition: Pick<GroupPartitionFields, "topic" | "p" | "lag">;
+}) {
   const { topic, p, lag } = partition;
   const navigate = useNavigate({ from: "/c/$id" });
   const [isSkipping, setSkipping] = useState(false);

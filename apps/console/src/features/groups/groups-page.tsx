@@ -1,8 +1,9 @@
-import { GROUP_STATES, groupColumns } from "@vitrine/api";
+import { GROUP_STATES } from "@vitrine/api";
 import { useNavigate } from "@tanstack/react-router";
 import { useDeferredValue } from "react";
 import { useIsRestricted } from "../../access/use-access.ts";
 import { shownOf } from "../../format/numbers.ts";
+import { knownGroup } from "../../live/known.ts";
 import { fieldsHook, useLiveView } from "../../live/selectors.ts";
 import { Page } from "../../shell/page.tsx";
 import { DataTable } from "../../ui/table/data-table.tsx";
@@ -75,4 +76,4 @@ export function GroupsPage() {
   );
 }
 
-const useGroupRow = fieldsHook("groups", groupColumns);
+const useGroupRow = fieldsHook("groups", { fields: knownGroup });

@@ -1,10 +1,12 @@
-import { groupPartitionColumns, type Row } from "@vitrine/api";
-import { formatCompact } from "../../format/numbers.ts";
+import { groupPartitionColumns, type GroupViewInfo, type Row } from "@vitrine/api";
+import { formatCompact, unknown } from "../../format/numbers.ts";
+import { hasKnownLag } from "../../live/known.ts";
 import { displayedLag, lagShare } from "../group/lag-share.ts";
 import type { GroupMark } from "./draw-rows.ts";
 
 interface GroupView {
   readonly version: number;
+  readonly info?: unknown;
   readonly rows: ReadonlyMap<string, { readonly row: Row }>;
 }
 
@@ -15,6 +17,7 @@ const cache = new WeakMap<GroupView, { version: number; maxLag: number; marks: M
 export function groupMark(view: GroupView | undefined, key: string): GroupMark | null {
   const row = view?.rows.get(key)?.row;
   if (view === undefined || row === undefined) return null;
+  if (!hasKnownLag((view.info as Partial<GroupViewInfo> | undefined)?.summary)) return { share: 0, text: unknown };
   let cached = cache.get(view);
   if (cached?.version !== view.version) {
     let maxLag = 0;

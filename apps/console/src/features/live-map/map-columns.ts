@@ -23,7 +23,7 @@ const groupPx = 118;
 const groupsShare = 0.3; // the maximum share of the width
 const minBrokerPx = 44;
 
-/** Lays out partition numbers and producers on the left and groups on the right. The brokers share the remaining width. */
+/** Lays out partition numbers and producers on the left and groups on the right. The brokers share the rest. */
 export function mapColumns({ width, brokers, groups }: { width: number; brokers: number; groups: number }): MapColumns {
   const isNarrow = width < narrowPx;
   const shownGroups = isNarrow ? 0 : Math.min(groups, Math.floor((width * groupsShare) / groupPx));

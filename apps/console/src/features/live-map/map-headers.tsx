@@ -1,6 +1,7 @@
-import { groupColumns, nodeColumns } from "@vitrine/api";
+import { nodeColumns } from "@vitrine/api";
 import { Crown } from "lucide-react";
 import { formatCompact, formatInteger } from "../../format/numbers.ts";
+import { knownGroup } from "../../live/known.ts";
 import { useLiveView, useRow, useRowKeys } from "../../live/selectors.ts";
 import { NodeStateBadge } from "../../nodes/node-state.tsx";
 import { GroupLink } from "../../shell/links.tsx";
@@ -60,7 +61,7 @@ export function BrokerHeader({
 export function GroupHeader({ group }: { group: string }) {
   useLiveView(`group:${group}`);
   const row = useRow("groups", group);
-  const lag = row === undefined ? null : groupColumns.get(row, "lag");
+  const lag = row === undefined ? null : knownGroup(row).lag;
   return (
     <div className="flex min-w-0 flex-col px-1.5 pt-1.5 text-xs">
       <GroupLink group={group} className="link flex min-h-6 items-center font-medium wrap-anywhere" title={group}>

@@ -147,7 +147,7 @@ function CursorRow(props: CursorProps) {
   const { logs, axis, watermarkX, position, lag, tone = "note", icon: Icon, meaning, testId, onShow, children } = props;
   // A group that has committed only other partitions still has a lag here, which reaches back to where it will start.
   const start = position ?? (lag === null || logs.high_watermark === null ? null : logs.high_watermark - lag);
-  const x = start === null ? null : positionOf(axis, start);
+  const x = start === null || logs.high_watermark === null ? null : positionOf(axis, start);
   const isOutside = position !== null && (position < axis.window.from || position > axis.window.to);
   const cursorClass = classNames("log-cursor", toneText[tone]);
   return (
@@ -195,7 +195,8 @@ function CursorRow(props: CursorProps) {
 
 function lagText(position: number | null, lag: number | null, logs: PartitionLogs): string {
   if (position === null) return lag === null || lag === 0 ? "no commit yet" : `no commit, lag ${formatInteger(lag)}`;
-  if (lag === null) return "lag unknown";
+  // The leader's log is unknown. Other pages have the lag as of its last report.
+  if (lag === null) return `at offset ${formatInteger(position)}`;
   if (position > (logs.high_watermark ?? position)) return "past the end";
   const missed = (logs.log_start ?? 0) - position;
   if (missed > 0) return `missed ${formatCompact(missed)}, lag ${formatCompact(lag)}`;

@@ -4,6 +4,7 @@ import { useQuery } from "@tanstack/react-query";
 import { useMemo } from "react";
 import { shortName } from "../../format/short-name.ts";
 import { serverNow } from "../../live/clock.ts";
+import { knownGroup } from "../../live/known.ts";
 import { useFreshness, useRowKeys, useRows } from "../../live/selectors.ts";
 import { viewState } from "../../live/store.ts";
 import { liveHttp } from "../../rest/http.ts";
@@ -43,7 +44,7 @@ export function useGroupLag(span: Span): GroupLag | null {
 
 /** The history is polled. The live lag ends each line, so that the legend agrees with the group's card above it. */
 function withLiveLag(history: LagHistory, rows: readonly Row[]): GroupLag {
-  const lags = new Map(rows.map((row) => [groupColumns.get(row, "id"), groupColumns.get(row, "lag")]));
+  const lags = new Map(rows.map(knownGroup).map(({ id, lag }) => [id, lag]));
   const live = Object.fromEntries(history.groups.map((group, index) => [`group${index}`, lags.get(group) ?? null]));
   const ts = Math.max(serverNow(), (history.samples.at(-1)?.ts ?? 0) + 1);
   return { ...history, samples: [...history.samples, { ...live, ts }] };

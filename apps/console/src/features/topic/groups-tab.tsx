@@ -5,6 +5,7 @@ import { useMemo } from "react";
 import { useIsRestricted } from "../../access/use-access.ts";
 import { formatInteger, plural } from "../../format/numbers.ts";
 import { formatLagSeconds } from "../../format/time.ts";
+import { hasKnownLag } from "../../live/known.ts";
 import { useLiveView, useRow, useRows } from "../../live/selectors.ts";
 import { DataTable, type Column } from "../../ui/table/data-table.tsx";
 import { Panel } from "../../ui/panel.tsx";
@@ -111,7 +112,12 @@ function groupHook(topic: string) {
     const row = useRow("groups", group);
     const partitions = useRows(`group:${group}`);
     const lag = useMemo(() => (ready ? topicLagOf(partitions, topic) : null), [ready, partitions]);
-    return row === undefined ? undefined : { group: groupColumns.fields(row), lag };
+    if (row === undefined) return undefined;
+    const fields = groupColumns.fields(row);
+    return {
+      group: fields,
+      lag: hasKnownLag(fields) ? lag : lag && { ...lag, records: null, seconds: null, worst: null },
+    };
   };
 }
 

@@ -1,11 +1,12 @@
-import { type HealthLevel, nodeColumns, partitionColumns, type TopicFields } from "@vitrine/api";
+import { type HealthLevel, nodeColumns, partitionColumns, placementOfRow, type TopicFields } from "@vitrine/api";
 import { useStore } from "zustand";
 import { useWriteUnit } from "../../clusters/write-unit.tsx";
 import { formatByteRate, formatBytes, formatInteger, formatRate, plural } from "../../format/numbers.ts";
 import { byteRateOf, topicSizeOf } from "../../live/known.ts";
 import { usePointInTime } from "../../live/point-in-time.ts";
-import { useProblemList, useTopicInfo } from "../../live/selectors.ts";
+import { useClusterInfo, useProblemList, useTopicInfo } from "../../live/selectors.ts";
 import { liveStore } from "../../live/store.ts";
+import { useOfflineNodes } from "../../nodes/offline-nodes.ts";
 import { classNames } from "../../ui/class-names.ts";
 import { HeadlineFigure, HealthFrame, HealthPending } from "../../ui/health-frame.tsx";
 import { Status } from "../../ui/status.tsx";
@@ -27,8 +28,9 @@ interface TopicHeadlineProps {
 /** Answers the topic page's question: are its replicas healthy, and is data arriving? */
 export function TopicHeadline({ fields, isHiddenWhenNarrow }: TopicHeadlineProps) {
   const isLive = usePointInTime() === null;
+  const waiting = useWaitingPartitions(fields?.name ?? "");
   if (fields === null) return <HealthPending>Loading the topic.</HealthPending>;
-  const [level, title] = replicationOf(fields);
+  const [level, title] = replicationOf(fields, waiting);
   return (
     <HealthFrame
       label="Summary"
@@ -51,9 +53,27 @@ export function TopicHeadline({ fields, isHiddenWhenNarrow }: TopicHeadlineProps
   );
 }
 
-function replicationOf({ offline, below_min_isr: belowMinIsr, urp, rf }: TopicFields): readonly [HealthLevel, string] {
+/**
+ * Counts the partitions whose leader waits for a failed broker. The controller would take that broker out of the ISR,
+ * but cannot without a quorum, so writes with acks=all are neither acknowledged nor rejected until they time out.
+ */
+function useWaitingPartitions(topic: string): number {
+  const unavailable = useOfflineNodes();
+  const hasQuorum = useClusterInfo()?.quorum.has !== false;
+  return useStore(liveStore, ({ views }) => {
+    if (hasQuorum) return 0;
+    const placements = Array.from(views.get(`topic:${topic}`)?.rows.values() ?? [], ({ row }) => placementOfRow(row));
+    return placements.filter(({ isr }) => isr.some((id) => unavailable.has(id))).length;
+  });
+}
+
+function replicationOf(
+  { offline, below_min_isr: belowMinIsr, urp, rf }: TopicFields,
+  waiting: number,
+): readonly [HealthLevel, string] {
   if (offline > 0) return ["critical", `${plural(offline, "partition")} offline`];
   if (belowMinIsr > 0) return ["critical", `${plural(belowMinIsr, "partition")} under min ISR`];
+  if (waiting > 0) return ["critical", `Writes with acks=all time out on ${plural(waiting, "partition")}`];
   if (urp > 0) return ["warning", `${plural(urp, "partition")} under-replicated`];
   return ["ok", rf === 1 ? "All partitions online" : "All replicas in sync"];
 }

@@ -31,7 +31,7 @@ class PartitionTally {
   records = 0;
   inOffsetsTenths = 0;
   #inMsgsTenths = 0;
-  /** Many partitions share a placement: three brokers have six orders of replicas, however many partitions there are. */
+  /** Many partitions share a placement: three brokers have six orders of replicas, for any number of partitions. */
   readonly #placements = new Map<string, [placement: ReplicaPlacement, partitions: number]>();
   /** Valid until a placement or the unavailable brokers change, which writes do not cause. */
   #cached: { readonly unavailable: string; counts?: PartitionCounts; loads?: Map<NodeId, NodeLoad> } | null = null;

@@ -39,10 +39,10 @@ export function Leaderless({ topic }: { topic: string }) {
           key={partition}
           type="button"
           className="link min-h-6 min-w-6 font-medium num"
-          aria-label={`Partition ${partition}`}
+          aria-label={partitions.length === 1 ? undefined : `Partition #${partition}`}
           onClick={() => change({ partition: String(partition) }, { push: true })}
         >
-          {partition}
+          {partitions.length === 1 ? `partition ${partition}` : `#${partition}`}
         </button>
       ))}
       {partitions.length > namedMax && (
