@@ -166,9 +166,12 @@ export interface GroupViewInfo {
   /** At most MEMBERS_SHOWN, by client id and member id. */
   readonly members: readonly GroupMemberInfo[];
   readonly members_omitted: number;
-  /** Time, lag in offsets, lag in seconds: every LAG_SAMPLE_MS, oldest first, at most LAG_SAMPLES. */
-  readonly history: readonly (readonly [ts: number, lag: number | null, lagS: number | null])[];
+  /** One sample every LAG_SAMPLE_MS, oldest first, at most LAG_SAMPLES. */
+  readonly history: readonly GroupLagSample[];
 }
+
+/** The time, and the group's `lag`, `lag_s` and `behind_s` then. */
+export type GroupLagSample = readonly [ts: number, lag: number | null, lagS: number | null, behindS: number | null];
 
 export const MEMBERS_SHOWN = 500;
 /** The last 15 minutes of a group's lag. */

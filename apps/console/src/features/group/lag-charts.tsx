@@ -10,7 +10,7 @@ import { TimeChart, type ChartSpec } from "../../ui/charts/time-chart.tsx";
 
 const minutes = 15;
 
-const charts: readonly ChartSpec<"lag" | "lag_s">[] = [
+const charts: readonly ChartSpec<"lag" | "behind_s">[] = [
   {
     title: "Consumer lag",
     testId: "chart-group-lag",
@@ -24,7 +24,7 @@ const charts: readonly ChartSpec<"lag" | "lag_s">[] = [
     minutes,
     format: formatLagSeconds,
     seconds: true,
-    series: [{ name: "lag_s", label: "oldest uncommitted record", colour: "var(--g-orange)" }],
+    series: [{ name: "behind_s", label: "oldest uncommitted record", colour: "var(--g-orange)" }],
   },
 ];
 
@@ -47,11 +47,11 @@ export default function LagCharts({ group }: { group: string }) {
 function RecentLag({ group }: { group: string }) {
   const info = useGroupInfo(group);
   const samples = useMemo(() => {
-    const earlier = (info?.history ?? []).map(([ts, lag, seconds]) => ({ ts, lag, lag_s: seconds }));
+    const earlier = (info?.history ?? []).map(([ts, lag, , seconds]) => ({ ts, lag, behind_s: seconds }));
     if (!info?.summary) return earlier;
     const ts = Math.max(serverNow(), (earlier.at(-1)?.ts ?? 0) + 1);
     const { lag, behind_s: seconds } = withKnownLag(info.summary);
-    return [...earlier, { ts, lag, lag_s: seconds }];
+    return [...earlier, { ts, lag, behind_s: seconds }];
   }, [info]);
   return (
     <div className="grid gap-3 md:grid-cols-2">

@@ -22,7 +22,7 @@ export const CLUSTER_SERIES = [
   "consumer_lag",
 ] as const satisfies readonly (keyof MetricsFields)[];
 export const TOPIC_SERIES = ["in_msgs", "in_bytes"] as const;
-export const GROUP_SERIES = ["lag", "lag_s"] as const;
+export const GROUP_SERIES = ["lag", "lag_s", "behind_s"] as const;
 
 /**
  * Rates are per-minute averages. Other values are maxima, because an average would hide a failover. Null means unknown.
@@ -111,7 +111,7 @@ function topicValues(row: Row): Named {
 }
 
 function groupValues(row: Row): Named {
-  return [groupColumns.get(row, "id"), [groupColumns.get(row, "lag"), groupColumns.get(row, "behind_s")]];
+  return [groupColumns.get(row, "id"), GROUP_SERIES.map((name) => groupColumns.get(row, name))];
 }
 
 /** Most of thousands of rows are below the last cut, and are neither copied nor sorted. */

@@ -118,7 +118,8 @@ test("a group that keeps up with old timestamps is behind only by the time that 
     expect(row.behind_s).toBeLessThanOrEqual(7);
   }
   const { history } = at.live.tables.info("group:billing").value as GroupViewInfo;
-  expect(Math.max(...history.map(([, , seconds]) => seconds ?? 0))).toBeLessThanOrEqual(7);
+  expect(Math.max(...history.map(([, , ageS]) => ageS ?? 0)), "the released figure").toBeGreaterThanOrEqual(twoDaysS);
+  expect(Math.max(...history.map(([, , , seconds]) => seconds ?? 0))).toBeLessThanOrEqual(7);
   at.pass(100_000);
   expect(writeAndCommit(600, 550).behind_s).toBeGreaterThan(100);
 });

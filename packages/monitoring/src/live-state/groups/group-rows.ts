@@ -19,6 +19,7 @@ import {
   partitionOfGroup,
   type ViewSpec,
   withAlarms,
+  type GroupLagSample,
 } from "@vitrine/api";
 import { awaitedTopics, type ContainedErrors, nextUnreadOffset, type NodeId, partitionKey } from "@vitrine/core";
 import { secondsSince } from "@vitrine/operations";
@@ -69,7 +70,7 @@ export class GroupRows {
   readonly #consistentOffsets = new ConsistentOffsets();
   readonly #samples = new LagSamples();
   readonly #times: WaitingTimes;
-  readonly #history = new Map<string, [ts: number, lag: number | null, lagS: number | null][]>();
+  readonly #history = new Map<string, GroupLagSample[]>();
   readonly #shown = new Set<string>();
   /** The number of viewers of each `group:ID` view. */
   readonly #watched = new Map<string, number>();
@@ -156,7 +157,8 @@ export class GroupRows {
         if ((isViewed || mayBeMarkers(at)) && (at.backlog ?? 0) > 0 && at.waitingFrom !== null)
           queries.push({ key, topic: at.topic, partition: at.partition, offset: at.waitingFrom });
       }
-      if (sample && !this.#isDormant(group)) this.#remember(group.id, [nowMs, fields.lag, fields.behind_s]);
+      if (sample && !this.#isDormant(group))
+        this.#remember(group.id, [nowMs, fields.lag, fields.lag_s, fields.behind_s]);
       if (this.#watched.has(group.id)) this.#showPartitions(group, progress, fields);
     };
     for (const group of isRound ? [...schedule.active(), ...dormant] : dormant)
@@ -201,7 +203,7 @@ export class GroupRows {
     return changed;
   }
 
-  #remember(id: string, sample: [number, number | null, number | null]): void {
+  #remember(id: string, sample: GroupLagSample): void {
     const samples = this.#history.get(id) ?? [];
     samples.push(sample);
     if (samples.length > LAG_SAMPLES) samples.shift();

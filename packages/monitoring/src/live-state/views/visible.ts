@@ -242,7 +242,7 @@ function visibleGroupInfo(visibility: Visibility, info: GroupViewInfo): GroupVie
     ...info,
     summary: summary && visibleGroup(visibility, summary),
     members: members.map((member) => visibleMember(visibility, member)),
-    history: lag?.records ? history.map(([ts, records, seconds]) => [ts, records, lag.seconds ? seconds : null]) : [],
+    history: lag?.records ? history.map((sample) => (lag.seconds ? sample : [sample[0], sample[1], null, null])) : [],
   };
 }
 
