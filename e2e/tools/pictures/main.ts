@@ -39,6 +39,7 @@ const PAGES: readonly (readonly [name: string, path: string])[] = [
   ["partition", "/topics/orders/p/0"],
   ["groups", "/groups"],
   ["group", "/groups/billing"],
+  ["group-stopped", "/groups/night-report"],
   ["queues", "/queues"],
   ["queue-create", "/queues?create=1"],
   ["queue", "/queues/labels"],

@@ -31,7 +31,10 @@ import { MixedReleases } from "./releases.tsx";
 /** More titles would push the cards off the screen. */
 const TROUBLES_NAMED = 3;
 
-const isOfNode = ({ type }: LiveEvent) => type === "process" || type === "broker" || type === "controller";
+/** A start is left out, because no event follows it when a cluster starts, and it would read as the current state. */
+function isOfNode(event: LiveEvent): boolean {
+  return event.type === "process" ? event.state !== "starting" : event.type === "broker" || event.type === "controller";
+}
 
 /** The pages under `/brokers`: all nodes, one node, or one broker's configuration. */
 export function BrokersPage() {
@@ -64,7 +67,7 @@ function AllNodesPage() {
       {info === null ? <HealthPending>Waiting for the brokers.</HealthPending> : <Nodes info={info} />}
       <ClusterLeaderImbalance />
       {info !== null && (
-        <RecentEvents includes={isOfNode} count={5} empty="Brokers that start, stop or are fenced appear here." />
+        <RecentEvents includes={isOfNode} count={5} empty="Brokers that stop, are fenced or return appear here." />
       )}
     </Page>
   );

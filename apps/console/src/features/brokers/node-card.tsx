@@ -37,7 +37,8 @@ export function NodeCard({ nodeKey, trouble, onAction }: NodeCardProps) {
       data-testid={name}
       className={classNames(
         "panel flex h-full min-w-0 flex-col gap-2.5 px-4 py-3 text-ink transition-colors duration-500 sm:gap-4 sm:py-4",
-        hasNoProcess(node) ? "powered-off" : trouble !== undefined && "border-g-orange ring-1 ring-g-orange",
+        hasNoProcess(node) && "powered-off",
+        trouble !== undefined && "border-g-red ring-1 ring-g-red",
       )}
     >
       <header className="grid grid-cols-[minmax(0,1fr)_auto] items-center gap-x-2 gap-y-1">

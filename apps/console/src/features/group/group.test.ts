@@ -353,7 +353,8 @@ describe("the groups view", () => {
     foldFrames([{ view: "groups", frame: { t: "event", seq: 2, ts: 2, next: "e:1@1", e } }]);
     const state = () => groupColumns.get(viewState("groups")!.rows.get("billing")!.row, "state");
     expect(state()).toBe("Stable");
-    const rows = [groupColumns.row({ ...billing, state: "PreparingRebalance" })];
+    const changed = [groupColumns.row({ ...billing, state: "PreparingRebalance" })];
+    const rows = JSON.parse(JSON.stringify(changed)) as SnapFrame["rows"];
     foldFrames([{ view: "groups", frame: { t: "delta", seq: 3, ts: 3, rows } }]);
     expect(state()).toBe("PreparingRebalance");
     foldFrames([{ view: "groups", frame: { t: "delta", seq: 4, ts: 4, rows: [], gone: ["billing"] } }]);
