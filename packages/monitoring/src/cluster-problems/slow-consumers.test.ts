@@ -101,16 +101,18 @@ test("PB32: a KafkaJS consumer that keeps giving up on its first record is repor
   expect(problems()).toMatchObject([{ title: expect.stringContaining("keeps restarting before its first commit") }]);
 });
 
-test("PB44: the advice for KafkaJS names its own timeout", () => {
+test.each([true, false])("PB44: expired KafkaJS sessions suggest a crash, then long work (commits: %s)", (commits) => {
   const { pass, join, problems } = cluster();
   for (let start = 0; start < 4; start++) {
     const consumer = join("billing", KAFKAJS);
-    consumer.commit(1_000, 1_000);
+    if (commits) consumer.commit(1_000, 1_000);
+    else consumer.fetch(1_000, false);
     pass(31);
     consumer.leave("no heartbeat within its session timeout");
     pass(9);
   }
-  expect(problems()[0]!.next_step).toMatch(/exceed sessionTimeout.*heartbeat\(\)/);
+  expect(problems()[0]!.next_step).toMatch(/crash.*log.*Skip record.*exceeds sessionTimeout.*heartbeat\(\)/);
+  expect(problems()[0]!.next_step).not.toContain("because");
 });
 
 test.each([

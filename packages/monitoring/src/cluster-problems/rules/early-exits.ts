@@ -17,6 +17,18 @@ interface Tenure {
   readonly assignedMs: number | null;
 }
 
+interface Series {
+  readonly sinceMs: number;
+  count: number;
+  lastMs: number;
+  longestMs: number;
+  /**
+   * timeout: a member's work exceeded its timeout. silence: the session of a member expired whose client sends no
+   * heartbeats while it works, so a crash and long work look the same. Null if the members just exited.
+   */
+  cause: "timeout" | "silence" | null;
+}
+
 /** The first start is normal, and the second may be a deployment. */
 export const CRASH_LOOP_STARTS = 3;
 /** Kubernetes waits up to five minutes before it restarts a container. */
@@ -33,8 +45,7 @@ export class EarlyExits {
   /** The number that the last update found. */
   added = 0;
   /** The exits since the group last advanced an offset. Null if there was none recently. */
-  series: { readonly sinceMs: number; count: number; lastMs: number; longestMs: number; isTimeout: boolean } | null =
-    null;
+  series: Series | null = null;
   /** The last known subscription. */
   topics = NO_TOPICS;
   client = CLIENTS.kafka;
@@ -63,14 +74,15 @@ export class EarlyExits {
     this.added = exited ? 1 : unseen;
     if (hasAdvanced || this.#hasEnded(nowMs)) this.series = null;
     if (this.added === 0 || hasAdvanced) return;
-    const series = (this.series ??= { sinceMs: nowMs, count: 0, lastMs: nowMs, longestMs: 0, isTimeout: false });
+    const series = (this.series ??= { sinceMs: nowMs, count: 0, lastMs: nowMs, longestMs: 0, cause: null });
     const heldMs = nowMs - (exited?.assignedMs ?? nowMs);
     series.count += this.added;
     series.lastMs = nowMs;
     series.longestMs = Math.max(series.longestMs, heldMs);
+    if (exited === undefined || !follows(heldMs, processingTimeoutOf(exited.member))) return;
+    if (this.client.hasBackgroundHeartbeat) series.cause = "timeout";
     // KafkaJS exhausts its retries of a failing handler in about the same time, so only an expired session counts.
-    if (exited && (this.client.hasBackgroundHeartbeat || known?.expiryOf(exited.member.id)))
-      series.isTimeout ||= follows(heldMs, processingTimeoutOf(exited.member));
+    else if (known?.expiryOf(exited.member.id)) series.cause = "silence";
   }
 
   /** Adds the last update to a partition's restarts (PB27). */

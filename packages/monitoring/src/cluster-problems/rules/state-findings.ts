@@ -140,7 +140,7 @@ export function* failingToStart({ group, progress, subject, owner }: Context): G
   for (const topic of topics) {
     const partitions = group.readers.has(topic) ? [] : group.unstarted(topic);
     if (partitions[0] === undefined) continue;
-    const action = series.isTimeout ? "rebalancing" : "restarting";
+    const action = series.cause === "timeout" ? "rebalancing" : "restarting";
     const candidates = candidatesOf(group, progress.waits, topics);
     const advice = loopAdvice(progress, `have ended ${series.count} times without a commit`, !!candidates);
     yield {
@@ -168,8 +168,13 @@ function loopAdvice({ exits }: GroupProgress, what: string, isAmbiguous: boolean
     ? "The failing record may be in any partition with a lag, and only the consumers' log shows which"
     : "Check their log and the next record";
   const { timeout, fix } = exits.client;
-  return exits.series?.isTimeout
-    ? `Its consumers ${what}, because they exceed ${timeout} and the group rebalances. ${fix}`
-    : `Its consumers ${what}. ${check}. To skip the record, use Skip record in ` +
-        "the console, or stop them and reset the group's offset.";
+  const cause = exits.series?.cause;
+  if (cause === "timeout")
+    return `Its consumers ${what}, because they exceed ${timeout} and the group rebalances. ${fix}`;
+  const skip = "To skip the record, use Skip record in the console, or stop them and reset the group's offset.";
+  if (cause !== "silence") return `Its consumers ${what}. ${check}. ${skip}`;
+  return (
+    `Its consumers ${what}. They stop sending heartbeats, as after a crash. ${check}. ${skip} ` +
+    `If they do not crash, their work exceeds ${timeout}. ${fix}`
+  );
 }
