@@ -152,8 +152,12 @@ export function evaluateGroup(group: GroupHealthInput): GroupHealth {
   const { leftOver = [], abortedLag = 0, omitted = 0 } = group;
   const leftOverLag = leftOver.reduce((sum, at) => sum + (at.lag ?? 0), 0);
   const lag = group.lag === null ? null : group.lag - leftOverLag - abortedLag;
-  // The time remaining includes the partitions that wait.
-  const partitions = group.partitions.map((at) => (at.isWaiting ? { ...at, verdict: "draining" as const } : at));
+  const pastEnd = new Set(group.pastEnd?.map(({ name }) => name));
+  const partitions = group.partitions
+    // `withPastEnd` says why their status is unknown.
+    .filter(({ name, verdict }) => verdict !== "unknown" || !pastEnd.has(name))
+    // The time remaining includes the partitions that wait.
+    .map((at) => (at.isWaiting ? { ...at, verdict: "draining" as const } : at));
   // An alarm outlasts its member until the next evaluation.
   const alarms = group.alarms?.filter(({ status }) => status !== "busy" || partitions.length > 0);
   const health = withPastEnd(subscribedHealth({ ...group, lag, partitions, alarms }), group);
@@ -172,8 +176,8 @@ function withPastEnd(health: GroupHealth, { pastEnd = [], alarms }: GroupHealthI
   const others = pastEnd.length > 1 ? ` (and ${counted(pastEnd.length - 1, "more partition")})` : "";
   const detail = `${partitionText(name)} ends at ${end}, but its committed offset is ${committed}${others}`;
   const isQuiet = (health.verdict === "idle" || health.verdict === "caught_up") && !alarms?.length;
-  const text = isQuiet ? `Offset past the end: ${detail}` : `${health.text}; an offset is past the end: ${detail}`;
-  return { ...health, text };
+  if (isQuiet) return { ...health, verdict: "unknown", text: `Offset past the end: ${detail}` };
+  return { ...health, text: `${health.text}; an offset is past the end: ${detail}` };
 }
 
 function subscribedHealth(group: GroupHealthInput): GroupHealth {

@@ -59,8 +59,7 @@ export function isOldestExpired(samples: readonly LagSample[], reader: Partition
   const ageMs = samples.length > 2 ? samples.at(-1)!.atMs - samples[1]!.atMs : 0;
   if (ageMs < HEALTH_WINDOW_MS) return false;
   if (reader !== "member" || ageMs >= HEALTH_WINDOW_MAX_MS || samples[1]!.lag + samples[0]!.lag === 0) return true;
-  const { count, hasRewound } = commitsIn(samples.slice(1));
-  return count >= 2 || hasRewound;
+  return commitsIn(samples.slice(1)).count >= 2 || commitsIn(samples).hasRewound;
 }
 
 function evaluateSamples(samples: readonly LagSample[], reader: PartitionReader): PartitionHealth {
@@ -68,8 +67,10 @@ function evaluateSamples(samples: readonly LagSample[], reader: PartitionReader)
   const last = samples.at(-1);
   if (first === undefined || last === undefined) return { verdict: "unknown", rate: 0, lagRate: 0 };
   const spanMs = last.atMs - first.atMs;
-  // A new group's starting offset is unknown, so its rate is measured from its first commit.
-  const start = samples.find(({ committed }) => committed >= 0) ?? last;
+  // A new group's starting offset is unknown, so its rate is measured from its first commit. A rewind would cancel the
+  // progress that follows it, so the rate starts again there.
+  const rewound = samples.findLast(({ committed }, at) => committed < (samples[at - 1]?.committed ?? -1));
+  const start = rewound ?? samples.find(({ committed }) => committed >= 0) ?? last;
   const measuredMs = last.atMs - start.atMs;
   const rate = measuredMs <= 0 ? 0 : Math.max(0, ((last.committed - start.committed) * 1_000) / measuredMs);
   const trend = trendOf(samples);

@@ -140,6 +140,17 @@ test.each([
   expect(pass(1, (end) => consumer.commit(end, end))).toEqual([]);
 });
 
+test("PB46: a group without members is not stalled by the offset past the end that a tool has left", () => {
+  const { pass, join } = cluster();
+  pass(1);
+  const tool = join("billing");
+  tool.commit(100_000, 100_000);
+  pass(2);
+  tool.leave();
+  expect(pass(100)).toEqual([]);
+  expect(tool.row()).toMatchObject({ level: "ok", verdict_text: expect.stringMatching(/^Offset past the end/) });
+});
+
 test("PB46: a reset is healthy, and the third return to the same records is not", () => {
   const { pass, join } = cluster();
   const consumer = join("billing");

@@ -15,7 +15,8 @@ export interface CommitTrail {
 }
 
 /** Also updates `trails`, which is by `waitKey`. */
-export function* falseProgress({ group, subject }: Context, trails: Map<string, CommitTrail>): Generator<Finding> {
+export function* falseProgress(context: Context, trails: Map<string, CommitTrail>): Generator<Finding> {
+  const { group, subject, progress } = context;
   const nowMs = group.atMs;
   if (trails.size > group.positions.length && !group.isIncomplete) trails.clear();
   for (const at of group.positions) {
@@ -32,7 +33,9 @@ export function* falseProgress({ group, subject }: Context, trails: Map<string, 
     }
     trail.committed = at.committed;
     const { ahead, rewinds } = trail;
-    const isAhead = ahead !== undefined && at.end > ahead.at.end && nowMs - ahead.sinceMs >= STALLED_MS;
+    const staysAhead = ahead !== undefined && at.end > ahead.at.end && nowMs - ahead.sinceMs >= STALLED_MS;
+    // A tool may join the group just to set its offsets. Nothing is stalled once it has left.
+    const isAhead = staysAhead && progress.activity.mayBeReading;
     if (!isAhead && (rewinds?.count ?? 0) < CRASH_LOOP_STARTS) continue;
     const fact = isAhead ? `ends at ${at.end}` : `was rewound ${rewinds?.count} times`;
     yield {

@@ -35,6 +35,11 @@ export class GroupEnds {
     return this.#remote.get(topic)?.get(partition) ?? UNKNOWN_ENDS;
   }
 
+  /** Empty if the topic does not exist. */
+  topicIdOf(topic: string): string {
+    return this.#engine.topic(topic)?.topicId ?? "";
+  }
+
   /** How old the result of `endsOf` is. `ages` has the time since each broker's last report. */
   ageMsOf(topic: string, partition: number, ages: ReadonlyMap<NodeId, number>): number {
     const row = this.#tables.get("partitions", partitionKey(topic, partition));

@@ -13,6 +13,7 @@ import {
   evaluatePartition,
   LAG_SAMPLE_MS,
   LAG_SAMPLES,
+  type LagSample,
   type LiveTables,
   type PartitionHealth,
   type PartitionReader,
@@ -38,7 +39,7 @@ import type { GroupSchedule } from "./group-schedule.ts";
 import { groupFields, type GroupSummaryParts, infoOf, noGroup } from "./group-summary.ts";
 import { LagSamples } from "./lag-samples.ts";
 import type { MemberFetches } from "./member-fetches.ts";
-import { mayBeMarkers, partitionFields, type PartitionProgress } from "./partition-progress.ts";
+import { isPastTheEnd, mayBeMarkers, partitionFields, type PartitionProgress } from "./partition-progress.ts";
 import { type RowQuery, WaitingTimes } from "./waiting-times.ts";
 
 export interface GroupRowsParts extends GroupSummaryParts {
@@ -50,6 +51,16 @@ export interface GroupRowsParts extends GroupSummaryParts {
   /** The time since each broker's last report. */
   readonly ages: () => ReadonlyMap<NodeId, number>;
   readonly errors: ContainedErrors;
+}
+
+interface GroupPartition {
+  readonly group: TrackedGroup;
+  readonly topic: string;
+  readonly partition: number;
+  readonly commit: TrackedCommit | null;
+  readonly owner: PartitionProgress["owner"];
+  readonly isUnsubscribed: boolean;
+  readonly nowMs: number;
 }
 
 /**
@@ -283,15 +294,7 @@ export class GroupRows {
     return nowMs - this.#parts.ends.ageMsOf(topic, partition, this.#ages.byNode);
   }
 
-  #partitionProgress(at: {
-    readonly group: TrackedGroup;
-    readonly topic: string;
-    readonly partition: number;
-    readonly commit: TrackedCommit | null;
-    readonly owner: PartitionProgress["owner"];
-    readonly isUnsubscribed: boolean;
-    readonly nowMs: number;
-  }): PartitionProgress {
+  #partitionProgress(at: GroupPartition): PartitionProgress {
     const { group, topic, partition, owner, isUnsubscribed, nowMs } = at;
     const key = groupPartitionKey(topic, partition, group.id);
     const isDormant = this.#isDormant(group);
@@ -307,20 +310,13 @@ export class GroupRows {
     const query = { key, topic, partition, offset: waitingFrom ?? 0 };
     const backlog = lag && this.#parts.ends.hasOnlyAborted(query, bounds) ? 0 : lag;
     const sample = { atMs: nowMs, committed: committed ?? -1, lag: backlog ?? 0 };
-    if (group.members.length === 0) {
-      const before = this.#reads
-        .get(group.id)
-        ?.find((read) => read.topic === topic)
-        ?.commits?.get(partition);
-      if (before && before.offset > sample.committed)
-        this.#samples.startAt(key, { ...sample, committed: before.offset });
-    }
+    const isPastEnd = isPastTheEnd({ topic, partition, commit, end: bounds.end }, this.#parts.leaderOf);
+    // Such an offset is no position in this log, so neither the jump to it nor the return from it is progress.
+    if (isPastEnd) this.#samples.restart(key);
     const health: PartitionHealth =
-      lag === null || isUnsubscribed
+      lag === null || isUnsubscribed || isPastEnd
         ? { verdict: isUnsubscribed ? "idle" : "unknown", rate: 0, lagRate: 0 }
-        : isDormant
-          ? evaluatePartition([sample], "unassigned")
-          : this.#samples.evaluate(key, sample, readerOf(group, owner));
+        : this.#sampledHealth(at, key, sample);
     if (backlog === 0 && !isDormant) this.#times.markCaughtUp(key, nowMs);
     const time = backlog ? this.#times.timeOf(query, nowMs) : undefined;
     const lagS = backlog === 0 ? 0 : time === undefined || time === null ? null : secondsSince(time, nowMs);
@@ -329,6 +325,16 @@ export class GroupRows {
     const behindS = lagS && appendTimes.timeLagS(query, lagS, owner !== null, nowMs);
     const lags = { lag, backlog, lagS, behindS };
     return { topic, partition, commit, owner, ...bounds, ...lags, waitingFrom, health, isLeftOver: isUnsubscribed };
+  }
+
+  #sampledHealth({ group, topic, partition, owner }: GroupPartition, key: string, sample: LagSample): PartitionHealth {
+    if (this.#isDormant(group)) return evaluatePartition([sample], "unassigned");
+    const topicId = this.#parts.ends.topicIdOf(topic);
+    const reads = group.members.length === 0 ? this.#reads.get(group.id) : undefined;
+    const before = reads?.find((read) => read.topic === topic)?.commits?.get(partition);
+    if (before && before.offset > sample.committed)
+      this.#samples.startAt(key, { ...sample, committed: before.offset }, topicId);
+    return this.#samples.evaluate(key, sample, readerOf(group, owner), topicId);
   }
 
   #showGroup(group: TrackedGroup, progress: readonly PartitionProgress[], nowMs: number): GroupFields {

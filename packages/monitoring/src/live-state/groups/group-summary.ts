@@ -13,7 +13,7 @@ import type { Engine } from "@vitrine/kafka-client/engine";
 import type { NodeTracker } from "../nodes/node-tracker.ts";
 import type { TrackedGroup } from "./group-tracker.ts";
 import type { GroupEnds } from "./group-ends.ts";
-import type { PartitionProgress } from "./partition-progress.ts";
+import { isPastTheEnd, type PartitionProgress } from "./partition-progress.ts";
 
 export interface GroupSummaryParts {
   readonly ends: GroupEnds;
@@ -78,12 +78,9 @@ export function groupFields(
         lag: at.backlog,
         member: at.owner?.member_id,
       })),
-    // The end offset of a partition without a leader may be outdated.
-    pastEnd: progress.flatMap(({ topic, partition, commit, end }) =>
-      commit !== null && end !== null && commit.offset > end && parts.leaderOf(topic, partition) >= 0
-        ? { name: partitionKey(topic, partition), committed: commit.offset, end }
-        : [],
-    ),
+    pastEnd: progress
+      .filter((at) => isPastTheEnd(at, parts.leaderOf))
+      .map((at) => ({ name: partitionKey(at.topic, at.partition), committed: at.commit!.offset, end: at.end! })),
     leftOver: progress.filter((at) => at.isLeftOver),
     abortedLag: progress.reduce((sum, at) => sum + (at.backlog === 0 && !at.isLeftOver ? (at.lag ?? 0) : 0), 0),
     omitted: selfAssigned.flatMap((topic) => [...parts.ends.unreadPartitions(topic, offsets.get(topic))]).length,

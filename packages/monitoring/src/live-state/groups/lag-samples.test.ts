@@ -50,3 +50,12 @@ test.each([1, 2, 3, 4, 5, 6, 7, 10])("V4 a consumer that commits everything ever
 test.each([15, 30])("V4 so is one that commits every %d s, once two commits have shown that interval", (seconds) => {
   expect(new Set(simulated(120, seconds).slice(2 * seconds))).toEqual(new Set(["caught_up"]));
 });
+
+test("V1 a rewind is shown for a minute, even if no commit follows", () => {
+  const samples = new LagSamples();
+  const verdicts = Array.from({ length: 90 }, (_, second) => {
+    const committed = second < 10 ? 100 : 0;
+    return samples.evaluate("t/0", { atMs: second * 1_000, committed, lag: 100 - committed }, "member").verdict;
+  });
+  expect([verdicts[10], verdicts[65], verdicts[80]]).toEqual(["rewound", "rewound", "stalled"]);
+});

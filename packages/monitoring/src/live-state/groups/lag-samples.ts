@@ -12,18 +12,24 @@ const SAMPLE_MS = 5_000;
 /** The limit on sampled partitions over all groups. Others are evaluated from their current sample only. */
 const PARTITIONS_MAX = 20_000;
 
+interface Series {
+  /** Offsets of a topic that was deleted and created again cannot be compared with those of its predecessor. */
+  readonly topicId: string;
+  readonly samples: LagSample[];
+}
+
 /** The last minute of lag samples for each group and partition, used for the health status. */
 export class LagSamples {
-  readonly #byKey = new Map<string, LagSample[]>();
+  readonly #byKey = new Map<string, Series>();
 
   /** Adds a sample, and evaluates the partition's health. */
-  evaluate(key: string, now: LagSample, reader: PartitionReader): PartitionHealth {
-    let samples = this.#byKey.get(key);
-    if (samples === undefined) {
-      if (this.#byKey.size >= PARTITIONS_MAX) return evaluatePartition([now], reader);
-      samples = [];
-      this.#byKey.set(key, samples);
-    }
+  evaluate(key: string, now: LagSample, reader: PartitionReader, topicId = ""): PartitionHealth {
+    let series = this.#byKey.get(key);
+    if (series === undefined && this.#byKey.size >= PARTITIONS_MAX) return evaluatePartition([now], reader);
+    // An offset that was deleted, alone or with its topic, has not moved backwards.
+    const isDeleted = now.committed < 0 && (series?.samples.at(-1)?.committed ?? -1) >= 0;
+    if (series?.topicId !== topicId || isDeleted) this.#byKey.set(key, (series = { topicId, samples: [] }));
+    const { samples } = series;
     const last = samples.at(-1);
     const before = samples.at(-2);
     // Within an interval, the newest sample replaces the last one, unless that would hide a rewind.
@@ -35,8 +41,14 @@ export class LagSamples {
   }
 
   /** Gives an unsampled partition the offset from which it was rewound. */
-  startAt(key: string, sample: LagSample): void {
-    if (!this.#byKey.has(key) && this.#byKey.size < PARTITIONS_MAX) this.#byKey.set(key, [sample]);
+  startAt(key: string, sample: LagSample, topicId: string): void {
+    if (!this.#byKey.has(key) && this.#byKey.size < PARTITIONS_MAX)
+      this.#byKey.set(key, { topicId, samples: [sample] });
+  }
+
+  /** Makes the next sample of a partition its first. */
+  restart(key: string): void {
+    this.#byKey.get(key)?.samples.splice(0);
   }
 
   forgetGroups(ids: ReadonlySet<string>): void {

@@ -26,6 +26,14 @@ export function mayBeMarkers({ backlog, health: { verdict } }: PartitionProgress
   return !!backlog && (verdict === "unknown" || (backlog <= MARKER_LAG_MAX && verdict !== "caught_up"));
 }
 
+/** Whether the committed offset is beyond the end offset. That of a partition without a leader may be outdated. */
+export function isPastTheEnd(
+  { topic, partition, commit, end }: Pick<PartitionProgress, "topic" | "partition" | "commit" | "end">,
+  leaderOf: (topic: string, partition: number) => NodeId,
+): boolean {
+  return commit !== null && end !== null && commit.offset > end && leaderOf(topic, partition) >= 0;
+}
+
 export function partitionFields(at: PartitionProgress, leader: NodeId): GroupPartitionFields {
   return {
     topic: at.topic,
