@@ -182,15 +182,14 @@ export class MetadataRows {
   #syncController(events: LiveEvent[], nowMs: number): void {
     const controller = this.#engine.controllerId();
     const hasQuorum = this.#checkQuorum(nowMs);
-    const lost = hasQuorum !== this.#hasQuorum;
-    // No controller is known during an election. Only the new controller, or a change in quorum availability, is an
-    // event.
-    const moved = controller >= 0 && controller !== this.#controller;
-    if (lost || moved) {
+    // No controller is known during an election, and its winner may be known just before it is reachable. Only a new
+    // controller with a quorum, or a change in the quorum's availability, is an event.
+    const isActive = controller >= 0 && hasQuorum;
+    if (hasQuorum !== this.#hasQuorum || (isActive && controller !== this.#controller)) {
       const epoch = controllerEpochOf(this.#engine);
       events.push({ type: "controller", controller, from: this.#controller, epoch, has_quorum: hasQuorum });
     }
-    if (controller >= 0) this.#controller = controller;
+    if (isActive) this.#controller = controller;
     this.#hasQuorum = hasQuorum;
   }
 }

@@ -45,6 +45,37 @@ test("an election is not reported as a quorum loss", () => {
   expect(events()).toEqual([true]);
 });
 
+test.each([
+  [4, [true]],
+  [5, [false, true]],
+])("PB7: an election of %d s after the controller has frozen reports the quorum as %j", (seconds, expected) => {
+  const { engine, clock, cluster, events } = world();
+  cluster.applyProcesses([process(1, "frozen")]);
+  engine.quorum = false;
+  cluster.applyMetadata();
+  clock.nowMs += seconds * 1_000;
+  cluster.applyMetadata();
+  Object.assign(engine, { quorum: true, controller: 2 });
+  cluster.applyMetadata();
+  expect(events()).toEqual(expected);
+});
+
+test("PB7: a controller that is known before it is reachable does not repeat the loss", () => {
+  const { engine, clock, cluster } = world();
+  const seen = cluster.events.end;
+  engine.quorum = false;
+  cluster.applyMetadata();
+  clock.nowMs += 1_000;
+  for (const change of [{}, { controllerId: () => 2 }, { quorum: true }]) {
+    Object.assign(engine, change);
+    cluster.applyMetadata();
+  }
+  expect(Array.from(cluster.events.from(seen), ({ e }) => e)).toMatchObject([
+    { has_quorum: false },
+    { has_quorum: true, controller: 2, from: 1 },
+  ]);
+});
+
 test("a new controller is shown with its own epoch before its first record is applied", () => {
   const { engine, cluster } = world();
   const seen = cluster.events.end;

@@ -2,6 +2,11 @@ import type { NodeState } from "@vitrine/api";
 
 /** Longer than a normal election, during which having no leader is not a quorum loss. */
 const ELECTION_MS = 1_000;
+/**
+ * A voter that is frozen or isolated closes no connections. The others first wait for their fetch timeout of 2 s, and
+ * may then need two rounds of up to 2 s each, counted here from the time at which this node has noticed the silence.
+ */
+const ELECTION_AFTER_TIMEOUT_MS = 5_000;
 
 const UNREACHABLE: ReadonlySet<NodeState> = new Set<NodeState>(["down", "stopped", "frozen", "isolated"]);
 
@@ -12,12 +17,20 @@ const UNREACHABLE: ReadonlySet<NodeState> = new Set<NodeState>(["down", "stopped
 export class QuorumWatch {
   /** Null while the quorum is reachable. There is no grace period before the first contact. */
   #silentSinceMs: number | null = Number.NEGATIVE_INFINITY;
+  #hasQuorum = false;
 
   evaluate(nowMs: number, isReachable: boolean, voters: readonly (NodeState | null)[]): boolean {
     if (isReachable) this.#silentSinceMs = null;
     else this.#silentSinceMs ??= nowMs;
+    const majority = Math.floor(voters.length / 2) + 1;
     const unreachable = voters.filter((state) => state !== null && UNREACHABLE.has(state)).length;
-    if (unreachable > 0 && voters.length - unreachable < Math.floor(voters.length / 2) + 1) return false;
-    return this.#silentSinceMs === null || nowMs - this.#silentSinceMs < ELECTION_MS;
+    const awaitsTimeout =
+      voters.some((state) => state === "frozen" || state === "isolated") &&
+      voters.filter((state) => state === "online").length >= majority;
+    const electionMs = awaitsTimeout ? ELECTION_AFTER_TIMEOUT_MS : ELECTION_MS;
+    // A quorum that was reported as lost returns only with a contact.
+    const isElecting = this.#hasQuorum && nowMs - (this.#silentSinceMs ?? nowMs) < electionMs;
+    const lacksMajority = unreachable > 0 && voters.length - unreachable < majority;
+    return (this.#hasQuorum = !lacksMajority && (isReachable || isElecting));
   }
 }
