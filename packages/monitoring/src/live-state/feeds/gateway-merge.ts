@@ -229,7 +229,9 @@ export class GatewayMerge implements PositionFeed {
     const { groups } = this.#cluster;
     const gone = ((frame.t === "delta" && frame.gone) || []).map(splitKey);
     for (const { table, key } of gone) if (table === "coordinators") groups.gone(id, table, key);
-    for (const sent of frame.rows) if (sent[0] === "coordinators") groups.take(id, sent[0], sent.slice(1));
+    const loaded = frame.rows.filter((sent) => sent[0] === "coordinators").map((sent) => sent.slice(1));
+    if (frame.t === "snap") groups.retainCoordinators(id, new Set(loaded.map(([partition]) => Number(partition))));
+    for (const row of loaded) groups.take(id, "coordinators", row);
     for (const { table, key } of gone) if (table !== "coordinators") groups.gone(id, table, key);
     const named = new Set<string>();
     for (const sent of frame.rows) {

@@ -157,6 +157,41 @@ test.each([
   expect(groupColumns.fields(at.live.tables.get("groups", "billing")!)).toMatchObject({ lag: 10, verdict });
 });
 
+test.each([
+  ["moved", 30, true],
+  ["moved", 1_000, false],
+  ["deleted", 30, false],
+])("V8 a group that was %s and returns after %d s has its lag history: %s", (event, seconds, isRetained) => {
+  const at = cluster();
+  at.live.watch({ kind: "group", group: "billing" });
+  at.live.groups.take(1, "coordinators", [7, 3]);
+  position(at, 0, 0, 10);
+  publish(at, [8]);
+  at.pass(10_000);
+  const sampledMs = at.now();
+  if (event === "moved") at.live.groups.take(2, "coordinators", [7, 4]);
+  else at.live.groups.gone(1, "coordinated", "billing");
+  at.pass(seconds * 1_000);
+  publish(at, [8], {}, 4);
+  at.pass(10_000);
+  const { history } = at.live.tables.info("group:billing").value as GroupViewInfo;
+  expect(history.map(([ts]) => ts)).toEqual(isRetained ? [sampledMs, at.now()] : [at.now()]);
+});
+
+test("V8 a restarted coordinator deletes no group before it has loaded the group's partition", () => {
+  const at = cluster();
+  const { groups } = at.live;
+  groups.take(1, "coordinators", [7, 3]);
+  publish(at, [8]);
+  const sizeAfterSnapshot = (...loaded: number[]) => {
+    groups.retainCoordinators(1, new Set(loaded));
+    for (const partition of loaded) groups.take(1, "coordinators", [partition, 3]);
+    groups.applySnapshot(1, new Set());
+    return groups.size;
+  };
+  expect([sizeAfterSnapshot(), sizeAfterSnapshot(7)]).toEqual([1, 0]);
+});
+
 test("deleted records do not count towards lag, time lag or health", () => {
   const at = cluster();
   position(at, 0, 0, 10);

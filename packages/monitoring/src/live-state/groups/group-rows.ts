@@ -180,6 +180,7 @@ export class GroupRows {
     this.#samples.retainOnly(keys);
     this.#times.retainOnly(keys);
     this.#parts.appendTimes.sweep(nowMs);
+    if (sample) this.#forgetMissing(nowMs);
     return this.#hasNewReads ? this.#updateTopics() : NO_TOPICS;
   }
 
@@ -225,7 +226,8 @@ export class GroupRows {
     const group = this.#parts.tracker.get(id);
     if (group === undefined) {
       this.#parts.tables.remove("groups", id);
-      this.#forget(id);
+      // Unless it was deleted, it is moving to another coordinator, and its chart continues when that reports it.
+      this.#reads.delete(id);
       this.#hasNewReads = true;
       this.#clearPartitions(id, new Set());
       if (this.#watched.has(id)) this.#parts.tables.setInfo(`group:${id}`, noGroup(id));
@@ -238,6 +240,14 @@ export class GroupRows {
 
   #forget(id: string): void {
     for (const byGroup of [this.#history, this.#activeMs, this.#reads]) byGroup.delete(id);
+  }
+
+  /** A group that no coordinator reports is forgotten once its chart would be empty. */
+  #forgetMissing(nowMs: number): void {
+    for (const id of new Set([...this.#history.keys(), ...this.#activeMs.keys()])) {
+      const lastMs = this.#history.get(id)?.at(-1)?.[0] ?? this.#activeMs.get(id)!;
+      if (nowMs - lastMs >= DORMANT_AFTER_MS && this.#parts.tracker.get(id) === undefined) this.#forget(id);
+    }
   }
 
   #hide(id: string): void {

@@ -135,6 +135,15 @@ export class GroupTracker {
     }
   }
 
+  /**
+   * Call before the rows of a broker's snapshot. A broker that has restarted reports no groups until it has loaded
+   * their partitions, which must not read as if it had deleted them.
+   */
+  retainCoordinators(node: NodeId, loaded: ReadonlySet<number>): void {
+    for (const [partition, coordinator] of this.#coordinators)
+      if (coordinator.node === node && !loaded.has(partition)) this.#coordinators.delete(partition);
+  }
+
   /** After a broker's snapshot, removes the groups of its partitions that the snapshot did not include. */
   applySnapshot(node: NodeId, named: ReadonlySet<string>): void {
     for (const group of this.#groups.values()) {
