@@ -64,6 +64,19 @@ export function brokerFacts(live: LiveCluster): Omit<BrokerFacts, "adding" | "ga
   };
 }
 
+/**
+ * The nodes' states and what ails the cluster, without counts or times. It changes a few times in a failover, however
+ * many partitions move.
+ */
+export function healthOutline({ tables }: LiveCluster): string {
+  const causes = (tables.info("cluster").value as ClusterInfo | null)?.verdict.causes ?? [];
+  const states = tables
+    .snapshot("nodes")
+    .map((row) => `${nodeColumns.get(row, "id")} ${nodeColumns.get(row, "state")}`);
+  const kinds = causes.map(({ kind, link }) => (kind === "catching-up" ? link : kind));
+  return [...states, ...kinds].toSorted().join();
+}
+
 export function copies({ tables, engine }: LiveCluster): Copy[] {
   return tables
     .snapshot("partitions", (row) => partitionColumns.get(row, "adding") > 0)

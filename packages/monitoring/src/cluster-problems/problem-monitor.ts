@@ -13,7 +13,7 @@ import { waitAtMost } from "@vitrine/operations";
 import type { Releases } from "@vitrine/kafka-client";
 import { EMPTY_PIPELINE } from "../pipeline/pipeline-source.ts";
 import { ExpiredMembers } from "./expired-members.ts";
-import { brokerFacts, groupFacts, heldPartitions, currentErrors, copies } from "./live-facts.ts";
+import { brokerFacts, groupFacts, healthOutline, heldPartitions, currentErrors, copies } from "./live-facts.ts";
 import { Lookups } from "./lookups.ts";
 import { brokerFindings, unreachableCluster, releaseFindings } from "./rules/broker-rules.ts";
 import { isDemoLeftover } from "./rules/demo-leftovers.ts";
@@ -80,6 +80,8 @@ export class ProblemMonitor implements ProblemSource {
   #pipeline = EMPTY_PIPELINE;
   #pipelineRead: Promise<void> = Promise.resolve();
   #pipelineDueMs = 0;
+  /** The health that the listed problems describe. Null if none is listed, and during an evaluation. */
+  #evaluatedHealth: string | null = null;
   #round = 0;
   #dueMs = 0;
   #watchers = 0;
@@ -100,6 +102,14 @@ export class ProblemMonitor implements ProblemSource {
 
   refresh(): void {
     if (this.#isActive()) this.#evaluate();
+  }
+
+  /**
+   * A repair shows in the health status at once. Until the next periodic evaluation, the list would still say "Broker 3
+   * is starting" beside "All 3 brokers are online" (PB99).
+   */
+  followHealth(): void {
+    if (this.#evaluatedHealth !== null && this.#evaluatedHealth !== healthOutline(this.#live)) this.refresh();
   }
 
   watch(): () => void {
@@ -161,7 +171,9 @@ export class ProblemMonitor implements ProblemSource {
 
   #evaluate(): void {
     const live = this.#live;
+    this.#evaluatedHealth = null;
     live.refresh();
+    const health = healthOutline(live);
     const [startMs, nowMs] = [performance.now(), Date.now()];
     const findings = live.errors.run("view", "the problems", () => [...this.#findings(nowMs)]) ?? [
       unknown("error", "The problems cannot be evaluated", "See the server's log, and report the error."),
@@ -170,11 +182,10 @@ export class ProblemMonitor implements ProblemSource {
       isDemoLeftover(one, live.groups) ? [] : withStallCauses(one, findings),
     );
     const announcements = this.#tracker.update(reported, nowMs);
-    const alarms = this.#tracker
-      .listed()
-      .flatMap(({ progress, severity }) =>
-        progress && severity !== "unknown" ? { ...progress, level: severity } : [],
-      );
+    const listed = this.#tracker.listed();
+    const alarms = listed.flatMap(({ progress, severity }) =>
+      progress && severity !== "unknown" ? { ...progress, level: severity } : [],
+    );
     const pauses = this.#pausedGroups.map((group) => ({ group, ...PAUSED }));
     const busy = findings.flatMap(({ progress, busySinceMs: sinceMs }) =>
       progress && sinceMs !== undefined ? ({ ...progress, status: "busy", level: "ok", sinceMs } as const) : [],
@@ -188,6 +199,7 @@ export class ProblemMonitor implements ProblemSource {
     live.tables.setInfo("problems", published);
     for (const { event, audience } of announcements) live.publish([event], audience);
     if (announcements.length > 0 || startMs - (this.#savedMs ?? 0) >= SAVE_INTERVAL_MS) this.#save(nowMs);
+    if (listed.length > 0) this.#evaluatedHealth = health;
     this.#dueMs = startMs + Math.min(PAUSE_FACTOR * (performance.now() - startMs), PAUSE_MAX_MS);
   }
 

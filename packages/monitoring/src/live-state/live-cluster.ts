@@ -391,6 +391,7 @@ export class LiveCluster implements LiveSource {
     this.#summaryDirty = false;
     this.#topicRows.followNodes(this.#metadata.topics);
     this.#summary.update(nowMs, this.#metadata.topics.size);
+    this.#part("problems", () => this.problems?.followHealth());
   }
 
   #push(events: readonly LiveEvent[], nowMs: number, audience?: RingEntry["audience"]): void {

@@ -70,6 +70,8 @@ export interface ProblemSource {
   groupAlarms(group: string): readonly GroupAlarm[] | undefined;
   /** Evaluates the rules now, if they are in use. */
   refresh(): void;
+  /** Called after each update of the cluster's summary, before a viewer can read it. */
+  followHealth(): void;
   second(): void;
   watch(): () => void;
   gathered(): Promise<void>;

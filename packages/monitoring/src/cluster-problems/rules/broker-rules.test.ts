@@ -81,6 +81,18 @@ test("PB1, PB4: a broker's restart is one problem with two events", () => {
   ]);
 });
 
+test("PB6: the title of a broker that starts after a long outage fits the start time of its problem", () => {
+  const tracker = new ProblemTracker();
+  const listed = (state: NodeFacts["state"], nowMs: number) => {
+    tracker.update(brokerFindings({ ...HEALTHY, nodes: [node(2, { state, state_since: nowMs })] }, nowMs), nowMs);
+    return tracker.list(undefined).problems;
+  };
+  expect(listed("down", 0)).toMatchObject([{ title: "Broker 2 is down", since: 0 }]);
+  expect(listed("starting", 60_000)).toMatchObject([
+    { title: "Broker 2 is starting, and still unavailable", since: 0 },
+  ]);
+});
+
 const outage = {
   nodes: [node(2, { state: "down" })],
   degraded: [topic("secret", [2], []), topic("open", [1, 2], [1])],

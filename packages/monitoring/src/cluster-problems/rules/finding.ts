@@ -40,6 +40,11 @@ export interface Finding {
   readonly severity: ProblemSeverity;
   /** It goes into events, so it never quotes an error. */
   readonly title: string;
+  /**
+   * Replaces the title if the problem began well before this finding's `sinceMs`. A broker that was down for two
+   * minutes has not been starting for that long.
+   */
+  readonly continuedTitle?: string;
   readonly evidence: readonly Evidence[];
   readonly nextStep: string;
   readonly audience: Audience;

@@ -38,6 +38,7 @@ import { type SavedCounter, type SavedState, Unclaimed } from "./saved-state.ts"
 
 const LABELS = { connector: "Connector", query: "Query", streams: "Streams application", queue: "Queue" } as const;
 const CLUSTER_OUTAGES = [NO_QUORUM, ...topicOutages(["__consumer_offsets"])];
+const GROUP_LISTING: Needs = { roles: [], partitions: [{ topic: "__consumer_offsets" }] };
 const serviceDown = (name: ObservedService["name"]) => findingKey("service-down", { type: "service", name });
 const LISTS: Record<PipelineList, { readonly label: string; readonly causes: readonly string[] }> = {
   connectors: { label: "connectors", causes: [serviceDown("connect"), ...CLUSTER_OUTAGES] },
@@ -97,7 +98,11 @@ export class PipelineRules {
     nowMs: number,
     obstacles = new Obstacles(),
   ): { findings: Finding[]; owners: Map<string, GroupOwner> } {
-    const findings = [...pipeline.services.flatMap(serviceFindings), ...pipeline.gaps.map(gapFinding)];
+    // Queues are found by listing groups, which fails in any outage of a coordinator. That outage is listed already.
+    const isExplained = (list: PipelineList) =>
+      list === "queues" && pipeline.queues.length === 0 && obstacles.of(GROUP_LISTING) !== undefined;
+    const gaps = pipeline.gaps.filter(({ list }) => !isExplained(list));
+    const findings = [...pipeline.services.flatMap(serviceFindings), ...gaps.map(gapFinding)];
     const owners = new Map<string, GroupOwner>();
     const retained = new Map<string, FailureCounters>();
     /** Returns the keys of the findings that can stop the subject from consuming. */

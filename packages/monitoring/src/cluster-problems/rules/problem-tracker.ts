@@ -9,7 +9,16 @@ import type {
 } from "@vitrine/api";
 import { compareText } from "@vitrine/core";
 import type { Visibility } from "@vitrine/kafka-client/engine";
-import { type Audience, CLUSTER, excused, type Finding, findingKey, isDismissible, PROLONGED_MS } from "./finding.ts";
+import {
+  type Audience,
+  BRIEF_MS,
+  CLUSTER,
+  excused,
+  type Finding,
+  findingKey,
+  isDismissible,
+  PROLONGED_MS,
+} from "./finding.ts";
 
 interface Entry {
   finding: Finding;
@@ -179,7 +188,9 @@ function announcement(change: ProblemEvent["change"], id: string, finding: Findi
 }
 
 function shown({ id, sinceMs, finding }: Entry, viewer: Visibility | undefined, lossesMax: number): ProblemSymptom {
-  const { kind, severity, resource, title, record } = finding;
+  const { kind, severity, resource, record } = finding;
+  const isContinued = (finding.sinceMs ?? sinceMs) - sinceMs >= BRIEF_MS;
+  const title = (isContinued ? finding.continuedTitle : undefined) ?? finding.title;
   const candidates = finding.candidates?.filter(({ topic }) => viewer?.canSee("topic", topic) !== false);
   const lines = finding.evidence.flatMap((line) =>
     typeof line === "string" ? line : isShown(line, viewer) ? line.text : [],

@@ -1,0 +1,54 @@
+/** What the list says while the cluster recovers. */
+import { afterEach, expect, test, vi } from "vitest";
+import { cluster } from "../../test/consumed-cluster.ts";
+import { EMPTY_PIPELINE } from "../pipeline/pipeline-source.ts";
+
+afterEach(() => {
+  vi.useRealTimers();
+  vi.restoreAllMocks();
+});
+
+function scene(pipeline = EMPTY_PIPELINE) {
+  const parts = cluster(async () => pipeline);
+  const titles = () =>
+    parts.monitor.list(undefined).problems.flatMap((one) => [one, ...one.symptoms].map(({ title }) => title));
+  /** What happens between a change of the metadata and the next frame. No time passes. */
+  const showChange = () => {
+    parts.live.applyMetadata();
+    parts.live.refresh();
+  };
+  return { ...parts, titles, showChange };
+}
+
+test("PB99: a problem leaves the list with the frame that shows its repair", () => {
+  const { engine, pass, titles, showChange } = scene();
+  engine.setBroker(3, { fenced: true });
+  for (const partition of [0, 1]) engine.setPartition("orders", partition, { isr: [1, 2] });
+  showChange();
+  pass(15);
+  expect(titles()).toEqual(["Broker 3 is fenced", "Replicas on broker 3 are out of sync"]);
+  engine.setBroker(3, { fenced: false });
+  showChange();
+  expect(titles()).toEqual(["Replicas on broker 3 are out of sync"]);
+  for (const partition of [0, 1]) engine.setPartition("orders", partition, { isr: [1, 2, 3] });
+  showChange();
+  expect(titles()).toEqual([]);
+});
+
+test("PB18: without a known queue, a failure to list them is reported only if no outage explains it", async () => {
+  const gaps = [{ list: "queues", reason: "not every broker has listed its groups" }] as const;
+  const { engine, monitor, pass, titles, showChange } = scene({ ...EMPTY_PIPELINE, gaps });
+  engine.create("__consumer_offsets", 1);
+  engine.setPartition("__consumer_offsets", 0, { leader: -1 });
+  showChange();
+  pass(1);
+  await monitor.gathered();
+  pass(30);
+  expect(titles()).toEqual(["Topic __consumer_offsets has 1 partition offline"]);
+  engine.setPartition("__consumer_offsets", 0, { leader: 1 });
+  showChange();
+  pass(5);
+  expect(titles()).toEqual([]);
+  pass(30);
+  expect(titles()).toEqual(["Some queues cannot be checked"]);
+});
