@@ -91,6 +91,7 @@ test("PB6: the title of a broker that starts after a long outage fits the start 
   expect(listed("starting", 60_000)).toMatchObject([
     { title: "Broker 2 is starting, and still unavailable", since: 0 },
   ]);
+  expect(listed("stopped", 70_000)).toMatchObject([{ title: "Broker 2 is stopped" }]);
 });
 
 const outage = {

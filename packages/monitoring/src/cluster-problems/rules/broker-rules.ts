@@ -105,7 +105,10 @@ function* nodeFindings(node: NodeFacts, nowMs: number): Generator<Finding> {
       severity: "warning",
       sinceMs: node.state_since,
       title: `${upperFirst(name)} is ${node.state}`,
-      continuedTitle: `${upperFirst(name)} is ${node.state}, and still unavailable`,
+      // A slow shutdown is part of being stopped.
+      ...(node.state !== "stopped" && {
+        continuedTitle: `${upperFirst(name)} is ${node.state}, and still unavailable`,
+      }),
       evidence: [evidence],
       nextStep,
       audience: everyViewer,
