@@ -1,5 +1,6 @@
 import type { ReactNode } from "react";
 import { useEffect } from "react";
+import { classNames } from "../ui/class-names.ts";
 import { useClusterLabel } from "./cluster-label.ts";
 
 interface PageProps {
@@ -7,6 +8,8 @@ interface PageProps {
   /** Needed only if `title` is not plain text. */
   documentTitle?: string;
   meta?: ReactNode;
+  /** On a wide screen, `meta` stands between the title and the actions instead of below them. */
+  isMetaInline?: boolean;
   actions?: ReactNode;
   children: ReactNode;
 }
@@ -16,6 +19,7 @@ export function Page({
   title,
   documentTitle = typeof title === "string" ? title : "",
   meta,
+  isMetaInline = false,
   actions,
   children,
 }: PageProps) {
@@ -29,8 +33,26 @@ export function Page({
         <h1 className="min-w-0 truncate text-lg leading-7 font-semibold tracking-tight" data-testid="page-title">
           {title}
         </h1>
-        {actions !== undefined && <div className="ml-auto flex flex-wrap items-center gap-2">{actions}</div>}
-        {meta !== undefined && <div className="w-full min-w-0 text-sm text-ink-2 empty:hidden">{meta}</div>}
+        {actions !== undefined && (
+          <div
+            className={classNames(
+              "ml-auto flex flex-wrap items-center gap-2",
+              isMetaInline && "min-[87.5rem]:order-last",
+            )}
+          >
+            {actions}
+          </div>
+        )}
+        {meta !== undefined && (
+          <div
+            className={classNames(
+              "w-full min-w-0 text-sm text-ink-2 empty:hidden",
+              isMetaInline && "min-[87.5rem]:flex-1",
+            )}
+          >
+            {meta}
+          </div>
+        )}
       </header>
       {children}
     </div>

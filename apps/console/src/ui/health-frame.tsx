@@ -36,17 +36,25 @@ export function HealthFrame(props: HealthFrameProps) {
   const level = isStale ? "unknown" : props.level;
   const severityLabel = isStale ? undefined : props.severityLabel;
   const { icon: Icon, text: colour, edge, word } = styles[level];
+  // Without figures, a wide headline has room for its sentence beside the title.
+  const isOneLine = !figures;
   return (
     <section
       aria-label={label}
       data-testid={testId}
       data-level={level}
-      className={classNames("panel @container border-l-4 px-4 py-3.5 sm:px-5 sm:py-4", edge, className)}
+      className={classNames("panel @container border-l-4 px-4 py-3.5 sm:px-5", edge, className)}
     >
       <div className="flex flex-col gap-x-8 gap-y-3 @3xl:flex-row @3xl:items-center">
         <div className="flex min-w-0 flex-1 items-start gap-3">
           <Icon aria-hidden size={26} strokeWidth={2} className={classNames("mt-px shrink-0", colour)} />
-          <p className="live-value min-w-0 break-words" data-testid={`${testId}-text`}>
+          <p
+            className={classNames(
+              "live-value min-w-0 break-words",
+              isOneLine && "flex-wrap items-baseline gap-x-4 @3xl:flex",
+            )}
+            data-testid={`${testId}-text`}
+          >
             {title !== word && <span className="sr-only">{severityLabel ?? word}: </span>}
             <span className="block text-xl leading-7 font-semibold tracking-tight" data-testid={`${testId}-title`}>
               {title}
@@ -54,7 +62,13 @@ export function HealthFrame(props: HealthFrameProps) {
             {detail && (
               <>
                 <span className="sr-only">: </span>
-                <span className="block text-ink-2 first-letter:uppercase" data-testid={`${testId}-detail`}>
+                <span
+                  className={classNames(
+                    "block text-ink-2 first-letter:uppercase",
+                    isOneLine && "@3xl:text-base @3xl:text-ink",
+                  )}
+                  data-testid={`${testId}-detail`}
+                >
                   {detail}
                 </span>
               </>
@@ -91,10 +105,10 @@ export function HeadlineFigure({ label, hint, testId, note, className, children 
   );
 }
 
-/** Shown while the health status loads. It is as high as a headline, so that the page does not shift. */
+/** Shown while the health status loads. */
 export function HealthPending({ children }: { children: ReactNode }) {
   return (
-    <section className="panel flex min-h-20.5 items-center gap-3 border-l-4 px-4 text-ink-3 sm:px-5">
+    <section className="panel flex min-h-14.5 items-center gap-3 border-l-4 px-4 text-ink-3 sm:px-5">
       <LoaderCircle aria-hidden size={26} className="motion-safe:animate-spin" />
       <p>{children}</p>
     </section>

@@ -48,7 +48,9 @@ export function NodeControls({
             data-testid={`${name}-${action}`}
             aria-label={`${label} ${noun} ${node.id}`}
             title={isCompact ? label : undefined}
-            icon={<Icon aria-hidden size={13} className={action === "kill" ? "text-bad" : ""} />}
+            icon={<Icon aria-hidden size={13} />}
+            // The way to break a healthy node must not look like an alert, or like the thing to do next.
+            tone={action === recoveryAction(node.state) ? "default" : "ghost"}
             disabledReason={actionDisabledReason(action, { state: node.state, processControl })}
             onClick={() => onAction({ node, action })}
           >

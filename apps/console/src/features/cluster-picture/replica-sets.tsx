@@ -7,14 +7,15 @@ import type { Placement, ReplicaSet } from "./placement.ts";
 
 const STYLES: Record<ReplicaState, { label: string; icon: LucideIcon; text: string; shape: string }> = {
   leader: { label: "Leader", icon: Crown, text: "text-accent", shape: "border-transparent bg-accent text-accent-ink" },
-  "in-sync": { label: "In sync", icon: Check, text: "text-good", shape: "border-g-green/45 bg-good-soft text-good" },
+  // Most replicas are in sync, so they are plain, and colour is left to those that are not.
+  "in-sync": { label: "In sync", icon: Check, text: "text-good", shape: "border-line bg-hover text-ink-2" },
   "catching-up": {
     label: "Behind",
     icon: RefreshCw,
     text: "text-warn",
     shape: "border-dashed border-g-orange text-ink",
   },
-  offline: { label: "Offline", icon: X, text: "text-ink-3", shape: "border-dashed border-line-strong text-ink-3" },
+  offline: { label: "Offline", icon: X, text: "text-bad", shape: "border-transparent bg-bad-soft text-bad" },
 };
 
 interface ReplicaSetsProps {

@@ -72,11 +72,23 @@ export function GroupPage() {
             onClick={() => setDialog("reset")}
             disabledReason={waiting}
             requires={onGroup("READ", group)}
+            className="max-sm:hidden"
             data-testid="reset-offsets"
           >
-            <span className="max-sm:sr-only">Reset offsets</span>
+            Reset offsets
           </ActionButton>
           <ActionMenu label={`More actions for group ${group}`} testId="group-menu">
+            {/* A phone has no room for the button. */}
+            <MenuItem
+              mutates
+              icon={RotateCcw}
+              onSelect={() => setDialog("reset")}
+              disabledReason={waiting}
+              requires={onGroup("READ", group)}
+              testId="menu-reset-offsets"
+            >
+              Reset offsets
+            </MenuItem>
             <MenuItem
               icon={Waypoints}
               onSelect={() => void navigate({ to: "/c/$id/flow", search: { focus: flowNodeId("group", group) } })}

@@ -180,6 +180,20 @@ const columns: readonly Column<PartitionCell>[] = [
   },
   { id: "p", header: "#", min: 28, align: "end", cell: ({ p }) => <span className="font-medium">{p}</span> },
   {
+    id: "lag_s",
+    header: "Time lag",
+    min: 76,
+    grow: 0.3,
+    align: "end",
+    priority: 1,
+    hint: "How long the oldest uncommitted record has waited",
+    cell: (partition) => (
+      <span data-testid={`${idOf(partition)}-lag-seconds`} data-seconds={partition.behind_s ?? ""}>
+        {formatLagSeconds(partition.behind_s)}
+      </span>
+    ),
+  },
+  {
     id: "lag",
     header: "Lag",
     min: 70,
@@ -199,20 +213,6 @@ const columns: readonly Column<PartitionCell>[] = [
     grow: 1,
     priority: 5,
     cell: (partition) => <LagBar partition={partition} />,
-  },
-  {
-    id: "lag_s",
-    header: "Time lag",
-    min: 64,
-    grow: 0.3,
-    align: "end",
-    priority: 1,
-    hint: "How long the oldest uncommitted record has waited",
-    cell: (partition) => (
-      <span data-testid={`${idOf(partition)}-lag-seconds`} data-seconds={partition.behind_s ?? ""}>
-        {formatLagSeconds(partition.behind_s)}
-      </span>
-    ),
   },
   {
     id: "verdict",

@@ -47,10 +47,11 @@ export function OverviewPage() {
           onChange={(next) => change({ view: next }, { push: true })}
         />
       }
+      isMetaInline
       meta={
-        <div className="flex min-h-6 flex-wrap items-center justify-between gap-x-6 text-xs text-ink-3">
+        <div className="flex min-h-6 items-center justify-between gap-x-6 text-xs text-ink-3 max-lg:flex-wrap">
           {info && hasTopicList && (
-            <span>
+            <span className="lg:shrink-0">
               Vitrine <span data-testid="version">{info.version}</span>, <TopicCounts />
             </span>
           )}

@@ -21,7 +21,7 @@ export function PracticeBar({ topic, practice, aside }: { topic: TopicFields; pr
       <div className="flex flex-wrap items-center gap-x-3 gap-y-1.5">
         <Title>Write</Title>
         <WriteControls topic={topic} producer={practice.producer} />
-        <div className="ml-auto flex flex-wrap items-center gap-2">
+        <div className="flex flex-wrap items-center gap-2 sm:ml-auto">
           <CompactButton topic={topic} onResult={setCompacted} />
           {aside}
         </div>
