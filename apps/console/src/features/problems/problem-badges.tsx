@@ -14,7 +14,7 @@ export function ProblemStatus() {
   const info = useClusterInfo();
   const list = useProblemList();
   const state = useDataState();
-  // Overview's headline says the same in large type, so there the icon is enough.
+  // Overview's headline says the same in large type, so there the icon and the count are enough.
   const isAboveHeadline = useRouterState({
     select: ({ location, matches }) => matches.at(-1)?.routeId === "/c/$id/" && location.search["view"] !== "map",
   });
@@ -35,7 +35,11 @@ export function ProblemStatus() {
       <Icon aria-hidden size={14} strokeWidth={2.25} />
       <span className={isAboveHeadline ? "sr-only" : "max-lg:sr-only"}>{label}</span>
       {count > 0 && level !== "unknown" && (
-        <span aria-hidden data-count={count} className="pr-0.5 num after:content-[attr(data-count)] lg:hidden" />
+        <span
+          aria-hidden
+          data-count={count}
+          className={`pr-0.5 num after:content-[attr(data-count)] ${isAboveHeadline ? "" : "lg:hidden"}`}
+        />
       )}
     </Link>
   );
