@@ -1,11 +1,10 @@
 import type { GroupFields } from "@vitrine/api";
 import { useIsAttached } from "../../clusters/use-clusters.ts";
 import { formatInteger, plural, unknown } from "../../format/numbers.ts";
-import { formatAge } from "../../format/time.ts";
-import { serverNow } from "../../live/clock.ts";
 import { generationOf } from "../../live/known.ts";
 import { Stat } from "../../ui/panel.tsx";
 import { hasHiddenTotals } from "../groups/hidden-totals.ts";
+import { LastWritten } from "../topics/last-written.tsx";
 import { CoordinatorStat } from "./coordinator-stat.tsx";
 
 const CLASSIC = {
@@ -32,7 +31,7 @@ export function GroupDetails({ summary, coordinatorPartition }: GroupDetailsProp
   const isHidden = hasHiddenTotals(summary);
   // An attached cluster reports no commit times, so they are known only for the commits that the gateway has seen.
   const never = useIsAttached() ? unknown : "never";
-  const lastCommit = summary.commit_ts === null ? never : `${formatAge(serverNow() - summary.commit_ts)} ago`;
+  const lastCommit = summary.commit_ts === null ? never : <LastWritten ms={summary.commit_ts} />;
   return (
     <details className="mt-3 -mb-1.5 border-t border-line pt-2">
       <summary className="w-fit text-xs leading-6 font-medium text-ink-2 marker:text-ink-3" data-testid="group-details">

@@ -5,8 +5,7 @@ import { lazy, Suspense, useMemo, useState } from "react";
 import { onGroup } from "../../access/permission.ts";
 import { plural } from "../../format/numbers.ts";
 import { formatDuration } from "../../format/time.ts";
-import { serverNow } from "../../live/clock.ts";
-import { useGroupInfo, useLiveView } from "../../live/selectors.ts";
+import { useGroupInfo, useLiveView, useServerSecond } from "../../live/selectors.ts";
 import { Breadcrumb } from "../../shell/breadcrumb.tsx";
 import { Page } from "../../shell/page.tsx";
 import { ActionMenu, MenuItem, MenuSeparator } from "../../ui/action-menu.tsx";
@@ -148,13 +147,14 @@ export function GroupPage() {
 }
 
 function GroupState({ summary }: { summary: GroupFields }) {
+  const nowMs = useServerSecond();
   return (
     <>
       <span role="status">
         <GroupStateBadge state={summary.state} testId="group-state" />
       </span>
       {summary.state_since !== null && (
-        <span className="num">for {formatDuration(serverNow() - summary.state_since)},</span>
+        <span className="num">for {formatDuration(Math.max(0, nowMs - summary.state_since))},</span>
       )}
       <span data-testid="group-member-count">{plural(summary.members, "member")}</span>
     </>

@@ -2,10 +2,9 @@ import { groupPartitionColumns } from "@vitrine/api";
 import type { GroupPartitionFields, Row } from "@vitrine/api";
 import { MoveRight } from "lucide-react";
 import { useMemo } from "react";
-import { formatInteger, formatRate, known, unknown } from "../../format/numbers.ts";
+import { formatInteger, formatRate, known } from "../../format/numbers.ts";
 import { CELL_LENGTH_MAX, shortName } from "../../format/short-name.ts";
-import { formatAge, formatLagSeconds } from "../../format/time.ts";
-import { serverNow } from "../../live/clock.ts";
+import { formatLagSeconds } from "../../format/time.ts";
 import { hasKnownLag } from "../../live/known.ts";
 import { useGroupInfo, useRow, useRows } from "../../live/selectors.ts";
 import { useOfflineNodes } from "../../nodes/offline-nodes.ts";
@@ -13,6 +12,7 @@ import { TopicLink } from "../../shell/links.tsx";
 import { DataTable, type Column } from "../../ui/table/data-table.tsx";
 import { Status } from "../../ui/status.tsx";
 import { type SortableColumn, useSortedRows, useStableList } from "../../ui/table/use-sorted-rows.ts";
+import { LastWritten } from "../topics/last-written.tsx";
 import { healthTones, healthLabels } from "../groups/group-state.tsx";
 import { displayedLag, lagShare } from "./lag-share.ts";
 import { MemberMark } from "./member-mark.tsx";
@@ -286,11 +286,7 @@ const columns: readonly Column<PartitionCell>[] = [
     priority: 4,
     cell: (partition) => (
       <span data-testid={`${idOf(partition)}-commit`}>
-        {partition.committed < 0
-          ? "never"
-          : partition.commit_ts === null
-            ? unknown
-            : `${formatAge(serverNow() - partition.commit_ts)} ago`}
+        {partition.committed < 0 ? "never" : <LastWritten ms={partition.commit_ts} />}
       </span>
     ),
   },
