@@ -18,7 +18,7 @@ import { Panel } from "../../ui/panel.tsx";
 import { useViewState } from "../../url/use-search.ts";
 import { RecentEvents } from "../events/recent-events.tsx";
 import { OutageButton } from "../faults/outage-buttons.tsx";
-import { levelRanks } from "../problems/health-summary.ts";
+import { levelRanks, withoutDurations } from "../problems/health-summary.ts";
 import { ClusterLeaderImbalance } from "../reassign/leader-imbalance.tsx";
 import { AddBrokerButton } from "../scaling/scaling-controls.tsx";
 import { BrokerConfigPage } from "./broker-config-page.tsx";
@@ -138,7 +138,7 @@ function Headline({ info: { counts, verdict }, troubles, dedicatedControllers }:
       {...frame}
       level={shared?.level ?? worst?.level ?? "ok"}
       title={worst === undefined ? online : <TroubleLinks troubles={worstFirst} />}
-      detail={shared?.text ?? (worst === undefined ? roles : `${online}, ${roles}`)}
+      detail={shared ? withoutDurations(shared.text) : worst === undefined ? roles : `${online}, ${roles}`}
     />
   );
 }

@@ -1,5 +1,5 @@
 /** The figures that a node's card and its page share. */
-import type { NodeFields } from "@vitrine/api";
+import { isUnavailable, type NodeFields } from "@vitrine/api";
 import { formatAge, formatDuration } from "../../format/time.ts";
 import { useClusterInfo, useNodeAge, useServerSecond } from "../../live/selectors.ts";
 
@@ -12,7 +12,8 @@ export const hasNoProcess = ({ state }: NodeFields): boolean => state === "down"
 export function useOwnLoad(node: NodeFields): Record<"leaders" | "replicas" | "urp", number> {
   const internal = useClusterInfo()?.internal_load?.find(({ id }) => id === node.id);
   const own = (count: "leaders" | "replicas" | "urp") => Math.max(0, node[count] - (internal?.[count] ?? 0));
-  return { leaders: own("leaders"), replicas: own("replicas"), urp: own("urp") };
+  // Without a quorum, the metadata still names a failed broker as a leader. Its partitions are counted as offline.
+  return { leaders: isUnavailable(node.state) ? 0 : own("leaders"), replicas: own("replicas"), urp: own("urp") };
 }
 
 export function StateDuration({ node: { state_since: since } }: { node: NodeFields }) {

@@ -58,6 +58,7 @@ export function HistoryCharts<Name extends string>({
           marks={marks}
           shownMs={pointInTime?.ts ?? null}
           endMs={nowMs}
+          isStored
           onMark={(mark) => change({ at: String(mark.at) }, { push: true })}
         />
       ))}

@@ -1,8 +1,9 @@
-import { metricsColumns, type Row, type MetricsFields } from "@vitrine/api";
+import { metricsColumns, type Row, type MetricsFields, topicColumns } from "@vitrine/api";
+import { isInternalTopic } from "@vitrine/core";
 import { useMemo } from "react";
 import { useWriteUnit } from "../../clusters/write-unit.tsx";
 import { formatByteRate, formatCompact, formatInteger, formatRate } from "../../format/numbers.ts";
-import { useEvents, useRows } from "../../live/selectors.ts";
+import { useClusterInfo, useEvents, useRows } from "../../live/selectors.ts";
 import { useBrokerIds } from "../../nodes/broker-ids.ts";
 import { type ChartSpec, type Sample, TimeChart } from "../../ui/charts/time-chart.tsx";
 import { useViewState } from "../../url/use-search.ts";
@@ -125,11 +126,28 @@ function sampleOf(row: Row): Sample<string> {
   return decodedRows.get(row)!;
 }
 
+/**
+ * The legends show the last sample, which is up to two seconds old. It therefore gets the current values of the figures
+ * that the headline and the picture above show too.
+ */
+function useLiveEnd(samples: readonly Sample<string>[]): readonly Sample<string>[] {
+  const topics = useRows("topics");
+  const { urp, offline, below_min_isr: belowMinIsr } = useClusterInfo()?.counts ?? {};
+  return useMemo(() => {
+    const last = samples.at(-1);
+    if (last === undefined || topics.length === 0 || urp === undefined) return samples;
+    const written = topics.filter((row) => !isInternalTopic(topicColumns.get(row, "name")));
+    const rate = written.reduce((sum, row) => sum + topicColumns.get(row, "in_msgs"), 0);
+    return samples.with(-1, { ...last, in_msgs: rate, urp, offline: offline ?? 0, below_min_isr: belowMinIsr ?? 0 });
+  }, [samples, topics, urp, offline, belowMinIsr]);
+}
+
 /** Updates once a second, with the metrics view. */
 function LiveCharts({ charts }: { charts: readonly ChartSpec<string>[] }) {
   const rows = useRows("metrics");
   // After a reconnect, the samples may have arrived out of order.
-  const samples = useMemo(() => rows.map(sampleOf).toSorted((a, b) => a.ts - b.ts), [rows]);
+  const sampled = useMemo(() => rows.map(sampleOf).toSorted((a, b) => a.ts - b.ts), [rows]);
+  const samples = useLiveEnd(sampled);
   const events = useEvents();
   const brokers = useBrokerIds();
   const marks = useMemo(

@@ -50,7 +50,7 @@ export function summarizeHealth(
  * A node's problem shows how long it has lasted, by the browser's clock. The server's sentence has that duration as of
  * its last update, so the page would say "down for 1 s" above "down for 3 s".
  */
-function withoutDurations(text: string): string {
+export function withoutDurations(text: string): string {
   return text.replaceAll(/has been (\w+) for \d+ \w+/g, "is $1");
 }
 

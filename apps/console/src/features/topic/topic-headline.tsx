@@ -14,6 +14,7 @@ import { FlowLinks } from "../flow/flow-links.tsx";
 import { problemsByName } from "../problems/health-summary.ts";
 import { ProblemItems } from "../problems/problem-items.tsx";
 import { LastWritten } from "../topics/last-written.tsx";
+import { usePartitionSums } from "./use-partition-sums.ts";
 
 /** Problems that explain missing records. The headline's title already states the replicas' problems. */
 const RECORD_PROBLEMS: ReadonlySet<string> = new Set(["timestamps-in-seconds", "data-loss", "writes-discarded"]);
@@ -109,7 +110,8 @@ function Layout({ fields: { partitions, rf, min_isr: minIsr } }: { fields: Topic
   );
 }
 
-function Figures({ fields }: { fields: TopicFields }) {
+function Figures({ fields: row }: { fields: TopicFields }) {
+  const fields = usePartitionSums(row);
   const writeUnit = useWriteUnit();
   return (
     <>

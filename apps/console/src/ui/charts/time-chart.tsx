@@ -56,6 +56,8 @@ interface TimeChartProps<Name extends string> {
   onMark?: (mark: ChartMark) => void;
   /** The time of a historical view. */
   shownMs?: number | null;
+  /** The last sample is not current, so the legend has no values, unless `shownMs` selects a sample. */
+  isStored?: boolean;
   /** The time at the right edge; defaults to that of the last sample. */
   endMs?: number;
 }
@@ -65,6 +67,7 @@ export const TimeChart = memo(function TimeChart<Name extends string>(props: Tim
   const { chart, samples, shownMs = null } = props;
   const [asTable, setAsTable] = useState(false);
   const current = samples.findLast(({ ts }) => ts <= (shownMs ?? Infinity));
+  const hasValues = props.isStored !== true || shownMs !== null;
   // Some charts start when their page opens, so the samples may cover less than the axis.
   const measured = samples.filter((sample) => chart.series.some(({ name }) => typeof sample[name] === "number"));
   const sampledMs = (measured.at(-1)?.ts ?? 0) - (measured[0]?.ts ?? 0);
@@ -100,7 +103,9 @@ export const TimeChart = memo(function TimeChart<Name extends string>(props: Tim
                 />
               </svg>
               {series.label}
-              <span className="live-value font-medium text-ink num">{valueText(chart, current?.[series.name])}</span>
+              {hasValues && (
+                <span className="live-value font-medium text-ink num">{valueText(chart, current?.[series.name])}</span>
+              )}
             </li>
           ))}
         </ul>
