@@ -43,12 +43,18 @@ function scene(pipeline: Partial<PipelineSnapshot> = {}) {
       engine.setPartition(topic, partition, { leader: replicas[0]!, isr: replicas, ...(isOn && broken) });
   };
   const fence = (id: number) => (isOn: boolean) => engine.setBroker(id, { fenced: isOn });
+  const cutOff = (state: "isolated" | "frozen") => (isOn: boolean) => {
+    const process = { kind: "broker", id: 3, pid: 1, since_ms: 0, exit: null, unsupported: {} } as const;
+    live.applyProcesses([{ ...process, roles: ["broker"], verbs: [], state: isOn ? state : "running" }]);
+  };
   const related = {
     "the coordinator is fenced": fence(1),
     "the offsets partition is offline": change(OFFSETS, { leader: -1 }),
     "the offsets partition lacks replicas": change(OFFSETS, { isr: [1] }),
     "the topic is offline": change("orders", { leader: -1 }),
     "the topic lacks replicas": change("orders", { isr: [1] }),
+    "a former leader is isolated": cutOff("isolated"),
+    "a former leader is frozen": cutOff("frozen"),
     "the quorum is lost": (isOn: boolean) => void (engine.quorum = !isOn),
     "an outage of all brokers": rule({ outage: "refuse" }),
     "an outage of the coordinator": rule({ outage: "hang", broker: 1 }),

@@ -165,11 +165,12 @@ export class Obstacles {
       diskFault !== undefined ||
       this.#nowMs - (this.#silences.get(id) ?? Infinity) >= SUSTAINED_MS;
     const failing = new Set(facts.nodes.filter(isFailing).map(({ id }) => id));
+    const holding = facts.nodes.flatMap(({ id, state }) => (state === "isolated" || state === "frozen" ? id : []));
     for (const topic of failing.size > 0 ? facts.metadata.topics() : facts.degraded)
       for (const at of topic.partitions) {
         const key = partitionKey(topic.name, at.partition);
         const isrMin = Math.min(topic.minInsyncReplicas, at.replicas.length - (facts.adding.get(key)?.length ?? 0));
-        const found = partitionObstacle(topic.name, at, isrMin, failing);
+        const found = partitionObstacle(topic.name, at, isrMin, failing) ?? formerLeader(at, holding);
         for (const name of found ? [key, topic.name] : []) this.#note(name, found!);
       }
   }
@@ -235,6 +236,17 @@ function partitionObstacle(
     .flatMap((id) => [...faultsOf(id), findingKey("state-unknown", broker(id))]);
   const reason = isLeaderless ? "has no available leader" : "has too few in-sync replicas to accept writes";
   return obstacle("partition", `a partition that it uses ${reason}`, [...topicOutages([topic]), ...brokers]);
+}
+
+/**
+ * A frozen or isolated broker keeps its connections, so nothing tells its clients that its partitions have moved. They
+ * wait for their request timeout, or get empty responses until they refresh their metadata, which can take minutes.
+ */
+function formerLeader({ replicas }: PartitionInfo, holding: readonly number[]): Obstacle | undefined {
+  const brokers = replicas.filter((id) => holding.includes(id));
+  if (brokers.length === 0) return undefined;
+  const reason = "a partition that it uses is also on a frozen or isolated broker, which it may take for the leader";
+  return obstacle("partition", reason, brokers.flatMap(faultsOf));
 }
 
 function atCoordinator({ causes }: Obstacle): Obstacle {
