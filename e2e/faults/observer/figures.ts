@@ -69,10 +69,13 @@ export function oldestWaitingJob({ emails, waitingJobs }: Books): Period {
 }
 
 /** Kafka's rule: Java's hash code of the group id selects a partition of the offsets topic. */
+export function offsetsPartitionOf(group: string, partitions: number): number {
+  return Math.abs(Buffer.from(group).reduce((total, code) => (Math.imul(total, 31) + code) | 0, 0)) % partitions;
+}
+
 export function coordinatorOf({ internalTopics }: Books, { name }: GroupBook) {
   const placements = internalTopics.get("__consumer_offsets")!;
-  const hash = Buffer.from(name).reduce((total, code) => (Math.imul(total, 31) + code) | 0, 0);
-  const partition = Math.abs(hash) % placements.length;
+  const partition = offsetsPartitionOf(name, placements.length);
   return { partition, broker: placements[partition]!.leader };
 }
 

@@ -44,10 +44,8 @@ export function overview(books: Books): Claim[] {
     ...heading(books),
     ...health(books),
     ...leadersAway(placements),
-    says`${online.length} of ${brokers.length} brokers online Active controller: node ${new RegExp(online.join("|"))}`,
-    ...(downBroker === null
-      ? [maybe(allBehind)]
-      : [says`${behind} under-replicated`, failover(lastDeparture!), allBehind]),
+    says`Active controller: node ${new RegExp(online.join("|"))}`,
+    ...(downBroker === null ? [maybe(allBehind)] : [failover(lastDeparture!), allBehind]),
     producers(books),
     ...topics.map((topic) => says`${topic.name} ${fadingRate([topic])}/s ISR ${inSync(topic)}/3`),
     ...brokers.map((id) => brokerCard(books, id)),
@@ -72,7 +70,7 @@ function producers({ topics, kafkaWrites }: Books): Claim {
 
 function heading({ topics, placements, internalTopics, internalPlacements, brokers }: Books): Claim[] {
   return [
-    says`Vitrine ${/[\d.]+/} , ${count(topics.length, "topic")}, ${count(placements.length, "partition")}, and
+    says`Vitrine ${/[\d.]+/} , ${count(topics.length, "topic")}, ${count(placements.length, "partition")} , and
       ${count(internalTopics.size, "internal topic")} with ${count(internalPlacements.length, "partition")}`,
     says`Bootstrap servers ${new RegExp(brokers.map(() => String.raw`127\.0\.0\.1:\d+`).join(","))}`,
   ];
@@ -85,13 +83,14 @@ function health({ brokers, placements, downBroker, lastDeparture, outage }: Book
   const replicated = says`${brokers.length} brokers are online, ${placements.length} partitions are fully replicated`;
   const nextPanel = /(?= Cluster | Broker \d is in sync| \d+ partitions? \w+ not led)/;
   if (outage)
-    return [says`Critical: ${OUTAGE}. All ${replicated} ${OUTAGE} for ${ageOf(outage)} ${/\D+?/}${nextPanel}`];
-  if (downBroker === null) return [says`Healthy: all ${replicated}${nextPanel}`];
-  const age = ageOf(lastDeparture!);
+    return [
+      says`Critical: 1 problem : ${OUTAGE}. All ${replicated} ${OUTAGE} for ${ageOf(outage)} ${/\D+?/}${nextPanel}`,
+    ];
+  if (downBroker === null) return [says`Healthy : all ${replicated}${nextPanel}`];
   const state = lastDeparture!.action === "kill" ? "down" : "stopped";
   return [
-    says`Degraded: Writable; ${underReplicated(placements)} partitions are under-replicated because broker ${downBroker}
-      has been ${state} for ${age} Broker ${downBroker} is ${state} for ${age}
+    says`Degraded: 1 problem : Writable; ${underReplicated(placements)} partitions are under-replicated because broker
+      ${downBroker} is ${state}. Show topics Broker ${downBroker} is ${state} for ${ageOf(lastDeparture!)}
       Restart Open broker ${downBroker}${nextPanel}`,
   ];
 }
@@ -134,14 +133,16 @@ export function liveMap(books: Books): Claim[] {
   return [
     ...heading(books),
     ...(last ? [says`${timeIn(last)} ${failover(last)}. No loss was detected`] : []),
+    books.downBroker === null
+      ? says`All ${3 * placements.length} replicas are in sync`
+      : says`${underReplicated(placements)} of ${3 * placements.length} replicas are offline`,
     says`${placements.length} partitions Records / s`,
     ...books.brokers.map((id) => says`Broker ${id} ${stateOf(books, id)} ${count(ledBy(placements, id), "leader")}`),
     ...books.groups.map(({ name, lag }) => says`${name} lag ${lag}`),
     ...books.topics.flatMap((topic) =>
       topic.logs.map((_, at) => says`${topic.name}-${partitionRow(books, topic, at)}`),
     ),
-    says`may not start at 0`,
-    says`Cross: offline`,
+    says`Leader In sync Out of sync Offline Log High watermark`,
   ];
 }
 
@@ -180,17 +181,36 @@ export function topicList(books: Books): Claim[] {
   ];
 }
 
+function topicHealth(books: Books, { placements }: TopicBook): Claim {
+  const behind = underReplicated(placements);
+  if (behind === 0) return says`Healthy: All replicas in sync :`;
+  const broker = books.downBroker!;
+  return says`Degraded: ${count(behind, "partition")} under-replicated : Broker ${broker} is ${stateOf(books, broker)}.`;
+}
+
+/** On the Config tab of the compacted topic. */
+export function compaction(books: Books): Claim[] {
+  const lastRun = ago({ ...lastWrite(books, books.profiles), toMs: Date.now() });
+  const reclaimed = bytes(1, books.profiles.offsets * 30);
+  return [says`(dirty ratio) 0 % Last compaction ${lastRun} Space reclaimed ${reclaimed}`];
+}
+
+export function brokersHeadline(books: Books): Claim[] {
+  const { brokers, downBroker, outage } = books;
+  const online = says`${brokers.length - (downBroker === null ? 0 : 1)} of ${brokers.length} brokers online`;
+  if (outage) return [says`Critical: ${online} : ${OUTAGE}`];
+  if (downBroker === null) return [says`Healthy: ${online}`];
+  return [says`Degraded: Broker ${downBroker} is ${stateOf(books, downBroker)} : ${online}`];
+}
+
 /** A topic's page, apart from its partitions. */
 export function topicPage(books: Books, topic: TopicBook): Claim[] {
   const reader = books.groups.find((group) => group.topic === topic)?.name ?? "emails";
   const kafkaWriter = books.kafkaWrites.some((one) => one.topic === topic) ? either("", says` ${KAFKA_WRITER}`) : "";
-  const compaction = says`Dirty ratio 0 % Last compaction ${ago({ ...lastWrite(books, topic), toMs: Date.now() })}
-    Space reclaimed ${bytes(1, topic.offsets * 30)}`;
   return [
-    says`Replicas ${replication(topic)} Partitions ${topic.logs.length} Replication 3 Min ISR 2 Offsets ${topic.offsets}
-      Size ${sizeOf(books, topic)} Records / s ${fadingRate([topic])} Bytes in ${fadingByteRate(topic)}
-      Last written ${ago(lastWrite(books, topic))}`,
-    ...(topic === books.profiles ? [compaction] : []),
+    says`${topicHealth(books, topic)} ${count(topic.logs.length, "partition")}, replication factor 3 , min ISR 2
+      Records / s ${fadingRate([topic])} ${fadingByteRate(topic)} , written ${ago(lastWrite(books, topic))}
+      Size ${sizeOf(books, topic)} ${topic.offsets} offsets`,
     says`Upstream ${WRITER} (HTTP)${kafkaWriter} Downstream ${reader} Show data flow`,
     says`acks 0 1 all Write one`,
     ...leadersAway(topic.placements),
@@ -225,23 +245,21 @@ export function groupPage(books: Books, group: GroupBook): Claim[] {
   const { broker, partition } = coordinatorOf(books, group);
   const sinceStart = duration(0, Date.now() - books.startedMs);
   return [
-    says`No problems: ${groupHealth(books, group)}${/\D*/} ${lag} offsets`,
+    says`No problems: ${groupHealth(books, group)}`,
     maybe(says`on ${topic.logs.length === 1 ? `${topic.name}-0` : count(topic.logs.length, "partition")}`),
     maybe(says`last commit ${ago(lastCommit)}`),
-    maybe(says`State Empty for ${ageOf(lastCommit)}`),
+    says`Lag in offsets ${lag} Time lag ${ageOf(oldestUnread(group))}`,
+    maybe(says`Empty for ${ageOf(lastCommit)},`),
+    says`0 members Unassigned ${topic.name} ${lags.map((_, at) => at)}`,
     says`Coordinator broker ${broker}`,
     maybe(says`moved ${sinceStart} ago`),
-    says`__consumer_offsets-${partition} Generation 0`,
-    says`Lag ${lag} Time lag ${ageOf(oldestUnread(group))} Partitions ${lags.length} in 1 topic
-      Last commit ${ago(lastCommit)}`,
-    says`0 members Unassigned ${topic.name} ${lags.map((_, at) => at)}`,
+    // A group that never had members has no generation.
+    says`__consumer_offsets-${partition} Generation \u2013`,
+    says`Partitions ${lags.length} in 1 topic Last commit ${ago(lastCommit)}`,
     ...topic.logs.map(
-      (
-        { length },
-        at,
-      ) => says`${topic.name} ${at} ${committed[at]!} ${length} ${lags[at]!} ${ageOf(oldestUnread(group, at))}
-        ${between(0, committed[at]!)} unassigned ${ago(lastCommit)} ${groupHealth(books, group)} Skip
-        ${topic.placements[at]!.leader}`,
+      ({ length }, at) => says`${topic.name} ${at} ${lags[at]!} ${ageOf(oldestUnread(group, at))}
+        ${groupHealth(books, group)} unassigned ${committed[at]!} ${length} ${between(0, committed[at]!)}
+        ${ago(lastCommit)} ${topic.placements[at]!.leader}`,
     ),
     says`15 minutes 1 hour 1 day Consumer lag offsets, all partitions ${lag}
       Time lag oldest uncommitted record ${sinceStart}`,

@@ -5,6 +5,8 @@ import { commandLine } from "../../fixtures/cluster/command-line.ts";
 import { type Books, underReplicated } from "./books.ts";
 import { type Claim, says, timeIn } from "./claims.ts";
 import {
+  brokersHeadline,
+  compaction,
   groupList,
   groupPage,
   liveMap,
@@ -24,9 +26,11 @@ import type { Workload } from "./workload.ts";
 export async function compareWithBooks(ui: Console, workload: Workload): Promise<void> {
   const { books, cluster } = workload;
   const [topic, group] = [workload.pick(books.topics), workload.pick(books.idleGroups)];
-  const pages: readonly (readonly [path: string, claims: (books: Books) => Claim[]])[] = [
+  const pages: readonly (readonly [path: string, claims: (books: Books) => Claim[], testId?: string])[] = [
     [MAP_PATH, liveMap],
     ["/topics", topicList],
+    ["/brokers", brokersHeadline, "brokers-verdict"],
+    ["/topics/profiles?tab=config", compaction, "topic-compaction"],
     ["/queues", queueList],
     ["/queues/emails", queuePage],
     ["/groups", groupList],
@@ -34,11 +38,11 @@ export async function compareWithBooks(ui: Console, workload: Workload): Promise
     [`/groups/${group.name}`, () => groupPage(books, group)],
     [`/topics/${topic.name}?as=table`, () => topicTable(books, topic)],
   ];
-  for (const [path, claims] of pages) {
+  for (const [path, claims, testId] of pages) {
     await goTo(ui, path);
     await expectTrue(
       path || "Overview",
-      () => readText(ui.page),
+      () => readText(ui.page, testId && `[data-testid=${testId}]`),
       () => claims(books),
     );
   }
