@@ -257,7 +257,7 @@ export function groupPage(books: Books, group: GroupBook): Claim[] {
     says`__consumer_offsets-${partition} Generation \u2013`,
     says`Partitions ${lags.length} in 1 topic Last commit ${ago(lastCommit)}`,
     ...topic.logs.map(
-      ({ length }, at) => says`${topic.name} ${at} ${lags[at]!} ${ageOf(oldestUnread(group, at))}
+      ({ length }, at) => says`${topic.name} ${at} ${ageOf(oldestUnread(group, at))} ${lags[at]!}
         ${groupHealth(books, group)} unassigned ${committed[at]!} ${length} ${between(0, committed[at]!)}
         ${ago(lastCommit)} ${topic.placements[at]!.leader}`,
     ),

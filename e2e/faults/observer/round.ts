@@ -25,15 +25,16 @@ export const ALL_STEPS = Object.keys(STEPS) as readonly Step[];
 /** Compaction is prompt, and leaders move only when the workload causes it. */
 const ENV = { VITRINE_SET_LOG_CLEANER_BACKOFF_MS: "500", VITRINE_SET_AUTO_LEADER_REBALANCE_ENABLE: "false" };
 
+/** Wide enough for every column. */
+export const SCREEN = { viewport: { width: 1920, height: 1000 }, contextOptions: { reducedMotion: "reduce" } } as const;
+
 export const test = base.extend({
   // oxlint-disable-next-line no-empty-pattern -- Playwright reads a fixture's dependencies from this pattern.
   cluster: async ({}, use) => {
     await using cluster = await startCluster({ env: ENV });
     await use(cluster);
   },
-  // Wide enough for every column.
-  viewport: { width: 1920, height: 1000 },
-  contextOptions: { reducedMotion: "reduce" },
+  ...SCREEN,
 });
 
 export async function runRound(ui: Console, seed: number, length: RoundLength, steps: readonly Step[]): Promise<void> {

@@ -25,8 +25,11 @@ export interface Reading {
  * the page to change, and so sees nearly every frame without reading one twice.
  */
 export function readPage(page: Page, selector: string, changeWaitMs = 0): Promise<Reading> {
-  return page.locator(selector).evaluate(
-    async (root, [unread, waitMs]) => {
+  // A locator would take several round trips, in which frames pass unread.
+  return page.evaluate(
+    async ([rootSelector, unread, waitMs]) => {
+      const root = Reflect.get(globalThis, "document").querySelector(rootSelector);
+      if (root === null) return { text: "", elements: [] };
       type Element = typeof root;
       const view = root.ownerDocument.defaultView!;
       if (waitMs > 0) {
@@ -49,10 +52,10 @@ export function readPage(page: Page, selector: string, changeWaitMs = 0): Promis
         return text;
       };
       read(root);
-      const textsIn = (parent: Element | null, role: string) =>
+      const textsIn = (parent: Element, role: string) =>
         Array.from(parent?.querySelectorAll(`[role=${role}]`) ?? [], (child) => texts.get(child as Element) ?? "");
       const cellsOf = (row: Element) => {
-        const headers = textsIn(row.closest("[role=table]") as Element | null, "columnheader");
+        const headers = textsIn(row.closest("[role=table]") as Element, "columnheader");
         return Object.fromEntries(textsIn(row, "cell").map((text, at) => [headers[at] ?? "", text]));
       };
       const elements = [...texts].flatMap(([node, text]) => {
@@ -61,7 +64,7 @@ export function readPage(page: Page, selector: string, changeWaitMs = 0): Promis
       });
       return { text: texts.get(root) ?? "", elements };
     },
-    [UNREAD, changeWaitMs] as const,
+    [selector, UNREAD, changeWaitMs] as const,
   );
 }
 
