@@ -319,7 +319,8 @@ export class GroupRows {
     const waitingFrom = nextUnreadOffset(position, bounds);
     const query = { key, topic, partition, offset: waitingFrom ?? 0 };
     const backlog = lag && this.#parts.ends.hasOnlyAborted(query, bounds) ? 0 : lag;
-    const sample = { atMs: nowMs, committed: committed ?? -1, lag: backlog ?? 0 };
+    // After an offset out of range, KafkaJS commits -2. Like -1, that is no position, so neither is behind the other.
+    const sample = { atMs: nowMs, committed: Math.max(-1, committed ?? -1), lag: backlog ?? 0 };
     const isPastEnd = isPastTheEnd({ topic, partition, commit, end: bounds.end }, this.#parts.leaderOf);
     // Such an offset is no position in this log, so neither the jump to it nor the return from it is progress.
     if (isPastEnd) this.#samples.restart(key);

@@ -68,3 +68,12 @@ test("V14: a jump past the end is neither keeping up nor progress", () => {
   pass(10, (end) => consumer.commit(end, end));
   expect(partition()).toMatchObject({ verdict: "caught_up", rate: expect.closeTo(1, 0) });
 });
+
+test("V1: nor is the -2 that KafkaJS then commits, which means the earliest offset", () => {
+  const { live, pass, consumer } = keepingUp();
+  live.groups.gone(1, "commits", "orders/billing");
+  pass(1);
+  consumer.commit(-2, -2);
+  pass(1);
+  expect(consumer.row().verdict).not.toBe("rewound");
+});
