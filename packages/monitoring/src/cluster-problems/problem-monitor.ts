@@ -80,7 +80,7 @@ export class ProblemMonitor implements ProblemSource {
   #pipeline = EMPTY_PIPELINE;
   #pipelineRead: Promise<void> = Promise.resolve();
   #pipelineDueMs = 0;
-  /** The health that the listed problems describe. Null if none is listed, and during an evaluation. */
+  /** The health that the listed problems describe. Null before the first evaluation, and during one. */
   #evaluatedHealth: string | null = null;
   #round = 0;
   #dueMs = 0;
@@ -199,7 +199,7 @@ export class ProblemMonitor implements ProblemSource {
     live.tables.setInfo("problems", published);
     for (const { event, audience } of announcements) live.publish([event], audience);
     if (announcements.length > 0 || startMs - (this.#savedMs ?? 0) >= SAVE_INTERVAL_MS) this.#save(nowMs);
-    if (listed.length > 0) this.#evaluatedHealth = health;
+    this.#evaluatedHealth = health;
     this.#dueMs = startMs + Math.min(PAUSE_FACTOR * (performance.now() - startMs), PAUSE_MAX_MS);
   }
 

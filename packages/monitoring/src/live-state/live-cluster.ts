@@ -86,7 +86,6 @@ export class LiveCluster implements LiveSource {
   #feed: PositionFeed | null = null;
   #seconds = 0;
   #summaryDirty = true;
-  #hasNodeEvents = false;
   #caughtUp = false;
   #isResting: boolean;
   #stop: (() => void) | null = null;
@@ -285,10 +284,6 @@ export class LiveCluster implements LiveSource {
     this.#part("positions", () => this.#feed?.refresh?.());
     this.#part("groups", () => this.#groupRows.refresh(nowMs));
     if (this.#summaryDirty && !this.#isResting) this.#part("the summary", () => this.#summarize(nowMs));
-    if (!this.#hasNodeEvents) return;
-    // Otherwise "Broker 2 is down" would stay listed beside an online broker until the next evaluation.
-    this.#hasNodeEvents = false;
-    this.#part("problems", () => this.problems?.refresh());
   }
 
   watch(view: ViewSpec): () => void {
@@ -400,7 +395,6 @@ export class LiveCluster implements LiveSource {
   }
 
   #push(events: readonly LiveEvent[], nowMs: number, audience?: RingEntry["audience"]): void {
-    this.#hasNodeEvents ||= events.some(({ type }) => type === "broker" || type === "process" || type === "controller");
     for (const event of events) this.events.push(event, nowMs, audience);
     if (events.length > 0)
       for (const listener of this.#listeners) this.errors.run("news", "an event listener", listener);
