@@ -31,7 +31,11 @@ test("after a compaction, the list offers to drop the records that it removed", 
   await expect(page.getByTestId("tail-row")).toHaveText([/old-price/, /new-price/]);
   const note = page.getByTestId("tail-compacted");
   await expect(note).toBeHidden();
+  await page.getByTestId("tail-row").first().click();
+  await expect(page.getByTestId("record-drawer")).toContainText("old-price");
   expect((await cluster.fetch("/topics/prices/compact", { method: "POST" })).ok).toBe(true);
+  await expect(page.getByTestId("record-drawer")).toContainText("removed by compaction");
+  await page.keyboard.press("Escape");
   await note.getByRole("button", { name: "Read the list again" }).click();
   await expect(page.getByTestId("tail-row")).toHaveText([/new-price/]);
   await expect(note).toBeHidden();

@@ -5,6 +5,7 @@ import { storedBytes, visibleText } from "../../../format/stored-part.ts";
 import { useSerdes } from "../../../rest/use-serdes.ts";
 import { formatBytes, formatInteger, plural } from "../../../format/numbers.ts";
 import { formatDateTime } from "../../../format/time.ts";
+import { useTopicInfo } from "../../../live/selectors.ts";
 import { recordKey, type TailRecord } from "../../../live/tail-record.ts";
 import { usePreference } from "../../../prefs/preferences.ts";
 import { curl } from "../../../rest/curl.ts";
@@ -61,9 +62,13 @@ function StoredRecord({ location, listed }: { location: RecordLocation; listed: 
   const isolation = useIsolation();
   // The list holds decoded values, so a record with a schema or a serde is read again for its raw bytes.
   const record = listed?.schema === null && serdes.value === "auto" && topic !== CONSUMER_OFFSETS_TOPIC ? listed : null;
+  // Only a read can tell whether a compaction has removed the record.
+  const compactedMs = useTopicInfo(topic)?.compaction?.last_run_ms ?? null;
   const read = useQuery({
-    queryKey: ["record", topic, useTopicId(topic), partition, offset, isolation],
-    enabled: record === null && offset >= logStart,
+    queryKey: ["record", topic, useTopicId(topic), partition, offset, isolation, compactedMs],
+    placeholderData: (previous) =>
+      previous?.[0]?.partition === partition && previous[0].offset === offset ? previous : undefined,
+    enabled: (record === null || compactedMs !== null) && offset >= logStart,
     queryFn: ({ signal }) => readRecords({ topic, partition, offset, limit: 1, isolation, signal }),
     // Compaction may remove the record, and a truncation may give its offset to another.
     gcTime: 0,
@@ -75,7 +80,8 @@ function StoredRecord({ location, listed }: { location: RecordLocation; listed: 
         {formatInteger(logStart)}.
       </Notice>
     );
-  const shown = record ?? read.data?.find((found) => found.offset === offset);
+  const stored = read.data?.find((found) => found.offset === offset);
+  const shown = read.isSuccess && stored === undefined ? undefined : (record ?? stored);
   if (shown !== undefined) return <RecordBody key={recordKey(shown)} topic={topic} record={shown} />;
   return <p className="text-sm text-ink-2">{absenceText(read, isolation)}</p>;
 }
