@@ -64,8 +64,9 @@ function StoredRecord({ location, listed }: { location: RecordLocation; listed: 
   const record = listed?.schema === null && serdes.value === "auto" && topic !== CONSUMER_OFFSETS_TOPIC ? listed : null;
   // Only a read can tell whether a compaction has removed the record.
   const compactedMs = useTopicInfo(topic)?.compaction?.last_run_ms ?? null;
-  const read = useQuery({
+  const read = useQuery<readonly TailRecord[]>({
     queryKey: ["record", topic, useTopicId(topic), partition, offset, isolation, compactedMs],
+    // The record stays on the screen while it is read again.
     placeholderData: (previous) =>
       previous?.[0]?.partition === partition && previous[0].offset === offset ? previous : undefined,
     enabled: (record === null || compactedMs !== null) && offset >= logStart,
