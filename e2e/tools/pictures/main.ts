@@ -237,7 +237,8 @@ async function takeForManual(cluster: RunningCluster, scene: Scene, camera: Came
   await camera.open("/groups/billing");
   await scene.join({ group: "billing", topic: "payments", clientId: "billing-c" });
   await page.locator("[data-slides][data-member='3']").first().waitFor();
-  await takeBothThemes(camera, "group", page.locator(".panel", { has: page.getByTestId("group-member-count") }));
+  const members = page.locator(".panel", { has: page.getByTestId("group-member-count") });
+  await takeBothThemes(camera, "group", page.getByTestId("group-verdict"), members);
 
   await camera.open("/brokers");
   await page.getByTestId("broker-2-kill").click();
