@@ -5,6 +5,7 @@ import { useIsAttached } from "../../clusters/use-clusters.ts";
 import { useWriteUnit } from "../../clusters/write-unit.tsx";
 import { formatCompact, formatInteger, formatRate } from "../../format/numbers.ts";
 import { useRow } from "../../live/selectors.ts";
+import { useOfflineNodes } from "../../nodes/offline-nodes.ts";
 import { ResourceLink } from "../../shell/resource-link.tsx";
 import { classNames } from "../../ui/class-names.ts";
 import { ShortName } from "../../ui/short-name.tsx";
@@ -70,9 +71,11 @@ export function ClientCards({ side, column, isBeside }: ClientCardsProps) {
 function useNoClientsText(side: Side): string {
   const [isRestricted, isAttached] = [useIsRestricted(), useIsAttached()];
   const missing = useFlow({}).last?.data.missing ?? [];
+  // Only its leader knows who uses a partition, and a new one learns that with their next request.
+  const hasOfflineNodes = useOfflineNodes().size > 0;
   if (isRestricted) return `No ${side} that you can access`;
   if (isAttached) return side === "producers" ? "No writes at the moment" : "No consumer groups";
-  return missing.some(({ kind }) => kind !== "topic") ? `No known ${side}` : `No ${side}`;
+  return hasOfflineNodes || missing.some(({ kind }) => kind !== "topic") ? `No known ${side}` : `No ${side}`;
 }
 
 const EDGES = {
