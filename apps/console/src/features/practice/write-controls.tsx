@@ -8,6 +8,7 @@ import { plural } from "../../format/numbers.ts";
 import { ActionButton } from "../../ui/button.tsx";
 import { Choice } from "../../ui/choice.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
+import { usePartitionSums } from "../topic/use-partition-sums.ts";
 import { type Acks, FLOW_PER_SECOND, type PracticeProducer, SAMPLE_KEYS } from "./practice-producer.ts";
 
 const ACKS: readonly (readonly [Acks, string])[] = [
@@ -32,9 +33,11 @@ export function WriteControls({ topic, producer }: { topic: TopicFields; produce
     setUnconfirmed(null);
     action();
   };
+  // The count that the headline shows. The topic's own row can be a second older.
+  const { records } = usePartitionSums(topic);
   // A topic that has records may be an application's, and one click must not add to its data.
   const start = (action: () => void) =>
-    topic.records === 0 || acceptedTopics.has(topic.topic_id) ? run(action) : setUnconfirmed({ action });
+    records === 0 || acceptedTopics.has(topic.topic_id) ? run(action) : setUnconfirmed({ action });
   const guards = {
     requires: onTopic("WRITE", topic.name),
     disabledReason: topic.internal ? "Internal topics are managed by the cluster." : null,
