@@ -59,7 +59,7 @@ export function replicationState(placement: ReplicaPlacement, unavailable: Reado
   const isUnder = isUnderReplicated({ replicas, isr: inSync, adding });
   return {
     isOffline,
-    // The leader goes by the metadata: while a failed follower is in the ISR, writes wait and are not rejected.
+    // The leader uses the ISR in the metadata. While a failed follower is in it, writes wait and are not rejected.
     isBelowMinIsr: !isOffline && isr.length < minIsr,
     inSync,
     missing: isUnder ? replicas.filter((id) => !inSync.includes(id) && !adding.includes(id)) : [],

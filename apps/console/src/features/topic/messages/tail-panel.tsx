@@ -118,7 +118,7 @@ function statusOf({ state, omitted, isUnreadable }: Tail): ShownStatus {
   return state.status === "live" && (state.isInterrupted || omitted.length > 0) ? "interrupted" : state.status;
 }
 
-/** Offered while the list has paused by itself. */
+/** Shown while the list is paused automatically. */
 function NewRecordsButton({ pause, fresh }: { pause: TailPause; fresh: number }) {
   if (pause.isPaused || !pause.isFrozen || fresh === 0) return null;
   return (
