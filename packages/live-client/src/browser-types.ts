@@ -168,6 +168,19 @@ export interface LatestState<Value = unknown> extends Coverage {
 
 export type From = string | number | Date;
 
+/**
+ * Why a subscription or store is not current.
+ *
+ * - `inactive`: the store has no listener, or its client is closed.
+ * - `loading`: it is loading or catching up.
+ * - `disconnected`: the client has no connection.
+ * - `unavailable`: one of its partitions has no leader.
+ * - `transaction`: an open transaction has hidden acknowledged records for several seconds.
+ * - `lagging`: records arrive several seconds late, because the network or the page is too slow for them.
+ * - `error`: it has ended with an error.
+ */
+export type StaleReason = "inactive" | "loading" | "disconnected" | "unavailable" | "transaction" | "lagging" | "error";
+
 export interface SubscribeOptions extends DecodeOptions {
   /**
    * Where to start. `latest` (default): new records only. `earliest`: all records. `-100`: the last 100 of each
@@ -189,6 +202,8 @@ export interface SubscribeOptions extends DecodeOptions {
    * partitions becomes unavailable, or it fails. Calls alternate, in order with the records. `close()` causes none.
    */
   readonly onCurrent?: (isCurrent: boolean) => void;
+  /** Called when the reason for not being current changes from the initial `loading`, and with null once current. */
+  readonly onStaleReason?: (reason: StaleReason | null) => void;
   readonly onGap?: (gap: Gap) => void;
   /**
    * Called when the subscription ends because the server rejected it or `onRecords` failed. By default the error is

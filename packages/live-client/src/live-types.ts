@@ -1,4 +1,5 @@
 import type { Cursor, DeltaFrame, EventFrame, GapFrame, Problem, SnapFrame, SerdeParameters } from "@vitrine/api";
+import type { StaleReason } from "./browser-types.ts";
 import type { TailRecord } from "./tail-record.ts";
 import type { TokenSource } from "./token-source.ts";
 import type { OpenTransport } from "./transport.ts";
@@ -174,7 +175,7 @@ export interface RecordsHandlers {
   gap?(gap: RecordsGap): unknown;
   caughtUp?(topic: string): unknown;
   /** Whether the topic is connected, caught up and available (PC16). A value may be repeated. */
-  current?(topic: string, isCurrent: boolean): void;
+  current?(topic: string, isCurrent: boolean, reason: StaleReason | null): void;
   /**
    * Called when the server confirms the subscription, including after reconnects. `start` has the cursors by topic, and
    * `withEarlier` the topics whose log starts before them.

@@ -34,7 +34,15 @@ import { TokenSource } from "./token-source.ts";
 import { WaitingSubscription } from "./waiting-subscription.ts";
 import { checkOptions, SELECTION } from "./warnings.ts";
 
-const HANDLERS = { onStart: 1, onCaughtUp: 1, onCurrent: 1, onGap: 1, onReset: 1, onError: 1 } as const;
+const HANDLERS = {
+  onStart: 1,
+  onCaughtUp: 1,
+  onCurrent: 1,
+  onStaleReason: 1,
+  onGap: 1,
+  onReset: 1,
+  onError: 1,
+} as const;
 
 export interface OpenedClient {
   readonly client: RecordsClient;
@@ -129,6 +137,7 @@ export function openRecordsClient(address: string | undefined, given: ConnectOpt
       failed: onError,
       observer,
       ...definedFields({ started: onStart, caughtUp: onCaughtUp, current: onCurrent, gap: onGap, reset: onReset }),
+      staleReason: options.onStaleReason,
       released: () => producer.wake(),
       closed() {
         subscriptions.delete(subscription);

@@ -107,9 +107,10 @@ export abstract class Subscription<
 
   /** Only `true` waits for the records that came before it. */
   #reportCurrent(topic: string): void {
-    const isCurrent = () => this.#caughtUp.has(topic) && !this.#unavailable.has(topic);
-    if (isCurrent()) this.queue.add(() => this.handlers.current?.(topic, isCurrent()));
-    else this.handlers.current?.(topic, false);
+    const reason = () => (this.#unavailable.has(topic) ? "unavailable" : this.#caughtUp.has(topic) ? null : "loading");
+    const report = () => this.handlers.current?.(topic, reason() === null, reason());
+    if (reason() === null) this.queue.add(report);
+    else report();
   }
 
   cursors(positions = this.processed): ReadonlyMap<string, string> {

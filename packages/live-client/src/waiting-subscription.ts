@@ -3,7 +3,7 @@
  * recreated topic once it appears, from its beginning or its last cursor. The other topics continue meanwhile.
  */
 import { formatCursor, mergeCursor, parseCursor, type Problem } from "@vitrine/api";
-import type { Start } from "./browser-types.ts";
+import type { StaleReason, Start } from "./browser-types.ts";
 import { nextCallNumber } from "./call-order.ts";
 import { hasGainedKeys, type Observer } from "./client-activity.ts";
 import type { LiveSocket } from "./live-socket.ts";
@@ -16,11 +16,14 @@ import { watchRows } from "./watch-rows.ts";
 const RETRY_MS = 1_000;
 /** The server sends a clock frame every second. */
 const FIRST_CLOCK_MS = 4_000;
+/** Of the reasons of several topics, the first in this list is reported. */
+const REASON_ORDER = ["unavailable", "loading", "lagging", "transaction"] as const;
 
 type Request = Omit<RecordsRequest, "from"> & { readonly from: ReadonlyMap<string, string> };
 
 interface Handlers extends Omit<RecordsHandlers, "opened" | "current"> {
-  current?(isCurrent: boolean): void;
+  readonly current?: (isCurrent: boolean) => void;
+  readonly staleReason: ((reason: StaleReason | null) => void) | undefined;
   started?(start: Start): void;
   reset?(): void;
   readonly observer: Observer | undefined;
@@ -34,7 +37,8 @@ interface TopicState {
   reader: RecordsHandle | "waiting" | "idle";
   /** Where it starts, if not at `from`: at the last cursor of an ended subscription, or at the beginning. */
   resumeAt?: string | undefined;
-  isCurrent?: boolean;
+  /** What its reader last reported. */
+  staleReason: StaleReason | null;
   /** It is waiting because it does not exist, and not after a transient error. */
   isMissing?: boolean;
   /** Its first cursor, and the keys that the token could read when the server last confirmed it. */
@@ -58,7 +62,7 @@ export class WaitingSubscription {
   /** Incremented by a restart and by `close`, so that work from before is dropped. */
   #run = 0;
   #isPaused = false;
-  #wasCurrent = false;
+  #reported: StaleReason | null = "loading";
   #hasRenewed = false;
   #openedMs = 0;
 
@@ -91,7 +95,7 @@ export class WaitingSubscription {
   restart(isSameUser: boolean): void {
     if (isSameUser && this.#request.filter?.key !== undefined) return;
     this.#stop();
-    this.#notify(() => this.#report(false));
+    this.#notify(() => this.#report("loading"));
     this.#notify(() => this.#handlers.reset?.());
     this.#start();
   }
@@ -103,36 +107,44 @@ export class WaitingSubscription {
 
   fail(problem: Problem): void {
     this.close();
-    notifyAll([false], (isCurrent) => this.#report(isCurrent));
+    this.#report("error");
     this.#handlers.failed?.(problem);
   }
 
   /** Call it when the connection's state changes, which a topic that is waiting does not notice (PC16). */
   reportCurrent(): void {
-    if (!this.#handlers.current) return;
-    const { isWelcomed } = this.#socket;
+    const { isWelcomed, contactMs, status } = this.#socket;
     this.#isListStale ||= !isWelcomed;
-    const isAbsent = (name: string) => !this.#isListStale && !this.#existing.includes(name);
-    const isCurrent =
-      isWelcomed &&
-      [...this.#topics].every(([name, topic]) =>
-        topic.reader === "waiting" ? topic.isMissing && isAbsent(name) : topic.isCurrent,
-      );
-    this.#notify(() => this.#report(isCurrent));
+    const reasons = Array.from(this.#topics, ([name, topic]) => this.#staleReasonOf(name, topic));
+    const ofTopics = REASON_ORDER.find((one) => reasons.includes(one)) ?? null;
+    // The first attempt to connect is part of loading.
+    const reason = isWelcomed ? ofTopics : contactMs > 0 || status.attempt > 0 ? "disconnected" : "loading";
+    if (this.#handlers.current || this.#handlers.staleReason) this.#notify(() => this.#report(reason));
   }
 
-  #report(isCurrent: boolean): void {
-    if (isCurrent !== this.#wasCurrent) this.#handlers.current?.((this.#wasCurrent = isCurrent));
+  #staleReasonOf(name: string, { reader, isMissing, staleReason }: TopicState): StaleReason | null {
+    if (reader !== "waiting") return staleReason;
+    if (!isMissing || this.#isListStale) return "unavailable";
+    return this.#existing.includes(name) ? "loading" : null;
   }
 
-  #setCurrent(topics: readonly string[], isCurrent: boolean): void {
-    for (const topic of topics) this.#topics.get(topic)!.isCurrent = isCurrent;
+  #report(reason: StaleReason | null): void {
+    const before = this.#reported;
+    if (reason === before) return;
+    this.#reported = reason;
+    const { staleReason, current } = this.#handlers;
+    const hasFlipped = reason === null || before === null;
+    notifyAll([() => staleReason?.(reason), () => hasFlipped && current?.(reason === null)], (call) => call());
+  }
+
+  #setStaleReason(topics: readonly string[], reason: StaleReason | null): void {
+    for (const topic of topics) this.#topics.get(topic)!.staleReason = reason;
     this.reportCurrent();
   }
 
   #start(): void {
     this.#hasRenewed = false;
-    for (const topic of this.#request.topics) this.#topics.set(topic, { reader: "idle" });
+    for (const topic of this.#request.topics) this.#topics.set(topic, { reader: "idle", staleReason: "loading" });
     this.#open([...this.#topics.keys()]);
   }
 
@@ -182,7 +194,7 @@ export class WaitingSubscription {
           this.#hasRenewed = false;
           return this.#inTurn(() => caughtUp?.(topic));
         },
-        current: (topic, isCurrent) => this.#setCurrent([topic], isCurrent),
+        current: (topic, _isCurrent, reason) => this.#setStaleReason([topic], reason),
         logStart: (partition, offset) => observer && this.#notify(() => observer.logStart(partition, offset)),
         opened: (cursors, withEarlier, keyIds) => this.#onOpened(cursors, withEarlier, keyIds),
         failed: (problem) => this.#onFailed(handle, topics, problem),
@@ -227,7 +239,7 @@ export class WaitingSubscription {
     handle.close();
     this.#move(topics, "idle");
     const isMissing = problem.kafka_error === "UNKNOWN_TOPIC_OR_PARTITION" && problem["partition"] === undefined;
-    this.#setCurrent(topics, false);
+    this.#setStaleReason(topics, "loading");
     if (problem.status === 403 && this.#socket.canRenew && !this.#hasRenewed) {
       const run = this.#run;
       this.#hasRenewed = true;

@@ -17,9 +17,10 @@ import type {
 import { activityOf, type ClientActivity, hasGainedKeys, OBSERVER, type Observer } from "../client-activity.ts";
 import { notifyAll } from "../notify-listeners.ts";
 import { logProblem } from "../problem-error.ts";
+import { type StaleFacts, staleReasonOf } from "./stale-reason.ts";
 import type { Initial, LatestStoreOptions, Store, SubscriptionState } from "./store-types.ts";
 
-const LOADING: SubscriptionState = { status: "loading", isCurrent: false, gap: null, error: null };
+const LOADING = { status: "loading", gap: null, error: null } as const;
 /** React renders at once for each notification, so changes that follow one within this period share the next. */
 const NOTIFY_INTERVAL_MS = 10;
 const FIRST_PROBE_MS = 5_000;
@@ -38,7 +39,8 @@ export abstract class RecordStore<Value, View extends object> {
   /** `initial`, until its keys have been compared with those of the token. */
   #unverified: Initial<Value> | undefined;
   #retried: Problem | undefined;
-  #state = LOADING;
+  #state: SubscriptionState = { ...LOADING, isCurrent: false, staleReason: "loading" };
+  #facts: Omit<StaleFacts, "connection" | "status"> = { listeners: "new", hasLostConnection: false, reader: "loading" };
   #snapshot: (View & SubscriptionState) | undefined;
   /** Those that the store has acted on. */
   #changes: ClientActivity["changes"];
@@ -98,12 +100,25 @@ export abstract class RecordStore<Value, View extends object> {
     },
   };
 
-  /** Listeners are called later, so that they cannot end the subscription in the middle of a change. */
+  /**
+   * Listeners are called later, so that they cannot end the subscription in the middle of a change. `isCurrent` and
+   * `staleReason` are always derived here.
+   */
   update(change?: Partial<SubscriptionState>): void {
-    this.#state = { ...this.#state, ...change };
+    const staleReason = this.#staleReason(change?.status);
+    this.#state = { ...this.#state, ...change, isCurrent: staleReason === null, staleReason };
     this.#snapshot = undefined;
     if (this.#notification === "none") queueMicrotask(() => this.#notify());
     this.#notification = "due";
+  }
+
+  #staleReason(status = this.#state.status) {
+    return staleReasonOf({ ...this.#facts, connection: this.connection, status });
+  }
+
+  #learn(facts: Partial<StaleFacts>): void {
+    this.#facts = { ...this.#facts, ...facts };
+    if (this.#staleReason() !== this.#state.staleReason) this.update();
   }
 
   notifyNow(): void {
@@ -152,7 +167,9 @@ export abstract class RecordStore<Value, View extends object> {
           if (loading.delete(topic) && loading.size === 0)
             this.update({ status: "caught-up", ...(this.#state.error === this.#retried && { error: null }) });
         },
-        onCurrent: (isCurrent) => this.update({ isCurrent }),
+        onStaleReason: (reader) => this.#learn({ reader }),
+        // An application's substitute for the client may call only this.
+        onCurrent: (isCurrent) => this.#learn({ reader: isCurrent ? null : (this.#facts.reader ?? "loading") }),
         onReset: () => this.#restart(),
         onGap: (gap) => this.#report(gap),
         onError: (error) => this.#fail(error),
@@ -162,7 +179,7 @@ export abstract class RecordStore<Value, View extends object> {
     signal.addEventListener("abort", () => {
       subscription.close();
       this.subscription = undefined;
-      if (this.#state.isCurrent) this.update({ isCurrent: false });
+      this.#learn({ reader: "loading" });
     });
     this.#startProbes(observer, signal);
   }
@@ -178,6 +195,7 @@ export abstract class RecordStore<Value, View extends object> {
     this.keyIds.clear();
     this.#unverified = undefined;
     this.clear();
+    this.#facts = { ...this.#facts, reader: "loading" };
     this.update(LOADING);
   }
 
@@ -252,6 +270,7 @@ export abstract class RecordStore<Value, View extends object> {
     try {
       this.open();
       this.#stopWatching = this.client.onStatus((status) => this.#onConnection(status));
+      this.#learn({ listeners: "present" });
     } catch (error) {
       // On a server, a client with a relative URL throws.
       this.#run.abort();
@@ -261,6 +280,7 @@ export abstract class RecordStore<Value, View extends object> {
 
   #suspend(): void {
     this.#stopWatching();
+    this.#learn({ listeners: "left" });
     this.#run.abort();
     this.onInterrupted?.();
   }
@@ -280,6 +300,9 @@ export abstract class RecordStore<Value, View extends object> {
     const wasLive = this.connection === "live";
     const { status, error } = this.#state;
     this.connection = state;
+    this.#learn({
+      hasLostConnection: state === "connecting" ? wasLive || this.#facts.hasLostConnection : state !== "live",
+    });
     if (state === "closed") this.#run.abort();
     else if (this.dropIfOtherUser()) this.open();
     else if (hasLostToken) this.#reread();
@@ -313,7 +336,7 @@ export abstract class RecordStore<Value, View extends object> {
 
   #fail(error: Problem): void {
     if (error.status === 403 || error.type.endsWith("connection-refused")) this.#dropRecords();
-    this.update({ status: "error", isCurrent: false, error });
+    this.update({ status: "error", error });
     (this.#options.onError ?? logProblem)(error);
   }
 

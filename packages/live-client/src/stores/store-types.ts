@@ -1,5 +1,13 @@
 /** The public types of the stores. */
-import type { ConsumerRecord, Coverage, Gap, LatestState, Problem, SubscribeOptions } from "../browser-types.ts";
+import type {
+  ConsumerRecord,
+  Coverage,
+  Gap,
+  LatestState,
+  Problem,
+  StaleReason,
+  SubscribeOptions,
+} from "../browser-types.ts";
 
 /** Owns the records of a subscription. Its functions need no `this`. */
 export interface Store<Snapshot> {
@@ -42,8 +50,10 @@ export interface FeedStoreOptions<Value = unknown> extends StoreOptions {
 export interface SubscriptionState {
   /** `caught-up`: the records that existed at the start have arrived. `error`: the subscription has ended. */
   readonly status: "loading" | "caught-up" | "error";
-  /** The store has caught up, is connected, and all its partitions are available. */
+  /** The store has caught up, is connected, and is not known to be more than a few seconds behind. */
   readonly isCurrent: boolean;
+  /** Why `isCurrent` is false, and null while it is true. */
+  readonly staleReason: StaleReason | null;
   /** The latest range of records that could not be delivered. A latest store clears it when it has loaded again. */
   readonly gap: Gap | null;
   /** Why the subscription ended, why it is still loading, or why the last `loadEarlier()` failed. */
