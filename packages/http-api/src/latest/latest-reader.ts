@@ -6,7 +6,7 @@ import { takeTurn } from "../http/take-turn.ts";
 import { boundsOf } from "../shared-tail/key-history.ts";
 import { isSelected, type KeySet } from "../shared-tail/state/key-index.ts";
 import type { Positions } from "../reader/reader-state.ts";
-import { type Entry, type LatestForm, type LatestRecord, LatestTable } from "./latest-table.ts";
+import { type Entry, type LatestForm, LatestTable } from "./latest-table.ts";
 
 export interface LatestQuery extends LatestForm {
   readonly topic: TopicInfo;
@@ -16,7 +16,7 @@ export interface LatestQuery extends LatestForm {
 
 export interface LatestState {
   /** It may have more keys than the caller selected. */
-  readonly records: readonly LatestRecord[];
+  readonly records: readonly Entry[];
   readonly hidden: readonly Entry[];
   readonly positions: Positions;
 }

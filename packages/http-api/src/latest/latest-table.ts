@@ -79,17 +79,14 @@ export class LatestTable {
   }
 
   /** Later changes of the table do not affect the result. It adds the records of LV9 to `hidden`. */
-  *snapshot(logStarts: Positions, hidden: Entry[] = []): Generator<void, LatestRecord[]> {
+  *snapshot(logStarts: Positions, hidden: Entry[] = []): Generator<void, Entry[]> {
     const isRetained = ({ partition, offset }: Entry) => offset >= (logStarts.get(partition)?.offset ?? 0);
-    const records: LatestRecord[] = [];
+    const records: Entry[] = [];
     for (const [key, all] of this.#entries) {
       const entries = all.every(isRetained) ? all : this.#set(key, all.filter(isRetained));
-      const newest = entries.length === 0 ? null : entries.reduce(newerOf);
-      if (newest !== null && newest.json !== DELETED) records.push(newest);
+      const value = currentValue(entries, hidden);
+      if (value !== null) records.push(value);
       else if (entries.some(({ json }) => json !== DELETED)) this.hidingSinceMs ??= performance.now();
-      for (const entry of entries)
-        if (entry.json === DELETED ? entries.length > 1 || isRecentTombstone(entry, Date.now()) : entry !== newest)
-          hidden.push(entry);
       yield;
     }
     return records;
@@ -101,6 +98,15 @@ export class LatestTable {
     else this.#entries.set(key, entries);
     return entries;
   }
+}
+
+/** Of one key's last records in each partition, the value that counts (LV1). It adds those of LV9 to `hidden`. */
+export function currentValue(entries: readonly Entry[], hidden: Entry[]): Entry | null {
+  const newest = entries.length === 0 ? null : entries.reduce(newerOf);
+  for (const entry of entries)
+    if (entry.json === DELETED ? entries.length > 1 || isRecentTombstone(entry, Date.now()) : entry !== newest)
+      hidden.push(entry);
+  return newest?.json === DELETED ? null : newest;
 }
 
 export function entryOf(form: LatestForm, found: FoundRecord, key = keyTextOf(found.record)!): Entry {

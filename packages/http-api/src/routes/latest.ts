@@ -1,14 +1,16 @@
 /** GET /topics/{topic}/latest: the latest record of each key, and the cursor from which to follow the changes. */
 import { formatCursor, type ReadRecord, ReadReply, splitKeyWarning } from "@vitrine/api";
 import { throwProblem } from "@vitrine/operations";
-import Type from "typebox";
+import Type, { type Static } from "typebox";
 import { keyFilterDenial, keyIdsOf, keyLimitOf } from "../access/key-limit.ts";
 import { onTopic } from "../access/permissions.ts";
 import { checkQuota } from "../access/quota.ts";
 import { throwIfRevoked } from "../access/revocation.ts";
-import { querySchema } from "../http/query.ts";
+import { querySchema, rejectParameter } from "../http/query.ts";
 import { StreamReply } from "../http/stream-reply.ts";
 import { takeTurn } from "../http/take-turn.ts";
+import { readConsistently } from "../latest/consistent-read.ts";
+import type { LatestQuery as StateQuery } from "../latest/latest-reader.ts";
 import { LatestStates } from "../latest/latest-states.ts";
 import { type LatestRecord, reportHidden } from "../latest/latest-table.ts";
 import { retentionWarning } from "../latest/retention-warning.ts";
@@ -35,10 +37,12 @@ const LatestQuery = querySchema({
     description: "only this stored key; if it has a value, the ETag is its version",
   }),
   key_prefix: Type.String({ maxLength: 8_000, description: "only the stored keys that start with this" }),
+  consistent: Type.Boolean({ description: "with `key`: what a conditional write sees" }),
   key_match: RecordsQuery.properties.key_match,
   partitions: ReadQuery.properties.partitions,
   value_format: ReadQuery.properties.value_format,
 });
+type LatestQuery = Static<typeof LatestQuery>;
 
 const LatestReply = Type.Object({
   records: ReadReply.properties.records,
@@ -67,13 +71,14 @@ export function latestRoute(routes: RouteList, gate: TailGate): void {
     permission: onTopic("READ"),
     summary: "Get the latest record of each key, and the cursor from which to follow the changes",
     description:
-      "Returns the whole state, in no particular order, without deleted keys. If reading the log takes more than " +
-      "10 seconds, the response is the 503 problem `state-loading`, and a repeated request continues the read.",
+      "Returns the whole state, unordered, without deleted keys. After 10 seconds, the response is the 503 problem " +
+      "`state-loading`, and a repeated request continues the read.",
     params: TopicParams,
     querystring: LatestQuery,
     response: replies({ 200: LatestReply }, [404, 422, 429, 503]),
     async handler(request, reply) {
       const { context, query } = request;
+      if (query.consistent === true) checkConsistentQuery(query);
       const topic = await findTopicToRead(context.engine, request);
       const limit = keyLimitOf(context, "READ", topic.name);
       const denial = keyFilterDenial(limit, query);
@@ -89,7 +94,7 @@ export function latestRoute(routes: RouteList, gate: TailGate): void {
       };
       return gate.hold(reply, async () => {
         const retention = await retentionWarning(context.tails.engine, topic.name);
-        const { records, positions, hidden: all } = await statesOf(context).read(context, wanted, gate.signalOf(reply));
+        const { records, positions, hidden: all } = await readState(context, wanted, query, gate.signalOf(reply));
         const { hidden, splitKey } = reportHidden(
           positions.size > 1 ? all.filter(({ key }) => keys === null || hasKey(keys, key)) : [],
         );
@@ -113,6 +118,27 @@ export function latestRoute(routes: RouteList, gate: TailGate): void {
         });
       });
     },
+  });
+}
+
+function checkConsistentQuery(query: LatestQuery): void {
+  const other = (["key_prefix", "partitions"] as const).find((name) => query[name] !== undefined);
+  if (query.key !== undefined && other === undefined) return;
+  const detail = other === undefined ? "requires ?key" : `cannot be combined with ?${other}`;
+  rejectParameter("?consistent", detail, "it reads one key in all partitions: ?key=KEY&consistent=1");
+}
+
+function readState(context: RequestContext, wanted: StateQuery, query: LatestQuery, signal: AbortSignal) {
+  const states = statesOf(context);
+  if (query.consistent !== true) return states.read(context, wanted, signal);
+  return readConsistently({
+    engine: context.engine,
+    topic: wanted.topic,
+    key: Buffer.from(query.key!),
+    keepsStored: wanted.keepsStored === true,
+    signal,
+    readStable: (topic) =>
+      states.read(context, { ...wanted, topic, partitions: listedPartitions(topic, undefined) }, signal),
   });
 }
 

@@ -1,0 +1,189 @@
+import type { ReadRecord } from "@vitrine/api";
+import { randomBelow, seededRandom } from "@vitrine/core";
+import { Producer } from "@vitrine/kafka-client";
+import { ApiKey, type ListOffsetsRequest } from "@vitrine/protocol";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { NEWEST } from "../../live-client/src/client-activity.ts";
+import { conditionalTopic, hashed, interceptNext, matching, NEW } from "./conditional-site.ts";
+import { startSite } from "./page-site.ts";
+import { range } from "./write-fixtures.ts";
+
+const site = await startSite();
+const HOME = hashed("k");
+let producers = 0;
+
+const read = (topic: string, key = "k") =>
+  site.admin<{ records: ReadRecord[]; end: string }>("GET", `/topics/${topic}/latest?key=${key}&consistent=1`);
+const valuesOf = ({ records }: { records: readonly { value?: unknown }[] }) => records.map(({ value }) => value);
+
+async function openTransaction(topic: string, key: string, value: number | null, partition = HOME) {
+  const producer = new Producer(site.engine, { transactionalId: `open-${++producers}` });
+  await producer.initTransactions();
+  producer.beginTransaction();
+  await producer.produce({ topic, partition, key, value: value === null ? null : String(value) });
+  return producer;
+}
+
+/** The three ways to the result: the leaders' lookup, and the log where there is no such lookup (LV11). */
+const CLUSTERS = {
+  vitrine() {},
+  attached() {
+    Object.assign(site.engine, { isAttached: true });
+    onTestFinished(() => void Object.assign(site.engine, { isAttached: undefined }));
+  },
+  // It ignores the private tags.
+  "earlier leader"() {
+    const call = site.engine.call.bind(site.engine);
+    const spy = vi.spyOn(site.engine, "call").mockImplementation((api, body, options) => {
+      if (api !== ApiKey.ListOffsets) return call(api, body, options);
+      const topics = (body as ListOffsetsRequest).topics.map((topic) => ({
+        ...topic,
+        partitions: topic.partitions.map((partition) => ({ ...partition, unknownTags: [] })),
+      }));
+      return call(api, { ...(body as object), topics } as never, options);
+    });
+    onTestFinished(() => spy.mockRestore());
+  },
+};
+const NAMES = Object.keys(CLUSTERS) as (keyof typeof CLUSTERS)[];
+
+test("behind another key's open transaction, a key is read and written conditionally (LV10)", async () => {
+  const t = await conditionalTopic(site);
+  await t.put(1, NEW);
+  await openTransaction(t.name, "other", 0);
+  for (const value of [2, 3, null, 4]) {
+    const [current] = (await read(t.name)).records;
+    expect((await t.put(value, matching(current?.version))).status).toBe(201);
+    expect(valuesOf(await read(t.name))).toEqual(value === null ? [] : [value]);
+  }
+  expect((await t.latest())?.value).toBe(1);
+});
+
+test.each(NAMES)("%s: the result agrees with the books, with transactions of all outcomes (LV10)", async (name) => {
+  CLUSTERS[name]();
+  const t = await conditionalTopic(site, 2);
+  const random = seededRandom(7);
+  const writes: { key: string; value: number | null; counts: boolean }[] = [];
+  for (const partition of [0, 1]) await openTransaction(t.name, "other", 0, partition);
+  for (const step of range(24)) {
+    const partition = randomBelow(random, 2);
+    const key = `k${partition}-${randomBelow(random, 2)}`;
+    const write = (value: number | null) =>
+      site.write(t.name, [{ key, partition, ...(value === null ? { tombstone: true } : { value }) }]);
+    const value = randomBelow(random, 4) === 0 ? null : step;
+    const kind = (["plain", "commitTransaction", "abortTransaction"] as const)[randomBelow(random, 3)]!;
+    writes.push({ key, value, counts: kind !== "abortTransaction" });
+    if (kind === "plain") await write(value);
+    else {
+      const producer = await openTransaction(t.name, key, value, partition);
+      if (randomBelow(random, 3) === 0) {
+        writes.push({ key, value: 100 + step, counts: true });
+        await write(100 + step);
+      }
+      await producer[kind]();
+    }
+    for (const one of new Set(writes.map((written) => written.key))) {
+      const last = writes.findLast((written) => written.key === one && written.counts)?.value ?? [];
+      expect(valuesOf(await read(t.name, one)), `${one} after step ${step}`).toEqual([last].flat());
+    }
+  }
+});
+
+test("the key's own open transaction does not count, and a follower gets its commit (LV11, LV12)", async () => {
+  const t = await conditionalTopic(site);
+  const other = await openTransaction(t.name, "other", 0);
+  await t.put(1);
+  const { version } = await t.put(2);
+  const own = await openTransaction(t.name, "k", 3);
+  const state = await read(t.name);
+  expect(state.records).toMatchObject([{ value: 2, version }]);
+
+  const { client } = await site.page(() => ({ subject: "ada", topics: [t.name] }));
+  const [seen, problems]: [unknown[], unknown[]] = [[], []];
+  const report = (problem: unknown) => void problems.push(problem);
+  await new Promise((onStart) =>
+    client.subscribe(t.name, (records) => void seen.push(...valuesOf({ records })), {
+      filter: { key: "k" },
+      from: state.end,
+      onStart,
+      onGap: report,
+      onError: report,
+    }),
+  );
+  const path = `/topics/${t.name}/records?key=k&cursor=${state.end}`;
+  const follow = (more = "") => site.admin<typeof state>("GET", path + more);
+  const tail = await fetch(`${site.url}${path}&follow=1`, { headers: site.headers });
+  expect((await follow("&clamp=1")).records).toEqual([]);
+  await expect(follow()).rejects.toThrow("is blocked by an open transaction");
+  await Promise.all([own.commitTransaction(), other.commitTransaction()]);
+  await expect.poll(() => ({ seen, problems })).toEqual({ seen: [3], problems: [] });
+  expect(valuesOf(await follow())).toEqual([3]);
+  let text = "";
+  for await (const chunk of tail.body!.pipeThrough(new TextDecoderStream()))
+    if ((text += chunk).includes('"v":3')) break;
+  expect(text.match(/"v":\d/g)).toEqual(['"v":3']);
+});
+
+test.each(NAMES)("%s: the read waits for the marker of a transaction that wrote the key (LV11)", async (name) => {
+  CLUSTERS[name]();
+  const t = await conditionalTopic(site);
+  const producer = await openTransaction(t.name, "k", 1);
+  const waiting = read(t.name);
+  await read(t.name, "other");
+  await producer.commitTransaction();
+  expect(valuesOf(await waiting)).toEqual([1]);
+});
+
+test.each(NAMES)("%s: of a key in several partitions, the newest timestamp counts (LV1)", async (name) => {
+  const t = await conditionalTopic(site, 3, { "retention.ms": "-1" });
+  await t.put(1, {}, { partition: 0, timestamp: 2_000 });
+  await openTransaction(t.name, "other", 0, 1);
+  await t.put(2, {}, { partition: 1, timestamp: 1_000 });
+  CLUSTERS[name]();
+  expect(await read(t.name)).toMatchObject({ records: [{ value: 1 }], hidden: [{ value: 2 }] });
+  await t.put(null, {}, { partition: 1, timestamp: 3_000 });
+  expect(valuesOf(await read(t.name))).toEqual([]);
+});
+
+test("a write during the read is in the result or after its cursor (LV12)", async () => {
+  const t = await conditionalTopic(site);
+  await t.put(1);
+  interceptNext(site, "Fetch", async (forward) => t.put(2).then(forward));
+  const state = await read(t.name);
+  const later = await site.admin<typeof state>("GET", `/topics/${t.name}/records?key=k&cursor=${state.end}`);
+  expect([...valuesOf(state), ...valuesOf(later)]).toEqual([1, 2]);
+});
+
+test("a record that is deleted after the lookup is looked up again", async () => {
+  const t = await conditionalTopic(site);
+  await t.put(1);
+  interceptNext(site, "Fetch", (forward) => site.admin("DELETE", `/topics/${t.name}/records`).then(forward));
+  expect(valuesOf(await read(t.name))).toEqual([]);
+});
+
+test.each(["", "key_prefix=k&", "key=k&partitions=0&"])("?%sconsistent=1 is rejected", async (query) => {
+  const { name } = await conditionalTopic(site);
+  await expect(site.admin("GET", `/topics/${name}/latest?${query}consistent=1`)).rejects.toThrow("invalid-parameter");
+});
+
+test("the client reads with a token that only reads this key, and falls back on an earlier server", async () => {
+  const t = await conditionalTopic(site);
+  await t.put(1);
+  await openTransaction(t.name, "other", 0);
+  await t.put(2);
+  const { client } = await site.page(() => ({ subject: "ada", topics: [t.name], keys: ["k"] }));
+  const newest = (key: string, more = {}) =>
+    client.latest(t.name, { filter: { key }, [NEWEST]: true, ...more } as object);
+  expect(valuesOf(await newest("k"))).toEqual([2]);
+  expect(valuesOf(await newest("k", { valueFormat: "schema" }))).toEqual([2]);
+  await expect(newest("other")).rejects.toMatchObject({ problem: { status: 403 } });
+
+  // An earlier server's response, which this one gives for any other unknown name.
+  const realFetch = fetch;
+  vi.spyOn(globalThis, "fetch").mockImplementation(async (url, init) => {
+    const response = await realFetch((url as string).replace("consistent", "zzz"), init);
+    return new Response((await response.text()).replaceAll("zzz", "consistent"), response);
+  });
+  onTestFinished(() => void vi.restoreAllMocks());
+  expect(valuesOf(await newest("k"))).toEqual([1]);
+});
