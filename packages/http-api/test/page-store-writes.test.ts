@@ -148,7 +148,8 @@ test.each([1, 2, 3, 4])(
         })),
       );
       for (const initial of [await client.latest(topic), store.toInitial()]) {
-        stores.push(latestStore(client, topic, { initial }));
+        // A copy counts as another client, so each store keeps records of its own.
+        stores.push(latestStore({ ...client }, topic, { initial }));
         stores.at(-1)!.subscribe(() => {});
       }
       await expectAgreement();

@@ -147,9 +147,10 @@ test("CS6 CS7 a complete backlog needs no load, and one whose delete has expired
   const loads = vi.spyOn(client, "latest");
   for (const expectedLoads of [0, 1]) {
     const latest = latestStore(client, topic, { initial });
-    listen(latest);
+    const stop = listen(latest);
     await expectShown(latest, { k1: 3 });
     expect(loads).toHaveBeenCalledTimes(expectedLoads);
+    stop();
     await site.admin("DELETE", `/topics/${topic}/partitions/0/records?before=3`);
   }
 });

@@ -1,14 +1,14 @@
-/** The hooks that subscribe to records. Each reads a store of its own. */
+/** The hooks that subscribe to records. Each reads a store, which shares its subscription with equal ones. */
 import { useEffect, useMemo, useRef, useSyncExternalStore } from "react";
 import type { ConsumerRecord, Problem, RecordsClient } from "./browser-types.ts";
 import { logProblem } from "./problem-error.ts";
 import { useStartKey } from "./react-start.ts";
 import { withMatchingInitial } from "./snapshot-scope.ts";
 import { feedStore, withFeedDefaults } from "./stores/feed-store.ts";
-import { latestStore } from "./stores/latest-store.ts";
+import { LatestStore } from "./stores/latest-store.ts";
 import type { Feed, FeedStoreOptions, Latest, LatestStoreOptions, Store } from "./stores/store-types.ts";
 
-export type { Entry, Feed, Latest, SubscriptionState } from "./stores/store-types.ts";
+export type { Change, Entry, Feed, Latest, ReadResult, SubscriptionState, UpdateResult } from "./stores/store-types.ts";
 
 interface HookOptions {
   /** With false, the hook does not subscribe and stays `loading`. Use it until the key is known. */
@@ -45,7 +45,14 @@ export function useLatest<Value = unknown>(
   options: UseLatestOptions<Value> | UseLatestOptions = {},
 ): Latest<Value> {
   const matching = withMatchingInitial("latest", topic, { ...options, copy: options.copy ?? true });
-  const snapshot = useStore(cluster, topic, matching, (current) => latestStore<Value>(cluster, topic, current));
+  const snapshot = useStore(cluster, topic, matching, (current): HookStore<Latest<Value>> => {
+    const store = new LatestStore<Value>(cluster, topic, current);
+    const getSnapshot = () => {
+      if (options.enabled !== false) store.showShared();
+      return store.getSnapshot();
+    };
+    return { subscribe: store.subscribe, getSnapshot, getServerSnapshot: store.getSnapshot };
+  });
   const isDisabled = options.enabled === false;
   return useMemo(() => {
     if (!isDisabled) return snapshot;
@@ -56,13 +63,18 @@ export function useLatest<Value = unknown>(
 }
 
 const rejectWrite = () => Promise.reject(new TypeError("useLatest() cannot write while it has enabled: false"));
-const DISABLED_WRITES = { set: rejectWrite, update: rejectWrite, delete: rejectWrite };
+const DISABLED_WRITES = { set: rejectWrite, update: rejectWrite, tryUpdate: rejectWrite, delete: rejectWrite };
+
+interface HookStore<Snapshot> extends Store<Snapshot> {
+  /** For the server and for hydration, if `getSnapshot` can show more than the server had. */
+  readonly getServerSnapshot?: () => Snapshot;
+}
 
 function useStore<Options extends UseLatestOptions<unknown>, Snapshot>(
   cluster: RecordsClient,
   topics: string | readonly string[],
   options: Options,
-  create: (options: Options) => Store<Snapshot>,
+  create: (options: Options) => HookStore<Snapshot>,
 ): Snapshot {
   const { initial, from, onError, ...others } = options;
   const last = initial?.records.at(-1);
@@ -72,12 +84,20 @@ function useStore<Options extends UseLatestOptions<unknown>, Snapshot>(
     handler.current = onError;
   });
   const report = (error: Problem) => (handler.current ?? logProblem)(error);
-  const { subscribe, getSnapshot } = useMemo(
+  const {
+    subscribe,
+    getSnapshot,
+    getServerSnapshot = getSnapshot,
+  } = useMemo(
     () => withLateUnsubscribe(create({ ...options, enabled: undefined, onError: report })),
     [cluster, page, keyOf([topics, others]), useStartKey(from)],
   );
   // The store changes only after an effect has subscribed, so hydration sees what the server saw.
-  return useSyncExternalStore(options.enabled === false ? subscribeToNothing : subscribe, getSnapshot, getSnapshot);
+  return useSyncExternalStore(
+    options.enabled === false ? subscribeToNothing : subscribe,
+    getSnapshot,
+    getServerSnapshot,
+  );
 }
 
 /** The stores that React has just left, each with the function that unsubscribes from it. */
@@ -89,7 +109,7 @@ function unsubscribeLeaving(): void {
 }
 
 /** Strict mode unsubscribes and subscribes again at once, which would make the server start every read twice. */
-function withLateUnsubscribe<Snapshot>(store: Store<Snapshot>): Store<Snapshot> {
+function withLateUnsubscribe<Snapshot>(store: HookStore<Snapshot>): HookStore<Snapshot> {
   return {
     ...store,
     subscribe(listener) {

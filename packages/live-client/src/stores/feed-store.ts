@@ -1,9 +1,10 @@
 import { formatCursor, parseCursor } from "@vitrine/api";
 import type { ConsumerRecord, Gap, Problem, RecordsClient, Start } from "../browser-types.ts";
 import { withMatchingInitial } from "../snapshot-scope.ts";
+import { awaitLoad } from "./await-load.ts";
 import { RecordList } from "./record-list.ts";
 import { RecordStore } from "./record-store.ts";
-import type { Feed, FeedStoreOptions, Store, SubscriptionState } from "./store-types.ts";
+import type { Feed, FeedStoreOptions, Loadable, Store, SubscriptionState } from "./store-types.ts";
 import { checkOptions, STORE_OPTIONS } from "../warnings.ts";
 
 const KEEP_DEFAULT = 100;
@@ -15,10 +16,11 @@ export function feedStore<Value = unknown>(
   client: RecordsClient,
   topics: string | readonly string[],
   options: FeedStoreOptions<Value> = {},
-): Store<Feed<Value>> {
+): Store<Feed<Value>> & Loadable<Feed<Value>> {
   checkOptions("useFeed(), useRecords() or feedStore", options, { ...STORE_OPTIONS, keep: 1 });
-  return new FeedStore(client, [topics].flat(), withMatchingInitial("history", topics, withFeedDefaults(options)))
-    .store;
+  const matching = withMatchingInitial("history", topics, withFeedDefaults(options));
+  const { store } = new FeedStore(client, [topics].flat(), matching);
+  return { ...store, load: () => awaitLoad(store) };
 }
 
 /** A feed whose `initial` no longer applies, as after a change of user, starts with a page of its own. */

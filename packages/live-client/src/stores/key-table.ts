@@ -38,7 +38,8 @@ export class KeyTable<Value> {
   readonly #logStarts = new Map<number, number>();
   #hasNewLogStart = false;
   #slots: Slots<Value> = { index: new Map(), chunks: [], count: 0, size: 0 };
-  #values: ReadonlyMap<string, Value> | undefined;
+  /** By whether it is a view. Stores that share the table can differ in `copy`. */
+  readonly #values = new Map<boolean, ReadonlyMap<string, Value>>();
   #overlay: Overlay<Value> = NO_OVERLAY;
 
   constructor(copiedKeysMax = COPIED_KEYS_MAX) {
@@ -102,10 +103,12 @@ export class KeyTable<Value> {
 
   /** The same object until a value changes. `isCopy` makes it a plain Map at any size. */
   values(isCopy = false, overlay: Overlay<Value> = NO_OVERLAY): ReadonlyMap<string, Value> {
-    if (this.#values && overlay === this.#overlay) return this.#values;
+    if (overlay !== this.#overlay) this.#values.clear();
     this.#overlay = overlay;
     const isView = !isCopy && this.size > this.#copiedKeysMax;
-    return (this.#values = isView ? viewOf(this.#freeze(), overlay) : copyInto(new Map(), this.#slots, overlay));
+    if (!this.#values.has(isView))
+      this.#values.set(isView, isView ? viewOf(this.#freeze(), overlay) : copyInto(new Map(), this.#slots, overlay));
+    return this.#values.get(isView)!;
   }
 
   #set(key: string, records: ConsumerRecord<Value>[]): void {
@@ -147,7 +150,7 @@ export class KeyTable<Value> {
     this.#writable.add(at);
     chunks[at]![slot % CHUNK_SLOTS] = record;
     if (record === undefined) this.#slots.size--;
-    this.#values = undefined;
+    if (this.#values.size > 0) this.#values.clear();
   }
 
   #dropEmptySlots(): void {

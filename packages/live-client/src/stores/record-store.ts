@@ -17,6 +17,7 @@ import type {
 import { activityOf, type ClientActivity, hasGainedKeys, OBSERVER, type Observer } from "../client-activity.ts";
 import { notifyAll } from "../notify-listeners.ts";
 import { logProblem } from "../problem-error.ts";
+import { type StoreSubscription, subscribeShared } from "./shared-subscription.ts";
 import { type StaleFacts, staleReasonOf } from "./stale-reason.ts";
 import type { Initial, LatestStoreOptions, Store, SubscriptionState } from "./store-types.ts";
 
@@ -49,17 +50,20 @@ export abstract class RecordStore<Value, View extends object> {
   #notification: "none" | "sent" | "due" = "none";
   #stopWatching = () => {};
   /** While it is open. Its cursor also moves past the records that a filter skips. */
-  subscription: Subscription | undefined;
+  subscription: StoreSubscription | undefined;
 
   constructor(client: RecordsClient, topics: readonly string[], options: LatestStoreOptions<Value>) {
     this.client = client;
     this.#topics = topics;
     this.#options = options;
     this.#changes = activityOf(client).changes;
-    const { initial } = options;
-    if (!initial) return;
+    if (options.initial) this.setInitial(options.initial);
+  }
+
+  /** The next subscription starts at its cursor, and checks that it was read with the same keys. */
+  setInitial(initial: Initial<Value>): void {
     if (parseCursor(initial.cursor)) this.#unverified = initial;
-    this.cursors.set(topics[0]!, initial.cursor);
+    this.cursors.set(this.#topics[0]!, initial.cursor);
   }
 
   get state(): SubscriptionState {
@@ -145,7 +149,8 @@ export abstract class RecordStore<Value, View extends object> {
     const options = { ...this.#options, [OBSERVER]: observer };
     const loading = new Set(this.#topics);
     const start = this.cursors.size === 0 ? from : this.#resumedFrom(from);
-    const subscription = this.client.subscribe<Value>(
+    const subscription = subscribeShared<Value>(
+      this.client,
       this.#topics,
       (records, { cursor }) => {
         this.cursors.set(records[0]!.topic, cursor!);

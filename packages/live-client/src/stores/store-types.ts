@@ -20,6 +20,14 @@ export interface Store<Snapshot> {
   readonly getSnapshot: () => Snapshot;
 }
 
+export interface Loadable<Snapshot> {
+  /**
+   * Resolves with a snapshot once the store has loaded and caught up. It needs no listener. Rejects if the store ends
+   * with an error, or after 40 s.
+   */
+  readonly load: () => Promise<Snapshot>;
+}
+
 export type StoreOptions = Pick<SubscribeOptions, "from" | "partitions" | "filter" | "valueFormat" | "onError">;
 
 /** The result of `history()` or `latest()`. */
@@ -71,25 +79,46 @@ export interface Feed<Value> extends SubscriptionState {
 }
 
 /**
- * A write shows at once, resolves when its record is in the snapshot, and is rolled back if it rejects. The functions
- * need no `this`, and are the same for the life of the store.
+ * Gets a copy of the key's value, and returns the new one, null to delete the key, or undefined to write nothing. It is
+ * called again if the value turns out to be outdated, so it must be synchronous and have no side effects.
+ */
+export type Change<Value> = (value: Value | undefined) => Value | null | undefined;
+
+export interface UpdateResult<Value> {
+  /** False if `change` returned undefined for the value on the server. */
+  readonly isWritten: boolean;
+  /** The value that was written, or else the one that `change` left alone. Undefined if the key has none. */
+  readonly value: Value | undefined;
+  /** The version of `value`, or undefined if the key has no value. */
+  readonly version: string | undefined;
+}
+
+/** A key as the server has it. All fields are undefined if it has no value. */
+export type ReadResult<Value> = Omit<Entry<Value>, "isPending">;
+
+/**
+ * A write shows at once in every store and hook of the client that has its key, resolves when it is stored, and is
+ * rolled back if it rejects. The functions need no `this`, and are the same for the life of the store.
  */
 export interface LatestWrites<Value> {
   /** Replaces the key's value, whatever it is. */
   set(this: void, key: string, value: Value): Promise<void>;
   delete(this: void, key: string): Promise<void>;
   /**
-   * Stores the result of `change` and resolves with it. If another writer was first, `change` is called again with the
-   * newer value, so it must have no side effects. Return null to delete the key, or undefined to write nothing.
+   * Stores the result of `change`, and resolves with the key's value. Waiting updates of a key share one record, which
+   * suits a counter. If `change` can decline, use `tryUpdate`, which reports whether it wrote.
    */
-  update(
-    this: void,
-    key: string,
-    change: (value: Value | undefined) => Value | null | undefined,
-  ): Promise<Value | undefined>;
+  update(this: void, key: string, change: Change<Value>): Promise<Value | undefined>;
+  /**
+   * Like `update`, but resolves with whether it wrote, the value and its version. In a store without listeners, it
+   * reads only this key instead of loading the topic.
+   */
+  tryUpdate(this: void, key: string, change: Change<Value>): Promise<UpdateResult<Value>>;
 }
 
 export interface LatestFunctions<Value> extends LatestWrites<Value> {
+  /** Reads one key from the server, with every write that was acknowledged before the call. It needs no listener. */
+  read(this: void, key: string): Promise<ReadResult<Value>>;
   /** The stored records and their cursor as plain JSON, for a later `initial`. Undefined while they are loading. */
   readonly toInitial: () => LatestState<Value> | undefined;
 }

@@ -9,13 +9,13 @@ import type { LatestStoreOptions } from "./store-types.ts";
 export type Json = string | undefined;
 
 const PROBLEMS = {
-  late: [0, "store-timeout", "the store has not caught up after 40 s; check the connection and the cluster"],
+  late: [0, "store-timeout", "it could not be sent for 40 s; check the connection and the cluster"],
   contended: [
     412,
     "too-many-conflicts",
     "other writers changed it first 1,000 times; spread the writes over more keys",
   ],
-  hidden: [409, "write-hidden", "another partition has a record with a later timestamp; repeat it to replace that"],
+  hidden: [409, "write-hidden", "another partition keeps getting records of this key with later timestamps"],
   full: [429, "too-many-requests", "10,000 writes are pending; await earlier ones"],
 } as const;
 
@@ -26,8 +26,13 @@ export function writeProblem(reason: keyof typeof PROBLEMS, key: string): Proble
   return httpProblem({ status, slug, title: "Write failed", detail, retriable: true });
 }
 
-export function writeError(problem: Problem, isStored = false): ProblemError {
+export function storeError(problem: Problem, isStored = false): ProblemError {
   return new ProblemError({ ...problem, side_effects: isStored ? "applied" : "none" });
+}
+
+export function clientClosed(): Problem {
+  const detail = "the client is closed; await a store's calls before close()";
+  return httpProblem({ status: 0, slug: "client-closed", title: "Client closed", detail });
 }
 
 export function valueOf<Value>(json: Json): Value | undefined {
@@ -76,10 +81,13 @@ function isRounded(token: string): boolean {
 export function obstacleOf(
   key: string,
   record: ConsumerRecord | undefined,
-  { filter }: LatestStoreOptions,
+  options: LatestStoreOptions,
 ): string | undefined {
   if (typeof key !== "string" || record?.keyBase64 || record?.decodedKey !== undefined)
     return "it is not a plain string";
-  if (key !== (filter?.key ?? key) || !key.startsWith(filter?.keyPrefix ?? filter?.key_prefix ?? ""))
-    return "it is outside the filter; use produce()";
+  if (!isInFilter(key, options)) return "it is outside the filter; use produce()";
+}
+
+export function isInFilter(key: string, { filter }: LatestStoreOptions): boolean {
+  return key === (filter?.key ?? key) && key.startsWith(filter?.keyPrefix ?? filter?.key_prefix ?? "");
 }

@@ -157,21 +157,23 @@ test.each<[string, (page: ModelPage<unknown>) => void, number]>([
   ["store-timeout", (page) => page.reconnect(), 40_000],
   ["client-closed", (page) => page.setStatus({ state: "closed" }), 0],
   ["failed", (page) => page.reader!.options.onError!(problem(422)), 0],
-])("the error %s states whether each write was stored (PW6)", async (slug, interrupt, ms) => {
-  const { page, store, add } = await open();
-  const outcomes = [outcomeOf(store.set("k", 1)), add()];
-  const unconfirmed = outcomeOf(store.set("other", 1));
-  page.serve();
-  await page.respond();
-  interrupt(page);
-  outcomes.push(outcomeOf(store.delete("k")));
-  await tick(ms);
-  const type = `/problems/${slug}`;
-  expect(outcomes).toMatchObject(
-    ["applied", "none", "none"].map((side_effects) => ({ error: { type, side_effects } })),
-  );
-  expect([page.shown(), unconfirmed, page.requests.length]).toStrictEqual([5, {}, 1]);
-});
+])(
+  "the error %s fails the unsent writes, and a stored one resolves and stays (PW4, PW6)",
+  async (slug, interrupt, ms) => {
+    const { page, store, add } = await open();
+    const outcomes = [outcomeOf(store.set("k", 1)), add()];
+    const unconfirmed = outcomeOf(store.set("other", 1));
+    page.serve();
+    await page.respond();
+    interrupt(page);
+    outcomes.push(outcomeOf(store.delete("k")));
+    await tick(ms);
+    const type = `/problems/${slug}`;
+    const failed = { error: { type, side_effects: "none" } };
+    expect([outcomes[0], outcomes.slice(1)]).toMatchObject([DONE, [failed, failed]]);
+    expect([outcomes[0], page.shown(), unconfirmed, page.requests.length]).toStrictEqual([DONE, 1, {}, 1]);
+  },
+);
 
 test("at most 10,000 writes are pending (PW6)", async () => {
   const { page, add } = await open();
@@ -307,12 +309,22 @@ test("a late rejection does not extend the 40 s of an outage (PW6)", async () =>
   expect(await around(10_000, () => "error" in outcome)).toEqual([false, true]);
 });
 
-test("a set fails if a record that the store did not know hides it (PW9)", async () => {
+test.each([
+  [2, DONE],
+  [3, { error: expect.objectContaining({ status: 409, side_effects: "applied" }) }],
+])("a set that is hidden %d times by a record of another partition gives %o (PW9)", async (times, expected) => {
+  vi.spyOn(console, "warn").mockImplementation(() => {});
   const { topic, page, store } = await open();
   const outcome = outcomeOf(store.set("x", 1));
-  topic.append("x", 2, { partition: 1, timestampMs: 9 });
+  for (let count = 1; count <= times; count++) {
+    topic.append("x", 2, { partition: 1, timestampMs: 10 * count });
+    page.serve();
+    Object.assign(topic.log.at(-1)!, { timestampMs: 10 * count - 1 });
+    await page.respond().then(() => page.deliver());
+  }
+  expect(page.requests).toHaveLength(times === 2 ? 1 : 0);
   page.serve();
-  Object.assign(topic.log[2]!, { timestampMs: 8 });
+  if (times === 2) Object.assign(topic.log.at(-1)!, { timestampMs: 99 });
   await page.roundTrip();
-  expect(outcome).toMatchObject({ error: { status: 409, side_effects: "applied" } });
+  expect([outcome, page.shown("x")]).toStrictEqual([expected, times === 2 ? 1 : 2]);
 });

@@ -1,0 +1,347 @@
+/**
+ * The latest record of each selected key, shared by the stores that select the same. It loads them, follows from there,
+ * and loads again if it may have missed one. SPEC.md has its states as a table.
+ */
+import { type Cursor, parseCursor, parseVersion, splitKeyWarning } from "@vitrine/api";
+import { Backoff } from "../backoff.ts";
+import type { ConsumerRecord, Gap, LatestState, Problem, ProducedRange, RecordsClient } from "../browser-types.ts";
+import { activityOf } from "../client-activity.ts";
+import { notifyAll } from "../notify-listeners.ts";
+import { scopeOf } from "../snapshot-scope.ts";
+import { warnOnce } from "../warnings.ts";
+import { KeyTable } from "./key-table.ts";
+import { OwnWrites } from "./own-writes.ts";
+import { RecordStore } from "./record-store.ts";
+import { SharedTopic } from "./shared-topic.ts";
+import { selectionKeyOf } from "./sharing.ts";
+import type { Initial, Latest, LatestStoreOptions, SubscriptionState } from "./store-types.ts";
+import type { WritingStore } from "./topic-writes.ts";
+import { clientClosed, isInFilter } from "./write-checks.ts";
+import {
+  type Attempt,
+  CONDITION_BY_STALE_REASON,
+  type KeyState,
+  keyStateOf,
+  type RecordPosition,
+  type StoreCondition,
+} from "./write-model.ts";
+
+/** A backlog is read up to this many records, or as many as there are keys. Beyond that, a load costs less. */
+const BACKLOG_RECORDS = 1_000;
+/** A filter always skips offsets, so it relies on tombstones being retained this long. Kafka's default is a day. */
+const TOMBSTONE_LIFETIME_MS = 60_000;
+/** A load that fails this often while the connection works is probably blocked by a proxy. */
+const LOAD_ATTEMPTS = 3;
+
+/** How the records relate to the log. */
+type Sync =
+  /** They are missing, or a change may have been missed. A load is due or in progress. */
+  | { readonly name: "outdated" }
+  /** They are the topic's state at the cursor, and the subscription brings each change. */
+  | { readonly name: "following" }
+  /** It catches up from `cursor`, which it had at `sinceMs`. Compaction may have removed tombstones after that. */
+  | { readonly name: "backlog"; readonly sinceMs: number; readonly cursor: string; records: number }
+  /** It reads the log, because it has a `from` or cannot load. */
+  | { readonly name: "replaying" };
+
+/** A store that has listeners. */
+interface Member {
+  onChange(): void;
+  onError(problem: Problem): void;
+}
+
+type View = Pick<Latest<unknown>, "entry" | "isPending">;
+
+export class LatestSelection extends RecordStore<unknown, View> implements WritingStore {
+  /** Undefined if it cannot be shared. A `from` such as `-20` means other records for a store that starts later. */
+  readonly sharingKey: string | undefined;
+  readonly hasSchema: boolean;
+  readonly onlyKey: string | undefined;
+  /** It has loaded or caught up since it was last emptied, or has an `initial`. */
+  hasRecords = false;
+  readonly #topic: string;
+  readonly #options: LatestStoreOptions;
+  readonly #members: Set<Member>;
+  readonly #ownWrites = new OwnWrites((key, position) => this.#isObsolete(key, position));
+  readonly #backoff = new Backoff(Math.random);
+  /** Before the next load. It grows until the store has caught up, so that repeated gaps cause no busy loop. */
+  #delayMs = 0;
+  #table = new KeyTable<unknown>();
+  #sync: Sync = { name: "outdated" };
+  /** The parsed cursor, until the next change or check. Thousands of writes may be compared with it. */
+  #position: Cursor | null | undefined;
+
+  constructor(client: RecordsClient, topic: string, options: LatestStoreOptions) {
+    const members = new Set<Member>();
+    const onError = (problem: Problem) => notifyAll(members, (member) => member.onError(problem));
+    super(client, [topic].flat(), { ...options, onError });
+    this.#topic = topic;
+    this.#options = options;
+    this.#members = members;
+    this.sharingKey = (options.from ?? "earliest") === "earliest" ? selectionKeyOf([topic], options) : undefined;
+    this.hasSchema = options.valueFormat === "schema";
+    this.onlyKey = options.filter?.key;
+    this.clear();
+    if (options.initial) this.#startWith(options.initial);
+  }
+
+  /** Returns a function that removes the member. */
+  join(member: Member): () => void {
+    const unsubscribe = this.store.subscribe(() => member.onChange());
+    this.#members.add(member);
+    const shared = SharedTopic.open(this.client, this.#topic);
+    shared.activate(this);
+    // From now on it also shows the writes of other stores.
+    if (this.#members.size === 1 && shared.writes.pending.size > 0) this.update();
+    return () => {
+      this.#members.delete(member);
+      unsubscribe();
+      if (this.#members.size === 0) SharedTopic.find(this.client, this.#topic)?.deactivate(this);
+    };
+  }
+
+  /** Takes the records of an equal selection instead of loading. */
+  continueFrom(other: LatestSelection): void {
+    const initial = other.toInitial();
+    if (initial === undefined) return;
+    this.setInitial(initial);
+    this.#startWith(initial);
+    this.open();
+    this.update();
+  }
+
+  view(): View {
+    const all = SharedTopic.find(this.client, this.#topic)?.writes.pending;
+    const keys = this.onlyKey === undefined ? (all?.keys() ?? []) : [this.onlyKey];
+    const pending = [...keys].flatMap((key) => {
+      const value = all?.get(key);
+      if (!value || !(value.origins.has(this) || (this.#members.size > 0 && this.selects(key)))) return [];
+      // A value that is encoded with a schema looks different in a store that does not decode it.
+      return [[key, value.hasSchema === this.hasSchema ? value.shown : undefined] as const];
+    });
+    return { entry: this.#ownWrites.show(new Map(pending), this.#table.frozenGet()), isPending: pending.length > 0 };
+  }
+
+  /** The values of the last `view`. Call it before the next change. */
+  values(isCopy: boolean | undefined): ReadonlyMap<string, unknown> {
+    return this.#table.values(isCopy, this.#ownWrites.overlay);
+  }
+
+  override update(change?: Partial<SubscriptionState>): void {
+    super.update(change);
+    this.#position = undefined;
+    SharedTopic.find(this.client, this.#topic)?.writes.wake();
+  }
+
+  get condition(): StoreCondition {
+    if (this.#members.size === 0) return "idle";
+    return CONDITION_BY_STALE_REASON[this.state.staleReason ?? "none"];
+  }
+
+  get endedBy(): Problem | null {
+    if (this.condition !== "ended") return null;
+    return this.connection === "closed" ? clientClosed() : this.state.error;
+  }
+
+  get hasReceipts(): boolean {
+    return this.#ownWrites.hasReceipts;
+  }
+
+  selects(key: string): boolean {
+    return isInFilter(key, this.#options) && (!this.#options.partitions || this.#table.get(key) !== undefined);
+  }
+
+  stateOf(key: string): KeyState | undefined {
+    if (this.#members.size === 0) this.dropIfOtherUser();
+    const receipt = this.#ownWrites.receiptOf(key);
+    // Encoding can add fields with defaults, so an update must not build on the value that was sent.
+    if (receipt) return this.hasSchema ? { json: receipt.json, version: undefined } : receipt;
+    const record = this.#table.get(key);
+    return record || this.hasRecords ? keyStateOf(record) : undefined;
+  }
+
+  recordsOf(key: string): readonly ConsumerRecord[] {
+    return this.#table.recordsOf(key);
+  }
+
+  hasPassed(key: string, position: RecordPosition): boolean {
+    const { partition, offset, topicId } = position;
+    if (this.#options.partitions?.includes(partition) === false) return true;
+    const record = this.recordsOf(key).find((one) => one.partition === partition);
+    if (record && record.offset >= offset && parseVersion(record.version ?? "")?.topicId === topicId) return true;
+    // The cursor covers a record that the token cannot read. But until a backlog is confirmed, the cursor may also have
+    // passed a tombstone that compaction removed, and the store would show the deleted value again.
+    if (this.#sync.name === "outdated" || this.#sync.name === "backlog") return false;
+    return (this.#cursorOffsetAt(position) ?? -1) > offset;
+  }
+
+  onReceipt(attempt: Attempt, ranges: readonly ProducedRange[]): void {
+    const isShown = this.hasRecords || this.#members.size > 0;
+    if (isShown && attempt.writes[0]!.origin.hasSchema === this.hasSchema) this.#ownWrites.addReceipt(attempt, ranges);
+  }
+
+  checkArrivals(): void {
+    this.#position = undefined;
+    if (this.#ownWrites.dropObsolete()) this.update();
+  }
+
+  clear(): void {
+    const { from, filter } = this.#options;
+    this.#table = new KeyTable();
+    this.hasRecords = false;
+    this.#ownWrites.dropReceipts();
+    // The subscription finds a single key's last record without a request.
+    this.#sync = { name: from !== undefined ? "replaying" : filter?.key === undefined ? "outdated" : "following" };
+  }
+
+  open(): void {
+    const { from, filter } = this.#options;
+    if (this.#sync.name === "outdated") this.#load();
+    else this.follow(from ?? (filter?.key === undefined ? "earliest" : -1));
+  }
+
+  onRecords(records: readonly ConsumerRecord[]): void {
+    const { splitKey } = this.#table;
+    const key = this.#isFollowing && this.#cursor.includes(",") ? this.onlyKey : undefined;
+    const before = key === undefined ? undefined : (this.#table.recordsOf(key)[0] ?? records[0]);
+    this.#table.add(records);
+    if (this.#table.splitKey !== splitKey) warnOnce(splitKeyWarning(this.#topic, this.#table.splitKey!));
+    // A single key starts without the records that its newest one hides, and one of them may now count.
+    if (before && records.at(-1)!.timestampMs < before.timestampMs) this.#load();
+    if (this.#sync.name !== "backlog") return;
+    this.#sync.records += records.length;
+    if (this.#sync.records > Math.max(BACKLOG_RECORDS, this.#table.size)) this.#load();
+  }
+
+  onGap({ reason }: Gap, isVoid: boolean): void {
+    if (isVoid) {
+      this.reset();
+      // A cursor in `from` would cause the same gap again.
+      const { from } = this.#options;
+      if (from === undefined || (typeof from === "string" && parseCursor(from))) this.#sync = { name: "outdated" };
+      this.open();
+    } else if (this.#isFollowing && reason !== "not_searched") this.#load();
+  }
+
+  override onLogStart(partition: number, offset: number): void {
+    this.#table.setLogStart(partition, offset);
+  }
+
+  override dropExpired(): void {
+    if (this.#table.dropExpired()) this.update();
+  }
+
+  override onInterrupted(): void {
+    if (this.#sync.name !== "following" || !this.cursors.has(this.#topic)) return;
+    this.#sync = { name: "backlog", sinceMs: activityOf(this.client).contactMs, cursor: this.#cursor, records: 0 };
+  }
+
+  /** Compaction removes tombstones without a gap, so any offset of a backlog that had no record may have been one. */
+  override confirm(): boolean {
+    const sync = this.#sync;
+    this.hasRecords = true;
+    this.#backoff.reset();
+    this.#delayMs = 0;
+    if (sync.name !== "backlog") return true;
+    const isComplete = sumOfOffsets(sync.cursor) + sync.records === sumOfOffsets(this.#cursor);
+    const isRecent = this.#options.filter !== undefined && Date.now() - sync.sinceMs < TOMBSTONE_LIFETIME_MS;
+    if (isComplete || isRecent) this.#sync = { name: "following" };
+    else this.#load();
+    return isComplete || isRecent;
+  }
+
+  toInitial(): LatestState | undefined {
+    if ((this.#options.from ?? "earliest") !== "earliest")
+      throw new TypeError("toInitial() requires all keys, but a store with from may lack some; remove that option");
+    if (this.#members.size === 0) this.dropIfOtherUser();
+    if (!this.hasRecords || this.#sync.name === "outdated") return undefined;
+    const [scope, keyIds] = [scopeOf("latest", this.#topic, this.#options), this.keyIds.get(this.#topic)];
+    // The next store must check the whole backlog for missing tombstones.
+    const cursor = this.#sync.name === "backlog" ? this.#sync.cursor : this.#cursor;
+    const hidden = cursor.includes(",") ? this.#table.hidden() : [];
+    return {
+      records: this.#table.records(),
+      cursor,
+      scope,
+      ...(hidden.length > 0 && { hidden }),
+      ...(keyIds && { keyIds }),
+    };
+  }
+
+  get #cursor(): string {
+    return this.cursors.get(this.#topic) ?? "";
+  }
+
+  get #isFollowing(): boolean {
+    return this.#sync.name === "following" || this.#sync.name === "backlog";
+  }
+
+  /** Undefined if the cursor is not in that partition, or is in another topic of the same name. */
+  #cursorOffsetAt({ partition, topicId = "" }: RecordPosition): number | undefined {
+    const position = (this.#position ??= parseCursor(this.subscription?.cursor() ?? this.#cursor))?.get(partition);
+    return position?.topic?.startsWith(topicId) === false ? undefined : position?.offset;
+  }
+
+  /** If a current store is not in the record's topic, that topic was deleted, and the record will never arrive. */
+  #isObsolete(key: string, position: RecordPosition): boolean {
+    const isDeleted = this.condition === "current" && this.#cursorOffsetAt(position) === undefined;
+    return isDeleted || this.hasPassed(key, position);
+  }
+
+  /** A cached page can be of any age. */
+  #startWith(initial: Initial): void {
+    this.#replace(initial);
+    this.#sync = { name: "backlog", sinceMs: 0, cursor: initial.cursor, records: 0 };
+  }
+
+  #replace({ records, hidden = [], cursor, keyIds }: Initial): void {
+    this.#table = new KeyTable();
+    this.hasRecords = true;
+    this.#table.add([...records, ...hidden]);
+    this.cursors.set(this.#topic, cursor);
+    if (records.length > 0) this.keyIds.set(this.#topic, keyIds);
+    this.#sync = { name: "following" };
+  }
+
+  /** The values stay visible meanwhile. The timer also makes StrictMode's two starts share one request. */
+  #load(failures = 0): void {
+    const signal = this.nextRun();
+    this.#sync = { name: "outdated" };
+    const timer = setTimeout(() => void this.#request(signal, failures), this.#delayMs);
+    signal.addEventListener("abort", () => clearTimeout(timer));
+  }
+
+  async #request(signal: AbortSignal, failures: number): Promise<void> {
+    const { filter, partitions, valueFormat } = this.#options;
+    const { changes } = activityOf(this.client);
+    let state: Initial | undefined;
+    let problem: Problem | undefined;
+    this.#delayMs = this.#backoff.nextMs();
+    try {
+      state = await this.client.latest(this.#topic, { filter, partitions, valueFormat });
+    } catch (error) {
+      problem = (error as { readonly problem?: Problem }).problem;
+    }
+    if (signal.aborted) return;
+    this.dropIfOtherUser();
+    // The response may be that of the earlier token.
+    if (activityOf(this.client).changes !== changes && this.connection !== "refused") return this.#load();
+    if ((problem?.retriable || problem?.status === 401) && this.connection !== "refused") {
+      if (this.connection === "live") this.onRetry(problem);
+      const isOutage = this.connection !== "live" || problem.status === 429 || problem.status === 503;
+      if (isOutage || failures + 1 < LOAD_ATTEMPTS) return this.#load(isOutage ? failures : failures + 1);
+    }
+    if (state) this.#replace(state);
+    else {
+      // Release 0.3.0 has no such route. For other errors, the subscription reports its own.
+      this.cursors.clear();
+      [this.#table, this.#sync, this.hasRecords] = [new KeyTable(), { name: "replaying" }, false];
+    }
+    this.update(state ? { gap: null } : { status: "loading" });
+    this.open();
+  }
+}
+
+function sumOfOffsets(cursor: string): number {
+  return [...(parseCursor(cursor) ?? [])].reduce((sum, [, { offset }]) => sum + offset, 0);
+}
