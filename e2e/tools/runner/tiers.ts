@@ -83,6 +83,7 @@ export const SLOW_UNIT_FILES: readonly string[] = [
   "packages/http-api/test/manual.test.ts",
   "packages/http-api/test/openapi.test.ts",
   "packages/http-api/test/page-client.test.ts",
+  "packages/http-api/test/page-current.test.ts",
   "packages/http-api/test/page-model.test.ts",
   "packages/http-api/test/page-sessions.test.ts",
   "packages/http-api/test/page-store-writes.test.ts",

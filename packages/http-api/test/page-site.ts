@@ -76,6 +76,8 @@ export class Network {
   blocksWebSockets: boolean;
   /** Called for each chunk. */
   delayMs: () => number = () => 0;
+  /** The speed of each connection toward the page. */
+  responseBytesPerSecond = Infinity;
   /** Responses are lost, and the connections stay open. */
   dropsResponses = false;
   responseBytes = 0;
@@ -125,13 +127,25 @@ export class Network {
     this.dropConnections();
   }
 
+  async #write(to: Socket, chunk: Buffer): Promise<void> {
+    const isToPage = to.localPort === (this.#server.address() as AddressInfo | null)?.port;
+    let rest = chunk;
+    while (isToPage && rest.length > 0 && this.responseBytesPerSecond < Infinity && !to.destroyed) {
+      const part = rest.subarray(0, Math.ceil(this.responseBytesPerSecond / 20));
+      await sleep((1_000 * part.length) / this.responseBytesPerSecond);
+      to.write(part);
+      rest = rest.subarray(part.length);
+    }
+    if (rest.length > 0) to.write(rest);
+  }
+
   async #relay(from: Socket, to: Socket, passes: (chunk: Buffer) => boolean): Promise<void> {
     this.#sockets.add(from.on("error", () => {}));
     try {
       for await (const chunk of from as AsyncIterable<Buffer>) {
         const delayMs = this.delayMs();
         if (delayMs > 0) await sleep(delayMs);
-        if (passes(chunk)) to.write(chunk);
+        if (passes(chunk)) await this.#write(to, chunk);
       }
       to.end();
     } catch {

@@ -216,22 +216,18 @@ test.each([
   expect(contents(latestStore(client, topic, { initial }))).toEqual({});
 });
 
-test("CS11 keys below the log start are dropped at the start, with a record, and by a probe", async () => {
+test("CS11 keys below the log start are dropped at the start, with a record, and without one", async () => {
   const topic = await site.newTopic();
   const { client } = await site.page(() => ALL);
   const trim = (before: number) => site.admin("DELETE", `/topics/${topic}/partitions/0/records?before=${before}`);
   await site.write(topic, numbered(0, 2));
   const latest = latestStore(client, topic, { initial: await client.latest(topic) });
   await trim(1);
-  const timers = vi.spyOn(globalThis, "setTimeout");
   listen(latest);
-  const [probe] = timers.mock.calls.find(([, delayMs]) => delayMs === 5_000)!;
-  timers.mockRestore();
   await expectShown(latest, { k1: 1 });
   await trim(2);
   await site.write(topic, numbered(2, 3));
   await expectShown(latest, { k0: 2 });
   await trim(3);
-  (probe as unknown as (isForLogStart: boolean) => void)(true);
   await expectShown(latest, {});
 });

@@ -87,6 +87,7 @@ export class SessionClient {
     onDrain: (listener: () => void) => (this.drain = listener),
     destroy: vi.fn<() => void>(),
     showProgress: vi.fn<() => void>(),
+    showClock: vi.fn<() => void>(),
   };
 
   constructor(host: SessionHost) {

@@ -27,6 +27,7 @@ export function openCluster(address: string | undefined, connectOptions?: Connec
           group,
           topics: listOf(topics),
           isForPage: true,
+          wantsProgress: onCurrent !== undefined,
           ...definedFields({ member, from, valueFormat: wireFormat({ valueFormat }) }),
         },
         {

@@ -199,7 +199,8 @@ export interface SubscribeOptions extends DecodeOptions {
   readonly onCaughtUp?: (topic: string) => void;
   /**
    * Called with true once the subscription has caught up, and with false when it loses its connection, one of its
-   * partitions becomes unavailable, or it fails. Calls alternate, in order with the records. `close()` causes none.
+   * partitions becomes unavailable, it is several seconds behind, or it fails. Calls alternate, in order with the
+   * records. `close()` and `pause()` cause none.
    */
   readonly onCurrent?: (isCurrent: boolean) => void;
   /** Called when the reason for not being current changes from the initial `loading`, and with null once current. */

@@ -5,6 +5,7 @@
  */
 import type { ClientFrame, WelcomeFrame } from "@vitrine/api";
 import { FramePacer } from "./frame-pacer.ts";
+import { TransitDelay } from "./lateness.ts";
 import type { Transport } from "./transport.ts";
 
 /** How often a connection checks for silence, or with a token also for a newer one. */
@@ -22,6 +23,9 @@ export class ConnectionAttempt {
   /** The connection counts as dead unless something arrives by then. */
   probeEndMs = Infinity;
   silentChecks = 0;
+  /** A late connection has requested one, and nothing has arrived since. */
+  awaitsHeartbeat = false;
+  transit = new TransitDelay();
   #onAuthed = () => {};
   #pacer: FramePacer | undefined;
   #watchdog: ReturnType<typeof setInterval> | undefined;

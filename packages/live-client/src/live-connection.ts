@@ -18,6 +18,7 @@ import {
 } from "@vitrine/api";
 import { Backoff } from "./backoff.ts";
 import { ConnectionAttempt } from "./connection-attempt.ts";
+import { TransitDelay } from "./lateness.ts";
 import type { LiveSocketOptions, LiveStatus } from "./live-types.ts";
 import { openSse } from "./sse-transport.ts";
 import { notifyAll } from "./notify-listeners.ts";
@@ -35,6 +36,8 @@ const SILENT_MS = 13_000;
 const SILENT_WITHOUT_HEARTBEAT_MS = 60_000;
 /** After a change of the network. A WebSocket requests a heartbeat, and SSE has to wait for the next one. */
 const PROBE_MS = { websocket: 3_000, sse: 7_000 };
+/** A late connection that is silent for this long may have emptied its backlog. A heartbeat then finds out. */
+const DRAINED_MS = 500;
 /** The timeout for the `welcome` frame. */
 const WELCOME_MS = 8_000;
 /** For a WebSocket, right after SSE has connected. */
@@ -67,6 +70,8 @@ export interface LiveTraffic extends Pick<TransportEvents, "continuation" | "sta
   records(text: string, chars: number): void;
   /** `text` is the frame as it arrived, with all digits of its numbers. */
   frame(frame: SubscriptionFrame, text: string): void;
+  /** Called when `isLate` has changed. */
+  lateness?(): void;
   /** Whether a view is watched, in which case the server sends a frame every second. */
   isWatching(): boolean;
 }
@@ -111,6 +116,11 @@ export class LiveConnection {
   /** Whether a server is connected, and its `welcome` listed the feature. */
   offers(feature: string): boolean {
     return this.#attempt?.welcome?.features?.includes(feature) === true;
+  }
+
+  /** Whether messages arrive several seconds after they were sent (FR1). */
+  get isLate(): boolean {
+    return this.#attempt?.transit.isLate === true;
   }
 
   /** The user of the latest `welcome`. */
@@ -217,6 +227,7 @@ export class LiveConnection {
       frame: (text, chars) => isCurrent() && this.#onText(attempt, text, chars),
       progress: () => this.#onProgress(attempt),
       continuation: (id) => this.#traffic.continuation?.(id),
+      repeated: () => this.#measure(attempt, () => (attempt.transit = new TransitDelay())),
       stalled: (id) => this.#traffic.stalled?.(id),
       closed: (code, reason) => isCurrent() && this.#lost(code, reason),
     };
@@ -264,6 +275,10 @@ export class LiveConnection {
     attempt.silentChecks = isSilent || performance.now() > attempt.probeEndMs ? attempt.silentChecks + 1 : 0;
     // After the page was blocked or suspended, this timer can run before the messages that have arrived meanwhile.
     if (attempt.silentChecks > 1) return this.#lost(LOST, "the gateway stopped responding");
+    if (this.isLate && !attempt.awaitsHeartbeat && this.ageMs()! > DRAINED_MS) {
+      attempt.awaitsHeartbeat = true;
+      this.send({ t: "heartbeat" });
+    }
     // If there is no new token in time, the server closes the connection.
     this.#options.tokens?.get().then(
       (token) => void this.#attempt?.useToken(token),
@@ -271,17 +286,28 @@ export class LiveConnection {
     );
   }
 
-  #onProgress(attempt: ConnectionAttempt): void {
-    this.#lastFrameAt = performance.now();
+  #measure(attempt: ConnectionAttempt, change: () => void): void {
+    const wasLate = attempt.transit.isLate;
+    change();
+    if (attempt.transit.isLate !== wasLate) this.#traffic.lateness?.();
+  }
+
+  /** `clockMs` is that of a heartbeat. */
+  #onProgress(attempt: ConnectionAttempt, clockMs?: number): void {
+    const nowMs = (this.#lastFrameAt = performance.now());
     this.contactMs = Date.now();
     attempt.probeEndMs = Infinity;
     attempt.silentChecks = 0;
+    attempt.awaitsHeartbeat = false;
+    const { transit } = attempt;
+    this.#measure(attempt, () => (clockMs === undefined ? transit.onMessage(nowMs) : transit.onClock(clockMs, nowMs)));
   }
 
   #onText(attempt: ConnectionAttempt, text: string, chars: number): void {
-    this.#onProgress(attempt);
-    if (text.startsWith('{"t":"records"')) return this.#traffic.records(text, chars);
-    const frame = JSON.parse(text) as Exclude<ServerFrame, { t: "records" }>;
+    const isRecords = text.startsWith('{"t":"records"');
+    const frame = isRecords ? undefined : (JSON.parse(text) as Exclude<ServerFrame, { t: "records" }>);
+    this.#onProgress(attempt, frame?.t === "heartbeat" ? frame.clock_ms : undefined);
+    if (frame === undefined) return this.#traffic.records(text, chars);
     switch (frame.t) {
       case "welcome":
         return this.#onWelcome(attempt, frame);

@@ -51,6 +51,9 @@ export class LiveSocket extends LiveConnection {
         owner?.frame(frame);
         this.#onFrame(frame);
       },
+      lateness: () => {
+        for (const reader of this.#readers) reader.onLateness();
+      },
       isWatching: () => this.#views.size > 0,
     });
     this.onStatus(({ state }) => {
@@ -106,9 +109,12 @@ export class LiveSocket extends LiveConnection {
       send: (frame) => this.#sendTo(reader, frame),
       ended: () => this.#forget(reader),
       offers: (feature) => this.offers(feature),
+      isLate: () => this.isLate,
     });
     this.#readers.add(reader);
     this.#subscribe(reader);
+    // Its first frame will be late too.
+    if (this.isLate) reader.queue.add(() => reader.onLateness());
     return reader;
   }
 
@@ -141,8 +147,10 @@ export class LiveSocket extends LiveConnection {
     else if (frame.t === "error") this.#onError(target, frame.problem);
     else if (target instanceof ViewSubscription) {
       if (isViewFrame(frame) && !target.take(frame)) this.#resubscribe(target);
-    } else if (frame.t !== "availability") target.onFrame(frame);
-    else target.onAvailability(frame.topic, frame.unavailable);
+    } else if (frame.t === "availability") target.onAvailability(frame.topic, frame.unavailable);
+    else if (frame.t === "progress") target.onProgress(frame.topic, frame.behind);
+    else if (frame.t === "log_start") target.onLogStart(frame.log_start);
+    else target.onFrame(frame);
   }
 
   #onWelcome(change: ScopeChange | undefined, owner: SocketOwner | undefined): void {

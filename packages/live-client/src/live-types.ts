@@ -74,6 +74,8 @@ export interface RecordsRequest {
   readonly valueFormat?: "schema";
   /** Records have versions, and filters match only stored keys. It has no effect on a server before 0.5.0. */
   readonly isForPage?: true;
+  /** `current` also covers transactions and lag, and `expired` is called. It needs a server after 0.5.0. */
+  readonly wantsProgress?: boolean;
   /** Logs a warning if retention deletes the latest records of keys. */
   readonly isState?: boolean | undefined;
   /** With `valueFormat`: also decodes numbers and windowed keys. */
@@ -96,6 +98,7 @@ export interface GroupRequest extends Pick<
   | "preview"
   | "valueFormat"
   | "isForPage"
+  | "wantsProgress"
   | "serdes"
   | "filter"
 > {
@@ -174,7 +177,7 @@ export interface RecordsHandlers {
   records(batch: RecordsEvent): void | Promise<void>;
   gap?(gap: RecordsGap): unknown;
   caughtUp?(topic: string): unknown;
-  /** Whether the topic is connected, caught up and available (PC16). A value may be repeated. */
+  /** Whether the topic is current (PC16), and if not, why. A value may be repeated. */
   current?(topic: string, isCurrent: boolean, reason: StaleReason | null): void;
   /**
    * Called when the server confirms the subscription, including after reconnects. `start` has the cursors by topic, and
@@ -183,6 +186,8 @@ export interface RecordsHandlers {
   opened?(start: ReadonlyMap<string, string>, withEarlier: ReadonlySet<string>, keyIds: KeyIds): void;
   /** Reports the log start of a partition, in order with its records. */
   logStart?(partition: number, offset: number): void;
+  /** The records below the reported log starts can be dropped now, without waiting for `caughtUp`. */
+  expired?(): void;
   /** The subscription was rejected or has failed permanently. */
   failed?(problem: Problem): void;
 }

@@ -44,7 +44,7 @@ export class RecordSubscription extends Subscription<RecordsRequest> {
   /** The `sub` frame that continues after the frames received so far. */
   continuation(): ClientFrame {
     this.#expectedGen = null;
-    this.interrupt();
+    this.carryOver();
     const { topics } = this.request;
     const from = this.#received.size < topics.length ? this.#from : wirePositions(topics, this.cursors(this.#received));
     return { ...this.#subFrame, ...(from === undefined ? {} : { from }) } as ClientFrame;

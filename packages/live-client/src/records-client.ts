@@ -128,6 +128,7 @@ export function openRecordsClient(address: string | undefined, given: ConnectOpt
       from: wireFrom(topics, options),
       isState: observer?.isState,
       isForPage: true as const,
+      wantsProgress: Boolean(onCurrent ?? options.onStaleReason),
       ...definedFields({ partitions, filter: wireFilter(options), valueFormat: wireFormat(options) }),
     };
     // A store has checked its own.
@@ -151,7 +152,7 @@ export function openRecordsClient(address: string | undefined, given: ConnectOpt
 
   const client: RecordsClient & { [ACTIVITY](): ClientActivity } = {
     url,
-    [ACTIVITY]: () => ({ changes, contactMs: socket.contactMs }),
+    [ACTIVITY]: () => ({ changes, contactMs: socket.contactMs, hasProgress: socket.offers("progress") }),
     subscribe(topics, onRecords, options = {}): Subscription {
       const names = listOf(topics);
       let subscription: WaitingSubscription | undefined;

@@ -32,6 +32,12 @@ const NO_GROUPS = httpProblem({
     "POST /groups/{group}/members and poll",
 });
 
+/**
+ * The URLs at which one request had `progress`, and a later one did not. Behind a load balancer during an upgrade, any
+ * request may reach a server that rejects that field.
+ */
+const MIXED_URLS = new Set<string>();
+
 interface Subscribed {
   readonly isView: boolean;
   creditBytes: number;
@@ -48,6 +54,7 @@ export function openSse(baseUrl: string, events: TransportEvents, token?: string
   let timer: ReturnType<typeof setTimeout> | undefined;
   /** Of the first `welcome`. */
   let identity: string | undefined;
+  let hasProgress = false;
   let isClosed = false;
   /** The last chunk completed no message, so ending the request could prevent all progress on a slow network. */
   let isInMessage = true;
@@ -98,9 +105,15 @@ export function openSse(baseUrl: string, events: TransportEvents, token?: string
   const onWelcome = (frame: WelcomeFrame) => {
     const earlier = identity;
     identity = JSON.stringify([frame.caller, frame.key_ids, frame.subject_key_ids]);
-    const features = ["heartbeat", ...(frame.features?.includes("versions") ? ["versions"] : [])];
-    if (earlier === undefined) emit({ ...frame, features, limits: undefined });
-    else if (earlier === identity) emit({ t: "authed", expires_in_ms: frame.expires_in_ms });
+    const usable = MIXED_URLS.has(baseUrl) ? ["versions"] : ["versions", "progress"];
+    const features = ["heartbeat", ...usable.filter((name) => frame.features?.includes(name))];
+    if (earlier === undefined) {
+      hasProgress = features.includes("progress");
+      emit({ ...frame, features, limits: undefined });
+    } else if (hasProgress && !features.includes("progress")) {
+      MIXED_URLS.add(baseUrl);
+      fail(1006, "the request reached a server of an earlier release");
+    } else if (earlier === identity) emit({ t: "authed", expires_in_ms: frame.expires_in_ms });
     else fail(CLOSE_IDENTITY_CHANGE, "the token has another user or scope");
   };
 
@@ -133,9 +146,9 @@ export function openSse(baseUrl: string, events: TransportEvents, token?: string
       sub.isConfirmed = false;
       if (frame) frames.push(frame);
     }
+    events.repeated?.();
     try {
       for await (const batch of requestFrames(baseUrl, token, { frames }, signal, faults)) {
-        events.progress?.();
         isInMessage = batch.length === 0;
         for (const { type, data } of batch) {
           if (signal.aborted) return;
@@ -145,6 +158,8 @@ export function openSse(baseUrl: string, events: TransportEvents, token?: string
             fail(code, reason);
           }
         }
+        // After the messages, because one of them may be the clock by which this chunk's delay is measured.
+        if (!signal.aborted) events.progress?.();
       }
       throw new Error("the stream ended");
     } catch (error) {

@@ -8,11 +8,14 @@ import {
   type Problem,
   type SubId,
 } from "@vitrine/api";
+import type { StaleReason } from "./browser-types.ts";
 import { definedFields } from "./defined-fields.ts";
+import { Lateness } from "./lateness.ts";
 import type { SubscriptionFrame } from "./live-connection.ts";
 import type { GroupRequest, RecordsGap, RecordsHandlers, RecordsRequest } from "./live-types.ts";
 import { handlerFailed } from "./problem-error.ts";
 import type { RecordBatch } from "./tail-record.ts";
+import { TopicFreshness } from "./topic-freshness.ts";
 import { WorkQueue } from "./work-queue.ts";
 
 const DEFAULT_CREDIT = { records: 500, bytes: 1_048_576 };
@@ -27,6 +30,8 @@ export interface SubscriptionChannel {
   ended(): void;
   /** Whether the server has a feature. It rejects a frame with a field that it does not know. */
   offers?(feature: string): boolean;
+  /** Whether the connection's messages arrive late. */
+  isLate?(): boolean;
 }
 
 /** The base of record and group subscriptions: sequential processing, positions, credit and pausing. */
@@ -51,9 +56,11 @@ export abstract class Subscription<
   /** The credit of processed records, which is returned once it reaches half of the window. */
   #owed = NO_CREDIT;
   #paused = false;
-  /** The topics that have caught up on this connection, and those with an unavailable partition. */
-  readonly #caughtUp = new Set<string>();
-  readonly #unavailable = new Set<string>();
+  /** By topic, on this connection. */
+  readonly #freshness = new Map<string, TopicFreshness>();
+  /** How long batches wait for the handler. */
+  #queueDelay = new Lateness();
+  #batchesReceived = 0;
 
   constructor(request: Request, handlers: Handlers, channel: SubscriptionChannel) {
     this.request = request;
@@ -73,11 +80,14 @@ export abstract class Subscription<
     const topic = this.topicOf(batch);
     const { partition, records, highWatermark, lag } = batch;
     const next = this.positionOf(topic, batch.next);
+    const [arrivedMs, number] = [performance.now(), ++this.#batchesReceived];
     this.queue.add(async (isCurrent) => {
+      this.#sampleQueue(performance.now() - arrivedMs);
       if (batch.logStart) this.handlers.logStart?.(partition, batch.logStart);
       await this.handlers.records({ topic, partition, records, next, highWatermark, lag, bytes: chars });
       if (!isCurrent()) return;
       this.advance(topic, next);
+      if (number === this.#batchesReceived) this.#sampleQueue(0);
       const { credit = DEFAULT_CREDIT, autoCredit = true } = this.request;
       const owed = { records: this.#owed.records + records.length, bytes: this.#owed.bytes + chars };
       const isDue = owed.records * 2 >= credit.records || owed.bytes * 2 >= credit.bytes;
@@ -87,30 +97,81 @@ export abstract class Subscription<
   }
 
   onCaughtUp(topic: string): void {
-    this.#caughtUp.add(topic);
-    this.#reportCurrent(topic);
+    const freshness = this.#freshnessOf(topic);
+    this.queue.add(() => {
+      freshness.hasCaughtUp = true;
+      this.#reportCurrent(topic);
+    });
   }
 
   onAvailability(topic: string, unavailable: readonly number[]): void {
-    this.#unavailable[unavailable.length > 0 ? "add" : "delete"](topic);
-    this.#reportCurrent(topic);
+    this.#freshnessOf(topic).isUnavailable = unavailable.length > 0;
+    this.#reportInOrder(topic);
   }
 
-  /** The topics have to catch up again. By default those whose return a new request would not report. */
-  interrupt(topics: Iterable<string> = this.#unavailable): void {
+  onProgress(topic: string, behind: "transaction" | "lagging" | null): void {
+    const freshness = this.#freshnessOf(topic);
+    if (behind === null) {
+      this.queue.add(freshness.onSent());
+      this.queue.add(() => this.#reportCurrent(topic));
+    } else {
+      freshness.onBehind(behind, performance.now());
+      if (freshness.behind) this.#reportCurrent(topic);
+    }
+  }
+
+  onLogStart(cursor: string): void {
+    this.queue.add(() => {
+      for (const [partition, { offset }] of parseCursor(cursor) ?? []) this.handlers.logStart?.(partition, offset);
+      this.handlers.expired?.();
+    });
+  }
+
+  /** Call it when messages have become late, or are on time again. */
+  onLateness(): void {
+    for (const topic of this.request.topics) this.#reportInOrder(topic);
+  }
+
+  /** The topics have to catch up again. */
+  interrupt(topics: Iterable<string>): void {
     for (const topic of topics) {
-      this.#caughtUp.delete(topic);
-      this.#unavailable.delete(topic);
+      this.#freshness.delete(topic);
       this.#reportCurrent(topic);
     }
   }
 
-  /** Only `true` waits for the records that came before it. */
+  /** Call it when an SSE request is replaced. The next one knows nothing of what this one has reported (FR8). */
+  carryOver(): void {
+    for (const [topic, freshness] of this.#freshness)
+      if (freshness.isUnavailable) this.interrupt([topic]);
+      else if (this.request.wantsProgress && this.channel.isLate?.()) freshness.behind ??= "lagging";
+  }
+
+  #freshnessOf(topic: string): TopicFreshness {
+    if (!this.#freshness.has(topic)) this.#freshness.set(topic, new TopicFreshness());
+    return this.#freshness.get(topic)!;
+  }
+
+  #sampleQueue(waitedMs: number): void {
+    const wasLate = this.#queueDelay.isLate;
+    this.#queueDelay.sample(waitedMs, performance.now());
+    if (this.#queueDelay.isLate !== wasLate) for (const topic of this.request.topics) this.#reportCurrent(topic);
+  }
+
+  #staleReason(topic: string): StaleReason | null {
+    const isLate = this.#queueDelay.isLate || this.channel.isLate?.() === true;
+    return this.#freshnessOf(topic).staleReason(isLate && this.request.wantsProgress === true);
+  }
+
+  /** Only being current waits for the records that came before it. */
+  #reportInOrder(topic: string): void {
+    if (this.#staleReason(topic) === null) this.queue.add(() => this.#reportCurrent(topic));
+    else this.#reportCurrent(topic);
+  }
+
   #reportCurrent(topic: string): void {
-    const reason = () => (this.#unavailable.has(topic) ? "unavailable" : this.#caughtUp.has(topic) ? null : "loading");
-    const report = () => this.handlers.current?.(topic, reason() === null, reason());
-    if (reason() === null) this.queue.add(report);
-    else report();
+    const reason = this.#staleReason(topic);
+    this.handlers.current?.(topic, reason === null, reason);
   }
 
   cursors(positions = this.processed): ReadonlyMap<string, string> {
@@ -127,6 +188,7 @@ export abstract class Subscription<
   }
 
   resume(): void {
+    if (this.#paused) for (const freshness of this.#freshness.values()) freshness.onResume();
     this.#paused = false;
     this.channel.send({ t: "resume", id: this.id });
   }
@@ -146,6 +208,7 @@ export abstract class Subscription<
     this.id = id;
     this.queue.restart();
     this.#owed = NO_CREDIT;
+    this.#queueDelay = new Lateness();
     const {
       topics,
       credit = DEFAULT_CREDIT,
@@ -158,7 +221,8 @@ export abstract class Subscription<
     } = this.request;
     const options = { isolation, max_wait_ms: maxWaitMs, preview, value_format: valueFormat, serdes, filter };
     const forPage = this.request.isForPage && this.channel.offers?.("versions") && PAGE_FIELDS;
-    return { t: "sub" as const, id, topics: [...topics], credit, ...definedFields(options), ...forPage };
+    const progress = this.request.wantsProgress && this.channel.offers?.("progress") && { progress: true };
+    return { t: "sub" as const, id, topics: [...topics], credit, ...definedFields(options), ...forPage, ...progress };
   }
 
   /** A pause must be sent again on a new connection. */

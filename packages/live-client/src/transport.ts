@@ -9,6 +9,8 @@ export interface TransportEvents {
   progress?(): void;
   /** The `sub` frame that continues a subscription after the frames that it has received. */
   continuation?(id: SubId): ClientFrame | undefined;
+  /** The following messages come from a new request, which may have reached another server. */
+  repeated?(): void;
   /** The server has not confirmed that continuation in time. */
   stalled?(id: SubId): void;
   /** `code` is a WebSocket close code, or 1006 for a lost connection. */

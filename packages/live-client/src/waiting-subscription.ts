@@ -17,7 +17,7 @@ const RETRY_MS = 1_000;
 /** The server sends a clock frame every second. */
 const FIRST_CLOCK_MS = 4_000;
 /** Of the reasons of several topics, the first in this list is reported. */
-const REASON_ORDER = ["unavailable", "loading", "lagging", "transaction"] as const;
+const REASON_ORDER = ["unavailable", "transaction", "lagging", "loading"] as const;
 
 type Request = Omit<RecordsRequest, "from"> & { readonly from: ReadonlyMap<string, string> };
 
@@ -196,6 +196,7 @@ export class WaitingSubscription {
         },
         current: (topic, _isCurrent, reason) => this.#setStaleReason([topic], reason),
         logStart: (partition, offset) => observer && this.#notify(() => observer.logStart(partition, offset)),
+        expired: () => observer && this.#notify(() => observer.expired?.()),
         opened: (cursors, withEarlier, keyIds) => this.#onOpened(cursors, withEarlier, keyIds),
         failed: (problem) => this.#onFailed(handle, topics, problem),
       },

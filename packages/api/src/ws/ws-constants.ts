@@ -74,3 +74,6 @@ export const CLOSE = {
 export function isReconnectable(code: number): boolean {
   return code < 4100;
 }
+
+/** With `progress`, each message is sent less than this long after a heartbeat with `clock_ms`. */
+export const CLOCK_INTERVAL_MS = 1_000;

@@ -66,4 +66,7 @@ export const DeliveryFields = {
   serdes: Type.Optional(SerdeParameters),
   key_match: Type.Optional(Type.Literal("stored", { description: "filters do not match decoded keys" })),
   versions: Type.Optional(Type.Boolean({ description: "add `version` to each record that has a key" })),
+  progress: Type.Optional(
+    Type.Boolean({ description: "send progress and log_start frames, and heartbeats with clock_ms" }),
+  ),
 };

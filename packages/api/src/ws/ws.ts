@@ -13,6 +13,7 @@ import { WS_LIMITS } from "./ws-constants.ts";
 import { Cursors, DeliveryFields, From, RecordFilter, strict, SubId, TopicIds } from "./ws-fields.ts";
 import { AckFrame, AckedFrame, AssignedFrame, RevokedFrame, RevokingFrame, SubGroupFrame } from "./ws-groups.ts";
 import { ProducedFrame, ProduceFrame } from "./ws-produce.ts";
+import { AvailabilityFrame, LogStartFrame, ProgressFrame, ServerHeartbeatFrame } from "./ws-progress.ts";
 import { AcknowledgedFrame, AcknowledgeFrame, CancelFrame, JobsFrame, ReceiveFrame } from "./ws-queues.ts";
 
 export { SubId } from "./ws-fields.ts";
@@ -244,13 +245,6 @@ export const CaughtUpFrame = Type.Object({
   gen: Type.Optional(Type.Integer()),
 });
 
-const AvailabilityFrame = Type.Object({
-  t: Type.Literal("availability"),
-  id: SubId,
-  topic: Type.String(),
-  unavailable: Type.Array(PartitionSchema, { description: "the partitions that cannot be read; empty: all are back" }),
-});
-
 const CellSchema = Type.Union([
   Type.String(),
   Type.Number(),
@@ -342,6 +336,8 @@ export const SERVER_FRAMES = {
   records: RecordsFrame,
   caught_up: CaughtUpFrame,
   availability: AvailabilityFrame,
+  progress: ProgressFrame,
+  log_start: LogStartFrame,
   assigned: AssignedFrame,
   revoking: RevokingFrame,
   revoked: RevokedFrame,
@@ -355,7 +351,7 @@ export const SERVER_FRAMES = {
   gap: GapFrame,
   clock: ClockFrame,
   ping: PingFrame,
-  heartbeat: Type.Object({ t: Type.Literal("heartbeat") }),
+  heartbeat: ServerHeartbeatFrame,
   error: ErrorFrame,
   goodbye: GoodbyeFrame,
 } as const;

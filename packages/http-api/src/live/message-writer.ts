@@ -1,5 +1,6 @@
 /** Writes a connection's messages, and accounts for the bytes that its client has not read yet. */
 import type { Writable } from "node:stream";
+import { CLOCK_INTERVAL_MS } from "@vitrine/api";
 import type { UnsentBytes } from "./unsent-bytes.ts";
 
 /** Only a large record or snap is longer. Its sender waits for the socket, so such messages do not pile up. */
@@ -19,6 +20,8 @@ export abstract class MessageWriter {
   readonly #stream: Writable;
   readonly #unsent: UnsentBytes;
   #largeBytes = 0;
+  /** A message that is written from then on needs a new clock before it. */
+  #clockDueMs = Infinity;
 
   constructor(stream: Writable, unsent: UnsentBytes) {
     this.#stream = stream;
@@ -35,6 +38,14 @@ export abstract class MessageWriter {
 
   /** From now on, a client on a slow network can see that a long message is arriving. */
   showProgress(): void {}
+
+  /**
+   * From now on, each message is written less than `CLOCK_INTERVAL_MS` after a heartbeat with this process's clock. The
+   * client can then tell how long a message was in transit, which no notice could, because it would queue too (AV11).
+   */
+  showClock(): void {
+    if (this.#clockDueMs === Infinity) this.#clockDueMs = 0;
+  }
 
   get unsentBytes(): number {
     return this.#stream.writableLength;
@@ -67,13 +78,25 @@ export abstract class MessageWriter {
   #write(shared: Uint8Array, onUnsent: (() => void) | undefined): void {
     if (!this.isOpen) return onUnsent?.();
     const stream = this.#stream;
-    let frame = shared;
+    let frame = this.#withClock(shared);
     // A small frame that has to wait would retain a whole slab of Node's buffer pool.
     if (stream.writableLength > 0 && frame.length < frame.buffer.byteLength) frame = new Uint8Array(frame);
     // A callback costs a closure and a tick.
     if (onUnsent === undefined && frame.length <= LARGE_BYTES) stream.write(frame);
     else this.#writeTracked(frame, onUnsent);
     if (stream.writableLength > 0) this.#unsent.add(stream, frame.length);
+  }
+
+  /** The clock shares the message's write, so it costs no system call, and an idle connection nothing. */
+  #withClock(message: Uint8Array): Uint8Array {
+    if (this.#clockDueMs === Infinity) return message;
+    const nowMs = Math.floor(performance.now());
+    if (nowMs < this.#clockDueMs) return message;
+    this.#clockDueMs = nowMs + CLOCK_INTERVAL_MS;
+    const clock = this.encode(`{"t":"heartbeat","clock_ms":${nowMs}}`);
+    if (message.length <= LARGE_BYTES) return Buffer.concat([clock, message]);
+    this.#stream.write(clock);
+    return message;
   }
 
   #writeTracked(frame: Uint8Array, onUnsent: (() => void) | undefined): void {

@@ -38,6 +38,7 @@ export class GroupSubscription extends RecordFlow<SubGroupFrame> implements Grou
     this.#send("subbed", {});
     this.#membership.bind(this);
     this.watchAvailability();
+    this.watchProgress();
   }
 
   /** Until it has an assignment, any partition may be the member's. */

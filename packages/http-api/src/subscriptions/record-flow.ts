@@ -1,6 +1,7 @@
 /** What record and group subscriptions share: one credit window over a pump for each topic, and how they end. */
 import type { CreditFrame, Problem, SubGroupFrame, SubId, SubRecordsFrame } from "@vitrine/api";
 import type { TailStart } from "@vitrine/kafka-client";
+import { ProgressWatch } from "../availability/progress-watch.ts";
 import { type AvailabilityListener, watchAvailability } from "../availability/watch-availability.ts";
 import type { RequestContext } from "../options.ts";
 import { type OpenedReader, type ReaderOptions, TailReader } from "../shared-tail/tail-reader.ts";
@@ -23,7 +24,7 @@ const FETCH_BYTES = 256 * 1024;
 /** Records that arrive during `max_wait_ms` then join the waiting message, instead of waiting for the next one too. */
 const PACED_PREFETCH_BYTES = 16 * 1024;
 
-export abstract class RecordFlow<Frame extends SubRecordsFrame | SubGroupFrame>
+export abstract class RecordFlow<Frame extends SubRecordsFrame | SubGroupFrame = SubRecordsFrame | SubGroupFrame>
   implements PumpWindow, AvailabilityListener
 {
   readonly id: SubId;
@@ -35,7 +36,9 @@ export abstract class RecordFlow<Frame extends SubRecordsFrame | SubGroupFrame>
   /** The remaining credit. With `auto` it is unlimited, and only socket backpressure applies. */
   readonly #credit: { records: number; bytes: number };
   #stopWatches: (() => void)[] = [];
-  #paused = false;
+  /** By topic, if the subscription has `progress`. */
+  #progress: Map<string, ProgressWatch> | undefined;
+  isPaused = false;
   isClosed = false;
 
   constructor(frame: Frame, socket: RecordSocket, context: RequestContext) {
@@ -55,6 +58,19 @@ export abstract class RecordFlow<Frame extends SubRecordsFrame | SubGroupFrame>
     if (this.isClosed) for (const stop of this.#stopWatches) stop();
   }
 
+  /** Call it once `subbed` is sent. */
+  watchProgress(): void {
+    if (this.frame.progress !== true) return;
+    this.#progress = new Map(
+      Array.from(new Set(this.frame.topics), (topic) => [topic, new ProgressWatch(this, topic)]),
+    );
+    if (this.isClosed) for (const watch of this.#progress.values()) watch.stop();
+  }
+
+  caughtUp(topic: string): void {
+    this.#progress?.get(topic)?.onCaughtUp();
+  }
+
   readerOf(topic: string): TailReader | undefined {
     return this.pumps.get(topic)?.tail;
   }
@@ -70,11 +86,11 @@ export abstract class RecordFlow<Frame extends SubRecordsFrame | SubGroupFrame>
   }
 
   pause(): void {
-    this.#paused = true;
+    this.isPaused = true;
   }
 
   resume(): void {
-    this.#paused = false;
+    this.isPaused = false;
     this.wake();
   }
 
@@ -83,7 +99,7 @@ export abstract class RecordFlow<Frame extends SubRecordsFrame | SubGroupFrame>
   }
 
   room(): number {
-    return this.#paused || this.#credit.bytes <= 0 ? 0 : this.#credit.records;
+    return this.isPaused || this.#credit.bytes <= 0 ? 0 : this.#credit.records;
   }
 
   roomChars(): number {
@@ -107,6 +123,7 @@ export abstract class RecordFlow<Frame extends SubRecordsFrame | SubGroupFrame>
   close(): void {
     this.isClosed = true;
     for (const stop of this.#stopWatches) stop();
+    for (const watch of this.#progress?.values() ?? []) watch.stop();
     for (const { tail } of this.pumps.values()) tail.close();
   }
 

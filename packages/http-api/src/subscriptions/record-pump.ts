@@ -28,6 +28,8 @@ export interface PumpWindow {
   readonly socket: { send(text: string): void; roomBytes(): number };
   /** Called before a frame is sent, with the position at which to resume after it. */
   moved?(tail: TailReader, partition: number, next: Position): void;
+  /** Called after a `caught_up` frame was sent. */
+  caughtUp?(topic: string): void;
   /** Called when the tail fails permanently. */
   fail(problem: Problem): void;
 }
@@ -175,6 +177,7 @@ export class RecordPump implements Transport {
       this.#lastSentMs = nowMs;
       const caughtUp = event?.type === "caught-up" ? this.#takeCaughtUp() : null;
       this.#window.sendRecords(frames.length === 1 ? frames[0]! : `[${frames.join(",")}]`, records, caughtUp);
+      if (caughtUp !== null) this.#window.caughtUp?.(this.tail.topicName);
       // Sending may have closed the socket, and with it the reader.
       event &&= this.tail.peek();
     }
@@ -283,7 +286,10 @@ export class RecordPump implements Transport {
   }
 
   #sendOther(event: Exclude<TailEvent, RecordsEvent>): void {
-    if (event.type === "caught-up") return this.#window.socket.send(this.#takeCaughtUp());
+    if (event.type === "caught-up") {
+      this.#window.socket.send(this.#takeCaughtUp());
+      return this.#window.caughtUp?.(this.tail.topicName);
+    }
     this.tail.take();
     if (event.type === "error") return this.#window.fail(problemOf(event.failure));
     this.#window.moved?.(this.tail, event.partition, event.next);

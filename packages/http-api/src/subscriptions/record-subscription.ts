@@ -70,6 +70,7 @@ export class RecordSubscription extends RecordFlow<SubRecordsFrame> {
     };
     this.socket.send(JSON.stringify(subbed));
     for (const pump of this.pumps.values()) pump.tail.start(pump);
+    this.watchProgress();
   }
 
   readsPartition(_topic: string, partition: number): boolean {

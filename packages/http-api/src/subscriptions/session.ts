@@ -62,7 +62,8 @@ const VIOLATIONS = new Map<number, string>([
   [CLOSE.tooMany, "The client sent too many messages, or did not read the responses"],
 ]);
 
-const FEATURES = "views records credits seek sample filter preview groups queues produce heartbeat versions".split(" ");
+const FEATURES =
+  "views records credits seek sample filter preview groups queues produce heartbeat versions progress".split(" ");
 const HEARTBEAT = '{"t":"heartbeat"}';
 
 const CONNECTION_IDS = { count: 0 };
@@ -255,6 +256,7 @@ export class Session implements SessionConnection {
         void this.#access.renew(frame.token);
         return;
       case "sub":
+        if ("progress" in frame && frame.progress) this.#writer.showClock();
         this.#subs.subscribe(frame);
         return;
       case "credit":

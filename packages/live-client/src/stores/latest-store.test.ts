@@ -208,7 +208,7 @@ describe("a backlog (CS6, CS7)", () => {
   });
 });
 
-test("records below the log start are dropped on catching up, and by a probe each minute (CS11)", async () => {
+test("records below the log start are dropped on catching up, and by a probe of a 0.5.0 server (CS11)", async () => {
   const { values, state } = await follow();
   await socket().emit(recordsFrame(1, [5], { log_start: 4 }));
   expect(values()).toEqual([3, 4, 5]);

@@ -143,6 +143,8 @@ export abstract class RecordStore<Value, View extends object> {
       isState: this.dropExpired !== undefined,
       keys: (topic, keyIds) => this.#onKeys(topic, keyIds, resumed.has(topic)),
       logStart: (partition, offset) => this.onLogStart?.(partition, offset),
+      // During the first catch-up, `onCaughtUp` does it.
+      expired: () => loading.size === 0 && this.dropExpired?.(),
       missing: (topic) => this.#onMissing(topic),
       retrying: (problem) => this.onRetry(problem),
     };
@@ -223,7 +225,10 @@ export abstract class RecordStore<Value, View extends object> {
     for (const [topic, cursor] of cursors) this.cursors.set(topic, cursor);
   }
 
-  /** The server reports a quiet partition's log start, or its missing leader, only to a new subscription (CS11). */
+  /**
+   * Only a new subscription gets the error of a missing leader. From a server up to 0.5.0, the same goes for the log
+   * start of a quiet partition (CS11).
+   */
   #startProbes({ logStart, retrying }: Observer, signal: AbortSignal): void {
     let probe: Subscription | undefined;
     const close = () => probe?.close();
@@ -235,7 +240,8 @@ export abstract class RecordStore<Value, View extends object> {
     const options = { ...this.#options, from: "latest", onStart, onError: close, [OBSERVER]: observer };
     const run = (isForLogStart: boolean) => {
       stop();
-      if (this.#state.status === "loading" || (isForLogStart && this.#state.status === "caught-up"))
+      const needsLogStart = isForLogStart && !activityOf(this.client).hasProgress;
+      if (this.#state.status === "loading" || (needsLogStart && this.#state.status === "caught-up"))
         probe = this.client.subscribe(this.#topics, () => {}, options);
       timer = setTimeout(run, PROBE_INTERVAL_MS, this.dropExpired !== undefined);
     };
