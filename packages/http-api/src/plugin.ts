@@ -2,7 +2,7 @@
 import type { RequestListener } from "node:http";
 import { kafkaProblem } from "@vitrine/api";
 import { ContainedErrors, NODE_PRINCIPAL, VERSION } from "@vitrine/core";
-import { auditRoutes, guardRequests, lingerBeforeClose, PAGE_TOKEN_ROUTES } from "@vitrine/http-server";
+import { auditRoutes, guardBodies, guardRequests, lingerBeforeClose, PAGE_TOKEN_ROUTES } from "@vitrine/http-server";
 import { PipelineMonitor } from "@vitrine/monitoring";
 import { FaultRules } from "@vitrine/operations";
 import type { FastifyInstance } from "fastify";
@@ -20,7 +20,8 @@ import { DEFAULT_LIMITS } from "./options.ts";
 import type { HttpApiOptions, HttpContext } from "./options.ts";
 import { brokerMetrics, pollConnectionsMetric } from "./metrics/broker-metrics.ts";
 import { memberLimit } from "./groups/member-sessions.ts";
-import { rememberReply } from "./body/read-body.ts";
+import { hasBody, rememberReply } from "./body/read-body.ts";
+import { readStrayText } from "./body/read-json.ts";
 import { withoutCluster } from "./clusters/cluster-path.ts";
 import { dispatchToClusters } from "./clusters/dispatch.ts";
 import { addPrefix } from "./http/path-prefix.ts";
@@ -192,6 +193,12 @@ export async function httpApi(
       watchUploads(instance);
       preventSharedCaching(instance);
     }
+    guardBodies(instance, {
+      readText: ({ raw }) => (hasBody(raw) ? readStrayText(raw, context.limits.bufferedBodyIdleMs) : null),
+      reject: sendProblem,
+      // That of a second cluster is /clusters/NAME, without which a request would reach the first.
+      rootOf: () => context.pathPrefix,
+    });
     auditRoutes(instance, (actor) => cluster.engineFor({ principal: NODE_PRINCIPAL, actor }), AUDIT_EXEMPTIONS);
     reloadBeforeChanges(instance);
     lingerBeforeClose(instance);

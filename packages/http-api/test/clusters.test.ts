@@ -125,3 +125,9 @@ test("a cluster that has never responded reports its outage instead of appearing
   });
   expect((await send("GET", "/clusters/prod/livez")).status).toBe(200);
 });
+
+test("the request that a rejected delete suggests goes to the same cluster", async () => {
+  const { send } = await sideBySide(new MemoryEngine());
+  const { json } = await send("DELETE", "/clusters/prod/topics/orders", { partition: 0 });
+  expect(json["hint"]).toContain("Send: DELETE /clusters/prod/topics/orders/partitions/0/records?before=latest");
+});

@@ -42,6 +42,7 @@ export async function startSite(options: LiveEndpointsOptions = {}, allowedOrigi
   let topics = 0;
   return {
     url,
+    app,
     engine,
     headers,
     admin,

@@ -3,6 +3,7 @@ export type { FastifyInstance as HttpInstance } from "fastify";
 export { actorHeaders, actorOf } from "./actor.ts";
 export { type AuditLog, auditRoutes, recordChanges } from "./audit.ts";
 export { denialOf, firstDenial } from "./authorize-route.ts";
+export { type Alternative, guardBodies, narrowerRoute, requestText } from "./body-guard.ts";
 export { countError, countRejection, type ErrorCounter, errorCounterOf, markCounted } from "./count-errors.ts";
 export { challengeFor, cookieValue, type Credentials, credentialsIn, urlTokenOf } from "./credentials.ts";
 export { clientHeaders, curlFor } from "./curl.ts";

@@ -1,6 +1,7 @@
 /** The server of a service with its own port and a Confluent-style JSON API: Schema Registry and Kafka Connect. */
 import type { Problem } from "@vitrine/api";
 import { errorCodes, type FastifyInstance, type FastifyReply, type FastifyRequest } from "fastify";
+import { guardBodies } from "./body-guard.ts";
 import { type GuardOptions, guardRequests } from "./guard.ts";
 import { discardRest, lingerBeforeClose } from "./linger.ts";
 import { createServer, HEADER_BYTES_MAX, KEEP_ALIVE_MS } from "./server.ts";
@@ -20,6 +21,10 @@ interface ServiceServerOptions extends ServiceAccess, Pick<GuardOptions, "reject
    * router rejects any other path before the guard has run.
    */
   readonly routedPath: (path: string) => string;
+  /** May replace the `params` and the `body` of a request that has a route, or throw. */
+  readonly parseRequest?: (request: FastifyRequest) => void;
+  /** What `routedPath` has removed from the start of the request's path, for the requests that errors suggest. */
+  readonly rootOf?: (request: FastifyRequest) => string;
 }
 
 /** In the order of the Allow header. */
@@ -45,6 +50,17 @@ export function createServiceServer(options: ServiceServerOptions): FastifyInsta
   app.server.removeAllListeners("clientError");
   guardRequests(app, { ...options, reject: (reply, problem) => reject(reply, problem, options.errorCodes) });
   readBodiesAsText(app);
+  const texts = new WeakMap<FastifyRequest, string>();
+  app.addHook("preValidation", (request, _reply, done) => {
+    if (typeof request.body === "string") texts.set(request, request.body);
+    if (!request.is404) options.parseRequest?.(request);
+    done();
+  });
+  guardBodies(app, {
+    rootOf: options.rootOf,
+    readText: (request) => texts.get(request) ?? null,
+    reject: (reply, problem) => reject(reply, problem, options.errorCodes),
+  });
   lingerBeforeClose(app);
   // If set earlier, Fastify would append a charset to the type, and not use the serializer for unknown paths.
   app.addHook("preSerialization", (_request, reply, body, done) => {

@@ -1,6 +1,6 @@
 /** The operations of Kafka Connect's REST API, with their status codes and bodies. */
 import { objectOf, ownValue, VERSION } from "@vitrine/core";
-import { ADMINISTRATOR_ONLY } from "@vitrine/http-server";
+import { ADMINISTRATOR_ONLY, type Alternative, narrowerRoute } from "@vitrine/http-server";
 import type { FastifyInstance, FastifyPluginCallback, FastifyReply } from "fastify";
 import type { ConnectWorker } from "../worker/connect-worker.ts";
 import { ConnectorOffsets } from "../worker/connector-offsets.ts";
@@ -31,6 +31,17 @@ interface Path<Parameter extends string = never> {
   Querystring: URLSearchParams;
 }
 
+/** A new object for each route, because hooks add to it. */
+const readingBody = () => ({ config: { skipsBodyGuard: true } });
+
+const ONE_TASK = narrowerRoute("to restart one task, name it", "POST", "/connectors/:name/tasks/:task/restart");
+
+/** The body of a PATCH, sent with DELETE. */
+const SOME_OFFSETS: Alternative = (fields) =>
+  fields.some(([name]) => /^(offset|partition)s?$/.test(name))
+    ? 'to reset only some offsets, PATCH this path with {"offsets":[{"partition":PARTITION,"offset":null}]}'
+    : null;
+
 export const connectRoutes: FastifyPluginCallback<ConnectRoutesOptions> = (app, { worker, levels }, done) => {
   const connectors = new Connectors(worker);
   // A connector can read the worker's files and reach its network (CN63).
@@ -59,7 +70,7 @@ function connectorRoutes(app: FastifyInstance, connectors: Connectors, worker: C
     if (expansions.length === 0) return connectors.names;
     return objectOf(connectors.names.map((name) => [name, expanded(connectors, name, expansions)]));
   });
-  app.post("/connectors", async (request, reply) => {
+  app.post("/connectors", readingBody(), async (request, reply) => {
     const { name, config, initialState } = readCreation(request.body);
     const record = beginConfigChange(request, worker, name);
     const result = unwrap(await connectors.configure(name, config, { mustBeNew: true, initialState }));
@@ -77,7 +88,7 @@ function connectorRoutes(app: FastifyInstance, connectors: Connectors, worker: C
   app.get<Path<"name">>("/connectors/:name/config", ({ params }) =>
     objectOf(unwrap(connectors.info(params.name)).config),
   );
-  app.put<Path<"name">>("/connectors/:name/config", async (request, reply) => {
+  app.put<Path<"name">>("/connectors/:name/config", readingBody(), async (request, reply) => {
     const { name } = request.params;
     const record = beginConfigChange(request, worker, name);
     const config = readConfig(request.body);
@@ -86,7 +97,7 @@ function connectorRoutes(app: FastifyInstance, connectors: Connectors, worker: C
     if (result.created) setCreated(reply, name);
     return configuredBody(result);
   });
-  app.patch<Path<"name">>("/connectors/:name/config", async (request) => {
+  app.patch<Path<"name">>("/connectors/:name/config", readingBody(), async (request) => {
     const record = beginConfigChange(request, worker, request.params.name);
     const result = unwrap(await connectors.patch(request.params.name, readPatch(request.body)));
     record();
@@ -100,13 +111,16 @@ function lifecycleRoutes(app: FastifyInstance, connectors: Connectors): void {
     ["pause", "PAUSED", 202],
     ["resume", "RUNNING", 202],
     ["stop", "STOPPED", 204],
-  ] as const)
-    app.put<Path<"name">>(`/connectors/:name/${action}`, async (request, reply) => {
+  ] as const) {
+    const config = { skipsBodyGuard: action === "resume" };
+    app.put<Path<"name">>(`/connectors/:name/${action}`, { config }, async (request, reply) => {
       unwrap(await connectors.setTarget(request.params.name, state));
       recordOperation(request, "state", state.toLowerCase());
       return reply.code(status).send();
     });
-  app.post<Path<"name">>("/connectors/:name/restart", async (request, reply) => {
+  }
+  const config = { queryNames: ["includeTasks", "onlyFailed"], narrower: [ONE_TASK] };
+  app.post<Path<"name">>("/connectors/:name/restart", { config }, async (request, reply) => {
     const { params, query } = request;
     const [includeTasks, onlyFailed] = [readFlag(query, "includeTasks"), readFlag(query, "onlyFailed")];
     const before = unwrap(connectors.status(params.name));
@@ -160,13 +174,13 @@ function offsetRoutes(app: FastifyInstance, offsets: ConnectorOffsets): void {
   app.get<Path<"name">>("/connectors/:name/offsets", async ({ params }) => ({
     offsets: unwrap(await offsets.of(params.name)),
   }));
-  app.patch<Path<"name">>("/connectors/:name/offsets", async (request) => {
+  app.patch<Path<"name">>("/connectors/:name/offsets", readingBody(), async (request) => {
     const { name } = request.params;
     unwrap(await offsets.alter(name, readOffsets(request.body)));
     recordOperation(request, "offsets", "altered");
     return { message: `the offsets of ${name} were altered; resume the connector to continue from them` };
   });
-  app.delete<Path<"name">>("/connectors/:name/offsets", async (request) => {
+  app.delete<Path<"name">>("/connectors/:name/offsets", { config: { narrower: [SOME_OFFSETS] } }, async (request) => {
     const { name } = request.params;
     unwrap(await offsets.reset(name));
     recordOperation(request, "offsets", "reset");
@@ -183,7 +197,7 @@ function pluginRoutes(app: FastifyInstance, connectors: Connectors): void {
   app.get<Path<"plugin">>("/connector-plugins/:plugin/config", async ({ params }) =>
     unwrap(await connectors.settingsOf(params.plugin)).map(definitionBody),
   );
-  app.put<Path<"plugin">>("/connector-plugins/:plugin/config/validate", async ({ params, body }) => {
+  app.put<Path<"plugin">>("/connector-plugins/:plugin/config/validate", readingBody(), async ({ params, body }) => {
     const config = readConfig(body);
     const { plugin, settings } = unwrap(await connectors.validate(params.plugin, config));
     const className = config.get("connector.class");
@@ -203,7 +217,7 @@ function loggerRoutes(app: FastifyInstance, levels: LogLevels): void {
     if (level === undefined) throw new RestError(404, `logger ${params.logger} not found`);
     return level;
   });
-  app.put<Path<"logger">>("/admin/loggers/:logger", ({ params, query, body }, reply) => {
+  app.put<Path<"logger">>("/admin/loggers/:logger", readingBody(), ({ params, query, body }, reply) => {
     const names = levels.set(params.logger, readLogLevel(body), Date.now());
     return query.get("scope") === "cluster" ? reply.code(204).send() : names;
   });

@@ -15,7 +15,10 @@ beforeAll(async () => {
   running = await startWorker(broker.engine);
   const onError = (error: unknown) => void errors.push(error);
   app = createConnectServer({ worker: running.worker, levels: new LogLevels(), access: {}, onError });
-  app.put("/echo", ({ body, principal }) => ({ body, principal: principal.name }));
+  app.put("/echo", { config: { skipsBodyGuard: true } }, ({ body, principal }) => ({
+    body,
+    principal: principal.name,
+  }));
   app.get("/unserializable", () => ({
     get member(): never {
       throw new Error("the member cannot be read");
@@ -85,4 +88,28 @@ test("every route is behind the guard", async () => {
     const response = await app.inject({ method: method as "GET", url, headers: { host: "other.test" } });
     expect(response.json()).toMatchObject({ error_code: 421 });
   }
+});
+
+test("every route that deletes, stops or resets rejects a body that asks for less (HS15)", async () => {
+  const changing = app.routes.filter(({ method }) => !/GET|HEAD/.test(method));
+  const others = changing.filter(({ config }) => !config.hasBodyGuard).map(({ method, url }) => `${method} ${url}`);
+  expect(
+    others.filter((name) => !/^POST \/connectors$|^P.*\/(config|offsets|validate|resume|:logger|echo)$/.test(name)),
+  ).toEqual([]);
+  for (const { method, url } of changing.filter(({ config }) => config.hasBodyGuard)) {
+    const send = (body: string, query = "") =>
+      app.inject({ method: method as "PUT", url: url.replace(":name", "a%20b").replace(":task", "0") + query, body });
+    for (const response of [await send('{"dry_run":true}'), await send('{"partition":1}'), await send("", "?topic=a")])
+      expect(response.json(), url).toEqual({ error_code: 422, message: expect.any(String) });
+    for (const body of ["", "{}", '{"name":"a b"}']) expect((await send(body)).statusCode, url).not.toBe(422);
+  }
+});
+
+test.each([
+  ['{"task":1}', "/connectors/a%20b/tasks/1/restart"],
+  ['{"onlyFailed":true}', "/connectors/a%20b/restart?includeTasks=true&onlyFailed=true"],
+])("the advice for a restart with %s is a request that the server understands (HS16)", async (body, url) => {
+  const response = await app.inject({ method: "POST", url: "/connectors/a%20b/restart?includeTasks=true", body });
+  expect(response.json<Error>().message.split("Send: ")[1]).toBe(`POST ${url}`);
+  expect((await app.inject({ method: "POST", url })).json<Error>().message).toMatch(/a b.* not (found|exist)/);
 });

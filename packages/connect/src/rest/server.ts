@@ -34,12 +34,11 @@ export function createConnectServer(options: ConnectServerOptions): FastifyInsta
     serialize: (body) => `${jsonOf(body as ConnectValue)}\n`,
     // Empty segments are ignored. Parameters stay encoded for `decodeSegment`, which names an invalid one in its error.
     routedPath: (path) => `/${path.split("/").filter(Boolean).join("/")}`.replaceAll("%", "%25"),
-  });
-  app.addHook<{ Params: Record<string, string> }>("preValidation", (request, _reply, done) => {
-    if (request.is404) return done();
-    request.params = objectOf(Object.entries(request.params).map(([name, segment]) => [name, decodeSegment(segment)]));
-    request.body = parseBody(request.body, security !== undefined);
-    done();
+    parseRequest(request) {
+      const segments = Object.entries(request.params as Record<string, string>);
+      request.params = objectOf(segments.map(([name, segment]) => [name, decodeSegment(segment)]));
+      request.body = parseBody(request.body, security !== undefined);
+    },
   });
   auditRoutes(app, (actor) => actingFor(worker.engine, actor), NOT_AUDITED);
   app.setNotFoundHandler(sendNoRoute);

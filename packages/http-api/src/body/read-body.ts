@@ -90,6 +90,13 @@ export async function* bodyChunks(request: IncomingMessage, limits: BodyLimits):
   }
 }
 
+/** Most requests of some routes have no body, and this avoids the cost of reading an empty stream. */
+export function hasBody({ headers, httpVersionMajor }: IncomingMessage): boolean {
+  // HTTP/2 needs no header to announce a body.
+  if (httpVersionMajor > 1) return true;
+  return headers["transfer-encoding"] !== undefined || (headers["content-length"] ?? "0") !== "0";
+}
+
 function declaredBytes({ headers }: IncomingMessage): number {
   return Number(headers["content-length"] ?? 0);
 }

@@ -59,6 +59,12 @@ export async function readJson<Schema extends TSchema>(
   return value as Static<Schema>;
 }
 
+/** Reads a body of any type, for a route that only checks whether it asks for something. */
+export async function readStrayText(request: IncomingMessage, idleMs: number): Promise<string> {
+  const bytes = await readBody(request, { bytesMax: ADMIN_BODY_BYTES_MAX, idleMs });
+  return new TextDecoder().decode(toUtf8(bytes, null));
+}
+
 /** JSON.parse with error positions. `__proto__` becomes an ordinary property, because it is a valid topic name. */
 export function parseJson(bytes: Uint8Array): unknown {
   try {

@@ -5,6 +5,7 @@ import { findTopic, findTopicWith, LATEST } from "@vitrine/kafka-client";
 import { deleteRecords } from "@vitrine/operations";
 import { onTopic } from "../access/permissions.ts";
 import { addRoute } from "./add-route.ts";
+import { NARROWER_DELETES } from "./narrower-deletes.ts";
 import { PartitionParams, TopicParams, replies } from "./schemas.ts";
 import type { RouteList } from "./route-list.ts";
 
@@ -23,6 +24,7 @@ export function deleteRecordsRoutes(routes: RouteList): void {
     permission: onTopic("DELETE"),
     summary: "Delete the records below an offset",
     params: PartitionParams,
+    options: { config: { narrower: NARROWER_DELETES } },
     querystring: BeforeQuery,
     response: replies({ 200: DeleteRecordsReply }, [404, 416, 422, 503, 504]),
     async handler(request) {
@@ -41,6 +43,7 @@ export function deleteRecordsRoutes(routes: RouteList): void {
     permission: onTopic("DELETE"),
     summary: "Delete all records of a topic; the topic remains and offsets are not reset",
     params: TopicParams,
+    options: { config: { narrower: NARROWER_DELETES } },
     response: replies({ 200: EmptyTopicReply }, [404, 422, 503, 504]),
     async handler(request) {
       const { engine, admin } = request;

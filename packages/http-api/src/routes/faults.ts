@@ -1,6 +1,6 @@
 /** Fault rules: /faults. Changing them needs the same authority as killing a broker. */
 import { Fault, FaultBody, FaultList } from "@vitrine/api";
-import { PROCESS_CONTROL } from "@vitrine/http-server";
+import { narrowerRoute, PROCESS_CONTROL } from "@vitrine/http-server";
 import { type FaultRules, rejectRequest } from "@vitrine/operations";
 import type { FastifyRequest } from "fastify";
 import Type from "typebox";
@@ -23,6 +23,8 @@ const WaitQuery = querySchema({
 });
 const COMMON = { tags: ["faults"], permission: PROCESS_CONTROL };
 const CHANGE = { ...COMMON, security: [{ token: [] }] };
+
+const ONE_RULE = narrowerRoute("to remove one rule, name it", "DELETE", "/faults/:id");
 
 export function faultRoutes(routes: RouteList, context: HttpContext, gate: TailGate): void {
   addRoute(routes, "POST", "/faults", {
@@ -77,6 +79,7 @@ export function faultRoutes(routes: RouteList, context: HttpContext, gate: TailG
   });
   addRoute(routes, "DELETE", "/faults", {
     ...CHANGE,
+    options: { config: { narrower: [ONE_RULE] } },
     operationId: "clearFaults",
     summary: "Remove all fault rules, and release the requests that they delay",
     response: replies({ 200: FaultList }, [401, 403, 501]),

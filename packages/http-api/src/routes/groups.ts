@@ -1,5 +1,6 @@
 /** Groups: list, describe, lag, offsets (read, set, reset, delete), deletion. Members are in group-members.ts. */
-import { compareText } from "@vitrine/core";
+import { compareText, objectOf } from "@vitrine/core";
+import { type Alternative, requestText } from "@vitrine/http-server";
 import type { FastifyRequest } from "fastify";
 import {
   CommitOffsetsBody,
@@ -240,6 +241,7 @@ export function groupRoutes(routes: RouteList, context: HttpContext): void {
     permission: onGroup("DELETE"),
     summary: "Delete an empty group and its offsets",
     params: GroupParams,
+    options: { config: { narrower: [offsetsOfTopic] } },
     querystring: DeleteQuery,
     response: replies({ 204: Type.Null() }, [404, 409, 422, 503]),
     async handler(request, reply) {
@@ -251,6 +253,15 @@ export function groupRoutes(routes: RouteList, context: HttpContext): void {
       return reply.code(204).send();
     },
   });
+}
+
+/** For `{"topic":"orders"}` or `{"topic":"orders","partition":0}` in a request that deletes the whole group. */
+function offsetsOfTopic(...[fields, { params }, root]: Parameters<Alternative>): string | null {
+  const { topic, partition, ...others } = objectOf(fields);
+  const partitions = partition === undefined ? [] : [partition];
+  if (typeof topic !== "string" || !partitions.every(Number.isInteger) || Object.keys(others).length > 0) return null;
+  const path = `${root}/groups/${encodeURIComponent((params as { group: string }).group)}/offsets`;
+  return `to delete only some offsets, name them. ${requestText("DELETE", path, objectOf([[topic, partitions]]))}`;
 }
 
 /** Validates a commit body against the topic metadata. */

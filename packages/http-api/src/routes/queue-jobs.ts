@@ -18,6 +18,7 @@ import { actorOf } from "../access/caller.ts";
 import { onQueue } from "../access/permissions.ts";
 import { checkQuota } from "../access/quota.ts";
 import { throwIfRevoked } from "../access/revocation.ts";
+import { hasBody } from "../body/read-body.ts";
 import { readJson } from "../body/read-json.ts";
 import { durationMs } from "../http/parse-date.ts";
 import { querySchema, rejectParameter } from "../http/query.ts";
@@ -25,7 +26,6 @@ import type { HttpContext } from "../options.ts";
 import { ACTION_OPTIONS, misplacedOption } from "../queues/action-options.ts";
 import { jobsJson } from "../queues/job-json.ts";
 import { ReceiveSignals } from "../queues/receive-signals.ts";
-import { hasBody, rejectOptionsInBody } from "../queues/reject-body.ts";
 import type { ValueFormat } from "../read/format.ts";
 import { preferredWait, ReadQuery, WAIT_MS_MAX } from "../read/read-options.ts";
 import type { TailGate } from "../read/tail-gate.ts";
@@ -79,7 +79,6 @@ export function queueJobRoutes(routes: RouteList, context: HttpContext, gate: Ta
     response: replies({ 200: ReceiveReply }, [404, 409, 422, 429, 501, 503]),
     async handler(request, reply) {
       const { query, headers, params, services } = request;
-      if (hasBody(request.raw)) await rejectOptionsInBody(request.raw, idleMs, ".../receive?max=10&wait=20s");
       checkQuota(request.engine, reply, "fetch");
       const waitMs = query.wait === undefined ? preferredWait(headers["prefer"]?.toString()) : durationMs(query.wait);
       const options = {
@@ -132,6 +131,7 @@ export function queueJobRoutes(routes: RouteList, context: HttpContext, gate: Ta
         "delivered again. Options may be in the query or in a JSON body.",
       params: JobParams,
       querystring: schema,
+      options: { config: { skipsBodyGuard: true } },
       response: replies({ 200: AcknowledgementResult }, [400, 409, 410, 415, 422, 501, 503]),
       async handler({ raw, params, query, services }) {
         const body = hasBody(raw) ? await readJson(raw, schema, { idleMs, empty: {} }) : {};

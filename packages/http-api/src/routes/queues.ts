@@ -30,7 +30,6 @@ import { querySchema, rejectParameter } from "../http/query.ts";
 import type { HttpContext } from "../options.ts";
 import { withDeadLetterError } from "../queues/dead-letter-error.ts";
 import { deadJobsJson } from "../queues/job-json.ts";
-import { rejectOptionsInBody } from "../queues/reject-body.ts";
 import type { ValueFormat } from "../read/format.ts";
 import { ReadQuery } from "../read/read-options.ts";
 import { addRoute } from "./add-route.ts";
@@ -158,8 +157,7 @@ export function queueRoutes(routes: RouteList, context: HttpContext): void {
     params: QueueParams,
     querystring: DeleteQuery,
     response: replies({ 204: Type.Null() }, [404, 409, 422, 501, 503]),
-    async handler({ raw, params: { queue }, query, admin, services }, reply) {
-      await rejectOptionsInBody(raw, idleMs);
+    async handler({ params: { queue }, query, admin, services }, reply) {
       if (!(await services.queues.delete(admin, queue)) && query.missing_ok !== true) throwProblem(unknownQueue(queue));
       return reply.code(204).send();
     },
@@ -172,8 +170,7 @@ export function queueRoutes(routes: RouteList, context: HttpContext): void {
     summary: "Skip all waiting, delayed and in-flight jobs; the records stay in the topic",
     params: QueueParams,
     response: replies({ 200: PurgeReply }, [404, 409, 422, 501, 503]),
-    async handler({ raw, params, admin, services }) {
-      await rejectOptionsInBody(raw, idleMs);
+    async handler({ params, admin, services }) {
       return services.queues.purge(admin, params.queue);
     },
   });
@@ -193,11 +190,11 @@ export function queueRoutes(routes: RouteList, context: HttpContext): void {
     },
   });
 
-  deadLetterRoutes(routes, idleMs);
-  singleJobRoutes(routes, idleMs);
+  deadLetterRoutes(routes);
+  singleJobRoutes(routes);
 }
 
-function deadLetterRoutes(routes: RouteList, idleMs: number): void {
+function deadLetterRoutes(routes: RouteList): void {
   addRoute(routes, "GET", "/queues/:queue/dead", {
     tags: ["queues"],
     operationId: "listDeadJobs",
@@ -225,8 +222,7 @@ function deadLetterRoutes(routes: RouteList, idleMs: number): void {
     params: QueueParams,
     querystring: RedriveQuery,
     response: replies({ 200: RedriveReply }, [404, 409, 422, 501, 503]),
-    async handler({ raw, params: { queue }, query, identity, engine, services }): Promise<RedriveReply> {
-      await rejectOptionsInBody(raw, idleMs, ".../redrive?max=10");
+    async handler({ params: { queue }, query, identity, engine, services }): Promise<RedriveReply> {
       const inPlace = query.mode === "in_place" ? await services.queues.jobControl() : null;
       const target = await services.queues.deadLetterTarget(queue);
       if (target === null) return { redriven: 0, skipped: [], remaining: 0 };
@@ -241,7 +237,7 @@ function deadLetterRoutes(routes: RouteList, idleMs: number): void {
   });
 }
 
-function singleJobRoutes(routes: RouteList, idleMs: number): void {
+function singleJobRoutes(routes: RouteList): void {
   const response = replies({ 204: Type.Null() }, [404, 409, 422, 501, 503]);
 
   addRoute(routes, "POST", "/queues/:queue/dead/:partition/:offset/retry", {
@@ -253,8 +249,7 @@ function singleJobRoutes(routes: RouteList, idleMs: number): void {
     params: JobParams,
     querystring: querySchema({ mode: Mode("in_place") }),
     response,
-    async handler({ raw, params, query, identity, engine, services: { queues } }, reply) {
-      await rejectOptionsInBody(raw, idleMs, ".../retry?mode=copy");
+    async handler({ params, query, identity, engine, services: { queues } }, reply) {
       const control = await queues.jobControl();
       const target =
         (await queues.deadLetterTarget(params.queue)) ?? throwProblem(unknownDeadJob(params.queue, params));
@@ -272,8 +267,7 @@ function singleJobRoutes(routes: RouteList, idleMs: number): void {
     description: "Needs READ on the dead-letter topic.",
     params: JobParams,
     response,
-    async handler({ raw, params, identity, engine, services: { queues } }, reply) {
-      await rejectOptionsInBody(raw, idleMs);
+    async handler({ params, identity, engine, services: { queues } }, reply) {
       // Earlier releases cannot read the progress that this stores.
       await queues.jobControl();
       const target =
@@ -292,8 +286,7 @@ function singleJobRoutes(routes: RouteList, idleMs: number): void {
     description: "Needs READ on the topic.",
     params: Type.Object({ ...JobParams.properties, topic: Type.String({ maxLength: 249 }) }),
     response,
-    async handler({ raw, params: { queue, ...job }, identity, services }, reply) {
-      await rejectOptionsInBody(raw, idleMs);
+    async handler({ params: { queue, ...job }, identity, services }, reply) {
       authorizeTopics(identity, "READ", [job.topic]);
       await services.queues.runNow(queue, job);
       return reply.code(204).send();

@@ -130,7 +130,7 @@ export function sessionRoutes(routes: RouteList, context: HttpContext): void {
     summary: "Create a single-use ticket for a browser session",
     security: [{ token: [] }],
     response: replies({ 201: TicketReply }, [401, 403, 501]),
-    options: READ_ONLY,
+    options: { config: { ...READ_ONLY.config, skipsBodyGuard: true } },
     handler: (request, reply) =>
       reply
         .code(201)

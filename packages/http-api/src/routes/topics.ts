@@ -22,6 +22,7 @@ import { querySchema } from "../http/query.ts";
 import { listedPartitions } from "../read/read-options.ts";
 import { checkHoldsNoSchemas } from "../schemas/protect-schemas.ts";
 import { addRoute } from "./add-route.ts";
+import { NARROWER_DELETES } from "./narrower-deletes.ts";
 import { ListQuery, page } from "./page.ts";
 import { TopicParams, bodies, optionalBody, replies } from "./schemas.ts";
 import type { RouteList } from "./route-list.ts";
@@ -175,6 +176,7 @@ export function topicRoutes(routes: RouteList, context: HttpContext): void {
     permission: { checkedBy: "needs DELETE on the topic or the cluster" },
     summary: "Delete a topic with all its records",
     params: TopicParams,
+    options: { config: { narrower: NARROWER_DELETES } },
     querystring: DeleteQuery,
     response: replies({ 204: Type.Null() }, [403, 404, 422, 503, 504]),
     async handler(request, reply) {

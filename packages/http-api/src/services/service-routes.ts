@@ -21,7 +21,11 @@ export function serviceRoutes(routes: RouteList, addresses: () => ServiceAddress
     method: ["GET", "POST", "PUT", "PATCH", "DELETE"],
     url: "/services/:name/*",
     // The service rejects writes itself.
-    config: { allowedWhenReadOnly: true, permission: { checkedBy: "the service authorizes the request" } },
+    config: {
+      allowedWhenReadOnly: true,
+      skipsBodyGuard: true,
+      permission: { checkedBy: "the service authorizes the request" },
+    },
     schema: { hide: true, querystring: Type.Object({}, { additionalProperties: true }) },
     handler(request, reply) {
       const { url, params } = request;

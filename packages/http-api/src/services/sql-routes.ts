@@ -101,7 +101,7 @@ export function sqlRoutes(routes: RouteList, addresses: () => ServiceAddresses):
   routes.route({
     method: ["GET", "POST"],
     url: "/sql/*",
-    config: { ...options.config, permission },
+    config: { ...options.config, permission, skipsBodyGuard: true },
     schema: { hide: true, querystring: Type.Object({}, { additionalProperties: true }) },
     handler,
   });

@@ -1,7 +1,7 @@
 /** Confluent's REST API as a Fastify plugin. */
 import { ownValue, VERSION } from "@vitrine/core";
 import { isObject } from "@vitrine/formats/json";
-import { recordChanges, requestPath, routeName } from "@vitrine/http-server";
+import { narrowerRoute, recordChanges, requestPath, routeName } from "@vitrine/http-server";
 import type { FastifyPluginCallback, FastifyReply, FastifyRequest } from "fastify";
 import { budgeted } from "../budget/budgeted-registry.ts";
 import { RegistryError } from "../registry-error.ts";
@@ -47,6 +47,8 @@ const readClusterId: Route = ({ clusterId }) => ({
 });
 
 const READ_ONLY_POSTS: ReadonlySet<Route> = new Set([nothing, subjects.findSchema, settings.checkCompatibility]);
+
+const ONE_VERSION = narrowerRoute("to delete one version, name it", "DELETE", "/subjects/:subject/versions/:version");
 
 const DESCRIBE = onSubject("DESCRIBE");
 const DELETE = onSubject("DELETE");
@@ -104,7 +106,12 @@ export const registryRoutes: FastifyPluginCallback<RegistryRoutesOptions> = (app
       // One route for both methods is cheaper to register than the HEAD route that Fastify would add.
       method: method === "GET" ? ["GET", "HEAD"] : method,
       url,
-      config: { permission: { checkedBy: rule.description }, allowedWhenReadOnly: READ_ONLY_POSTS.has(route) },
+      config: {
+        permission: { checkedBy: rule.description },
+        allowedWhenReadOnly: READ_ONLY_POSTS.has(route),
+        skipsBodyGuard: method !== "DELETE",
+        narrower: route === subjects.removeSubject ? [ONE_VERSION] : [],
+      },
       async handler(request, reply) {
         const call = callOf(request, options);
         const result = rule.before?.(call) ?? (await route(withRule(call, rule)));

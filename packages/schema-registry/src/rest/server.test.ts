@@ -58,3 +58,35 @@ test("every route is behind the guard, and a read-only registry serves only thos
     "POST /compatibility/subjects/:subject/versions/:version",
   ]);
 });
+
+test("every DELETE rejects a body or parameter that asks for less, in Confluent's format (HS15, HS17)", async () => {
+  await app.ready();
+  const deletes = app.routes.filter(({ method }) => method === "DELETE");
+  expect(deletes.length).toBeGreaterThan(0);
+  for (const { url } of deletes)
+    for (const [query, body] of [
+      ["", '{"dry_run":true}'],
+      ["", "key=A1"],
+      ["?dryRun=true", ""],
+      ["?version=2", ""],
+    ] as const) {
+      const response = await app.inject({ method: "DELETE", url: url.replaceAll(/:\w+/g, "1") + query, body });
+      expect([response.statusCode, response.json()], url).toEqual([
+        422,
+        { error_code: 422, message: expect.any(String) },
+      ]);
+    }
+});
+
+test("the advice for a version deletes only that, in the request's context (HS16)", async () => {
+  const paths = ["/subjects/a%20b", "/contexts/.staging/subjects/a%20b"];
+  for (const path of paths)
+    for (const schema of ['"int"', '"long"'])
+      await app.inject({ method: "POST", url: `${path}/versions`, body: JSON.stringify({ schema }) });
+  const { message } = (await app.inject({ method: "DELETE", url: paths[1]!, body: '{"version":1}' })).json<Error>();
+  await app.inject({ method: "DELETE", url: /Send: DELETE (\S+)$/.exec(message)![1]! });
+  const versions = () => Promise.all(paths.map(async (path) => (await app.inject(`${path}/versions`)).json<unknown>()));
+  expect(await versions()).toEqual([[1, 2], [2]]);
+  const url = `${paths[0]!}?permanent=false&forward=true`;
+  expect((await app.inject({ method: "DELETE", url, body: '{"subject":"a b"}' })).json()).toEqual([1, 2]);
+});

@@ -43,6 +43,10 @@ export function createRegistryServer(options: RegistryServerOptions): FastifyIns
     contentType: "application/vnd.schemaregistry.v1+json",
     serialize: (body) => JSON.stringify(body),
     routedPath: (path) => parsePath(path).route,
+    rootOf(request) {
+      const { context } = parsePath(requestPath(request));
+      return context === "." ? "" : `/contexts/${encodeURIComponent(context)}`;
+    },
   });
   if (options.auditLog !== undefined) auditRoutes(app, options.auditLog, READ_ONLY_ROUTES);
   app.setNotFoundHandler(sendNoRoute);

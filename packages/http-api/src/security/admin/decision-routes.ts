@@ -136,6 +136,7 @@ export function decisionRoutes(routes: RouteList, context: HttpContext, local: L
   addRoute(routes, "POST", "/denials", {
     permission: [{ operation: "CLUSTER_ACTION", on: "CLUSTER" }],
     hide: true,
+    body: ReportedDenial,
     async handler({ engine, principal: caller, raw }, reply) {
       const access = authorizerOf(engine);
       if (!isNode(caller)) rejectAs("CLUSTER_AUTHORIZATION_FAILED", "only the cluster's own services report denials");
