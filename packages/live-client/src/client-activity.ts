@@ -48,8 +48,10 @@ export function hasGainedKeys(before: readonly string[] | undefined, now: readon
   return before !== undefined && now?.every((id) => before.includes(id)) !== true;
 }
 
+const NO_ACTIVITY: ClientActivity = { changes: { user: 0, lostKeys: 0, narrowed: 0, reconnect: 0 }, contactMs: 0 };
+
 /** An application's substitute for the client has no activity. */
 export function activityOf(client: object): ClientActivity {
   const read = (client as { readonly [ACTIVITY]?: () => ClientActivity })[ACTIVITY];
-  return read?.() ?? { changes: { user: 0, lostKeys: 0, narrowed: 0, reconnect: 0 }, contactMs: 0 };
+  return read?.() ?? NO_ACTIVITY;
 }
