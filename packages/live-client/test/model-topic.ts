@@ -4,28 +4,37 @@ import {
   type ConnectionStatus,
   type ConsumerRecord,
   latestStore,
+  type LatestOptions,
   type LatestStoreOptions,
   type OnRecords,
   type ProducerRecord,
   type RecordsClient,
   type SubscribeOptions,
 } from "../src/browser.ts";
-import { ACTIVITY, activityOf } from "../src/client-activity.ts";
+import { ACTIVITY, activityOf, NEWEST } from "../src/client-activity.ts";
 import { ProblemError } from "../src/problem-error.ts";
 import { problem, tick } from "./scripted-network.ts";
 
 export class ModelTopic<Value> {
   /** Undefined where a record was removed. */
   log: (ConsumerRecord<Value> | undefined)[] = [];
+  /** While another producer's transaction is open: the offset at which loads and subscriptions stop. */
+  stableOffset: number | undefined;
+
+  get readableEnd(): number {
+    return this.stableOffset ?? this.log.length;
+  }
 
   append(key: string, value: unknown, fields: object = {}): ConsumerRecord<Value> {
     const [offset, text] = [this.log.length, value === null ? null : JSON.stringify(value)];
-    const record = { key, value, text, encoding: "json", partition: 0, offset, version: `0.${offset}.0.abcdef` };
+    const version = `0.${offset}.0.abcdef`;
+    const record = { topic: "a", key, value, text, encoding: "json", partition: 0, offset, version };
     return (this.log[offset] = { ...record, ...fields } as ConsumerRecord<Value>);
   }
 
-  last(key: string): ConsumerRecord<Value> | undefined {
-    const record = this.log.findLast((one) => one?.key === key);
+  /** The key's value in the log before `end`. */
+  last(key: string, end = Infinity): ConsumerRecord<Value> | undefined {
+    const record = this.log.findLast((one) => one?.key === key && one.offset < end);
     return record?.text ? record : undefined;
   }
 
@@ -34,27 +43,38 @@ export class ModelTopic<Value> {
   }
 }
 
+interface Reader<Value> {
+  offset: number;
+  /** What the subscription last reported. */
+  staleReason: "loading" | "transaction" | null;
+  readonly onRecords: OnRecords<Value>;
+  readonly options: SubscribeOptions;
+}
+
 export class ModelPage<Value> {
   readonly store;
   readonly requests: ({ record: ProducerRecord } & PromiseWithResolvers<unknown>)[] = [];
   readonly responses: (() => void)[] = [];
-  reader: { offset: number; onRecords: OnRecords<Value>; options: SubscribeOptions } | undefined;
+  readonly readers: Reader<Value>[] = [];
+  /** The calls of `latest()`: the key of a read, or `load`. */
+  readonly lookups: string[] = [];
+  /** With true, the result of a key's read waits in `responses`. */
+  delaysReads = false;
   changes = activityOf({}).changes;
-  setStatus = (_status: Pick<ConnectionStatus, "state">) => {};
+  readonly #statusListeners = new Set<ModelPage<Value>["setStatus"]>();
   readonly #topic: ModelTopic<Value>;
+  readonly #client: RecordsClient;
 
   constructor(topic: ModelTopic<Value>, options: LatestStoreOptions<Value> = {}) {
     this.#topic = topic;
     const client = {
       [ACTIVITY]: () => ({ changes: this.changes, contactMs: 0 }),
       onStatus: (listener: typeof this.setStatus) => {
-        (this.setStatus = listener)({ state: "live" });
-        return () => {};
+        this.#statusListeners.add(listener);
+        listener({ state: "live" });
+        return () => this.#statusListeners.delete(listener);
       },
-      latest: async () => ({
-        records: topic.log.filter((record) => record && topic.last(record.key!) === record),
-        cursor: `0:${topic.log.length}~abcdef`,
-      }),
+      latest: (_name: string, query: LatestOptions) => this.#latest(query),
       produce: (_name: string, record: ProducerRecord) => {
         this.requests.push({ record, ...Promise.withResolvers() });
         return this.requests.at(-1)!.promise;
@@ -62,12 +82,39 @@ export class ModelPage<Value> {
       subscribe: (_names: string[], onRecords: OnRecords<Value>, options: SubscribeOptions) => {
         // A probe.
         if (options.from === "latest") return { close() {} };
-        const reader = { offset: Number(/0:(\d+)/.exec(JSON.stringify(options.from))?.[1] ?? 0), onRecords, options };
-        this.reader = reader;
-        return { cursor: () => `0:${reader.offset}~abcdef`, close: () => (this.reader = undefined) };
+        const offset = Number(/0:(\d+)/.exec(JSON.stringify(options.from))?.[1] ?? 0);
+        const reader: Reader<Value> = { offset, staleReason: "loading", onRecords, options };
+        this.readers.push(reader);
+        const close = () => this.readers.splice(this.readers.indexOf(reader), 1);
+        return { cursor: () => `0:${reader.offset}~abcdef`, close };
       },
     };
-    this.store = latestStore<Value>(client as unknown as RecordsClient, "a", { onError() {}, ...options });
+    this.#client = client as unknown as RecordsClient;
+    this.store = this.newStore(options);
+  }
+
+  get reader(): Reader<Value> | undefined {
+    return this.readers[0];
+  }
+
+  /** Another store of the same client. */
+  newStore(options: LatestStoreOptions<Value> = {}) {
+    return latestStore<Value>(this.#client, "a", { onError() {}, ...options });
+  }
+
+  setStatus(status: Pick<ConnectionStatus, "state">): void {
+    for (const listener of this.#statusListeners) listener(status);
+  }
+
+  async #latest(query: LatestOptions) {
+    const isRead = NEWEST in query;
+    const end = isRead ? this.#topic.log.length : this.#topic.readableEnd;
+    const records = this.#topic.log.filter(
+      (record) => record && isSelected(record, query) && this.#topic.last(record.key!, end) === record,
+    );
+    this.lookups.push(isRead ? query.filter!.key! : "load");
+    if (isRead && this.delaysReads) await new Promise<void>((resolve) => this.responses.push(resolve));
+    return { records, cursor: `0:${end}~abcdef` };
   }
 
   shown(key = "k"): Value | undefined {
@@ -94,24 +141,25 @@ export class ModelPage<Value> {
     return tick();
   }
 
-  deliver(count = Infinity): Promise<unknown> {
-    const { reader } = this;
-    if (!reader) return tick();
-    const passed = this.#topic.log.slice(reader.offset, reader.offset + count);
-    const records = passed.filter((record) => record !== undefined);
-    reader.offset += passed.length;
-    if (records.length > 0) void reader.onRecords(records, { cursor: `0:${reader.offset}~abcdef` });
-    if (reader.offset === this.#topic.log.length && !this.store.getSnapshot().isCurrent) {
-      this.reader?.options.onCaughtUp!("a");
-      this.reader?.options.onCurrent!(true);
+  deliver(count = Infinity, readers: readonly Reader<Value>[] = this.readers): Promise<unknown> {
+    const { log, readableEnd } = this.#topic;
+    for (const reader of readers.slice()) {
+      const passed = log.slice(reader.offset, Math.min(readableEnd, reader.offset + count));
+      const records = passed.filter((record) => record !== undefined).filter((one) => isSelected(one, reader.options));
+      reader.offset += passed.length;
+      if (records.length > 0) void reader.onRecords(records, { cursor: `0:${reader.offset}~abcdef` });
+      if (reader.offset < readableEnd) continue;
+      if (reader.staleReason === "loading") reader.options.onCaughtUp!("a");
+      // Catching up can end the subscription.
+      if (this.readers.includes(reader)) report(reader, readableEnd < log.length ? "transaction" : null);
     }
     return tick();
   }
 
-  /** The store is not current until all records have been delivered. */
+  /** The stores are not current until all records have been delivered. */
   reconnect(): void {
     this.setStatus({ state: "waiting" });
-    this.reader?.options.onCurrent!(false);
+    for (const reader of this.readers) report(reader, "loading");
     this.setStatus({ state: "live" });
   }
 
@@ -121,4 +169,13 @@ export class ModelPage<Value> {
     await this.respond();
     await this.deliver();
   }
+}
+
+function isSelected({ key }: ConsumerRecord, { filter }: LatestOptions): boolean {
+  return key === (filter?.key ?? key);
+}
+
+function report<Value>(reader: Reader<Value>, staleReason: Reader<Value>["staleReason"]): void {
+  reader.staleReason = staleReason;
+  reader.options.onStaleReason!(staleReason);
 }

@@ -10,6 +10,7 @@ import {
 } from "@vitrine/live-client/react";
 import { act, createElement, StrictMode } from "react";
 import { createRoot } from "react-dom/client";
+import { renderToString } from "react-dom/server";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 
 type Cluster = Parameters<typeof useTopics>[0];
@@ -118,6 +119,27 @@ test("a write shows in the next render, which has the same functions", async () 
   const { set, update } = result();
   await run(() => set("k", 1));
   expect([result().values.get("k"), result().set, result().update]).toEqual([1, set, update]);
+});
+
+test("200 rows make one load, and a row that mounts later has the values in its first render (SO1, SO2)", async () => {
+  const latest = vi.fn(async () => ({ records: [{ key: "k", value: 1 }], cursor: "0:1" }));
+  const { cluster: scripted, subscribe } = scriptedCluster();
+  const cluster = { ...scripted, latest } as unknown as Cluster;
+  const firstValues: unknown[] = [];
+  function useRow(enabled: boolean) {
+    const { values } = useLatest(cluster, "a", { enabled });
+    return firstValues.push(values.get("k"));
+  }
+  for (let row = 0; row < 200; row++) await mount(useRow, true);
+  await run(() => vi.advanceTimersByTimeAsync(20));
+  expect([latest.mock.calls.length, subscribe.mock.calls.length]).toEqual([1, 1]);
+  for (const enabled of [true, false]) {
+    firstValues.length = 0;
+    await mount(useRow, enabled);
+    expect(firstValues[0]).toBe(enabled ? 1 : undefined);
+  }
+  // A server renders only what it was given, whatever else its client follows (SO3).
+  expect(renderToString(createElement(() => `${useLatest(cluster, "a").values.size} keys`))).toBe("0 keys");
 });
 
 type From = NonNullable<UseRecordsOptions["from"]>;

@@ -241,8 +241,9 @@ test.each<[object, object, string]>([
   [{ schemaError: "unknown id" }, { valueFormat: "schema" }, "binary"],
 ])("an update of the record %o in a store with %j is rejected (PW8)", async (fields, options, text) => {
   const { page, store } = await open(fields, options);
+  const before = store.getSnapshot().values;
   await expect(store.update("k", increment)).rejects.toHaveProperty("message", expect.stringContaining(text));
-  expect([page.requests, page.shown()]).toEqual([[], 5]);
+  expect([page.requests, store.getSnapshot().values]).toEqual([[], before]);
 });
 
 test("digits in strings, and numbers that a double holds, can be updated", async () => {

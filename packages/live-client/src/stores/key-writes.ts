@@ -16,6 +16,7 @@ import {
   type KeyState,
   type Origin,
   positionsOf,
+  type Receipt,
   type Response,
   RULES_BY_CONDITION,
   WAIT_MS,
@@ -33,21 +34,21 @@ const VALUE_STATUSES = [400, 413, 422];
 
 type In<Name extends AttemptState["name"]> = Extract<AttemptState, { name: Name }>;
 
-/** Called before a stored attempt leaves the queue, so that stores without its record can go on showing its value. */
-export type OnStored<Store extends Origin> = (attempt: Attempt<Store>, ranges: readonly ProducedRange[]) => void;
+/** Hands a confirmed value to the stores that may lack its record. `origin` tells whether it is decoded. */
+type OnReceipt = (receipt: Receipt, origin: Origin) => void;
 
 export class KeyWrites<Store extends Origin> {
   /** The key's value with all pending writes applied. It changes only in `add`, `step` and `abandon`. */
   shown: Shown;
   readonly #key: string;
-  readonly #onStored: OnStored<Store>;
+  readonly #onReceipt: OnReceipt;
   /** In call order, and before the queued writes. Only sets overlap, so any other attempt is alone. */
   #attempts: Attempt<Store>[] = [];
   #queued: Write<Store>[] = [];
 
-  constructor(key: string, onStored: OnStored<Store>) {
+  constructor(key: string, onReceipt: OnReceipt) {
     this.#key = key;
-    this.#onStored = onStored;
+    this.#onReceipt = onReceipt;
   }
 
   get isEmpty(): boolean {
@@ -131,6 +132,9 @@ export class KeyWrites<Store extends Origin> {
     if (state.name === "backoff") return this.#afterBackoff(attempt, state, nowMs);
     if (!RULES_BY_CONDITION[origin.condition].maySend) return false;
     if (state.name === "conflict") return this.#afterConflict(attempt, state, nowMs);
+    // A page that is told "sold out" should not go on showing the last item.
+    const position = parseVersion(state.found.version ?? "");
+    if (position) this.#onReceipt({ ...state.found, positions: [position] }, origin);
     this.#requeue(attempt);
     this.#startUpdates(attempt.writes.length, state.found, true);
     return true;
@@ -139,7 +143,8 @@ export class KeyWrites<Store extends Origin> {
   #afterStored(attempt: Attempt<Store>, { ranges, sinceMs }: In<"stored">, nowMs: number): boolean {
     const write = attempt.writes[0]!;
     const { origin } = write;
-    const hasArrived = positionsOf(ranges).every((position) => origin.hasPassed(this.#key, position));
+    const positions = positionsOf(ranges);
+    const hasArrived = positions.every((position) => origin.hasPassed(this.#key, position));
     if (!hasArrived && nowMs - sinceMs < RULES_BY_CONDITION[origin.condition].ownRecordMs) return false;
     // If a later set is on its way, a repeat would overwrite it.
     if (hasArrived && this.#attempts.length === 1 && isHidden(attempt, ranges)) {
@@ -147,7 +152,8 @@ export class KeyWrites<Store extends Origin> {
       else this.#fail(attempt, storeError(writeProblem("hidden", this.#key), true));
       return true;
     }
-    this.#onStored(attempt, ranges);
+    const { json } = attempt.record!;
+    this.#onReceipt({ json, version: json === undefined ? null : ranges[0]?.version, positions }, origin);
     this.#remove(attempt);
     resolveStored(attempt, ranges);
     return true;

@@ -4,7 +4,7 @@
  */
 import { type Cursor, parseCursor, parseVersion, splitKeyWarning } from "@vitrine/api";
 import { Backoff } from "../backoff.ts";
-import type { ConsumerRecord, Gap, LatestState, Problem, ProducedRange, RecordsClient } from "../browser-types.ts";
+import type { ConsumerRecord, Gap, LatestState, Problem, RecordsClient } from "../browser-types.ts";
 import { activityOf } from "../client-activity.ts";
 import { notifyAll } from "../notify-listeners.ts";
 import { scopeOf } from "../snapshot-scope.ts";
@@ -18,10 +18,10 @@ import type { Initial, Latest, LatestStoreOptions, SubscriptionState } from "./s
 import type { WritingStore } from "./topic-writes.ts";
 import { clientClosed, isInFilter } from "./write-checks.ts";
 import {
-  type Attempt,
   CONDITION_BY_STALE_REASON,
   type KeyState,
   keyStateOf,
+  type Receipt,
   type RecordPosition,
   type StoreCondition,
 } from "./write-model.ts";
@@ -57,12 +57,12 @@ export class LatestSelection extends RecordStore<unknown, View> implements Writi
   readonly sharingKey: string | undefined;
   readonly hasSchema: boolean;
   readonly onlyKey: string | undefined;
+  readonly ownWrites = new OwnWrites((key, position) => this.#isObsolete(key, position));
   /** It has loaded or caught up since it was last emptied, or has an `initial`. */
   hasRecords = false;
   readonly #topic: string;
   readonly #options: LatestStoreOptions;
   readonly #members: Set<Member>;
-  readonly #ownWrites = new OwnWrites((key, position) => this.#isObsolete(key, position));
   readonly #backoff = new Backoff(Math.random);
   /** Before the next load. It grows until the store has caught up, so that repeated gaps cause no busy loop. */
   #delayMs = 0;
@@ -89,10 +89,7 @@ export class LatestSelection extends RecordStore<unknown, View> implements Writi
   join(member: Member): () => void {
     const unsubscribe = this.store.subscribe(() => member.onChange());
     this.#members.add(member);
-    const shared = SharedTopic.open(this.client, this.#topic);
-    shared.activate(this);
-    // From now on it also shows the writes of other stores.
-    if (this.#members.size === 1 && shared.writes.pending.size > 0) this.update();
+    if (this.#members.size === 1) this.#activate();
     return () => {
       this.#members.delete(member);
       unsubscribe();
@@ -119,12 +116,12 @@ export class LatestSelection extends RecordStore<unknown, View> implements Writi
       // A value that is encoded with a schema looks different in a store that does not decode it.
       return [[key, value.hasSchema === this.hasSchema ? value.shown : undefined] as const];
     });
-    return { entry: this.#ownWrites.show(new Map(pending), this.#table.frozenGet()), isPending: pending.length > 0 };
+    return { entry: this.ownWrites.show(new Map(pending), this.#table.frozenGet()), isPending: pending.length > 0 };
   }
 
   /** The values of the last `view`. Call it before the next change. */
   values(isCopy: boolean | undefined): ReadonlyMap<string, unknown> {
-    return this.#table.values(isCopy, this.#ownWrites.overlay);
+    return this.#table.values(isCopy, this.ownWrites.overlay);
   }
 
   override update(change?: Partial<SubscriptionState>): void {
@@ -144,7 +141,7 @@ export class LatestSelection extends RecordStore<unknown, View> implements Writi
   }
 
   get hasReceipts(): boolean {
-    return this.#ownWrites.hasReceipts;
+    return this.ownWrites.receipts.size > 0;
   }
 
   selects(key: string): boolean {
@@ -153,9 +150,9 @@ export class LatestSelection extends RecordStore<unknown, View> implements Writi
 
   stateOf(key: string): KeyState | undefined {
     if (this.#members.size === 0) this.dropIfOtherUser();
-    const receipt = this.#ownWrites.receiptOf(key);
+    const receipt = this.ownWrites.receiptOf(key);
     // Encoding can add fields with defaults, so an update must not build on the value that was sent.
-    if (receipt) return this.hasSchema ? { json: receipt.json, version: undefined } : receipt;
+    if (receipt) return this.hasSchema && !receipt.record ? { json: receipt.json, version: undefined } : receipt;
     const record = this.#table.get(key);
     return record || this.hasRecords ? keyStateOf(record) : undefined;
   }
@@ -175,21 +172,21 @@ export class LatestSelection extends RecordStore<unknown, View> implements Writi
     return (this.#cursorOffsetAt(position) ?? -1) > offset;
   }
 
-  onReceipt(attempt: Attempt, ranges: readonly ProducedRange[]): void {
-    const isShown = this.hasRecords || this.#members.size > 0;
-    if (isShown && attempt.writes[0]!.origin.hasSchema === this.hasSchema) this.#ownWrites.addReceipt(attempt, ranges);
+  onReceipt(key: string, receipt: Receipt): void {
+    // A backend that never loads would only collect them.
+    if (this.hasRecords || this.#members.size > 0) this.ownWrites.addReceipt(key, receipt);
   }
 
   checkArrivals(): void {
     this.#position = undefined;
-    if (this.#ownWrites.dropObsolete()) this.update();
+    if (this.ownWrites.dropObsolete()) this.update();
   }
 
   clear(): void {
     const { from, filter } = this.#options;
     this.#table = new KeyTable();
     this.hasRecords = false;
-    this.#ownWrites.dropReceipts();
+    this.ownWrites.dropReceipts();
     // The subscription finds a single key's last record without a request.
     this.#sync = { name: from !== undefined ? "replaying" : filter?.key === undefined ? "outdated" : "following" };
   }
@@ -266,6 +263,15 @@ export class LatestSelection extends RecordStore<unknown, View> implements Writi
       ...(hidden.length > 0 && { hidden }),
       ...(keyIds && { keyIds }),
     };
+  }
+
+  /** From now on it also shows what the client's other stores have written. */
+  #activate(): void {
+    const shared = SharedTopic.open(this.client, this.#topic);
+    for (const other of shared.active)
+      if (other.hasSchema === this.hasSchema) this.ownWrites.copyReceipts(other.ownWrites, (key) => this.selects(key));
+    shared.activate(this);
+    if (shared.writes.pending.size > 0 || this.hasReceipts) this.update();
   }
 
   get #cursor(): string {

@@ -7,7 +7,7 @@ import { TopicWrites } from "./topic-writes.ts";
 export class SharedTopic {
   readonly writes: TopicWrites;
   /** The selections that have listeners. */
-  readonly #active = new Set<LatestSelection>();
+  readonly active = new Set<LatestSelection>();
   /** By sharing key: the active selection that another store joins. */
   readonly #joinable = new Map<string, LatestSelection>();
   readonly #forget: () => void;
@@ -24,7 +24,7 @@ export class SharedTopic {
   }
 
   private constructor(client: RecordsClient, topic: string) {
-    this.writes = new TopicWrites({ client, topic, active: this.#active, onDone: () => this.#forgetIfUnused() });
+    this.writes = new TopicWrites({ client, topic, active: this.active, onDone: () => this.#forgetIfUnused() });
     this.#forget = () => SharedTopic.find(client, topic) === this && sharedOf(client).topics.delete(topic);
   }
 
@@ -35,19 +35,19 @@ export class SharedTopic {
   }
 
   activate(selection: LatestSelection): void {
-    this.#active.add(selection);
+    this.active.add(selection);
     if (selection.sharingKey !== undefined && !this.equalTo(selection))
       this.#joinable.set(selection.sharingKey, selection);
   }
 
   deactivate(selection: LatestSelection): void {
     const { sharingKey = "" } = selection;
-    this.#active.delete(selection);
+    this.active.delete(selection);
     if (this.#joinable.get(sharingKey) === selection) this.#joinable.delete(sharingKey);
     this.writes.wake();
   }
 
   #forgetIfUnused(): void {
-    if (this.#active.size === 0) this.#forget();
+    if (this.active.size === 0) this.#forget();
   }
 }

@@ -2,7 +2,7 @@
  * The writes of one client to one topic, whichever store made them. It keeps a `KeyWrites` for each key that has
  * pending writes, performs their requests, and tells the stores what to show.
  */
-import type { ProducedRange, ProducerRecord, RecordsClient } from "../browser-types.ts";
+import type { ProducerRecord, RecordsClient } from "../browser-types.ts";
 import { activityOf, type ClientActivity, DEFERRED, WITH_SCHEMA } from "../client-activity.ts";
 import { definedFields } from "../defined-fields.ts";
 import { ProblemError } from "../problem-error.ts";
@@ -14,6 +14,7 @@ import {
   type Attempt,
   keyStateOf,
   type Origin,
+  type Receipt,
   type Response,
   type Write,
   type WriteCall,
@@ -32,8 +33,8 @@ export interface WritingStore extends Origin {
   readonly onlyKey: string | undefined;
   /** Whether it would get the key's next record. */
   selects(key: string): boolean;
-  /** Shows a stored value until its record arrives. */
-  onReceipt(attempt: Attempt, ranges: readonly ProducedRange[]): void;
+  /** Shows a confirmed value until its record arrives. */
+  onReceipt(key: string, receipt: Receipt): void;
   readonly hasReceipts: boolean;
   /** Forgets the receipts whose records have arrived. */
   checkArrivals(): void;
@@ -146,8 +147,9 @@ export class TopicWrites {
   }
 
   #newKey(key: string): PendingKey {
-    const machine = new KeyWrites<WritingStore>(key, (attempt, ranges) => {
-      for (const store of this.#storesOf(key, pending)) store.onReceipt(attempt, ranges);
+    const machine = new KeyWrites<WritingStore>(key, (receipt, { hasSchema }) => {
+      for (const store of this.#storesOf(key, pending))
+        if (store.hasSchema === hasSchema) store.onReceipt(key, receipt);
     });
     const pending: PendingKey = { machine, origins: new Set(), shown: undefined, hasSchema: false };
     this.#keys.set(key, pending);

@@ -84,6 +84,11 @@ export function positionsOf(ranges: readonly ProducedRange[]): RecordPosition[] 
   }));
 }
 
+/** A state that the server has confirmed for a write or a read of this client, and where its records are. */
+export interface Receipt extends KeyState {
+  readonly positions: readonly RecordPosition[];
+}
+
 /** The store through which a write was made. */
 export interface Origin {
   readonly condition: StoreCondition;

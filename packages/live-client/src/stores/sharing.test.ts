@@ -1,0 +1,186 @@
+import { describe, expect, test, vi } from "vitest";
+import { ModelPage, ModelTopic } from "../../test/model-topic.ts";
+import {
+  outcomeOf,
+  problem,
+  recordsFrame,
+  request,
+  requests,
+  scriptNetwork,
+  socket,
+  tick,
+  URL_A,
+} from "../../test/scripted-network.ts";
+import { connectRecords, type ConsumerRecord, feedStore, latestStore, type LatestStoreOptions } from "../browser.ts";
+import { scopeOf } from "../snapshot-scope.ts";
+import { sharedOf } from "./sharing.ts";
+
+scriptNetwork();
+
+const frames = (type: string) =>
+  socket()
+    .take()
+    .filter(({ t }) => t === type);
+const recordOf = (value: number) => ({ partition: 0, offset: value, key: "k", headers: [], value });
+const initialOf = (value: number) => ({
+  records: [recordOf(value) as unknown as ConsumerRecord],
+  cursor: `0:${value + 1}`,
+  scope: scopeOf("latest", "a", {}),
+});
+
+function listening<Store extends { subscribe(listener: () => void): () => void }>(store: Store) {
+  return { ...store, leave: store.subscribe(() => {}) };
+}
+
+describe("latest stores", () => {
+  test("200 equal ones make one load and one subscription, which ends with the last (SO1, SO6)", async () => {
+    const client = connectRecords(URL_A);
+    const stores = Array.from({ length: 200 }, () => listening(latestStore(client, "a")));
+    await socket().welcome();
+    await request().respond({ records: [recordOf(1)], end: "0:2" });
+    stores.push(listening(latestStore(client, "a")));
+    await socket().emit(recordsFrame(1, [2]));
+    const maps = new Set(stores.map((store) => store.getSnapshot().values));
+    expect([requests.length, frames("sub").length, [...maps].map(({ size }) => size)]).toEqual([1, 1, [2]]);
+    for (const { leave } of stores.slice(1)) leave();
+    expect(frames("unsub")).toEqual([]);
+    stores[0]!.leave();
+    await tick();
+    expect([frames("unsub").length, sharedOf(client)]).toEqual([1, { topics: new Map(), starting: new Map() }]);
+  });
+
+  test.each<[LatestStoreOptions, LatestStoreOptions, boolean]>([
+    [{}, { copy: true, valueFormat: "auto" }, true],
+    [{ filter: { keyPrefix: "k" }, partitions: [0, 1] }, { partitions: [1, 0], filter: { key_prefix: "k" } }, true],
+    [{ from: "earliest" }, { from: "earliest" }, true],
+    [{}, { filter: { keyPrefix: "k" } }, false],
+    [{}, { filter: { key: undefined as never } }, false],
+    [{}, { partitions: [0] }, false],
+    [{}, { valueFormat: "schema" }, false],
+    [{}, { from: "earliest" }, false],
+    [{ from: -5 }, { from: -5 }, false],
+  ])("one with %j and a later one with %j share their records: %s (SO1)", async (first, second, isShared) => {
+    const client = connectRecords(URL_A);
+    listening(latestStore(client, "a", first));
+    await socket().welcome();
+    await request()?.respond({ records: [], end: "0:2" });
+    await socket().emit(recordsFrame(1, [2]));
+    const later = listening(latestStore(client, "a", { ...second, onError() {} }));
+    expect(later.getSnapshot().values.has("k2")).toBe(isShared);
+  });
+
+  test("each gets the error, and a later one tries again (SO1)", async () => {
+    const [client, onError] = [connectRecords(URL_A), vi.fn()];
+    const open = () => listening(latestStore(client, "a", { from: "earliest", onError }));
+    const stores = [open(), open()];
+    await socket().welcome();
+    await socket().emit({ t: "error", id: 1, problem: problem(422) });
+    stores.push(open(), open());
+    expect([onError.mock.calls.length, frames("sub").length]).toEqual([2, 2]);
+    expect(stores.map((store) => store.getSnapshot().status)).toEqual(["error", "error", "loading", "loading"]);
+  });
+
+  test("one that is still loading continues from the initial of one that joins it (SO2)", async () => {
+    const client = connectRecords(URL_A);
+    const stores = [{}, { initial: initialOf(4) }].map((options) => listening(latestStore(client, "a", options)));
+    await socket().welcome();
+    expect([stores.map((store) => store.getSnapshot().values.get("k")), requests]).toEqual([[4, 4], []]);
+    expect(frames("sub")).toMatchObject([{ from: "0:5" }]);
+  });
+
+  test("without a listener, one shows neither the records nor the writes of another (SO3)", async () => {
+    const client = connectRecords(URL_A);
+    const backend = listening(latestStore(client, "a", { initial: initialOf(4) }));
+    void backend.set("secret", 1);
+    const rendered = [{}, { initial: initialOf(7) }].map((options) => latestStore(client, "a", options).getSnapshot());
+    expect(rendered.map(({ values, isPending }) => [[...values], isPending])).toEqual([
+      [[], false],
+      [[["k", 7]], false],
+    ]);
+  });
+
+  test("a copy of the code, as in another bundle, finds the same state", async () => {
+    const client = connectRecords(URL_A);
+    listening(latestStore(client, "a", { initial: initialOf(4) }));
+    const copy = (await import("./latest-store.ts?copy" as string)) as { latestStore: typeof latestStore };
+    expect(copy.latestStore).not.toBe(latestStore);
+    expect(listening(copy.latestStore(client, "a")).getSnapshot().values.get("k")).toBe(4);
+  });
+});
+
+test("feeds that start together share a subscription, and one that starts later has its own (SO4)", async () => {
+  const client = connectRecords(URL_A);
+  const open = (keep: number) => listening(feedStore(client, "a", { keep }));
+  const feeds = [open(1), open(9), open(9)];
+  listening(feedStore(client, "a", { from: -1 }));
+  await socket().welcome();
+  await socket().emit({ t: "subbed", id: 1, start: "0:4" }, recordsFrame(1, [4, 5]));
+  feeds.push(open(9));
+  feeds[1]!.leave();
+  await socket().emit(recordsFrame(1, [6]));
+  expect(feeds.map((feed) => feed.getSnapshot().records.map(({ value }) => value))).toEqual([
+    [6],
+    [4, 5],
+    [4, 5, 6],
+    [],
+  ]);
+  expect(frames("sub").map(({ from }) => from)).toEqual(["latest", "-1", "latest"]);
+  feeds[0]!.leave();
+  feeds[2]!.leave();
+  expect(frames("unsub")).toEqual([{ t: "unsub", id: 1 }]);
+});
+
+describe("the writes of a key (SO5)", () => {
+  async function open() {
+    const topic = new ModelTopic<string>();
+    topic.append("k", "old");
+    const page = new ModelPage(topic);
+    const [all, row, other] = [{}, { filter: { key: "k" } }, { filter: { key: "x" } }].map((options) =>
+      listening(page.newStore(options)),
+    );
+    await page.roundTrip();
+    return { topic, page, all: all!, row: row!, other: other! };
+  }
+
+  test("show within the call in every store that selects the key, also in one that starts later", async () => {
+    const { page, all, row, other } = await open();
+    const listener = vi.fn();
+    all.subscribe(listener);
+    void row.update("k", (text) => `${text}!`);
+    expect(listener.mock.lastCall![0]).toMatchObject({ isPending: true, values: new Map([["k", "old!"]]) });
+    const later = listening(page.newStore({ filter: { keyPrefix: "k" } }));
+    const elsewhere = listening(page.newStore({ partitions: [1] }));
+    expect([later, other, elsewhere].map((store) => store.getSnapshot().isPending)).toEqual([true, false, false]);
+  });
+
+  test("stay in order across stores, although the first has lost its listener", async () => {
+    const { topic, page, row } = await open();
+    page.reconnect();
+    const first = outcomeOf(row.update("k", () => "first"));
+    row.leave();
+    const second = outcomeOf(listening(page.newStore({ filter: { key: "k" } })).set("k", "second"));
+    for (let round = 0; round < 3; round++) await page.roundTrip();
+    expect([first, second]).toStrictEqual([{ value: "first" }, { value: undefined }]);
+    expect(topic.log.map((record) => record!.value)).toEqual(["old", "first", "second"]);
+  });
+
+  test("stay in a store that gets the record later than the one that wrote it (PW4)", async () => {
+    const { page, all, row } = await open();
+    const outcome = outcomeOf(row.set("k", "new"));
+    page.serve();
+    await page.respond();
+    await page.deliver(
+      1,
+      page.readers.filter(({ options }) => options.filter),
+    );
+    expect([outcome, all.getSnapshot().entry("k")]).toMatchObject([{ value: undefined }, { value: "new" }]);
+    expect(all.getSnapshot().isPending).toBe(false);
+  });
+
+  test("an update of a store that has not loaded leaves the value in the others", async () => {
+    const { page, all } = await open();
+    page.delaysReads = true;
+    void page.newStore().tryUpdate("k", () => "new");
+    expect(all.getSnapshot().entry("k")).toMatchObject({ value: "old", isPending: true });
+  });
+});
