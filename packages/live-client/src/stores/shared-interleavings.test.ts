@@ -1,4 +1,4 @@
-/** Several stores of two clients write two keys under random events. The topic's log decides whether they were right. */
+/** Several stores of two clients write two keys under random events. The topic's log is the reference. */
 import { randomBelow, seededRandom } from "@vitrine/core";
 import { expect, test } from "vitest";
 import { ModelPage, ModelTopic } from "../../test/model-topic.ts";
@@ -72,11 +72,12 @@ class Run {
   }
 
   toggle(mount: Mount): void {
-    mount.leave = mount.leave ? void mount.leave() : mount.store.subscribe(() => {});
+    mount.leave?.();
+    mount.leave = mount.leave ? undefined : mount.store.subscribe(() => {});
     mount.seenOffsets.clear();
   }
 
-  /** Each listening store shows what its client has pending, and otherwise a record of the log that never gets older. */
+  /** A listening store shows what its client has pending, and otherwise a record that never gets older. */
   checkSnapshots(): void {
     for (const { page, store, keys, seenOffsets } of this.mounts.filter(({ leave }) => leave))
       for (const key of keys) {
