@@ -104,7 +104,7 @@ export interface Batch {
 export interface RecordFilter {
   readonly key?: string;
   readonly keyPrefix?: string;
-  /** The same as `keyPrefix`, as the HTTP API spells it. */
+  /** @deprecated Use `keyPrefix`, which is the same. This is the spelling of the HTTP API. */
   readonly key_prefix?: string;
 }
 
@@ -195,7 +195,10 @@ export interface SubscribeOptions extends DecodeOptions {
   readonly onStart?: (start: Start) => void;
   /** Called after a change of user or a sign-out. Discard the records: the subscription starts again at `from`. */
   readonly onReset?: () => void;
-  /** Called each time that the subscription reaches the end of a topic, or finds that it does not exist yet. */
+  /**
+   * Called each time that the subscription reaches the end of a topic, or finds that it does not exist yet. To show
+   * whether the page is up to date, use `onCurrent`, or `isCurrent` of a store.
+   */
   readonly onCaughtUp?: (topic: string) => void;
   /**
    * Called with true once the subscription has caught up, and with false when it loses its connection, one of its
@@ -322,16 +325,23 @@ export interface RecordsClient {
   readonly url: string;
   /**
    * Subscribes to topics without a consumer group, so every subscriber gets every record. If a topic does not exist
-   * yet, waits for it and reads it from the beginning.
+   * yet, waits for it and reads it from the beginning. Use it to process each record once. To show records or state,
+   * use `feedStore` or `latestStore`, or their hooks, which also handle gaps and a change of user.
    */
   subscribe<Value = unknown>(
     topics: string | readonly string[],
     onRecords: OnRecords<Value>,
     options?: SubscribeOptions,
   ): Subscription;
-  /** Reads the newest records, or those before a cursor. Rejects with an error that has a `problem`. */
+  /**
+   * Reads the newest records, or those before a cursor. Rejects with an error that has a `problem`. To page through
+   * records that stay current, use `loadEarlier` of `feedStore` or `useFeed`.
+   */
   history<Value = unknown>(topic: string, options?: HistoryOptions): Promise<HistoryPage<Value>>;
-  /** Reads the latest record of each key. A missing topic has none. Rejects with an error that has a `problem`. */
+  /**
+   * Reads the latest record of each key, as for a store's `initial`. A missing topic has none. Rejects with an error
+   * that has a `problem`. For values by key, use `latestStore` with its `load()` and `read()`, or `useLatest`.
+   */
   latest<Value = unknown>(topic: string, options?: LatestOptions): Promise<LatestState<Value>>;
   /**
    * Produces records. Resolves when all in-sync replicas have stored them, or rejects with an error that has a
@@ -343,7 +353,10 @@ export interface RecordsClient {
    * if the callback fails.
    */
   renewToken(): Promise<void>;
-  /** Calls the listener with the connection status now and after each change. Returns a function that removes it. */
+  /**
+   * Calls the listener with the connection status now and after each change. Returns a function that removes it. A
+   * connected page can still be behind, so use `isCurrent` of a store to show whether it is up to date.
+   */
   onStatus(listener: (status: ConnectionStatus) => void): () => void;
   /** Closes the connection and all its subscriptions. */
   close(): void;

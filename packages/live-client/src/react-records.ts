@@ -19,7 +19,11 @@ export interface UseLatestOptions<Value = never> extends LatestStoreOptions<Valu
 
 export interface UseRecordsOptions<Value = never> extends FeedStoreOptions<Value>, HookOptions {}
 
-/** Returns the most recent records of the topics, oldest first, and updates as new ones arrive. */
+/**
+ * Returns the most recent records of the topics, oldest first, and updates as new ones arrive.
+ *
+ * @deprecated Use `useFeed(cluster, topics, options).records`. `useFeed` also reports whether they are current.
+ */
 export function useRecords<Value = unknown>(
   cluster: RecordsClient,
   topics: string | readonly string[],
@@ -28,7 +32,7 @@ export function useRecords<Value = unknown>(
   return useFeed<Value>(cluster, topics, options).records;
 }
 
-/** Like `useRecords`, with the state of the subscription and a way to load earlier records. */
+/** Returns the most recent records of the topics, whether they are current, and a way to load earlier ones. */
 export function useFeed<Value = unknown>(
   cluster: RecordsClient,
   topics: string | readonly string[],

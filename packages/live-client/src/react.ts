@@ -58,7 +58,10 @@ export function useTable<Row = Record<string, unknown>>(
   return rows;
 }
 
-/** Returns the connection state and the reason for the last disconnect. */
+/**
+ * Returns the connection state and the reason for the last disconnect. A connected page can still be behind, so use
+ * `isCurrent` of `useFeed` or `useLatest` to show whether it is up to date.
+ */
 export function useStatus(cluster: RecordsClient): ConnectionStatus {
   const [status, setStatus] = useState<ConnectionStatus>({ state: "connecting", reason: null });
   useEffect(() => cluster.onStatus(setStatus), [cluster]);

@@ -56,7 +56,10 @@ export interface FeedStoreOptions<Value = unknown> extends StoreOptions {
 }
 
 export interface SubscriptionState {
-  /** `caught-up`: the records that existed at the start have arrived. `error`: the subscription has ended. */
+  /**
+   * `caught-up`: the records that existed at the start have arrived. `error`: the subscription has ended. It stays
+   * `caught-up` without a connection, so use `isCurrent` to show whether the page is up to date.
+   */
   readonly status: "loading" | "caught-up" | "error";
   /** The store has caught up, is connected, and is not known to be more than a few seconds behind. */
   readonly isCurrent: boolean;
