@@ -14,7 +14,17 @@ import {
 } from "../e2e/tools/repository-files.ts";
 
 /** Files that the documentation invents for its examples. */
-const EXAMPLE_FILES = ["vitrine.d.ts", "backend.spec.ts", "name.ts", "orders.spec.ts", "orders.test.ts"];
+const EXAMPLE_FILES = [
+  "vitrine.d.ts",
+  "editor.tsx",
+  "health.tsx",
+  "notes.tsx",
+  "tickets.tsx",
+  "backend.spec.ts",
+  "name.ts",
+  "orders.spec.ts",
+  "orders.test.ts",
+];
 
 const commentsOf = (source: string) => (source.match(/\/\*[\s\S]*?\*\/|(?:^|\s)\/\/.*$/gm) ?? []).join("\n");
 /** The rule ids at the start of test titles and assertion messages. */

@@ -2,7 +2,7 @@
 import { StrictMode, useEffect, useState } from "react";
 import { createRoot } from "react-dom/client";
 import { connectRecords } from "vitrine/browser";
-import { useFeed, useRecords, useStatus } from "vitrine/react";
+import { useFeed } from "vitrine/react";
 
 const PAGE_SIZE = 20;
 
@@ -38,7 +38,7 @@ function App() {
     <>
       <header>
         <h1>Chat</h1>
-        {user && <Status user={user} />}
+        {user && <Status key={user} user={user} />}
         <Line label="Your name" action={user ? "Switch user" : "Sign in"} onSubmit={signIn} />
       </header>
       {user && <Rooms key={user} user={user} />}
@@ -46,18 +46,20 @@ function App() {
   );
 }
 
+// The token reads only this user's key, so no filter is needed.
+const useInvitations = () => useFeed(cluster, "chat-invitations", { from: -100 });
+
 function Status({ user }) {
-  const { state } = useStatus(cluster);
+  const { isCurrent, staleReason } = useInvitations();
   return (
     <span role="status">
-      {user}: {state}
+      {user}: {isCurrent ? "live" : staleReason}
     </span>
   );
 }
 
 function Rooms({ user }) {
-  // The token reads only this user's key, so no filter is needed.
-  const rooms = useRecords(cluster, "chat-invitations", { from: -100 }).map(({ value }) => value);
+  const rooms = useInvitations().records.map(({ value }) => value);
   const [open, setOpen] = useState();
   return (
     <main>
@@ -78,7 +80,7 @@ function Room({ room, user }) {
   // The token may not have a new room yet. The client then renews it and retries.
   const feed = useFeed(cluster, "chat-messages", { filter: { key: room.id }, from: -PAGE_SIZE, keep: 500 });
   return (
-    <section aria-label={room.title} aria-busy={feed.status === "loading"}>
+    <section aria-label={room.title} aria-busy={feed.staleReason === "loading"}>
       <header>
         <h2>{room.title}</h2>
         <Line label="User" action="Invite" onSubmit={(name) => backend("/invitations", { name, room: room.id })} />

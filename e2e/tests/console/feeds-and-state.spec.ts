@@ -1,0 +1,185 @@
+/** The guide "Feeds and shared state" as printed. Only the ports differ, and the workspace stands in for npm. */
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { expect, type Page, test } from "@playwright/test";
+import { emitDeclarations } from "../../../apps/vitrine/src/declarations.ts";
+import { type RunningCluster, startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
+import { vitrineEntry } from "../../fixtures/cluster/vitrine-entry.ts";
+import { codeBlocks, printedCommands } from "../../fixtures/manual/manual-blocks.ts";
+import { UserProject } from "../../fixtures/manual/user-project.ts";
+import { freePorts } from "../../fixtures/system/free-ports.ts";
+import { ROOT } from "../../tools/run-command.ts";
+
+const GUIDE = "feeds-and-state.md";
+const CLIENT = "packages/live-client/src";
+/** By the name in the first line. A block without one fails here, so the guide has no example that is left out. */
+const FILES = new Map(
+  codeBlocks(GUIDE)
+    .filter(({ language }) => language !== "sh")
+    .map(({ code }) => [/^(?:\/\/|<!--) (\w+\.\w+)/.exec(code)![1]!, code]),
+);
+
+let project: UserProject;
+let cluster: RunningCluster;
+let site: string;
+
+test.beforeAll(async () => {
+  const [port] = await freePorts(1);
+  site = `http://localhost:${port}`;
+  project = new UserProject(mkdtempSync(join(tmpdir(), "vitrine-guide-")), dirname(process.execPath));
+  const [up, ...commands] = printedCommands(GUIDE, "vitrine up").replace("5173", String(port)).split("\n");
+  cluster = await startCluster({
+    ephemeral: true,
+    args: ["--brokers", "1", ...up!.split(" --detach ")[1]!.split(" ")],
+  });
+  for (const command of commands.filter((line) => line.startsWith("npx vitrine"))) await runVitrine(command);
+  for (const [name, code] of FILES) project.write(name, code.replaceAll("http://127.0.0.1:8080", cluster.url));
+  installPackages();
+  project.start(`exec node node_modules/vite/bin/vite.js --port ${port} --strictPort`);
+  await waitFor(() => fetch(site).catch(() => false), { what: "Vite to serve the page" });
+});
+test.beforeEach(async () => expect((await cluster.control("/clear")).status).toBe(204));
+test.afterAll(async () => {
+  await project?.stopAll([]);
+  await cluster?.stop();
+  if (project) rmSync(project.dir, { recursive: true, force: true, maxRetries: 20 });
+});
+
+/** The package `vitrine` has the client's sources, and the declarations that are published. */
+function installPackages(): void {
+  const modules = join(project.dir, "node_modules");
+  mkdirSync(join(modules, "vitrine"), { recursive: true });
+  const homes = { react: "e2e", "react-dom": "e2e", vite: "apps/vitrine", "@types": "apps/console" };
+  for (const [name, home] of Object.entries(homes))
+    symlinkSync(join(ROOT, home, "node_modules", name), join(modules, name));
+  emitDeclarations([`${CLIENT}/browser.ts`, `${CLIENT}/react.ts`], join(modules, "vitrine/types"));
+  const exports = { "./*": { types: `./types/${CLIENT}/*.d.ts`, default: "./*.js" } };
+  project.write("node_modules/vitrine/package.json", JSON.stringify({ name: "vitrine", type: "module", exports }));
+  for (const entry of ["browser", "react"])
+    project.write(`node_modules/vitrine/${entry}.js`, `export * from "${join(ROOT, CLIENT, entry)}.ts";`);
+  project.write("package.json", "{}");
+}
+
+async function runVitrine(command: string): Promise<void> {
+  await project.run(`${command.replace("npx vitrine", `node '${await vitrineEntry()}'`)} --url ${cluster.url}`);
+}
+
+const region = (page: Page, name: string) => page.getByRole("region", { name });
+const click = (page: Page, name: string) => page.getByRole("button", { name }).click();
+const write = (topic: string, records: object[]) =>
+  cluster.json(`/topics/${topic}/records`, { method: "POST", body: JSON.stringify(records) });
+const valuesOf = async <Value>(topic: string) =>
+  (await cluster.json<{ records: { value: Value }[] }>(`/topics/${topic}/latest`)).records.map(({ value }) => value);
+
+test("the examples type-check against the published declarations, which mark the superseded names", async () => {
+  const flags = "--ignoreConfig --noEmit --strict --jsx react-jsx --module preserve --target esnext --lib esnext,dom";
+  await project.run(`'${ROOT}/node_modules/.bin/tsc' ${flags} *.ts *.tsx`);
+  for (const ending of [".d.ts", ".d.cts"]) {
+    const text = ["browser-types", "react-records", "stores/store-types"]
+      .map((name) => readFileSync(join(project.dir, "node_modules/vitrine/types", CLIENT, name + ending), "utf8"))
+      .join("");
+    const marked = text.matchAll(/@deprecated[^]*?\*\/\s*(?:export declare function|readonly) (\w+)/g);
+    expect(Array.from(marked, ([, name]) => name)).toEqual(["key_prefix", "useRecords"]);
+  }
+});
+
+test("the options for Playwright declare the guide's topics", async () => {
+  project.write(
+    "declared.mjs",
+    `import { startVitrine } from "${join(await vitrineEntry(), "../index.js")}";
+     import { vitrineOptions } from "./options.ts";
+     const { url, stop } = await startVitrine(vitrineOptions);
+     for (const name of ["notes", "tickets", "slots"])
+       console.log(name + " " + /"compact"/.test(await (await fetch(url + "/topics/" + name)).text()));
+     await stop();`,
+  );
+  expect((await project.run("node declared.mjs")).stdout).toBe("notes false\ntickets true\nslots true\n");
+});
+
+test("the backend's script writes, reads and loads without a listener, and then exits", async () => {
+  await write("tickets", [{ key: "t0", value: { title: "No coffee", votes: 0 } }]);
+  expect(await project.run("node report.mjs")).toEqual({ stdout: "created\nNo VPN\nt0 t2\n", stderr: "" });
+  expect((await project.run("node report.mjs")).stdout).toBe("exists\nNo VPN\nt0 t2\n");
+});
+
+test("two backends give no ticket two owners and no agent three tickets, also if requests are repeated", async () => {
+  const ids = ["a", "b", "c", "d", "e", "f", "g"];
+  await write(
+    "tickets",
+    ids.map((key) => ({ key, value: { title: key, votes: 0 } })),
+  );
+  project.write(
+    "race.mjs",
+    `import { openDesk } from "./desk.mjs";
+     const desks = [openDesk("${cluster.url}"), openDesk("${cluster.url}")];
+     const requests = ${JSON.stringify(ids)}.flatMap((id) => ["x", "y", "z"].map((agent) => [id, agent, agent + id]));
+     const assign = (request, at) => desks[at % 2].assign(...request);
+     const first = await Promise.all(requests.map(assign));
+     const second = [];
+     for (const [at, request] of requests.entries()) second.push(await assign(request, at + 1));
+     const winners = (results) => requests.filter((_, at) => results[at] === "assigned").map((request) => request[2]);
+     console.log(JSON.stringify([winners(first), winners(second)]));
+     for (const desk of desks) desk.close();`,
+  );
+  const [first, second] = JSON.parse((await project.run("node race.mjs")).stdout) as [string[], string[]];
+  expect(first.length).toBeGreaterThan(0);
+  expect(second).toEqual(expect.arrayContaining(first));
+  expect(second.map((id) => id[0]!).toSorted()).toEqual(["x", "x", "y", "y", "z", "z"]);
+  const owned = (await valuesOf<{ requestId?: string }>("tickets")).flatMap(({ requestId }) => requestId ?? []);
+  expect(owned.toSorted()).toEqual(second.toSorted());
+  expect((await valuesOf<string[]>("slots")).flat().toSorted()).toEqual(second.toSorted());
+});
+
+test("pages with and without React share the notes and tickets, and one of them takes a ticket", async ({
+  context,
+}) => {
+  const open = async (path: string) => {
+    const page = await context.newPage();
+    await page.goto(`${site}/${path}`);
+    return page;
+  };
+  await write(
+    "notes",
+    Array.from({ length: 25 }, (_, at) => ({ key: "t1", value: `note ${at}` })),
+  );
+  const [ann, bob] = [await open("#ann"), await open("#bob")];
+  const [notes, tickets, editor] = [await open("notes.html"), await open("tickets.html"), await open("editor.html")];
+  await expect(region(ann, "Tickets")).toHaveText("LiveNo tickets");
+
+  await expect(region(bob, "Notes").getByRole("paragraph")).toHaveCount(20);
+  await click(bob, "Load earlier");
+  await click(ann, "Add note");
+  await expect(region(bob, "Notes").getByRole("paragraph")).toHaveCount(26);
+  await expect(notes.locator("pre")).toContainText("note 24\nann called the customer");
+
+  await click(ann, "Create");
+  await expect(tickets.locator("body")).toHaveText("Live t1 Printer jam");
+  await Promise.all([ann, bob].map((page) => page.getByRole("button", { name: "Vote" }).dblclick()));
+  for (const page of [ann, bob]) await expect(region(page, "Tickets")).toHaveText("LivePrinter jam: 4 votes, open");
+  await Promise.all([click(ann, "Take"), click(bob, "Take")]);
+  const outcomes = async () =>
+    (await Promise.all([ann, bob].map((page) => page.getByRole("alert").innerText()))).join();
+  await expect.poll(outcomes).toMatch(/^(?:It is yours,ann has it|bob has it,It is yours)$/);
+  await click(editor, "Take");
+  await expect(editor.getByRole("alert")).toHaveText("It is not available");
+
+  await click(bob, "Delete");
+  await expect(region(ann, "Tickets")).toHaveText("LiveNo tickets");
+  await click(ann, "Take");
+  await expect(ann.getByRole("alert")).toHaveText("It was deleted");
+  await click(ann, "Create");
+  await expect(region(bob, "Tickets")).toContainText("open");
+  await click(editor, "Take");
+  await expect(editor.getByRole("alert")).toHaveText("It is yours");
+  await expect(region(ann, "Notes")).toContainText("cy took the ticket");
+
+  await runVitrine("npx vitrine topics alter tickets --config max.message.bytes=80");
+  await click(ann, "Vote");
+  await expect(ann.getByRole("alert")).toContainText("max.message.bytes");
+  await expect(region(ann, "Tickets")).toHaveText("LivePrinter jam: 0 votes, cy");
+
+  await cluster.stop();
+  await expect(region(ann, "Tickets")).toHaveText("Not current: disconnectedPrinter jam: 0 votes, cy");
+  await expect(tickets.getByRole("status")).toHaveText("Not current: disconnected");
+});
