@@ -24,7 +24,7 @@ test("a key is created, changed, deleted and created again, each time only with 
   const second = await t.send(2, matching(first.etag), "values?key=k");
   expect(await t.put(null, matching(first.version))).toMatchObject(conflict(second.version));
   const deleted = await t.put(null, matching(second.version));
-  expect(await t.put(0, matching(deleted.version))).toMatchObject({ ...conflict(null), etag: null });
+  expect(await t.put(0, matching(deleted.version))).toMatchObject({ ...conflict(null), etag: '"absent"' });
   await t.put(3, NEW);
   expect((await t.records()).map(({ value }) => value)).toEqual([1, 2, null, 3]);
 });

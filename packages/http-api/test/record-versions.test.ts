@@ -22,7 +22,7 @@ test("lookups have versions, and other reads have them on request", async () => 
   for (const query of ["", "?key=a", "?value_format=base64"])
     expect(await versions(`latest${query}`)).toEqual([second]);
   const etagOf = async (query: string) => (await get(`${topic}/latest${query}`)).headers.get("etag");
-  expect(await Promise.all(["?key=a", "?key=b", ""].map(etagOf))).toEqual([`"${second}"`, null, null]);
+  expect(await Promise.all(["?key=a", "?key=b", ""].map(etagOf))).toEqual([`"${second}"`, '"absent"', null]);
 
   let tail = "";
   for await (const chunk of (await get(`${topic}/records?follow=1&offset=earliest&versions=1`)).body!)

@@ -43,7 +43,7 @@ export interface ProducerRecord {
   readonly timestampMs?: number;
   /** Writes only if the key has this `version`, and else fails with status 412. The call must have no other record. */
   readonly ifMatch?: string;
-  /** Like `ifMatch`, for a key that has no value. */
+  /** Like `ifMatch`, for a key that has no value. It is the same as `ifMatch: "absent"`. */
   readonly ifNoneMatch?: "*";
 }
 

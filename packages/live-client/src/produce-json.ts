@@ -1,5 +1,5 @@
 /** Converts between the public types of producing and the JSON of the produce route. */
-import type { Problem, ProduceFrame, ProduceReply } from "@vitrine/api";
+import { ABSENT_VERSION, type Problem, type ProduceFrame, type ProduceReply } from "@vitrine/api";
 import type { ProducedRange, ProducerRecord } from "./browser-types.ts";
 import { ProblemError } from "./problem-error.ts";
 
@@ -15,7 +15,9 @@ export function writeOf(records: ProducerRecord | readonly ProducerRecord[]): Pr
       'a conditional produce() requires one record, with a version as ifMatch or with ifNoneMatch: "*", but got ' +
         (all.length > 1 ? `${all.length} records` : `ifMatch: ${ifMatch}, ifNoneMatch: ${ifNoneMatch}`),
     );
-  return { body: envelopesJson("produce", record), ...(ifMatch ? { if_match: ifMatch } : { if_none_match: "*" }) };
+  // Servers of every release know this form, and the queue treats it differently: absence can hold again later.
+  const hasValue = ifMatch && ifMatch.replaceAll('"', "") !== ABSENT_VERSION;
+  return { body: envelopesJson("produce", record), ...(hasValue ? { if_match: ifMatch } : { if_none_match: "*" }) };
 }
 
 /** Takes one record or an array. `method` names the caller in the TypeError for an invalid record. */

@@ -12,6 +12,12 @@ export interface RecordVersion {
   readonly leaderEpoch: number;
 }
 
+/**
+ * The version of a key without a value: it is new, deleted or expired. Without one, a script that copies the ETag into
+ * If-Match would send an empty header, which curl drops, and the write would be unconditional.
+ */
+export const ABSENT_VERSION = "absent";
+
 const VERSION = /^(\d{1,10})\.(\d{1,16})\.(-1|\d{1,10})\.([\w-]{6})$/;
 
 /** The text needs no escaping in JSON, a URL, an ETag or a shell. */

@@ -1,5 +1,5 @@
 /** Reads the condition of a write, and rejects one that cannot be used (GW1 to GW3). */
-import { parseVersion, type RecordVersion } from "@vitrine/api";
+import { ABSENT_VERSION, parseVersion, type RecordVersion } from "@vitrine/api";
 import { denialOf, type Identity } from "@vitrine/http-server";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { rejectRequest, throwProblem } from "@vitrine/operations";
@@ -26,12 +26,14 @@ export function readCondition(
   rejectIfAttached(services.engine, "a write cannot have a condition");
   const denial = denialOf(identity, "READ", "TOPIC", topic);
   if (denial !== null) throwProblem({ ...denial, detail: `${denial.detail}, which a conditional write requires` });
-  const hint = `send If-Match with one version from GET /topics/${topic}/latest?key=KEY, or If-None-Match: * alone`;
+  const hint = `send If-Match with one version from GET /topics/${topic}/latest?key=KEY&consistent=1, or If-None-Match: * alone`;
   if (ifNoneMatch === "*" && ifMatch === undefined) return "no-value";
   if (ifMatch === undefined || ifNoneMatch !== undefined)
     rejectCondition("the If-None-Match of a write must be *, and cannot be combined with If-Match", hint);
+  const version = ifMatch.replace(/^"(.*)"$/, "$1");
+  if (version === ABSENT_VERSION) return "no-value";
   return (
-    parseVersion(ifMatch.replace(/^"(.*)"$/, "$1")) ??
+    parseVersion(version) ??
     rejectCondition(
       `If-Match must be exactly one version, but is ${ifMatch.slice(0, 100) || "empty"}`,
       ifMatch.startsWith("W/") ? "remove the W/, which a proxy may have added" : hint,

@@ -2,7 +2,7 @@
  * Produces a buffered body as one batch per partition. Each partition's records are written atomically, and the
  * response identifies the invalid records.
  */
-import { formatVersion, type Problem, type ProducedRange } from "@vitrine/api";
+import { ABSENT_VERSION, formatVersion, type Problem, type ProducedRange } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { partitionOfKey } from "@vitrine/protocol";
 import type { FastifyReply } from "fastify";
@@ -80,7 +80,8 @@ export async function produceBatches(
   const first = outcomes[0]!;
   const isSingle = write.records.length === 1 && batches.length === 1;
   const version = isSingle ? versionOf(topic, batches[0]!.partition, batches[0]!.records, first) : undefined;
-  const tag = version ?? failures[0]?.current_version;
+  const current = failures[0]?.current_version;
+  const tag = version ?? (current === null ? ABSENT_VERSION : current);
   if (tag) reply.header("etag", `"${tag}"`);
   warning ??= first.warning;
   if (offsets.length === 0) throw new ProblemError(worst(failures));

@@ -1,11 +1,13 @@
 /** GET /topics/{topic}/latest: the latest record of each key, and the cursor from which to follow the changes. */
-import { formatCursor, type ReadRecord, ReadReply, splitKeyWarning } from "@vitrine/api";
+import { ABSENT_VERSION, formatCursor, type ReadRecord, ReadReply, splitKeyWarning } from "@vitrine/api";
+import { KafkaError } from "@vitrine/kafka-client";
 import { throwProblem } from "@vitrine/operations";
 import Type, { type Static } from "typebox";
 import { keyFilterDenial, keyIdsOf, keyLimitOf } from "../access/key-limit.ts";
 import { onTopic } from "../access/permissions.ts";
 import { checkQuota } from "../access/quota.ts";
 import { throwIfRevoked } from "../access/revocation.ts";
+import { matchesTag } from "../http/etag.ts";
 import { querySchema, rejectParameter } from "../http/query.ts";
 import { StreamReply } from "../http/stream-reply.ts";
 import { takeTurn } from "../http/take-turn.ts";
@@ -34,7 +36,7 @@ type Pages = AsyncIterable<readonly string[]>;
 const LatestQuery = querySchema({
   key: Type.String({
     maxLength: 8_000,
-    description: "only this stored key; if it has a value, the ETag is its version",
+    description: "only this stored key; the ETag is its version",
   }),
   key_prefix: Type.String({ maxLength: 8_000, description: "only the stored keys that start with this" }),
   consistent: Type.Boolean({ description: "with `key`: what a conditional write sees" }),
@@ -75,11 +77,16 @@ export function latestRoute(routes: RouteList, gate: TailGate): void {
       "`state-loading`, and a repeated request continues the read.",
     params: TopicParams,
     querystring: LatestQuery,
-    response: replies({ 200: LatestReply }, [404, 422, 429, 503]),
+    response: replies({ 200: LatestReply, 304: Type.Null() }, [404, 422, 429, 503]),
     async handler(request, reply) {
       const { context, query } = request;
       if (query.consistent === true) checkConsistentQuery(query);
-      const topic = await findTopicToRead(context.engine, request);
+      const topic = await findTopicToRead(context.engine, request).catch((error: unknown) => {
+        // The key's first write may also create the topic, and needs a condition like any other.
+        const isMissing = error instanceof KafkaError && error.failure.error === "UNKNOWN_TOPIC_OR_PARTITION";
+        if (isMissing && query.key !== undefined) reply.header("etag", `"${ABSENT_VERSION}"`);
+        throw error;
+      });
       const limit = keyLimitOf(context, "READ", topic.name);
       const denial = keyFilterDenial(limit, query);
       if (denial !== null) throwProblem(denial);
@@ -105,8 +112,13 @@ export function latestRoute(routes: RouteList, gate: TailGate): void {
         // Read before the response starts, so that an unavailable registry gets an error status.
         const first = (await pages.next()).value ?? [];
         throwIfRevoked(reply);
-        if (query.key !== undefined && first.length > 0)
-          reply.header("etag", `"${(JSON.parse(first[0]!) as ReadRecord).version}"`);
+        if (query.key !== undefined) {
+          const version = first.length === 0 ? ABSENT_VERSION : (JSON.parse(first[0]!) as ReadRecord).version!;
+          reply.header("etag", `"${version}"`);
+          // The tag does not cover `end`, so no cache may store the response and revalidate it (LV13).
+          if (hasVersion(request.headers["if-none-match"], version))
+            return reply.code(304).header("cache-control", "no-store, no-transform").send();
+        }
         const out = new StreamReply(request, reply, "application/json; charset=utf-8");
         const keyIds = limit && query.key === undefined && { key_ids: keyIdsOf(limit) };
         await send(out, first, pages, hiddenPages, {
@@ -119,6 +131,12 @@ export function latestRoute(routes: RouteList, gate: TailGate): void {
       });
     },
   });
+}
+
+/** As in a write, the quotes of a single version are optional, and `*` stands for any value. */
+function hasVersion(ifNoneMatch: string | undefined, version: string): boolean {
+  if (ifNoneMatch === undefined || (ifNoneMatch === "*" && version === ABSENT_VERSION)) return false;
+  return ifNoneMatch === version || matchesTag(ifNoneMatch, `"${version}"`, "weak");
 }
 
 function checkConsistentQuery(query: LatestQuery): void {

@@ -127,8 +127,8 @@ export function queueJobRoutes(routes: RouteList, context: HttpContext, gate: Ta
       permission: onQueue("READ"),
       summary: SUMMARIES[action],
       description:
-        "Any process of the cluster serves any receipt. It is valid after its lock has ended, until the job is " +
-        "delivered again. Options may be in the query or in a JSON body.",
+        "Any server takes any receipt. It stays valid after its lock ends, until the job is delivered again. " +
+        "Options go in the query or a JSON body.",
       params: JobParams,
       querystring: schema,
       options: { config: { skipsBodyGuard: true } },

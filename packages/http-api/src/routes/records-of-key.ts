@@ -46,7 +46,7 @@ export const RecordsQuery = querySchema({
   }),
   key_match: Type.String({
     enum: ["stored"],
-    description: "a lookup matches only the stored key, as all other reads do, and not its quoted or decoded form",
+    description: "a lookup matches only the stored key, not its quoted or decoded form",
   }),
   order: Type.String({
     enum: ["newest", "oldest"],

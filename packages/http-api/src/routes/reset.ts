@@ -21,8 +21,8 @@ export function resetRoutes(routes: RouteList, options: RouteOptions): void {
     summary: "Delete all topics, records, groups, settings, quotas, user accounts, ACLs and fault rules",
     description:
       "Only for ephemeral clusters (`vitrine up --ephemeral`), on the gateway. State declared with " +
-      "`--topic` or `--init` is restored. Topics created during the reset " +
-      "may survive it. A recreated topic has a new id. Producers keep working, including transactional ones. " +
+      "`--topic` or `--init` is restored. Topics created meanwhile " +
+      "may survive. A recreated topic has a new id. Producers keep working, including transactional ones. " +
       "Stopped, frozen and isolated brokers are brought back first. " +
       "On a secured cluster, the caller and the super users keep their passwords and ACLs.",
     options: { config: { runsAsNode: true } },
