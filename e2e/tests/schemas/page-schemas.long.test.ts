@@ -54,3 +54,29 @@ test("subscribe, history and latest decode the same records, name what they cann
   const stored = new Map((await client.latest("stock")).records.map(({ key, value }) => [key, typeof value]));
   expect(["new-a", "item-8", "new-b"].map((key) => stored.get(key))).toEqual(["string", "string", "object"]);
 });
+
+test("history finds a key that has a schema, and the subscription that continues it gets the same records", async () => {
+  await using cluster = await startCluster({ args: ["--brokers", "1"] });
+  const post = (path: string, body: unknown) => cluster.json(path, { method: "POST", body: JSON.stringify(body) });
+  await createTopic(cluster, "stock", { partitions: 1 });
+  await post("/services/schema_registry/subjects/stock-value/versions", { schema: JSON.stringify(STOCK) });
+  await post("/services/schema_registry/subjects/stock-key/versions", { schema: '"string"' });
+  const write = (left: number) =>
+    post(
+      "/topics/stock/records?schema=latest&key_schema=latest",
+      ["b", "a"].map((key) => ({ key, value: { left } })),
+    );
+  const client = connect(cluster.url);
+  onTestFinished(() => client.close());
+  await write(0);
+  for (const [at, valueFormat] of (["auto", "schema"] as const).entries()) {
+    const options = { filter: { key: "a" }, valueFormat };
+    const page = await client.history("stock", options);
+    expect(page.records).toHaveLength(at + 1);
+    const followed: ConsumerRecord[] = [];
+    client.subscribe("stock", (batch) => void followed.push(...batch), { ...options, from: page.cursor });
+    await write(at + 1);
+    await expect.poll(() => followed.length).toBe(1);
+    expect([...page.records, ...followed]).toEqual((await client.history("stock", options)).records);
+  }
+});

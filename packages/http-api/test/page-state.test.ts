@@ -97,18 +97,3 @@ test.each([false, true])("stores warn once about retention, with or without a lo
     expect(warn.mock.calls.splice(0)).toEqual([[expect.stringContaining(`topics alter ${topic} `)]]);
   }
 });
-
-test("history finds a quoted key with keyMatch, and an empty page names that option (PC18)", async () => {
-  const warn = vi
-    .spyOn(console, "warn")
-    .mockImplementation(() => {})
-    .mockClear();
-  const [topic, filter] = [await site.newTopic(), { key: "a" }];
-  await site.write(topic, [{ key: '"a"', value: 1 }]);
-  const { client } = await site.page(() => ({ topics: [topic] }));
-  await client.history(topic, { filter: { key: "absent" } });
-  expect(valuesOf(await client.history(topic, { filter, keyMatch: "decoded" }))).toEqual([1]);
-  expect(warn).not.toHaveBeenCalled();
-  expect(valuesOf(await client.history(topic, { filter }))).toEqual([]);
-  await expect.poll(() => warn.mock.calls).toEqual([[expect.stringContaining('keyMatch: "decoded"')]]);
-});

@@ -133,7 +133,10 @@ export interface HistoryOptions extends DecodeOptions {
   readonly since?: string | undefined;
   /** With true, a topic that does not exist has an empty page instead of an error. */
   readonly allowMissing?: boolean | undefined;
-  /** With `decoded`, `filter.key` also finds quoted and schema-encoded keys, unlike other calls. Default `stored`. */
+  /**
+   * `decoded`: `filter.key` also finds quoted and schema-encoded keys. `stored`: it never does. By default it does if
+   * the page would otherwise be empty, and the calls that continue such a page do the same.
+   */
   readonly keyMatch?: "stored" | "decoded" | undefined;
 }
 

@@ -3,6 +3,7 @@ import type { ConsumerRecord, HistoryOptions, HistoryPage, LatestOptions, Latest
 import { NEWEST } from "./client-activity.ts";
 import type { CallOptions, HttpCalls } from "./http-calls.ts";
 import { itemSlices, memberSlices } from "./json-slices.ts";
+import { markCursor, matchesAnyKeyForm } from "./key-forms.ts";
 import type { LiveConnection } from "./live-connection.ts";
 import type { ProblemError } from "./problem-error.ts";
 import { scopeOf } from "./snapshot-scope.ts";
@@ -13,9 +14,6 @@ import { checkOptions, SELECTION, warnOnce } from "./warnings.ts";
 
 /** The server reads a long log for 10 s per request. */
 const LOADING_REQUESTS_MAX = 30;
-const OTHER_KEY_FORM =
-  "has the key of a filter only in quoted or encoded form; pass the key as it is stored, or call history() with " +
-  'keyMatch: "decoded"';
 
 /** Reads one page of a topic's newest records. */
 export async function readHistory<Value>(
@@ -42,30 +40,40 @@ export async function readHistory<Value>(
   };
   const key = keyMatch === "decoded" ? undefined : query.key;
   const lookUp = (more = {}) => read<Value>(http, connection, topic, "records", { ...query, ...more });
-  const exact = lookUp(key === undefined ? {} : { key_match: "stored" }).catch(async (error: Partial<ProblemError>) => {
-    // A server before 0.5.0 rejects the parameter, and also returns the key's quoted and decoded forms.
-    if (!error.problem?.detail.includes("key_match")) throw error;
+  let isAnyForm = !keyMatch && matchesAnyKeyForm(options.filter, [before]);
+  const find = async () => {
+    if (key === undefined || isAnyForm) return lookUp();
+    const exact = await lookUp({ key_match: "stored" }).catch(async (error: Partial<ProblemError>) => {
+      // A server before 0.5.0 rejects the parameter, and also returns the key's quoted and decoded forms.
+      if (!error.problem?.detail.includes("key_match")) throw error;
+      const loose = await lookUp();
+      return { ...loose, records: loose.records.filter((record) => record.key === key) };
+    });
+    if (keyMatch || exact.records.length > 0) return exact;
+    // The topic may store the key as JSON or with a schema: `"a"` for `a`.
     const loose = await lookUp();
-    return { ...loose, records: loose.records.filter((record) => record.key === key) };
-  });
-  const page = await exact.catch((error: Partial<ProblemError>) => {
+    isAnyForm = loose.records.some((record) => record.key !== key);
+    return isAnyForm ? loose : exact;
+  };
+  const page = await find().catch((error: Partial<ProblemError>) => {
     if (!allowMissing || !isMissingTopic(error)) throw error;
   });
   if (!page) return empty;
   const { records, next, up_to_date, end, key_ids: keyIds } = page;
-  // Not awaited, because finding a decoded key can take a scan.
-  if (key !== undefined && records.length === 0)
-    lookUp({ limit: 1 }).then(
-      (loose) => loose.records.some((record) => record.key !== key) && warnOnce(`the topic ${topic} ${OTHER_KEY_FORM}`),
-      () => {},
-    );
   // Release 0.3.0 sends no `end`. No match follows a partition's newest one, so the offset after that serves as well.
   const afterNewest = (position: string, partition: string) => {
     const newest = records.find((record) => record.partition === +partition);
     return newest ? `${partition}:${newest.offset + 1}` : position;
   };
-  const cursor = end ?? next.replace(/(\d+):\d+/g, afterNewest);
-  return { records: records.reverse(), earlier: up_to_date ? null : next, cursor, scope, ...(keyIds && { keyIds }) };
+  const mark = isAnyForm ? markCursor : String;
+  const cursor = mark(end ?? next.replace(/(\d+):\d+/g, afterNewest));
+  return {
+    records: records.reverse(),
+    earlier: up_to_date ? null : mark(next),
+    cursor,
+    scope,
+    ...(keyIds && { keyIds }),
+  };
 }
 
 /** Reads the latest record of each key. */

@@ -76,6 +76,8 @@ export interface RecordsRequest {
   readonly isForPage?: true;
   /** `current` also covers transactions and lag, and `expired` is called. It needs a server after 0.5.0. */
   readonly wantsProgress?: boolean;
+  /** With `isForPage`: the filter's key also matches its quoted and decoded forms, as in `history()`. */
+  readonly anyKeyForm?: boolean;
   /** Logs a warning if retention deletes the latest records of keys. */
   readonly isState?: boolean | undefined;
   /** With `valueFormat`: also decodes numbers and windowed keys. */
@@ -98,6 +100,7 @@ export interface GroupRequest extends Pick<
   | "preview"
   | "valueFormat"
   | "isForPage"
+  | "anyKeyForm"
   | "wantsProgress"
   | "serdes"
   | "filter"

@@ -22,6 +22,7 @@ import {
 import { definedFields } from "./defined-fields.ts";
 import { readHistory, readLatest } from "./history.ts";
 import { HttpCalls } from "./http-calls.ts";
+import { matchesAnyKeyForm } from "./key-forms.ts";
 import { LiveSocket } from "./live-socket.ts";
 import type { LiveStatus, RecordsEvent } from "./live-types.ts";
 import { notifyAll } from "./notify-listeners.ts";
@@ -123,9 +124,12 @@ export function openRecordsClient(address: string | undefined, given: ConnectOpt
   const subscribe = <Value>(topics: readonly string[], onRecords: OnRecords<Value>, options: SubscribeOptions) => {
     const { partitions, onStart, onCaughtUp, onCurrent, onGap, onReset, onError = logProblem } = options;
     const observer = (options as { readonly [OBSERVER]?: Observer })[OBSERVER];
+    const from = wireFrom(topics, options);
+    const anyKeyForm = matchesAnyKeyForm(options.filter, from.values());
     const request = {
       topics,
-      from: wireFrom(topics, options),
+      from,
+      anyKeyForm,
       isState: observer?.isState,
       isForPage: true as const,
       wantsProgress: Boolean(onCurrent ?? options.onStaleReason),

@@ -16,6 +16,7 @@ import type { GroupRequest, RecordsGap, RecordsHandlers, RecordsRequest } from "
 import { handlerFailed } from "./problem-error.ts";
 import type { RecordBatch } from "./tail-record.ts";
 import { TopicFreshness } from "./topic-freshness.ts";
+import { warnOnce } from "./warnings.ts";
 import { WorkQueue } from "./work-queue.ts";
 
 const DEFAULT_CREDIT = { records: 500, bytes: 1_048_576 };
@@ -222,7 +223,12 @@ export abstract class Subscription<
     const options = { isolation, max_wait_ms: maxWaitMs, preview, value_format: valueFormat, serdes, filter };
     const forPage = this.request.isForPage && this.channel.offers?.("versions") && PAGE_FIELDS;
     const progress = this.request.wantsProgress && this.channel.offers?.("progress") && { progress: true };
-    return { t: "sub" as const, id, topics: [...topics], credit, ...definedFields(options), ...forPage, ...progress };
+    const { anyKeyForm } = this.request;
+    const keyMatch = anyKeyForm && this.channel.offers?.("key_forms") && ({ key_match: "decoded" } as const);
+    if (anyKeyForm && !keyMatch)
+      warnOnce("this server cannot follow quoted keys; upgrade it, or pass the key as stored");
+    const fields = { ...definedFields(options), ...forPage, ...progress, ...keyMatch };
+    return { t: "sub" as const, id, topics: [...topics], credit, ...fields };
   }
 
   /** A pause must be sent again on a new connection. */

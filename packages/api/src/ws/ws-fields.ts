@@ -64,7 +64,12 @@ export const DeliveryFields = {
   ),
   value_format: Type.Optional(ValueFormat),
   serdes: Type.Optional(SerdeParameters),
-  key_match: Type.Optional(Type.Literal("stored", { description: "filters do not match decoded keys" })),
+  key_match: Type.Optional(
+    Type.Union([
+      Type.Literal("stored", { description: "filters do not match decoded keys" }),
+      Type.Literal("decoded", { description: "`key` also matches its quoted and decoded forms, as in a lookup" }),
+    ]),
+  ),
   versions: Type.Optional(Type.Boolean({ description: "add `version` to each record that has a key" })),
   progress: Type.Optional(
     Type.Boolean({ description: "send progress and log_start frames, and heartbeats with clock_ms" }),

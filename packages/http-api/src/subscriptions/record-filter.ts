@@ -4,19 +4,28 @@ import type { LogRecord } from "@vitrine/kafka-client";
 /** `keyJson` is the schema-decoded key, or null if it was not decoded. */
 export type RecordFilter = (record: LogRecord, keyJson: string | null) => boolean;
 
+const UTF8 = new TextDecoder("utf-8", { ignoreBOM: true });
+
 export function matchesDecodedKeys(frame: Pick<SubRecordsFrame, "value_format" | "key_match">): boolean {
-  return frame.value_format === "schema" && frame.key_match !== "stored";
+  return frame.key_match === undefined ? frame.value_format === "schema" : frame.key_match === "decoded";
 }
 
 /**
  * Returns null if there are no conditions. All conditions must match. Strings are compared as UTF-8 bytes, and a key
- * may match in its stored or decoded form.
+ * may match in its stored or decoded form. With `keyMatch` "decoded", a key that is a JSON string also matches with or
+ * without its quotes, as in a lookup.
  */
-export function recordFilter(spec: SubRecordsFrame["filter"]): RecordFilter | null {
+export function recordFilter(
+  spec: SubRecordsFrame["filter"],
+  keyMatch?: SubRecordsFrame["key_match"],
+): RecordFilter | null {
   if (spec === undefined) return null;
   const tests: RecordFilter[] = [];
   const { key: keyText, key_prefix: prefixText } = spec;
-  if (keyText !== undefined) {
+  if (keyText !== undefined && keyMatch === "decoded") {
+    const wanted = unquoteJson(keyText);
+    tests.push(({ key }, keyJson) => key !== null && unquoteJson(keyJson ?? UTF8.decode(key)) === wanted);
+  } else if (keyText !== undefined) {
     const key = Buffer.from(keyText);
     tests.push(
       (record, keyJson) => (record.key !== null && key.equals(record.key)) || unquoteJson(keyJson) === keyText,

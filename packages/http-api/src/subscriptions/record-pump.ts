@@ -76,8 +76,9 @@ export class RecordPump implements Transport {
   readonly #window: PumpWindow;
   readonly #sampler: Sampler | null;
   readonly #filter: RecordFilter | null;
-  /** Null if values are not decoded. */
+  /** Null if nothing is decoded. Without `#sendsDecoded`, it decodes keys for the filter only. */
   readonly #decoder: RecordDecoder | null;
+  readonly #sendsDecoded: boolean;
   readonly #previewBytes: number;
   readonly #hasVersions: boolean;
   /** Null: records are batched only while the process is busy (TL15). */
@@ -100,8 +101,11 @@ export class RecordPump implements Transport {
     this.#sampler = mode === "sample" ? new Sampler(maxRate!) : null;
     const { filter, preview = Infinity, value_format: format, serdes } = window.frame;
     const topic = tail.topicName;
-    this.#filter = recordFilter(filter);
-    this.#decoder = format === "schema" ? new RecordDecoder(window.context, topic, { serdes: serdesOf(serdes) }) : null;
+    this.#filter = recordFilter(filter, window.frame.key_match);
+    this.#sendsDecoded = format === "schema";
+    const decoding = this.#sendsDecoded ? { serdes: serdesOf(serdes) } : { parts: ["key"] as const };
+    const decodes = this.#sendsDecoded || matchesDecodedKeys(window.frame);
+    this.#decoder = decodes ? new RecordDecoder(window.context, topic, decoding) : null;
     this.#previewBytes = preview;
     this.#maxWaitMs = window.frame.max_wait_ms ?? null;
     this.#hasVersions = window.frame.versions === true;
@@ -246,7 +250,7 @@ export class RecordPump implements Transport {
         at = index;
         break;
       }
-      const text = this.#recordText(this.#decoder?.decode(record) ?? record, event);
+      const text = this.#recordText(this.#sendsDecoded ? this.#decoder!.decode(record) : record, event);
       texts.push(text);
       used += text.length;
     }

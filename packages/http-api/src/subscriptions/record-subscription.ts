@@ -81,8 +81,7 @@ export class RecordSubscription extends RecordFlow<SubRecordsFrame> {
     const { partitions } = this.frame;
     // With schemas, the filter also matches decoded keys, which the index does not have.
     const filter = matchesDecodedKeys(this.frame) ? undefined : this.frame.filter;
-    const hasHeader = filter?.header && recordFilter({ header: filter.header });
-    const matches = hasHeader ? (record: LogRecord) => hasHeader(record, null) : undefined;
+    const matches = unindexedCondition(this.frame);
     // Only the search for the last records is long enough to be worth a signal.
     const signal = start.from === "last" && { signal: (this.#searches ??= new AbortController()).signal };
     const options = { topic, filter, matches, ...signal, ...(partitions && { partitions }) };
@@ -126,6 +125,18 @@ export class RecordSubscription extends RecordFlow<SubRecordsFrame> {
     const known = [...(await new Admin(engine).listOffsets(topic, request))].filter(([, { offset }]) => offset >= 0);
     return formatCursor(new Map(known.map(([partition, { offset }]) => [partition, { offset, epoch: -1 }])));
   }
+}
+
+/** The part of the filter that the search for the last records tests on each record, without decoding it. */
+function unindexedCondition(frame: SubRecordsFrame): ((record: LogRecord) => boolean) | undefined {
+  const { filter, key_match: keyMatch } = frame;
+  if (keyMatch === "decoded") {
+    const test = recordFilter(filter, keyMatch);
+    // A key that starts with 0 or 1 may have a schema, and then only the pump can tell whether it matches.
+    return test === null ? undefined : (record) => (record.key?.[0] ?? 2) < 2 || test(record, null);
+  }
+  const hasHeader = !matchesDecodedKeys(frame) && filter?.header && recordFilter({ header: filter.header });
+  return hasHeader ? (record) => hasHeader(record, null) : undefined;
 }
 
 function checkPartitions(partitions: number): void {

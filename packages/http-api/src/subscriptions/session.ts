@@ -63,7 +63,9 @@ const VIOLATIONS = new Map<number, string>([
 ]);
 
 const FEATURES =
-  "views records credits seek sample filter preview groups queues produce heartbeat versions progress".split(" ");
+  "views records credits seek sample filter preview groups queues produce heartbeat versions progress key_forms".split(
+    " ",
+  );
 const HEARTBEAT = '{"t":"heartbeat"}';
 
 const CONNECTION_IDS = { count: 0 };
