@@ -1,7 +1,17 @@
 /** What an update decides on, and what its caller learns. */
 import { expect, test, vi } from "vitest";
 import { ModelPage, ModelTopic } from "../../test/model-topic.ts";
-import { around, outcomeOf, problem, request, requests, scriptNetwork, tick } from "../../test/scripted-network.ts";
+import {
+  around,
+  countingTokens,
+  outcomeOf,
+  problem,
+  request,
+  requests,
+  scriptNetwork,
+  tick,
+  URL_A,
+} from "../../test/scripted-network.ts";
 import { connectRecords, latestStore } from "../browser.ts";
 
 scriptNetwork();
@@ -106,6 +116,27 @@ test("a backend that loses a conflict reads again when its backoff ends", async 
   expect(outcome).toMatchObject({ value: { value: 6 } });
 });
 
+test("an update whose read is denied fails, and one of an earlier user stops reading", async () => {
+  const client = connectRecords(URL_A);
+  const denied = outcomeOf(latestStore<number>(client, "a").tryUpdate("k", take));
+  await tick();
+  await request().reject(problem(403));
+  const renewable = connectRecords(URL_A, { token: countingTokens() });
+  const abandoned = outcomeOf(latestStore<number>(renewable, "a").tryUpdate("k", take));
+  await tick();
+  await request().reject(problem(503, "busy", { retriable: true }));
+  await renewable.renewToken();
+  await tick(250);
+  await request().reject(problem(503, "busy", { retriable: true }));
+  const count = requests.length;
+  await tick(10_000);
+  expect([denied, abandoned]).toMatchObject([
+    { error: { status: 403 } },
+    { error: { type: "/problems/user-changed" } },
+  ]);
+  expect(requests).toHaveLength(count);
+});
+
 test("at most 16 updates read at once (PW6)", async () => {
   const { page, store } = await open(0, { isListening: false });
   page.delaysReads = true;
@@ -165,7 +196,7 @@ test("a receipt is dropped if its topic was deleted, or the user changes (PW4)",
 });
 
 test("read() returns the server's value, and outlasts transient errors for 40 s", async () => {
-  const { read } = latestStore(connectRecords("http://a.invalid"), "a");
+  const { read } = latestStore(connectRecords(URL_A), "a");
   const busy = problem(503, "busy", { retriable: true });
   const record = { partition: 0, offset: 1, key: "k", headers: [], value: 7, version: versionAt(1) };
   const found = outcomeOf(read("k"));

@@ -300,6 +300,71 @@ test("sets and deletes retry a transient error in order (PW5)", async () => {
   expect(topic.log.map((record) => record!.value)).toEqual([5, 1, 2, null]);
 });
 
+test("a rejected set is sent again after a second, and a later set waits behind it (PW3, PW5)", async () => {
+  const { page, store } = await open();
+  void store.set("k", 1);
+  await page.roundTrip(BUSY);
+  void store.set("k", 2);
+  expect(await around(1_000, () => page.requests.map(({ record }) => record.value))).toEqual([[], [1, 2]]);
+});
+
+test("updates whose shared value is rejected are sent in halves, until the one at fault fails alone", async () => {
+  const { page, store } = await open();
+  const outcomes = [1, 2, 1_000, 4].map((step) => outcomeOf(store.update("k", (count) => (count as number) + step)));
+  const sent: unknown[] = [];
+  for (await tick(); page.requests.length > 0;) {
+    sent.push(page.requests[0]!.record.value);
+    await page.roundTrip((sent.at(-1) as number) > 100 ? problem(413) : undefined);
+  }
+  expect(sent).toEqual([1_012, 8, 1_012, 1_008, 12]);
+  expect(outcomes).toMatchObject([{ value: 6 }, { value: 8 }, { error: { status: 413 } }, { value: 12 }]);
+});
+
+test("an update is not sent again on a record that is older than the one that it lost to (PW5)", async () => {
+  const { topic, page, add } = await open();
+  add();
+  await tick();
+  for (const value of [10, 20]) topic.append("k", value);
+  page.serve();
+  await page.respond().then(() => page.deliver(1));
+  expect(page.requests).toEqual([]);
+  await page.deliver();
+  expect(page.requests).toMatchObject([{ record: { value: 21 } }]);
+});
+
+test("a store that encodes values shares neither a record nor a shown value with one that does not", async () => {
+  const { page, store, add } = await open();
+  const decoding = page.newStore({ valueFormat: "schema" });
+  decoding.subscribe(() => {});
+  await page.roundTrip();
+  add();
+  void decoding.update("k", increment);
+  await tick();
+  expect(page.requests).toMatchObject([{ record: { value: 6 } }]);
+  expect([store, decoding].map((one) => one.getSnapshot().entry("k"))).toMatchObject([
+    { value: 5, isPending: true },
+    { value: 7, isPending: true },
+  ]);
+});
+
+test("when a token loses keys, writes are settled by their responses, and a store of one key goes on (PW7)", async () => {
+  const { page, store } = await open();
+  const row = page.newStore({ filter: { key: "row" } });
+  const outcomes = [store.set("stored", 1), store.set("denied", 1), store.set("busy", 1), row.set("row", 1)].map(
+    outcomeOf,
+  );
+  page.serve();
+  await page.respond();
+  page.changes = { ...page.changes, lostKeys: 1 };
+  for (const failure of [problem(403), BUSY, BUSY]) await page.roundTrip(failure);
+  await tick(1_000).then(() => page.roundTrip());
+  expect(outcomes.slice(1, 3)).toMatchObject([
+    { error: { status: 403 } },
+    { error: { type: "/problems/user-changed" } },
+  ]);
+  expect([outcomes[0], outcomes[3]]).toStrictEqual([DONE, DONE]);
+});
+
 test("a late rejection does not extend the 40 s of an outage (PW6)", async () => {
   const { page, add } = await open();
   const outcome = add();

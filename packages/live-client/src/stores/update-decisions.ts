@@ -1,6 +1,6 @@
 /** Applies the functions of updates to a value, and chooses the updates that share one record. It has no I/O. */
 import type { Json } from "./write-checks.ts";
-import type { Decision, Write } from "./write-model.ts";
+import type { Decision, UpdateCall, Write } from "./write-model.ts";
 
 /** The value that a page shows for a key with pending writes. Undefined while an update waits for the key's value. */
 export type Shown = { readonly json: Json } | undefined;
@@ -35,11 +35,11 @@ export function decideRecord(updates: readonly Write[], before: Json): { count: 
 }
 
 function decide(write: Write, before: Json): Decision {
-  const { call, decision } = write;
-  if (call.kind !== "update") return { before, after: call.json, writes: true };
+  const { decision } = write;
+  const { change } = write.call as UpdateCall;
   if (decision && decision.before === before) return decision;
   try {
-    const result = call.change(before);
+    const result = change(before);
     write.decision = { before, after: result === null ? before : result, writes: result !== null };
   } catch (error) {
     write.decision = { before, after: before, writes: false, thrown: [error] };

@@ -120,16 +120,16 @@ export interface WriteResult {
   readonly version: string | undefined;
 }
 
+export interface UpdateCall {
+  readonly kind: "update";
+  /** Returns null to write nothing. */
+  readonly change: (json: Json) => Json | null;
+  /** The caller gets the version of its value, so no later update may replace that value within one record. */
+  readonly needsVersion: boolean;
+}
+
 /** One call of `set`, `delete`, `update` or `tryUpdate`. */
-export type WriteCall =
-  | { readonly kind: "set" | "delete"; readonly json: Json }
-  | {
-      readonly kind: "update";
-      /** Returns null to write nothing. */
-      readonly change: (json: Json) => Json | null;
-      /** The caller gets the version of its value, so no later update may replace that value within one record. */
-      readonly needsVersion: boolean;
-    };
+export type WriteCall = { readonly kind: "set" | "delete"; readonly json: Json } | UpdateCall;
 
 export interface Write<Store extends Origin = Origin> {
   readonly call: WriteCall;
