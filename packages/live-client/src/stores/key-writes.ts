@@ -42,13 +42,16 @@ export class KeyWrites<Store extends Origin> {
   shown: Shown;
   readonly #key: string;
   readonly #onReceipt: OnReceipt;
+  /** The store on whose value an update of this store builds. It is another one if that has a later record. */
+  readonly #sourceOf: (origin: Store) => Origin;
   /** In call order, and before the queued writes. Only sets overlap, so any other attempt is alone. */
   #attempts: Attempt<Store>[] = [];
   #queued: Write<Store>[] = [];
 
-  constructor(key: string, onReceipt: OnReceipt) {
+  constructor(key: string, onReceipt: OnReceipt, sourceOf: (origin: Store) => Origin) {
     this.#key = key;
     this.#onReceipt = onReceipt;
+    this.#sourceOf = sourceOf;
   }
 
   get isEmpty(): boolean {
@@ -64,7 +67,7 @@ export class KeyWrites<Store extends Origin> {
    * any condition of the store, so that it keeps its place among the page's calls of `produce()`.
    */
   add(write: Write<Store>): Attempt<Store> | undefined {
-    const before = this.isEmpty ? write.origin.stateOf(this.#key) : this.shown;
+    const before = this.isEmpty ? this.#baseOf(write) : this.shown;
     const isNext = this.#queued.length === 0 && this.#mayStart(write);
     const attempt = isNext && write.call.kind !== "update" ? this.#sendPlain(write, write.call.json, true) : undefined;
     if (!attempt) this.#queued.push(write);
@@ -173,9 +176,10 @@ export class KeyWrites<Store extends Origin> {
     if (nowMs < conflict.retryAtMs) return false;
     this.#failWaiting(({ losses }) => (losses >= CONFLICTS_MAX ? writeProblem("contended", this.#key) : undefined));
     if (!this.isInProgress(attempt)) return true;
-    const version = origin.stateOf(this.#key)?.version;
+    const source = this.#sourceOf(origin);
+    const version = source.stateOf(this.#key)?.version;
     const winner = parseVersion(conflict.winnerVersion ?? "");
-    const hasWinner = version === conflict.winnerVersion || (winner !== null && origin.hasPassed(this.#key, winner));
+    const hasWinner = version === conflict.winnerVersion || (winner !== null && source.hasPassed(this.#key, winner));
     // A store can pass the winner without getting it, and would then send the same version for ever.
     if (hasWinner && version !== undefined && version !== attempt.record!.ifVersion) this.#requeue(attempt);
     else if (nowMs - conflict.sinceMs < RULES_BY_CONDITION[origin.condition].winnerRecordMs) return false;
@@ -188,7 +192,7 @@ export class KeyWrites<Store extends Origin> {
     const write = this.#queued[0];
     if (write === undefined || !this.#mayStart(write) || !maySend(write)) return false;
     if (write.call.kind !== "update") this.#sendPlain(this.#queued.shift()!, write.call.json, false);
-    else this.#startUpdates(countUpdates(this.#queued), write.origin.stateOf(this.#key), false);
+    else this.#startUpdates(countUpdates(this.#queued), this.#baseOf(write), false);
     return true;
   }
 
@@ -254,6 +258,10 @@ export class KeyWrites<Store extends Origin> {
     for (const write of attempt.writes) if (!isUnaffected(write)) write.reject(error);
   }
 
+  #baseOf({ origin }: Write<Store>): KeyState | undefined {
+    return this.#sourceOf(origin).stateOf(this.#key);
+  }
+
   #requeue(attempt: Attempt<Store>, writes = attempt.writes): void {
     this.#remove(attempt);
     this.#queued.unshift(...writes);
@@ -268,7 +276,8 @@ export class KeyWrites<Store extends Origin> {
    * that was applied to the store's value would then count twice.
    */
   #updateShown(): void {
-    let shown: Shown = (this.#attempts[0]?.writes[0] ?? this.#queued[0])?.origin.stateOf(this.#key);
+    const first = this.#attempts[0]?.writes[0] ?? this.#queued[0];
+    let shown: Shown = first && this.#baseOf(first);
     for (const { record, writes } of this.#attempts)
       if (record) shown = record;
       else for (const write of writes) shown = shownAfter(write, shown);

@@ -161,6 +161,16 @@ export class LatestSelection extends RecordStore<unknown, View> implements Writi
     return this.#table.recordsOf(key);
   }
 
+  positionOf(key: string): RecordPosition | undefined {
+    const receipt = this.ownWrites.receiptOf(key);
+    return receipt ? receipt.positions[0] : (parseVersion(this.recordsOf(key)[0]?.version ?? "") ?? undefined);
+  }
+
+  hasReadBeyond(position: RecordPosition): boolean {
+    // One that cannot be shared has skipped the records before its `from`.
+    return this.sharingKey !== undefined && (this.#cursorOffsetAt(position) ?? -1) > position.offset;
+  }
+
   hasPassed(key: string, position: RecordPosition): boolean {
     const { partition, offset, topicId } = position;
     if (this.#options.partitions?.includes(partition) === false) return true;

@@ -10,7 +10,7 @@ import type { Overlay } from "./key-table.ts";
 import type { Entry } from "./store-types.ts";
 import type { Shown } from "./update-decisions.ts";
 import { type Json, valueOf } from "./write-checks.ts";
-import type { KeyState, Receipt, RecordPosition } from "./write-model.ts";
+import type { Receipt, RecordPosition } from "./write-model.ts";
 
 /** As many as writes can be pending. Beyond that, the oldest keys show their records again. */
 const RECEIPTS_MAX = 10_000;
@@ -27,7 +27,7 @@ export class OwnWrites {
     this.#isObsolete = isObsolete;
   }
 
-  receiptOf(key: string): KeyState | undefined {
+  receiptOf(key: string): Receipt | undefined {
     const receipt = this.receipts.get(key);
     return receipt?.positions.every((position) => this.#isObsolete(key, position)) ? undefined : receipt;
   }

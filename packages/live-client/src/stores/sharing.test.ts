@@ -177,6 +177,20 @@ describe("the writes of a key (SO5)", () => {
     expect(all.getSnapshot().isPending).toBe(false);
   });
 
+  test.each([
+    ["has a later value", "later", "later!"],
+    ["was deleted", null, "!"],
+  ])("an update of an outdated store builds on the others' state if the key %s (PW1)", async (_, value, expected) => {
+    const { topic, page, all } = await open();
+    const outdated = page.newStore({ initial: all.toInitial() });
+    topic.append("k", value);
+    await page.deliver();
+    void outdated.tryUpdate("k", (before = "") => `${before as string}!`);
+    expect(all.getSnapshot().values.get("k")).toBe(expected);
+    await tick();
+    expect(page.requests.map(({ record }) => record.value)).toEqual([expected]);
+  });
+
   test("an update of a store that has not loaded leaves the value in the others", async () => {
     const { page, all } = await open();
     page.delaysReads = true;

@@ -12,9 +12,11 @@ import type { Shown } from "./update-decisions.ts";
 import { valueOf, storeError, writeProblem } from "./write-checks.ts";
 import {
   type Attempt,
+  isBefore,
   keyStateOf,
   type Origin,
   type Receipt,
+  type RecordPosition,
   type Response,
   type Write,
   type WriteCall,
@@ -33,6 +35,10 @@ export interface WritingStore extends Origin {
   readonly onlyKey: string | undefined;
   /** Whether it would get the key's next record. */
   selects(key: string): boolean;
+  /** Where the record or tombstone of `stateOf` is in the log. */
+  positionOf(key: string): RecordPosition | undefined;
+  /** Whether it has the topic's state after this position. If it then lacks that record's key, the key was removed. */
+  hasReadBeyond(position: RecordPosition): boolean;
   /** Shows a confirmed value until its record arrives. */
   onReceipt(key: string, receipt: Receipt): void;
   readonly hasReceipts: boolean;
@@ -147,10 +153,11 @@ export class TopicWrites {
   }
 
   #newKey(key: string): PendingKey {
-    const machine = new KeyWrites<WritingStore>(key, (receipt, { hasSchema }) => {
+    const onReceipt = (receipt: Receipt, { hasSchema }: Origin) => {
       for (const store of this.#storesOf(key, pending))
         if (store.hasSchema === hasSchema) store.onReceipt(key, receipt);
-    });
+    };
+    const machine = new KeyWrites<WritingStore>(key, onReceipt, (origin) => this.#sourceOf(key, origin));
     const pending: PendingKey = { machine, origins: new Set(), shown: undefined, hasSchema: false };
     this.#keys.set(key, pending);
     return pending;
@@ -162,6 +169,17 @@ export class TopicWrites {
    */
   #storesOf(key: string, { origins }: PendingKey): Set<WritingStore> {
     return new Set([...origins, ...[...this.#host.active].filter((store) => store.selects(key))]);
+  }
+
+  /**
+   * All listening stores show a pending update, so it must build on the latest value that any of them has. Otherwise
+   * an increment through a store that was left at 3 would take a counter from 10 back to 4, until its conflict.
+   */
+  #sourceOf(key: string, origin: WritingStore): WritingStore {
+    let source = origin;
+    for (const store of this.#host.active)
+      if (store.selects(key) && store.hasSchema === origin.hasSchema && isAhead(store, source, key)) source = store;
+    return source;
   }
 
   #publishIfChanged(key: string, pending: PendingKey): void {
@@ -239,6 +257,15 @@ export class TopicWrites {
     const ranges = await this.#host.client.produce(this.#host.topic, produced).catch(throwWithStoreHint);
     return { type: "receipt", ranges };
   }
+}
+
+/** Whether a store knows a later state of the key than another. False if their states cannot be compared. */
+function isAhead(store: WritingStore, other: WritingStore, key: string): boolean {
+  if (store === other || !store.stateOf(key) || !other.stateOf(key)) return false;
+  const [own, others] = [store.positionOf(key), other.positionOf(key)];
+  if (!own) return others !== undefined && store.hasReadBeyond(others);
+  if (!others) return !other.hasReadBeyond(own);
+  return isBefore(others, own);
 }
 
 function conditionOf(version: string | null): Pick<ProducerRecord, "ifMatch" | "ifNoneMatch"> {

@@ -75,6 +75,11 @@ export interface RecordPosition {
   readonly topicId?: string;
 }
 
+/** False for positions in different partitions or topics, which have no order. */
+export function isBefore(a: RecordPosition, b: RecordPosition): boolean {
+  return a.topicId === b.topicId && a.partition === b.partition && a.offset < b.offset;
+}
+
 /** Where the records of a receipt are. A tombstone has one in each partition that had its key. */
 export function positionsOf(ranges: readonly ProducedRange[]): RecordPosition[] {
   return ranges.map(({ partition, lastOffset, version = "" }) => ({
