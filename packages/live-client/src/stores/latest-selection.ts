@@ -19,6 +19,7 @@ import type { WritingStore } from "./topic-writes.ts";
 import { clientClosed, isInFilter } from "./write-checks.ts";
 import {
   CONDITION_BY_STALE_REASON,
+  isBefore,
   type KeyState,
   keyStateOf,
   type Receipt,
@@ -301,7 +302,9 @@ export class LatestSelection extends RecordStore<unknown, View> implements Writi
   /** If a current store is not in the record's topic, that topic was deleted, and the record will never arrive. */
   #isObsolete(key: string, position: RecordPosition): boolean {
     const isDeleted = this.condition === "current" && this.#cursorOffsetAt(position) === undefined;
-    return isDeleted || this.hasPassed(key, position);
+    // A clear moves the cursor past the record before the store learns the new log start and drops its older one.
+    const shown = parseVersion(this.#table.get(key)?.version ?? "");
+    return isDeleted || (this.hasPassed(key, position) && !(shown && isBefore(shown, position)));
   }
 
   /** A cached page can be of any age. */

@@ -12,6 +12,7 @@ import {
   URL_A,
 } from "../../test/scripted-network.ts";
 import { connectRecords, type ConsumerRecord, feedStore, latestStore, type LatestStoreOptions } from "../browser.ts";
+import { OBSERVER, type Observer } from "../client-activity.ts";
 import { scopeOf } from "../snapshot-scope.ts";
 import { sharedOf } from "./sharing.ts";
 
@@ -175,6 +176,23 @@ describe("the writes of a key (SO5)", () => {
     );
     expect([outcome, all.getSnapshot().entry("k")]).toMatchObject([{ value: undefined }, { value: "new" }]);
     expect(all.getSnapshot().isPending).toBe(false);
+  });
+
+  test("do not give way to an older value when a clear removes their record (PW4)", async () => {
+    const { topic, page, all } = await open();
+    const outcome = outcomeOf(all.set("k", "new"));
+    page.serve();
+    await page.respond();
+    topic.log = topic.log.map(() => undefined);
+    await page.deliver();
+    await tick(250);
+    expect([outcome, all.getSnapshot().entry("k")]).toMatchObject([{ value: undefined }, { value: "new" }]);
+    const { options } = page.readers.find((reader) => !reader.options.filter)!;
+    const observer = Reflect.get(options, OBSERVER) as Observer;
+    observer.logStart(0, 2);
+    observer.expired!();
+    await tick(250);
+    expect(all.getSnapshot().values.size).toBe(0);
   });
 
   test.each([
