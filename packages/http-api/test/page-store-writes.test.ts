@@ -1,6 +1,6 @@
 /** A store's writes, with page tokens on a real broker. */
 import { randomBelow, seededRandom } from "@vitrine/core";
-import { latestStore, type LatestStoreOptions } from "@vitrine/live-client/browser";
+import { feedStore, latestStore, type LatestStoreOptions } from "@vitrine/live-client/browser";
 import { expect, test } from "vitest";
 import { startSite } from "./page-site.ts";
 
@@ -110,6 +110,25 @@ test.each<LatestStoreOptions>([{ filter: { key: "k" } }, { from: "latest" }])(
     const topic = await site.newTopic(2);
     await site.write(topic, [{ key: "k", value: 1 }]);
     expect(await (await open(topic, EDITOR, options)).store.update("k", increment)).toBe(2);
+  },
+);
+
+test.each([false, true])(
+  "load() has another client's acknowledged write; with a listener: %s (PW11)",
+  async (listens) => {
+    const topic = await site.newTopic(3);
+    const { client, store } = await open(topic);
+    const feed = feedStore(client, [topic, "missing"], { from: "earliest", filter: { keyPrefix: "k" } });
+    const writer = await open(topic);
+    if (listens) for (const one of [store, feed]) one.subscribe(() => {});
+    for (let count = 1; count <= 15; count++) {
+      await writer.client.produce(
+        topic,
+        [`k${count}`, "other"].map((key) => ({ key, value: count })),
+      );
+      const [{ values }, { records }] = await Promise.all([store.load(), feed.load()]);
+      expect([values.get(`k${count}`), values.get("other"), records.length]).toEqual([count, count, count]);
+    }
   },
 );
 

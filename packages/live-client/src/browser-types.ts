@@ -66,6 +66,8 @@ export interface Problem {
   readonly status: number;
   /** What failed and how to fix it. */
   readonly detail: string;
+  /** A further remedy, such as the command that grants a permission. */
+  readonly hint?: string;
   /** The same request may succeed later. */
   readonly retriable: boolean;
   /** Whether a failed write was stored. Repeating it is safe only after `none`. */

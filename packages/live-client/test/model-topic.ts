@@ -177,5 +177,5 @@ function isSelected({ key }: ConsumerRecord, { filter }: LatestOptions): boolean
 
 function report<Value>(reader: Reader<Value>, staleReason: Reader<Value>["staleReason"]): void {
   reader.staleReason = staleReason;
-  reader.options.onStaleReason!(staleReason);
+  reader.options.onStaleReason?.(staleReason);
 }

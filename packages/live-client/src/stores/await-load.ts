@@ -1,36 +1,94 @@
-import { httpProblem } from "@vitrine/api";
+/** `load()` of both stores (PW11). */
+import { httpProblem, parseCursor } from "@vitrine/api";
+import type { ConsumerRecord, Problem, Subscription } from "../browser-types.ts";
 import type { ProblemError } from "../problem-error.ts";
+import type { RecordStore } from "./record-store.ts";
 import type { Store, SubscriptionState } from "./store-types.ts";
 import { clientClosed, storeError } from "./write-checks.ts";
 import { WAIT_MS } from "./write-model.ts";
 
+type Source = Pick<RecordStore<unknown, object>, "client" | "cursors" | "subscription" | "topics" | "selection">;
+
 /**
- * Listens to a store until it has every record that it can get, and resolves with that snapshot. An open transaction
- * can hide records for many minutes, so it does not wait for that; the snapshot's `staleReason` reports it.
+ * Listens to a store until it has every record that was acknowledged before the call, and resolves with that snapshot.
+ * An open transaction can hide records for many minutes, so it does not wait for those.
  */
-export async function awaitLoad<Snapshot extends SubscriptionState>(store: Store<Snapshot>): Promise<Snapshot> {
-  let stop: (() => void) | undefined;
+export async function awaitLoad<Snapshot extends SubscriptionState>(
+  store: Store<Snapshot>,
+  sourceOf: () => Source,
+): Promise<Snapshot> {
+  let stopListening: (() => void) | undefined;
   let timer: ReturnType<typeof setTimeout> | undefined;
+  let remainder: Remainder | undefined;
   try {
     return await new Promise<Snapshot>((resolve, reject) => {
-      timer = setTimeout(() => reject(timeoutOf(store.getSnapshot())), WAIT_MS);
-      stop = store.subscribe((snapshot) => {
+      const fail = (problem: Problem) => reject(storeError(problem));
+      const check = () => {
+        const snapshot = store.getSnapshot();
         const { status, error, staleReason } = snapshot;
-        if (status === "error") reject(storeError(error!));
+        if (status === "error") fail(error!);
         // With a listener, only a closed client is inactive.
-        else if (staleReason === "inactive") reject(storeError(clientClosed()));
-        else if (status === "caught-up" && (staleReason === null || staleReason === "transaction")) resolve(snapshot);
-      });
+        else if (staleReason === "inactive") fail(clientClosed());
+        else if (status === "caught-up" && (staleReason === null || staleReason === "transaction")) {
+          remainder ??= new Remainder(sourceOf(), check, fail);
+          if (remainder.hasArrived) resolve(snapshot);
+        } else {
+          // The store may continue at another position, or in a new topic.
+          remainder?.close();
+          remainder = undefined;
+        }
+      };
+      timer = setTimeout(() => reject(timeoutOf(store.getSnapshot())), WAIT_MS);
+      stopListening = store.subscribe(check);
     });
   } finally {
     clearTimeout(timer);
-    stop?.();
+    remainder?.close();
+    stopListening?.();
+  }
+}
+
+/**
+ * The records that a current store has not received yet. It is a few milliseconds behind the log, so a backend that
+ * loads right after another client's write would miss that write. A second subscription from the store's position
+ * finds them: unlike the store's own, it reports when it has reached the end.
+ */
+class Remainder {
+  readonly #source: Source;
+  readonly #subscription: Subscription;
+  readonly #unreadTopics: Set<string>;
+  /** By partition and topic. */
+  readonly #lastRecords = new Map<string, ConsumerRecord>();
+
+  constructor(source: Source, onRead: () => void, onError: (problem: Problem) => void) {
+    const { client, cursors, subscription, topics, selection } = source;
+    const from = Object.fromEntries(topics.map((topic) => [topic, subscription?.cursor(topic) ?? cursors.get(topic)!]));
+    const onRecords = (records: readonly ConsumerRecord[]) => {
+      const last = records.at(-1)!;
+      if (this.#unreadTopics.has(last.topic)) this.#lastRecords.set(`${last.partition} ${last.topic}`, last);
+    };
+    const onCaughtUp = (topic: string) => {
+      this.#unreadTopics.delete(topic);
+      onRead();
+    };
+    this.#source = source;
+    this.#unreadTopics = new Set(topics);
+    this.#subscription = client.subscribe(topics, onRecords, { ...selection, from, onCaughtUp, onError });
+  }
+
+  get hasArrived(): boolean {
+    const isInStore = ({ topic, partition, offset }: ConsumerRecord) =>
+      (parseCursor(this.#source.cursors.get(topic) ?? "")?.get(partition)?.offset ?? 0) > offset;
+    return this.#unreadTopics.size === 0 && [...this.#lastRecords.values()].every(isInStore);
+  }
+
+  close(): void {
+    this.#subscription.close();
   }
 }
 
 function timeoutOf({ staleReason, error }: SubscriptionState): ProblemError {
   const cause = error?.detail ?? "check the connection and the cluster";
-  const detail = `the store is not current after 40 s, with the reason "${staleReason}"; ${cause}`;
-  const problem = { status: 0, slug: "store-timeout", title: "Load failed", detail, retriable: true };
-  return storeError(httpProblem(problem));
+  const detail = `the store has not caught up after 40 s, and its staleReason is ${staleReason}; ${cause}`;
+  return storeError(httpProblem({ status: 0, slug: "store-timeout", title: "Load failed", detail, retriable: true }));
 }

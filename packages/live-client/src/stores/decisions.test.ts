@@ -223,8 +223,7 @@ test("load() waits until the store is current or behind a transaction, and then 
     const outcome = outcomeOf(store.load());
     await tick();
     expect(outcome).toEqual({});
-    await page.deliver();
-    await tick(20);
+    for (let round = 0; round < 2; round++) await page.deliver().then(() => tick(20));
     return outcome.value;
   };
   expect(await load()).toMatchObject({ values: new Map([["k", 5]]), isCurrent: true });
@@ -232,6 +231,21 @@ test("load() waits until the store is current or behind a transaction, and then 
   topic.stableOffset = topic.append("k", 7).offset;
   expect(await load()).toMatchObject({ values: new Map([["k", 6]]), staleReason: "transaction" });
   expect(page.readers).toEqual([]);
+});
+
+test("load() of a store that is current waits for the records that are on their way (PW11)", async () => {
+  const { topic, page, store } = await open(5);
+  topic.append("k", 6);
+  const outcome = outcomeOf(store.load());
+  await page.deliver(Infinity, page.readers.slice(1)).then(() => tick(20));
+  expect([outcome, page.readers.length]).toEqual([{}, 2]);
+  await page.deliver().then(() => tick(20));
+  expect([outcome.value, page.readers.length]).toMatchObject([{ values: new Map([["k", 6]]) }, 1]);
+});
+
+test("tryUpdate does not report the deletion of a key without a value", async () => {
+  const { topic, store } = await open(5);
+  expect([await store.tryUpdate("absent", () => null), topic.log.length]).toEqual([{ isWritten: false }, 1]);
 });
 
 test.each<[string, (page: ModelPage<number>) => void, number]>([

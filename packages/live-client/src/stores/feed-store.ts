@@ -19,8 +19,8 @@ export function feedStore<Value = unknown>(
 ): Store<Feed<Value>> & Loadable<Feed<Value>> {
   checkOptions("useFeed(), useRecords() or feedStore", options, { ...STORE_OPTIONS, keep: 1 });
   const matching = withMatchingInitial("history", topics, withFeedDefaults(options));
-  const { store } = new FeedStore(client, [topics].flat(), matching);
-  return { ...store, load: () => awaitLoad(store) };
+  const feed = new FeedStore(client, [topics].flat(), matching);
+  return { ...feed.store, load: () => awaitLoad(feed.store, () => feed) };
 }
 
 /** A feed whose `initial` no longer applies, as after a change of user, starts with a page of its own. */

@@ -11,8 +11,8 @@ import { awaitLoad } from "./await-load.ts";
 import { LatestSelection } from "./latest-selection.ts";
 import { readKey } from "./read-key.ts";
 import { SharedTopic } from "./shared-topic.ts";
-import type { Latest, LatestFunctions, LatestStoreOptions, Loadable, Store } from "./store-types.ts";
-import { changedJson, jsonOf, obstacleOf, valueOf } from "./write-checks.ts";
+import type { Change, Latest, LatestFunctions, LatestStoreOptions, Loadable, Store } from "./store-types.ts";
+import { changedJson, type Json, jsonOf, obstacleOf, valueOf } from "./write-checks.ts";
 import type { WriteCall, WriteResult } from "./write-model.ts";
 
 /** A program that awaits one write after another would otherwise subscribe again for each. */
@@ -24,8 +24,8 @@ export function latestStore<Value = unknown>(
   topic: string,
   options: LatestStoreOptions<Value> = {},
 ): Store<Latest<Value>> & LatestFunctions<Value> & Loadable<Latest<Value>> {
-  const { subscribe, getSnapshot, functions } = new LatestStore(client, topic, options);
-  return { subscribe, getSnapshot, ...functions, load: () => awaitLoad({ subscribe, getSnapshot }) };
+  const { subscribe, getSnapshot, functions, load } = new LatestStore(client, topic, options);
+  return { subscribe, getSnapshot, ...functions, load };
 }
 
 export class LatestStore<Value> implements Store<Latest<Value>> {
@@ -55,12 +55,13 @@ export class LatestStore<Value> implements Store<Latest<Value>> {
     delete: async (key) => {
       await this.#writeAndFollow(key, { kind: "delete", json: undefined });
     },
-    update: async (key, change) => valueOf<Value>((await this.#writeAndFollow(key, updateOf(change, false))).json),
+    update: async (key, change) => valueOf<Value>((await this.#writeAndFollow(key, updateOf("update", change))).json),
     tryUpdate: async (key, change) => {
-      const { isWritten, json, version } = await this.#write(key, updateOf(change, true));
+      const { isWritten, json, version } = await this.#write(key, updateOf("tryUpdate", change));
       return { isWritten, value: valueOf<Value>(json), version };
     },
     read: async (key) => {
+      if (typeof key !== "string") throw new TypeError(`read() requires a string as its key, but got ${String(key)}`);
       const { valueFormat } = this.#options;
       const record = await readKey<Value>(this.#client, { topic: this.#topic, key, valueFormat });
       return { value: record?.value, version: record?.version, sender: record?.sender };
@@ -88,6 +89,8 @@ export class LatestStore<Value> implements Store<Latest<Value>> {
     this.#last = { source, snapshot };
     return snapshot;
   };
+
+  readonly load = (): Promise<Latest<Value>> => awaitLoad(this, () => this.#selection);
 
   /**
    * Shows the records of an equal selection before this store has a listener, which saves a hook its empty first
@@ -134,6 +137,13 @@ export class LatestStore<Value> implements Store<Latest<Value>> {
   }
 }
 
-function updateOf<Value>(change: (value: Value | undefined) => unknown, needsVersion: boolean): WriteCall {
-  return { kind: "update", change: (json) => changedJson(json, change), needsVersion };
+function updateOf<Value>(method: "update" | "tryUpdate", change: Change<Value>): WriteCall {
+  if (method === "update")
+    return { kind: "update", change: (json) => changedJson(method, json, change), needsVersion: false };
+  const changeIfPresent = (json: Json) => {
+    const changed = changedJson(method, json, change);
+    // `isWritten` must not claim the deletion of a key that has no value.
+    return json === undefined && changed === undefined ? null : changed;
+  };
+  return { kind: "update", change: changeIfPresent, needsVersion: true };
 }

@@ -15,6 +15,7 @@ import type {
   Subscription,
 } from "../browser-types.ts";
 import { activityOf, type ClientActivity, hasGainedKeys, OBSERVER, type Observer } from "../client-activity.ts";
+import { definedFields } from "../defined-fields.ts";
 import { notifyAll } from "../notify-listeners.ts";
 import { logProblem } from "../problem-error.ts";
 import { type StoreSubscription, subscribeShared } from "./shared-subscription.ts";
@@ -34,7 +35,7 @@ export abstract class RecordStore<Value, View extends object> {
   connection: ConnectionStatus["state"] = "connecting";
   /** By topic: the key limits under which the records were read. */
   readonly keyIds = new Map<string, readonly string[] | undefined>();
-  readonly #topics: readonly string[];
+  readonly topics: readonly string[];
   readonly #options: LatestStoreOptions<Value>;
   readonly #listeners = new Set<() => void>();
   /** `initial`, until its keys have been compared with those of the token. */
@@ -54,7 +55,7 @@ export abstract class RecordStore<Value, View extends object> {
 
   constructor(client: RecordsClient, topics: readonly string[], options: LatestStoreOptions<Value>) {
     this.client = client;
-    this.#topics = topics;
+    this.topics = topics;
     this.#options = options;
     this.#changes = activityOf(client).changes;
     if (options.initial) this.setInitial(options.initial);
@@ -63,7 +64,13 @@ export abstract class RecordStore<Value, View extends object> {
   /** The next subscription starts at its cursor, and checks that it was read with the same keys. */
   setInitial(initial: Initial<Value>): void {
     if (parseCursor(initial.cursor)) this.#unverified = initial;
-    this.cursors.set(this.#topics[0]!, initial.cursor);
+    this.cursors.set(this.topics[0]!, initial.cursor);
+  }
+
+  /** The options that decide which records it gets. */
+  get selection(): Pick<SubscribeOptions, "filter" | "partitions"> {
+    const { filter, partitions } = this.#options;
+    return definedFields({ filter, partitions });
   }
 
   get state(): SubscriptionState {
@@ -149,11 +156,11 @@ export abstract class RecordStore<Value, View extends object> {
       retrying: (problem) => this.onRetry(problem),
     };
     const options = { ...this.#options, [OBSERVER]: observer };
-    const loading = new Set(this.#topics);
+    const loading = new Set(this.topics);
     const start = this.cursors.size === 0 ? from : this.#resumedFrom(from);
     const subscription = subscribeShared<Value>(
       this.client,
-      this.#topics,
+      this.topics,
       (records, { cursor }) => {
         this.cursors.set(records[0]!.topic, cursor!);
         this.onRecords(records);
@@ -242,7 +249,7 @@ export abstract class RecordStore<Value, View extends object> {
       stop();
       const needsLogStart = isForLogStart && !activityOf(this.client).hasProgress;
       if (this.#state.status === "loading" || (needsLogStart && this.#state.status === "caught-up"))
-        probe = this.client.subscribe(this.#topics, () => {}, options);
+        probe = this.client.subscribe(this.topics, () => {}, options);
       timer = setTimeout(run, PROBE_INTERVAL_MS, this.dropExpired !== undefined);
     };
     let timer = setTimeout(run, FIRST_PROBE_MS, false);
@@ -327,7 +334,7 @@ export abstract class RecordStore<Value, View extends object> {
 
   #resumedFrom(from: SubscribeOptions["from"]): Record<string, From> {
     const isByTopic = typeof from === "object" && from !== null && !(from instanceof Date);
-    const starts = isByTopic ? Object.entries(from) : this.#topics.map((topic) => [topic, from ?? "latest"] as const);
+    const starts = isByTopic ? Object.entries(from) : this.topics.map((topic) => [topic, from ?? "latest"] as const);
     return Object.fromEntries([...starts, ...this.cursors]);
   }
 

@@ -1,5 +1,6 @@
 /** Where the stores of one client find each other, and when two of them select the same records. */
 import type { RecordsClient } from "../browser-types.ts";
+import { matchesAnyKeyForm } from "../key-forms.ts";
 import { scopeOf } from "../snapshot-scope.ts";
 import { wireFilter } from "../subscribe-options.ts";
 import type { StartingSubscription } from "./shared-subscription.ts";
@@ -32,7 +33,9 @@ export function sharedOf(client: RecordsClient): Shared {
 export function selectionKeyOf(topics: readonly string[], options: StoreOptions): string | undefined {
   try {
     wireFilter(options);
-    return scopeOf("latest", topics.join(), options) + JSON.stringify(options.from ?? null);
+    return (
+      scopeOf("latest", topics.join(), options) + JSON.stringify([options.from, matchesAnyKeyForm(options.filter, [])])
+    );
   } catch {
     return undefined;
   }

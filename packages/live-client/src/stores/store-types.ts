@@ -22,8 +22,8 @@ export interface Store<Snapshot> {
 
 export interface Loadable<Snapshot> {
   /**
-   * Resolves with a snapshot once the store has loaded and caught up. It needs no listener. Rejects if the store ends
-   * with an error, or after 40 s.
+   * Resolves with a snapshot that has every record that was acknowledged before the call, except those behind an open
+   * transaction. It needs no listener. Rejects if the store ends with an error, or after 40 s.
    */
   readonly load: () => Promise<Snapshot>;
 }
@@ -88,7 +88,7 @@ export interface Feed<Value> extends SubscriptionState {
 export type Change<Value> = (value: Value | undefined) => Value | null | undefined;
 
 export interface UpdateResult<Value> {
-  /** False if `change` returned undefined for the value on the server. */
+  /** False if `change` returned undefined for the value on the server, or null for a key without one. */
   readonly isWritten: boolean;
   /** The value that was written, or else the one that `change` left alone. Undefined if the key has none. */
   readonly value: Value | undefined;

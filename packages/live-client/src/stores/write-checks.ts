@@ -50,12 +50,16 @@ export function jsonOf(method: string, value: unknown): Json {
 }
 
 /** Calls `change` with a copy. Returns null if it wants no write. */
-export function changedJson<Value>(json: Json, change: (value: Value | undefined) => unknown): Json | null {
+export function changedJson<Value>(
+  method: string,
+  json: Json,
+  change: (value: Value | undefined) => unknown,
+): Json | null {
   const value = valueOf<Value>(json);
   const result = change(value);
-  if (result !== undefined) return jsonOf("update", result);
+  if (result !== undefined) return jsonOf(method, result);
   if (JSON.stringify(value) === json) return null;
-  throw new TypeError("the function of update() changed its argument and returned nothing; return the new value");
+  throw new TypeError(`the function of ${method}() changed its argument and returned nothing; return the new value`);
 }
 
 /** An update writes the whole value again, so parsing must have preserved it. */
