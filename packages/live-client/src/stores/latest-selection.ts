@@ -98,14 +98,23 @@ export class LatestSelection extends RecordStore<unknown, View> implements Writi
     };
   }
 
-  /** Takes the records of an equal selection instead of loading. */
-  continueFrom(other: LatestSelection): void {
+  /**
+   * Prepares for a store that comes from an equal selection, and whose keys must not go back to older values. Returns
+   * false if it has to stay there, as when a page gets a fresh `initial` while this selection is disconnected.
+   */
+  admit(other: LatestSelection): boolean {
+    // It also drops the records and receipts of an earlier user.
     const initial = other.toInitial();
-    if (initial === undefined) return;
-    this.setInitial(initial);
-    this.#startWith(initial);
-    this.open();
-    this.update();
+    // Otherwise the store's `initial` would vanish until this one has loaded.
+    if (initial && !this.hasRecords && !this.#isAheadOf(other)) {
+      this.setInitial(initial);
+      this.#startWith(initial);
+      this.open();
+      this.update();
+    } else if (other.#isAheadOf(this)) return false;
+    this.ownWrites.copyReceipts(other.ownWrites, () => true);
+    if (other.hasReceipts) this.update();
+    return true;
   }
 
   view(): View {
@@ -274,6 +283,17 @@ export class LatestSelection extends RecordStore<unknown, View> implements Writi
       ...(hidden.length > 0 && { hidden }),
       ...(keyIds && { keyIds }),
     };
+  }
+
+  /** Whether it has read further in some partition, and that has made a difference to its keys. */
+  #isAheadOf(other: LatestSelection): boolean {
+    const others = parseCursor(other.#cursor);
+    const hasReadFurther = [...(parseCursor(this.#cursor) ?? [])].some(([partition, { offset, topic }]) => {
+      const position = others?.get(partition);
+      return position === undefined || (position.topic === topic && position.offset < offset);
+    });
+    const differs = (record: ConsumerRecord) => other.#table.get(record.key!)?.offset !== record.offset;
+    return hasReadFurther && (this.#table.size !== other.#table.size || this.#table.records().some(differs));
   }
 
   /** From now on it also shows what the client's other stores have written. */

@@ -104,9 +104,7 @@ export class LatestStore<Value> implements Store<Latest<Value>> {
   #follow(): void {
     const own = this.#selection;
     const equal = SharedTopic.find(this.#client, this.#topic)?.equalTo(own);
-    // Otherwise this store's `initial` would vanish until the other has loaded.
-    if (equal && equal !== own && !equal.hasRecords) equal.continueFrom(own);
-    this.#selection = equal ?? own;
+    if (equal && equal !== own && equal.admit(own)) this.#selection = equal;
     this.#leaveSelection = this.#selection.join({
       onChange: () => notifyAll(this.#listeners, (notify) => notify()),
       onError: (problem: Problem) => (this.#options.onError ?? logProblem)(problem),

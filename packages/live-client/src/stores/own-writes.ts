@@ -10,7 +10,7 @@ import type { Overlay } from "./key-table.ts";
 import type { Entry } from "./store-types.ts";
 import type { Shown } from "./update-decisions.ts";
 import { type Json, valueOf } from "./write-checks.ts";
-import type { Receipt, RecordPosition } from "./write-model.ts";
+import { isBefore, type Receipt, type RecordPosition } from "./write-model.ts";
 
 /** As many as writes can be pending. Beyond that, the oldest keys show their records again. */
 const RECEIPTS_MAX = 10_000;
@@ -40,9 +40,13 @@ export class OwnWrites {
     else if (this.receipts.size > RECEIPTS_MAX) this.receipts.delete(this.receipts.keys().next().value!);
   }
 
-  /** For a store that starts to listen. The other has been listening, so its receipts are the client's newest. */
+  /** For a store that starts to listen. Of two receipts of a key, the later one stays. */
   copyReceipts(other: OwnWrites, selects: (key: string) => boolean): void {
-    for (const [key, receipt] of other.receipts) if (selects(key)) this.addReceipt(key, receipt);
+    for (const [key, receipt] of other.receipts) {
+      const own = this.receipts.get(key)?.positions ?? [];
+      const isEarlier = receipt.positions.some((position) => own.some((later) => isBefore(position, later)));
+      if (selects(key) && !isEarlier) this.addReceipt(key, receipt);
+    }
   }
 
   /** Returns whether there were any. */

@@ -178,6 +178,31 @@ describe("the writes of a key (SO5)", () => {
     expect(all.getSnapshot().isPending).toBe(false);
   });
 
+  test("stay in a store that returns to a selection that has loaded without them (SO2, PW4)", async () => {
+    const topic = new ModelTopic<unknown>();
+    topic.append("k", "old");
+    topic.stableOffset = 1;
+    const page = new ModelPage(topic);
+    const first = listening(page.store);
+    await page.roundTrip();
+    void first.tryUpdate("k", () => "new");
+    await page.roundTrip();
+    first.leave();
+    listening(page.newStore());
+    await page.roundTrip();
+    expect(listening(page.store).getSnapshot().values.get("k")).toBe("new");
+  });
+
+  test.each(["new", null])("a store whose initial has %s does not join one that is behind (SO2)", async (value) => {
+    const { topic, page } = await open();
+    topic.append("k", value);
+    const other = new ModelPage(topic);
+    listening(other.store);
+    await tick();
+    const fresh = listening(page.newStore({ initial: other.store.toInitial() }));
+    expect(fresh.getSnapshot().values.get("k")).toBe(value ?? undefined);
+  });
+
   test("do not give way to an older value when a clear removes their record (PW4)", async () => {
     const { topic, page, all } = await open();
     const outcome = outcomeOf(all.set("k", "new"));
