@@ -103,6 +103,7 @@ export const SLOW_UNIT_FILES: readonly string[] = [
   "packages/http-api/test/shared-tail.test.ts",
   "packages/http-api/test/snapshots.test.ts",
   "packages/http-api/test/socket-produce.test.ts",
+  "packages/http-api/test/store-model/store-model.test.ts",
   "packages/http-api/test/tail.test.ts",
   "packages/http-api/test/text-as-saved.test.ts",
   "packages/http-api/test/tombstones.test.ts",
