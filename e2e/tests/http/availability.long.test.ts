@@ -64,6 +64,20 @@ async function expectReports(server: Served, topic: string, disturb: () => Promi
   await untilAll(true, 45_000);
 }
 
+/** Deletes the only record of a topic. A store on each transport drops its key, and stays current meanwhile. */
+async function expectDeletion(server: Served, topic: string) {
+  const network = new Network(Number(new URL(server.url).port), true);
+  const clients = [connect(server.url), connect(await network.listen())];
+  onTestFinished(() => [...clients, network].forEach((one) => one.close()));
+  await server.fetch(`/topics/${topic}/records`, json("POST", { key: "a", value: 1, partition: 0 }));
+  const stores = clients.map((client) => latestStore(client, topic));
+  for (const store of stores) store.subscribe(() => {});
+  const states = () => stores.map(({ getSnapshot }) => [getSnapshot().staleReason, getSnapshot().values.size]);
+  await expect.poll(states, { timeout: 15_000 }).toEqual(stores.map(() => [null, 1]));
+  await server.fetch(`/topics/${topic}/partitions/0/records?before=1`, { method: "DELETE" });
+  await expect.poll(states, { timeout: 15_000 }).toEqual(stores.map(() => [null, 0]));
+}
+
 describe("three brokers", () => {
   let cluster: RunningCluster;
   beforeAll(async () => void (cluster = await startCluster({ args: ["--brokers", "3"] })));
@@ -77,6 +91,11 @@ describe("three brokers", () => {
       return () => cluster.fetch(`/faults/${id}`, { method: "DELETE", headers });
     };
     await expectReports(cluster, outage, inject, true);
+  });
+
+  test("a deletion of records reaches the stores", async () => {
+    await createTopic(cluster, "trimmed", { partitions: 3 });
+    await expectDeletion(cluster, "trimmed");
   });
 
   test("the command in a retention warning ends the warning, and keeps the state", async () => {
@@ -107,13 +126,14 @@ describe("three brokers", () => {
 });
 
 describeWith(kafkaJars(), "Apache Kafka", ({ classPath }) => {
-  test("retention and a frozen broker are reported", async () => {
+  test("a deletion of records, retention and a frozen broker are reported", async () => {
     const settings = { "group.initial.rebalance.delay.ms": "0", "offsets.topic.num.partitions": "1" };
     const kafka = await startKafka(classPath, { brokers: 1, settings });
     onTestFinished(() => kafka.stop());
     const attached = await attachTo(kafka.bootstrapServers);
     onTestFinished(() => attached.stop());
-    await createTopic(attached, "frozen", { replication: 1 });
+    for (const topic of ["trimmed", "frozen"]) await createTopic(attached, topic, { replication: 1 });
+    await expectDeletion(attached, "trimmed");
     const { process: broker } = kafka.brokers[0]!;
     await expectReports(attached, "frozen", async () => {
       await expect.poll(() => attached.json("/topics/frozen/latest"), { timeout: 15_000 }).toHaveProperty("warning");

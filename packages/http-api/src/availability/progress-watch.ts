@@ -1,11 +1,24 @@
 /** Tells a subscription with `progress` whether it is behind in one topic, and where its logs start (AV7 to AV10). */
 import { formatCursor } from "@vitrine/api";
-import type { Source } from "../reader/reader-state.ts";
+import type { Positions, Source } from "../reader/reader-state.ts";
+import { LastResult } from "../shared-tail/last-result.ts";
 import type { RecordFlow } from "../subscriptions/record-flow.ts";
 import type { ProbedTopic } from "./leader-probes.ts";
 import { type Behind, behindOf, mayDropExpired, type ReadPartition } from "./log-samples.ts";
 
 type Subscription = Pick<RecordFlow, "frame" | "context" | "socket" | "isPaused" | "readerOf">;
+
+interface Assessment {
+  /** As `behindOf` returns it. */
+  readonly behind: Behind | null | undefined;
+  /** The log starts as a cursor, if the reader may drop the records before them now. */
+  readonly logStart: string | undefined;
+}
+
+const UNKNOWN: Assessment = { behind: undefined, logStart: undefined };
+const NO_PARTITIONS: Assessment = { behind: null, logStart: undefined };
+/** The caught-up readers of a shared tail have the same positions object, so a round assesses them only once. */
+const ASSESSMENTS = new LastResult<Positions, Assessment>();
 
 export class ProgressWatch {
   readonly stop: () => void;
@@ -30,28 +43,19 @@ export class ProgressWatch {
 
   /** Ends a report without waiting for the next round, which a short `/frames` request may not live to see. */
   onCaughtUp(): void {
-    if (this.#reported === null) return;
-    const partitions = this.#readPartitions();
-    if (partitions && behindOf([...partitions.values()]) === null) this.#report(null);
+    if (this.#reported !== null && this.#assess().behind === null) this.#report(null);
   }
 
   #onRound({ isQuiet, logStartChanges }: ProbedTopic): void {
     const hasNewLogStart = logStartChanges !== this.#reportedLogStartChanges;
     const source = this.#subscription.readerOf(this.#topic)?.source;
     if (isQuiet && source && source === this.#idleSource && !hasNewLogStart) return;
-    this.#idleSource = undefined;
-    const partitions = this.#readPartitions();
-    if (partitions === undefined) return;
-    const behind = behindOf([...partitions.values()]);
-    if (isQuiet && behind === null) this.#idleSource = source;
+    const { behind, logStart } = this.#assess();
+    this.#idleSource = isQuiet && behind === null ? source : undefined;
     if (behind !== undefined && this.#isDue(behind)) this.#report(behind);
-    if (!hasNewLogStart || !partitions.values().every(mayDropExpired)) return;
+    if (!hasNewLogStart || logStart === undefined) return;
     this.#reportedLogStartChanges = logStartChanges;
-    const starts = Array.from(
-      partitions,
-      ([at, { samples }]) => [at, { offset: samples.logStart, epoch: -1 }] as const,
-    );
-    if (starts.length > 0) this.#send("log_start", { log_start: formatCursor(new Map(starts)) });
+    this.#send("log_start", { log_start: logStart });
   }
 
   /** `lagging` is repeated, so that the client can tell a lasting backlog from one that a resume has just left. */
@@ -61,24 +65,18 @@ export class ProgressWatch {
     return !isPaused && (behind !== this.#reported || socket.roomBytes() > 0);
   }
 
-  /** By partition. Undefined while the reader's positions cannot be compared with the samples. */
-  #readPartitions(): Map<number, ReadPartition> | undefined {
-    const { topicId, partitions } = this.#probed!;
+  #assess(): Assessment {
+    const probed = this.#probed!;
     const reader = this.#subscription.readerOf(this.#topic);
-    const read = new Map<number, ReadPartition>();
-    // A group member without partitions in this topic.
-    if (reader === undefined) return read;
+    // Only a group member can be without a reader.
+    if (reader === undefined) return NO_PARTITIONS;
     // Otherwise a batch that was fetched but not sent would count as read.
     reader.peek();
     // The log start of a deleted topic would drop records of the one that replaced it.
-    if (reader.isEnded || reader.topicId !== topicId) return undefined;
+    if (reader.isEnded || reader.topicId !== probed.topicId) return UNKNOWN;
     const readsUncommitted = this.#subscription.frame.isolation === "uncommitted";
-    for (const [partition, { offset: position }] of reader.positions()) {
-      const probed = partitions[partition];
-      if (probed === undefined) return undefined;
-      read.set(partition, { samples: probed.samples, position, readableEnd: readsUncommitted ? Infinity : probed.end });
-    }
-    return read;
+    // Each isolation level has its own shared tail, so equal positions objects have the same level.
+    return ASSESSMENTS.of(reader.positions(), "", (at) => assess(probed, at, readsUncommitted));
   }
 
   #report(behind: Behind | null): void {
@@ -90,4 +88,17 @@ export class ProgressWatch {
     const { socket, frame } = this.#subscription;
     socket.send(JSON.stringify({ t, id: frame.id, topic: this.#topic, ...fields }));
   }
+}
+
+function assess({ partitions }: ProbedTopic, positions: Positions, readsUncommitted: boolean): Assessment {
+  const read: ReadPartition[] = [];
+  const logStarts = new Map<number, { offset: number; epoch: number }>();
+  for (const [partition, { offset: position }] of positions) {
+    const probed = partitions[partition];
+    // It was added after the last round.
+    if (probed === undefined) return UNKNOWN;
+    read.push({ samples: probed.samples, position, readableEnd: readsUncommitted ? Infinity : probed.end });
+    logStarts.set(partition, { offset: probed.samples.logStart, epoch: -1 });
+  }
+  return { behind: behindOf(read), logStart: read.every(mayDropExpired) ? formatCursor(logStarts) : undefined };
 }
