@@ -124,11 +124,10 @@ export class LeaderProbes {
     if (watched.watchers.size === 0 && ++watched.idleRounds > LINGER_ROUNDS) this.#topics.delete(topic);
     watched.logIdleRounds = watched.logWatchers > 0 ? 0 : watched.logIdleRounds + 1;
     const { topicId, partitions = [] } = this.#engine.topic(topic) ?? {};
-    const areSamplesVoid = topicId !== watched.topicId || watched.logIdleRounds === LINGER_ROUNDS + 1;
     const rows = partitions.map(({ partition, leader }) => {
       const state = watched.partitions[partition] ?? { missedRounds: 0, end: 0, samples: new LogSamples() };
       state.missedRounds++;
-      if (areSamplesVoid) state.samples = new LogSamples();
+      if (topicId !== watched.topicId) state.samples = new LogSamples();
       return { topic, partition, leader, state, samples: state.samples, watched };
     });
     watched.topicId = topicId;

@@ -134,7 +134,24 @@ describe.each(["its own consumer", "a shared tail"])("a subscription with %s", (
     for (const count of [1, 5]) append(engine, count, 0);
     await reports(client, 5);
     engine.truncate(0, 1);
-    expect((await reports(client, 6)).flat()).not.toContain("lagging");
+    expect((await reports(client, 6)).flat()).toEqual([]);
+  });
+
+  test("gets a log start behind a transaction (AV10)", async () => {
+    const { client, engine } = await start();
+    append(engine, 2, 0);
+    engine.write(0, ["a"], true);
+    await reports(client, 6);
+    engine.log(0).start = 2;
+    expect((await reports(client, 3)).flat()).toEqual(["0:2,1:0"]);
+  });
+
+  test("lags behind records that were fetched for it, but not sent (AV9)", async () => {
+    const { client, engine } = await start({ credit: { records: 1, bytes: 1e6 } });
+    append(engine, 1, 0);
+    await client.received();
+    append(engine, 1, 0);
+    expect((await reports(client, 5)).flat()).toEqual(["lagging"]);
   });
 });
 

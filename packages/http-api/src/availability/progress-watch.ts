@@ -28,7 +28,7 @@ export class ProgressWatch {
   /** Undefined before the first report. */
   #reported: Behind | null | undefined;
   #reportedLogStartChanges = 0;
-  /** The reader's source, if it was at the end of a quiet topic in the last round. Rounds then skip the reader. */
+  /** The reader's source, if it was on time in the last round. While the topic is quiet, rounds then skip the reader. */
   #idleSource: Source | null | undefined;
 
   constructor(subscription: Subscription, topic: string) {
@@ -51,7 +51,7 @@ export class ProgressWatch {
     const source = this.#subscription.readerOf(this.#topic)?.source;
     if (isQuiet && source && source === this.#idleSource && !hasNewLogStart) return;
     const { behind, logStart } = this.#assess();
-    this.#idleSource = isQuiet && behind === null ? source : undefined;
+    this.#idleSource = behind === null ? source : undefined;
     if (behind !== undefined && this.#isDue(behind)) this.#report(behind);
     if (!hasNewLogStart || logStart === undefined) return;
     this.#reportedLogStartChanges = logStartChanges;
