@@ -28,7 +28,7 @@ export class ProgressWatch {
   /** Undefined before the first report. */
   #reported: Behind | null | undefined;
   #reportedLogStartChanges = 0;
-  /** The reader's source, if it was on time in the last round. While the topic is quiet, rounds then skip the reader. */
+  /** The reader's source, if it was on time in the last round. Rounds then skip it while the topic is quiet. */
   #idleSource: Source | null | undefined;
 
   constructor(subscription: Subscription, topic: string) {
