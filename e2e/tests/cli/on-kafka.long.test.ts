@@ -13,6 +13,7 @@ import { json } from "../../fixtures/cluster/topics.ts";
 import { kafkaJars } from "../../fixtures/kafka/kafka-jars.ts";
 import { type RunningKafka, startKafka } from "../../fixtures/kafka/kafka-peer.ts";
 import { describeWith } from "../../fixtures/system/prerequisite.ts";
+import { checkConsistentReads } from "../../fixtures/workloads/consistent-reads.ts";
 import { testRepeatedWrites } from "../../fixtures/workloads/repeated-writes.ts";
 import { testUnknownOutcomes } from "../../fixtures/workloads/unknown-outcomes.ts";
 import { testRuntime } from "../streams/runtime/runtime-tests.ts";
@@ -61,6 +62,12 @@ describeWith(kafkaJars(), "Apache Kafka", ({ classPath }) => {
     const problem = { status: 501, side_effects: "none", detail: expect.stringMatching(/Kafka|attach/) };
     for (const key of ["a", "b"]) await expect(store.update(key, () => 3)).rejects.toMatchObject({ problem });
     expect([...store.getSnapshot().values]).toEqual([["a", 1]]);
+  });
+
+  test("an attached gateway reads a key's acknowledged writes behind an open transaction", async () => {
+    const attached = await attachTo(kafka.bootstrapServers);
+    onTestFinished(() => attached.stop());
+    await checkConsistentReads(kafka.bootstrapServers, [attached.url]);
   });
 
   test("an attached gateway cannot compact on request, and names the settings that help", async () => {

@@ -7,6 +7,7 @@ import { injectFault } from "../../fixtures/cluster/fault-rules.ts";
 import { callJson } from "../../fixtures/http/json-call.ts";
 import { createTopic } from "../../fixtures/cluster/topics.ts";
 import { runSql } from "../../fixtures/http/sql-client.ts";
+import { checkConsistentReads } from "../../fixtures/workloads/consistent-reads.ts";
 
 let cluster: RunningCluster;
 
@@ -14,6 +15,9 @@ beforeAll(async () => {
   cluster = await startCluster();
 });
 afterAll(() => cluster?.stop());
+
+test("every server reads a key's acknowledged writes behind KafkaJS's open transaction", () =>
+  checkConsistentReads(cluster.bootstrapServers, [cluster.url, ...cluster.ready.brokers.map(({ http }) => http)]));
 
 test("an open transaction shows its first offset and the records it blocks, and another client can abort it", async () => {
   await createTopic(cluster, "left-open");
