@@ -29,6 +29,7 @@ const INTRODUCED: Readonly<Record<string, string>> = {
   "--compressed": "7.10",
   "--fail": "4.0",
   "-d": "4.0",
+  "-D": "4.0",
   "-fsS": "5.9",
   "-G": "7.8.1",
   "-H": "5.0",

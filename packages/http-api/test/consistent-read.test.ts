@@ -145,6 +145,30 @@ test.each(NAMES)("%s: of a key in several partitions, the newest timestamp count
   expect(valuesOf(await read(t.name))).toEqual([]);
 });
 
+test("a producer's commit does not revive the record of its earlier, aborted transaction (LV11)", async () => {
+  CLUSTERS.attached();
+  const t = await conditionalTopic(site);
+  await openTransaction(t.name, "other", 0);
+  const producer = await openTransaction(t.name, "k", 1);
+  await producer.abortTransaction();
+  producer.beginTransaction();
+  await producer.produce({ topic: t.name, partition: HOME, key: "third", value: "2" });
+  await producer.commitTransaction();
+  expect([valuesOf(await read(t.name, "third")), valuesOf(await read(t.name))]).toEqual([[2], []]);
+});
+
+test.each(NAMES)("%s: a stable tombstone hides an older value behind a transaction (LV1, LV12)", async (name) => {
+  const t = await conditionalTopic(site);
+  await t.put(null, {}, { partition: 0 });
+  await openTransaction(t.name, "other", 0, 1);
+  await t.put(1, {}, { partition: 1, timestamp: Date.now() - 60_000 });
+  CLUSTERS[name]();
+  expect(valuesOf(await read(t.name))).toEqual([]);
+  // No record of this key is behind the transaction, so its cursor is not either.
+  const { end } = await read(t.name, "unused");
+  expect(valuesOf(await site.admin("GET", `/topics/${t.name}/records?key=unused&cursor=${end}`))).toEqual([]);
+});
+
 test("a write during the read is in the result or after its cursor (LV12)", async () => {
   const t = await conditionalTopic(site);
   await t.put(1);

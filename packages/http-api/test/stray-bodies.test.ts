@@ -136,6 +136,8 @@ test.each([
   const placed = (text: string) => text.replace("FIRST", String(first));
   await follow(await send("DELETE", path + placed(route), body && placed(body)));
   expect(await left()).toEqual(expected);
+  // A tombstone in another partition would only hide the value.
+  expect(JSON.stringify(await site.admin("GET", `${path}/latest`))).not.toContain("several partitions");
 });
 
 test("the advice for a dry run keeps the query, and that for a topic of a group keeps the group", async () => {
