@@ -1,12 +1,19 @@
 /** Tells a subscription with `progress` whether it is behind in one topic, and where its logs start (AV7 to AV10). */
-import { formatCursor } from "@vitrine/api";
+import { formatCursor, type SubRecordsFrame } from "@vitrine/api";
+import type { RequestContext } from "../options.ts";
 import type { Positions, Source } from "../reader/reader-state.ts";
 import { LastResult } from "../shared-tail/last-result.ts";
-import type { RecordFlow } from "../subscriptions/record-flow.ts";
+import type { TailReader } from "../shared-tail/tail-reader.ts";
 import type { ProbedTopic } from "./leader-probes.ts";
 import { type Behind, behindOf, mayDropExpired, type ReadPartition } from "./log-samples.ts";
 
-type Subscription = Pick<RecordFlow, "frame" | "context" | "socket" | "isPaused" | "readerOf">;
+interface Subscription {
+  readonly frame: Pick<SubRecordsFrame, "id" | "isolation">;
+  readonly context: RequestContext;
+  readonly socket: { send(text: string): void; roomBytes(): number };
+  readonly isPaused: boolean;
+  readerOf(topic: string): TailReader | undefined;
+}
 
 interface Assessment {
   /** As `behindOf` returns it. */

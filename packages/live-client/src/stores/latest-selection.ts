@@ -86,6 +86,10 @@ export class LatestSelection extends RecordStore<unknown, View> implements Writi
     if (options.initial) this.#startWith(options.initial);
   }
 
+  get shared(): SharedTopic<LatestSelection> | undefined {
+    return SharedTopic.find(this.client, this.#topic);
+  }
+
   /** Returns a function that removes the member. */
   join(member: Member): () => void {
     const unsubscribe = this.store.subscribe(() => member.onChange());
@@ -94,7 +98,7 @@ export class LatestSelection extends RecordStore<unknown, View> implements Writi
     return () => {
       this.#members.delete(member);
       unsubscribe();
-      if (this.#members.size === 0) SharedTopic.find(this.client, this.#topic)?.deactivate(this);
+      if (this.#members.size === 0) this.shared?.deactivate(this);
     };
   }
 
@@ -118,7 +122,7 @@ export class LatestSelection extends RecordStore<unknown, View> implements Writi
   }
 
   view(): View {
-    const all = SharedTopic.find(this.client, this.#topic)?.writes.pending;
+    const all = this.shared?.writes.pending;
     const keys = this.onlyKey === undefined ? (all?.keys() ?? []) : [this.onlyKey];
     const pending = [...keys].flatMap((key) => {
       const value = all?.get(key);
@@ -137,7 +141,7 @@ export class LatestSelection extends RecordStore<unknown, View> implements Writi
   override update(change?: Partial<SubscriptionState>): void {
     super.update(change);
     this.#position = undefined;
-    SharedTopic.find(this.client, this.#topic)?.writes.wake();
+    this.shared?.writes.wake();
   }
 
   get condition(): StoreCondition {
@@ -298,7 +302,7 @@ export class LatestSelection extends RecordStore<unknown, View> implements Writi
 
   /** From now on it also shows what the client's other stores have written. */
   #activate(): void {
-    const shared = SharedTopic.open(this.client, this.#topic);
+    const shared = SharedTopic.open<LatestSelection>(this.client, this.#topic);
     for (const other of shared.active)
       if (other.hasSchema === this.hasSchema) this.ownWrites.copyReceipts(other.ownWrites, (key) => this.selects(key));
     shared.activate(this);

@@ -98,12 +98,12 @@ export class LatestStore<Value> implements Store<Latest<Value>> {
    */
   showShared(): void {
     if (this.#listeners.size > 0 || this.#selection.hasRecords) return;
-    this.#selection = SharedTopic.find(this.#client, this.#topic)?.equalTo(this.#selection) ?? this.#selection;
+    this.#selection = this.#selection.shared?.equalTo(this.#selection) ?? this.#selection;
   }
 
   #follow(): void {
     const own = this.#selection;
-    const equal = SharedTopic.find(this.#client, this.#topic)?.equalTo(own);
+    const equal = own.shared?.equalTo(own);
     if (equal && equal !== own && equal.admit(own)) this.#selection = equal;
     this.#leaveSelection = this.#selection.join({
       onChange: () => notifyAll(this.#listeners, (notify) => notify()),

@@ -5,7 +5,7 @@
  */
 import type { OnRecords, RecordsClient, SubscribeOptions, Subscription } from "../browser-types.ts";
 import { OBSERVER, type Observer } from "../client-activity.ts";
-import { selectionKeyOf, sharedOf } from "./sharing.ts";
+import { registryOf, selectionKeyOf } from "./sharing.ts";
 
 export type StoreSubscription = Pick<Subscription, "cursor" | "close">;
 
@@ -14,7 +14,7 @@ interface Member {
   readonly options: SubscribeOptions & { readonly [OBSERVER]: Observer };
 }
 
-export interface StartingSubscription {
+interface StartingSubscription {
   readonly members: Set<Member>;
   readonly subscription: Subscription;
 }
@@ -27,7 +27,7 @@ export function subscribeShared<Value>(
   options: Member["options"],
 ): StoreSubscription {
   const member: Member = { onRecords, options };
-  const { starting } = sharedOf(client);
+  const starting = registryOf<StartingSubscription>(client, "starting");
   const selection = selectionKeyOf(topics, options);
   // The observer's flags are part of the request, and its functions are not.
   const request = selection && selection + JSON.stringify(options[OBSERVER]);

@@ -14,7 +14,7 @@ import {
 import { connectRecords, type ConsumerRecord, feedStore, latestStore, type LatestStoreOptions } from "../browser.ts";
 import { OBSERVER, type Observer } from "../client-activity.ts";
 import { scopeOf } from "../snapshot-scope.ts";
-import { sharedOf } from "./sharing.ts";
+import { registryOf } from "./sharing.ts";
 
 scriptNetwork();
 
@@ -47,7 +47,8 @@ describe("latest stores", () => {
     expect(frames("unsub")).toEqual([]);
     stores[0]!.leave();
     await tick();
-    expect([frames("unsub").length, sharedOf(client)]).toEqual([1, { topics: new Map(), starting: new Map() }]);
+    const retained = [...registryOf(client, "topics"), ...registryOf(client, "starting")];
+    expect([frames("unsub").length, retained]).toEqual([1, []]);
   });
 
   test.each<[LatestStoreOptions, LatestStoreOptions, boolean]>([

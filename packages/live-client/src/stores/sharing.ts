@@ -3,15 +3,7 @@ import type { RecordsClient } from "../browser-types.ts";
 import { matchesAnyKeyForm } from "../key-forms.ts";
 import { scopeOf } from "../snapshot-scope.ts";
 import { wireFilter } from "../subscribe-options.ts";
-import type { StartingSubscription } from "./shared-subscription.ts";
-import type { SharedTopic } from "./shared-topic.ts";
 import type { StoreOptions } from "./store-types.ts";
-
-interface Shared {
-  readonly topics: Map<string, SharedTopic>;
-  /** By request. */
-  readonly starting: Map<string, StartingSubscription>;
-}
 
 /**
  * A global, because `vitrine/react`, `vitrine/browser` and `/stores.js` each have a copy of the stores. The copies can
@@ -20,10 +12,13 @@ interface Shared {
  */
 const BY_CLIENT = Symbol.for("vitrine.shared.1");
 
-export function sharedOf(client: RecordsClient): Shared {
-  const byClient = ((globalThis as { [BY_CLIENT]?: WeakMap<object, Shared> })[BY_CLIENT] ??= new WeakMap());
+type Registries = Record<"topics" | "starting", Map<string, unknown>>;
+
+/** `topics` has a `SharedTopic` by name, and `starting` has the subscriptions that stores can still join. */
+export function registryOf<Item>(client: RecordsClient, name: keyof Registries): Map<string, Item> {
+  const byClient = ((globalThis as { [BY_CLIENT]?: WeakMap<object, Registries> })[BY_CLIENT] ??= new WeakMap());
   if (!byClient.has(client)) byClient.set(client, { topics: new Map(), starting: new Map() });
-  return byClient.get(client)!;
+  return byClient.get(client)![name] as Map<string, Item>;
 }
 
 /**
