@@ -41,7 +41,7 @@ const ACTIONS = expand<Action>([
   [5, onStore((page, store) => page.mount(store))],
   [3, onStore((page, store) => page.unmount(store))],
   [2, onStore(remount)],
-  [2, onStore((page, store, run) => run.inBackground(page.load(store)))],
+  [3, onStore(loadAfterWrite)],
   [3, onStore(cacheInitial)],
   [3, onStore(replaceStore)],
   [2, changeLatency],
@@ -85,6 +85,14 @@ export async function playQuietOpening(run: Run): Promise<void> {
   });
 }
 
+/** No record follows, so only the new log starts can tell the stores. */
+export async function clearQuietTopic(run: Run): Promise<void> {
+  for (const key of KEYS) await run.kafka.write({ key, isTombstone: false });
+  await run.settle();
+  await (run.below(2) === 0 ? run.kafka.clear() : run.kafka.deleteRecords(run.below(run.log.ends.length), 1));
+  await run.untilHonest();
+}
+
 function onStore(act: (page: Page, store: PageStore, run: Run) => void): Action {
   return (run) => {
     const page = run.pick(run.pages);
@@ -119,6 +127,15 @@ function callAfterAcknowledgement(run: Run): void {
   const write = kafkaWrite(run);
   const first = run.below(2) === 0 ? () => run.kafka.write(write) : planCall(run, run.pick(run.pages), write.key);
   run.inBackground(first().then(planCall(run, run.pick(run.pages), write.key)));
+}
+
+function loadAfterWrite(page: Page, store: PageStore, run: Run): void {
+  const write = kafkaWrite(run);
+  const load = async () => {
+    await run.kafka.write(write);
+    await page.load(store, await run.log.stableOffsets());
+  };
+  run.inBackground(load());
 }
 
 function briefTransaction(run: Run): void {

@@ -105,7 +105,8 @@ export interface Sighting {
   readonly listensSince: Tick;
   /** Every promise that the client has settled has also been entered in the books, which takes some microtasks. */
   readonly isAtRest: boolean;
-  readonly isLoadResult: boolean;
+  /** Only for the result of `load()`: the last stable offset of each partition before the call. */
+  readonly stableOffsets: readonly number[] | undefined;
   readonly snapshot: Latest<Trail>;
   /** The contents of the snapshot at that moment. */
   readonly contents: string;

@@ -54,7 +54,7 @@ export function faultOfSequence(sightings: readonly Sighting[], facts: KeyFacts)
   const { key, history, writes, placements } = facts;
   let floor = 0;
   for (const [number, sighting] of sightings.entries()) {
-    const { at, store, snapshot, listensSince, isLoadResult } = sighting;
+    const { at, store, snapshot, listensSince, stableOffsets } = sighting;
     for (const [call, index] of placements) {
       // A store that begins to listen later starts from a load, which an open transaction can hold back.
       const mustShow = listensSince < call.calledAt || (call.store === store && call.method !== "tryUpdate");
@@ -62,7 +62,8 @@ export function faultOfSequence(sightings: readonly Sighting[], facts: KeyFacts)
     }
     const entry = snapshot.entry(key);
     // The result of a load is older than its sighting, so the books cannot tell which writes were pending in it.
-    if (isLoadResult && entry?.isPending) continue;
+    if (stableOffsets && entry?.isPending) continue;
+    if (stableOffsets) floor = lastReadableIndex(history, stableOffsets, at);
     const pending = pendingAt(writes, at);
     const isMatch = (state: KeyState) =>
       state.from < at && (entry?.isPending ? canLeadTo(state.value, pending, entry.value) : isShownBy(state, entry));
@@ -81,6 +82,14 @@ export function faultOfSequence(sightings: readonly Sighting[], facts: KeyFacts)
       describeHistory(history, Math.min(floor, ...(history.some(isMatch) ? [history.findLastIndex(isMatch)] : []))),
     ].join("\n");
   }
+}
+
+/** The last state whose record a load must have received, because it was neither behind a transaction nor deleted. */
+function lastReadableIndex(history: KeyHistory, stableOffsets: readonly number[], loadedAt: Tick): number {
+  const index = history.findLastIndex(({ record }) => record && record.offset < stableOffsets[record.partition]!);
+  const next = history[index + 1];
+  const wasDeleted = next !== undefined && !next.record && next.from < loadedAt;
+  return index < 0 || wasDeleted ? 0 : index;
 }
 
 function describeSighting({ at, store, listensSince, snapshot }: Sighting, key: string): string {

@@ -52,6 +52,12 @@ export class LogCopy {
     while (await this.#fetch(0));
   }
 
+  /** By partition: the offset at which an open transaction, or else the end of the log, stops a subscriber. */
+  async stableOffsets(): Promise<number[]> {
+    const { chunks } = await this.#request("committed", 0);
+    return chunks.map(({ end }) => end);
+  }
+
   async stop(): Promise<void> {
     this.#isStopped = true;
     await this.#following;
@@ -63,18 +69,23 @@ export class LogCopy {
 
   /** Returns whether the broker had anything beyond the copy. */
   async #fetch(waitMs: number): Promise<boolean> {
-    const positions = new Map(this.ends.map((offset, partition) => [partition, { offset, epoch: -1 }]));
-    const plan = { topic: this.topic, positions, leader: 1, waitMs, bytes: 1 << 20, isolation: "uncommitted" } as const;
-    const startedAt = this.#books.now();
-    const outcome = await fetchFromLeader(this.#engine, plan);
-    if (!outcome.ok) throw new Error(`the log cannot be copied: ${outcome.reason}`);
+    const [startedAt, starts] = [this.#books.now(), [...this.ends]];
+    const outcome = await this.#request("uncommitted", waitMs);
     for (const { partition, records, next } of outcome.chunks) {
       // Two fetches can overlap.
       for (const record of records) if (record.offset >= this.ends[partition]!) this.#add(partition, record);
       this.ends[partition] = Math.max(this.ends[partition]!, next.offset);
     }
     if (outcome.chunks.every(({ next, highWatermark }) => next.offset >= highWatermark)) this.#completeAt = startedAt;
-    return outcome.chunks.some(({ partition, highWatermark }) => highWatermark > positions.get(partition)!.offset);
+    return outcome.chunks.some(({ partition, highWatermark }) => highWatermark > starts[partition]!);
+  }
+
+  async #request(isolation: "committed" | "uncommitted", waitMs: number) {
+    const positions = new Map(this.ends.map((offset, partition) => [partition, { offset, epoch: -1 }]));
+    const plan = { topic: this.topic, positions, leader: 1, waitMs, bytes: 1 << 20, isolation };
+    const outcome = await fetchFromLeader(this.#engine, plan);
+    if (!outcome.ok) throw new Error(`the log cannot be fetched: ${outcome.reason}`);
+    return outcome;
   }
 
   #add(partition: number, { key, value, offset, leaderEpoch, headers }: LogRecord): void {

@@ -1,6 +1,6 @@
 /** The faults that last for many seconds. Each ends on a condition, and not after a fixed time. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { callInOneTurn, kafkaWrite, playActions, withoutResponses } from "./actions.ts";
+import { callInOneTurn, clearQuietTopic, kafkaWrite, playActions, withoutResponses } from "./actions.ts";
 import { KEYS } from "./books.ts";
 import type { Run } from "./run.ts";
 
@@ -40,14 +40,6 @@ export async function congestLine(run: Run): Promise<void> {
   await Promise.all(Array.from({ length: 1_500 }, () => run.kafka.write(kafkaWrite(run))));
   await run.untilHonest();
   network.responseBytesPerSecond = Infinity;
-}
-
-/** No record follows, so only the new log starts can tell the stores. */
-export async function clearQuietTopic(run: Run): Promise<void> {
-  for (const key of KEYS) await run.kafka.write({ key, isTombstone: false });
-  await run.settle();
-  await (run.below(2) === 0 ? run.kafka.clear() : run.kafka.deleteRecords(run.below(run.log.ends.length), 1));
-  await run.untilHonest();
 }
 
 /** The server stores a set whose response never arrives, so the client has to give up without knowing. */

@@ -92,14 +92,14 @@ export class Page {
     return call;
   }
 
-  async load(store: PageStore): Promise<void> {
+  async load(store: PageStore, stableOffsets: readonly number[]): Promise<void> {
     const snapshot = await store.api.load();
     const { status, staleReason } = snapshot;
     if (status !== "caught-up" || (staleReason !== null && staleReason !== "transaction"))
       this.#books.faults.push(`load() of ${this.name}/${store.name} resolved too early: ${contentsOf(snapshot)}`);
     // As a store of its own, because the store may have shown a later snapshot before the promise resolved.
     const loaded = { ...store, name: `a load of ${store.name} at ${this.#books.now()}`, listensSince: Infinity };
-    this.#see(loaded, { snapshot, isLoadResult: true });
+    this.#see(loaded, { snapshot, stableOffsets });
   }
 
   close(): void {
@@ -113,11 +113,11 @@ export class Page {
   }
 
   #see({ name, selectedKeys, listensSince, api }: PageStore, known: Partial<Sighting> = {}): void {
-    const { at = this.#books.now(), snapshot = api.getSnapshot(), isAtRest = false, isLoadResult = false } = known;
+    const { at = this.#books.now(), snapshot = api.getSnapshot(), isAtRest = false, stableOffsets } = known;
     const contents = this.#contents.get(snapshot) ?? contentsOf(snapshot);
     this.#contents.set(snapshot, contents);
     const store = { client: this.name, store: name, selectedKeys, listensSince };
-    this.#books.sightings.push({ ...store, at, isAtRest, isLoadResult, snapshot, contents });
+    this.#books.sightings.push({ ...store, at, isAtRest, stableOffsets, snapshot, contents });
   }
 }
 

@@ -64,7 +64,7 @@ function check(run: Run): Report {
   const { books } = run;
   // A run that was cut short has open calls, which the checks cannot judge.
   if (books.faults.length > 0) return { faults: books.faults, situations: [] };
-  const loads = books.sightings.filter(({ isLoadResult }) => isLoadResult);
+  const loads = books.sightings.filter(({ stableOffsets }) => stableOffsets);
   const distinct = [...new Map([...books.sightings, ...loads].map((one) => [one.snapshot, one])).values()];
   const placed: PlacedCall[] = [];
   const faults = distinct.map(faultOfSnapshot);

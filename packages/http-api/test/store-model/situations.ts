@@ -55,7 +55,7 @@ const OF_SIGHTINGS = {
   "receipt in place of a record": ({ snapshot: { entry } }, { calls }) =>
     KEYS.map(entry).some((one) => one?.version && !one.sender && calls.some(({ id }) => id === one.value?.at(-1))),
   "store with initial": ({ store, snapshot }) => store.includes("initial") && snapshot.isCurrent,
-  load: ({ isLoadResult }) => isLoadResult,
+  load: ({ stableOffsets }) => stableOffsets,
   "stale: disconnected": ({ snapshot }) => snapshot.staleReason === "disconnected",
   "stale: transaction": ({ snapshot }) => snapshot.staleReason === "transaction",
   "stale: lagging": ({ snapshot }) => snapshot.staleReason === "lagging",

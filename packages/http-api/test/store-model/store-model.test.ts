@@ -4,7 +4,7 @@
  */
 import { test } from "vitest";
 import { startSite } from "../page-site.ts";
-import { playActions, playQuietOpening } from "./actions.ts";
+import { clearQuietTopic, playActions, playQuietOpening } from "./actions.ts";
 import { playSeeds, seedsOf } from "./play.ts";
 import type { Run } from "./run.ts";
 import { type Situation, SITUATIONS } from "./situations.ts";
@@ -16,9 +16,10 @@ const SLOW: readonly Situation[] = ["stale: transaction", "stale: lagging", "sto
 async function script(run: Run): Promise<void> {
   await playQuietOpening(run);
   await playActions(run, 300);
+  await clearQuietTopic(run);
 }
 
-test("promises and snapshots agree with the log (PW1-PW5 PW10 SO5 CS2 CS13)", async ({ annotate }) => {
+test("promises and snapshots agree with the log (PW1-PW5 PW10 PW11 SO5 CS2 CS13)", async ({ annotate }) => {
   const required = SITUATIONS.filter((situation) => !SLOW.includes(situation));
   await annotate(await playSeeds(site, seedsOf(0, 4), script, required));
 }, 300_000);
