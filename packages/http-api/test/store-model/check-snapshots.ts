@@ -94,22 +94,25 @@ function lastReadableIndex(history: KeyHistory, stableOffsets: readonly number[]
 
 function describeSighting({ at, store, listensSince, snapshot }: Sighting, key: string): string {
   const listener = listensSince < Infinity ? `listening since ${listensSince}` : "no listener";
-  return `    at ${at}, ${store}, ${listener}, ${snapshot.staleReason ?? "current"}: ${JSON.stringify(snapshot.entry(key))}`;
+  const entry = JSON.stringify(snapshot.entry(key));
+  return `    at ${at}, ${store}, ${listener}, ${snapshot.staleReason ?? "current"}: ${entry}`;
 }
 
-/**
- * Whether the pending writes, applied in call order, turn `base` into `shown`. The oldest may be left out, because they
- * can be part of `base` already. An update that waits for the key's value is not applied at all.
- */
+/** Whether the pending writes, applied in call order, turn `base` into `shown`. */
 function canLeadTo(base: Value, pending: readonly Call[], shown: Value): boolean {
-  const apply = (calls: readonly Call[]) => calls.reduce((value, call) => decisionOf(call, value).after, base);
-  const isAppliedOnce = new Set(shown?.filter((id) => id.startsWith("w"))).size === countIds(shown);
-  return (
-    isAppliedOnce && (isSame(base, shown) || pending.some((_, first) => isSame(apply(pending.slice(first)), shown)))
+  // An update that waits for the key's value is not applied at all.
+  if (isSame(base, shown)) return true;
+  const ids = shown?.filter((id) => id.startsWith("w")) ?? [];
+  if (new Set(ids).size < ids.length) return false;
+  // A failed write leaves the stores a few microtasks before the books learn of it.
+  const failed = pending.filter(({ outcome }) => outcome?.type === "failed");
+  const remaining = failed.map(({ endedAt }) =>
+    pending.filter((one) => !failed.includes(one) || one.endedAt > endedAt),
   );
+  const apply = (calls: readonly Call[]) => calls.reduce((value, call) => decisionOf(call, value).after, base);
+  // The oldest writes can be part of `base` already.
+  return [pending, ...remaining].some((calls) => calls.some((_, first) => isSame(apply(calls.slice(first)), shown)));
 }
-
-const countIds = (value: Value) => value?.filter((id) => id.startsWith("w")).length ?? 0;
 
 /** `sightings` are those of a client's stores at one moment of rest. */
 export function faultOfAgreement(sightings: readonly Sighting[], { key, writes }: KeyFacts): string | undefined {
