@@ -11,6 +11,7 @@ export interface HttpClientOptions {
   readonly token?: string;
   /** Replaces `token`. A request that gets 401 is retried once with a new token. */
   readonly tokens?: TokenSource | undefined;
+  /** How long to wait for the response, and then for each part of its body. */
   readonly timeoutMs?: number;
   /** false: the cluster's fault rules do not apply to this client. */
   readonly faults?: boolean | undefined;
@@ -64,8 +65,14 @@ export class HttpCalls {
 
   async #send(method: string, path: string, options: CallOptions, token: string | undefined): Promise<string> {
     const body = options.json === undefined ? options.body : JSON.stringify(options.json);
-    const timeout = AbortSignal.timeout(this.#options.timeoutMs ?? TIMEOUT_MS);
-    const signal = options.signal === undefined ? timeout : AbortSignal.any([options.signal, timeout]);
+    const silence = new AbortController();
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const restartTimer = () => {
+      clearTimeout(timer);
+      timer = setTimeout(() => silence.abort(), this.#options.timeoutMs ?? TIMEOUT_MS);
+    };
+    restartTimer();
+    const signal = options.signal === undefined ? silence.signal : AbortSignal.any([options.signal, silence.signal]);
     const send = this.#options.fetch ?? globalThis.fetch;
     let response: Response;
     let text: string;
@@ -77,11 +84,13 @@ export class HttpCalls {
         ...definedFields({ body, cache: options.cache }),
         signal,
       });
-      text = await response.text();
+      text = await textOf(response, restartTimer);
     } catch (error) {
       // During a build, Next.js throws an error with a digest from `fetch`, and must get it back.
       if (options.signal?.aborted === true || (error as { digest?: string } | null)?.digest) throw error;
       throw new ProblemError(noResponse(method, path));
+    } finally {
+      clearTimeout(timer);
     }
     if (!response.ok) throw new ProblemError(problemOf(response.status, text));
     return text;
@@ -113,6 +122,19 @@ export class HttpCalls {
         authorization: token && `Bearer ${token}`,
       }),
     };
+  }
+}
+
+/** A large state can take minutes on a slow line, so only a download that has stopped may time out. */
+async function textOf(response: Response, onProgress: () => void): Promise<string> {
+  // The `fetch` of React Native and some polyfills have no streams.
+  const reader = response.body?.getReader?.();
+  if (!reader) return response.text();
+  const decoder = new TextDecoder();
+  for (let text = ""; ; onProgress()) {
+    const { value, done } = (await reader.read()) as { value?: Uint8Array; done: boolean };
+    text += decoder.decode(value, { stream: !done });
+    if (done) return text;
   }
 }
 

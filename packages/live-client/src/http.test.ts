@@ -133,3 +133,25 @@ test.each([
     expect(result.detail.includes("limit")).toBe(status === 413);
   }
 });
+
+test.each([
+  [39_999, { value: '"é"' }],
+  [40_001, { error: { type: "/problems/no-answer" } }],
+])("a download whose parts are %d ms apart gives %j", async (pauseMs, expected) => {
+  const bytes = Buffer.from('"é"');
+  const fetch = async (_url: unknown, { signal }: RequestInit = {}) => {
+    const start = (stream: ReadableStreamDefaultController<Uint8Array>) => {
+      const timers = [...bytes, undefined].map((byte, at) =>
+        setTimeout(() => (byte === undefined ? stream.close() : stream.enqueue(Uint8Array.of(byte))), at * pauseMs + 1),
+      );
+      signal!.addEventListener("abort", () => {
+        timers.forEach(clearTimeout);
+        stream.error(signal!.reason);
+      });
+    };
+    return new Response(new ReadableStream({ start }));
+  };
+  const outcome = outcomeOf(new HttpClient({ baseUrl: URL_A, fetch }).text("GET", "/topics"));
+  await tick(200_000);
+  expect(outcome).toMatchObject(expected);
+});

@@ -70,12 +70,11 @@ test("a cancelled receive over HTTP is short, and still returns its jobs (WK7)",
   const { queue, cancelled } = create();
   const outcome = outcomeOf(queue.receive({ wait_ms: 20_000 }, cancelled.signal));
   expect(request().line).toBe("POST /v1/queues/mail/receive?wait=1000ms");
-  const timersBefore = vi.getTimerCount();
   cancelled.abort();
   await tick(1_000);
   request().response.resolve(Response.json({ jobs: [1] }));
   await tick();
-  expect([outcome, vi.getTimerCount()]).toEqual([{ value: '{"jobs":[1]}' }, timersBefore]);
+  expect([outcome, vi.getTimerCount()]).toEqual([{ value: '{"jobs":[1]}' }, 0]);
 });
 
 test("a cancelled receive over HTTP is aborted after ten seconds without a response (WK7)", async () => {
