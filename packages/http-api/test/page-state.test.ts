@@ -97,3 +97,20 @@ test.each([false, true])("stores warn once about retention, with or without a lo
     expect(warn.mock.calls.splice(0)).toEqual([[expect.stringContaining(`topics alter ${topic} `)]]);
   }
 });
+
+test("a large state is compressed for a client that accepts gzip, and a single key is not", async () => {
+  const topic = await site.newTopic(2);
+  const records = Array.from({ length: 3_000 }, (_, value) => ({ key: `Zoë ${value}`, value }));
+  await site.write(topic, [...records, { key: "large", value: "x".repeat(20_000) }]);
+  const get = async (query: string, coding: string) => {
+    const headers = { ...site.headers, "accept-encoding": coding };
+    const response = await fetch(`${site.url}/topics/${topic}/latest${query}`, { headers });
+    return { coding: response.headers.get("content-encoding"), text: await response.text() };
+  };
+  const plain = await get("", "identity");
+  expect([plain.coding, await get("", "gzip")]).toEqual([null, { coding: "gzip", text: plain.text }]);
+  for (const query of ["?key=large", "?key_prefix=none"]) expect((await get(query, "gzip")).coding).toBeNull();
+  const { client, network } = await site.page(() => ({ topics: [topic] }));
+  expect((await client.latest(topic)).records).toHaveLength(3_001);
+  expect(network.responseBytes).toBeLessThan(plain.text.length / 5);
+});

@@ -1,9 +1,11 @@
-/** Compresses large, complete responses for clients that accept gzip. Streams bypass Fastify's hooks, and this one. */
-import { constants, gzip } from "node:zlib";
+/** Compresses large responses for clients that accept gzip. */
+import { once } from "node:events";
+import { constants, createGzip, gzip } from "node:zlib";
 import type { FastifyRequest, onSendHookHandler } from "fastify";
+import type { StreamReply } from "./stream-reply.ts";
 
 /** A smaller body fits in TCP's initial window, so compression would save no round trip. */
-const BYTES_MIN = 14 * 1024;
+export const COMPRESSED_BYTES_MIN = 14 * 1024;
 /** Half of Node's thread pool, which files and password checks also need. Further responses are sent as they are. */
 const RUNNING_MAX = 2;
 /** Each chunk of output costs a turn of the event loop. */
@@ -17,7 +19,8 @@ export function acceptsGzip(request: FastifyRequest): boolean {
 }
 
 const onSend: onSendHookHandler = (request, reply, payload, done) => {
-  const isLarge = (typeof payload === "string" || payload instanceof Uint8Array) && payload.length >= BYTES_MIN;
+  const isLarge =
+    (typeof payload === "string" || payload instanceof Uint8Array) && payload.length >= COMPRESSED_BYTES_MIN;
   if (!isLarge || !/^text\/|json/.test(String(reply.getHeader("content-type")))) return done(null, payload);
   reply.header("vary", "Accept, Accept-Encoding, Origin");
   if (running >= RUNNING_MAX || request.method === "HEAD" || !acceptsGzip(request)) return done(null, payload);
@@ -33,5 +36,23 @@ const onSend: onSendHookHandler = (request, reply, payload, done) => {
   });
 };
 
-/** Route options. */
+/** Route options, for a complete response. Streams bypass Fastify's hooks. */
 export const COMPRESSIBLE = { onSend };
+
+/**
+ * Writes a body that is too large to hold at once, compressed. Each part is awaited, so a response has only one task
+ * in the thread pool at a time. It stops early if the response has ended.
+ */
+export async function writeCompressed(out: StreamReply, parts: AsyncIterable<string>): Promise<void> {
+  const compressor = createGzip(OPTIONS).on("data", (chunk: Buffer) => out.write(chunk));
+  try {
+    for await (const part of parts) {
+      await new Promise((resolve) => compressor.write(part, resolve));
+      await out.drained();
+      if (out.ended) return;
+    }
+    await once(compressor.end(), "end");
+  } finally {
+    compressor.destroy();
+  }
+}

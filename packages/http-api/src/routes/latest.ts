@@ -8,6 +8,7 @@ import { onTopic } from "../access/permissions.ts";
 import { checkQuota } from "../access/quota.ts";
 import { throwIfRevoked } from "../access/revocation.ts";
 import { matchesTag } from "../http/etag.ts";
+import { acceptsGzip, COMPRESSED_BYTES_MIN, writeCompressed } from "../http/compression.ts";
 import { querySchema, rejectParameter } from "../http/query.ts";
 import { StreamReply } from "../http/stream-reply.ts";
 import { takeTurn } from "../http/take-turn.ts";
@@ -119,15 +120,20 @@ export function latestRoute(routes: RouteList, gate: TailGate): void {
           if (hasVersion(request.headers["if-none-match"], version))
             return reply.code(304).header("cache-control", "no-store, no-transform").send();
         }
-        const out = new StreamReply(request, reply, "application/json; charset=utf-8");
+        // The first page can be small because most of its keys are not selected.
+        const isLarge = first.join().length >= COMPRESSED_BYTES_MIN || records.length > KEYS_PER_TURN;
+        // The ETag of a single key promises identical bytes.
+        const isCompressed = isLarge && query.key === undefined && acceptsGzip(request);
+        const headers = isCompressed ? { "content-encoding": "gzip" } : {};
+        const out = new StreamReply(request, reply, "application/json; charset=utf-8", headers);
         const keyIds = limit && query.key === undefined && { key_ids: keyIdsOf(limit) };
-        await send(out, first, pages, hiddenPages, {
-          ...keyIds,
-          warning,
-          end: formatCursor(positions, topic.topicId),
-        }).finally(() => {
+        const rest = { ...keyIds, warning, end: formatCursor(positions, topic.topicId) };
+        try {
+          await (isCompressed ? writeCompressed : writePlain)(out, bodyParts(first, pages, hiddenPages, rest));
+          out.end();
+        } finally {
           if (!out.ended) out.abort();
-        });
+        }
       });
     },
   });
@@ -189,16 +195,21 @@ async function* selectedJson(
 }
 
 /** The cursor comes last, so that a response that was cut off has none. */
-async function send(out: StreamReply, first: readonly string[], later: Pages, hidden: Pages, rest: object) {
+async function* bodyParts(first: readonly string[], later: Pages, hidden: Pages, rest: object): AsyncIterable<string> {
   let text = `{"records":[${first.join(",")}`;
   for (const pages of [later, hidden]) {
     let separator = pages === hidden ? '],"hidden":[' : ",";
     for await (const page of pages) {
-      if (!out.write(text)) await out.drained();
-      if (out.ended) return;
+      yield text;
       [text, separator] = [separator + page.join(","), ","];
     }
   }
-  out.write(`${text}],${JSON.stringify(rest).slice(1)}\n`);
-  out.end();
+  yield `${text}],${JSON.stringify(rest).slice(1)}\n`;
+}
+
+async function writePlain(out: StreamReply, parts: AsyncIterable<string>): Promise<void> {
+  for await (const part of parts) {
+    if (!out.write(part)) await out.drained();
+    if (out.ended) return;
+  }
 }
