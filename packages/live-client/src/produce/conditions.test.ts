@@ -107,6 +107,7 @@ test.each([
   [{ ifMatch: "v" }, 412, "none"],
   [{ ifMatch: "v" }, 503, "possible"],
   [{ ifNoneMatch: "*" }, 412, "possible"],
+  [{ ifMatch: "absent" }, 412, "possible"],
 ])("a resent write with %j that gets %d has the side effects: %s (WB2)", async (fields, status, effects) => {
   const outcome = (await open()).write(fields);
   await tick();

@@ -1,5 +1,12 @@
 /** Batches produce calls into frames, and repeats them safely (WB1 to WB4, WB8 to WB10). It has no clock or timer. */
-import { type ErrorFrame, type Problem, PRODUCE_LIMITS, type ProducedFrame, type ProduceFrame } from "@vitrine/api";
+import {
+  ABSENT_VERSION,
+  type ErrorFrame,
+  type Problem,
+  PRODUCE_LIMITS,
+  type ProducedFrame,
+  type ProduceFrame,
+} from "@vitrine/api";
 import { noConditionalWrites, noResponse, userChanged } from "../problem-error.ts";
 
 /** Even if each character takes three bytes, the frame is below the WebSocket's limit. */
@@ -16,6 +23,10 @@ const IDLE_TOPICS_MAX = 1_000;
 const TIMEOUT_MS = 40_000;
 /** 16 kbit/s. */
 const UPLOAD_CHARS_PER_MS = 2;
+
+const LOST_CREATION =
+  "another writer created the key first. The connection was lost during an earlier attempt, which could still be " +
+  "stored if the key is deleted soon; read the key";
 
 export interface Call {
   readonly write: ProduceFrame["writes"][number];
@@ -280,11 +291,12 @@ function lost({ name }: Topic): Problem {
 
 function reject({ frame, topic }: Framed, call: Call, problem: Problem, isPartial?: boolean): void {
   // A resent frame's first attempt may have been written, even if the resend is rejected. But the server looks for it
-  // before it reports a conflict, and a replaced version never matches later. `if_none_match` holds again after a
-  // delete, so a delayed first attempt could still be stored.
-  const isDecided = problem.status === 412 && call.write.if_match;
+  // before it reports a conflict, and a replaced version never matches later. "No value" holds again after a delete, so
+  // a delayed first attempt could still be stored.
+  const isConflict = problem.status === 412;
+  const isDecided = isConflict && (call.write.if_match ?? ABSENT_VERSION) !== ABSENT_VERSION;
   if (isPartial || (frame.producer?.resent_partitions && !isDecided))
-    call.settle({ ...problem, side_effects: "possible" });
+    call.settle({ ...problem, ...(isConflict && { detail: LOST_CREATION }), side_effects: "possible" });
   else if (call.mayRenew && problem.status === 403 && problem.side_effects === "none")
     topic.denied.push([call, problem]);
   else call.settle(problem);
