@@ -7,6 +7,9 @@ import type { Store, SubscriptionState } from "./store-types.ts";
 import { clientClosed, storeError } from "./write-checks.ts";
 import { WAIT_MS } from "./write-model.ts";
 
+/** A large state on a slow line. A download that stops becomes an error much earlier. */
+const DOWNLOAD_MAX_MS = 600_000;
+
 type Source = Pick<RecordStore<unknown, object>, "client" | "cursors" | "subscription" | "topics" | "selection">;
 
 /**
@@ -18,7 +21,7 @@ export async function awaitLoad<Snapshot extends SubscriptionState>(
   sourceOf: () => Source,
 ): Promise<Snapshot> {
   let stopListening: (() => void) | undefined;
-  let timer: ReturnType<typeof setTimeout> | undefined;
+  let timer: ReturnType<typeof setInterval> | undefined;
   let remainder: Remainder | undefined;
   try {
     return await new Promise<Snapshot>((resolve, reject) => {
@@ -38,11 +41,17 @@ export async function awaitLoad<Snapshot extends SubscriptionState>(
           remainder = undefined;
         }
       };
-      timer = setTimeout(() => reject(timeoutOf(store.getSnapshot())), WAIT_MS);
+      let waitedMs = 0;
+      timer = setInterval(() => {
+        const snapshot = store.getSnapshot();
+        waitedMs += WAIT_MS;
+        const isDownloading = snapshot.staleReason === "loading" && snapshot.error === null;
+        if (!isDownloading || waitedMs >= DOWNLOAD_MAX_MS) reject(timeoutOf(snapshot, waitedMs));
+      }, WAIT_MS);
       stopListening = store.subscribe(check);
     });
   } finally {
-    clearTimeout(timer);
+    clearInterval(timer);
     remainder?.close();
     stopListening?.();
   }
@@ -87,8 +96,8 @@ class Remainder {
   }
 }
 
-function timeoutOf({ staleReason, error }: SubscriptionState): ProblemError {
+function timeoutOf({ staleReason, error }: SubscriptionState, waitedMs: number): ProblemError {
   const cause = error?.detail ?? "check the connection and the cluster";
-  const detail = `the store has not caught up after 40 s, and its staleReason is ${staleReason}; ${cause}`;
+  const detail = `the store has not caught up after ${waitedMs / 1_000} s (staleReason: ${staleReason}); ${cause}`;
   return storeError(httpProblem({ status: 0, slug: "store-timeout", title: "Load failed", detail, retriable: true }));
 }

@@ -116,6 +116,22 @@ test("a backend that loses a conflict reads again when its backoff ends", async 
   expect(outcome).toMatchObject({ value: { value: 6 } });
 });
 
+test("tryUpdate gives up after 40 s of conflicts, and one behind it starts afresh", async () => {
+  const { topic, page, store } = await open(9);
+  const [first, second] = [take, take].map((change) => outcomeOf(store.tryUpdate("k", change)));
+  const startMs = Date.now();
+  for (await tick(); !first!.error && topic.log.length < 100; await tick(1_000)) {
+    topic.append("k", 9);
+    await page.roundTrip();
+  }
+  expect([first, Math.round((Date.now() - startMs) / 10_000)]).toMatchObject([
+    { error: { type: "/problems/too-many-conflicts", side_effects: "none" } },
+    4,
+  ]);
+  await page.roundTrip();
+  expect(second).toMatchObject({ value: { value: 8 } });
+});
+
 test("an update whose read is denied fails, and one of an earlier user stops reading", async () => {
   const client = connectRecords(URL_A);
   const denied = outcomeOf(latestStore<number>(client, "a").tryUpdate("k", take));
@@ -249,7 +265,8 @@ test("tryUpdate does not report the deletion of a key without a value", async ()
 });
 
 test.each<[string, (page: ModelPage<number>) => void, number]>([
-  ["store-timeout", () => {}, 40_000],
+  ["store-timeout", (page) => page.setStatus({ state: "waiting" }), 40_000],
+  ["store-timeout", () => {}, 600_000],
   ["client-closed", (page) => page.setStatus({ state: "closed" }), 20],
   ["failed", (page) => page.reader!.options.onError!(problem(422)), 20],
 ])("load() rejects with %s (PW11)", async (slug, interrupt, ms) => {
@@ -257,6 +274,7 @@ test.each<[string, (page: ModelPage<number>) => void, number]>([
   const outcome = outcomeOf(store.load());
   await tick();
   interrupt(page);
-  await tick(ms);
+  if (ms >= 40_000) expect(await around(ms, () => "error" in outcome)).toEqual([false, true]);
+  else await tick(ms);
   expect([outcome, page.readers]).toMatchObject([{ error: { type: `/problems/${slug}` } }, []]);
 });

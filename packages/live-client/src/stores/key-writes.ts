@@ -113,7 +113,10 @@ export class KeyWrites<Store extends Origin> {
     } else if (problem.status === 412) {
       // The first retry is immediate, and then the limit of the random delay doubles, which spreads out a crowd.
       const delayMs = jitter * Math.min(BACKOFF_MAX_MS, CONFLICT_BACKOFF_STEP_MS * (2 ** losses - 1));
-      for (const write of writes) write.losses++;
+      for (const write of writes) {
+        write.losses++;
+        write.firstLossMs ??= nowMs;
+      }
       const winnerVersion = problem.current_version;
       attempt.state = { name: "conflict", winnerVersion, sinceMs: nowMs, retryAtMs: nowMs + delayMs };
     } else if (problem.retriable && nowMs - startMs < WAIT_MS) {
@@ -174,7 +177,7 @@ export class KeyWrites<Store extends Origin> {
   #afterConflict(attempt: Attempt<Store>, conflict: In<"conflict">, nowMs: number): boolean {
     const { origin } = attempt.writes[0]!;
     if (nowMs < conflict.retryAtMs) return false;
-    this.#failWaiting(({ losses }) => (losses >= CONFLICTS_MAX ? writeProblem("contended", this.#key) : undefined));
+    this.#failWaiting((write) => (hasLostTooOften(write, nowMs) ? writeProblem("contended", this.#key) : undefined));
     if (!this.isInProgress(attempt)) return true;
     const source = this.#sourceOf(origin);
     const version = source.stateOf(this.#key)?.version;
@@ -294,6 +297,12 @@ function maySend({ origin }: Write): boolean {
 function reasonToGiveUp(key: string, write: Write, nowMs: number): Problem | undefined {
   if (write.origin.endedBy) return write.origin.endedBy;
   if (nowMs - write.startMs >= WAIT_MS && !maySend(write)) return writeProblem("late", key);
+}
+
+/** A request waits for `tryUpdate`, and 1,000 conflicts with a faster writer can take a quarter of an hour. */
+function hasLostTooOften({ call, losses, firstLossMs = Infinity }: Write, nowMs: number): boolean {
+  const hasTimeLimit = call.kind === "update" && call.method === "tryUpdate";
+  return losses >= CONFLICTS_MAX || (hasTimeLimit && losses > 1 && nowMs - firstLossMs >= WAIT_MS);
 }
 
 function obstacleToUpdate({ record }: KeyState): readonly [unknown] | undefined {

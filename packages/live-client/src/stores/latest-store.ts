@@ -13,7 +13,7 @@ import { readKey } from "./read-key.ts";
 import { SharedTopic } from "./shared-topic.ts";
 import type { Change, Latest, LatestFunctions, LatestStoreOptions, Loadable, Store } from "./store-types.ts";
 import { changedJson, type Json, jsonOf, obstacleOf, valueOf } from "./write-checks.ts";
-import type { WriteCall, WriteResult } from "./write-model.ts";
+import type { UpdateCall, WriteCall, WriteResult } from "./write-model.ts";
 
 /** A program that awaits one write after another would otherwise subscribe again for each. */
 const HOLD_AFTER_WRITE_MS = 250;
@@ -135,13 +135,11 @@ export class LatestStore<Value> implements Store<Latest<Value>> {
   }
 }
 
-function updateOf<Value>(method: "update" | "tryUpdate", change: Change<Value>): WriteCall {
-  if (method === "update")
-    return { kind: "update", change: (json) => changedJson(method, json, change), needsVersion: false };
-  const changeIfPresent = (json: Json) => {
+function updateOf<Value>(method: UpdateCall["method"], change: Change<Value>): UpdateCall {
+  const changeJson = (json: Json) => {
     const changed = changedJson(method, json, change);
     // `isWritten` must not claim the deletion of a key that has no value.
-    return json === undefined && changed === undefined ? null : changed;
+    return method === "tryUpdate" && json === undefined && changed === undefined ? null : changed;
   };
-  return { kind: "update", change: changeIfPresent, needsVersion: true };
+  return { kind: "update", method, change: changeJson };
 }

@@ -23,7 +23,7 @@ export interface Store<Snapshot> {
 export interface Loadable<Snapshot> {
   /**
    * Resolves with a snapshot that has every record that was acknowledged before the call, except those behind an open
-   * transaction. It needs no listener. Rejects if the store ends with an error, or after 40 s.
+   * transaction. It needs no listener. Rejects if the store ends with an error, or has a problem for 40 s.
    */
   readonly load: () => Promise<Snapshot>;
 }

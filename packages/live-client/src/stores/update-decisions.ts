@@ -29,7 +29,8 @@ export function decideRecord(updates: readonly Write[], before: Json): { count: 
     record.count++;
     record.json = after;
     record.writes ||= writes;
-    if (record.writes && write.call.kind === "update" && write.call.needsVersion) break;
+    // `tryUpdate` returns the version of its value, so no later update may replace that value within the record.
+    if (record.writes && (write.call as UpdateCall).method === "tryUpdate") break;
   }
   return record;
 }

@@ -10,11 +10,7 @@ export type Json = string | undefined;
 
 const PROBLEMS = {
   late: [0, "store-timeout", "it could not be sent for 40 s; check the connection and the cluster"],
-  contended: [
-    412,
-    "too-many-conflicts",
-    "other writers changed it first 1,000 times; spread the writes over more keys",
-  ],
+  contended: [412, "too-many-conflicts", "other writers kept changing it first; spread the writes over more keys"],
   hidden: [409, "write-hidden", "another partition keeps getting records of this key with later timestamps"],
   full: [429, "too-many-requests", "10,000 writes are pending; await earlier ones"],
 } as const;

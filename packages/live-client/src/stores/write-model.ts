@@ -129,8 +129,7 @@ export interface UpdateCall {
   readonly kind: "update";
   /** Returns null to write nothing. */
   readonly change: (json: Json) => Json | null;
-  /** The caller gets the version of its value, so no later update may replace that value within one record. */
-  readonly needsVersion: boolean;
+  readonly method: "update" | "tryUpdate";
 }
 
 /** One call of `set`, `delete`, `update` or `tryUpdate`. */
@@ -146,6 +145,7 @@ export interface Write<Store extends Origin = Origin> {
   readonly reject: (error: unknown) => void;
   /** How often another writer was first: the conflicts of an update, or the hidden records of a set or delete. */
   losses: number;
+  firstLossMs?: number;
   /** How many updates may share its record. Halved when their value is rejected, to find the one at fault. */
   sharersMax: number;
   /** The last decision of an update. Its function is called again only for another value. */
