@@ -175,3 +175,19 @@ test("a parameter or segment without a value does not widen a delete", async () 
   expect(await left()).toEqual(ALL);
   expect((await send("DELETE", "/reassignments?topic=")).status).toBeGreaterThanOrEqual(400);
 });
+
+test.each(["values?key=A2", "latest?key=A2", "keys/A2", "records/A2"])(
+  "DELETE /topics/T/%s shows the request that deletes a key",
+  async (route) => {
+    const { path, left } = await seats();
+    const { hint } = await send("DELETE", `${path}/${route}`);
+    const [, body, target] = /POST (\S+) to (\S+)$/.exec(hint!)!;
+    expect(await left()).toEqual(ALL);
+    expect((await send("POST", target!, body!.replace("KEY", '"A2"'))).status).toBe(201);
+  },
+);
+
+test("a compacted topic that rejects the deletion of its records says why", async () => {
+  const { name } = await conditionalTopic(site, 1, { "cleanup.policy": "compact" });
+  expect((await send("DELETE", `/topics/${name}/records`)).detail).toContain("cleanup.policy");
+});

@@ -165,7 +165,7 @@ export class RouteTable {
     if (allow.length > 0) {
       const list = allow.join(", ");
       const detail = `${path} does not support ${request.method}; use ${list}`;
-      const hint = this.#methodHint(path, request.method, allow);
+      const hint = keyDeletionHint(request.method, path) ?? this.#methodHint(path, request.method, allow);
       const problem = { status: 405, slug: "method-not-allowed", title: "Method not allowed", detail };
       return [httpProblem(hint === null ? problem : { ...problem, hint }), { allow: list }];
     }
@@ -179,11 +179,18 @@ export class RouteTable {
         slug: "unknown-path",
         title: "Unknown path",
         detail: `no endpoint exists at ${JSON.stringify(path.slice(0, 200))}`,
-        hint: pathHint(path, patterns) ?? first,
+        hint: keyDeletionHint(request.method, path) ?? pathHint(path, patterns) ?? first,
       }),
       {},
     ];
   }
+}
+
+/** For guesses such as `DELETE /topics/seats/keys/A1`. The nearest route would delete all records. */
+function keyDeletionHint(method: string, path: string): string | null {
+  const topicPath = /^((?:\/v1)?\/topics\/[\w.-]+)\/(?:values|latest|keys?|records)(?:\/|$)/.exec(path)?.[1];
+  if (method !== "DELETE" || topicPath === undefined) return null;
+  return `to delete a key, write a tombstone: POST {"key":KEY,"tombstone":true} to ${topicPath}/records`;
 }
 
 function matches(pattern: readonly string[], path: readonly string[]): boolean {

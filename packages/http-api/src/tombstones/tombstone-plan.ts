@@ -14,7 +14,8 @@ const LOOKUP_MS = { base: 5_000, perKey: 5, max: 20_000 } as const;
 const LISTED_PARTITIONS_MAX = 10;
 const JSON_NULL = Buffer.from("null");
 const JSON_NULL_WARNING =
-  'the value was stored as the JSON text null, which does not delete the key; send "tombstone":true to delete it';
+  "the value was stored as the JSON text null, which does not delete the key; to delete it, " +
+  'POST {"key":KEY,"tombstone":true} to /topics/TOPIC/records';
 
 type Placed = Pick<Envelope, "record" | "partition">;
 

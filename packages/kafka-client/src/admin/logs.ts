@@ -37,6 +37,8 @@ import { leaderCall } from "../requests/leader-call.ts";
 const EPOCHS_MS = 2_000;
 const EXTENSION_MS = 5_000;
 const BULK_DELETE_MS = 2_000;
+const COMPACT_ONLY_MESSAGE =
+  "the topic's cleanup.policy is only compact; write a tombstone for each key, or set it to compact,delete";
 
 export type PartitionEnd = TopicPartition & { readonly offset: number };
 
@@ -58,7 +60,10 @@ export async function deleteRecords(
     errorPrefix,
     beforeAttempt,
   );
-  check(result?.errorCode ?? -1, null, errorPrefix, { topic, partition });
+  const code = result?.errorCode ?? -1;
+  // The response has no message, and the error's own text names no policy.
+  const message = errorFromCode(code).name === "POLICY_VIOLATION" ? COMPACT_ONLY_MESSAGE : null;
+  check(code, message, errorPrefix, { topic, partition });
   return result?.lowWatermark ?? -1;
 }
 
