@@ -113,22 +113,56 @@ test("two backends give no ticket two owners and no agent three tickets, also if
     "race.mjs",
     `import { openDesk } from "./desk.mjs";
      const desks = [openDesk("${cluster.url}"), openDesk("${cluster.url}")];
-     const requests = ${JSON.stringify(ids)}.flatMap((id) => ["x", "y", "z"].map((agent) => [id, agent, agent + id]));
+     const requests = ${JSON.stringify(ids)}.flatMap((id) => ["x", "y", "z"].map((agent) => [id, agent]));
      const assign = (request, at) => desks[at % 2].assign(...request);
      const first = await Promise.all(requests.map(assign));
      const second = [];
      for (const [at, request] of requests.entries()) second.push(await assign(request, at + 1));
-     const winners = (results) => requests.filter((_, at) => results[at] === "assigned").map((request) => request[2]);
+     const winners = (results) => requests.filter((_, at) => results[at] === "assigned").map((pair) => pair.join(" 0 "));
      console.log(JSON.stringify([winners(first), winners(second)]));
      for (const desk of desks) desk.close();`,
   );
   const [first, second] = JSON.parse((await project.run("node race.mjs")).stdout) as [string[], string[]];
   expect(first.length).toBeGreaterThan(0);
   expect(second).toEqual(expect.arrayContaining(first));
-  expect(second.map((id) => id[0]!).toSorted()).toEqual(["x", "x", "y", "y", "z", "z"]);
-  const owned = (await valuesOf<{ requestId?: string }>("tickets")).flatMap(({ requestId }) => requestId ?? []);
+  expect(second.map((pair) => pair.at(-1)!).toSorted()).toEqual(["x", "x", "y", "y", "z", "z"]);
+  const tickets = await valuesOf<{ title: string; owner?: string }>("tickets");
+  const owned = tickets.flatMap(({ title, owner }) => (owner ? `${title} 0 ${owner}` : []));
   expect(owned.toSorted()).toEqual(second.toSorted());
-  expect((await valuesOf<string[]>("slots")).flat().toSorted()).toEqual(second.toSorted());
+  expect((await valuesOf<string[]>("slots")).flat().toSorted()).toEqual(
+    second.map((one) => one.slice(0, 3)).toSorted(),
+  );
+});
+
+test("overlapping repeats and returned tickets never leave an owner without a slot", async () => {
+  await write(
+    "tickets",
+    ["a", "b", "c"].map((key) => ({ key, value: { title: key, votes: 0 } })),
+  );
+  project.write(
+    "overlap.mjs",
+    `import { connect, latestStore } from "vitrine/browser";
+     import { openDesk } from "./desk.mjs";
+     const [desks, cluster] = [[0, 1, 2].map(() => openDesk("${cluster.url}")), connect("${cluster.url}")];
+     const [tickets, slots] = ["tickets", "slots"].map((topic) => latestStore(cluster, topic));
+     const counts = { owned: 0, withoutSlot: 0 };
+     for (let round = 0; round < 12; round++) {
+       const { values: before } = await tickets.load();
+       const calls = [...before].flatMap(([id, { owner, turn = 0 }], at) => [
+         ...desks.map((desk) => desk.assign(id, (round + at) % 3 ? "x" : "y")),
+         owner && desks[round % 3].unassign(id, owner, turn),
+       ]);
+       await Promise.all(calls);
+       const [{ values: after }, { values: held }] = await Promise.all([tickets.load(), slots.load()]);
+       for (const [id, { owner, turn = 0 }] of after)
+         if (owner) counts[held.get(owner).includes(id + " " + turn) ? "owned" : "withoutSlot"]++;
+     }
+     console.log(JSON.stringify(counts));
+     for (const one of [...desks, cluster]) one.close();`,
+  );
+  const counts = JSON.parse((await project.run("node overlap.mjs")).stdout) as { owned: number; withoutSlot: number };
+  expect(counts.owned).toBeGreaterThan(5);
+  expect(counts.withoutSlot).toBe(0);
 });
 
 test("pages with and without React share the notes and tickets, and one of them takes a ticket", async ({
