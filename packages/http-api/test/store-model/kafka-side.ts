@@ -1,5 +1,4 @@
 /** What others do to the topic: Kafka producers, their transactions, and an operator who removes records. */
-import { CLEARED_OFFSETS } from "@vitrine/core";
 import { Admin, Producer } from "@vitrine/kafka-client";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import type { Books, Deletion, Transaction } from "./books.ts";
@@ -52,22 +51,14 @@ export class KafkaSide {
     return this.#delete([{ partition, offset: Math.max(0, this.#log.ends[partition]! - spared) }]);
   }
 
-  /** The steps of `POST /clear`, which would clear the topics of the other runs too. */
-  async clear(): Promise<void> {
-    const { topic, ends } = this.#log;
-    const changes = [[CLEARED_OFFSETS, [topic.topicId, ...ends].join()]] as const;
-    const mark = () =>
-      new Admin(this.#engine).alterConfigs([{ type: "topic", name: topic.name, changes, errorPrefix: "clear" }]);
-    await this.#delete(
-      ends.map((offset, partition) => ({ partition, offset })),
-      mark,
-    );
+  /** Empties every partition. `POST /clear` needs an ephemeral cluster, and would clear the other runs' topics too. */
+  clear(): Promise<void> {
+    return this.#delete(this.#log.ends.map((offset, partition) => ({ partition, offset })));
   }
 
-  async #delete(ends: readonly Pick<Deletion, "partition" | "offset">[], prepare?: () => Promise<unknown>) {
+  async #delete(ends: readonly Pick<Deletion, "partition" | "offset">[]): Promise<void> {
     const deletions = ends.map((end) => ({ ...end, from: this.#books.now(), until: Infinity }));
     this.#books.deletions.push(...deletions);
-    await prepare?.();
     await new Admin(this.#engine).deleteRecordsOfAll(ends.map((end) => ({ ...end, topic: this.#log.topic.name })));
     for (const deletion of deletions) deletion.until = this.#books.now();
   }
