@@ -1,5 +1,6 @@
 /** A store's writes, with page tokens on a real broker. */
 import { randomBelow, seededRandom } from "@vitrine/core";
+import { Admin, Producer } from "@vitrine/kafka-client";
 import { feedStore, latestStore, type LatestStoreOptions } from "@vitrine/live-client/browser";
 import { expect, test } from "vitest";
 import { startSite } from "./page-site.ts";
@@ -197,4 +198,22 @@ test("a store of one key shows another partition's value when that becomes the n
   expect((await client.latest(topic)).records).toMatchObject([{ value: 2 }]);
   await site.write(topic, [{ key: "k", value: 3, partition: 1 }]);
   await expect.poll(() => store.getSnapshot().values.get("k")).toBe(0);
+});
+
+test("a write behind an open transaction is not echoed, also if that one's records are deleted (B111)", async () => {
+  const topic = await site.newTopic();
+  await site.write(topic, [{ key: "deleted", value: 1 }]);
+  const { store } = await open(topic);
+  store.subscribe(() => {});
+  await store.load();
+  const producer = new Producer(site.engine, { transactionalId: topic });
+  await producer.initTransactions();
+  producer.beginTransaction();
+  await producer.produce({ topic, key: "open", value: "1" });
+  await new Admin(site.engine).deleteRecords({ topic, partition: 0 }, 2);
+  await expect.poll(store.getSnapshot).toMatchObject({ values: { size: 0 }, isCurrent: true });
+  await site.write(topic, [{ key: "behind", value: 1 }]);
+  await expect.poll(store.getSnapshot).toMatchObject({ values: { size: 0 }, staleReason: "transaction" });
+  await producer.close();
+  await expect.poll(() => [...store.getSnapshot().values.keys()]).toEqual(["behind"]);
 });

@@ -146,7 +146,9 @@ export const produce: Handler = (parts, request, from, reply) => {
           const { requiredOffset, leaderEpoch } = appended;
           if (acks === -1) waiting.push({ partition, requiredOffset, leaderEpoch, data });
           const echoId = acks === -1 && !appended.duplicate ? tagNumber(item, ECHO_TAG) : null;
-          if (echoId !== null && mayBeEchoed(parts, check, item.records)) {
+          // If an open transaction's records were deleted, a read_committed reader can be waiting at this offset.
+          const isBehindTransaction = partition.log.producers.transactions.firstOffset < appended.baseOffset;
+          if (echoId !== null && !isBehindTransaction && mayBeEchoed(parts, check, item.records)) {
             parts.echoed.add(partition, echoId, appended.baseOffset, requiredOffset);
             Object.assign(data, { unknownTags: [numberTag(ECHO_TAG, leaderEpoch)] });
           }
