@@ -280,7 +280,8 @@ export class KeyWrites<Store extends Origin> {
    */
   #updateShown(): void {
     const first = this.#attempts[0]?.writes[0] ?? this.#queued[0];
-    let shown: Shown = first && this.#baseOf(first);
+    // Finding the base means asking every store, which is wasted if a record replaces it.
+    let shown: Shown = this.#attempts[0]?.record ?? (first && this.#baseOf(first));
     for (const { record, writes } of this.#attempts)
       if (record) shown = record;
       else for (const write of writes) shown = shownAfter(write, shown);

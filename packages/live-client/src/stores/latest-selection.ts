@@ -141,7 +141,7 @@ export class LatestSelection extends RecordStore<unknown, View> implements Writi
   override update(change?: Partial<SubscriptionState>): void {
     super.update(change);
     this.#position = undefined;
-    this.shared?.writes.wake();
+    this.shared?.writes.wake(this.onlyKey);
   }
 
   get condition(): StoreCondition {

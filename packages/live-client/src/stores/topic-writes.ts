@@ -79,6 +79,9 @@ export class TopicWrites {
   /** The stores that have reported a write since the last step. */
   readonly #notified = new Set<WritingStore>();
   readonly #waitingReads: (() => void)[] = [];
+  /** The keys that the next step concerns, unless it concerns all. */
+  readonly #dueKeys = new Set<string>();
+  #areAllDue = false;
   #changes: ClientActivity["changes"];
   #pendingCount = 0;
   #readCount = 0;
@@ -116,12 +119,17 @@ export class TopicWrites {
       this.#notified.add(store);
       store.notifyNow();
     }
-    this.wake();
+    this.wake(key);
     return result.finally(() => this.#pendingCount--);
   }
 
-  /** Steps in a microtask, so that a store has finished its change, and the updates of one turn share a record. */
-  wake(): void {
+  /**
+   * Steps in a microtask, so that a store has finished its change, and the updates of one turn share a record. Pass
+   * `key` if the event concerns no other: otherwise each of 10,000 responses would step 10,000 keys.
+   */
+  wake(key?: string): void {
+    if (key === undefined) this.#areAllDue = true;
+    else this.#dueKeys.add(key);
     if (this.#isScheduled) return;
     this.#isScheduled = true;
     queueMicrotask(() => {
@@ -129,7 +137,8 @@ export class TopicWrites {
         this.#step();
       } finally {
         // Not earlier, because the stores wake it for the changes of the step itself.
-        this.#isScheduled = false;
+        this.#isScheduled = this.#areAllDue = false;
+        this.#dueKeys.clear();
       }
     });
   }
@@ -138,7 +147,9 @@ export class TopicWrites {
     this.#notified.clear();
     this.#abandonEarlierUser();
     for (const store of this.#host.active) store.checkArrivals();
-    for (const [key, pending] of this.#keys) {
+    for (const key of this.#areAllDue ? this.#keys.keys() : this.#dueKeys) {
+      const pending = this.#keys.get(key);
+      if (!pending) continue;
       for (const attempt of pending.machine.step(performance.now())) void this.#perform(pending.machine, attempt);
       this.#publishIfChanged(key, pending);
     }
@@ -218,12 +229,12 @@ export class TopicWrites {
     const response = await request.catch((error: unknown): Response => ({ type: "error", error }));
     this.#abandonEarlierUser();
     machine.onResponse(attempt, response, performance.now(), Math.random());
-    this.wake();
+    this.wake(attempt.key);
     // A current store retries when the next record arrives, because at any other moment a busy writer's next record is
     // already on its way, and the retry would lose. The other stores get no records, and need a timer.
     const { state, writes } = attempt;
     if (state.name === "conflict" && writes[0]!.origin.condition !== "current")
-      setTimeout(() => this.wake(), state.retryAtMs - state.sinceMs + 1);
+      setTimeout(() => this.wake(attempt.key), state.retryAtMs - state.sinceMs + 1);
   }
 
   async #read(machine: KeyWrites<WritingStore>, attempt: Attempt<WritingStore>): Promise<Response> {
