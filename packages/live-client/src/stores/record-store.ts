@@ -355,7 +355,8 @@ export abstract class RecordStore<Value, View extends object> {
   #fail(error: Problem): void {
     if (error.status === 403 || error.type.endsWith("connection-refused")) this.#dropRecords();
     this.update({ status: "error", error });
-    (this.#options.onError ?? logProblem)(error);
+    // If it throws, the stores that share the subscription must still get the error.
+    notifyAll([this.#options.onError ?? logProblem], (onError) => onError(error));
   }
 
   #notify(): void {

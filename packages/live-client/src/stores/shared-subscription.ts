@@ -31,23 +31,28 @@ export function subscribeShared<Value>(
   const selection = selectionKeyOf(topics, options);
   // The observer's flags are part of the request, and its functions are not.
   const request = selection && selection + JSON.stringify(options[OBSERVER]);
-  const closeToNewMembers = () => request && starting.get(request) === shared && starting.delete(request);
-  const shared: StartingSubscription =
-    (request && starting.get(request)) || subscribeForAll(client, topics, member, closeToNewMembers);
-  if (request) starting.set(request, shared);
-  shared.members.add(member);
+  const joined = request ? starting.get(request) : undefined;
+  const members = (joined?.members ?? new Set<Member>()).add(member);
+  let isJoinable = true;
+  const closeToNewMembers = () => {
+    isJoinable = false;
+    if (request && starting.get(request)?.members === members) starting.delete(request);
+  };
+  const subscription = joined?.subscription ?? subscribeForAll(client, topics, members, closeToNewMembers);
+  // An application's substitute for the client may have reported something already.
+  if (request && isJoinable) starting.set(request, { members, subscription });
   return {
-    cursor: (topic) => shared.subscription.cursor(topic),
+    cursor: (topic) => subscription.cursor(topic),
     close() {
-      if (!shared.members.delete(member) || shared.members.size > 0) return;
+      if (!members.delete(member) || members.size > 0) return;
       closeToNewMembers();
-      shared.subscription.close();
+      subscription.close();
     },
   };
 }
 
-function subscribeForAll(client: RecordsClient, topics: readonly string[], first: Member, onReport: () => void) {
-  const members = new Set<Member>();
+function subscribeForAll(client: RecordsClient, topics: readonly string[], members: Set<Member>, onReport: () => void) {
+  const first = [...members][0]!;
   /** Copies a part of the first member. Each of its functions calls the function of that name of every member. */
   const forAll = <Part extends object>(partOf: (member: Member) => Part): Part => {
     const callAll = (name: string, parameters: unknown[]) => {
@@ -61,7 +66,7 @@ function subscribeForAll(client: RecordsClient, topics: readonly string[], first
     return Object.fromEntries(fields) as Part;
   };
   const options = { ...forAll((member) => member.options), [OBSERVER]: forAll((member) => member.options[OBSERVER]) };
-  return { members, subscription: client.subscribe(topics, forAll((member) => member).onRecords, options) };
+  return client.subscribe(topics, forAll((member) => member).onRecords, options);
 }
 
 type Callback = (...parameters: unknown[]) => void;

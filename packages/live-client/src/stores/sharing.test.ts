@@ -11,7 +11,16 @@ import {
   tick,
   URL_A,
 } from "../../test/scripted-network.ts";
-import { connectRecords, type ConsumerRecord, feedStore, latestStore, type LatestStoreOptions } from "../browser.ts";
+import {
+  connectRecords,
+  type ConsumerRecord,
+  feedStore,
+  latestStore,
+  type LatestStoreOptions,
+  type OnRecords,
+  type RecordsClient,
+  type SubscribeOptions,
+} from "../browser.ts";
 import { OBSERVER, type Observer } from "../client-activity.ts";
 import { scopeOf } from "../snapshot-scope.ts";
 import { registryOf } from "./sharing.ts";
@@ -241,4 +250,31 @@ describe("the writes of a key (SO5)", () => {
     void page.newStore().tryUpdate("k", () => "new");
     expect(all.getSnapshot().entry("k")).toMatchObject({ value: "old", isPending: true });
   });
+});
+
+test("a feed whose onError throws does not keep the error from one that shares its subscription (SO4)", async () => {
+  const [client, reportError] = [connectRecords(URL_A), vi.fn()];
+  vi.stubGlobal("reportError", reportError);
+  const throwError = () => {
+    throw new Error("thrown by the application");
+  };
+  const feeds = [throwError, () => {}].map((onError) => listening(feedStore(client, "a", { onError })));
+  await socket().welcome();
+  await socket().emit({ t: "error", id: 1, problem: problem(422) });
+  expect(feeds.map((feed) => feed.getSnapshot().status)).toEqual(["error", "error"]);
+  expect(reportError).toHaveBeenCalledOnce();
+});
+
+test("a substitute for the client can deliver records before its subscribe() returns", () => {
+  const record = { ...recordOf(1), topic: "a" } as unknown as ConsumerRecord;
+  const substitute = {
+    onStatus: () => () => {},
+    subscribe(_topics: string[], onRecords: OnRecords<unknown>, { onStart }: SubscribeOptions) {
+      onStart!({ topic: "a", cursor: "0:1", hasEarlier: false });
+      void onRecords([record], { cursor: "0:2" });
+      return { cursor: () => "0:2", close() {} };
+    },
+  } as unknown as RecordsClient;
+  const feeds = [1, 2].map(() => listening(feedStore(substitute, "a")));
+  expect(feeds.map((feed) => feed.getSnapshot().records)).toEqual([[record], [record]]);
 });
