@@ -12,6 +12,12 @@ const DOWNLOAD_MAX_MS = 600_000;
 
 type Source = Pick<RecordStore<unknown, object>, "client" | "cursors" | "subscription" | "topics" | "selection">;
 
+/** One call of `load()`. */
+interface Waiter {
+  check(): void;
+  fail(problem: Problem): void;
+}
+
 /**
  * Listens to a store until it has every record that was acknowledged before the call, and resolves with that snapshot.
  * An open transaction can hide records for many minutes, so it does not wait for those.
@@ -22,7 +28,7 @@ export async function awaitLoad<Snapshot extends SubscriptionState>(
 ): Promise<Snapshot> {
   let stopListening: (() => void) | undefined;
   let timer: ReturnType<typeof setInterval> | undefined;
-  let remainder: Remainder | undefined;
+  let joined: { readonly remainder: Remainder; leave(): void } | undefined;
   try {
     return await new Promise<Snapshot>((resolve, reject) => {
       const fail = (problem: Problem) => reject(storeError(problem));
@@ -33,12 +39,12 @@ export async function awaitLoad<Snapshot extends SubscriptionState>(
         // With a listener, only a closed client is inactive.
         else if (staleReason === "inactive") fail(clientClosed());
         else if (status === "caught-up" && (staleReason === null || staleReason === "transaction")) {
-          remainder ??= new Remainder(sourceOf(), check, fail);
-          if (remainder.hasArrived) resolve(snapshot);
+          joined ??= Remainder.join(sourceOf(), { check, fail });
+          if (joined.remainder.hasArrived) resolve(snapshot);
         } else {
           // The store may continue at another position, or in a new topic.
-          remainder?.close();
-          remainder = undefined;
+          joined?.leave();
+          joined = undefined;
         }
       };
       let waitedMs = 0;
@@ -52,7 +58,7 @@ export async function awaitLoad<Snapshot extends SubscriptionState>(
     });
   } finally {
     clearInterval(timer);
-    remainder?.close();
+    joined?.leave();
     stopListening?.();
   }
 }
@@ -63,13 +69,28 @@ export async function awaitLoad<Snapshot extends SubscriptionState>(
  * finds them: unlike the store's own, it reports when it has reached the end.
  */
 class Remainder {
+  /** Those that have started in this turn of the event loop. An older one may miss a write before a new call. */
+  static readonly #joinable = new WeakMap<Source, Remainder>();
+  readonly #waiters = new Set<Waiter>();
   readonly #source: Source;
   readonly #subscription: Subscription;
   readonly #unreadTopics: Set<string>;
   /** By partition and topic. */
   readonly #lastRecords = new Map<string, ConsumerRecord>();
 
-  constructor(source: Source, onRead: () => void, onError: (problem: Problem) => void) {
+  /**
+   * The calls of one turn share a subscription. After a start or an outage, all waiting requests of a backend get here
+   * at once, and a connection can have only 1,000 subscriptions.
+   */
+  static join(source: Source, waiter: Waiter) {
+    const remainder = Remainder.#joinable.get(source) ?? new Remainder(source);
+    Remainder.#joinable.set(source, remainder);
+    queueMicrotask(() => Remainder.#joinable.delete(source));
+    remainder.#waiters.add(waiter);
+    return { remainder, leave: () => remainder.#leave(waiter) };
+  }
+
+  private constructor(source: Source) {
     const { client, cursors, subscription, topics, selection } = source;
     const from = Object.fromEntries(topics.map((topic) => [topic, subscription?.cursor(topic) ?? cursors.get(topic)!]));
     const onRecords = (records: readonly ConsumerRecord[]) => {
@@ -78,7 +99,10 @@ class Remainder {
     };
     const onCaughtUp = (topic: string) => {
       this.#unreadTopics.delete(topic);
-      onRead();
+      for (const waiter of this.#waiters) waiter.check();
+    };
+    const onError = (problem: Problem) => {
+      for (const waiter of this.#waiters) waiter.fail(problem);
     };
     this.#source = source;
     this.#unreadTopics = new Set(topics);
@@ -91,7 +115,10 @@ class Remainder {
     return this.#unreadTopics.size === 0 && [...this.#lastRecords.values()].every(isInStore);
   }
 
-  close(): void {
+  #leave(waiter: Waiter): void {
+    this.#waiters.delete(waiter);
+    if (this.#waiters.size > 0) return;
+    Remainder.#joinable.delete(this.#source);
     this.#subscription.close();
   }
 }

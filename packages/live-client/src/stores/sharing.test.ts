@@ -278,3 +278,21 @@ test("a substitute for the client can deliver records before its subscribe() ret
   const feeds = [1, 2].map(() => listening(feedStore(substitute, "a")));
   expect(feeds.map((feed) => feed.getSnapshot().records)).toEqual([[record], [record]]);
 });
+
+test("calls of load() that waited for the same load share one second subscription (PW11)", async () => {
+  const topic = new ModelTopic<number>();
+  const page = new ModelPage(topic);
+  const loads = [1, 2, 3].map(() => outcomeOf(page.store.load()));
+  await tick();
+  await page.deliver();
+  await tick(10);
+  expect(page.readers).toHaveLength(2);
+  // The shared one may have reached the end before this record, so the next call needs its own.
+  topic.append("k", 1);
+  loads.push(outcomeOf(page.store.load()));
+  expect(page.readers).toHaveLength(3);
+  await page.deliver();
+  await tick(10);
+  expect(loads).toMatchObject(loads.map(() => ({ value: { values: new Map([["k", 1]]) } })));
+  expect(page.readers).toEqual([]);
+});
