@@ -368,7 +368,12 @@ export class LatestSelection extends RecordStore<unknown, View> implements Writi
     if (signal.aborted) return;
     this.dropIfOtherUser();
     // The response may be that of the earlier token.
-    if (activityOf(this.client).changes !== changes && this.connection !== "refused") return this.#load();
+    const now = activityOf(this.client).changes;
+    const hasOtherScope = (["user", "lostKeys", "narrowed"] as const).some((name) => now[name] !== changes[name]);
+    // After a mere reconnect the token can only have more keys, and a response without key limits has them all. A large
+    // state on a slow line is then not downloaded twice.
+    const hasAllKeys = state !== undefined && state.keyIds === undefined && this.onlyKey === undefined;
+    if (now !== changes && (hasOtherScope || !hasAllKeys) && this.connection !== "refused") return this.#load();
     if ((problem?.retriable || problem?.status === 401) && this.connection !== "refused") {
       if (this.connection === "live") this.onRetry(problem);
       const isOutage = this.connection !== "live" || problem.status === 429 || problem.status === 503;

@@ -102,13 +102,25 @@ describe("the start (CS5)", () => {
     expect(state().status).toBe("error");
   });
 
-  test("discards a response that may be that of an earlier token", async () => {
-    const { values } = await open();
-    await reconnect();
-    await respond([1]);
-    await tick(250);
-    expect([values(), requests.length]).toEqual([[], 2]);
-  });
+  test.each<[string, object, object, boolean]>([
+    ["another user", { caller: "bob" }, {}, false],
+    ["a token that is limited to keys", { caller: "ann" }, { key_ids: ["k1"] }, false],
+    ["the same user", { caller: "ann" }, {}, true],
+  ])(
+    "after a reconnect as %s, uses an earlier response only if it is still right",
+    async (_name, welcome, fields, isKept) => {
+      const { values } = await open();
+      const earlier = request();
+      await reconnect(welcome);
+      await earlier.respond({
+        records: [{ partition: 0, offset: 1, key: "k1", headers: [], value: 1 }],
+        end: "0:2",
+        ...fields,
+      });
+      await tick(500);
+      expect([values(), requests.length]).toEqual(isKept ? [[1], 1] : [[], 2]);
+    },
+  );
 
   test("ends with the last listener, or with the client", async () => {
     const { client, leave, listen, values } = await open();
