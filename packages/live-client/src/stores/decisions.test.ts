@@ -9,6 +9,7 @@ import {
   request,
   requests,
   scriptNetwork,
+  socket,
   tick,
   URL_A,
 } from "../../test/scripted-network.ts";
@@ -151,6 +152,16 @@ test("an update whose read is denied fails, and one of an earlier user stops rea
     { error: { type: "/problems/user-changed" } },
   ]);
   expect(requests).toHaveLength(count);
+});
+
+test("an update does not wait for a long load, and reads its key instead", async () => {
+  const store = latestStore<number>(connectRecords(URL_A), "a");
+  store.subscribe(() => {});
+  const outcome = outcomeOf(store.tryUpdate("k", take));
+  await socket().welcome();
+  expect(await around(5_000, () => requests.length)).toEqual([1, 2]);
+  await request().respond({ records: [], end: "0:2" });
+  expect([outcome, store.getSnapshot().status]).toMatchObject([{ value: { isWritten: false } }, "loading"]);
 });
 
 test("at most 16 updates read at once (PW6)", async () => {

@@ -154,7 +154,7 @@ test("an update retries a transient error for 40 s (PW5)", async () => {
 });
 
 test.each<[string, (page: ModelPage<unknown>) => void, number]>([
-  ["store-timeout", (page) => page.reconnect(), 40_000],
+  ["store-timeout", (page) => page.setStatus({ state: "waiting" }), 40_000],
   ["client-closed", (page) => page.setStatus({ state: "closed" }), 0],
   ["failed", (page) => page.reader!.options.onError!(problem(422)), 0],
 ])(
@@ -369,7 +369,7 @@ test("a late rejection does not extend the 40 s of an outage (PW6)", async () =>
   const { page, add } = await open();
   const outcome = add();
   await tick(30_000);
-  page.reconnect();
+  page.setStatus({ state: "waiting" });
   page.serve(BUSY);
   await page.respond();
   expect(await around(10_000, () => "error" in outcome)).toEqual([false, true]);

@@ -21,6 +21,7 @@ import {
   RULES_BY_CONDITION,
   WAIT_MS,
   type Write,
+  type WriteCall,
 } from "./write-model.ts";
 
 /** High, because a page that writes without a pause can win many times in a row. */
@@ -88,7 +89,7 @@ export class KeyWrites<Store extends Origin> {
   step(nowMs: number): Attempt<Store>[] {
     const before = new Set(this.#attempts);
     this.#failWaiting((write) => reasonToGiveUp(this.#key, write, nowMs));
-    while (this.#advanceFirst(nowMs) || this.#startNext());
+    while (this.#advanceFirst(nowMs) || this.#startNext(nowMs));
     this.#updateShown();
     return this.#attempts.filter((attempt) => !before.has(attempt));
   }
@@ -136,7 +137,7 @@ export class KeyWrites<Store extends Origin> {
     if (state.name === "stored") return this.#afterStored(attempt, state, nowMs);
     if (state.name === "sent" || state.name === "reading") return false;
     if (state.name === "backoff") return this.#afterBackoff(attempt, state, nowMs);
-    if (!RULES_BY_CONDITION[origin.condition].maySend) return false;
+    if (!maySend(attempt.writes[0]!, nowMs)) return false;
     if (state.name === "conflict") return this.#afterConflict(attempt, state, nowMs);
     // A page that is told "sold out" should not go on showing the last item.
     const position = parseVersion(state.found.version ?? "");
@@ -151,7 +152,7 @@ export class KeyWrites<Store extends Origin> {
     const { origin } = write;
     const positions = positionsOf(ranges);
     const hasArrived = positions.every((position) => origin.hasPassed(this.#key, position));
-    if (!hasArrived && nowMs - sinceMs < RULES_BY_CONDITION[origin.condition].ownRecordMs) return false;
+    if (!hasArrived && nowMs - sinceMs < ownRecordWaitMs(write)) return false;
     // If a later set is on its way, a repeat would overwrite it.
     if (hasArrived && this.#attempts.length === 1 && isHidden(attempt, ranges)) {
       if (++write.losses < HIDDEN_MAX) this.#requeue(attempt);
@@ -169,7 +170,7 @@ export class KeyWrites<Store extends Origin> {
   #afterBackoff(attempt: Attempt<Store>, { error, retryAtMs }: In<"backoff">, nowMs: number): boolean {
     const states = new Set(this.#attempts.map(({ state }) => state.name));
     if (states.has("stored")) this.#fail(attempt, error);
-    else if (states.has("sent") || nowMs < retryAtMs || !maySend(attempt.writes[0]!)) return false;
+    else if (states.has("sent") || nowMs < retryAtMs || !maySend(attempt.writes[0]!, nowMs)) return false;
     else for (const rejected of this.#attempts.toReversed()) this.#requeue(rejected);
     return true;
   }
@@ -191,9 +192,9 @@ export class KeyWrites<Store extends Origin> {
   }
 
   /** Returns whether a queued write could start. */
-  #startNext(): boolean {
+  #startNext(nowMs: number): boolean {
     const write = this.#queued[0];
-    if (write === undefined || !this.#mayStart(write) || !maySend(write)) return false;
+    if (write === undefined || !this.#mayStart(write) || !maySend(write, nowMs)) return false;
     if (write.call.kind !== "update") this.#sendPlain(this.#queued.shift()!, write.call.json, false);
     else this.#startUpdates(countUpdates(this.#queued), this.#baseOf(write), false);
     return true;
@@ -290,20 +291,29 @@ export class KeyWrites<Store extends Origin> {
   }
 }
 
-function maySend({ origin }: Write): boolean {
-  return RULES_BY_CONDITION[origin.condition].maySend;
+function maySend({ origin, startMs }: Write, nowMs: number): boolean {
+  return nowMs - startMs >= RULES_BY_CONDITION[origin.condition].holdMs;
+}
+
+/** `tryUpdate` does not promise a loaded store, so it never waits longer than in a current one. */
+function ownRecordWaitMs({ call, origin }: Write): number {
+  const { ownRecordMs } = RULES_BY_CONDITION[origin.condition];
+  return isTryUpdate(call) ? Math.min(ownRecordMs, RULES_BY_CONDITION.current.ownRecordMs) : ownRecordMs;
+}
+
+function isTryUpdate(call: WriteCall): boolean {
+  return call.kind === "update" && call.method === "tryUpdate";
 }
 
 /** While a write may be sent, it only waits for earlier ones, which have limits of their own. */
 function reasonToGiveUp(key: string, write: Write, nowMs: number): Problem | undefined {
   if (write.origin.endedBy) return write.origin.endedBy;
-  if (nowMs - write.startMs >= WAIT_MS && !maySend(write)) return writeProblem("late", key);
+  if (nowMs - write.startMs >= WAIT_MS && !maySend(write, nowMs)) return writeProblem("late", key);
 }
 
 /** A request waits for `tryUpdate`, and 1,000 conflicts with a faster writer can take a quarter of an hour. */
 function hasLostTooOften({ call, losses, firstLossMs = Infinity }: Write, nowMs: number): boolean {
-  const hasTimeLimit = call.kind === "update" && call.method === "tryUpdate";
-  return losses >= CONFLICTS_MAX || (hasTimeLimit && losses > 1 && nowMs - firstLossMs >= WAIT_MS);
+  return losses >= CONFLICTS_MAX || (isTryUpdate(call) && losses > 1 && nowMs - firstLossMs >= WAIT_MS);
 }
 
 function obstacleToUpdate({ record }: KeyState): readonly [unknown] | undefined {

@@ -31,10 +31,11 @@ export const CONDITION_BY_STALE_REASON: Readonly<Record<StaleReason | "none", St
 
 interface WriteRules {
   /**
-   * Whether a waiting write is sent. A store that is behind may send an outdated update, because the server checks its
-   * version. During an outage it is held back, because a write that was never sent has a certain outcome.
+   * How long after its call a waiting write is held back. A store that is behind may send an outdated update, because
+   * the server checks its version. A load soon spares an update its read, but a large one can take minutes. During an
+   * outage a write is not sent at all, because one that was never sent has a certain outcome.
    */
-  readonly maySend: boolean;
+  readonly holdMs: number;
   /**
    * How long a stored write waits for its own record before it resolves. The record adds what a receipt lacks, such as
    * the sender, and a program that awaits its first write expects a loaded store.
@@ -48,12 +49,12 @@ interface WriteRules {
 }
 
 export const RULES_BY_CONDITION: Readonly<Record<StoreCondition, WriteRules>> = {
-  idle: { maySend: true, ownRecordMs: 0, winnerRecordMs: 0 },
-  loading: { maySend: false, ownRecordMs: WAIT_MS, winnerRecordMs: 0 },
-  current: { maySend: true, ownRecordMs: 3_000, winnerRecordMs: 1_000 },
-  behind: { maySend: true, ownRecordMs: 0, winnerRecordMs: 0 },
-  offline: { maySend: false, ownRecordMs: 3_000, winnerRecordMs: 0 },
-  ended: { maySend: false, ownRecordMs: 0, winnerRecordMs: 0 },
+  idle: { holdMs: 0, ownRecordMs: 0, winnerRecordMs: 0 },
+  loading: { holdMs: 5_000, ownRecordMs: WAIT_MS, winnerRecordMs: 0 },
+  current: { holdMs: 0, ownRecordMs: 3_000, winnerRecordMs: 1_000 },
+  behind: { holdMs: 0, ownRecordMs: 0, winnerRecordMs: 0 },
+  offline: { holdMs: Infinity, ownRecordMs: 3_000, winnerRecordMs: 0 },
+  ended: { holdMs: Infinity, ownRecordMs: 0, winnerRecordMs: 0 },
 };
 
 /** A key's value at some moment, from a record, a receipt or a read. */
