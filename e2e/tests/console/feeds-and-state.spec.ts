@@ -118,7 +118,7 @@ test("two backends give no ticket two owners and no agent three tickets, also if
      const first = await Promise.all(requests.map(assign));
      const second = [];
      for (const [at, request] of requests.entries()) second.push(await assign(request, at + 1));
-     const winners = (results) => requests.filter((_, at) => results[at] === "assigned").map((pair) => pair.join(" 0 "));
+     const winners = (results) => requests.filter((_, at) => results[at] === "assigned").map((pair) => pair.join(" "));
      console.log(JSON.stringify([winners(first), winners(second)]));
      for (const desk of desks) desk.close();`,
   );
@@ -127,14 +127,13 @@ test("two backends give no ticket two owners and no agent three tickets, also if
   expect(second).toEqual(expect.arrayContaining(first));
   expect(second.map((pair) => pair.at(-1)!).toSorted()).toEqual(["x", "x", "y", "y", "z", "z"]);
   const tickets = await valuesOf<{ title: string; owner?: string }>("tickets");
-  const owned = tickets.flatMap(({ title, owner }) => (owner ? `${title} 0 ${owner}` : []));
+  const owned = tickets.flatMap(({ title, owner }) => (owner ? `${title} ${owner}` : []));
   expect(owned.toSorted()).toEqual(second.toSorted());
-  expect((await valuesOf<string[]>("slots")).flat().toSorted()).toEqual(
-    second.map((one) => one.slice(0, 3)).toSorted(),
-  );
+  const reserved = (await valuesOf<{ ticketId: string }[]>("slots")).flat().map(({ ticketId }) => ticketId);
+  expect(reserved.toSorted()).toEqual(second.map((pair) => pair[0]!).toSorted());
 });
 
-test("overlapping repeats and returned tickets never leave an owner without a slot", async () => {
+test("overlapping calls never leave an owner without a slot, and a sweep frees exactly the unused ones", async () => {
   await write(
     "tickets",
     ["a", "b", "c"].map((key) => ({ key, value: { title: key, votes: 0 } })),
@@ -145,24 +144,30 @@ test("overlapping repeats and returned tickets never leave an owner without a sl
      import { openDesk } from "./desk.mjs";
      const [desks, cluster] = [[0, 1, 2].map(() => openDesk("${cluster.url}")), connect("${cluster.url}")];
      const [tickets, slots] = ["tickets", "slots"].map((topic) => latestStore(cluster, topic));
-     const counts = { owned: 0, withoutSlot: 0 };
+     const counts = { owned: 0, withoutSlot: 0, unused: 0 };
      for (let round = 0; round < 12; round++) {
        const { values: before } = await tickets.load();
-       const calls = [...before].flatMap(([id, { owner, turn = 0 }], at) => [
+       const calls = [...before].flatMap(([id, { owner }], at) => [
          ...desks.map((desk) => desk.assign(id, (round + at) % 3 ? "x" : "y")),
-         owner && desks[round % 3].unassign(id, owner, turn),
+         owner && desks[round % 3].unassign(id, owner),
+         round % 4 === at && tickets.set(id, { title: id, votes: 0 }),
        ]);
        await Promise.all(calls);
        const [{ values: after }, { values: held }] = await Promise.all([tickets.load(), slots.load()]);
-       for (const [id, { owner, turn = 0 }] of after)
-         if (owner) counts[held.get(owner).includes(id + " " + turn) ? "owned" : "withoutSlot"]++;
+       for (const { owner, slotId } of after.values())
+         if (owner) counts[held.get(owner).some(({ id }) => id === slotId) ? "owned" : "withoutSlot"]++;
+       // As if all reservations were old.
+       for (const agent of held.keys()) await slots.tryUpdate(agent, (all) => all.map((one) => ({ ...one, atMs: 0 })));
+       await desks[0].sweep();
+       const owners = [...after.values()].filter(({ owner }) => owner);
+       counts.unused += Math.abs([...(await slots.load()).values.values()].flat().length - owners.length);
      }
      console.log(JSON.stringify(counts));
      for (const one of [...desks, cluster]) one.close();`,
   );
-  const counts = JSON.parse((await project.run("node overlap.mjs")).stdout) as { owned: number; withoutSlot: number };
+  const counts = JSON.parse((await project.run("node overlap.mjs")).stdout) as { owned: number };
   expect(counts.owned).toBeGreaterThan(5);
-  expect(counts.withoutSlot).toBe(0);
+  expect(counts).toMatchObject({ withoutSlot: 0, unused: 0 });
 });
 
 test("pages with and without React share the notes and tickets, and one of them takes a ticket", async ({
