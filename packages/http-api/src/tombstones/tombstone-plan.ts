@@ -13,9 +13,6 @@ import { followKeys } from "./follow-keys.ts";
 const LOOKUP_MS = { base: 5_000, perKey: 5, max: 20_000 } as const;
 const LISTED_PARTITIONS_MAX = 10;
 const JSON_NULL = Buffer.from("null");
-const JSON_NULL_WARNING =
-  "the value was stored as the JSON text null, which does not delete the key; to delete it, " +
-  'POST {"key":KEY,"tombstone":true} to /topics/TOPIC/records';
 
 type Placed = Pick<Envelope, "record" | "partition">;
 
@@ -59,12 +56,13 @@ function isJsonNull({ record: { value } }: Placed): boolean {
 export class TombstonePlan {
   readonly #targets: ReadonlyMap<string, Target>;
   readonly #followed: ReadonlyMap<string, Target>;
-  readonly #isCompacted: boolean;
+  /** Only a compacted topic has one. */
+  readonly #jsonNullWarning: string | undefined;
 
-  constructor(targets: ReadonlyMap<string, Target>, followed: ReadonlyMap<string, Target>, isCompacted: boolean) {
+  constructor(targets: ReadonlyMap<string, Target>, followed: ReadonlyMap<string, Target>, jsonNullWarning?: string) {
     this.#followed = followed;
     this.#targets = targets;
-    this.#isCompacted = isCompacted;
+    this.#jsonNullWarning = jsonNullWarning;
   }
 
   /** Undefined for a record that is partitioned as usual. */
@@ -73,7 +71,7 @@ export class TombstonePlan {
   }
 
   warningOf(placed: Placed): string | undefined {
-    return this.#isCompacted && isJsonNull(placed) ? JSON_NULL_WARNING : this.#targetOf(placed)?.warning;
+    return this.#jsonNullWarning && isJsonNull(placed) ? this.#jsonNullWarning : this.#targetOf(placed)?.warning;
   }
 
   /** Replaces each tombstone with one copy per partition, in the same place. */
@@ -110,7 +108,10 @@ export async function planTombstones(
     const current = caller.services.engine.topicById(topic.topicId)?.partitions;
     if (topic.partitions.some(({ leaderEpoch }, at) => leaderEpoch !== current?.[at]?.leaderEpoch)) fail(WITHDRAWN);
   }
-  return new TombstonePlan(targets, followed, isCompacted);
+  const jsonNullWarning =
+    "the value was stored as the JSON text null, which does not delete the key; to delete it, " +
+    `POST {"key":KEY,"tombstone":true} to /topics/${topic.name}/records`;
+  return new TombstonePlan(targets, followed, isCompacted ? jsonNullWarning : undefined);
 }
 
 async function followedOf(
