@@ -15,7 +15,7 @@ runService(async ({ bootstrap, access }) => {
     routedPath: (path) => path,
   });
   if (bootstrap[0]?.host === "stuck") app.addHook("onClose", () => new Promise(() => {}));
-  return app.post("/*", ({ url, body }) => {
+  return app.post("/*", { config: { skipsBodyGuard: true } }, ({ url, body }) => {
     if (url === "/crash") process.exit(3);
     process.stdout.write(`${url}\n`);
     return { pid: process.pid, url, body };

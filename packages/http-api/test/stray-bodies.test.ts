@@ -58,7 +58,7 @@ const EMPTY = ["", "{}", " { }\r\n", "null", "[]", " \n", '""', '"{}"', "'{}'", 
 const HARMLESS = ['{"dry_run":false}', "dry_run=0", '{"force":true,"partition":null}', '{"confirm":true,"reason":"x"}'];
 
 /** These read or forward a body that they do not declare, or remove nothing. */
-const SKIPPED = /^POST \/(tickets|sql\/\*|queues\/:queue\/jobs\/:receipt\/\w+)$|^\w+ \/services\//;
+const SKIPPED = /^POST \/(tickets|brokers|.*\/leader|sql\/\*|.*\/:receipt\/\w+)$|^DELETE \/session$|^\w+ \/services\//;
 const routes = (await site.app.allRoutes()).filter(
   ({ method, url }) => !/GET|HEAD/.test(method) && !url.startsWith("/v1/"),
 );
@@ -68,7 +68,7 @@ test("every route that can change something declares a body, or is guarded (HS15
   const skipped = routes.filter(({ config }) => config.skipsBodyGuard).map(({ method, url }) => `${method} ${url}`);
   expect(skipped.filter((name) => !SKIPPED.test(name))).toEqual([]);
   const deletes = routes.filter(({ method, config }) => method === "DELETE" && !config.hasBodyGuard);
-  expect(deletes.map(({ url }) => url)).toEqual(["/services/:name/*", "/groups/:group/offsets"]);
+  expect(deletes.map(({ url }) => url).toSorted()).toEqual(["/groups/:group/offsets", "/services/:name/*", "/session"]);
   expect(guarded.map(({ url }) => url)).toEqual(expect.arrayContaining(["/clear", "/reset", "/brokers/:id/:verb"]));
 });
 

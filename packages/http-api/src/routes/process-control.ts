@@ -49,7 +49,7 @@ export function processControlRoutes(routes: RouteList, context: HttpContext): v
     security: [{ token: [] }],
     querystring: DryRunQuery,
     response: replies({ 200: Type.Object({ id: Type.Integer() }) }, [401, 403, 409, 501, 503]),
-    options: { config: { runsAsNode: true } },
+    options: { config: { runsAsNode: true, skipsBodyGuard: true } },
     async handler(request) {
       const { engine, query } = request;
       if (!engine.hasQuorum()) {

@@ -81,6 +81,7 @@ export function reassignmentRoutes(routes: RouteList, context: HttpContext): voi
     querystring: querySchema({
       broker: Type.Integer({ minimum: 0, maximum: 2_147_483_647, description: "default: the next in-sync replica" }),
     }),
+    options: { config: { skipsBodyGuard: true } },
     response: replies(
       { 200: Type.Object({ leader: Type.Integer(), previous_leader: Type.Integer() }) },
       [404, 409, 422, 503, 504],

@@ -87,7 +87,7 @@ export function sessionRoutes(routes: RouteList, context: HttpContext): void {
     summary: "End the browser session",
     security: [],
     response: replies({ 204: Type.Null() }, [403]),
-    options: READ_ONLY,
+    options: { config: { ...READ_ONLY.config, skipsBodyGuard: true } },
     handler(request, reply) {
       const cookie = security?.authenticator ? security.authenticator.signOut(request) : guard.logout(request.headers);
       if (cookie === null) rejectMethod("a session can be ended only from this server's pages; send its Origin header");
