@@ -37,6 +37,7 @@ import { isCatchingUp } from "./access/catching-up.ts";
 import { bindCallers } from "./access/caller.ts";
 import { lagGauges } from "./metrics/lag-metrics.ts";
 import { PrincipalServices } from "./access/principal-services.ts";
+import { requireStartupToken } from "./routes/process-control.ts";
 import { SharedTails } from "./shared-tail/shared-tails.ts";
 import { TailGate } from "./read/tail-gate.ts";
 
@@ -195,7 +196,12 @@ export async function httpApi(
     }
     guardBodies(instance, {
       readText: ({ raw }) => (hasBody(raw) ? readStrayText(raw, context.limits.bufferedBodyIdleMs) : null),
-      reject: sendProblem,
+      reject(reply, problem) {
+        // These routes check the token in their handlers, and a caller without it must learn that first.
+        const { security } = (reply.request.routeOptions.schema ?? {}) as { readonly security?: readonly object[] };
+        if (security?.some((scheme) => "token" in scheme)) requireStartupToken(reply.request, context);
+        sendProblem(reply, problem);
+      },
       // That of a second cluster is /clusters/NAME, without which a request would reach the first.
       rootOf: () => context.pathPrefix,
     });
