@@ -90,6 +90,14 @@ test("HA28: each token's requests and records are limited, and the rejections ar
   expect(await counted("throttles")).toBe(before + 3);
 });
 
+test("a batch beyond its token's rate is rejected before its envelopes are parsed (BM1)", async () => {
+  const slow = await apiToken({ url: { topic, records_per_s: 1 } });
+  const body = JSON.stringify(Array.from({ length: 101 }, () => ({})));
+  expect(JSON.parse((await send(slow, RECORDS, { ...POST, body })).text)).toMatchObject({
+    type: "/problems/token-rate",
+  });
+});
+
 test.each(["URL", "page"])("a %s token has no second spelling with a rate limit of its own (HA28)", async (kind) => {
   const [{ token }, init] = kind === "URL" ? [writer, POST] : [await pageToken(), {}];
   expect((await send({ token }, RECORDS, init)).status).toBeLessThan(300);

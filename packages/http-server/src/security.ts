@@ -39,6 +39,8 @@ export interface Identity {
   readonly chargeBatch?: (count: number) => void;
   /** Likewise for the next record of a stream, which must wait if this returns false. */
   readonly admitRecord?: () => boolean;
+  /** Throws if `chargeBatch` could never accept this many records. It charges nothing, and is called before parsing. */
+  readonly checkBatch?: (count: number) => void;
   /** Wall clock; null if the credential does not expire. */
   readonly expiresMs: number | null;
   /**

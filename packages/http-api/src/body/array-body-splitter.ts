@@ -7,7 +7,7 @@ import { toUtf8 } from "./text-encoding.ts";
 
 const OPEN_BRACKET = 0x5b;
 /** All elements are in flight at once, and a short one needs far more memory than its bytes. */
-const ELEMENTS_MAX = 200_000;
+export const ELEMENTS_MAX = 200_000;
 
 /** The caller must limit the body's size. */
 export function arrayBodySplitter(charset: string | null): BodySplitter<Uint8Array> {

@@ -221,7 +221,7 @@ class EnvelopeReader {
       walkArray(this.#bytes, span.start, span.end, (pair) => {
         const parts: Span[] = [];
         if (this.#bytes[pair.start] === OPEN_BRACKET)
-          walkArray(this.#bytes, pair.start, pair.end, (part) => parts.push(part));
+          walkArray(this.#bytes, pair.start, pair.end, (part) => parts.length > 3 || parts.push(part));
         const [name, value, encoding] = parts;
         const at = `headers/${headers.length}`;
         const isKnown = encoding === undefined || this.#isLiteral(encoding, '"base64"');

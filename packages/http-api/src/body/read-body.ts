@@ -7,6 +7,7 @@ import type { Readable, Transform } from "node:stream";
 import { createBrotliDecompress, createGunzip, createInflate, createZstdDecompress } from "node:zlib";
 import { httpProblem, type Problem } from "@vitrine/api";
 import { ProblemError, throwProblem } from "@vitrine/operations";
+import { bodyMemory } from "./body-memory.ts";
 import { ChunkReader } from "./chunk-reader.ts";
 
 export interface BodyLimits {
@@ -65,13 +66,18 @@ export async function* bodyChunks(request: IncomingMessage, limits: BodyLimits):
   const reader = new ChunkReader(source, limits.idleMs, () => abort(`no data received for ${limits.idleMs / 1000} s`));
   openBodies.set(socket, abort);
   let total = 0;
+  let heldBytes = 0;
   try {
     for (;;) {
       const chunk = reader.take() ?? (await reader.next());
       if (rejectedBodies.has(request)) throw new IncompleteBodyError("the body was rejected");
       if (chunk === null) return;
       total += chunk.length;
-      if (limits.bytesMax !== null && total > limits.bytesMax) tooLarge(limits.bytesMax);
+      if (limits.bytesMax !== null) {
+        if (total > limits.bytesMax) tooLarge(limits.bytesMax);
+        bodyMemory.holdUnparsed(chunk.length, total);
+        heldBytes = total;
+      }
       yield chunk;
       // Content-Length is reached, so there is no need to wait for the end event.
       if (source === request && total === declared) return;
@@ -82,6 +88,7 @@ export async function* bodyChunks(request: IncomingMessage, limits: BodyLimits):
     if (isZlibError(error)) throw new IncompleteBodyError(`the body is not valid ${codings.join(", ")} data`, false);
     throw new IncompleteBodyError("the connection closed before the body was complete");
   } finally {
+    bodyMemory.releaseUnparsed(heldBytes);
     reader.stop();
     openBodies.delete(socket);
     // The request stream must not be destroyed, because the response uses the same socket.

@@ -9,7 +9,9 @@ import type { Static, TSchema } from "typebox";
 import type { Validator } from "typebox/compile";
 import { closest } from "@vitrine/core";
 import { throwProblem, rejectRequest } from "@vitrine/operations";
-import { nameChoices, type SchemaViolation } from "../errors/schema-violations.ts";
+import { nameChoices, type SchemaViolation, violationsOf } from "../errors/schema-violations.ts";
+import { chargeRequest } from "./body-memory.ts";
+import { jsonExpansion } from "./expansion.ts";
 import { JsonSyntaxError, lineAndColumn, scanText } from "./json-scanner.ts";
 import { mediaType } from "./media-type.ts";
 import { ENCODING_HINT, firstNotUtf8, readAsWindows1252 } from "./not-utf8.ts";
@@ -27,6 +29,8 @@ export const JSON_TYPES: ReadonlySet<string> = new Set([
   // The default of fetch() for a string body.
   "text/plain",
 ]);
+/** The first errors show what to fix, and a body can have millions. */
+export const FIELD_ERRORS_MAX = 20;
 const compiled = new WeakMap<object, Validator>();
 
 /**
@@ -48,14 +52,16 @@ export async function readJson<Schema extends TSchema>(
     });
   const bytes = await readBody(request, { bytesMax: options.bytesMax ?? ADMIN_BODY_BYTES_MAX, idleMs: options.idleMs });
   if (bytes.length === 0 && options.empty !== undefined) return options.empty;
-  const value = parseJson(toUtf8(bytes, type.charset));
+  const text = toUtf8(bytes, type.charset);
+  await chargeRequest(request, jsonExpansion(text));
+  const value = parseJson(text);
   let check = compiled.get(schema);
   if (check === undefined) {
     const { Compile } = await import("typebox/compile");
     check = Compile(schema) as Validator;
     compiled.set(schema, check);
   }
-  if (!check.Check(value)) throwProblem(schemaProblem(schema, check.Errors(value)));
+  if (!check.Check(value)) throwProblem(schemaProblem(schema, violationsOf(check, value)));
   return value as Static<Schema>;
 }
 
@@ -103,12 +109,12 @@ function formHint(bytes: Uint8Array): string | undefined {
 function schemaProblem(schema: object, violations: readonly SchemaViolation[]) {
   const names = Object.keys((schema as { properties?: object }).properties ?? {});
   const errors: FieldError[] = [];
-  for (const violation of nameChoices(violations.slice(0, 20))) {
+  for (const violation of nameChoices(violations.slice(0, FIELD_ERRORS_MAX))) {
     const extra = (violation.params as { additionalProperties?: readonly string[] }).additionalProperties;
     const forbidden = extra?.find((name) => name === "__proto__" || name === "constructor");
     if (forbidden !== undefined) return forbiddenMember(forbidden);
     if (violation.keyword === "additionalProperties" && extra !== undefined)
-      for (const name of extra)
+      for (const name of extra.slice(0, FIELD_ERRORS_MAX))
         errors.push({
           pointer: `${violation.instancePath}/${name.replaceAll("~", "~0").replaceAll("/", "~1")}`,
           detail: "is not a known field",

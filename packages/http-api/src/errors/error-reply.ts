@@ -8,6 +8,7 @@ import { closest, type ContainedErrors } from "@vitrine/core";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { expectedProblem, ProblemError } from "@vitrine/operations";
 import { countRejection } from "@vitrine/http-server";
+import { releaseCharge } from "../body/body-memory.ts";
 import { revocationProblem } from "../access/revocation.ts";
 import { pathHint } from "./path-hint.ts";
 import { toProblem } from "./to-problem.ts";
@@ -104,7 +105,8 @@ function sendErrorEvent(reply: FastifyReply, problem: Problem): FastifyReply {
 
 /**
  * Fastify ignores handler errors once a stream has started, which would leave the client waiting. This destroys the
- * connection instead, so that the client sees an incomplete response.
+ * connection instead, so that the client sees an incomplete response. The end of a handler also releases the memory
+ * charge of its body, here because a second wrapper would cost every request a promise.
  */
 export function abortFailedStreams(app: FastifyInstance, errors: ContainedErrors): void {
   app.addHook("onRoute", (route) => {
@@ -112,7 +114,12 @@ export function abortFailedStreams(app: FastifyInstance, errors: ContainedErrors
     route.handler = function (request, reply) {
       const result: unknown = handler.call(this, request, reply);
       if (!(result instanceof Promise)) return result;
-      return result.catch((error: unknown) => {
+      const succeed = (value: unknown) => {
+        releaseCharge(request.raw);
+        return value;
+      };
+      return result.then(succeed, (error: unknown) => {
+        releaseCharge(request.raw);
         if (!reply.sent) throw error;
         errors.take("answer", `the stream of ${route.url}`, error, { request: request.id });
         if (!reply.raw.writableEnded) reply.raw.destroy();

@@ -1,4 +1,7 @@
-/** Formats the errors from validating a value against a schema. */
+/** Finds and formats the errors from validating a value against a schema. */
+import type { Validator } from "typebox/compile";
+import { bodyMemory } from "../body/body-memory.ts";
+
 export interface SchemaViolation {
   readonly keyword: string;
   readonly schemaPath: string;
@@ -35,4 +38,28 @@ function choicesAt(path: string, violations: readonly SchemaViolation[]): readon
   const schemaPaths = new Set(constants.map((violation) => violation.schemaPath));
   if (constants.length === 0 || here.some((violation) => !schemaPaths.has(violation.schemaPath))) return null;
   return constants.map((violation) => String((violation.params as { allowedValue: unknown }).allowedValue));
+}
+
+/** The validator reports only a few errors, but it keeps some state for every invalid value until it has seen all. */
+const INVALID_VALUE_HEAP_BYTES = 800;
+
+/** The errors of a value that failed its check, or one general error if the heap is too small to find them (BM6). */
+export function violationsOf(validator: Validator, value: unknown): ReturnType<Validator["Errors"]> {
+  const valuesMax = Math.floor(bodyMemory.bytesMax / 2 / INVALID_VALUE_HEAP_BYTES);
+  if (!hasMoreValues(value, valuesMax)) return validator.Errors(value);
+  const message =
+    `does not match the schema; with more than ${valuesMax} values, the server cannot locate the error, so send ` +
+    "a shorter list";
+  return [{ keyword: "maxItems", schemaPath: "#", instancePath: "", params: { limit: valuesMax }, message }];
+}
+
+/** Not recursive, because a frame may be nested to any depth. */
+function hasMoreValues(root: unknown, valuesMax: number): boolean {
+  const values = [root];
+  for (const value of values) {
+    if (typeof value !== "object" || value === null) continue;
+    for (const child of Array.isArray(value) ? value : Object.values(value))
+      if (values.push(child) > valuesMax) return true;
+  }
+  return false;
 }

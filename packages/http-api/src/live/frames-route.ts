@@ -6,6 +6,7 @@ import { FramesBody, WS_LIMITS } from "@vitrine/api";
 import { rejectRequest } from "@vitrine/operations";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
+import { releaseCharge } from "../body/body-memory.ts";
 import { readJson } from "../body/read-json.ts";
 import { StreamReply } from "../http/stream-reply.ts";
 import type { HttpLimits } from "../options.ts";
@@ -66,6 +67,8 @@ async function exchange(request: FastifyRequest, reply: FastifyReply, host: Fram
   session.receive([{ t: "hello" }]);
   if (caller !== undefined && caller !== session.caller) stream.end();
   else session.receive(frames.map((frame) => (frame.t === "sub" && "topics" in frame ? unlimited(frame) : frame)));
+  // The response may stay open for days, and `produce` frames have charges of their own.
+  releaseCharge(request.raw);
   return reply;
 }
 

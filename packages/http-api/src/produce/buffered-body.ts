@@ -6,6 +6,7 @@ import { ABSENT_VERSION, formatVersion, type Problem, type ProducedRange } from 
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { partitionOfKey } from "@vitrine/protocol";
 import type { FastifyReply } from "fastify";
+import { releaseCharge } from "../body/body-memory.ts";
 import type { Envelope } from "../body/envelope.ts";
 import { type CallerIdentity, recordCheck } from "@vitrine/kafka-client";
 import type { Acks, Failure, NewRecord, ProduceOutcome, Producer } from "@vitrine/kafka-client";
@@ -59,6 +60,11 @@ export async function produceBatches(
   });
   // A rejection that is already known is reported with acks=0 too.
   if (acks === "0" && batches.every(({ invalid }) => invalid === null)) {
+    // The records stay in memory until they are sent.
+    releaseCharge(
+      reply.request.raw,
+      batches.map(({ sent }) => sent),
+    );
     reply.code(202);
     return { topic: topic.name, accepted: write.records.length, warning };
   }

@@ -6,6 +6,9 @@ import type { FastifyRequest } from "fastify";
 import { httpProblem } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
 import { pageWriteCheck } from "../access/key-limit.ts";
+import { ELEMENTS_MAX } from "../body/array-body-splitter.ts";
+import { bodyMemory } from "../body/body-memory.ts";
+import { HEADER_HEAP_BYTES, RECORD_HEAP_BYTES } from "../body/expansion.ts";
 import { IncompleteBodyError, bodyChunks, throwIfInterrupted } from "../body/read-body.ts";
 import { awaitPartitions, type NewRecord, type Producer, recordCheck, sizeOf, sleep } from "@vitrine/kafka-client";
 import { expectedProblem, problemOf } from "@vitrine/operations";
@@ -78,27 +81,58 @@ export class StreamRun<Piece> {
   async read(request: FastifyRequest): Promise<void> {
     const { limits } = this.#context;
     const { splitter } = this.#write.source;
-    const bodyLimits = this.#write.isBuffered
+    const { isBuffered } = this.#write;
+    const bodyLimits = isBuffered
       ? { bytesMax: limits.bufferedBodyBytes, idleMs: limits.bufferedBodyIdleMs }
       : { bytesMax: null, idleMs: limits.streamIdleMs };
     try {
       for await (const chunk of bodyChunks(request.raw, bodyLimits)) {
         this.isWaitingForSender = false;
         this.bytes += chunk.length;
-        await this.#produceAtRate(await splitter.push(chunk), request);
+        await this.#splitAndProduce(isBuffered ? 0 : chunk.length, () => splitter.push(chunk), request);
         if (splitter.overflow) break;
         await this.#waitForCapacity();
         this.isWaitingForSender = true;
       }
       if (!splitter.overflow) {
         if (splitter.flush) await this.#produceAtRate(await splitter.flush(), request);
-        await this.#produceAtRate(await splitter.end(), request);
+        const lastRecordsMax = isBuffered ? Math.min(this.bytes, ELEMENTS_MAX) : 0;
+        await this.#splitAndProduce(lastRecordsMax, () => splitter.end(), request);
       }
       if (splitter.overflow) this.streamError = this.#tooLong(limits.recordBytes);
     } catch (error) {
       this.streamError = this.#streamProblem(error);
     }
     await this.#drain();
+  }
+
+  /**
+   * BM5. Memory is reserved before the split, because even the pieces can be a hundred times as large as their text.
+   * In a chunk of empty lines, each byte is a record.
+   */
+  async #splitAndProduce(
+    recordsMax: number,
+    split: () => readonly Piece[] | Promise<readonly Piece[]>,
+    request: FastifyRequest,
+  ): Promise<void> {
+    let chargedBytes = recordsMax === 0 ? 0 : await this.#reserve(recordsMax);
+    try {
+      const pieces = await split();
+      const reservedBytes = chargedBytes;
+      chargedBytes = bodyMemory.charge(pieces.length * RECORD_HEAP_BYTES);
+      bodyMemory.release(reservedBytes);
+      await this.#produceAtRate(pieces, request);
+    } finally {
+      bodyMemory.release(chargedBytes);
+    }
+  }
+
+  async #reserve(records: number): Promise<number> {
+    const heldBytes = this.#write.isBuffered ? this.bytes : 0;
+    bodyMemory.holdUnparsed(heldBytes, heldBytes);
+    const reservedBytes = await bodyMemory.reserve(records * RECORD_HEAP_BYTES);
+    bodyMemory.releaseUnparsed(heldBytes);
+    return reservedBytes;
   }
 
   /** HA28. The pauses are random, so that concurrent uploads share their token's rate. */
@@ -202,6 +236,8 @@ export class StreamRun<Piece> {
     const { topic, options } = this.#write;
     const { acks, timeoutMs, writerName, shouldWithdraw } = options;
     let left = records.length;
+    const headers = records.reduce((sum, record) => sum + record.headers.length, 0);
+    const chargedBytes = bodyMemory.charge(left * RECORD_HEAP_BYTES + headers * HEADER_HEAP_BYTES);
     this.#inFlightBytes += bytes;
     this.#inFlightRecords += left;
     const delivery = { topic, partition: submission.partition, acks, timeoutMs, writerName, shouldWithdraw };
@@ -209,7 +245,10 @@ export class StreamRun<Piece> {
       submission.onOutcome(index, count, outcome);
       left -= count;
       this.#inFlightRecords -= count;
-      if (left === 0) this.#inFlightBytes -= bytes;
+      if (left === 0) {
+        this.#inFlightBytes -= bytes;
+        bodyMemory.release(chargedBytes);
+      }
       this.#reportReceipts();
       this.#progress.open();
     });

@@ -9,8 +9,10 @@ import { ProduceReply, ReceiptLine, RecordBatch, RecordEnvelope } from "@vitrine
 import { rejectIfAttached } from "../access/attached.ts";
 import { pageWriteCheck } from "../access/key-limit.ts";
 import { onTopic } from "../access/permissions.ts";
+import { chargeRequest, type Expansion } from "../body/body-memory.ts";
 import { jsonValue, parseRecordsBody } from "../body/envelope.ts";
 import type { Envelope } from "../body/envelope.ts";
+import { eventsExpansion, recordsExpansion, valueExpansion } from "../body/expansion.ts";
 import { mediaType } from "../body/media-type.ts";
 import type { MediaType } from "../body/media-type.ts";
 import { bufferedBody, readBody } from "../body/read-body.ts";
@@ -162,7 +164,13 @@ async function produceValues(request: WriteRequest, reply: FastifyReply, limits:
   if (rows !== null) return produceStreamed({ request, reply }, options, await rows, true);
   const source = valueSource({ type, split: request.query.split, options, recordBytes });
   if (source !== null) return produceStreamed({ request, reply }, options, source);
-  const body = await readWholeBody(request, limits);
+  const given = await readWholeBody(request, limits);
+  const body = isJsonType(type) ? toUtf8(given, type.charset) : given;
+  const waiting =
+    type.name === EVENT_BATCH
+      ? chargeList(request, eventsExpansion(body, listOptions(request, options)))
+      : chargeRequest(request.raw, valueExpansion(body));
+  if (waiting !== undefined) await waiting;
   const records = valuesOf(request, type, body).map(({ value, headers }, index) => ({
     record: { key: options.key, value, headers, timestampMs: Date.now() },
     partition: options.partition,
@@ -253,13 +261,25 @@ export async function readWholeBody({ raw, services }: FastifyRequest, limits: H
 
 type Value = Pick<NewRecord, "value" | "headers">;
 
-/** One value, or the events of a batch. */
+function listOptions({ identity, query }: WriteRequest, { delayMs, followsKeys }: WriteOptions) {
+  const copies = Number(usesSchema(query)) + Number(delayMs > 0) + Number(identity.method === "page-token");
+  // Following a key costs as much as the lookup of a tombstone.
+  return { copies: copies + (followsKeys ? 2 : 0), checkCount: identity.checkBatch };
+}
+
+/** A list that exceeds its token's rate is rejected before it takes memory, or waits for it. */
+function chargeList({ identity, raw }: WriteRequest, list: Expansion): Promise<void> | undefined {
+  return chargeRequest(raw, identity.checkBatch === undefined ? list : { ...list, heapBytesMax: Infinity });
+}
+
+const isJsonType = ({ name }: MediaType) => name === "application/json" || name.endsWith("+json");
+
+/** One value, or the events of a batch. A JSON body must be UTF-8. */
 function valuesOf({ headers }: FastifyRequest, type: MediaType, body: Uint8Array): Value[] {
-  const isJson = type.name === "application/json" || type.name.endsWith("+json");
-  const text = isJson ? toUtf8(body, type.charset) : body;
+  const isJson = isJsonType(type);
   const attributes = attributesIn(headers);
   if (type.name === EVENT_BATCH) {
-    const { events, type: each } = eventsOfBatch(text);
+    const { events, type: each } = eventsOfBatch(body);
     return events.map((value) => ({ value, headers: [{ key: "content-type", value: Buffer.from(each) }] }));
   }
   const isPlain = DEFAULT_TYPES.has(type.name);
@@ -272,7 +292,7 @@ function valuesOf({ headers }: FastifyRequest, type: MediaType, body: Uint8Array
   const isWithoutData = isPlain && isEvent(headers) && body.length === 0;
   return [
     {
-      value: isWithoutData ? null : isJson ? jsonValue(text) : body,
+      value: isWithoutData ? null : isJson ? jsonValue(body) : body,
       headers: [...(storesType ? [{ key: "content-type", value: Buffer.from(storedType) }] : []), ...attributes],
     },
   ];
@@ -305,7 +325,9 @@ async function produceRecords(request: WriteRequest, reply: FastifyReply, limits
         `as text/csv, but not ${JSON.stringify(type.name)}`,
       hint: "did you mean /values, which accepts any type?",
     });
-  const body = await readWholeBody(request, limits);
-  const records = parseRecordsBody(toUtf8(body, type.charset), Date.now()).map(withKey);
+  const body = toUtf8(await readWholeBody(request, limits), type.charset);
+  const waiting = chargeList(request, recordsExpansion([body], listOptions(request, options)));
+  if (waiting !== undefined) await waiting;
+  const records = parseRecordsBody(body, Date.now()).map(withKey);
   return await produceBuffered(request, reply, { options, records, identity });
 }

@@ -2,6 +2,8 @@
 import { DecodeBody, DecodeReply, EncodeBody, EncodeReply } from "@vitrine/api";
 import { rejectRequest, throwProblem } from "@vitrine/operations";
 import { onTopic } from "../access/permissions.ts";
+import { bodyMemory } from "../body/body-memory.ts";
+import { jsonExpansion } from "../body/expansion.ts";
 import { readJson } from "../body/read-json.ts";
 import type { HttpContext } from "../options.ts";
 import { encodingProblem, registryOf, writerOf } from "../schemas/write-with-schema.ts";
@@ -85,6 +87,8 @@ export function schemaCodecRoutes(routes: RouteList, context: HttpContext): void
 }
 
 function isCells(text: string): boolean {
+  // The text was only a string in the body. Its objects are garbage at once, so it just has to fit.
+  bodyMemory.measureOrReject(jsonExpansion(Buffer.from(text)));
   try {
     const cells: unknown = JSON.parse(text);
     return (typeof cells === "object" && cells !== null ? Object.values(cells) : [cells]).every(

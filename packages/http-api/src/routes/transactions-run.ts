@@ -4,6 +4,8 @@ import { denialOf, type Identity } from "@vitrine/http-server";
 import { throwProblem } from "@vitrine/operations";
 import { RunTransactionBody, RunTransactionReply } from "@vitrine/api";
 import { authorize, authorizeTopics } from "../access/permissions.ts";
+import { chargeRequest } from "../body/body-memory.ts";
+import { recordsExpansion } from "../body/expansion.ts";
 import { mediaType } from "../body/media-type.ts";
 import { toUtf8 } from "../body/text-encoding.ts";
 import { injectFault } from "../faults/route-faults.ts";
@@ -23,6 +25,8 @@ import { bodies, replies } from "./schemas.ts";
 import type { RouteList } from "./route-list.ts";
 
 const RunQuery = querySchema({ timeout: WriteQuery.properties.timeout });
+/** A body up to this size is parsed for any caller, so that a denial can name the topic or group. */
+const UNAUTHORIZED_BYTES_MAX = 64 * 1024;
 
 export function transactionRunRoutes(routes: RouteList, gate: TailGate): void {
   // In router syntax, `::` is a literal colon.
@@ -53,7 +57,10 @@ export function transactionRunRoutes(routes: RouteList, gate: TailGate): void {
       const { timeoutMs } = writeOptions(request.query);
       const body = await readWholeBody(request, request.context.limits);
       const { charset } = mediaType(request.headers["content-type"]);
-      const transaction = parseTransactionBody(toUtf8(body, charset), Date.now());
+      if (body.length > UNAUTHORIZED_BYTES_MAX) authorizeTransactionalId(request.identity, producers);
+      const text = toUtf8(body, charset);
+      await chargeRequest(request.raw, recordsExpansion([text], { copies: 0, advice: "split the transaction" }));
+      const transaction = parseTransactionBody(text, Date.now());
       authorizeTransaction(request.identity, producers, transaction);
       // The hook that applies fault rules to the other routes cannot know the topics in this body.
       const { faults } = request.context;
@@ -90,6 +97,10 @@ function authorizeTransaction(
   authorizeTopics(identity, "WRITE", new Set(records.map(({ topic }) => topic)));
   authorize(identity, "READ", "GROUP", new Set(offsets.map(({ group }) => group)));
   authorizeTopics(identity, "READ", new Set(offsets.map(({ topic }) => topic)));
+  authorizeTransactionalId(identity, producers);
+}
+
+function authorizeTransactionalId(identity: Identity, producers: ProducerPool): void {
   const problem = denialOf(identity, "WRITE", "TRANSACTIONAL_ID", producers.transactionalId(0));
   if (problem !== null)
     throwProblem({

@@ -31,13 +31,16 @@ export class UrlTokens {
       isSlowed = true;
       return false;
     };
+    const checkBatch = (count: number) => {
+      if (count > perSecond * CREDIT_SECONDS) throwProblem(this.#reject(perSecond, bucket, false).problem);
+    };
     const chargeBatch = (count: number) => {
-      const canFit = count <= perSecond * CREDIT_SECONDS;
-      if (canFit && bucket.take(performance.now(), CREDIT_SECONDS, count - 1)) return;
-      const { problem, headers } = this.#reject(perSecond, bucket, canFit);
+      checkBatch(count);
+      if (bucket.take(performance.now(), CREDIT_SECONDS, count - 1)) return;
+      const { problem, headers } = this.#reject(perSecond, bucket);
       throwProblem(problem, headers);
     };
-    return { ...identity, admitRecord, chargeBatch };
+    return { ...identity, admitRecord, checkBatch, chargeBatch };
   }
 
   #reject(perSecond: number, bucket: Sampler, retriable = true) {

@@ -10,7 +10,10 @@ import { requireWritable } from "../access/client-hold.ts";
 import type { Services } from "../access/principal-services.ts";
 import { checkQuota } from "../access/quota.ts";
 import { readOnlyProblem } from "../access/read-only.ts";
+import { bodyMemory } from "../body/body-memory.ts";
+import { recordsExpansion } from "../body/expansion.ts";
 import { toProblem } from "../errors/to-problem.ts";
+import { usesSchema } from "../schemas/write-with-schema.ts";
 import type { SubscriptionHost, SessionConnection } from "../subscriptions/session-subscriptions.ts";
 import { planTombstones } from "../tombstones/tombstone-plan.ts";
 import { hasCondition, type PartitionSender, sendConditionalParts } from "./conditional-parts.ts";
@@ -34,6 +37,8 @@ const TIMEOUT_MS = 30_000;
 const RANDOM_ID_LENGTH_MIN = 24;
 /** Estimates the objects of a frame or a write, so that empty ones count too. */
 const OVERHEAD_BYTES = 256;
+/** For the text of the frames in progress. Their records are charged to `bodyMemory`. */
+const TEXT_HEAP_SHARE = 1 / 8;
 
 /** The total over all connections, including closed ones whose frames are still being written. */
 let pendingBytes = 0;
@@ -67,7 +72,7 @@ export class SessionProduce {
     checkQuota(engine, null, "produce");
     if (this.#ids.size >= PRODUCE_LIMITS.frames)
       rejectBusy(`a connection may have ${PRODUCE_LIMITS.frames} produce frames in progress; wait for their responses`);
-    if (pendingBytes >= context.limits.produceQueueBytes)
+    if (pendingBytes >= Math.min(context.limits.produceQueueBytes, bodyMemory.heapBytes * TEXT_HEAP_SHARE))
       rejectBusy(`${pendingBytes} bytes of produce frames are waiting for the brokers; retry later`);
     void this.#respond({ frame, services: this.#host.services(), deadlineMs: performance.now() + TIMEOUT_MS });
   }
@@ -77,8 +82,14 @@ export class SessionProduce {
     const bytes = writes.reduce((sum, { body }) => sum + body.length + OVERHEAD_BYTES, OVERHEAD_BYTES);
     this.#ids.add(id);
     pendingBytes += bytes;
+    let chargedBytes = 0;
     try {
-      const { topic, results, sends } = await this.#inOrder(name, () => this.#start(pending));
+      // The charge is taken in order too, or a frame could hold the memory that an earlier one waits for.
+      const { topic, results, sends } = await this.#inOrder(name, async () => {
+        const admitted = bodyMemory.admit(expansionOf(pending.frame));
+        chargedBytes = typeof admitted === "number" ? admitted : await admitted;
+        return await this.#start(pending);
+      });
       await Promise.all(sends);
       for (const { problem } of results) if (problem) this.#connection.countError(problem, pending.frame);
       const layout = { partitions: topic.partitions.length, keyless_partition: randomPartition(topic) };
@@ -88,6 +99,7 @@ export class SessionProduce {
     } finally {
       this.#ids.delete(id);
       pendingBytes -= bytes;
+      bodyMemory.release(chargedBytes);
     }
   }
 
@@ -188,6 +200,13 @@ export class SessionProduce {
     step.then(forget, forget);
     return step;
   }
+}
+
+/** A frame's records are always copied once, into their partitions' parts. */
+function expansionOf(frame: ProduceFrame) {
+  const isDelayed = frame.writes.some(({ delay_ms: delayMs = 0 }) => delayMs > 0);
+  const bodies = frame.writes.map(({ body }) => body);
+  return recordsExpansion(bodies, { copies: 1 + Number(isDelayed) + Number(usesSchema(frame)) });
 }
 
 function sendToPartition({ frame: { producer }, services }: Pending, parts: readonly Part[], sender: PartitionSender) {

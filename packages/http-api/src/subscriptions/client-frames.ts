@@ -1,7 +1,8 @@
 import { CLIENT_FRAMES, type ClientFrame, type FieldError, httpProblem, type Problem } from "@vitrine/api";
 import { Compile, type Validator } from "typebox/compile";
 import { closest } from "@vitrine/core";
-import { nameChoices } from "../errors/schema-violations.ts";
+import { FIELD_ERRORS_MAX } from "../body/read-json.ts";
+import { nameChoices, violationsOf } from "../errors/schema-violations.ts";
 import { subSchemaName } from "./frame-permissions.ts";
 import { invalidFrame } from "./subscription-problems.ts";
 
@@ -64,12 +65,12 @@ function subscriptionLabel(value: Record<string, unknown>): string {
 
 /** Replaces the validator's two generic errors for an unknown field with one readable error. */
 function fieldErrors(validator: Validator, value: unknown, what: string): FieldError[] {
-  return nameChoices(validator.Errors(value)).flatMap((error): FieldError[] => {
+  return nameChoices(violationsOf(validator, value)).flatMap((error): FieldError[] => {
     if (error.keyword === "boolean") return [];
     if (error.keyword !== "additionalProperties")
       return [{ pointer: error.instancePath === "" ? "/" : error.instancePath, detail: error.message }];
     const where = error.instancePath === "" ? what : error.instancePath;
-    return error.params.additionalProperties.map((member) => ({
+    return error.params.additionalProperties.slice(0, FIELD_ERRORS_MAX).map((member) => ({
       pointer: `${error.instancePath}/${member}`,
       detail: `is not a field of ${where}`,
     }));
