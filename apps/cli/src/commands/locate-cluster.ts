@@ -4,7 +4,8 @@ import { join, resolve } from "node:path";
 import { errorMessageOf } from "@vitrine/core";
 import { inspectLock, runningPids, readLock } from "@vitrine/app-server/cluster-lock";
 import { commandFor, quoted } from "@vitrine/app-server/command-name";
-import { isBundleDirectory } from "@vitrine/app-server/is-bundle-directory";
+import { describeDirectory, hostCommand, ownerOf, startAdvice } from "@vitrine/app-server/directory-advice";
+import { isStrayLock, type RecognizedDirectory, recognizeDirectory } from "@vitrine/app-server/directory-kind";
 import { type Outcome, failure } from "@vitrine/app-server/outcome";
 import type { ReadyReport } from "@vitrine/app-server/ready-file";
 import type { ClusterLocation } from "@vitrine/app-server/cluster-api";
@@ -49,8 +50,8 @@ export function locateCluster(options: ClusterOptions, env = process.env, known?
 /** Also accepts a bundle's directory. Without `--url`, a host's directory selects only that host. */
 export async function locateClusterOrBundle(options: ClusterOptions): Promise<Outcome<ClusterLocation>> {
   const { dataDir, url } = options;
-  if (dataDir === undefined || !isBundleDirectory(dataDir) || (url === undefined && isHostDirectory(dataDir)))
-    return locateCluster(options);
+  if (dataDir === undefined || !recognizeDirectory(dataDir).reachesHosts) return locateCluster(options);
+  if (url === undefined && existsSync(join(dataDir, "broker.json"))) return locateCluster(options);
   const { gatewayOfBundle } = await import("@vitrine/app-server/bundle-directory");
   const found = await gatewayOfBundle(dataDir, url).catch(errorMessageOf);
   if (typeof found === "string") return url === undefined ? failure(found) : locateCluster(options);
@@ -59,17 +60,12 @@ export async function locateClusterOrBundle(options: ClusterOptions): Promise<Ou
     : locateCluster({ ...options, url: found.gateway }, process.env, found);
 }
 
-const isHostDirectory = (dir: string) => isBundleDirectory(dir) && existsSync(join(dir, "broker.json"));
-
 function locateLocal(dataDir: string, options: ClusterOptions, env: Environment): Outcome<ClusterLocation> {
   const lock = inspectLock(dataDir);
   if (!lock.ok) return lock;
-  const start = isHostDirectory(dataDir) ? commandFor(`host ${quoted(dataDir)}`, "data") : commandFor("up", dataDir);
-  if (lock.value === null || runningPids([lock.value]).length === 0)
-    return failure(
-      `No cluster is running in ${resolve(dataDir)}. Start one with \`${start}\`, ` +
-        "or select another with --data-dir, --url or VITRINE_URL.",
-    );
+  const directory = recognizeDirectory(dataDir);
+  if (lock.value === null || runningPids([lock.value]).length === 0 || isStrayLock(directory, lock.value))
+    return failure(notRunningMessage(directory, dataDir));
   const { ready } = lock.value;
   if (ready === null) return failure(`The cluster in ${resolve(dataDir)} is still starting. Retry when it is ready.`);
   if (ready.gateway === "")
@@ -80,6 +76,18 @@ function locateLocal(dataDir: string, options: ClusterOptions, env: Environment)
     return { ok: true, value: { url: ready.gateway, token: options.token ?? ready.token } };
   const token = options.token ?? (env.VITRINE_TOKEN || ready.token);
   return { ok: true, value: { url: ready.gateway, token, ...securityOf(options, env, ready) } };
+}
+
+function notRunningMessage(directory: RecognizedDirectory, given: string): string {
+  const { path, kind } = directory;
+  const owner = ownerOf(directory);
+  if (owner !== null) return `${describeDirectory(directory)}. Pass --data-dir ${quoted(owner.path)}.`;
+  if (kind === "operator" || kind === "bundle")
+    return `${describeDirectory(directory)}. Pass a host's directory as --data-dir, or a gateway's address as --url.`;
+  if (kind !== "none" && kind !== "cluster" && kind !== "host")
+    return `${describeDirectory(directory)}. ${startAdvice(directory)}`;
+  const start = kind === "host" ? hostCommand(given) : commandFor("up", given);
+  return `No cluster is running in ${path}. Start one with \`${start}\`, or select another with --data-dir, --url or VITRINE_URL.`;
 }
 
 /** Precedence: `--user`, `--token`, an API token in `VITRINE_TOKEN`, `VITRINE_USERNAME`, the local administrator. */

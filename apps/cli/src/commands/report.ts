@@ -4,6 +4,8 @@ import { clientErrorColumns, type Row } from "@vitrine/api";
 import { counted, errorMessageOf } from "@vitrine/core";
 import { ClusterApi } from "@vitrine/app-server/cluster-api";
 import { commandFor } from "@vitrine/app-server/command-name";
+import { redirection } from "@vitrine/app-server/directory-advice";
+import { recognizeDirectory } from "@vitrine/app-server/directory-kind";
 import { keepCluster, KEPT_MINUTES } from "@vitrine/app-server/kept-cluster";
 import { consoleUrl } from "@vitrine/app-server/summary";
 import { escapeText } from "@vitrine/app-server/terminal-text";
@@ -56,7 +58,11 @@ export async function readReport({ dataDir, since = 0, keep }: ReportOptions) {
 async function connect(dataDir: string): Promise<ClusterApi> {
   // Credentials in a test's environment belong to the application, or to another cluster.
   const found = locateCluster({ dataDir }, {});
-  if (!found.ok) throw new Error(`no cluster is ready in ${dataDir}`);
+  if (!found.ok) {
+    const directory = recognizeDirectory(dataDir);
+    const isElsewhere = ["node", "operator", "bundle"].includes(directory.kind);
+    throw new Error(isElsewhere ? redirection("report", directory) : `no cluster is ready in ${dataDir}`);
+  }
   if (found.value.login?.password === null) throw new Error("the administrator's password was changed");
   return new ClusterApi(found.value, await fetchFor(found.value));
 }

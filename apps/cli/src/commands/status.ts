@@ -5,7 +5,8 @@ import { inspectLock, runningPids, type LockFile } from "@vitrine/app-server/clu
 import { commandFor } from "@vitrine/app-server/command-name";
 import { errorCodeOf, failCommand, failure, type Outcome } from "@vitrine/app-server/outcome";
 import { expiryLines, readExpiry } from "@vitrine/app-server/certificate-expiry";
-import { isBundleDirectory } from "@vitrine/app-server/is-bundle-directory";
+import { ownerOf, redirection } from "@vitrine/app-server/directory-advice";
+import { isStrayLock, recognizeDirectory } from "@vitrine/app-server/directory-kind";
 import { isAlive } from "@vitrine/app-server/process-identity";
 import { withoutSecrets } from "@vitrine/app-server/ready-file";
 import { serviceLines } from "@vitrine/app-server/summary";
@@ -45,8 +46,11 @@ export async function status(options: StatusOptions): Promise<void> {
   if (options.url !== undefined) return statusAtUrl(options);
   const found = findCluster(options.dataDir ?? "data");
   if (!found.ok) return failCommand(found.message);
-  const { dataDir, state, lock } = found.value;
-  if (isBundleDirectory(dataDir))
+  const { dataDir } = found.value;
+  const directory = recognizeDirectory(dataDir);
+  const isStray = found.value.lock !== null && isStrayLock(directory, found.value.lock);
+  const { state, lock } = isStray ? { state: "stopped", lock: null } : found.value;
+  if (directory.reachesHosts)
     return (await import("./bundle-status.ts")).bundleStatus(dataDir, lock, options.json === true);
   // Unlike in other commands, ./data comes first, because scripts read the fields that only a data directory provides.
   if (lock === null && options.dataDir === undefined && process.env.VITRINE_URL) return statusAtUrl(options);
@@ -60,6 +64,7 @@ export async function status(options: StatusOptions): Promise<void> {
     return void print(
       JSON.stringify({ state, dataDir, ...(lock?.ready && withoutSecrets(lock.ready)), ...expiry, ...condition }),
     );
+  if (lock === null && ownerOf(directory) !== null) return failCommand(redirection("status", directory));
   if (lock === null) return void print(`No cluster is running in ${dataDir}.`);
   if (lock.ready === null) return void print(`The cluster in ${dataDir} is starting (supervisor process ${lock.pid}).`);
   if (isController)
@@ -92,6 +97,10 @@ export async function stopCluster(given: string): Promise<Outcome<string>> {
   const found = findCluster(given);
   if (!found.ok) return found;
   const { dataDir, lock, pids } = found.value;
+  const directory = recognizeDirectory(dataDir);
+  // "No cluster is running" could be false here, because the processes belong to another directory.
+  if (pids.length === 0 && ["node", "operator", "bundle"].includes(directory.kind))
+    return failure(redirection("down", directory));
   try {
     if (lock !== null) process.kill(lock.pid, "SIGTERM");
   } catch (error) {
@@ -108,7 +117,8 @@ export async function stopCluster(given: string): Promise<Outcome<string>> {
       `The cluster in ${dataDir} did not stop within ${DOWN_WITHIN_MS / 1000} s ` +
         `(remaining processes: ${left.join(", ")}). Retry, or see ${dataDir}/logs.`,
     );
-  const what = isBundleDirectory(dataDir) ? "host" : "cluster";
+  const own = directory.kind === "host" ? "host" : "cluster";
+  const what = lock !== null && isStrayLock(directory, lock) ? "stray cluster" : own;
   const value = lock === null ? `No ${what} is running in ${dataDir}.` : `Stopped the ${what} in ${dataDir}.`;
   return { ok: true, value };
 }

@@ -5,7 +5,7 @@ import { counted, errorMessageOf } from "@vitrine/core";
 import { openBundleDirectory } from "@vitrine/app-server/bundle-directory";
 import { ClusterApi } from "@vitrine/app-server/cluster-api";
 import { CommandError, EXIT } from "@vitrine/app-server/command-error";
-import { isBundleDirectory } from "@vitrine/app-server/is-bundle-directory";
+import { recognizeDirectory } from "@vitrine/app-server/directory-kind";
 import { fetchFor } from "./credentials.ts";
 import { type ClusterOptions, locateCluster } from "./locate-cluster.ts";
 import { runAction, warn, write } from "./run-command.ts";
@@ -58,7 +58,7 @@ export function wait(options: ClusterOptions & { timeout: number; allowDowntime?
 /** A string is the reason why there is no target yet. */
 async function findTarget(options: ClusterOptions): Promise<Target | string> {
   const { url, dataDir } = options;
-  if (url === undefined && dataDir !== undefined && isBundleDirectory(dataDir))
+  if (url === undefined && dataDir !== undefined && recognizeDirectory(dataDir).reachesHosts)
     try {
       const { members, fetch: send } = await openBundleDirectory(dataDir);
       return { urls: members.flatMap(({ brokerUrl, gatewayUrl }) => [brokerUrl, gatewayUrl]), send };

@@ -85,6 +85,7 @@ export function defineClusterCommands(program: Command): void {
   program.hook("preSubcommand", ({ args: [word = "up"] }, command) => {
     if (command === up && !/^(?:up$|start$|-)/.test(word)) rejectCommand(program, word);
   });
+  program.hook("preAction", (_program, command) => warnOfStrayCluster(command));
   defineRestart(program, up);
 
   program
@@ -116,7 +117,7 @@ export function defineClusterCommands(program: Command): void {
     .alias("stop")
     .summary("stop a cluster and keep its data")
     .description("Shut a cluster down cleanly and wait until all its processes have exited. Its data is kept.")
-    .option("--data-dir <dir>", "the cluster's data directory", "data")
+    .option("--data-dir <dir>", "the cluster's data directory, or a host's", "data")
     .action(async (options) => (await import("../commands/status.ts")).down(options));
 
   program
@@ -205,6 +206,17 @@ function defineRestart(program: Command, up: Command): void {
     visibleOptions: () => [...restart.options],
     formatHelp: (command, { helpWidth }) => new Help().formatHelp(command, Object.assign(new Help(), { helpWidth })),
   });
+}
+
+/** Covers every command with a --data-dir. `verify` and `recover` also take the directory as their argument. */
+async function warnOfStrayCluster(command: Command): Promise<void> {
+  if (!command.options.some(({ long }) => long === "--data-dir")) return;
+  const argument = ["verify", "recover"].includes(command.name()) ? command.args[0] : undefined;
+  const { recognizeDirectory } = await import("@vitrine/app-server/directory-kind");
+  const directory = recognizeDirectory(argument ?? command.opts<{ dataDir?: string }>().dataDir ?? "data");
+  if (!directory.hasStrayCluster) return;
+  const { strayNotice } = await import("@vitrine/app-server/directory-advice");
+  process.stderr.write(`${strayNotice(directory)}\n`);
 }
 
 /** A default must not hide a remembered option. */

@@ -77,7 +77,7 @@ export function defineOperationCommands(program: Command): void {
       "Verify the checksums of a stopped cluster, one of its nodes or a backup, without changing its data. Lists the " +
         "damage by file, partition and offsets, with the replicas that have a good copy.",
     )
-    .argument("[dir]", "cluster directory, node directory or backup (default: --data-dir)")
+    .argument("[dir]", "directory of a cluster, host or node, or a backup (default: --data-dir)")
     .option("--data-dir <dir>", "the same as the argument", "data")
     .option("--accept-loss", "first give up what one node has lost or cannot read, so that it can start again")
     .option("--json", JSON_PROGRESS)

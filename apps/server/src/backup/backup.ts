@@ -2,9 +2,9 @@
 import { resolve } from "node:path";
 import { byteProgress, megabytes } from "../byte-progress.ts";
 import { commandFor, quoted } from "../command-name.ts";
-import { INSTALLATION } from "../installation.ts";
 import { errorMessageOf } from "@vitrine/core";
-import { isBundleDirectory } from "../secure/is-bundle-directory.ts";
+import { redirection, restoreSteps } from "../data-directory/directory-advice.ts";
+import { recognizeDirectory } from "../data-directory/directory-kind.ts";
 import { type BackupProgress, type BackupResult, writeBackup } from "./write-backup.ts";
 
 export async function backup(
@@ -21,24 +21,20 @@ export async function backup(
   const [from, to] = [resolve(dataDir), resolve(target)];
   try {
     if (!json) process.stderr.write(`Backing up ${from} to ${to}\n`);
-    const isBundle = isBundleDirectory(from);
+    const source = recognizeDirectory(from);
+    if (source.kind === "node") throw new Error(redirection(`backup ${quoted(to)}`, source).replace(/\.$/, ""));
+    const isBundle = source.reachesHosts;
+    if (source.kind === "host" && !isBundle)
+      throw new Error(`${from} is a host's directory without security/cluster-ca.pem; use the operator's directory`);
     const write = isBundle ? (await import("./write-bundle-backup.ts")).writeBundleBackup : writeBackup;
     const result = await write({ from, to, signal: cancel.signal, onProgress, onWarning });
-    const next = isBundle ? restoreSteps(to) : `Start it with: ${commandFor("up", to)} --port 0`;
+    const next = isBundle
+      ? `It is a bundle with data, and has a new cluster secret. ${restoreSteps(to)}`
+      : `Start it with: ${commandFor("up", to)} --port 0`;
     print(doneEvent(to, result), `${doneText(result)}${next}\n`, process.stdout);
   } catch (error) {
     fail(`The backup failed: ${errorMessageOf(error)}.`);
   }
-}
-
-function restoreSteps(backupDir: string): string {
-  const vitrine = INSTALLATION.command;
-  return `It is a bundle with data, and has a new cluster secret. To restore it:
-  1. Stop all hosts. If ./bundle exists, move it away.
-  2. Run \`cp -a ${quoted(backupDir)} bundle && ${vitrine} bundle --out bundle\`.
-  3. Copy each host's directory from ./bundle to an empty DIR on that host, and run \`${vitrine} host DIR\` there.
-  4. Wait until \`${commandFor("status", "bundle/operator")}\` reports no under-replicated partitions.
-  5. Run \`rm -r bundle/*/data\`, so that a replaced host starts empty, and restart the clients.`;
 }
 
 function doneEvent(dir: string, { clusterId, timeMs, sizeBytes, pausedMs }: BackupResult): object {

@@ -3,6 +3,8 @@ import { existsSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { objectOf } from "@vitrine/core";
+import { refusalOfUp } from "../data-directory/directory-advice.ts";
+import { recognizeDirectory } from "../data-directory/directory-kind.ts";
 import { environmentSettings } from "../node/config.ts";
 import { createProgress } from "../up/progress.ts";
 import type { RawUpOptions } from "../up/up-options.ts";
@@ -38,6 +40,8 @@ export async function runContainer(given: RawUpOptions): Promise<void> {
         "with `vitrine move` if you need them.",
     );
   }
+  const refusal = refusalOfUp(recognizeDirectory(dataDir));
+  if (refusal !== null) return fail(refusal);
   const locked = lockVolume(dataDir);
   if (!locked.ok) return fail(locked.message);
   for (const warning of warnings) progress.warn(warning);

@@ -2,8 +2,12 @@
 import { existsSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { errorMessageOf, objectOf } from "@vitrine/core";
+import { commandFor } from "../command-name.ts";
 import { readIfExists } from "../data-directory/atomic-file.ts";
 import { takeLock } from "../data-directory/cluster-lock.ts";
+import { describeDirectory, startAdvice } from "../data-directory/directory-advice.ts";
+import { recognizeDirectory } from "../data-directory/directory-kind.ts";
+import { setStrayClusterAside } from "../data-directory/stray-cluster.ts";
 import { lostDirectoryNotice } from "../data-directory/established.ts";
 import { planGateway } from "../gateway/gateway-plan.ts";
 import { INSTALLATION } from "../installation.ts";
@@ -37,6 +41,11 @@ export async function runHost(directory: string, raw: RawServerOptions): Promise
 }
 
 async function superviseDirectory(dataDir: string, raw: RawServerOptions): Promise<void> {
+  const directory = recognizeDirectory(dataDir);
+  // A directory with both of a host's files can run as one, whatever else it contains.
+  const hasHostFiles = ["broker.json", "gateway.json"].every((name) => existsSync(join(dataDir, name)));
+  if (!hasHostFiles && directory.kind !== "host" && directory.kind !== "none")
+    return failCommand(`${describeDirectory(directory)}. ${startAdvice(directory)}`);
   const configFile = join(dataDir, "broker.json");
   const text = statSync(dataDir, { throwIfNoEntry: false })?.isDirectory() ? readIfExists(configFile) : null;
   if (text === null)
@@ -58,7 +67,10 @@ async function superviseDirectory(dataDir: string, raw: RawServerOptions): Promi
   if (!gateway.ok) return failStart(gateway.message);
   makeRoomToStart(dataDir);
   const lock = takeLock(dataDir);
-  if ("heldBy" in lock) return failCommand(`${dataDir} is in use by process ${lock.heldBy}; stop that process first.`);
+  if ("heldBy" in lock)
+    return failCommand(
+      `${dataDir} is in use by process ${lock.heldBy}; stop it first with \`${commandFor("down", dataDir)}\`.`,
+    );
 
   const consoleBuild = prepareConsole(INSTALLATION);
   let isReady = false;
@@ -76,6 +88,8 @@ async function superviseDirectory(dataDir: string, raw: RawServerOptions): Promi
     onNodeFailure: (reason) => recordFailure(dataDir, reason, print),
   });
   await waitForLeftovers(lock.leftovers);
+  // An `up` without --data-dir, run in the host's directory, used the node's log directory.
+  for (const notice of [dataDir, config.dataDir].map(setStrayClusterAside)) if (notice !== null) print(notice);
   const stop = onShutdown(async () => {
     print("Shutting down ...");
     consoleBuild.stop();

@@ -10,7 +10,7 @@ import type { SchemaValues } from "@vitrine/schema-registry/on-demand";
 import type { openSqliteLogStore } from "@vitrine/storage/sqlite";
 import { HostSnapshots } from "../backup/host-snapshots.ts";
 import type { ClientHold } from "../init/client-hold.ts";
-import { isBundleDirectory } from "../secure/is-bundle-directory.ts";
+import { recognizeDirectory } from "../data-directory/directory-kind.ts";
 import type { NodeConfig } from "./config.ts";
 import type { NodeLogger } from "./logger.ts";
 import { brokerReading, nodeMetricsReader } from "./node-metrics.ts";
@@ -92,7 +92,7 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
   const auth = { user: `node-${config.nodeId}`, secret: parts.secret };
   const labCredentials = () => ({ auth, tls: parts.nodeSecurity.peerTls() });
   const processControl = embeddedGateway?.processControl;
-  const hostDir = [config.secretFile, config.dataDir].map(dirname).find(isBundleDirectory);
+  const hostDir = [config.secretFile, config.dataDir].map(dirname).find((dir) => recognizeDirectory(dir).reachesHosts);
   const app = await createHttpServer({
     cluster,
     security,

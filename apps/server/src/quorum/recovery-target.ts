@@ -4,6 +4,8 @@ import { dirname, join, resolve } from "node:path";
 import { readIfExists } from "../data-directory/atomic-file.ts";
 import { parseClusterFile } from "../data-directory/cluster-file.ts";
 import { nodeDirectories, nodesOf } from "../data-directory/data-directory.ts";
+import { ownerOf, redirection } from "../data-directory/directory-advice.ts";
+import { recognizeDirectory } from "../data-directory/directory-kind.ts";
 import { type NodeConfig, parseNodeConfig } from "../node/config.ts";
 import type { NodeLocation } from "./plans.ts";
 
@@ -19,10 +21,17 @@ export interface RecoveryTarget {
 export function findRecoveryTarget(path: string): RecoveryTarget {
   if (!existsSync(path)) throw new Error("it does not exist");
   if (statSync(path).isFile()) return separateNode(path, null);
+  const directory = recognizeDirectory(path);
+  const hasConfig = existsSync(join(path, "broker.json"));
+  if (directory.kind === "host" && hasConfig)
+    return separateNode(join(path, "broker.json"), existsSync(join(path, "metadata.db")) ? path : null);
+  if ((directory.reachesHosts && directory.kind !== "host") || (ownerOf(directory) !== null && !hasConfig))
+    throw new Error(redirection("recover", directory).replace(/\.$/, ""));
   const cluster = clusterIn(path);
   if (cluster)
     return { path, clusterId: cluster.clusterId, nodes: nodesOf(path, cluster), voters: cluster.voters, config: null };
-  const [dir, ...others] = [path, ...nodeDirectories(path)].filter((one) => existsSync(join(one, "broker.json")));
+  const inner = directory.hasStrayCluster ? [] : nodeDirectories(path);
+  const [dir, ...others] = [path, ...inner].filter((one) => existsSync(join(one, "broker.json")));
   if (dir === undefined || others.length > 0)
     throw new Error(
       "it has neither a valid cluster.json nor one node's broker.json; specify a data directory, a host directory, " +
@@ -33,6 +42,7 @@ export function findRecoveryTarget(path: string): RecoveryTarget {
 }
 
 function clusterIn(dir: string) {
+  if (recognizeDirectory(dir).kind !== "cluster") return null;
   const file = join(dir, "cluster.json");
   const parsed = parseClusterFile(readIfExists(file) ?? "", file);
   return parsed.ok ? parsed.value : null;

@@ -39,7 +39,7 @@ export interface BundleDirectory {
   readonly fetch: typeof fetch;
 }
 
-/** Call it if `isBundleDirectory`. Throws if a file is unreadable. */
+/** Call it if the directory `reachesHosts`. Throws if a file is unreadable. */
 export async function openBundleDirectory(given: string): Promise<BundleDirectory> {
   const path = existsSync(join(given, OPERATOR, "bundle.json")) ? join(given, OPERATOR) : given;
   const file = join(path, "bundle.json");

@@ -1,14 +1,19 @@
 /** `vitrine bundle`: writes a directory for each host of a secured cluster, and one for its operator. */
 import { existsSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { errorMessageOf } from "@vitrine/core";
 import { restoreBundle } from "../backup/restore-bundle.ts";
+import { quoted } from "../command-name.ts";
 import { readIfExists } from "../data-directory/atomic-file.ts";
 import { readAdminFile } from "../node/security/admin-file.ts";
 import { ignoreInGit } from "../node/git-ignore.ts";
 import { newClusterFile } from "../data-directory/cluster-file.ts";
 import { randomIdentity } from "../data-directory/data-directory.ts";
+import { describeDirectory, startAdvice } from "../data-directory/directory-advice.ts";
+import { recognizeDirectory } from "../data-directory/directory-kind.ts";
+import { setStrayClusterAside } from "../data-directory/stray-cluster.ts";
 import { SYSTEMD_UNIT, UNIT_FILE } from "../host/systemd-unit.ts";
+import { INSTALLATION } from "../installation.ts";
 import { hostPort } from "../layout/layout.ts";
 import { failCommand, type Outcome } from "../outcome.ts";
 import { BROKERS_MAX, isAdvertisable, parseUpOptions } from "../up/up-options.ts";
@@ -40,6 +45,9 @@ export interface RawBundleOptions {
 
 export async function bundle(raw: RawBundleOptions): Promise<void> {
   try {
+    // Not in `writeBundle`, which the backup itself calls to complete its copy.
+    const out = recognizeDirectory(raw.out);
+    if (out.kind === "incomplete-backup") return failCommand(`${describeDirectory(out)}. ${startAdvice(out)}`);
     process.stdout.write(await writeBundle(raw));
   } catch (error) {
     failCommand(errorMessageOf(error));
@@ -52,6 +60,7 @@ export async function writeBundle(raw: RawBundleOptions): Promise<string> {
   const bundleFile = join(operator, "bundle.json");
   const stored = readIfExists(bundleFile);
   const known = stored === null ? null : parseBundle(stored, bundleFile);
+  if (known === null) checkNotPartOfBundle(raw.out);
   if (known === null && raw.addHost)
     throw new Error(`--add-host needs the cluster's bundle in --out, but ${bundleFile} does not exist.`);
   if (known === null && existsSync(raw.out) && readdirSync(raw.out).length > 0)
@@ -67,6 +76,9 @@ export async function writeBundle(raw: RawBundleOptions): Promise<string> {
   const inherited = raw.addHost && ["broker.json", "gateway.json"].map((name) => readSettings(join(firstHost, name)));
   const written = hostsOf(plan).slice(-(raw.addHost ?? plan.hosts).length);
 
+  const parts = ["", OPERATOR, ...hostsOf(plan).map(({ name }) => directoryOf(name))];
+  for (const notice of parts.map((part) => setStrayClusterAside(join(raw.out, part))))
+    if (notice !== null) process.stderr.write(`${notice}\n`);
   const restored = known === null ? [] : await restoreBundle(raw.out, known, files);
   mkdirSync(raw.out, { recursive: true });
   makePrivateDirectory(files.directory);
@@ -110,6 +122,16 @@ export async function writeBundle(raw: RawBundleOptions): Promise<string> {
   if (restored.length > 0)
     return `${restored.join("\n")}\nTo install it, stop all hosts, and give each its directory from ${raw.out}.\n`;
   return known === null ? instructions(plan, raw.out) : renewalInstructions(raw.out);
+}
+
+function checkNotPartOfBundle(out: string): void {
+  const directory = recognizeDirectory(out);
+  if (directory.kind !== "operator" && directory.kind !== "host") return;
+  const parent = recognizeDirectory(dirname(directory.path));
+  const advice = parent.kind.startsWith("bundle")
+    ? `Run \`${INSTALLATION.command} bundle --out ${quoted(parent.path)}\``
+    : `--out must be the directory that contains ${OPERATOR}, or a new one`;
+  throw new Error(`${describeDirectory(directory)}. ${advice}.`);
 }
 
 function readSettings(path: string): Settings {

@@ -6,7 +6,9 @@ import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { commandFor } from "../command-name.ts";
 import { attempt, isSecuredDirectory, makeDirectory, removeEmpty } from "../data-directory/data-directory.ts";
-import type { Outcome } from "../outcome.ts";
+import { refusalOfUp } from "../data-directory/directory-advice.ts";
+import { recognizeDirectory } from "../data-directory/directory-kind.ts";
+import { failure, type Outcome } from "../outcome.ts";
 import { UP_LOG } from "../supervisor/output-rotation.ts";
 import { createProgress, ignoreClosedOutput, type Progress } from "./progress.ts";
 import { parseUpEvent, type ReadyEvent, withSecrets } from "./up-events.ts";
@@ -64,9 +66,10 @@ interface Output {
  * has no log directory yet, so it uses a temporary file.
  */
 function openOutput({ ephemeral, dataDir }: UpOptions): Outcome<Output> {
-  return ephemeral
-    ? attempt(tmpdir(), openTemporaryLog)
-    : attempt(resolve(dataDir), () => openClusterLog(resolve(dataDir)));
+  if (ephemeral) return attempt(tmpdir(), openTemporaryLog);
+  // The supervisor would refuse too, but only after its log was created in the directory.
+  const refusal = refusalOfUp(recognizeDirectory(dataDir));
+  return refusal === null ? attempt(resolve(dataDir), () => openClusterLog(resolve(dataDir))) : failure(refusal);
 }
 
 function openTemporaryLog(): Output {

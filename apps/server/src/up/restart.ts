@@ -1,10 +1,18 @@
 /** `vitrine restart`: starts a data directory's cluster again with its remembered options (SPEC.md). */
 import { existsSync, readFileSync, statSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { errorMessageOf } from "@vitrine/core";
 import { commandFor } from "../command-name.ts";
 import { brokerSlots, fitClusterFile, parseClusterFile } from "../data-directory/cluster-file.ts";
 import { inspectLock, isForeign, runningPids } from "../data-directory/cluster-lock.ts";
+import {
+  describeDirectory,
+  hostCommand,
+  ownerOf,
+  redirection,
+  refusalOfUp,
+} from "../data-directory/directory-advice.ts";
+import { type RecognizedDirectory, recognizeDirectory } from "../data-directory/directory-kind.ts";
 import { checkPorts, type ClusterPorts, portBlock } from "../layout/ports.ts";
 import { checkSetting, environmentSettings } from "../node/config.ts";
 import type { Outcome } from "../outcome.ts";
@@ -37,6 +45,12 @@ export async function restart(
   const progress = createProgress(process.stdout, process.stderr, given.json ?? false);
   const [dataDir, ownCwd] = [resolve(given.dataDir ?? "data"), process.cwd()];
   ignoreClosedOutput();
+  const refusal = refusalOfRestart(recognizeDirectory(dataDir));
+  if (refusal !== null) {
+    progress.fail(refusal);
+    process.exitCode = 1;
+    return;
+  }
   try {
     if (!existsSync(dataDir))
       throw new Error(`${dataDir} does not exist. Pass the cluster's --data-dir, or start a new cluster with \`up\`.`);
@@ -48,7 +62,7 @@ export async function restart(
       throw new Error(
         `${dataDir} has no remembered options; only \`up\` stores them, and older releases did not. Run ` +
           `${isRunning ? `\`${commandFor("down", dataDir)}\`, then ` : ""}\`${commandFor("up", dataDir)}\` with ` +
-          "your options. Restart a container or a bundle's host in the way that you started it.",
+          "your options. Restart a container in the way that you started it.",
       );
     const raw = recall(last, { ...withAbsolutePaths(given), dataDir }, forget, progress);
     const cwd = existsSync(last.cwd) ? last.cwd : ownCwd;
@@ -70,6 +84,24 @@ export async function restart(
     progress.fail(`${errorMessageOf(error)}.`);
     process.exitCode = 1;
   }
+}
+
+/** null for a directory of `up`. A host runs in the foreground, so only what started it can start it again. */
+function refusalOfRestart(directory: RecognizedDirectory): string | null {
+  const { path, kind } = directory;
+  if (ownerOf(directory)?.kind === "cluster") return redirection("restart", directory);
+  const host = ownerOf(directory) ?? directory;
+  const steps = (dir: string) =>
+    `run \`${commandFor("down", dir)}\`, then \`${hostCommand(dir)}\` with the options and variables that it had. ` +
+    "Under systemd, run `systemctl restart vitrine` instead.";
+  if (recognizeDirectory(dirname(host.path)).kind === "bundle-backup") return refusalOfUp(directory);
+  if (host.kind === "host") return `${describeDirectory(host)}. To restart it, ${steps(host.path)}`;
+  if (kind === "operator" || kind === "bundle")
+    return (
+      `${describeDirectory(directory)}. Restart one host at a time: ${steps("DIR")} Before each host, run ` +
+      `\`${commandFor("wait", path)}\`.`
+    );
+  return refusalOfUp(directory);
 }
 
 /** Returns the options of the new run, and sets its variables. */

@@ -12,6 +12,8 @@ import {
   nodesOf,
   openDataDirectory,
 } from "../data-directory/data-directory.ts";
+import { refusalOfUp } from "../data-directory/directory-advice.ts";
+import { recognizeDirectory } from "../data-directory/directory-kind.ts";
 import { checkDiskSpace } from "../data-directory/disk-space.ts";
 import { ESTABLISHED_VARIABLE, establishedFileOf } from "../data-directory/established.ts";
 import { checkOwners } from "../data-directory/node-directory.ts";
@@ -53,6 +55,8 @@ export async function up(
   if (!inputs.ok) return fail(progress, inputs.message);
   const { options, attached, declared } = inputs.value;
   const { ephemeral, dataDir } = options;
+  const refusal = ephemeral ? null : refusalOfUp(recognizeDirectory(dataDir));
+  if (refusal !== null) return fail(progress, refusal);
   if (!ephemeral && isForeign(dataDir)) {
     const stopped = (await import("../container/volume-lock.ts")).checkNodesStopped(dataDir);
     if (!stopped.ok) return fail(progress, stopped.message);

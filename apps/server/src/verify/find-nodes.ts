@@ -1,9 +1,12 @@
-/** Finds the log directories of a cluster directory, a backup or a single node. */
+/** Finds the log directories of a cluster, a host, a backup or a single node. */
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { isLogDirectory } from "@vitrine/storage/sqlite/verify";
 import { readVolume } from "../container/member/member-volume.ts";
 import { parseClusterFile } from "../data-directory/cluster-file.ts";
+import { describeDirectory, redirection } from "../data-directory/directory-advice.ts";
+import { type RecognizedDirectory, recognizeDirectory } from "../data-directory/directory-kind.ts";
+import { parseNodeConfig } from "../node/config.ts";
 
 export interface FoundNodes {
   readonly dirs: readonly string[];
@@ -19,8 +22,11 @@ export function findNodes(path: string): FoundNodes {
     return {
       dirs: [path],
       problems: [],
-      hasPeers: isMemberVolume(dirname(path)) || declaredNodes(dirname(path)).dirs.length > 1,
+      hasPeers: hasPeersIn(dirname(path)),
     };
+  const directory = recognizeDirectory(path);
+  if (directory.kind === "host") return findNodes(logDirectoryOf(directory));
+  if (directory.reachesHosts) return nodesOfBundle(directory);
   const dirs = readdirSync(path)
     .filter((name) => /^(?:broker|controller)-\d+$/.test(name))
     .map((name) => join(path, name))
@@ -30,6 +36,29 @@ export function findNodes(path: string): FoundNodes {
   const declared = declaredNodes(path);
   const missing = declared.dirs.filter((dir) => !dirs.includes(dir)).map((dir) => `${dir} is missing or empty.`);
   return { dirs, problems: [...declared.problems, ...missing], hasPeers: dirs.length + missing.length > 1 };
+}
+
+function hasPeersIn(dir: string): boolean {
+  return recognizeDirectory(dir).kind === "cluster" && (isMemberVolume(dir) || declaredNodes(dir).dirs.length > 1);
+}
+
+function logDirectoryOf(host: RecognizedDirectory): string {
+  const file = join(host.path, "broker.json");
+  const parsed = parseNodeConfig(readFileSync(file, "utf8"), process.env, file);
+  if (!parsed.ok) throw new Error(parsed.message);
+  const dir = resolve(parsed.config.dataDir);
+  if (!existsSync(dir) || !isLogDirectory(dir))
+    throw new Error(`${describeDirectory(host)}, which has no data in ${dir}`);
+  return dir;
+}
+
+/** A backup has each host's data in `data`, wherever the host keeps it. A host that was down has none. */
+function nodesOfBundle(bundle: RecognizedDirectory): FoundNodes {
+  const dirs = readdirSync(bundle.path)
+    .map((name) => join(bundle.path, name, "data"))
+    .filter((dir) => recognizeDirectory(dirname(dir)).kind === "host" && existsSync(dir) && isLogDirectory(dir));
+  if (dirs.length === 0) throw new Error(redirection("verify", bundle));
+  return { dirs, problems: [], hasPeers: dirs.length > 1 };
 }
 
 function isMemberVolume(dir: string): boolean {

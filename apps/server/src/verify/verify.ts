@@ -1,5 +1,5 @@
 /** `vitrine verify PATH`. Exit codes: 0 no damage, 1 the check failed, 2 damage was found. */
-import { basename, resolve } from "node:path";
+import { basename, relative, resolve } from "node:path";
 import { describeSpans } from "@vitrine/api";
 import { counted, errorMessageOf } from "@vitrine/core";
 import { acceptDirectoryLoss, DirectoryVerifier } from "@vitrine/storage/sqlite/verify";
@@ -34,7 +34,7 @@ export async function verify(
       progress("Verifying", doneBytes, totalBytes, { verified_bytes: doneBytes });
     };
     const replicas = verifiers.flatMap((verifier, at) =>
-      verifier.verifyLogs(onBytes).map((log) => ({ ...log, node: basename(dirs[at]!) })),
+      verifier.verifyLogs(onBytes).map((log) => ({ ...log, node: relative(path, dirs[at]!) || basename(path) })),
     );
     const damage = reportDamage(replicas);
     const problems = [...found.problems, ...verifiers.flatMap((verifier) => verifier.problems)];
