@@ -10,7 +10,8 @@ import { commandLine } from "../../fixtures/cluster/command-line.ts";
 
 const TIMEOUT = { timeout: 180_000 };
 const root = mkdtempSync(join(tmpdir(), "vitrine-kinds-"));
-const { run, start } = await commandLine(() => ({ cwd: root }));
+// With this variable, which a CI runner may have, a host counts as a service of systemd.
+const { run, start } = await commandLine(() => ({ cwd: root, env: { INVOCATION_ID: "" } }));
 // The address is this test's own, and the ports are below those that other tests bind on all addresses.
 const HOST = `127.${randomInt(1, 255)}.${randomInt(255)}.1`;
 const PORT = String(randomInt(2_000, 2_500));
@@ -21,7 +22,8 @@ async function outcomeOf(...args: string[]): Promise<string> {
   const { child, stdout, stderr, finished } = start(args);
   let isDone = false;
   void finished.then(() => (isDone = true));
-  await waitFor(() => isDone || stdout().includes("The host is ready"), { what: args.join(" "), timeoutMs: 90_000 });
+  const isReady = () => args[0] === "host" && stdout().includes("The host is ready");
+  await waitFor(() => isDone || isReady(), { what: args.join(" "), timeoutMs: 90_000 });
   return `${child.exitCode ?? 0} ${stdout()}${stderr()}`;
 }
 
@@ -147,7 +149,7 @@ const OPERATOR: Outcomes = {
   verify: onAHost("verify"),
   recover: onAHost("recover"),
   password: /^0 .*copy that file to the security directory of any host/s,
-  restart: /^1 .*Restart one host at a time/s,
+  restart: onAHost("restart"),
   up: /^1 .*vitrine host DIR` on each host/s,
   host: /^1 .*vitrine host DIR` on each host/s,
   bundle: HOST_OUTCOMES.bundle,
@@ -171,7 +173,7 @@ const ofNode = (owner: string): Outcomes => ({
   verify: HOST_OUTCOMES.verify,
   recover: inOwner("recover", owner),
   password: inOwner("reset-password", owner),
-  restart: HOST_OUTCOMES.restart,
+  restart: inOwner("restart", owner),
   up: HOST_OUTCOMES.up,
   host: HOST_OUTCOMES.up,
 });
@@ -193,7 +195,6 @@ const KINDS: [kind: string, path: string, outcomes: Outcomes, isStray?: true][] 
     {
       ...ofNode("cluster"),
       recover: /^1 /,
-      restart: inOwner("restart", "cluster"),
       up: NONE.host,
       host: NONE.host,
     },
@@ -273,6 +274,32 @@ test("DK4 a running stray cluster is not taken for the host, and down stops it",
     expect(await outcomeOf(...COMMANDS[name](dir))).toMatch(HOST_OUTCOMES[name]);
   const [stop] = commandsIn(await outcomeOf("host", dir));
   expect(await succeed(...stop!)).toContain("Stopped the stray cluster");
+});
+
+test("LR6 restart keeps a host's options, and stops nothing that it cannot start", TIMEOUT, async () => {
+  const dir = copyOf(`bundle/${HOST}`);
+  const restart = (...options: string[]) => outcomeOf("restart", "--data-dir", dir, ...options);
+  const pidOf = () => (JSON.parse(readFileSync(join(dir, "cluster.lock"), "utf8")) as { pid: number }).pid;
+  const startWith = async (env: Record<string, string>) => {
+    const { stdout } = start(["host", dir, "--allow-origin", "https://page.test"], { env });
+    await waitFor(() => stdout().includes("The host is ready"), { what: "the host", timeoutMs: 90_000 });
+    return pidOf();
+  };
+  const service = await startWith({ INVOCATION_ID: "1" });
+  expect([await restart(), pidOf()]).toEqual([expect.stringMatching(/^1 .*started as a service/), service]);
+  await succeed("down", "--data-dir", dir);
+
+  const first = await startWith({ INVOCATION_ID: "", VITRINE_SET_NUM_PARTITIONS: "7" });
+  expect(await restart("--brokers", "2")).toMatch(/^1 .*--brokers does not apply to a host/s);
+  expect(await restart("--connect-config", "missing")).toMatch(/^1 .*Nothing was changed/s);
+  expect(pidOf()).toBe(first);
+  expect(await restart()).toMatch(/^0 .*Stopped the host.*The host is ready/s);
+  expect(pidOf()).not.toBe(first);
+  expect(await succeed("topics", "list", "--data-dir", dir)).toContain("of-host");
+  await succeed("down", "--data-dir", dir);
+  // The restarted host wrote this from its own arguments and variables.
+  const reused = /^0 Reusing VITRINE_SET_NUM_PARTITIONS --allow-origin https:..page.test\n.*The host is ready/s;
+  expect(await restart()).toMatch(reused);
 });
 
 test("DK2 a cluster keeps its kind beside files with the names of a host's", TIMEOUT, async () => {

@@ -182,9 +182,10 @@ function defineRestart(program: Command, up: Command): void {
     .summary("start a cluster again with the options that it had")
     .description(
       "Stop a cluster if it is running, and start it in the background with the options that it had. Accepts the " +
-        "options of `up`, except --ephemeral; each replaces the remembered option of that name.",
+        "options of `up`, except --ephemeral; each replaces the remembered option of that name. For a host, it " +
+        "accepts those of `host`.",
     )
-    .option("--data-dir <dir>", "the cluster's data directory", "data")
+    .option("--data-dir <dir>", "the cluster's data directory, or a host's", "data")
     .option("--forget <name>", "drop a remembered option or variable, such as allow-origin; repeatable", collect)
     .option("--no-detach", "run in the foreground")
     .option("--json", JSON_PROGRESS)

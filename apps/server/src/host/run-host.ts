@@ -9,30 +9,42 @@ import { describeDirectory, startAdvice } from "../data-directory/directory-advi
 import { recognizeDirectory } from "../data-directory/directory-kind.ts";
 import { setStrayClusterAside } from "../data-directory/stray-cluster.ts";
 import { lostDirectoryNotice } from "../data-directory/established.ts";
-import { planGateway } from "../gateway/gateway-plan.ts";
+import { type GatewayLaunch, planGateway } from "../gateway/gateway-plan.ts";
 import { INSTALLATION } from "../installation.ts";
 import { isListenerVariable } from "../layout/broker-listeners.ts";
 import { hostPort, LEADER_RETURN } from "../layout/layout.ts";
 import { withoutPortAdvice } from "../layout/ports.ts";
 import { environmentSettings, type NodeConfig, parseNodeConfig } from "../node/config.ts";
 import { readAdminFile } from "../node/security/admin-file.ts";
-import { failCommand } from "../outcome.ts";
+import { failCommand, type Outcome } from "../outcome.ts";
 import { writeClientFiles } from "../secure/administrator.ts";
 import { openBundleDirectory } from "../secure/bundle-directory.ts";
 import { checkRequiredSettings, securityNamesIn, storeRequiredSettings } from "../secure/required-settings.ts";
 import { securityFiles } from "../secure/security-files.ts";
 import type { RawServerOptions } from "../server-options.ts";
 import { childEnv } from "../supervisor/child-env.ts";
+import { rotateOutput, UP_LOG } from "../supervisor/output-rotation.ts";
 import { waitForLeftovers } from "../supervisor/process-identity.ts";
 import { prepareConsole } from "../up/console-build.ts";
+import { RESTART_VARIABLE } from "../up/last-run.ts";
 import { onShutdown } from "../up/shutdown-triggers.ts";
 import { serviceLines } from "../up/summary.ts";
 import { hostReport } from "./host-report.ts";
 import { makeRoomToStart } from "../data-directory/disk-space.ts";
 import { HostSupervisor } from "./host-supervisor.ts";
+import { saveHostRun } from "./last-host-run.ts";
 import { recordFailure } from "./last-failure.ts";
 
 const WAITING_NOTICE_MS = 15_000;
+
+export const READY_LINE = "The host is ready.";
+
+interface HostPlan {
+  readonly config: NodeConfig;
+  readonly gateway: GatewayLaunch;
+  /** The security settings that variables supply. */
+  readonly fromEnvironment: readonly string[];
+}
 
 const print = (text: string) => void process.stdout.write(`${text}\n`);
 
@@ -56,15 +68,9 @@ async function superviseDirectory(dataDir: string, raw: RawServerOptions): Promi
     recordFailure(dataDir, message, print);
     failCommand(message);
   };
-  const parsed = parseNodeConfig(text, process.env, configFile);
-  if (!parsed.ok) return failStart(parsed.message);
-  const { config } = parsed;
-  const fromEnvironment = securityNamesIn(environmentSettings(process.env));
-  // A setting may have moved from a variable into the file.
-  const kept = checkRequiredSettings(dataDir, [...fromEnvironment, ...securityNamesIn(config.properties)]);
-  if (!kept.ok) return failStart(kept.message);
-  const gateway = planGateway({ ...raw, config: join(dataDir, "gateway.json") });
-  if (!gateway.ok) return failStart(gateway.message);
+  const plan = planHost(dataDir, raw);
+  if (!plan.ok) return failStart(plan.message);
+  const { config, gateway, fromEnvironment } = plan.value;
   makeRoomToStart(dataDir);
   const lock = takeLock(dataDir);
   if ("heldBy" in lock)
@@ -74,12 +80,12 @@ async function superviseDirectory(dataDir: string, raw: RawServerOptions): Promi
 
   const consoleBuild = prepareConsole(INSTALLATION);
   let isReady = false;
-  const report = () => hostReport(supervisor, config, gateway.value, dataDir);
+  const report = () => hostReport(supervisor, config, gateway, dataDir);
   const record = () => lock.recordProcesses(supervisor.pids, isReady ? report() : null);
   const roles = (["broker", "controller"] as const).filter((role) => config.roles[role]);
   const supervisor = new HostSupervisor({
     node: { id: config.nodeId, roles, configFile },
-    gateway: { ...gateway.value, hostName: config.advertised.peer.host },
+    gateway: { ...gateway, hostName: config.advertised.peer.host },
     dataDir,
     inheritsOutput: false,
     env: nodeEnv(config, join(dataDir, "logs", `${roles[0]}-${config.nodeId}.log`)),
@@ -103,6 +109,7 @@ async function superviseDirectory(dataDir: string, raw: RawServerOptions): Promi
     lostDirectoryNotice(dataDir, config.clusterId, config.dataDir);
   if (lost) print(lost);
   refreshClientFiles(dataDir);
+  if (process.env[RESTART_VARIABLE]) rotateOutput("self", { file: join(dataDir, "logs", UP_LOG), startByte: 0 });
   const notice = setTimeout(
     () => void waitingNotice(config, dataDir).then((line) => isReady || print(line)),
     WAITING_NOTICE_MS,
@@ -116,13 +123,29 @@ async function superviseDirectory(dataDir: string, raw: RawServerOptions): Promi
   }
   recordFailure(dataDir, null, print);
   storeRequiredSettings(dataDir, fromEnvironment, print);
+  await saveHostRun(dataDir, raw, print);
+  if (stop.begun) return;
   isReady = true;
   record();
   const ready = report();
   const kafka = ready.brokers.map((broker) => `  Kafka      ${broker.kafka}`);
-  print(["The host is ready.", `  Console    ${ready.gateway}`, ...kafka, ...serviceLines(ready)].join("\n"));
+  print([READY_LINE, `  Console    ${ready.gateway}`, ...kafka, ...serviceLines(ready)].join("\n"));
   const buildError = await consoleBuild.run();
   if (buildError !== null && !stop.begun) print(buildError);
+}
+
+/** Checks the host's files, options and variables, and changes nothing. */
+export function planHost(dataDir: string, raw: RawServerOptions): Outcome<HostPlan> {
+  const configFile = join(dataDir, "broker.json");
+  const parsed = parseNodeConfig(readIfExists(configFile) ?? "", process.env, configFile);
+  if (!parsed.ok) return parsed;
+  const { config } = parsed;
+  const fromEnvironment = securityNamesIn(environmentSettings(process.env));
+  // A setting may have moved from a variable into the file.
+  const kept = checkRequiredSettings(dataDir, [...fromEnvironment, ...securityNamesIn(config.properties)]);
+  if (!kept.ok) return kept;
+  const gateway = planGateway({ ...raw, config: join(dataDir, "gateway.json") });
+  return gateway.ok ? { ok: true, value: { config, gateway: gateway.value, fromEnvironment } } : gateway;
 }
 
 /** The defaults are variables, so that they also apply to the files of earlier releases. */

@@ -91,10 +91,10 @@ function openClusterLog(dataDir: string): Output {
   };
 }
 
-const openLog = (dir: string): number => openSync(join(dir, UP_LOG), "a+", 0o600);
+export const openLog = (dir: string): number => openSync(join(dir, UP_LOG), "a+", 0o600);
 
 /** Returns a function that reads the complete lines appended since its previous call. */
-function linesFrom(fd: number, start: number): () => string[] {
+export function linesFrom(fd: number, start: number): () => string[] {
   let at = start;
   let rest = Buffer.alloc(0);
   const chunk = Buffer.alloc(64 * 1024);

@@ -89,7 +89,7 @@ export function compareOptions(before: RawUpOptions, now: RawUpOptions): Record<
   return { lacking: objectOf(lacking), restoring: objectOf(lacking.map(whole)) };
 }
 
-async function storedVariables(env: NodeJS.ProcessEnv): Promise<LastRun["variables"]> {
+export async function storedVariables(env: NodeJS.ProcessEnv): Promise<LastRun["variables"]> {
   const variables = new Map<string, string | null>();
   for (const variable of Object.keys(env).filter((name) => name.startsWith("VITRINE_SET_"))) {
     const { checkSetting, environmentSettings } = await import("../node/config.ts");

@@ -5,14 +5,9 @@ import { errorMessageOf } from "@vitrine/core";
 import { commandFor } from "../command-name.ts";
 import { brokerSlots, fitClusterFile, parseClusterFile } from "../data-directory/cluster-file.ts";
 import { inspectLock, isForeign, runningPids } from "../data-directory/cluster-lock.ts";
-import {
-  describeDirectory,
-  hostCommand,
-  ownerOf,
-  redirection,
-  refusalOfUp,
-} from "../data-directory/directory-advice.ts";
+import { hostCommand, ownerOf, redirection, refusalOfUp } from "../data-directory/directory-advice.ts";
 import { type RecognizedDirectory, recognizeDirectory } from "../data-directory/directory-kind.ts";
+import { type LastHostRun, readHostRun } from "../host/last-host-run.ts";
 import { checkPorts, type ClusterPorts, portBlock } from "../layout/ports.ts";
 import { checkSetting, environmentSettings } from "../node/config.ts";
 import type { Outcome } from "../outcome.ts";
@@ -45,7 +40,8 @@ export async function restart(
   const progress = createProgress(process.stdout, process.stderr, given.json ?? false);
   const [dataDir, ownCwd] = [resolve(given.dataDir ?? "data"), process.cwd()];
   ignoreClosedOutput();
-  const refusal = refusalOfRestart(recognizeDirectory(dataDir));
+  const directory = recognizeDirectory(dataDir);
+  const refusal = refusalOfRestart(directory);
   if (refusal !== null) {
     progress.fail(refusal);
     process.exitCode = 1;
@@ -58,6 +54,13 @@ export async function restart(
     const isRunning = lock !== null && runningPids([lock]).length > 0;
     const last = readLastRun(dataDir);
     if (isRunning && lock.ready === null) throw new Error(`The cluster in ${dataDir} is starting; retry later.`);
+    if (directory.kind === "host") {
+      const run = rememberedHostRun(directory, isRunning ? lock.pid : null);
+      const options = recall(run, withAbsolutePaths(given), forget, progress);
+      const { restartHost } = await import("../host/restart-host.ts");
+      const request = { dataDir, options, cwd: existsSync(run.cwd) ? run.cwd : ownCwd, detach, progress };
+      return await restartHost({ ...request, stop: async () => valueOf(await stop(dataDir)) });
+    }
     if (last === null || isForeign(dataDir) || (isRunning && lock.pid !== last.pid))
       throw new Error(
         `${dataDir} has no remembered options; only \`up\` stores them, and older releases did not. Run ` +
@@ -86,26 +89,40 @@ export async function restart(
   }
 }
 
-/** null for a directory of `up`. A host runs in the foreground, so only what started it can start it again. */
+/** null for the directory of a cluster or a host, which may have remembered options. */
 function refusalOfRestart(directory: RecognizedDirectory): string | null {
   const { path, kind } = directory;
-  if (ownerOf(directory)?.kind === "cluster") return redirection("restart", directory);
-  const host = ownerOf(directory) ?? directory;
-  const steps = (dir: string) =>
-    `run \`${commandFor("down", dir)}\`, then \`${hostCommand(dir)}\` with the options and variables that it had. ` +
-    "Under systemd, run `systemctl restart vitrine` instead.";
-  if (recognizeDirectory(dirname(host.path)).kind === "bundle-backup") return refusalOfUp(directory);
-  if (host.kind === "host") return `${describeDirectory(host)}. To restart it, ${steps(host.path)}`;
+  if (ownerOf(directory) !== null) return redirection("restart", directory);
+  if (recognizeDirectory(dirname(path)).kind === "bundle-backup") return refusalOfUp(directory);
   if (kind === "operator" || kind === "bundle")
-    return (
-      `${describeDirectory(directory)}. Restart one host at a time: ${steps("DIR")} Before each host, run ` +
-      `\`${commandFor("wait", path)}\`.`
+    return `${redirection("restart", directory)} Before each host, run \`${commandFor("wait", path)}\`.`;
+  return kind === "host" ? null : refusalOfUp(directory);
+}
+
+/** LR6. Throws unless this command can start the host in the way that it ran. `running`: the lock holder's pid. */
+function rememberedHostRun({ path, hasStrayCluster }: RecognizedDirectory, running: number | null): LastHostRun {
+  const last = readHostRun(path);
+  const manually = `\`${commandFor("down", path)}\`, then \`${hostCommand(path)}\` with the options and variables that it had`;
+  if (last?.isService && (running === null || running === last.pid))
+    throw new Error(
+      `The host in ${path} was started as a service. Run \`systemctl restart vitrine\`, or restart its container. ` +
+        `To run it by hand instead, run ${manually}`,
     );
-  return refusalOfUp(directory);
+  if (last === null || hasStrayCluster || isForeign(path) || (running !== null && running !== last.pid))
+    throw new Error(
+      `The host in ${path} has no remembered options; it stores them once it is ready, and older releases did not. ` +
+        `Run ${manually}. Under systemd, run \`systemctl restart vitrine\` instead`,
+    );
+  return last;
 }
 
 /** Returns the options of the new run, and sets its variables. */
-function recall(last: LastRun, given: RawUpOptions, forget: readonly string[], progress: Progress) {
+function recall(
+  last: Pick<LastRun, "options" | "variables">,
+  given: RawUpOptions,
+  forget: readonly string[],
+  progress: Progress,
+) {
   const known = [...Object.keys(last.options).map(flagOf), ...Object.keys(last.variables)];
   const dropped = forget.map((name) => name.replace(/^--/, ""));
   const unknown = dropped.find((name) => !known.includes(name));
