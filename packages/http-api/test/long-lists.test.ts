@@ -36,20 +36,20 @@ async function setUp() {
 
 test("a list that cannot fit is rejected in every form, and leaves no charge (BM1)", async () => {
   const { engine, post, usedBytes } = await setUp();
-  const cells = { items: [{ schema: "1", cell_types: "text", text: listOf("{}", 50_000) }] };
+  const cells = { items: [{ schema: "1", cell_types: "text", text: listOf("{}", 100_000) }] };
   for (const [path, text, type] of [
-    ["/topics/t/records", recordsOf(12_000)],
-    ["/topics/t/records?delay_ms=5", recordsOf(8_000)],
-    ["/topics/t/records", `{"value":1,"headers":${listOf('["a",""]', 20_000)}}`],
-    ["/topics/t/values", listOf("{}", 8_000), "application/cloudevents-batch+json"],
-    ["/transactions:run", `{"records":${listOf('{"topic":"t","value":1}', 8_000)}}`],
-    ["/transactions:run", `{"offsets":${listOf("{}", 50_000)}}`],
-    ["/frames", frameOf(JSON.stringify([{ body: recordsOf(12_000) }]))],
-    ["/frames", `{"frames":${listOf("{}", 50_000)}}`],
-    ["/topics/t/decode", `{"items":${listOf("{}", 50_000)}}`],
+    ["/topics/t/records", recordsOf(24_000)],
+    ["/topics/t/records?delay_ms=5", recordsOf(16_000)],
+    ["/topics/t/records", `{"value":1,"headers":${listOf('["a",""]', 40_000)}}`],
+    ["/topics/t/values", listOf("{}", 16_000), "application/cloudevents-batch+json"],
+    ["/transactions:run", `{"records":${listOf('{"topic":"t","value":1}', 16_000)}}`],
+    ["/transactions:run", `{"offsets":${listOf("{}", 100_000)}}`],
+    ["/frames", frameOf(JSON.stringify([{ body: recordsOf(24_000) }]))],
+    ["/frames", `{"frames":${listOf("{}", 100_000)}}`],
+    ["/topics/t/decode", `{"items":${listOf("{}", 100_000)}}`],
     ["/topics/t/encode", JSON.stringify(cells)],
   ] as const)
-    expect((await post(path, text, type)).text, path).toMatch(/"status":413.*the limit is 4 MiB/);
+    expect((await post(path, text, type)).text, path).toMatch(/"status":413.*the limit is 6 MiB/);
   expect(engine.byName.get("t")!.logs[0]!.batches).toEqual([]);
   await vi.waitFor(() => expect(usedBytes()).toBe(0));
 });

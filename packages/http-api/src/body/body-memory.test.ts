@@ -16,14 +16,27 @@ const listOf = (item: string, count = 1_000) => `[${Array<string>(count).fill(it
 
 afterEach(() => void vi.useRealTimers());
 
-test("a body above half of the heap gets the estimate, the limit and the fix (BM1)", async () => {
+test("a body above 85% of the heap gets the estimate, the limit and the fix (BM1)", async () => {
   const memory = new BodyMemory(100 * MIB);
-  expect(await problemFrom(() => memory.admit(bodyOf(51)))).toMatchObject({
+  expect(await problemFrom(() => memory.admit(bodyOf(86)))).toMatchObject({
     status: 413,
-    detail: "parsing 7 records needs about 51 MiB of memory, but the limit is 50 MiB, half of the server's heap",
+    detail: "parsing 7 records needs about 86 MiB of memory, but the limit is 85 MiB, 85% of the server's heap",
     hint: expect.stringMatching(/^send fewer; .*--max-old-space-size/) as string,
   });
-  expect(memory.admit(bodyOf(50))).toBe(50 * MIB);
+  expect(memory.admit(bodyOf(85))).toBe(85 * MIB);
+});
+
+test("a body above half of the heap waits until it is alone, and only small ones pass it (BM2)", async () => {
+  const memory = new BodyMemory(100 * MIB);
+  memory.charge(10 * MIB);
+  const lone = memory.admit(bodyOf(80));
+  expect(memory.usedBytes).toBe(10 * MIB);
+  memory.release(10 * MIB);
+  expect([await lone, memory.admit(bodyOf(1))]).toEqual([80 * MIB, MIB]);
+  const next = memory.admit(bodyOf(5));
+  expect(memory.usedBytes).toBe(81 * MIB);
+  memory.release(80 * MIB);
+  expect([await next, memory.usedBytes]).toEqual([5 * MIB, 6 * MIB]);
 });
 
 test("a small body is not scanned unless memory is scarce (BM1)", () => {

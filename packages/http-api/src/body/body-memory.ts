@@ -13,6 +13,10 @@ import { processHeapBytes } from "../http/capacity.ts";
 const MIB = 2 ** 20;
 /** The rest is for connections, caches, the garbage collector, and a broker in the same process. */
 const HEAP_SHARE = 0.5;
+/** A body that needs more is parsed alone. The estimates are generous, so this still leaves room. */
+const LONE_HEAP_SHARE = 0.85;
+/** Small requests never stop entirely, so they may use this much beside such a body. */
+const IDLE_HEAP_SHARE = 0.02;
 /** Small charges may use this much more, so that a large write that is stuck does not delay them. */
 const SMALL_HEAP_SHARE = 0.1;
 const SMALL_BYTES_MAX = MIB;
@@ -40,6 +44,8 @@ export class BodyMemory {
   /** The size of the heap. Tests lower it. */
   heapBytes: number;
   #usedBytes = 0;
+  /** The charge of a body that is parsed alone. */
+  #loneBytes = 0;
   #unparsedBytes = 0;
   readonly #waiters = new Set<Waiter>();
   /** At most the smallest charge that is waiting, so that most releases need not visit the waiters. */
@@ -69,14 +75,15 @@ export class BodyMemory {
   /** Fails with 413 if the body would not fit even without other requests. */
   measureOrReject(body: Expansion): number {
     const { heapBytes, contents } = body.measure();
-    if (heapBytes > this.bytesMax)
+    const limitBytes = this.heapBytes * LONE_HEAP_SHARE;
+    if (heapBytes > limitBytes)
       rejectRequest({
         status: 413,
         slug: "body-too-large",
         title: "Body too large",
         detail:
           `parsing ${contents} needs about ${Math.ceil(heapBytes / MIB)} MiB of memory, but the limit is ` +
-          `${Math.floor(this.bytesMax / MIB)} MiB, half of the server's heap`,
+          `${Math.floor(limitBytes / MIB)} MiB, 85% of the server's heap`,
         hint: `${body.advice}; or raise the server's heap limit with NODE_OPTIONS=--max-old-space-size=MIB`,
       });
     return heapBytes;
@@ -92,12 +99,15 @@ export class BodyMemory {
   /** For objects that exist already. It may exceed the limit. */
   charge(bytes: number): number {
     this.#usedBytes += bytes;
+    if (bytes > this.bytesMax) this.#loneBytes = bytes;
     return bytes;
   }
 
   release(bytes: number): void {
     this.#usedBytes -= bytes;
-    if (!this.#fits(this.#wantedBytesMin)) return;
+    // A request can release further charges together with it.
+    if (bytes >= this.#loneBytes || this.#usedBytes < this.#loneBytes) this.#loneBytes = 0;
+    if (this.#waiters.size === 0 || !this.#fits(this.#wantedBytesMin)) return;
     this.#wantedBytesMin = Infinity;
     for (const waiter of this.#waiters) {
       if (!this.#fits(waiter.bytes)) {
@@ -126,6 +136,9 @@ export class BodyMemory {
   }
 
   #fits(bytes: number): boolean {
+    const idleBytes = this.heapBytes * IDLE_HEAP_SHARE;
+    if (bytes > this.bytesMax) return this.#usedBytes <= idleBytes;
+    if (this.#loneBytes > 0) return this.#usedBytes - this.#loneBytes + bytes <= idleBytes;
     const extraBytes = bytes <= SMALL_BYTES_MAX ? this.heapBytes * SMALL_HEAP_SHARE : 0;
     return this.#usedBytes + bytes <= this.bytesMax + extraBytes;
   }
