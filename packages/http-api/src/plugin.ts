@@ -10,6 +10,7 @@ import type { VisibilityCache } from "./access/acl-visibility.ts";
 import { AUDIT_EXEMPTIONS } from "./access/audit-exemptions.ts";
 import { reloadBeforeChanges } from "./access/current-metadata.ts";
 import { watchUploads } from "./access/revocation.ts";
+import { requireStartupToken } from "./access/startup-token.ts";
 import { abortFailedStreams, sendProblem, setErrorReplies } from "./errors/error-reply.ts";
 import { createControlGuard } from "./access/control-guard.ts";
 import { disconnectTails, injectRouteFaults } from "./faults/route-faults.ts";
@@ -37,7 +38,6 @@ import { isCatchingUp } from "./access/catching-up.ts";
 import { bindCallers } from "./access/caller.ts";
 import { lagGauges } from "./metrics/lag-metrics.ts";
 import { PrincipalServices } from "./access/principal-services.ts";
-import { requireStartupToken } from "./routes/process-control.ts";
 import { SharedTails } from "./shared-tail/shared-tails.ts";
 import { TailGate } from "./read/tail-gate.ts";
 

@@ -5,13 +5,13 @@ import { type FaultRules, rejectRequest } from "@vitrine/operations";
 import type { FastifyRequest } from "fastify";
 import Type from "typebox";
 import { rejectIfAttached } from "../access/attached.ts";
+import { requireStartupToken } from "../access/startup-token.ts";
 import { readJson } from "../body/read-json.ts";
 import { durationMs } from "../http/parse-date.ts";
 import { DURATION, querySchema } from "../http/query.ts";
 import type { HttpContext } from "../options.ts";
 import type { TailGate } from "../read/tail-gate.ts";
 import { addRoute } from "./add-route.ts";
-import { requireStartupToken } from "./process-control.ts";
 import { bodies, replies } from "./schemas.ts";
 import type { RouteList } from "./route-list.ts";
 

@@ -18,11 +18,12 @@ import type { Static } from "typebox";
 import { closest } from "@vitrine/core";
 import { type Lab, throwProblem, rejectRequest } from "@vitrine/operations";
 import { onCluster } from "../access/permissions.ts";
+import { requireStartupToken } from "../access/startup-token.ts";
 import type { HttpContext, RequestContext, RouteOptions } from "../options.ts";
 import { querySchema } from "../http/query.ts";
 import { errorLine, StreamReply } from "../http/stream-reply.ts";
 import { addRoute } from "./add-route.ts";
-import { preflightOf, requireStartupToken, topicDefaults } from "./process-control.ts";
+import { preflightOf, topicDefaults } from "./process-control.ts";
 import { ByMediaType, NO_CONTENT_SCHEMA, replies } from "./schemas.ts";
 import type { RouteList } from "./route-list.ts";
 

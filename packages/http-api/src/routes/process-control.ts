@@ -14,6 +14,7 @@ import { Admin, untilMetadata } from "@vitrine/kafka-client";
 import { closest } from "@vitrine/core";
 import { throwProblem, rejectRequest } from "@vitrine/operations";
 import type { ProcessControl, ProcessResult, ResizeCommand } from "@vitrine/operations";
+import { requireStartupToken } from "../access/startup-token.ts";
 import type { HttpContext } from "../options.ts";
 import { addRoute } from "./add-route.ts";
 import { DryRunQuery, replies } from "./schemas.ts";
@@ -135,11 +136,6 @@ function rejectWithoutControl(): never {
     title: "Process control not available",
     detail: "this server does not manage the cluster's processes; use the gateway of vitrine up (port 8080 by default)",
   });
-}
-
-/** Where callers are not authenticated, the route's permission admits everyone, so only the token protects it. */
-export function requireStartupToken({ identity, headers }: FastifyRequest, { guard }: HttpContext): void {
-  if (identity.method === "none" && !guard.mayControl(headers)) throwProblem(guard.controlProblem());
 }
 
 function actionOf(word: string): ProcessAction {
