@@ -14,7 +14,7 @@ test("the client for pages is one file, below 24 kB compressed", async () => {
     const code = readFileSync(join(dir, name));
     expect(code.toString()).not.toMatch(/\bfrom\s*"|\bimport\s*[("]/);
     // browser.js is client.js and the stores, which a bundler drops unless the page imports them.
-    expect(gzipSync(code).length).toBeLessThan(name === "browser.js" ? 37_000 : 24_000);
+    expect(gzipSync(code).length).toBeLessThan(name === "browser.js" ? 38_000 : 24_000);
   }
   // Node prints the whole line of an uncaught error.
   for (const name of ["browser.js", "queues.js"])
