@@ -30,7 +30,7 @@ export function isShownBy(state: KeyState, entry: Entry<Trail> | undefined): boo
   return isSame(state.value, entry?.value) && versionOf(state) === entry?.version;
 }
 
-/** The rules that a snapshot must follow by itself. */
+/** The rules that concern a single snapshot. */
 export function faultOfSnapshot({ store, at, snapshot, contents, selectedKeys }: Sighting): string | undefined {
   const { isCurrent, staleReason, status, isPending, values, entry } = snapshot;
   const faults = {

@@ -347,7 +347,7 @@ test("a store that encodes values shares neither a record nor a shown value with
   ]);
 });
 
-test("when a token loses keys, writes are settled by their responses, and a store of one key goes on (PW7)", async () => {
+test("after a token loses keys, responses settle the sent writes, and a single-key store continues (PW7)", async () => {
   const { page, store } = await open();
   const row = page.newStore({ filter: { key: "row" } });
   const outcomes = [store.set("stored", 1), store.set("denied", 1), store.set("busy", 1), row.set("row", 1)].map(
