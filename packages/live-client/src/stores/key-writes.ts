@@ -13,6 +13,7 @@ import { checkEditable, type Json, storeError, writeProblem } from "./write-chec
 import {
   type Attempt,
   type AttemptState,
+  isTryUpdate,
   type KeyState,
   type Origin,
   positionsOf,
@@ -21,7 +22,6 @@ import {
   RULES_BY_CONDITION,
   WAIT_MS,
   type Write,
-  type WriteCall,
 } from "./write-model.ts";
 
 /** High, because a page that writes without a pause can win many times in a row. */
@@ -299,10 +299,6 @@ function maySend({ origin, startMs }: Write, nowMs: number): boolean {
 function ownRecordWaitMs({ call, origin }: Write): number {
   const { ownRecordMs } = RULES_BY_CONDITION[origin.condition];
   return isTryUpdate(call) ? Math.min(ownRecordMs, RULES_BY_CONDITION.current.ownRecordMs) : ownRecordMs;
-}
-
-function isTryUpdate(call: WriteCall): boolean {
-  return call.kind === "update" && call.method === "tryUpdate";
 }
 
 /** While a write may be sent, it only waits for earlier ones, which have limits of their own. */

@@ -1,6 +1,6 @@
 /** Applies the functions of updates to a value, and chooses the updates that share one record. It has no I/O. */
 import type { Json } from "./write-checks.ts";
-import type { Decision, UpdateCall, Write } from "./write-model.ts";
+import { type Decision, isTryUpdate, type UpdateCall, type Write } from "./write-model.ts";
 
 /** The value that a page shows for a key with pending writes. Undefined while an update waits for the key's value. */
 export type Shown = { readonly json: Json } | undefined;
@@ -30,7 +30,7 @@ export function decideRecord(updates: readonly Write[], before: Json): { count: 
     record.json = after;
     record.writes ||= writes;
     // `tryUpdate` returns the version of its value, so no later update may replace that value within the record.
-    if (record.writes && (write.call as UpdateCall).method === "tryUpdate") break;
+    if (record.writes && isTryUpdate(write.call)) break;
   }
   return record;
 }

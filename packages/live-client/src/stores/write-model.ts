@@ -136,6 +136,10 @@ export interface UpdateCall {
 /** One call of `set`, `delete`, `update` or `tryUpdate`. */
 export type WriteCall = { readonly kind: "set" | "delete"; readonly json: Json } | UpdateCall;
 
+export function isTryUpdate(call: WriteCall): boolean {
+  return call.kind === "update" && call.method === "tryUpdate";
+}
+
 export interface Write<Store extends Origin = Origin> {
   readonly call: WriteCall;
   readonly origin: Store;
