@@ -26,6 +26,8 @@ export interface ServerOptions {
 export interface HttpAccessOptions {
   /** Host names besides loopback. */
   readonly allowedHosts: readonly string[];
+  /** On a bundle's host, the file with the names that were added and removed since. */
+  readonly allowedHostsFile?: string;
   /** Other origins whose pages may call: `http://localhost:5173`. */
   readonly allowedOrigins: readonly string[];
   /** A reverse proxy's path, such as `/kafka`; empty if there is none. */
@@ -89,9 +91,9 @@ export function parseHttpAccessOptions(raw: RawServerOptions): Outcome<HttpAcces
 }
 
 /** The Host and Origin check. With a non-loopback host and no `--allowed-host`, any Host header is accepted. */
-export function accessOf({ host, httpAccess: { allowedHosts, allowedOrigins } }: ServerOptions) {
+export function accessOf({ host, httpAccess: { allowedHosts, allowedHostsFile, allowedOrigins } }: ServerOptions) {
   const acceptsAll = !isLoopback(host) && allowedHosts.length === 0;
-  return { allowedHosts: acceptsAll ? ["*"] : [host, ...allowedHosts], allowedOrigins };
+  return { allowedHosts: acceptsAll ? ["*"] : [host, ...allowedHosts], allowedHostsFile, allowedOrigins };
 }
 
 /** The HTTP settings of every gateway: the gateway process, a single-process cluster and each attached cluster. */

@@ -53,3 +53,20 @@ export const INIT_HEADER = "vitrine-init";
 
 /** With this header set to `off`, no fault rule selects an HTTP request. `?faults=off` does the same. */
 export const FAULTS_HEADER = "vitrine-faults";
+
+/** The names that were added to a bundle and removed from it. They override a server's own settings. */
+export interface AllowedHostChanges {
+  readonly allowed: readonly string[];
+  readonly removed: readonly string[];
+}
+
+/** Parses a host's `allowed-hosts.json`. Returns null if it is invalid. */
+export function parseAllowedHostChanges(text: string): AllowedHostChanges | null {
+  try {
+    const { allowed, removed } = JSON.parse(text) as AllowedHostChanges;
+    const isValid = [allowed, removed].every((names) => names.every((name) => readHostName(name) === name));
+    return isValid ? { allowed, removed } : null;
+  } catch {
+    return null;
+  }
+}

@@ -4,6 +4,7 @@ import { httpProblem, type Problem } from "@vitrine/api";
 import { NODE_PRINCIPAL, type Principal } from "@vitrine/core";
 import { Authorizer, permissionsOf } from "@vitrine/security";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import { followAllowedHosts } from "./allowed-hosts-file.ts";
 import { firstDenial } from "./authorize-route.ts";
 import { corsHeaders, explainRejectedOrigin, preflightHeaders } from "./cors.ts";
 import { countRejection } from "./count-errors.ts";
@@ -87,7 +88,12 @@ const UNDECLARED = httpProblem({
 /** Applies to all routes of the instance and to unknown paths, before the request body is read. */
 export function guardRequests(app: FastifyInstance, options: GuardOptions): void {
   const { security, reject, rejectWrite, offersWebSocket, hasStartupToken } = options;
-  const rules = accessRules(options.access);
+  const { access } = options;
+  let rules = accessRules(access);
+  if (access.allowedHostsFile !== undefined) {
+    const stop = followAllowedHosts(access.allowedHostsFile, (changes) => (rules = accessRules(access, changes)));
+    app.addHook("onClose", async () => stop());
+  }
   app.decorateRequest("identity");
   app.decorateRequest("principal");
   app.decorateRequest("authenticationFailure", null);

@@ -4,16 +4,22 @@
  */
 import type { IncomingHttpHeaders } from "node:http";
 import { httpProblem, readOrigin, RECORDS_ONLY } from "@vitrine/api";
-import type { Problem } from "@vitrine/api";
+import type { AllowedHostChanges, Problem } from "@vitrine/api";
 
 export interface AccessOptions {
   /** Host names besides the loopback ones, without a port. "*" accepts every name (only with `--insecure`). */
   readonly allowedHosts?: readonly string[];
+  /** Set on a bundle's host: the file whose `AllowedHostChanges` apply to `allowedHosts`. It need not exist yet. */
+  readonly allowedHostsFile?: string | undefined;
   /** Other origins whose pages may call, in the form that `readOriginRule` returns: `http://localhost:5173`. */
   readonly allowedOrigins?: readonly string[];
 }
 
 const LOOPBACK = new Set(["localhost", "127.0.0.1", "[::1]", "::1"]);
+const FLAG_ADVICE =
+  "use localhost, or start the server with --allowed-host NAME (for a standalone broker, set vitrine.http.allowed.hosts)";
+const BUNDLE_ADVICE =
+  "run `vitrine bundle --out BUNDLE --allowed-host NAME`, and copy each host's security directory to it";
 
 interface OriginRule {
   readonly pattern: string;
@@ -22,6 +28,8 @@ interface OriginRule {
 
 export interface AccessRules {
   readonly hosts: ReadonlySet<string>;
+  /** How an operator allows another host name. */
+  readonly hostAdvice: string;
   /** HS10: the first match applies. */
   readonly origins: readonly OriginRule[];
 }
@@ -34,9 +42,12 @@ export interface AccessRequest {
 }
 
 /** The names and origins of `options`, in the form that `checkHostAndOrigin` compares. */
-export function accessRules(options: AccessOptions): AccessRules {
+export function accessRules(options: AccessOptions, changes?: AllowedHostChanges): AccessRules {
+  const configured = (options.allowedHosts ?? []).map((host) => host.toLowerCase());
+  const kept = configured.filter((host) => !changes?.removed.includes(host));
   return {
-    hosts: new Set([...LOOPBACK, ...(options.allowedHosts ?? []).map((host) => host.toLowerCase())]),
+    hosts: new Set([...LOOPBACK, ...kept, ...(changes?.allowed ?? [])]),
+    hostAdvice: options.allowedHostsFile === undefined ? FLAG_ADVICE : BUNDLE_ADVICE,
     origins: (options.allowedOrigins ?? [])
       .map((rule) => {
         const isRecordsOnly = rule.startsWith(RECORDS_ONLY);
@@ -70,13 +81,7 @@ export function checkHostAndOrigin(rules: AccessRules, request: AccessRequest): 
   const { headers } = request;
   const host = headers.host?.toLowerCase() ?? "";
   if (!rules.hosts.has("*") && !rules.hosts.has(hostName(host)))
-    return rejection(
-      421,
-      "wrong-host",
-      "Unknown host",
-      `the host ${quote(host)} is not allowed; use localhost, or start the server with --allowed-host NAME (for ` +
-        "a standalone broker, set vitrine.http.allowed.hosts)",
-    );
+    return rejection(421, "wrong-host", "Unknown host", `the host ${quote(host)} is not allowed; ${rules.hostAdvice}`);
   const site = headers["sec-fetch-site"];
   const origin = headers.origin?.toLowerCase();
   const foreign = site === "cross-site" || site === "same-site";

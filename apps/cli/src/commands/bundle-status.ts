@@ -8,6 +8,7 @@ import { commandFor } from "@vitrine/app-server/command-name";
 import { failCommand } from "@vitrine/app-server/outcome";
 import { withoutSecrets } from "@vitrine/app-server/ready-file";
 import { readLastFailure } from "@vitrine/app-server/last-failure";
+import { readServedCertificates, servedLine } from "@vitrine/app-server/served-certificates";
 import { escapeText, table } from "@vitrine/app-server/terminal-text";
 import { faultLines, readFaults } from "./status-faults.ts";
 import { type Health, healthLines, unknownHealth, fetchReleases, statusOfReleases } from "./status-problems.ts";
@@ -22,7 +23,10 @@ export async function bundleStatus(dataDir: string, lock: LockFile | null, isJso
   } catch (error) {
     return failCommand(`Cannot read the bundle in ${dataDir}: ${errorMessageOf(error)}`);
   }
-  const probes = await Promise.all(source.hosts.map((host) => probe(source, host)));
+  const [probes, served] = await Promise.all([
+    Promise.all(source.hosts.map((host) => probe(source, host))),
+    Promise.all(source.hosts.map(({ name }) => readServedCertificates(source.bundle, name, Date.now()))),
+  ]);
   // A host without a quorum has an outdated view.
   const serving = probes.filter(({ brokerError }) => brokerError === null);
   const isOwnReady =
@@ -41,12 +45,13 @@ export async function bundleStatus(dataDir: string, lock: LockFile | null, isJso
   const found = readExpiry(source.path, Date.now());
   // Only `vitrine bundle` renews them.
   const expiry = { ...found, certificates: found.certificates.map((one) => ({ ...one, auto_renewed: false })) };
-  const hosts = probes.map(({ host, brokerError, gatewayError }) => ({
+  const hosts = probes.map(({ host, brokerError, gatewayError }, at) => ({
     id: host.id,
     host: host.name,
     controller: host.id === cluster?.controller,
     broker: { address: host.kafka, ready: brokerError === null, error: brokerError },
     gateway: { address: host.gatewayUrl, ready: gatewayError === null, error: gatewayError },
+    ...served[at]!,
   }));
   const faults = await readFaults(
     source.send,
@@ -96,7 +101,9 @@ export async function bundleStatus(dataDir: string, lock: LockFile | null, isJso
         ]
       : []),
     ...statusOfReleases(releases),
-    ...expiryLines(expiry).map((line) => `  Expires    ${escapeText(line)}`),
+    ...[...expiryLines(expiry), ...hosts.map((one) => servedLine(one.host, one))].map(
+      (line) => `  Expires    ${escapeText(line)}`,
+    ),
     ...faultLines(faults, (gateway) => commandFor(`faults clear --url ${gateway}`, dataDir)),
     ...healthLines(health, commandLine, isDegraded ? "No other problems." : undefined),
   ];

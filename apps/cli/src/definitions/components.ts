@@ -29,7 +29,7 @@ export function defineComponentCommands(program: Command): void {
     .summary("write the configuration and certificates of a secured cluster on several hosts")
     .description(
       "Write one directory per host for `vitrine host`, and one for the operator. Run it " +
-        "again with the same --out to renew the certificates.",
+        "again with the same --out to renew the certificates, or to add or remove a load balancer's name.",
     )
     .option(
       "--host <name>",
@@ -39,7 +39,12 @@ export function defineComponentCommands(program: Command): void {
     .option("--add-host <name>", "add a host that is not a voter to the bundle in --out; repeatable", collect)
     .requiredOption("--out <dir>", "a new directory, or an earlier bundle")
     .option("--port <p>", "the gateway's port on every host; the other ports shift with it (default: 8080)")
-    .option("--allowed-host <name>", "additional name for all certificates, such as a proxy's; repeatable", collect)
+    .option(
+      "--allowed-host <name>",
+      "add a name or address to all hosts, such as a load balancer's; repeatable",
+      collect,
+    )
+    .option("--remove-allowed-host <name>", "remove a name that --allowed-host added; repeatable", collect)
     .option("--admin-password-file <file>", ADMIN_PASSWORD_FILE)
     .action(async (options) => (await import("@vitrine/app-server/bundle")).bundle(options));
 

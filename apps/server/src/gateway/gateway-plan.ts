@@ -1,12 +1,15 @@
 /** Plans a gateway without process control, from the options of `vitrine gateway`. */
+import { dirname } from "node:path";
 import { isLoopback } from "@vitrine/core";
 import type { KafkaAddress } from "@vitrine/kafka-client/network-engine";
 import { parseServers } from "@vitrine/kafka-client/network-engine/client-properties";
+import { recognizeDirectory } from "../data-directory/directory-kind.ts";
 import { hostPort, reachable } from "../layout/layout.ts";
 import { failure, type Outcome } from "../outcome.ts";
 import { parsePort } from "../layout/ports.ts";
 import { readSecret } from "../secure/secret-file.ts";
 import { httpSchemeOf, protectsHttp } from "../secure/secure-settings.ts";
+import { securityFiles } from "../secure/security-files.ts";
 import { type OpenServices, openServices } from "../services/open-services.ts";
 import type { GatewayStart } from "../supervisor/control-messages.ts";
 import { readGatewayConfig } from "./gateway-config.ts";
@@ -72,8 +75,10 @@ export function planGateway(raw: RawGatewayOptions): Outcome<GatewayLaunch> {
     host: at,
     peerPort,
   }));
+  const directory = raw.config === undefined ? null : recognizeDirectory(dirname(raw.config));
+  const ofBundle = directory?.kind === "host" && { allowedHostsFile: securityFiles(directory.path).allowedHosts };
   const start: Omit<GatewayStart, "services"> = {
-    options: options.value,
+    options: { ...options.value, httpAccess: { ...options.value.httpAccess, ...ofBundle } },
     spec: { host, port: parsedPort.value, clusterId, voters, nodes, minInsyncReplicas },
     secret,
     ...(security && { security }),

@@ -11,6 +11,7 @@ import type { openSqliteLogStore } from "@vitrine/storage/sqlite";
 import { HostSnapshots } from "../backup/host-snapshots.ts";
 import type { ClientHold } from "../init/client-hold.ts";
 import { recognizeDirectory } from "../data-directory/directory-kind.ts";
+import { securityFiles } from "../secure/security-files.ts";
 import type { NodeConfig } from "./config.ts";
 import type { NodeLogger } from "./logger.ts";
 import { brokerReading, nodeMetricsReader } from "./node-metrics.ts";
@@ -96,7 +97,7 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
   const app = await createHttpServer({
     cluster,
     security,
-    ...(embeddedGateway ?? brokerRoutes(config, address)),
+    ...(embeddedGateway ?? brokerRoutes(config, address, hostDir)),
     ...(processControl && {
       async lab() {
         const { ClusterLab } = await import("@vitrine/operations/lab");
@@ -136,6 +137,7 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
 function brokerRoutes(
   { clusterId, advertised, allowedHosts, allowedOrigins }: NodeConfig,
   { host }: HostPort,
+  hostDir: string | undefined,
 ): Pick<HttpApiOptions, "role" | "guard"> {
   return {
     role: "broker",
@@ -143,6 +145,7 @@ function brokerRoutes(
       clusterId,
       token: null,
       allowedHosts: [host || "0.0.0.0", advertised.http?.host ?? host, ...allowedHosts],
+      allowedHostsFile: hostDir && securityFiles(hostDir).allowedHosts,
       allowedOrigins,
     },
   };

@@ -10,6 +10,7 @@ import { hostPort } from "../layout/layout.ts";
 import { readAdminFile } from "../node/security/admin-file.ts";
 import { errorCodeOf } from "../outcome.ts";
 import { isAdvertisable } from "../up/up-options.ts";
+import { namesOfHost } from "./bundle-names.ts";
 import { type Bundle, hostsOf, portsOf } from "./bundle-plan.ts";
 import { OPERATOR, parseBundle } from "./bundle.ts";
 import { securityFiles } from "./security-files.ts";
@@ -135,7 +136,10 @@ function bundleOfHost(dir: string): Bundle {
     voters: controllers.split(",").map((voter) => Number.parseInt(voter, 10)),
     hosts: withoutHoles(hosts),
     port: Number(port),
-    allowedHosts: allowedHost.filter((name) => !hosts.includes(name)),
+    ...namesOfHost(
+      dir,
+      allowedHost.filter((name) => !hosts.includes(name)),
+    ),
   };
 }
 

@@ -26,6 +26,8 @@ export interface Bundle {
   readonly port: number;
   /** More names for the certificates and the HTTP ports, such as a load balancer's. */
   readonly allowedHosts: readonly string[];
+  /** Earlier `allowedHosts`. The settings of a running host may still have them. */
+  readonly removedAllowedHosts?: readonly string[];
 }
 
 /** Windows does not allow the colons of an IPv6 address. */

@@ -31,3 +31,37 @@ test("an added host has the first host's settings and its own identity, and the 
   rmSync(join(out, "operator/security/cluster-ca.pem"));
   await expect(add("d.example")).rejects.toThrow("needs the CA");
 });
+
+test("names are added and removed without a change to other settings, and a rejected change writes nothing", async () => {
+  const out = mkdtempSync(join(tmpdir(), "vitrine-bundle-"));
+  onTestFinished(() => rmSync(out, { recursive: true }));
+  const read = (path: string) => readFileSync(join(out, path), "utf8");
+  const namesOf = (host: string) => JSON.parse(read(`${host}/security/allowed-hosts.json`));
+  await expect(writeBundle({ out, removeAllowedHost: ["x.test"] })).rejects.toThrow("needs the cluster's bundle");
+  await writeBundle({ out, host: ["a.test", "b.test"], allowedHost: ["old.test", "a.test"] });
+  const settings = { ...JSON.parse(read("b.test/broker.json")), "broker.rack": "b" };
+  writeFileSync(join(out, "b.test/broker.json"), JSON.stringify(settings));
+  const before = read("operator/bundle.json");
+  for (const [options, message] of [
+    [{ allowedHost: ["https://lb.test"] }, "one host name"],
+    [{ removeAllowedHost: ["b.test"] }, "The bundle has: old.test, a.test"],
+    [{ allowedHost: ["old.test"], removeAllowedHost: ["old.test"] }, "both added and removed"],
+    [{ allowedHost: ["lb.test"], addHost: ["c.test"] }, "in a separate run"],
+    [{ host: ["a.test", "b.test", "lb.test"] }, "use --allowed-host to add a load balancer's name"],
+  ] as const)
+    await expect(writeBundle({ out, ...options })).rejects.toThrow(message);
+  expect(read("operator/bundle.json")).toBe(before);
+
+  const change = { out, allowedHost: ["LB.test", "[::2]"], removeAllowedHost: ["Old.test", "a.test"] };
+  expect(await writeBundle(change)).toBe(await writeBundle(change));
+  expect([namesOf("a.test"), namesOf("b.test")]).toEqual([
+    { allowed: ["lb.test", "[::2]"], removed: ["old.test"] },
+    { allowed: ["lb.test", "[::2]"], removed: ["old.test", "a.test"] },
+  ]);
+  const names = { "vitrine.http.allowed.hosts": "b.test,lb.test,[::2]" };
+  expect(JSON.parse(read("b.test/broker.json"))).toEqual({ ...settings, ...names });
+  await writeBundle({ out, allowedHost: ["old.test", "a.test"] });
+  expect(namesOf("b.test").removed).toEqual([]);
+  rmSync(join(out, "operator/security/cluster-ca.pem"));
+  await expect(writeBundle({ out, allowedHost: ["new.test"] })).rejects.toThrow("needs the CA");
+});

@@ -18,6 +18,7 @@ import { hostPort } from "../layout/layout.ts";
 import { failCommand, type Outcome } from "../outcome.ts";
 import { BROKERS_MAX, isAdvertisable, parseUpOptions } from "../up/up-options.ts";
 import { chosenPassword, newAdmin, writeAdminFile, writeClientFiles } from "./administrator.ts";
+import { changeNames, changesFor, namesInstructions, settingsWithNames } from "./bundle-names.ts";
 import {
   type Bundle,
   directoryOf,
@@ -40,6 +41,7 @@ export interface RawBundleOptions {
   readonly out: string;
   readonly port?: string;
   readonly allowedHost?: readonly string[];
+  readonly removeAllowedHost?: readonly string[];
   readonly adminPasswordFile?: string;
 }
 
@@ -61,8 +63,9 @@ export async function writeBundle(raw: RawBundleOptions): Promise<string> {
   const stored = readIfExists(bundleFile);
   const known = stored === null ? null : parseBundle(stored, bundleFile);
   if (known === null) checkNotPartOfBundle(raw.out);
-  if (known === null && raw.addHost)
-    throw new Error(`--add-host needs the cluster's bundle in --out, but ${bundleFile} does not exist.`);
+  const change = raw.addHost ? "--add-host" : raw.removeAllowedHost && "--remove-allowed-host";
+  if (known === null && change)
+    throw new Error(`${change} needs the cluster's bundle in --out, but ${bundleFile} does not exist.`);
   if (known === null && existsSync(raw.out) && readdirSync(raw.out).length > 0)
     throw new Error(`${raw.out} is not empty and has no ${OPERATOR}/bundle.json; choose a new directory for --out.`);
   const plan = planBundle(raw, known);
@@ -70,8 +73,15 @@ export async function writeBundle(raw: RawBundleOptions): Promise<string> {
   const files = securityFiles(operator);
   if (raw.adminPasswordFile && existsSync(files.admin) && password !== readAdminFile(files.admin).password)
     throw new Error("--admin-password-file applies only to a new bundle; use `vitrine reset-password` to change it.");
-  if (raw.addHost && !(existsSync(files.authority) && existsSync(files.authorityKey)))
-    throw new Error(`--add-host needs the CA that the hosts trust; restore ${files.authority} and its key.`);
+  const hasNewNames = known !== null && plan.allowedHosts.join() !== known.allowedHosts.join();
+  if (raw.addHost && hasNewNames)
+    throw new Error("--add-host leaves the other hosts unchanged; add or remove the names in a separate run.");
+  if ((change || hasNewNames) && !(existsSync(files.authority) && existsSync(files.authorityKey)))
+    throw new Error(
+      `${change ?? "--allowed-host"} needs the CA that the hosts trust; restore ${files.authority} and its key.`,
+    );
+  const setsNames = known !== null && !raw.addHost && (raw.allowedHost ?? raw.removeAllowedHost) !== undefined;
+  const renamed = setsNames ? settingsWithNames(raw.out, plan, readSettings) : [];
   const firstHost = join(raw.out, directoryOf(plan.hosts[0]!));
   const inherited = raw.addHost && ["broker.json", "gateway.json"].map((name) => readSettings(join(firstHost, name)));
   const written = hostsOf(plan).slice(-(raw.addHost ?? plan.hosts).length);
@@ -99,6 +109,7 @@ export async function writeBundle(raw: RawBundleOptions): Promise<string> {
       writePrivate(own[file], readFileSync(files[file], "utf8"));
     for (const name of [`node-${id}`, GATEWAY_NAME])
       writePrivate(own.keyStoreOf(name), await issueKeyStore(authority, name, [host, ...plan.allowedHosts]));
+    writePrivate(own.allowedHosts, jsonOf(changesFor(plan, host)));
     writePrivate(join(directory, SECRET_FILE), `${plan.secret}\n`);
     const { broker, gateway } = hostConfigs(plan, id, settings);
     const textOf = (config: Settings, at: number) =>
@@ -110,6 +121,7 @@ export async function writeBundle(raw: RawBundleOptions): Promise<string> {
       if (!existsSync(path)) writePrivate(path, text);
     }
   }
+  for (const [path, changed] of renamed) writePrivate(path, jsonOf(changed));
   if (raw.addHost)
     return [
       ...restored,
@@ -121,6 +133,7 @@ export async function writeBundle(raw: RawBundleOptions): Promise<string> {
     ].join("\n");
   if (restored.length > 0)
     return `${restored.join("\n")}\nTo install it, stop all hosts, and give each its directory from ${raw.out}.\n`;
+  if (setsNames) return namesInstructions(plan, raw.out, operator);
   return known === null ? instructions(plan, raw.out) : renewalInstructions(raw.out);
 }
 
@@ -139,9 +152,7 @@ function readSettings(path: string): Settings {
     return JSON.parse(readFileSync(path, "utf8")) as Settings;
   } catch {
     // A JSON error may quote a password.
-    throw new Error(
-      `An added host takes its settings from ${path}, which is missing or invalid; copy it from its host.`,
-    );
+    throw new Error(`This change needs the settings in ${path}, which is missing or invalid; copy it from its host.`);
   }
 }
 
@@ -160,22 +171,23 @@ function withHosts(present: readonly string[], added: readonly string[], flag: s
 function planBundle(raw: RawBundleOptions, known: Bundle | null): Bundle {
   const hosts = raw.host?.map(hostName) ?? known?.hosts ?? [];
   const { port } = valueOf(parseUpOptions({ port: raw.port ?? String(known?.port ?? 8080) }));
-  const allowedHosts = raw.allowedHost ? valueOf(parseHttpAccessOptions(raw)).allowedHosts : known?.allowedHosts;
-  const fixed = { hosts, port, allowedHosts: allowedHosts ?? [] };
+  const { allowedHosts } = valueOf(parseHttpAccessOptions(raw));
+  const names = changeNames(known ?? { allowedHosts: [] }, allowedHosts, raw.removeAllowedHost ?? []);
+  const fixed = { hosts, port };
   if (known !== null) {
     if (JSON.stringify({ ...known, ...fixed }) === JSON.stringify(known))
-      return { ...known, hosts: withHosts(hosts, raw.addHost?.map(hostName) ?? [], "--add-host") };
+      return { ...known, ...names, hosts: withHosts(hosts, raw.addHost?.map(hostName) ?? [], "--add-host") };
     throw new Error(
-      `The bundle in ${raw.out} is for ${known.hosts.join(", ")} on port ${known.port}, and its voters, names and ` +
-        "ports cannot change; pass only --out to renew its certificates, use --add-host to add a broker, or choose " +
-        "another --out for a new cluster and copy the data with `vitrine move`.",
+      `The bundle in ${raw.out} is for ${known.hosts.join(", ")} on port ${known.port}, and its voters and ports ` +
+        "cannot change; pass only --out to renew its certificates, use --allowed-host to add a load balancer's name " +
+        "or --add-host to add a broker, or choose another --out for a new cluster and copy the data with `vitrine move`.",
     );
   }
   if (hosts.length === 0 || hosts.length > BROKERS_MAX)
     throw new Error(`Name 1 to ${BROKERS_MAX} hosts, for example: --host a.example --host b.example --host c.example`);
   if (port === 0) throw new Error("--port must not be 0, because the hosts need to know each other's ports.");
   const { clusterId, secret, voters } = newClusterFile({ brokers: hosts.length, controllers: 0 }, randomIdentity());
-  return { clusterId, secret, voters, ...fixed, hosts: withHosts([], hosts, "--host") };
+  return { clusterId, secret, voters, ...fixed, ...names, hosts: withHosts([], hosts, "--host") };
 }
 
 export function parseBundle(text: string, path: string): Bundle {

@@ -27,6 +27,8 @@ export function securityFiles(dataDir: string) {
     ownKeyStore: at("own-certificate.pem"),
     /** The names of the security settings that the last start got from outside the directory. */
     requiredSettings: at("required-settings.json"),
+    /** In a bundle's host: the names that were added to the bundle and removed from it. */
+    allowedHosts: at("allowed-hosts.json"),
     clientProperties: at("client.properties"),
     librdkafkaProperties: at("librdkafka.properties"),
     curlConfig: at("curl.conf"),
@@ -39,7 +41,7 @@ export function securityFiles(dataDir: string) {
  * `.gitignore` patterns for these files and their temporary copies. A project may have its own `security` directory.
  */
 export function securityPatterns(): string[] {
-  const { directory: _directory, keyStoreOf, ...files } = securityFiles("");
+  const { directory: _directory, allowedHosts: _ofHosts, keyStoreOf, ...files } = securityFiles("");
   const paths = [...Object.values(files), keyStoreOf("node-[0-9]*"), keyStoreOf(GATEWAY_NAME)];
   return paths.map((path) => `/${SECURITY_DIRECTORY}/${basename(path)}*`);
 }
