@@ -2,6 +2,7 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { ProblemList } from "@vitrine/api";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
 import { commandLine } from "../../fixtures/cluster/command-line.ts";
@@ -53,7 +54,9 @@ describeWith(compiler, "reads that fail with EIO", () => {
     await written;
     values.push("d");
     await expect.poll(() => valuesOf(cluster, "orders").catch(String)).toEqual(values);
-    await expect.poll(() => cluster.json("/cluster/problems")).toMatchObject({ status: "ok" });
+    // The list still has the kill with which the directory was prepared.
+    const kinds = async () => (await cluster.json<ProblemList>("/cluster/problems")).problems.map(({ kind }) => kind);
+    await expect.poll(async () => (await kinds()).filter((kind) => kind !== "unexpected-exit")).toEqual([]);
   });
 
   test("DF15 after a permanent error, the node starts once the loss is accepted", async () => {

@@ -52,6 +52,7 @@ function node(id: number, change: Partial<NodeFields> = {}): Row {
     fault_rules: null,
     forgotten_producers: null,
     untracked_fetches: null,
+    unexpected_exits: null,
     superseding_voters: null,
     disruptions: null,
     ...change,

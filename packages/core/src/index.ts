@@ -53,3 +53,4 @@ export * from "./user-state.ts";
 export * from "./own-clients.ts";
 export * from "./small-map.ts";
 export { TIMES_HEADER, WINDOW_HEADER } from "./window-header.ts";
+export * from "./unexpected-exit.ts";

@@ -22,7 +22,7 @@ const FILES = [
 export const CLUSTER_ENTRY =
   /^(?:(?:broker|controller)-\d+|cluster\.json|charts\.ndjson|established|security|problem-state|sql-state)$/;
 export const LOG_ENTRY = new RegExp(
-  String.raw`^(?:(?:broker|controller)-\d+|gateway|${SERVICE_LOGS.join("|")})\.(?:log|out)$`,
+  String.raw`^(?:(?:broker|controller)-\d+|gateway|${SERVICE_LOGS.join("|")})\.(?:log|out)$|^exits\.json$`,
 );
 const UNREMARKABLE_ENTRIES = new Set(["logs", "lost+found", ".gitignore", ".gitkeep", ".DS_Store"]);
 
@@ -33,6 +33,7 @@ export function ignoreClusterFiles(directory: string): void {
     ...FILES.map((name) => `/${name}*`),
     ...[...NODES, "problem-state", "sql-state"].map((name) => `/${name}/`),
     ...PROCESSES.flatMap((name) => [`/logs/${name}.log*`, `/logs/${name}.out*`]),
+    "/logs/exits.json*",
     "/seeding-[0-9a-f][0-9a-f][0-9a-f][0-9a-f]*.json*",
   ]);
 }

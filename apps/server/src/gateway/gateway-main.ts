@@ -5,6 +5,8 @@ import type { GatewayStart, ToGateway } from "../supervisor/control-messages.ts"
 import type { Hold } from "../init/client-hold.ts";
 import { errorCodeOf } from "../outcome.ts";
 import { portErrorMessage } from "../layout/ports.ts";
+import { exitAfterFatalError } from "../fatal-exit.ts";
+import { followSupervisorExits } from "../supervisor/exit-history.ts";
 import { limitHeapGrowth } from "../supervisor/heap-flags.ts";
 import { followSupervisorHold } from "../supervisor/hold-channel.ts";
 import { onParentExit } from "../supervisor/parent-exit.ts";
@@ -16,6 +18,7 @@ enableCompileCache();
 const ORPHAN_STOP_WITHIN_MS = 500;
 
 const hold = followSupervisorHold();
+const exits = followSupervisorExits();
 let gateway: RunningGateway | null = null;
 let control: RemoteProcessControl | null = null;
 let frozen: readonly number[] = [];
@@ -63,10 +66,11 @@ async function begin(start: GatewayStart, awaitQuorum: boolean): Promise<void> {
       start,
       processControl: control,
       hold,
+      exits,
       forReset: { stopWorkers, setHold },
       serviceReports,
       onAdminPassword,
-      onFatal: fail,
+      onFatal: exitAfterFatalError,
     });
     if (awaitQuorum) await gateway.following;
     limitHeapGrowth();
@@ -80,11 +84,6 @@ async function begin(start: GatewayStart, awaitQuorum: boolean): Promise<void> {
     process.stderr.write(`${error instanceof Error ? error.stack : message}\n`);
     process.send?.({ type: "failed", message }, () => process.exit(1));
   }
-}
-
-function fail(reason: string): void {
-  process.stderr.write(`Error: ${reason}\n`);
-  process.exit(2);
 }
 
 /** Messages from the supervisor are trusted, so they are not validated. */

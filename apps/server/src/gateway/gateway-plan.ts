@@ -11,6 +11,7 @@ import { readSecret } from "../secure/secret-file.ts";
 import { httpSchemeOf, protectsHttp } from "../secure/secure-settings.ts";
 import { securityFiles } from "../secure/security-files.ts";
 import { type OpenServices, openServices } from "../services/open-services.ts";
+import type { ExitHistory } from "../supervisor/exit-history.ts";
 import type { GatewayStart } from "../supervisor/control-messages.ts";
 import { readGatewayConfig } from "./gateway-config.ts";
 import { parseServerOptions, type RawServerOptions } from "../server-options.ts";
@@ -38,9 +39,11 @@ export async function openGatewayServices(
   { start: { options, secret, security }, url, bootstrap, hostName }: GatewayLaunch,
   dataDir: string | null,
   warn: (message: string) => void,
+  exits?: ExitHistory,
 ): Promise<OpenServices | undefined> {
   const secured = security && { security, secret, apiUrls: [url] };
-  return bootstrap && openServices({ options, bootstrap, hostName, dataDir, commandConfig: null, ...secured }, warn);
+  const context = { options, hostName, dataDir, commandConfig: null, ...secured };
+  return bootstrap && openServices({ ...context, bootstrap }, warn, { exits });
 }
 
 export function planGateway(raw: RawGatewayOptions): Outcome<GatewayLaunch> {

@@ -3,6 +3,7 @@
  * control.
  */
 import { errorMessageOf } from "@vitrine/core";
+import { exitAfterFatalError } from "../fatal-exit.ts";
 import { errorCodeOf, failCommand } from "../outcome.ts";
 import { portErrorMessage } from "../layout/ports.ts";
 import { topicCheck } from "../secure/node-access.ts";
@@ -25,10 +26,7 @@ export async function startGateway(raw: RawGatewayOptions): Promise<void> {
       start: { ...start, services: services?.addresses ?? {} },
       processControl: null,
       serviceReports: services?.reports,
-      onFatal(reason) {
-        process.stderr.write(`Error: ${reason}\n`);
-        process.exit(2);
-      },
+      onFatal: exitAfterFatalError,
     });
     onShutdown(async () => {
       setTimeout(() => process.exit(0), STOP_WITHIN_MS).unref();

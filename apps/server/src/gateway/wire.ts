@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { Broker } from "@vitrine/broker";
 import { sharedCluster } from "@vitrine/kafka-client/engine";
 import { openNodeConnection } from "@vitrine/live-client";
-import { type ContainedErrors, GATEWAY_NODE_ID, type Logger, VERSION } from "@vitrine/core";
+import { type ContainedErrors, GATEWAY_NODE_ID, type Logger, type UnexpectedExits, VERSION } from "@vitrine/core";
 import { awaitKafkaEngine } from "@vitrine/kafka-client/network-engine";
 import { embeddedEngine } from "@vitrine/broker/embedded-engine";
 import { StateFile } from "@vitrine/monitoring";
@@ -57,6 +57,7 @@ export interface GatewayParts extends Pick<HttpApiOptions, "serviceReports"> {
   readonly start: GatewayStart;
   readonly processControl: ProcessControl | null;
   readonly hold?: ClientHold;
+  readonly exits?: () => readonly UnexpectedExits[];
   /** For a reset: the supervisor stops its Connect worker and SQL server, and holds the clients of all processes. */
   readonly forReset?: { readonly stopWorkers: () => Promise<void>; readonly setHold: SetHold };
   /** Receives the password in the administrator file, or null once it has been changed. */
@@ -70,6 +71,7 @@ export async function openGateway({
   start,
   processControl,
   hold,
+  exits,
   forReset,
   serviceReports,
   onAdminPassword,
@@ -131,6 +133,7 @@ export async function openGateway({
     // Other nodes can be removed, so only the metadata and the supervisor list them.
     nodes: spec.nodes.filter(({ roles }) => roles.includes("controller")),
     processControl: processControl !== null,
+    exits,
     minutes: new MetricHistory({
       file: start.chartsFile,
       onError: (error) => logger("warn", `cannot save chart data to ${start.chartsFile}: ${String(error)}`),

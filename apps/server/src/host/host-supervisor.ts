@@ -9,12 +9,15 @@ import type { NodeKind } from "../layout/layout.ts";
 import { topicCheck } from "../secure/node-access.ts";
 import type { OpenServices } from "../services/open-services.ts";
 import type { ServiceAddresses } from "../services/services.ts";
+import { ExitHistory } from "../supervisor/exit-history.ts";
 import { GatewayProcess } from "../supervisor/gateway-process.ts";
 import { ManagedProcess, type NodeIdentity } from "../supervisor/managed-process.ts";
 
 export interface HostPlan {
   readonly node: { readonly id: number; readonly roles: readonly NodeKind[]; readonly configFile: string };
   readonly gateway: GatewayLaunch | null;
+  /** The name by which the other hosts reach this one. */
+  readonly hostName: string;
   /** Holds the logs, the chart data and the SQL state. */
   readonly dataDir: string;
   /** The node and the gateway write to this process's output instead of files. */
@@ -40,6 +43,7 @@ export class HostSupervisor {
   /** The password in the administrator file; null if there is none, or it has been changed. */
   adminPassword: string | null = null;
   readonly #plan: HostPlan;
+  readonly #exits: ExitHistory;
   readonly #nodeStarted = Promise.withResolvers<string | null>();
   #gateway: GatewayProcess | null = null;
   #services: OpenServices | undefined;
@@ -50,12 +54,13 @@ export class HostSupervisor {
   constructor(plan: HostPlan) {
     this.#plan = plan;
     const { id, roles, configFile } = plan.node;
+    this.#exits = new ExitHistory({ dataDir: plan.dataDir, host: plan.hostName, hostNode: id, warn: plan.onLine });
     const kind = roles.includes("broker") ? "broker" : "controller";
     const files = { prepareConfig: () => configFile, outputFile: this.#logFile(`${kind}-${id}.out`) };
     const env = { ...plan.env, [ESTABLISHED_VARIABLE]: establishedFileOf(plan.dataDir) };
     this.node = new ManagedProcess<NodeIdentity>(
       { kind, id, roles },
-      { entry: INSTALLATION.brokerEntry, env, ...files },
+      { entry: INSTALLATION.brokerEntry, env, exits: this.#exits, ...files },
       {
         onChange: () => this.#onNodeChange(),
         onExit: () => this.#onNodeExit(),
@@ -81,7 +86,9 @@ export class HostSupervisor {
     mkdirSync(join(dataDir, "logs"), { recursive: true, mode: 0o700 });
     this.node.start();
     const starts = [this.#nodeStarted.promise, ...(gateway === null ? [] : [this.#startGateway(gateway)])];
-    return (await Promise.race(starts)) ?? (await Promise.all(starts)).find((one) => one !== null) ?? null;
+    const error = (await Promise.race(starts)) ?? (await Promise.all(starts)).find((one) => one !== null) ?? null;
+    if (error === null) this.#exits.watchOwnProcess();
+    return error;
   }
 
   /** Resolves when the node and the gateway have applied the hold. */
@@ -93,6 +100,7 @@ export class HostSupervisor {
   /** The services stop first, while they can still commit and leave their groups. */
   async stop(): Promise<void> {
     this.#stopping = true;
+    this.#exits.close();
     await this.#services?.close(SERVICES_STOP_WITHIN_MS);
     await this.#gateway?.stop(GATEWAY_STOP_WITHIN_MS);
     await this.node.stop(NODE_STOP_WITHIN_MS);
@@ -100,7 +108,7 @@ export class HostSupervisor {
 
   async #startGateway(launch: GatewayLaunch): Promise<string | null> {
     const { dataDir, env, onLine, onChange } = this.#plan;
-    const services = await openGatewayServices(launch, dataDir, onLine);
+    const services = await openGatewayServices(launch, dataDir, onLine, this.#exits);
     this.#services = services;
     if (this.#stopping) return null;
     const files = {
@@ -112,6 +120,7 @@ export class HostSupervisor {
       {
         entry: INSTALLATION.gatewayEntry,
         outputFile: this.#logFile("gateway.out"),
+        exits: this.#exits,
         start: { ...launch.start, ...files, services: this.services },
         ticket: launch.start.ticket,
         stopWorkers: async () => services?.stopWorkers(),

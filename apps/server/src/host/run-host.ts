@@ -86,6 +86,7 @@ async function superviseDirectory(dataDir: string, raw: RawServerOptions): Promi
   const supervisor = new HostSupervisor({
     node: { id: config.nodeId, roles, configFile },
     gateway: { ...gateway, hostName: config.advertised.peer.host },
+    hostName: config.advertised.peer.host,
     dataDir,
     inheritsOutput: false,
     env: nodeEnv(config, join(dataDir, "logs", `${roles[0]}-${config.nodeId}.log`)),

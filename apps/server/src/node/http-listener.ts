@@ -1,7 +1,7 @@
 /** A broker's HTTP listener: the engine over the in-process broker, and live views of its partitions. Loaded lazily. */
 import { randomBytes } from "node:crypto";
 import { dirname, join } from "node:path";
-import { VERSION, type ConnectedClient } from "@vitrine/core";
+import { VERSION, type ConnectedClient, type UnexpectedExits } from "@vitrine/core";
 import type { Broker, HostPort } from "@vitrine/broker";
 import { type SharedEngine, sharedCluster } from "@vitrine/kafka-client/engine";
 import { BrokerPositionFeed, MetricHistory, LiveCluster, type NodePositions } from "@vitrine/monitoring/live-state";
@@ -36,6 +36,7 @@ export interface HttpListenerParts {
   readonly store: LogStore;
   readonly address: HostPort;
   readonly hold: ClientHold | undefined;
+  readonly exits: (() => readonly UnexpectedExits[]) | undefined;
   /** null if the cluster has a gateway process. */
   readonly embeddedGateway: EmbeddedGateway | null;
   /** The current number of Kafka protocol connections. */
@@ -69,6 +70,7 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
     run: randomBytes(4).toString("hex"),
     errors: broker.errors,
     minutes: embeddedGateway === null ? null : new MetricHistory({ file: null }),
+    exits: parts.exits,
     isLazy: embeddedGateway === null,
   });
   live.followFaults(broker.faults);

@@ -6,6 +6,8 @@ import { readFileSync } from "node:fs";
 import { prepareStorageThread } from "@vitrine/storage/sqlite/start-thread";
 import { recoverCommand } from "../command-name.ts";
 import { ESTABLISHED_VARIABLE } from "../data-directory/established.ts";
+import { exitAfterFatalError } from "../fatal-exit.ts";
+import { followSupervisorExits } from "../supervisor/exit-history.ts";
 import { limitHeapGrowth } from "../supervisor/heap-flags.ts";
 import { followSupervisorHold } from "../supervisor/hold-channel.ts";
 import { onShutdownRequest } from "../up/shutdown-triggers.ts";
@@ -51,6 +53,7 @@ export async function runNode(path: string | undefined, { isSupervised = false }
     onOrphaned: () => end({ transferLeadership: false, withinMs: ORPHAN_STOP_WITHIN_MS }),
   });
   const hold = isSupervised ? followSupervisorHold() : undefined;
+  const exits = isSupervised ? followSupervisorExits() : undefined;
   if (!isSupervised) onShutdownRequest(() => end({ transferLeadership: true, withinMs: SIGNAL_STOP_WITHIN_MS }), "npx");
   const fail = async (message: string) => {
     process.stderr.write(`vitrine: ${message}\n`);
@@ -79,13 +82,11 @@ export async function runNode(path: string | undefined, { isSupervised = false }
     config,
     secret,
     hold,
+    exits,
     recoverCommand: recoverCommand(path),
     establishedFile: isSupervised ? process.env[ESTABLISHED_VARIABLE] : undefined,
     onReady: () => supervision.ready(),
-    onFatal(reason) {
-      process.stderr.write(`Error: ${reason}\n`);
-      process.exit(2);
-    },
+    onFatal: exitAfterFatalError,
   });
   if (!started.ok) return fail(started.message);
   node = started.node;

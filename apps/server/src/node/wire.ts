@@ -2,7 +2,7 @@
 import { LAB_DAMAGED_TOPIC } from "@vitrine/api";
 import { scramKeys } from "@vitrine/security/authentication";
 import { Broker, type BrokerConfig } from "@vitrine/broker";
-import type { Uuid } from "@vitrine/core";
+import type { UnexpectedExits, Uuid } from "@vitrine/core";
 import type { SharedEngine } from "@vitrine/kafka-client/engine";
 import { embeddedEngine } from "@vitrine/broker/embedded-engine";
 import { TcpPeerNetwork } from "@vitrine/kafka-connections";
@@ -38,6 +38,8 @@ export interface NodeOptions {
   readonly establishedFile?: string | undefined;
   /** Absent without a supervisor, which is what creates declared state. */
   readonly hold?: ClientHold | undefined;
+  /** What the supervisor has recorded about the processes of this host. */
+  readonly exits?: (() => readonly UnexpectedExits[]) | undefined;
   /** Set if this node also acts as the gateway. */
   readonly embeddedGateway?: EmbeddedGateway;
   /** Receives the password in the administrator file, or null once it has been changed. */
@@ -160,6 +162,7 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
     store,
     logger,
     hold,
+    exits: options.exits,
     embeddedGateway,
     openHttpListener,
     beforeHttp,

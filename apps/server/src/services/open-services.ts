@@ -7,6 +7,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { ServiceReport } from "@vitrine/api";
 import type { OutageMode } from "@vitrine/core";
 import { childEnv } from "../supervisor/child-env.ts";
+import type { ExitHistory } from "../supervisor/exit-history.ts";
 import { hostPort, reachable } from "../layout/layout.ts";
 import { portErrorMessage } from "../layout/ports.ts";
 import { readPropertiesFile } from "../properties-file.ts";
@@ -33,11 +34,16 @@ export interface OpenServices {
   close(withinMs?: number): Promise<void>;
 }
 
+interface Supervision {
+  readonly preferredPorts?: Partial<Record<Service["name"], number>> | undefined;
+  readonly exits?: ExitHistory | undefined;
+}
+
 /** A service whose port is unavailable is reported to `warn` and skipped. */
 export async function openServices(
   context: ServiceContext,
   warn: (message: string) => void,
-  preferredPorts: Partial<Record<Service["name"], number>> = {},
+  { preferredPorts = {}, exits }: Supervision = {},
 ): Promise<OpenServices> {
   const { options, dataDir, readOnly = false } = context;
   const { host } = options;
@@ -56,6 +62,7 @@ export async function openServices(
       outputFile: dataDir === null ? null : join(dataDir, "logs", `${logNameOf(service)}.out`),
       tls,
       nodeTls,
+      onCrash: (exit) => exits?.record({ type: "service", id: service.name, name: service.title }, exit),
     });
     const wanted = options.port === 0 ? (preferredPorts[service.name] ?? 0) : options.port + service.portOffset;
     let opened = await port.listen(wanted, host);

@@ -5,7 +5,7 @@ import type { Socket } from "node:net";
 import { dirname } from "node:path";
 import type { ServiceWork } from "@vitrine/api";
 import type { HttpSecurity } from "@vitrine/http-server";
-import { exitReason } from "../supervisor/exit-reason.ts";
+import { diagnoseExit, type ExitDiagnosis, exitReason } from "../supervisor/exit-reason.ts";
 import { heapFlags } from "../supervisor/heap-flags.ts";
 import { rotateOutput } from "../supervisor/output-rotation.ts";
 import { StartupWatch } from "../supervisor/startup-watch.ts";
@@ -39,6 +39,7 @@ export class ServiceProcess {
   #waiting: Socket[] | null = [];
   #handshakes = 0;
   #ended = false;
+  #isStopping = false;
   /** null until the process has reported it. */
   #hasWork: boolean | null = null;
   /** Sockets that were sent but not acknowledged. They are unread, so after a crash the next process can serve them. */
@@ -76,6 +77,7 @@ export class ServiceProcess {
     // Waiting connections are rejected at the exit, when the reason is known.
     child.once("disconnect", () => (this.#ended = true));
     child.once("exit", (code, signal) => {
+      if (code !== 0 && !this.#isStopping && this.#failure === null) plan.onCrash?.(diagnoseExit(log, code, signal));
       this.#failure ??= exitReason(log, code, signal) + (log === null ? "" : `; see ${log.file}`);
       end();
     });
@@ -159,6 +161,7 @@ export class ServiceProcess {
   /** Resolves when the process has exited. Kills it after a timeout. */
   async stop(withinMs = STOP_WITHIN_MS): Promise<void> {
     if (this.#child.exitCode !== null || this.#child.signalCode !== null) return;
+    this.#isStopping = true;
     this.#send({ type: "stop", withinMs });
     const timer = setTimeout(() => this.#child.kill("SIGKILL"), withinMs + EXIT_WITHIN_MS);
     await this.#exited;
@@ -289,4 +292,6 @@ export interface ServicePlan extends Pick<HttpSecurity, "tls" | "nodeTls"> {
   /** Overrides the default size of V8's young generation. */
   readonly semiSpaceMib?: number;
   readonly supportsHttp2?: boolean;
+  /** The process ended without having been stopped, and without reporting a failed start. */
+  readonly onCrash?: (exit: ExitDiagnosis) => void;
 }

@@ -6,16 +6,20 @@ import { errorMessageOf } from "@vitrine/core";
 import type { ProcessControl } from "@vitrine/operations";
 import type { SetHold } from "../init/startup-hold.ts";
 import { type GatewayStart, readFromChild, type ToGateway } from "./control-messages.ts";
-import { exitReason } from "./exit-reason.ts";
+import type { ExitHistory } from "./exit-history.ts";
+import { diagnoseExit, exitReason } from "./exit-reason.ts";
 import { forkChild } from "./fork-child.ts";
 import { HoldChannel } from "./hold-channel.ts";
 import { RestartBackoff } from "./restart-backoff.ts";
+
+const GATEWAY = { type: "gateway", id: "", name: "the gateway" } as const;
 
 export interface GatewayPlan {
   /** gateway-main.ts */
   readonly entry: string;
   /** Standard output and error; null shares the supervisor's. */
   readonly outputFile: string | null;
+  readonly exits: ExitHistory;
   readonly start: Omit<GatewayStart, "ticket" | "rows">;
   /** One-time ticket for the first console URL. */
   readonly ticket: string | null;
@@ -74,8 +78,13 @@ export class GatewayProcess {
       const { child, output } = forkChild(this.#plan.entry, [], this.#env, this.#plan.outputFile);
       this.#child = child;
       this.hold.attach(child);
+      this.#plan.exits.attach(child);
       child.on("message", (message) => this.#onMessage(child, message));
-      child.on("exit", (code, signal) => this.#onExit(child, exitReason(output, code, signal)));
+      child.on("exit", (code, signal) => {
+        if (this.#wasReady && !this.#stopping && this.#failure === null)
+          this.#plan.exits.record(GATEWAY, diagnoseExit(output, code, signal));
+        this.#onExit(child, exitReason(output, code, signal));
+      });
       // A process that failed to spawn has no exit event.
       child.on("error", (error) => child.pid === undefined && this.#onExit(child, error.message));
     } catch (error) {

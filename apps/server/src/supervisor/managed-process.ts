@@ -15,7 +15,8 @@ import { errorMessageOf } from "@vitrine/core";
 import { removeFile } from "../data-directory/atomic-file.ts";
 import { assertOwner } from "../data-directory/node-directory.ts";
 import { readFromChild, type ToGateway, type ToNode } from "./control-messages.ts";
-import { exitReason, type ProcessOutput } from "./exit-reason.ts";
+import type { ExitHistory } from "./exit-history.ts";
+import { diagnoseExit, exitReason, type ProcessOutput } from "./exit-reason.ts";
 import { forkChild } from "./fork-child.ts";
 import { HoldChannel } from "./hold-channel.ts";
 import type { NodeSpec } from "../layout/layout.ts";
@@ -35,6 +36,7 @@ export interface NodeLaunch {
   /** apps/server/src/node/main.ts */
   readonly entry: string;
   readonly env: NodeJS.ProcessEnv;
+  readonly exits: ExitHistory;
 }
 
 interface NodeFiles {
@@ -128,6 +130,7 @@ export class ManagedProcess<Spec extends NodeIdentity = NodeSpec> {
     }
     this.#child = child;
     this.hold.attach(child);
+    this.#launch.exits.attach(child);
     child.on("message", (message) => this.#onMessage(child, message));
     child.on("exit", (code, signal) => this.#onExit(child, code, signal));
     child.on("error", (error) => this.#onSpawnError(child, error));
@@ -227,6 +230,9 @@ export class ManagedProcess<Spec extends NodeIdentity = NodeSpec> {
   #onExit(child: ChildProcess | null, code: number | null, signal: NodeJS.Signals | null): void {
     if (child !== this.#child) return;
     this.#child = null;
+    const identity = { type: this.spec.kind, id: String(this.spec.id), name: this.name };
+    if (this.#reason === null && this.#failure === null)
+      this.#launch.exits.record(identity, diagnoseExit(this.#output, code, signal));
     this.#exit = {
       code,
       signal,

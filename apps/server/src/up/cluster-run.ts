@@ -17,6 +17,7 @@ import type { ClusterSecurity } from "../secure/cluster-security.ts";
 import { httpSchemeOf } from "../secure/secure-settings.ts";
 import { ADMIN_USERNAME } from "../secure/security-files.ts";
 import { openServices } from "../services/open-services.ts";
+import type { ExitHistory } from "../supervisor/exit-history.ts";
 import type { Summary } from "./summary.ts";
 import { accessOf } from "../server-options.ts";
 import type { UpOptions } from "./up-options.ts";
@@ -38,6 +39,7 @@ export interface Run {
   readonly requiredSettings: readonly string[];
   readonly progress: Progress;
   readonly startedAtMs: number;
+  readonly exits: ExitHistory;
   readonly stop: Stop;
   /** Registers how to stop what this attempt has started. */
   readonly onStop: (stopAll: () => Promise<void>) => void;
@@ -83,11 +85,10 @@ export async function prepareRun(run: Run, { hasGatewayProcess }: { readonly has
   );
   const secured = security && { ...access, apiUrls: [...new Set([gateway, ...brokerUrls])] };
   const context = { options, bootstrap: layout.internalBootstrap, commandConfig: null, dataDir, ...secured };
-  const services = await openServices(
-    context,
-    (message) => progress.line(message),
-    run.memory?.preferredPorts?.services,
-  );
+  const services = await openServices(context, (message) => progress.line(message), {
+    preferredPorts: run.memory?.preferredPorts?.services,
+    exits: run.exits,
+  });
 
   const urlOf = (boundHost: string, boundPort: number) => urlAt(security?.urlHost ?? boundHost, boundPort);
   const publicUrl = (url: string) => (security ? urlOf(host, Number(/\d+$/.exec(url))) : url);
@@ -114,6 +115,8 @@ export async function prepareRun(run: Run, { hasGatewayProcess }: { readonly has
     if (writeError !== null) progress.line(writeError);
   };
   const announce = (ready: ReadyReport, { hasProcessControl }: Pick<Summary, "hasProcessControl">) => {
+    // An ephemeral directory has no next start.
+    if (!ephemeral) run.exits.watchOwnProcess();
     // The file comes first: a program that waits for the announcement reads it next.
     writeReadyFile(ready);
     // The token of an unsecured cluster is printed anyway, and ends with the process.

@@ -3,6 +3,7 @@
  * a supervisor it starts in a third of the time.
  */
 import { prepareStorageThread } from "@vitrine/storage/sqlite/start-thread";
+import { withDescriptorShortage } from "../fatal-exit.ts";
 import type { RunningNode } from "../node/index.ts";
 import { childEnv } from "../supervisor/child-env.ts";
 import { prepareRun, type Run, type StartFailure } from "./cluster-run.ts";
@@ -48,6 +49,7 @@ export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
   const starting = startNode({
     config,
     hold: clients,
+    exits: plan.exits.recent,
     secret: cluster.secret,
     embeddedGateway: {
       ...gatewayHttpOptions({ ...options, httpAccess }, config.clusterId, prepared),
@@ -65,7 +67,7 @@ export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
     },
     onReady: () => served.resolve(null),
     onFatal(reason) {
-      progress.fail(`The broker stopped after a fatal error: ${reason}`);
+      progress.fail(`The broker stopped after a fatal error: ${withDescriptorShortage(reason)}`);
       process.exit(2);
     },
   });

@@ -1,4 +1,5 @@
 /** `vitrine up`: starts a cluster and shuts it down gracefully. */
+import { hostname } from "node:os";
 import { join } from "node:path";
 import { counted } from "@vitrine/core";
 import type { AttachedSpec } from "../attach/attached-specs.ts";
@@ -37,6 +38,7 @@ import { resizer } from "./resize.ts";
 import { reportingSlowStart } from "./slow-start.ts";
 import { topicCheck } from "../secure/node-access.ts";
 import { storeRequiredSettings } from "../secure/required-settings.ts";
+import { ExitHistory } from "../supervisor/exit-history.ts";
 import { rotateOutput, UP_LOG } from "../supervisor/output-rotation.ts";
 import { Supervisor } from "../supervisor/supervisor.ts";
 import { parseUpOptions, type RawUpOptions, type UpOptions } from "./up-options.ts";
@@ -98,7 +100,9 @@ export async function up(
   for (const note of listeners?.notes ?? []) progress.warn(note);
   reportSecurityChange(directory.value, raw, progress);
   const start = inOneProcess ? (await import("./one-process.ts")).runInOneProcess : run;
-  const plan = { options, attached, directory: quorum.value, memory, progress, startedAtMs };
+  const warn = (text: string) => progress.warn(text);
+  const exits = new ExitHistory({ dataDir: directory.value.path, host: hostname(), hostNode: null, warn });
+  const plan = { options, attached, directory: quorum.value, memory, progress, startedAtMs, exits };
   await startWithRetries(
     start,
     { ...plan, declared, ports: ports.value, listeners, security: security.value, requiredSettings },
@@ -129,6 +133,7 @@ async function startWithRetries(
     stopAttempt = () => (stopped ??= stopAll());
   };
   const shutDown = async () => {
+    plan.exits.close();
     removeReadyFile(options.readyFile);
     await stopAttempt();
     directory.release();
@@ -228,10 +233,11 @@ async function run(plan: Run): Promise<StartFailure | null> {
   const supervisor: Supervisor = new Supervisor({
     resize: (command) => resize(supervisor, command).finally(publish),
     layout,
-    launch: { entry: INSTALLATION.brokerEntry, env },
+    launch: { entry: INSTALLATION.brokerEntry, env, exits: plan.exits },
     gateway: {
       entry: INSTALLATION.gatewayEntry,
       outputFile: join(directory.path, "logs", "gateway.out"),
+      exits: plan.exits,
       ticket,
       stopWorkers: () => services.stopWorkers(),
       serviceReports: services.reports,

@@ -53,6 +53,7 @@ export const ProblemKind = Type.Enum([
   "group-id-shared",
   "keys-misplaced",
   "writes-discarded",
+  "unexpected-exit",
 ]);
 export type ProblemKind = Static<typeof ProblemKind>;
 

@@ -173,6 +173,8 @@ export interface NodeFields {
   readonly disruptions: readonly string[] | null;
   /** The voters that it finds on a later history, which has served since a rebuild or restore. */
   readonly superseding_voters: readonly number[] | null;
+  /** The recent crashes of the processes on its host, each an `UnexpectedExits` as JSON. */
+  readonly unexpected_exits: readonly string[] | null;
 }
 
 export const nodeColumns = columns<NodeFields>()([
@@ -212,6 +214,7 @@ export const nodeColumns = columns<NodeFields>()([
   "untracked_fetches",
   "disruptions",
   "superseding_voters",
+  "unexpected_exits",
 ]);
 
 /**

@@ -16,7 +16,7 @@ import {
   inMask,
   replicasOf,
 } from "@vitrine/api";
-import { clearedOffsetOf, isHiddenIn, isHiddenTopic, partitionKey } from "@vitrine/core";
+import { clearedOffsetOf, isHiddenIn, isHiddenTopic, partitionKey, type UnexpectedExits } from "@vitrine/core";
 import type { LiveCluster, TrackedGroup } from "@vitrine/monitoring/live-state";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import type { BrokerFacts } from "./rules/broker-facts.ts";
@@ -75,6 +75,11 @@ export function healthOutline({ tables }: LiveCluster): string {
     .map((row) => `${nodeColumns.get(row, "id")} ${nodeColumns.get(row, "state")}`);
   const kinds = causes.map(({ kind, link }) => (kind === "catching-up" ? link : kind));
   return [...states, ...kinds].toSorted().join();
+}
+
+export function unexpectedExits({ tables, ownExits }: LiveCluster): UnexpectedExits[] {
+  const reported = tables.snapshot("nodes").flatMap((row) => nodeColumns.get(row, "unexpected_exits") ?? []);
+  return [...ownExits(), ...reported.map((json) => JSON.parse(json) as UnexpectedExits)];
 }
 
 export function copies({ tables, engine }: LiveCluster): Copy[] {

@@ -13,13 +13,22 @@ import { waitAtMost } from "@vitrine/operations";
 import type { Releases } from "@vitrine/kafka-client";
 import { EMPTY_PIPELINE } from "../pipeline/pipeline-source.ts";
 import { ExpiredMembers } from "./expired-members.ts";
-import { brokerFacts, groupFacts, healthOutline, heldPartitions, currentErrors, copies } from "./live-facts.ts";
+import {
+  brokerFacts,
+  groupFacts,
+  healthOutline,
+  heldPartitions,
+  currentErrors,
+  copies,
+  unexpectedExits,
+} from "./live-facts.ts";
 import { Lookups } from "./lookups.ts";
 import { brokerFindings, unreachableCluster, releaseFindings } from "./rules/broker-rules.ts";
 import { isDemoLeftover } from "./rules/demo-leftovers.ts";
 import { CLUSTER, everyViewer, type Finding, type LostRecords, NO_QUORUM } from "./rules/finding.ts";
 import { discardFindings } from "./rules/discard-rules.ts";
 import { drainFindings } from "./rules/drain-rules.ts";
+import { ExitRules } from "./rules/exit-rules.ts";
 import { faultFindings } from "./rules/fault-findings.ts";
 import { GroupRules } from "./rules/group-rules.ts";
 import { lossFindings } from "./rules/loss-rules.ts";
@@ -66,6 +75,7 @@ export class ProblemMonitor implements ProblemSource {
   readonly #expired = new ExpiredMembers();
   readonly #obstacles = new Obstacles();
   readonly #errors = new ErrorRules();
+  readonly #exits = new ExitRules((timeMs) => new Date(timeMs).toISOString());
   readonly #transactions = new TransactionRules();
   readonly #timestamps = new TimestampRules();
   readonly #moves = new MoveRules();
@@ -220,16 +230,19 @@ export class ProblemMonitor implements ProblemSource {
     this.#groups.newGroupsFromMs = Date.now() + (mayHaveMissedGroups || this.#live.engine.isAttached ? LISTING_MS : 0);
     this.#groups.restore(saved?.groups ?? []);
     this.#pipelineRules.restore(saved?.counters ?? []);
+    this.#exits.restore(saved?.dismissedExits ?? []);
   }
 
   #save(nowMs: number): void {
     if (this.#savedMs === null) return;
     this.#savedMs = performance.now();
+    const dismissedExits = this.#exits.saved(nowMs);
     this.#stateFile?.write({
       formatVersion: 1,
       clusterId: this.#live.clusterId,
       groups: this.#groups.saved(nowMs),
       counters: this.#pipelineRules.saved(nowMs),
+      ...(dismissedExits.length > 0 && { dismissedExits }),
     });
   }
 
@@ -256,6 +269,7 @@ export class ProblemMonitor implements ProblemSource {
         "Check the controllers, and the latency to the brokers.",
       );
     this.#restore();
+    yield* this.#exits.findings(unexpectedExits(live), nowMs);
     if (!live.engine.isAttached && brokers.nodes.some(({ state }) => state === "online")) lookups.pollReleases();
     yield* this.#moves.findings(copies(live), nowMs, live.engine.isAttached ? [] : brokers.nodes);
     if (!live.engine.isAttached) yield* drainFindings(live.engine.brokers(), [...live.engine.topics()], brokers.nodes);

@@ -37,7 +37,7 @@ export class StateFile {
 
   /** Writes only a change. It is not synced, because that would block the gateway's requests. */
   write(state: SavedState): void {
-    if (this.#text === null && state.groups.length + state.counters.length === 0) return;
+    if (this.#text === null && state.groups.length + state.counters.length === 0 && !state.dismissedExits) return;
     if (state.groups === this.#state?.groups && isDeepStrictEqual(state, this.#state)) return;
     const text = JSON.stringify(state);
     this.#state = text === this.#text ? { ...state, counters: structuredClone(state.counters) } : null;

@@ -1,5 +1,5 @@
 /** What a process supplies to its `LiveCluster`. */
-import { ContainedErrors, type NodeId } from "@vitrine/core";
+import { ContainedErrors, type NodeId, type UnexpectedExits } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import type { MetricHistory } from "./charts/metric-history.ts";
 import type { KnownNode } from "./nodes/node-tracker.ts";
@@ -29,6 +29,8 @@ export interface LiveClusterOptions {
   readonly isLazy?: boolean;
   /** Whether processes can be controlled through this node. */
   readonly processControl?: boolean;
+  /** What this process's supervisor has recorded. The brokers report those of other hosts in their rows. */
+  readonly exits?: (() => readonly UnexpectedExits[]) | undefined;
   /** The process's handler for non-fatal errors. Without it, they are counted but not logged. */
   readonly errors?: ContainedErrors;
   /** Wall clock; tests pass their own. */

@@ -64,6 +64,7 @@ export class LiveCluster implements LiveSource {
   readonly appendTimes = new AppendTimes();
   readonly clientErrors = new ClientErrorRows();
   readonly disruptions = new Disruptions();
+  readonly ownExits = () => this.#options.exits?.() ?? [];
   readonly errors: ContainedErrors;
   readonly selfId: NodeId | null;
   readonly minutes: MetricHistory | null;

@@ -55,6 +55,7 @@ export async function runMember(plan: MemberPlan, raw: RawUpOptions, progress: P
   const supervisor = new HostSupervisor({
     node: { id: nodeId, roles, configFile: files.value.node },
     gateway,
+    hostName: plan.listeners.peer.advertised.host,
     dataDir,
     inheritsOutput: false,
     env: { UV_THREADPOOL_SIZE: THREAD_POOL_SIZE, ...childEnv() },

@@ -59,6 +59,8 @@ export const SavedState = Type.Object({
   groups: Type.Array(Type.Tuple([Type.String(), SavedGroup])),
   /** By the label of their connector, query, application or queue. */
   counters: Type.Array(Type.Tuple([Type.String(), Type.Array(SavedCounter)])),
+  /** The time of the last exit that was dismissed, by process. */
+  dismissedExits: Type.Optional(Type.Array(Type.Tuple([Type.String(), Type.Number()]))),
 });
 export type SavedState = Static<typeof SavedState>;
 

@@ -245,6 +245,7 @@ export class BrokerPositionFeed implements PositionFeed {
       forgotten_producers: metrics.forgottenProducers ?? null,
       untracked_fetches: metrics.untrackedFetches ?? null,
       disruptions: this.#cluster.disruptions.own.map((rule) => JSON.stringify(rule)),
+      unexpected_exits: this.#cluster.ownExits().map((exits) => JSON.stringify(exits)),
     };
   }
 }

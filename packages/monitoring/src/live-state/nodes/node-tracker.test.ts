@@ -35,6 +35,7 @@ const report = {
   fault_rules: null,
   forgotten_producers: null,
   untracked_fetches: null,
+  unexpected_exits: null,
   superseding_voters: null,
   disruptions: null,
 };

@@ -60,6 +60,7 @@ export const NO_REPORT = {
   untracked_fetches: null,
   superseding_voters: null,
   disruptions: null,
+  unexpected_exits: null,
 };
 
 /**
@@ -123,7 +124,7 @@ export class NodeTracker {
       if (entry.report !== null)
         entry.report = {
           ...NO_REPORT,
-          ...storageOf(entry.report),
+          ...lastingOf(entry.report),
           pid: entry.report.pid,
           up_since: entry.report.up_since,
         };
@@ -204,7 +205,7 @@ function fieldsOf(id: NodeId, entry: Entry, controller: NodeId): NodeFields {
   const gone = process?.state === "exited";
   // In these states, the last report came from the previous process.
   const isSilent = gone || process?.state === "starting";
-  const report = isSilent || entry.report === null ? { ...NO_REPORT, ...storageOf(entry.report) } : entry.report;
+  const report = isSilent || entry.report === null ? { ...NO_REPORT, ...lastingOf(entry.report) } : entry.report;
   return {
     ...report,
     id,
@@ -224,9 +225,9 @@ function fieldsOf(id: NodeId, entry: Entry, controller: NodeId): NodeFields {
   };
 }
 
-/** The storage columns, which remain valid after the process exits. */
-function storageOf(report: NodeReport | null): Partial<NodeReport> {
-  return report === null
-    ? {}
-    : { disk_used: report.disk_used, disk_free: report.disk_free, durability: report.durability };
+/** The columns that remain valid after the process exits. */
+function lastingOf(report: NodeReport | null): Partial<NodeReport> {
+  if (report === null) return {};
+  const { disk_used, disk_free, durability, unexpected_exits } = report;
+  return { disk_used, disk_free, durability, unexpected_exits };
 }
