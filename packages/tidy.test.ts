@@ -28,7 +28,8 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "packages/coordinators/src/transaction": "core protocol/types",
   "packages/core": "",
   "packages/formats": "core",
-  "packages/http-api": `api api/rest core formats/csv formats/lines http-server kafka-client kafka-client/engine
+  "packages/http-api": `api api/rest core formats/csv formats/lines http-server http-server/process-limits
+    kafka-client kafka-client/engine
     kafka-client/group-member live-client monitoring monitoring/live-state operations protocol protocol/batch
     protocol/types queues security security/authentication`,
   "packages/http-server": "api core security security/authentication security/certificates",

@@ -53,6 +53,8 @@ function node(id: number, change: Partial<NodeFields> = {}): Row {
     forgotten_producers: null,
     untracked_fetches: null,
     unexpected_exits: null,
+    refused_connections: null,
+    open_files_max: null,
     superseding_voters: null,
     disruptions: null,
     ...change,

@@ -13,6 +13,7 @@ import type { ClientHold } from "../init/client-hold.ts";
 import { recognizeDirectory } from "../data-directory/directory-kind.ts";
 import { securityFiles } from "../secure/security-files.ts";
 import type { NodeConfig } from "./config.ts";
+import type { DescriptorBudget } from "./descriptor-budget.ts";
 import type { NodeLogger } from "./logger.ts";
 import { brokerReading, nodeMetricsReader } from "./node-metrics.ts";
 import { openHttpSecurity } from "./security/http-security.ts";
@@ -35,6 +36,7 @@ export interface HttpListenerParts {
   readonly schemas: () => Promise<SchemaValues>;
   readonly store: LogStore;
   readonly address: HostPort;
+  readonly descriptors: DescriptorBudget;
   readonly hold: ClientHold | undefined;
   readonly exits: (() => readonly UnexpectedExits[]) | undefined;
   /** null if the cluster has a gateway process. */
@@ -49,7 +51,7 @@ export interface HttpListenerParts {
  * Opens the listener and returns a function that closes it. Rejects with the system error if the port is unavailable.
  */
 export async function openHttpListener(parts: HttpListenerParts): Promise<() => Promise<void>> {
-  const { config, broker, schemas, store, address, connections, embeddedGateway } = parts;
+  const { config, broker, schemas, store, address, connections, descriptors, embeddedGateway } = parts;
   const engine = parts.engine();
   const cluster = sharedCluster(engine);
   const security = await openHttpSecurity({
@@ -78,7 +80,12 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
   const positions: NodePositions = {
     partitions: () => broker.observer.partitions(),
     drainDirty: () => broker.observer.drainDirty(),
-    node: () => ({ ...metrics(), certificateExpiryMs: parts.nodeSecurity.certificateExpiryMs() }),
+    node: () => ({
+      ...metrics(),
+      refusedConnections: descriptors.recentlyRefused,
+      openFilesMax: descriptors.openFilesMax,
+      certificateExpiryMs: parts.nodeSecurity.certificateExpiryMs(),
+    }),
     quorum: () => broker.observer.quorum(),
     clients: parts.clients,
     clientMetrics: () => broker.clientMetrics(),
@@ -125,10 +132,12 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
     syncChecks: syncChecker(cluster.internal),
     brokerMetrics: () => ({
       ...brokerReading({ broker, engine, store, connections, stats: () => store.stats() }),
+      refusedConnections: descriptors.refusedTotals,
       scrub: store.scrubStats(),
       certificates: parts.nodeSecurity.certificates(),
     }),
   });
+  descriptors.guard(app.server, "http");
   await listenHttp(app, address, (message) => parts.logger.write("warn", message));
   return async () => {
     live.stop();

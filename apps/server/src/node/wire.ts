@@ -17,6 +17,7 @@ import { checkSchemaIds } from "./batch-checks/registered-schemas.ts";
 import { schemaValuesOnDemand } from "@vitrine/schema-registry/on-demand";
 import { type ClientListener, listenOnceRegistered } from "./client-listener.ts";
 import type { NodeConfig } from "./config.ts";
+import { DescriptorBudget } from "./descriptor-budget.ts";
 import { checkDirectory, recordMembership } from "./directory-checks.ts";
 import { ignoreInGit } from "./git-ignore.ts";
 import { HeldRequests } from "./held-requests.ts";
@@ -40,6 +41,8 @@ export interface NodeOptions {
   readonly hold?: ClientHold | undefined;
   /** What the supervisor has recorded about the processes of this host. */
   readonly exits?: (() => readonly UnexpectedExits[]) | undefined;
+  /** Set if the process has listeners of its own. */
+  readonly descriptors?: DescriptorBudget;
   /** Set if this node also acts as the gateway. */
   readonly embeddedGateway?: EmbeddedGateway;
   /** Receives the password in the administrator file, or null once it has been changed. */
@@ -151,7 +154,10 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
   // registration can overlap with opening that port.
   const startsEarly = embeddedGateway !== null;
   const beforeHttp = () => (startsEarly ? broker.start() : undefined);
+  const { descriptors = new DescriptorBudget() } = options;
+  descriptors.logger = logger.write;
   const parts = {
+    descriptors,
     config,
     secret,
     nodeSecurity,
@@ -261,7 +267,7 @@ interface Listeners {
 async function openListeners(
   parts: ListenerParts,
 ): Promise<{ ok: true; listeners: Listeners } | { ok: false; message: string }> {
-  const { config, kafkaListeners, broker, store, logger, hold } = parts;
+  const { config, kafkaListeners, broker, store, logger, hold, descriptors } = parts;
   const requestBytesMax = config.properties.get("socket.request.max.bytes");
   const common = {
     handler: broker,
@@ -272,7 +278,13 @@ async function openListeners(
   };
   const opened: (Listener | ClientListener)[] = [];
   try {
-    const peer = await listen({ ...common, ...config.listen.peer, listener: "peer", security: kafkaListeners.peer });
+    const peer = await listen({
+      ...common,
+      ...config.listen.peer,
+      listener: "peer",
+      security: kafkaListeners.peer,
+      guardServer: (server) => descriptors.guard(server, "peer"),
+    });
     opened.push(peer);
     const [first, ...otherAddresses] = kafkaListeners.clients;
     const saslListeners = kafkaListeners.clients.filter(({ security }) => security.sasl).map(({ name }) => name);
@@ -283,6 +295,7 @@ async function openListeners(
           otherAddresses,
           listener: "client",
           handler: hold ? new HeldRequests(broker, hold, saslListeners) : broker,
+          guardServer: (server) => descriptors.guard(server, "client"),
           admission: broker.connections,
           errorCounts: broker.traffic.errors,
         })

@@ -10,6 +10,7 @@ import { childEnv } from "../supervisor/child-env.ts";
 import type { ExitHistory } from "../supervisor/exit-history.ts";
 import { hostPort, reachable } from "../layout/layout.ts";
 import { portErrorMessage } from "../layout/ports.ts";
+import type { DescriptorBudget } from "../node/descriptor-budget.ts";
 import { readPropertiesFile } from "../properties-file.ts";
 import { accessOf } from "../server-options.ts";
 import type { ServiceContext } from "./service-messages.ts";
@@ -37,13 +38,15 @@ export interface OpenServices {
 interface Supervision {
   readonly preferredPorts?: Partial<Record<Service["name"], number>> | undefined;
   readonly exits?: ExitHistory | undefined;
+  /** Set if a broker runs in this process. */
+  readonly descriptors?: DescriptorBudget | undefined;
 }
 
 /** A service whose port is unavailable is reported to `warn` and skipped. */
 export async function openServices(
   context: ServiceContext,
   warn: (message: string) => void,
-  { preferredPorts = {}, exits }: Supervision = {},
+  { preferredPorts = {}, exits, descriptors }: Supervision = {},
 ): Promise<OpenServices> {
   const { options, dataDir, readOnly = false } = context;
   const { host } = options;
@@ -55,15 +58,18 @@ export async function openServices(
   const ports = new Map<Service, ServicePort>();
   const addresses: Partial<Record<Service["name"], string | null>> = {};
   const open = async (service: Service): Promise<string | null> => {
-    const port = new ServicePort({
-      ...service,
-      start: { ...context, access: accessOf(options), services: addresses, sqlStateDir },
-      env: childEnv(),
-      outputFile: dataDir === null ? null : join(dataDir, "logs", `${logNameOf(service)}.out`),
-      tls,
-      nodeTls,
-      onCrash: (exit) => exits?.record({ type: "service", id: service.name, name: service.title }, exit),
-    });
+    const port = new ServicePort(
+      {
+        ...service,
+        start: { ...context, access: accessOf(options), services: addresses, sqlStateDir },
+        env: childEnv(),
+        outputFile: dataDir === null ? null : join(dataDir, "logs", `${logNameOf(service)}.out`),
+        tls,
+        nodeTls,
+        onCrash: (exit) => exits?.record({ type: "service", id: service.name, name: service.title }, exit),
+      },
+      (server) => descriptors?.guard(server, "service"),
+    );
     const wanted = options.port === 0 ? (preferredPorts[service.name] ?? 0) : options.port + service.portOffset;
     let opened = await port.listen(wanted, host);
     if ("error" in opened && options.port === 0) opened = await port.listen(0, host);

@@ -2,7 +2,7 @@
  * The port of a service that starts on demand. The port is open from the start; the first connection starts the
  * service's process and is passed to it. If the process dies, the next connection starts a new one.
  */
-import { createServer, type Socket } from "node:net";
+import { createServer, type Server, type Socket } from "node:net";
 import type { ServiceReport, ServiceWork } from "@vitrine/api";
 import type { OutageMode } from "@vitrine/core";
 import { PortOutage } from "@vitrine/kafka-connections/port-outage";
@@ -30,8 +30,9 @@ export class ServicePort {
   /** Why the last process ended, unless it was stopped or its exit affects nothing. */
   #outage: { readonly reason: string; readonly untilMs: number } | null = null;
 
-  constructor(plan: ServicePlan) {
+  constructor(plan: ServicePlan, guardServer?: (server: Server) => void) {
     this.#plan = plan;
+    guardServer?.(this.#server);
   }
 
   /** Resolves with the bound port, or with the system error code. */

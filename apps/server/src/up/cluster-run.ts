@@ -10,6 +10,7 @@ import { INSTALLATION } from "../installation.ts";
 import { hostPort, planLayout, reachable } from "../layout/layout.ts";
 import type { ListenerPlan } from "../layout/listener-plan.ts";
 import type { ClusterPorts } from "../layout/ports.ts";
+import type { DescriptorBudget } from "../node/descriptor-budget.ts";
 import type { RunMemory } from "./last-run.ts";
 import type { Progress } from "./progress.ts";
 import { gitExposureWarning, saveReadyFile, readyReport, type ReadyReport, type RunningNode } from "./ready-file.ts";
@@ -53,8 +54,14 @@ export interface StartFailure {
   readonly needsLogs: boolean;
 }
 
+interface ProcessLayout {
+  readonly hasGatewayProcess: boolean;
+  /** Set if the broker runs in this process. */
+  readonly descriptors?: DescriptorBudget;
+}
+
 /** Plans the nodes and opens the services' ports, which both kinds of start do before their first broker. */
-export async function prepareRun(run: Run, { hasGatewayProcess }: { readonly hasGatewayProcess: boolean }) {
+export async function prepareRun(run: Run, { hasGatewayProcess, descriptors }: ProcessLayout) {
   const { directory, ports, listeners, security, progress } = run;
   const { httpAccess, brokerHosts } = httpAccessOf(run);
   const options = { ...run.options, httpAccess };
@@ -88,6 +95,7 @@ export async function prepareRun(run: Run, { hasGatewayProcess }: { readonly has
   const services = await openServices(context, (message) => progress.line(message), {
     preferredPorts: run.memory?.preferredPorts?.services,
     exits: run.exits,
+    descriptors,
   });
 
   const urlOf = (boundHost: string, boundPort: number) => urlAt(security?.urlHost ?? boundHost, boundPort);

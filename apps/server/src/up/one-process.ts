@@ -4,6 +4,7 @@
  */
 import { prepareStorageThread } from "@vitrine/storage/sqlite/start-thread";
 import { withDescriptorShortage } from "../fatal-exit.ts";
+import { DescriptorBudget } from "../node/descriptor-budget.ts";
 import type { RunningNode } from "../node/index.ts";
 import { childEnv } from "../supervisor/child-env.ts";
 import { prepareRun, type Run, type StartFailure } from "./cluster-run.ts";
@@ -22,7 +23,8 @@ export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
   const { cluster } = directory;
   progress.line(`Vitrine: starting one broker in this process for a new cluster in ${directory.path}`);
   prepareStorageThread();
-  const prepared = await prepareRun(plan, { hasGatewayProcess: false });
+  const descriptors = new DescriptorBudget();
+  const prepared = await prepareRun(plan, { hasGatewayProcess: false, descriptors });
   const { layout, console, gateway, access, options, services, reportOf, announce } = prepared;
   const spec = layout.nodes[0]!;
   const report = () => reportOf([{ spec, pid: process.pid }]);
@@ -49,6 +51,7 @@ export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
   const starting = startNode({
     config,
     hold: clients,
+    descriptors,
     exits: plan.exits.recent,
     secret: cluster.secret,
     embeddedGateway: {

@@ -54,6 +54,7 @@ export const ProblemKind = Type.Enum([
   "keys-misplaced",
   "writes-discarded",
   "unexpected-exit",
+  "connections-refused",
 ]);
 export type ProblemKind = Static<typeof ProblemKind>;
 

@@ -175,6 +175,9 @@ export interface NodeFields {
   readonly superseding_voters: readonly number[] | null;
   /** The recent crashes of the processes on its host, each an `UnexpectedExits` as JSON. */
   readonly unexpected_exits: readonly string[] | null;
+  /** Connections that it refused for lack of file descriptors. It returns to 0 a minute after the last one. */
+  readonly refused_connections: number | null;
+  readonly open_files_max: number | null;
 }
 
 export const nodeColumns = columns<NodeFields>()([
@@ -215,6 +218,8 @@ export const nodeColumns = columns<NodeFields>()([
   "disruptions",
   "superseding_voters",
   "unexpected_exits",
+  "refused_connections",
+  "open_files_max",
 ]);
 
 /**

@@ -1,6 +1,6 @@
 import { canonicalAddress, type ConnectedClient, type ErrorCounts, type Logger, type OutageMode } from "@vitrine/core";
 import { once } from "node:events";
-import { createServer, type AddressInfo, type Socket } from "node:net";
+import { createServer, type AddressInfo, type Server, type Socket } from "node:net";
 import type { FrameMemory } from "@vitrine/kafka-connections";
 import { PortOutage } from "@vitrine/kafka-connections/port-outage";
 import { ApiKey, CLIENT_ADVERTISED, PEER_ADVERTISED, type Advertised } from "@vitrine/protocol/types";
@@ -50,6 +50,8 @@ export interface ListenerOptions extends ListenerAddress {
   readonly shouldPauseProduce?: () => boolean;
   /** Connection quotas. Without them, only the connection limit applies. */
   readonly admission?: Admission;
+  /** Receives the server of each address before it listens, to apply a limit that the whole process shares. */
+  readonly guardServer?: (server: Server) => void;
   /** The supported API versions. Defaults to the table for the listener's kind. */
   readonly advertised?: Advertised;
 }
@@ -60,6 +62,7 @@ const OUTPUT_CHECK_MS = 20;
 const PAUSE_CHECK_MS = 5;
 /** How often connections are checked for deleted users and changed passwords (SA43). */
 const REVOCATION_CHECK_MS = 1_000;
+const REFUSAL_LOG_INTERVAL_MS = 60_000;
 const BACKLOG = 1024;
 
 /** A TCP server for the Kafka protocol. `host` and `port` are those of its first address. */
@@ -203,6 +206,14 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
     for (const connection of idleFirst.slice(0, excess)) connection.evict("too many connections (max.connections)");
   };
   const stopWatching = admission?.onChange(endExcess);
+  const refusals = { count: 0, loggedMs: -Infinity };
+  const onRefused = () => {
+    refusals.count++;
+    if (performance.now() - refusals.loggedMs < REFUSAL_LOG_INTERVAL_MS) return;
+    refusals.loggedMs = performance.now();
+    const reason = `the ${listener} listener is at its limit of ${limits.connectionsMax}`;
+    logger("warn", `a connection was refused: ${reason}`, { refused: refusals.count });
+  };
   const servers = endpoints.map(() => {
     const server = createServer({
       pauseOnConnect: true,
@@ -211,9 +222,7 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
       keepAliveInitialDelay: 60_000,
     });
     server.maxConnections = limits.connectionsMax;
-    return server.on("drop", () =>
-      logger("warn", `a connection was refused: the ${listener} listener is at its limit of ${limits.connectionsMax}`),
-    );
+    return server.on("drop", onRefused);
   });
   const ports = servers.map(
     (server, index) =>
@@ -223,6 +232,7 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
         else acceptQueue.add(socket);
       }),
   );
+  for (const server of servers) options.guardServer?.(server);
   const close = async () => {
     if (retryTimer) clearTimeout(retryTimer);
     stopWatching?.();

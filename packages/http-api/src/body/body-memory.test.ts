@@ -1,6 +1,6 @@
 import { afterEach, expect, test, vi } from "vitest";
 import { problemFrom } from "../../test/write-fixtures.ts";
-import { oldSpaceBytes } from "../http/capacity.ts";
+import { oldSpaceBytes } from "@vitrine/http-server/process-limits";
 import { BodyMemory, type Expansion } from "./body-memory.ts";
 import { eventsExpansion, jsonExpansion, recordsExpansion } from "./expansion.ts";
 

@@ -8,7 +8,7 @@
 import type { IncomingMessage } from "node:http";
 import { httpProblem } from "@vitrine/api";
 import { ProblemError, rejectRequest } from "@vitrine/operations";
-import { processHeapBytes } from "../http/capacity.ts";
+import { processHeapBytes } from "@vitrine/http-server/process-limits";
 
 const MIB = 2 ** 20;
 /** The rest is for connections, caches, the garbage collector, and a broker in the same process. */

@@ -54,6 +54,7 @@ export function brokerMetrics(registry: Metrics, read: () => BrokerReading, erro
     quorumFamilies(registry),
     certificateFamily(registry),
     faultRuleFamily(registry),
+    refusalFamily(registry),
   );
 }
 
@@ -75,6 +76,15 @@ function certificateFamily(registry: Metrics): Update {
   const expiry = gauge(registry, "vitrine_certificate_expiry_timestamp_seconds", help, ["listener"]);
   return ({ certificates = [] }) => {
     for (const { listener, expiresMs } of certificates) expiry.set({ listener }, expiresMs / 1000);
+  };
+}
+
+function refusalFamily(registry: Metrics): Update {
+  const help = "Connections refused to keep file descriptors for the storage: client, service, http or peer";
+  const refused = counter(registry, "vitrine_refused_connections", help, ["listener"]);
+  return ({ refusedConnections = {} }) => {
+    refused.reset();
+    for (const [listener, count] of Object.entries(refusedConnections)) refused.inc({ listener }, count);
   };
 }
 

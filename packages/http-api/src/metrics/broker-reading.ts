@@ -29,6 +29,8 @@ export interface BrokerReading {
   /** Request counts by API name. */
   readonly requests: ReadonlyMap<string, number>;
   readonly connections: number;
+  /** Connections refused for lack of file descriptors, by the kind of listener. */
+  readonly refusedConnections?: Readonly<Record<string, number>>;
   /** One for each TLS listener. */
   readonly certificates?: readonly { readonly listener: string; readonly expiresMs: number }[];
   readonly repair: {

@@ -100,6 +100,9 @@ export interface NodeMetrics {
   readonly faultRules?: number;
   readonly forgottenProducers?: number;
   readonly untrackedFetches?: number;
+  readonly refusedConnections?: number;
+  /** Infinity if it is unknown. */
+  readonly openFilesMax?: number;
   /** Bytes appended and not yet committed to disk. */
   readonly uncommittedBytes: number;
   /** The durability mode, such as "fsync". */

@@ -18,6 +18,8 @@ export interface NodeFacts extends Pick<
 > {
   readonly fault_rules?: number | null;
   readonly superseding_voters?: readonly number[] | null;
+  readonly refused_connections?: number | null;
+  readonly open_files_max?: number | null;
   readonly untracked_fetches?: number | null;
   readonly diskFault: DiskFault | undefined;
   /** Its reports do not reach the gateway. */

@@ -60,6 +60,8 @@ test.each<[string, Partial<NodeFacts>, string, string]>([
   ["PB72", { isDrained: true, roles: ["broker", "controller"] }, "ok", "ok"],
   ["PB90", { superseding_voters: [3] }, "critical", "critical"],
   ["PB25", { stray_logs: 2 }, "warning", "warning"],
+  ["PB111", { refused_connections: 1, open_files_max: 1_024 }, "warning", "warning"],
+  ["PB111", { refused_connections: 0, open_files_max: 1_024 }, "ok", "ok"],
   ["PB42", { untracked_fetches: 1 }, "unknown", "unknown"],
   ["PB41", { forgotten_producers: 1 }, "warning", "warning"],
   ["PB41", { forgotten_producers: null }, "ok", "ok"],

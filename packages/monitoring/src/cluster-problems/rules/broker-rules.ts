@@ -140,6 +140,7 @@ function* nodeFindings(node: NodeFacts, nowMs: number): Generator<Finding> {
   yield* diskFindings(node);
   if (node.stray_logs) yield strayLogsFinding(node.id, node.stray_logs);
   if (node.forgotten_producers) yield forgottenProducersFinding(node.id, node.forgotten_producers);
+  if (node.refused_connections) yield refusalFinding(node.id, node.refused_connections, node.open_files_max);
   if (node.untracked_fetches)
     yield {
       ...unknown,
@@ -197,6 +198,23 @@ function* diskFindings({ id, diskFault, disk_free: free, disk_used: used }: Node
       nextStep: freeSpace,
       audience: clusterViewers,
     };
+}
+
+function refusalFinding(id: number, count: number, openFilesMax: number | null | undefined): Finding {
+  return {
+    kind: "connections-refused",
+    resource: broker(id),
+    severity: "warning",
+    title: `Broker ${id} refuses connections for lack of file descriptors`,
+    evidence: [
+      `It has refused ${amount(count, "connection")}, to keep part of its open-file limit of ${openFilesMax} for storage`,
+    ],
+    nextStep:
+      "Close idle connections; the console's Clients page lists those of Kafka clients. Or raise the limit (ulimit -n, " +
+      "systemd's LimitNOFILE or Docker's --ulimit nofile), and restart Vitrine on that host. This clears a minute " +
+      "after the last refusal.",
+    audience: clusterViewers,
+  };
 }
 
 function strayLogsFinding(id: number, count: number): Finding {

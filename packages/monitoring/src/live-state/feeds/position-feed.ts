@@ -245,6 +245,8 @@ export class BrokerPositionFeed implements PositionFeed {
       forgotten_producers: metrics.forgottenProducers ?? null,
       untracked_fetches: metrics.untrackedFetches ?? null,
       disruptions: this.#cluster.disruptions.own.map((rule) => JSON.stringify(rule)),
+      refused_connections: metrics.refusedConnections ?? null,
+      open_files_max: Number.isFinite(metrics.openFilesMax) ? metrics.openFilesMax! : null,
       unexpected_exits: this.#cluster.ownExits().map((exits) => JSON.stringify(exits)),
     };
   }

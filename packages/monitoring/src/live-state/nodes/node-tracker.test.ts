@@ -36,6 +36,8 @@ const report = {
   forgotten_producers: null,
   untracked_fetches: null,
   unexpected_exits: null,
+  refused_connections: null,
+  open_files_max: null,
   superseding_voters: null,
   disruptions: null,
 };

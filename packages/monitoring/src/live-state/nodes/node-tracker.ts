@@ -61,6 +61,8 @@ export const NO_REPORT = {
   superseding_voters: null,
   disruptions: null,
   unexpected_exits: null,
+  refused_connections: null,
+  open_files_max: null,
 };
 
 /**

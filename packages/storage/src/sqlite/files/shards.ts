@@ -21,13 +21,11 @@ import {
   shardOfClass,
   unfinishedKeyIndexPath,
 } from "./file-names.ts";
+import { SEALED_OPEN_MAX } from "./open-file-limits.ts";
 import type { ResolvedOptions } from "../options.ts";
 import { type FileOptions, ShardFile } from "./shard-file.ts";
 import type { Database } from "better-sqlite3";
 import { setAside } from "./set-aside.ts";
-
-/** Maximum sealed files that stay open for size queries and copying. */
-const SEALED_OPEN_MAX = 8;
 
 export interface FileEntry {
   readonly fileNo: number;

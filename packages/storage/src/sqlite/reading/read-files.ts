@@ -8,9 +8,7 @@ import { type AbortedRow } from "../files/statements.ts";
 import { openReadOnly, openSealedReadOnly } from "../files/open-existing.ts";
 import { type FileExtent, ExtentReader } from "./extent-reader.ts";
 import { type BatchRow, type IndexRow, prepareReads, type ReadFile } from "./read-statements.ts";
-
-/** Bound on files kept open. */
-const FILES_OPEN_MAX = 16;
+import { READ_OPEN_MAX } from "../files/open-file-limits.ts";
 
 export class ReadFiles {
   readonly #files = new Map<string, ReadFile>();
@@ -46,7 +44,7 @@ export class ReadFiles {
       return known;
     }
     for (const oldest of this.#files.keys()) {
-      if (this.#files.size < FILES_OPEN_MAX) break;
+      if (this.#files.size < READ_OPEN_MAX) break;
       this.forget(oldest);
     }
     const file = prepareFile(isSealed ? openSealedReadOnly(path) : openReadOnly(path));
