@@ -25,7 +25,7 @@ export * from "./configs/topic-configs.ts";
 export { repeated } from "./repeated.ts";
 export { isAdminFileApplied } from "./first-admin.ts";
 export { type PartitionLoss, rebuildImage } from "./rebuild.ts";
-export { type LogEnd, needsLogEnds } from "./control/log-ends.ts";
+export { type LogEnd, mostCompleteFirst, needsLogEnds } from "./control/log-ends.ts";
 export { type DiskHealthReport, diskReportTag } from "./disk-report.ts";
 export { storedUserStates, type UserChange, userStateOf } from "./user-states.ts";
 export type { LossCause, PartitionLosses, RecordLoss } from "./record-losses.ts";

@@ -106,13 +106,18 @@ export function defineOperationCommands(program: Command): void {
 
   program
     .command("move")
-    .summary("copy topics and group offsets to another cluster")
-    .description("Copy topics, their configs and consumer group offsets to another Vitrine or Apache Kafka cluster.")
-    .requiredOption("--from <servers>", "bootstrap servers of the source")
+    .summary("copy topics and group offsets to another cluster, or restore them from a backup")
+    .description(
+      "Copy topics, their configs and consumer group offsets to another Vitrine or Apache Kafka cluster. With " +
+        "--from-backup, restore topics into a running cluster.",
+    )
+    .option("--from <servers>", "bootstrap servers of the source")
+    .option("--from-backup <dir>", "instead of --from: a backup, from which to restore each --topic")
     .requiredOption("--to <servers>", "bootstrap servers of the target")
     .option("--from-config <file>", "Kafka client properties file for the source")
     .option("--to-config <file>", "Kafka client properties file for the target")
     .option("--topic <name>", "only this topic; repeatable (default: all except internal and Connect topics)", collect)
+    .option("--as <name>", "with --from-backup and one --topic: restore it under this name")
     .option("--replication <n>", "replication factor of new topics (default: the source's, at most the broker count)")
     .option("--json", JSON_PROGRESS)
     .addHelpText(
@@ -120,7 +125,11 @@ export function defineOperationCommands(program: Command): void {
       "\nEach run continues the previous one. Exit codes: 0 the target matches the source, 1 it differs or the run\n" +
         "failed, 2 the source has newer records (stop its producers and run again).",
     )
-    .action(async (options) => (await import("../commands/move-command.ts")).move(options));
+    .action(async (options, command: Command) => {
+      if (options.from === undefined && options.fromBackup === undefined)
+        command.error("error: required option '--from <servers>' not specified");
+      await (await import("../commands/move-command.ts")).move(options);
+    });
 
   withClusterOptions(
     program

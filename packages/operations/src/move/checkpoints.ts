@@ -80,6 +80,11 @@ export class Checkpoints {
     }
   }
 
+  /** The groups that hold the checkpoints. */
+  groups(): string[] {
+    return Array.from(this.#stored.keys(), (kind) => this.#group(kind));
+  }
+
   #group(kind: CheckpointKind): string {
     return GROUP_PREFIX + this.#sourceId + GROUP_SUFFIXES[kind];
   }

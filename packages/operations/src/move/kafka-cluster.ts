@@ -214,6 +214,10 @@ export class KafkaCluster implements Cluster {
     await retry(() => this.#admin.alterOffsets(group, rows), this.#retries);
   }
 
+  deleteGroup(group: string): Promise<boolean> {
+    return retry(() => this.#admin.deleteGroup(group), this.#retries);
+  }
+
   /** Waits out a short outage, during which a topic that is not cached may still exist. */
   async #load(names: readonly string[] | null): Promise<void> {
     const backoff = new Backoff(this.#retries);

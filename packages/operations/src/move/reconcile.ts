@@ -6,7 +6,7 @@ import { boundsOf, firstRecords, nameOf, scan } from "./cluster.ts";
 import { type CopyWriter, type PartitionCopy, writeTombstones } from "./copy-partition.ts";
 import { fingerprintOf } from "./record-identity.ts";
 import { RECOPY_HINT } from "./resume.ts";
-import { deletesOldRecords, isCompacted, isExpired, sizeLimitBytes } from "./topic-settings.ts";
+import { BY_ARRIVAL, deletesOldRecords, isCompacted, isExpired, sizeLimitBytes } from "./topic-settings.ts";
 import { translateOffset } from "./translate-offset.ts";
 
 /** Bounds memory: a larger partition is read several times, each time for a share of its keys. */
@@ -66,7 +66,7 @@ async function mayBeTrimmedBySize({ to, settings }: PartitionCopy): Promise<bool
 
 /** Whether the first record at or after `offset` is past `retention.ms`, so that the target may delete it at once. */
 export async function isExpiredAt({ from, map, settings }: PartitionCopy, offset: number): Promise<boolean> {
-  if (!deletesOldRecords(settings)) return false;
+  if (!deletesOldRecords(settings) || settings.get(BY_ARRIVAL) === "true") return false;
   const [record] = await firstRecords(from, offset, map.end.source, 1);
   return record !== undefined && isExpired(record, settings, Date.now());
 }

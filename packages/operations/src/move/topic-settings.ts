@@ -10,7 +10,7 @@ const AFTER = "message.timestamp.after.max.ms";
 /** Replaced by the two above in Kafka 3.6. */
 const DIFFERENCE = "message.timestamp.difference.max.ms";
 /** Apache Kafka rejects it, so it is set only once the copy shows that its cluster has it. */
-const BY_ARRIVAL = "vitrine.retention.arrival.enable";
+export const BY_ARRIVAL = "vitrine.retention.arrival.enable";
 const NO_LIMIT = "9223372036854775807";
 const BATCH_OVERHEAD_BYTES = 128;
 /** Half of the default `max.message.bytes`. */
