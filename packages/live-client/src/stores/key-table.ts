@@ -37,6 +37,8 @@ export class KeyTable<Value> {
   readonly #copiedKeysMax: number;
   readonly #logStarts = new Map<number, number>();
   #hasNewLogStart = false;
+  /** The log starts at the last `dropExpired`. */
+  #expiredBelow = new Map<number, number>();
   #slots: Slots<Value> = { index: new Map(), chunks: [], count: 0, size: 0 };
   /** By whether it is a view. Stores that share the table can differ in `copy`. */
   readonly #values = new Map<boolean, ReadonlyMap<string, Value>>();
@@ -94,11 +96,17 @@ export class KeyTable<Value> {
   dropExpired(): boolean {
     if (!this.#hasNewLogStart) return false;
     this.#hasNewLogStart = false;
-    const isRetained = ({ partition, offset }: ConsumerRecord) => offset >= (this.#logStarts.get(partition) ?? 0);
+    this.#expiredBelow = new Map(this.#logStarts);
+    const isRetained = (record: ConsumerRecord) => !this.hasExpired(record);
     const all = [this.records(), [...this.#tombstones.values()], ...this.#split.values()].flat();
     const expired = all.filter((record) => !isRetained(record));
     for (const { key } of expired) this.#set(key!, this.recordsOf(key!).filter(isRetained));
     return expired.length > 0;
+  }
+
+  /** Whether `dropExpired` has removed the record at this position, or would have. */
+  hasExpired({ partition, offset }: Pick<ConsumerRecord, "partition" | "offset">): boolean {
+    return offset < (this.#expiredBelow.get(partition) ?? 0);
   }
 
   /** The same object until a value changes. `isCopy` makes it a plain Map at any size. */

@@ -9,9 +9,11 @@ import { activityOf } from "../client-activity.ts";
 import { notifyAll } from "../notify-listeners.ts";
 import { scopeOf } from "../snapshot-scope.ts";
 import { warnOnce } from "../warnings.ts";
+import { furtherThan, isBeyond, offsetAt } from "./cursor-offsets.ts";
 import { KeyTable } from "./key-table.ts";
 import { OwnWrites } from "./own-writes.ts";
 import { RecordStore } from "./record-store.ts";
+import { BACKLOG_RECORDS, hadAllTombstones, type Sync } from "./selection-sync.ts";
 import { SharedTopic } from "./shared-topic.ts";
 import { selectionKeyOf } from "./sharing.ts";
 import type { Initial, Latest, LatestStoreOptions, SubscriptionState } from "./store-types.ts";
@@ -27,23 +29,8 @@ import {
   type StoreCondition,
 } from "./write-model.ts";
 
-/** A backlog is read up to this many records, or as many as there are keys. Beyond that, a load costs less. */
-const BACKLOG_RECORDS = 1_000;
-/** A filter always skips offsets, so it relies on tombstones being retained this long. Kafka's default is a day. */
-const TOMBSTONE_LIFETIME_MS = 60_000;
 /** A load that fails this often while the connection works is probably blocked by a proxy. */
 const LOAD_ATTEMPTS = 3;
-
-/** How the records relate to the log. */
-type Sync =
-  /** They are missing, or a change may have been missed. A load is due or in progress. */
-  | { readonly name: "outdated" }
-  /** They are the topic's state at the cursor, and the subscription brings each change. */
-  | { readonly name: "following" }
-  /** It catches up from `cursor`, which it had at `sinceMs`. Compaction may have removed tombstones after that. */
-  | { readonly name: "backlog"; readonly sinceMs: number; readonly cursor: string; records: number }
-  /** It reads the log, because it has a `from` or cannot load. */
-  | { readonly name: "replaying" };
 
 /** A store that has listeners. */
 interface Member {
@@ -70,7 +57,9 @@ export class LatestSelection extends RecordStore<unknown, View> implements Writi
   #table = new KeyTable<unknown>();
   #sync: Sync = { name: "outdated" };
   /** The parsed cursor, until the next change or check. Thousands of writes may be compared with it. */
-  #position: Cursor | null | undefined;
+  #parsedCursor: Cursor | null | undefined;
+  /** The furthest cursor that has counted. It may be the only trace of a deleted value, whose receipt others offer. */
+  #passed: Cursor | null = null;
 
   constructor(client: RecordsClient, topic: string, options: LatestStoreOptions) {
     const members = new Set<Member>();
@@ -140,7 +129,7 @@ export class LatestSelection extends RecordStore<unknown, View> implements Writi
 
   override update(change?: Partial<SubscriptionState>): void {
     super.update(change);
-    this.#position = undefined;
+    this.#parsedCursor = undefined;
     this.shared?.writes.wake(this.onlyKey);
   }
 
@@ -182,7 +171,7 @@ export class LatestSelection extends RecordStore<unknown, View> implements Writi
 
   hasReadBeyond(position: RecordPosition): boolean {
     // One that cannot be shared has skipped the records before its `from`.
-    return this.sharingKey !== undefined && (this.#cursorOffsetAt(position) ?? -1) > position.offset;
+    return this.sharingKey !== undefined && isBeyond(this.#position, position);
   }
 
   hasPassed(key: string, position: RecordPosition): boolean {
@@ -190,10 +179,9 @@ export class LatestSelection extends RecordStore<unknown, View> implements Writi
     if (this.#options.partitions?.includes(partition) === false) return true;
     const record = this.recordsOf(key).find((one) => one.partition === partition);
     if (record && record.offset >= offset && parseVersion(record.version ?? "")?.topicId === topicId) return true;
-    // The cursor covers a record that the token cannot read. But until a backlog is confirmed, the cursor may also have
-    // passed a tombstone that compaction removed, and the store would show the deleted value again.
-    if (this.#sync.name === "outdated" || this.#sync.name === "backlog") return false;
-    return (this.#cursorOffsetAt(position) ?? -1) > offset;
+    if (this.#table.hasExpired(position) && offsetAt(this.#position, position) !== undefined) return true;
+    // The cursor covers a record that the token cannot read.
+    return isBeyond(this.#passed, position) || (this.#cursorCounts && isBeyond(this.#position, position));
   }
 
   onReceipt(key: string, receipt: Receipt): void {
@@ -202,7 +190,7 @@ export class LatestSelection extends RecordStore<unknown, View> implements Writi
   }
 
   checkArrivals(): void {
-    this.#position = undefined;
+    this.#parsedCursor = undefined;
     if (this.ownWrites.dropObsolete()) this.update();
   }
 
@@ -210,6 +198,7 @@ export class LatestSelection extends RecordStore<unknown, View> implements Writi
     const { from, filter } = this.#options;
     this.#table = new KeyTable();
     this.hasRecords = false;
+    this.#passed = null;
     this.ownWrites.dropReceipts();
     // The subscription finds a single key's last record without a request.
     this.#sync = { name: from !== undefined ? "replaying" : filter?.key === undefined ? "outdated" : "following" };
@@ -250,25 +239,25 @@ export class LatestSelection extends RecordStore<unknown, View> implements Writi
 
   override dropExpired(): void {
     if (this.#table.dropExpired()) this.update();
+    else this.checkArrivals();
   }
 
   override onInterrupted(): void {
+    this.#savePassed();
     if (this.#sync.name !== "following" || !this.cursors.has(this.#topic)) return;
     this.#sync = { name: "backlog", sinceMs: activityOf(this.client).contactMs, cursor: this.#cursor, records: 0 };
   }
 
-  /** Compaction removes tombstones without a gap, so any offset of a backlog that had no record may have been one. */
   override confirm(): boolean {
     const sync = this.#sync;
     this.hasRecords = true;
     this.#backoff.reset();
     this.#delayMs = 0;
     if (sync.name !== "backlog") return true;
-    const isComplete = sumOfOffsets(sync.cursor) + sync.records === sumOfOffsets(this.#cursor);
-    const isRecent = this.#options.filter !== undefined && Date.now() - sync.sinceMs < TOMBSTONE_LIFETIME_MS;
-    if (isComplete || isRecent) this.#sync = { name: "following" };
+    const isComplete = hadAllTombstones(sync, this.#cursor, this.#options.filter !== undefined);
+    if (isComplete) this.#sync = { name: "following" };
     else this.#load();
-    return isComplete || isRecent;
+    return isComplete;
   }
 
   toInitial(): LatestState | undefined {
@@ -289,15 +278,17 @@ export class LatestSelection extends RecordStore<unknown, View> implements Writi
     };
   }
 
-  /** Whether it has read further in some partition, and that has made a difference to its keys. */
+  /** Whether it has read further and that has changed its keys, or has seen a value of the other one removed. */
   #isAheadOf(other: LatestSelection): boolean {
-    const others = parseCursor(other.#cursor);
-    const hasReadFurther = [...(parseCursor(this.#cursor) ?? [])].some(([partition, { offset, topic }]) => {
-      const position = others?.get(partition);
-      return position === undefined || (position.topic === topic && position.offset < offset);
-    });
+    if (this.#cursor === "") return false;
+    const hasReadFurther = furtherThan(parseCursor(this.#cursor), parseCursor(other.#cursor)).length > 0;
     const differs = (record: ConsumerRecord) => other.#table.get(record.key!)?.offset !== record.offset;
-    return hasReadFurther && (this.#table.size !== other.#table.size || this.#table.records().some(differs));
+    if (hasReadFurther && (this.#table.size !== other.#table.size || this.#table.records().some(differs))) return true;
+    // A clear does not move the cursor, and a receipt is not in the table.
+    return [...other.#table.records().map(({ key }) => key!), ...other.ownWrites.receipts.keys()].some((key) => {
+      const position = !this.#table.get(key) && other.stateOf(key)?.json !== undefined && other.positionOf(key);
+      return position && this.hasPassed(key, position);
+    });
   }
 
   /** From now on it also shows what the client's other stores have written. */
@@ -317,15 +308,28 @@ export class LatestSelection extends RecordStore<unknown, View> implements Writi
     return this.#sync.name === "following" || this.#sync.name === "backlog";
   }
 
-  /** Undefined if the cursor is not in that partition, or is in another topic of the same name. */
-  #cursorOffsetAt({ partition, topicId = "" }: RecordPosition): number | undefined {
-    const position = (this.#position ??= parseCursor(this.subscription?.cursor() ?? this.#cursor))?.get(partition);
-    return position?.topic?.startsWith(topicId) === false ? undefined : position?.offset;
+  /** Unlike `#cursor`, it also moves past the records that a filter skips. */
+  get #position(): Cursor | null {
+    return (this.#parsedCursor ??= parseCursor(this.subscription?.cursor() ?? this.#cursor));
+  }
+
+  /**
+   * Whether the records are the topic's state at the cursor. During a backlog, it may have passed a tombstone that
+   * compaction removed. A store of one key starts at that key's last record, and so beyond values that it never got.
+   */
+  get #cursorCounts(): boolean {
+    return this.hasRecords && (this.#sync.name === "following" || this.#sync.name === "replaying");
+  }
+
+  #savePassed(): void {
+    this.#parsedCursor = undefined;
+    if (this.#cursorCounts)
+      this.#passed = new Map([...(this.#passed ?? []), ...furtherThan(this.#position, this.#passed)]);
   }
 
   /** If a current store is not in the record's topic, that topic was deleted, and the record will never arrive. */
   #isObsolete(key: string, position: RecordPosition): boolean {
-    const isDeleted = this.condition === "current" && this.#cursorOffsetAt(position) === undefined;
+    const isDeleted = this.condition === "current" && offsetAt(this.#position, position) === undefined;
     // A clear moves the cursor past the record before the store learns the new log start and drops its older one.
     const shown = parseVersion(this.#table.get(key)?.version ?? "");
     return isDeleted || (this.hasPassed(key, position) && !(shown && isBefore(shown, position)));
@@ -342,12 +346,14 @@ export class LatestSelection extends RecordStore<unknown, View> implements Writi
     this.hasRecords = true;
     this.#table.add([...records, ...hidden]);
     this.cursors.set(this.#topic, cursor);
+    this.#passed = parseCursor(cursor);
     if (records.length > 0) this.keyIds.set(this.#topic, keyIds);
     this.#sync = { name: "following" };
   }
 
   /** The values stay visible meanwhile. The timer also makes StrictMode's two starts share one request. */
   #load(failures = 0): void {
+    this.#savePassed();
     const signal = this.nextRun();
     this.#sync = { name: "outdated" };
     const timer = setTimeout(() => void this.#request(signal, failures), this.#delayMs);
@@ -383,13 +389,9 @@ export class LatestSelection extends RecordStore<unknown, View> implements Writi
     else {
       // Release 0.3.0 has no such route. For other errors, the subscription reports its own.
       this.cursors.clear();
-      [this.#table, this.#sync, this.hasRecords] = [new KeyTable(), { name: "replaying" }, false];
+      [this.#table, this.#sync, this.hasRecords, this.#passed] = [new KeyTable(), { name: "replaying" }, false, null];
     }
     this.update(state ? { gap: null } : { status: "loading" });
     this.open();
   }
-}
-
-function sumOfOffsets(cursor: string): number {
-  return [...(parseCursor(cursor) ?? [])].reduce((sum, [, { offset }]) => sum + offset, 0);
 }

@@ -90,7 +90,7 @@ export abstract class RecordStore<Value, View extends object> {
   dropExpired?(): void;
   /** Returns false if the records may be outdated although the subscription has reached the end. */
   confirm?(): boolean;
-  /** The connection was lost, or the last listener has left. */
+  /** The connection was lost, or the last listener has left. The subscription is still open. */
   onInterrupted?(): void;
   /** By topic: the position before the records, if a new start would not bring them back. */
   firstCursors?(): Iterable<readonly [string, string]>;
@@ -299,8 +299,8 @@ export abstract class RecordStore<Value, View extends object> {
   #suspend(): void {
     this.#stopWatching();
     this.#learn({ listeners: "left" });
-    this.#run.abort();
     this.onInterrupted?.();
+    this.#run.abort();
   }
 
   #restart(): void {
