@@ -23,16 +23,15 @@ const LIBRARY_ENTRIES = {
   "own-connectors": "packages/connect/src/own-connectors.ts",
 };
 
+const shrink = (name: string, code: string) => stripSemicolons(name, stripSpaces(name, code));
+
 /** Empties `outDir` first. Reports progress on standard error. */
 export async function buildPackage(outDir: string): Promise<void> {
   process.stderr.write("building the programs ...\n");
-  const files = [...(await build(outDir, null)), ...(await buildStreams(outDir))];
+  const files = [...(await build(outDir, null, shrink)), ...(await buildStreams(outDir))];
   for (const [name, source] of Object.entries(LIBRARY_ENTRIES)) await buildForRequire(outDir, name, source);
   for (const name of readdirSync(outDir).filter((file) => /\.c?js$/.test(file)))
-    writeFileSync(
-      join(outDir, name),
-      stripSemicolons(name, stripSpaces(name, readFileSync(join(outDir, name), "utf8"))),
-    );
+    writeFileSync(join(outDir, name), shrink(name, readFileSync(join(outDir, name), "utf8")));
   emitDeclarations([...Object.values(LIBRARY_ENTRIES), STREAMS_ENTRY], join(outDir, "types"));
   process.stderr.write("building the console ...\n");
   buildConsole(join(outDir, "console"));

@@ -1,14 +1,19 @@
 /**
  * Bundles Vitrine into plain JavaScript, with one entry file per process or thread. The programs consist of CommonJS
- * chunks, because only their compiled code can be cached after it has run (`chunk-loader.ts`).
+ * chunks, because only their compiled code can be cached after it has run (`chunk-loader.ts`). The chunks are
+ * stored in one file (`chunk-file.ts`).
  */
-import { readFileSync, rmSync, writeFileSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { createHash } from "node:crypto";
+import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { type InputOptions, type OutputOptions, type Plugin, rolldown } from "rolldown";
+import { chunkFileOf } from "../../server/src/running-build.ts";
 import { buildForPages } from "./build-for-pages.ts";
 import { BUILD_TARGET } from "./build-target.ts";
+import { formatChunkFile } from "./chunk-file.ts";
+import { THREAD_START } from "./chunk-loader.ts";
 import { ROOT } from "./root.ts";
-import { buildRe2js, sharedRe2js } from "./shared-re2js.ts";
+import { buildRe2js, RE2JS_FILE, sharedRe2js } from "./shared-re2js.ts";
 
 /** The programs and threads that are started by file name. */
 const ENTRIES = {
@@ -68,18 +73,18 @@ export const COMPACT_OUTPUT = {
   },
 } as const;
 
-/** Keeps `new URL("./x", import.meta.url)` working: an entry gets its built name, and any other file is copied. */
+/** Keeps `new URL("./x", import.meta.url)` working: an entry gets its built name, and a text is inlined. */
 const adjacentFiles: Plugin = {
   name: "adjacent files",
   transform: {
     filter: { id: /\.ts$/, code: "import.meta.url" },
     handler(code, id) {
-      return code.replaceAll(/new URL\("\.\/([^"]+)", import\.meta\.url\)/g, (match, file: string) => {
+      const withTexts = code.replaceAll(
+        /readFileSync\(new URL\("\.\/([^"]+)", import\.meta\.url\), "utf8"\)/g,
+        (_match, file: string) => JSON.stringify(readFileSync(join(dirname(id), file), "utf8")),
+      );
+      return withTexts.replaceAll(/new URL\("\.\/([^"]+)", import\.meta\.url\)/g, (_match, file: string) => {
         const path = join(dirname(id), file);
-        if (!file.endsWith(".ts")) {
-          this.emitFile({ type: "asset", fileName: basename(file), source: readFileSync(path) });
-          return match;
-        }
         const entry = Object.entries(ENTRIES).find(([, source]) => join(ROOT, source) === path)?.[0];
         if (entry === undefined)
           this.error(`${path} is started from ${id} but is not a build entry; add it to ENTRIES in build.ts`);
@@ -125,10 +130,13 @@ const forChunkLoader: Plugin = {
       constants.has(local) ? `exports.${name} = ${local};` : getter,
     );
   },
-  // Cached code cannot import a user's plugin by itself.
   transform: {
-    filter: { id: /\.ts$/, code: /await import\(\w/ },
-    handler: (code) => code.replaceAll(/await import\((?=\w)/g, "await importModule("),
+    filter: { id: /\.ts$/, code: [/await import\(\w/, 'require("re2js")'] },
+    handler: (code) =>
+      code
+        // Cached code cannot import a user's plugin by itself.
+        .replaceAll(/await import\((?=\w)/g, "await importModule(")
+        .replaceAll('require("re2js")', `requireChunk("./${RE2JS_FILE}")`),
   },
 };
 
@@ -152,11 +160,32 @@ async function writeBundle(entries: Record<string, string>, options: InputOption
   return written.output.flatMap((file) => (file.type === "chunk" ? file.moduleIds : []));
 }
 
+type Shrink = (name: string, code: string) => string;
+
+/** Moves the chunks in `outDir` into the chunk file, and returns the build's id. */
+function writeChunkFile(outDir: string, shrink: Shrink): string {
+  const names = readdirSync(outDir).filter((name) => name.endsWith(".cjs"));
+  const sources = names
+    .toSorted()
+    .map((name) => [name, shrink(name, readFileSync(join(outDir, name), "utf8"))] as const);
+  const { dependencies } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8")) as { dependencies: object };
+  const bytes = formatChunkFile(new Map(sources), Object.entries(dependencies));
+  const id = createHash("sha256").update(bytes).digest("hex").slice(0, 16);
+  writeFileSync(chunkFileOf(outDir, id), bytes);
+  // The libraries load that one too.
+  for (const name of names) if (name !== RE2JS_FILE) rmSync(join(outDir, name));
+  return id;
+}
+
 /**
  * Empties `outDir` and writes the built files into it. With a `checkout`, the build reads the console and the manual
- * from that checkout. Resolves with the paths of the bundled source files.
+ * from that checkout. `shrink` is applied to each chunk. Resolves with the paths of the bundled source files.
  */
-export async function build(outDir: string, checkout: string | null): Promise<readonly string[]> {
+export async function build(
+  outDir: string,
+  checkout: string | null,
+  shrink: Shrink = (_name, code) => code,
+): Promise<readonly string[]> {
   rmSync(outDir, { recursive: true, force: true });
   const define = { "process.env.VITRINE_CHECKOUT": checkout === null ? "undefined" : JSON.stringify(checkout) };
   const transform = { target: BUILD_TARGET, define };
@@ -173,10 +202,14 @@ export async function build(outDir: string, checkout: string | null): Promise<re
       chunkFileNames: "[name]-[hash].cjs",
     },
   );
+  const threadStart = { "thread-start": "apps/vitrine/src/thread-start.ts" };
+  await writeBundle(threadStart, { transform }, { file: join(outDir, THREAD_START), format: "cjs", strict: true });
+  const re2js = await buildRe2js(outDir, COMPACT_OUTPUT);
+  const id = writeChunkFile(outDir, shrink);
   for (const name of Object.keys(ENTRIES)) {
-    const entry = `import { runProgram } from "./run-program.js";\nexport default runProgram("${name}").default;\n`;
+    const entry = `import { runProgram } from "./run-program.js";\nexport default runProgram("${name}", "${id}").default;\n`;
     writeFileSync(join(outDir, `${name}.js`), entry);
   }
   const modules = await writeBundle(MODULES, { transform, plugins: [builtCommand, sharedRe2js] }, { dir: outDir });
-  return [...programs, ...modules, ...(await buildForPages(outDir)), ...(await buildRe2js(outDir, COMPACT_OUTPUT))];
+  return [...programs, ...modules, ...(await buildForPages(outDir)), ...re2js];
 }

@@ -7,15 +7,15 @@ import { join } from "node:path";
 import { type OutputOptions, type Plugin, rolldown } from "rolldown";
 import { ROOT } from "./root.ts";
 
-const FILE = "re2js.cjs";
+export const RE2JS_FILE = "re2js.cjs";
 
 export const sharedRe2js: Plugin = {
   name: "shared re2js",
   resolveId: { filter: { id: /^re2js$/ }, handler: (id) => ({ id, external: true }) },
-  outputOptions: (options) => ({ ...options, paths: { re2js: `./${FILE}` } }),
+  outputOptions: (options) => ({ ...options, paths: { re2js: `./${RE2JS_FILE}` } }),
   transform: {
     filter: { id: /\.ts$/, code: 'require("re2js")' },
-    handler: (code) => code.replaceAll('require("re2js")', `require("./${FILE}")`),
+    handler: (code) => code.replaceAll('require("re2js")', `require("./${RE2JS_FILE}")`),
   },
 };
 
@@ -23,7 +23,7 @@ export const sharedRe2js: Plugin = {
 export async function buildRe2js(outDir: string, options: OutputOptions): Promise<readonly string[]> {
   const commonJs = createRequire(join(ROOT, "apps/server/package.json")).resolve("re2js");
   const bundle = await rolldown({ input: commonJs.replace(/\.cjs$/, ".js"), platform: "node" });
-  const { output } = await bundle.write({ ...options, file: join(outDir, FILE), format: "cjs", strict: true });
+  const { output } = await bundle.write({ ...options, file: join(outDir, RE2JS_FILE), format: "cjs", strict: true });
   await bundle.close();
   return output[0].moduleIds;
 }

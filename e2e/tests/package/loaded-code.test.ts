@@ -1,18 +1,17 @@
 /** The code that a start loads. Start-up time and memory follow it, and it is the same on every machine. */
-import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { checkoutBuild } from "@vitrine/app-vitrine/checkout-build";
+import { readChunks } from "@vitrine/app-vitrine/chunk-file";
 import { keepDigits } from "@vitrine/connect/plugin";
 import { parseSync, Visitor } from "rolldown/utils";
 import { expect, onTestFinished, test } from "vitest";
 import { startCluster } from "../../fixtures/cluster/cluster.ts";
 
 const build = await checkoutBuild();
-const chunks = new Map(
-  globSync("*.cjs", { cwd: build }).map((name) => [name, readFileSync(join(build, name), "utf8")]),
-);
+const chunks = readChunks(build);
 
 /** Parts of source paths. */
 const ON_DEMAND = [

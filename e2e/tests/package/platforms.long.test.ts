@@ -3,6 +3,7 @@ import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { OLDEST_NODES } from "@vitrine/app-vitrine/choose-node";
+import { readChunks } from "@vitrine/app-vitrine/chunk-file";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import type { ReadyReport } from "../../../apps/server/src/up/ready-file.ts";
 import manifest from "../../../package.json" with { type: "json" };
@@ -88,6 +89,7 @@ test.each(OLDEST_NODES)("Node %s runs SQL from the command line on a secured clu
 
 test("the oldest Node parses every module, including those that load on demand", async () => {
   const project = copyProject(await nodeDirectory(NODE_VERSIONS[0]!));
+  for (const [name, source] of readChunks(join(project.dir, DIST))) project.write(`${DIST}/${name}`, source);
   const script = `for (const identifier of process.argv.slice(1))
     new vm.SourceTextModule(fs.readFileSync(identifier, "utf8"), { identifier });`;
   await project.run(`node --experimental-vm-modules -e '${script}' ${DIST}/*.js ${DIST}/*.cjs`);
