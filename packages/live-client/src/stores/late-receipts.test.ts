@@ -140,3 +140,24 @@ test("a store of one key keeps a receipt until the later record at which it star
   await deliver();
   expect(valueOf(row)).toBe("later");
 });
+
+test.each([
+  ["its cursor", (site: Site) => site.page.deliver()],
+  ["the log start", (site: Site) => site.clear(site.page.readers)],
+])("an outdated store's update does not bring back a value that another has seen %s pass (PW1)", async (_, pass) => {
+  const site = await open();
+  const { topic, page, slow, write } = site;
+  topic.append("k", null);
+  await page.deliver();
+  await write();
+  const other = new ModelPage(topic);
+  other.store.subscribe(() => {});
+  await tick();
+  const outdated = page.newStore({ initial: other.store.toInitial() });
+  topic.log = topic.log.map(() => undefined);
+  await pass(site);
+  await tick(250);
+  expect(valueOf(slow)).toBeUndefined();
+  void outdated.tryUpdate("k", (before = "") => `${before}!`);
+  expect(valueOf(slow)).toBe("!");
+});

@@ -169,9 +169,9 @@ export class LatestSelection extends RecordStore<unknown, View> implements Writi
     return receipt ? receipt.positions[0] : (parseVersion(this.recordsOf(key)[0]?.version ?? "") ?? undefined);
   }
 
-  hasReadBeyond(position: RecordPosition): boolean {
+  hasReadBeyond(key: string, position: RecordPosition): boolean {
     // One that cannot be shared has skipped the records before its `from`.
-    return this.sharingKey !== undefined && isBeyond(this.#position, position);
+    return !!this.sharingKey && offsetAt(this.#position, position) !== undefined && this.hasPassed(key, position);
   }
 
   hasPassed(key: string, position: RecordPosition): boolean {

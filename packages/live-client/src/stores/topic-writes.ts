@@ -38,7 +38,7 @@ export interface WritingStore extends Origin {
   /** Where the record or tombstone of `stateOf` is in the log. */
   positionOf(key: string): RecordPosition | undefined;
   /** Whether it has the topic's state after this position. If it then lacks that record's key, the key was removed. */
-  hasReadBeyond(position: RecordPosition): boolean;
+  hasReadBeyond(key: string, position: RecordPosition): boolean;
   /** Shows a confirmed value until its record arrives. */
   onReceipt(key: string, receipt: Receipt): void;
   readonly hasReceipts: boolean;
@@ -187,10 +187,10 @@ export class TopicWrites {
    * an increment through a store that was left at 3 would take a counter from 10 back to 4, until its conflict.
    */
   #sourceOf(key: string, origin: WritingStore): WritingStore {
-    let source = origin;
-    for (const store of this.#host.active)
-      if (store.selects(key) && store.hasSchema === origin.hasSchema && isAhead(store, source, key)) source = store;
-    return source;
+    const isPeer = (store: WritingStore) =>
+      store !== origin && store.selects(key) && store.hasSchema === origin.hasSchema;
+    const peers = [...this.#host.active].filter(isPeer);
+    return peers.length > 0 && origin.stateOf(key) ? latestOf(key, [origin, ...peers]) : origin;
   }
 
   #publishIfChanged(key: string, pending: PendingKey): void {
@@ -270,13 +270,19 @@ export class TopicWrites {
   }
 }
 
-/** Whether a store knows a later state of the key than another. False if their states cannot be compared. */
-function isAhead(store: WritingStore, other: WritingStore, key: string): boolean {
-  if (store === other || !store.stateOf(key) || !other.stateOf(key)) return false;
-  const [own, others] = [store.positionOf(key), other.positionOf(key)];
-  if (!own) return others !== undefined && store.hasReadBeyond(others);
-  if (!others) return !other.hasReadBeyond(own);
-  return isBefore(others, own);
+/** The store that knows the latest state of the key. It is the first if the states cannot be compared. */
+function latestOf(key: string, stores: readonly WritingStore[]): WritingStore {
+  let [latest, position] = [stores[0]!, stores[0]!.positionOf(key)];
+  for (const store of stores) {
+    const own = store.positionOf(key);
+    if (own && (!position || isBefore(position, own))) [latest, position] = [store, own];
+  }
+  // A clear leaves no record, and a load has no tombstones, so the latest state may have no position.
+  const hasSeenRemoval = (store: WritingStore) => {
+    const state = position && store.hasReadBeyond(key, position) && store.stateOf(key);
+    return state && state.json === undefined;
+  };
+  return stores.find(hasSeenRemoval) ?? latest;
 }
 
 function conditionOf(version: string | null): Pick<ProducerRecord, "ifMatch" | "ifNoneMatch"> {
