@@ -85,10 +85,18 @@ function* stepsOf(calls: readonly Call[], history: KeyHistory, index: number, ne
   if (unwrittenAt >= 0) yield { count: 1, index: unwrittenAt, writers: [] };
 }
 
+/**
+ * Only a failed call can be stored after its end. `update` returns undefined both for a delete and for a decline on no
+ * value, so without this, a decline could be taken for the writer of a tombstone that a later call made.
+ */
+function canHaveStored({ calledAt, endedAt, outcome }: Call, stored: KeyState): boolean {
+  return stored.certainAt > calledAt && (stored.from < endedAt || outcome?.type === "failed");
+}
+
 function* stepsWithRecord(calls: readonly Call[], history: KeyHistory, index: number, own: number): Generator<Step> {
   const [call, stored] = [calls[0]!, history[own]!];
   if (call.change === undefined) {
-    if (stored.certainAt > call.calledAt && isSame(decisionOf(call, undefined).after, stored.value))
+    if (canHaveStored(call, stored) && isSame(decisionOf(call, undefined).after, stored.value))
       yield { count: 1, index: own, writers: [call] };
     return;
   }
@@ -105,7 +113,7 @@ function* sharersOf(calls: readonly Call[], base: KeyState, stored: KeyState): G
   let { value } = base;
   for (const [at, call] of calls.entries()) {
     const decision = decisionOf(call, value);
-    const isInTime = wasPossible(base, call.calledAt, call.endedAt);
+    const isInTime = wasPossible(base, call.calledAt, call.endedAt) && canHaveStored(call, stored);
     if (call.change === undefined || !isInTime || !agrees(call, decision, [base, stored])) return;
     value = decision.after;
     if (decision.type === "writes") writers.push(call);
