@@ -164,7 +164,7 @@ type Shrink = (name: string, code: string) => string;
 
 /** Moves the chunks in `outDir` into the chunk file, and returns the build's id. */
 function writeChunkFile(outDir: string, shrink: Shrink): string {
-  const names = readdirSync(outDir).filter((name) => name.endsWith(".cjs"));
+  const names = readdirSync(outDir).filter((name) => name.endsWith(".cjs") || name === THREAD_START);
   const sources = names
     .toSorted()
     .map((name) => [name, shrink(name, readFileSync(join(outDir, name), "utf8"))] as const);

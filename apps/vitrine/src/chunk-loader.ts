@@ -23,8 +23,8 @@ const { crc32, zstdCompressSync, zstdDecompressSync } = process.getBuiltinModule
 
 /** The time after the last load by which a start or a first request has run its functions. */
 export const SAVE_AFTER_MS = 3_000;
-/** The chunk that `thread-start.ts` is built into. */
-export const THREAD_START = "thread-start.cjs";
+/** `thread-start.ts` in the chunk file. Node evaluates it, so it is neither wrapped nor cached. */
+export const THREAD_START = "thread-start.js";
 const CHECKSUM_BYTES = 4;
 /** The larger chunks make up most of the cache. Decompressing the many small ones would cost more than it saves. */
 const COMPRESSED_FROM_BYTES = 2_000;

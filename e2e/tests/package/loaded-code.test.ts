@@ -11,7 +11,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { startCluster } from "../../fixtures/cluster/cluster.ts";
 
 const build = await checkoutBuild();
-const chunks = readChunks(build);
+const chunks = new Map([...readChunks(build)].filter(([name]) => name.endsWith(".cjs")));
 
 /** Parts of source paths. */
 const ON_DEMAND = [
