@@ -160,16 +160,19 @@ async function writeBundle(entries: Record<string, string>, options: InputOption
   return written.output.flatMap((file) => (file.type === "chunk" ? file.moduleIds : []));
 }
 
+/** The comment above a module of a large library that only one connector loads. */
+const RARE_LIBRARY = /^\/\/ \S*node_modules\/@(?:aws-sdk|redis)\//m;
+
 type Shrink = (name: string, code: string) => string;
 
 /** Moves the chunks in `outDir` into the chunk file, and returns the build's id. */
 function writeChunkFile(outDir: string, shrink: Shrink): string {
   const names = readdirSync(outDir).filter((name) => name.endsWith(".cjs") || name === THREAD_START);
-  const sources = names
-    .toSorted()
-    .map((name) => [name, shrink(name, readFileSync(join(outDir, name), "utf8"))] as const);
+  const texts = names.toSorted().map((name) => [name, readFileSync(join(outDir, name), "utf8")] as const);
+  const rare = texts.filter(([name, text]) => name === RE2JS_FILE || RARE_LIBRARY.test(text)).map(([name]) => name);
+  const sources = new Map(texts.map(([name, text]) => [name, shrink(name, text)]));
   const { dependencies } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8")) as { dependencies: object };
-  const bytes = formatChunkFile(new Map(sources), Object.entries(dependencies));
+  const bytes = formatChunkFile(sources, Object.entries(dependencies), new Set(rare));
   const id = createHash("sha256").update(bytes).digest("hex").slice(0, 16);
   writeFileSync(chunkFileOf(outDir, id), bytes);
   // The libraries load that one too.

@@ -5,7 +5,7 @@
 import { chunkFileOf, type RunningBuild } from "../../server/src/running-build.ts";
 
 const fs = process.getBuiltinModule("node:fs");
-const { crc32 } = process.getBuiltinModule("node:zlib");
+const { crc32, zstdCompressSync, zstdDecompressSync } = process.getBuiltinModule("node:zlib");
 
 /** More than the index needs today, so that one read suffices. */
 const INDEX_READ_BYTES = 64 * 1024;
@@ -19,18 +19,31 @@ interface Index {
 
 type Place = readonly [position: number, length: number, checksum: number];
 
+/** No JavaScript starts with these bytes. */
+const ZSTD_MAGIC = 0xfd2fb528;
+
 export interface Chunk {
   readonly source: Buffer;
   readonly checksum: number;
 }
 
-export function formatChunkFile(sources: ReadonlyMap<string, string>, dependencies: Index["dependencies"]): Buffer {
+export const isCompressed = (bytes: Buffer) => bytes.length >= 4 && bytes.readUInt32LE() === ZSTD_MAGIC;
+
+const sourceOf = (stored: Buffer) => (isCompressed(stored) ? zstdDecompressSync(stored) : stored);
+
+/** The chunks in `rare` are compressed, which saves disk space, but takes a few milliseconds at each load. */
+export function formatChunkFile(
+  sources: ReadonlyMap<string, string>,
+  dependencies: Index["dependencies"],
+  rare: ReadonlySet<string> = new Set(),
+): Buffer {
+  const stored = Array.from(sources, ([name, text]) => (rare.has(name) ? zstdCompressSync(text) : Buffer.from(text)));
   let position = 0;
-  const chunks = Array.from(sources, ([name, source]) => {
-    const length = Buffer.byteLength(source);
-    return [name, [(position += length) - length, length, crc32(source)]] as const;
+  const chunks = Array.from(sources.keys(), (name, at) => {
+    const { length } = stored[at]!;
+    return [name, [(position += length) - length, length, crc32(stored[at]!)]] as const;
   });
-  return Buffer.from(`${JSON.stringify({ dependencies, chunks } satisfies Index)}\n${[...sources.values()].join("")}`);
+  return Buffer.concat([Buffer.from(`${JSON.stringify({ dependencies, chunks } satisfies Index)}\n`), ...stored]);
 }
 
 export class ChunkFile {
@@ -60,9 +73,9 @@ export class ChunkFile {
     const place = this.#places.get(name);
     if (place === undefined) throw this.#damaged(name);
     const [position, length, checksum] = place;
-    const source = this.#read(this.#indexBytes + position, length);
-    if (crc32(source) !== checksum) throw this.#damaged(name);
-    return { source, checksum };
+    const stored = this.#read(this.#indexBytes + position, length);
+    if (crc32(stored) !== checksum) throw this.#damaged(name);
+    return { source: sourceOf(stored), checksum };
   }
 
   #read(position: number, length: number): Buffer {
@@ -81,5 +94,5 @@ export function readChunks(dir: string): Map<string, string> {
   const bytes = fs.readFileSync(`${dir}/${file}`);
   const text = bytes.subarray(bytes.indexOf("\n") + 1);
   const { chunks } = JSON.parse(bytes.toString("utf8", 0, bytes.length - text.length)) as Index;
-  return new Map(chunks.map(([name, [at, length]]) => [name, text.toString("utf8", at, at + length)]));
+  return new Map(chunks.map(([name, [at, length]]) => [name, sourceOf(text.subarray(at, at + length)).toString()]));
 }

@@ -17,7 +17,10 @@ function program(chunks: Readonly<Record<string, string>> = {}) {
   const file = chunkFileOf(dir, "one");
   const sources = new Map<string, string>();
   const write = (name: string, source: string) =>
-    writeFileSync(file, formatChunkFile(sources.set(`${name}.cjs`, source), [["native", "1.0.0"]]));
+    writeFileSync(
+      file,
+      formatChunkFile(sources.set(`${name}.cjs`, source), [["native", "1.0.0"]], new Set(["main.cjs"])),
+    );
   for (const [name, source] of Object.entries({ main: MAIN, math: MATH, ...chunks })) write(name, source);
   const descriptor = openSync(file, "r");
   onTestFinished(() => closeSync(descriptor));

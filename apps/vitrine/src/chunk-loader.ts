@@ -9,7 +9,7 @@
 import type { Script } from "node:vm";
 import type { WorkerOptions } from "node:worker_threads";
 import { describeReplacement, isInstalled, type RunningBuild } from "../../server/src/running-build.ts";
-import { ChunkFile } from "./chunk-file.ts";
+import { ChunkFile, isCompressed } from "./chunk-file.ts";
 
 // An import would run every getter of these modules, and thereby load others.
 const fs = process.getBuiltinModule("node:fs");
@@ -28,7 +28,6 @@ export const THREAD_START = "thread-start.js";
 const CHECKSUM_BYTES = 4;
 /** The larger chunks make up most of the cache. Decompressing the many small ones would cost more than it saves. */
 const COMPRESSED_FROM_BYTES = 2_000;
-const ZSTD_MAGIC = 0xfd2fb528;
 /** Has no line break, so that stack traces keep their line numbers. */
 const WRAPPER = "(function (exports, require, module, __filename, __dirname, importModule, requireChunk) {";
 
@@ -163,7 +162,7 @@ export class ChunkLoader {
       const bytes = fs.readFileSync(this.#cacheFile(name));
       const code = bytes.subarray(0, -CHECKSUM_BYTES);
       if (bytes.readUInt32LE(code.length) !== crc32(code, sourceChecksum)) return null;
-      return code.readUInt32LE() === ZSTD_MAGIC ? zstdDecompressSync(code, { chunkSize: 4 * code.length }) : code;
+      return isCompressed(code) ? zstdDecompressSync(code, { chunkSize: 4 * code.length }) : code;
     } catch {
       return null;
     }
