@@ -1,12 +1,25 @@
 /** Every command that takes a directory, against every kind of directory (DK1 to DK5). The product makes them all. */
 import { randomInt } from "node:crypto";
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { once } from "node:events";
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
+import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { INCOMPLETE_BACKUP } from "../../../apps/server/src/data-directory/cluster-file.ts";
 import { waitFor } from "../../fixtures/cluster/cluster.ts";
 import { commandLine } from "../../fixtures/cluster/command-line.ts";
+import { jsonLines } from "../../fixtures/cluster/rolling-hosts.ts";
 
 const TIMEOUT = { timeout: 180_000 };
 const root = mkdtempSync(join(tmpdir(), "vitrine-kinds-"));
@@ -36,6 +49,24 @@ async function succeed(...args: string[]): Promise<string> {
 /** The arguments of the printed commands, which are in backquotes. */
 const commandsIn = (text: string) => Array.from(text.matchAll(/`[^`]*?vitrine ([^`]+)`/g), (one) => one[1]!.split(" "));
 
+/** Runs the image's entry point on a volume until it is ready. With a secret, it is a member of a cluster. */
+async function runContainer(name: string, variables: Record<string, string>): Promise<void> {
+  const [clients, controller] = [1_012, 1_112].map((offset) => `${HOST}:${Number(PORT) + offset}`);
+  const env = {
+    KAFKA_LOG_DIRS: made(name),
+    KAFKA_NODE_ID: "1",
+    KAFKA_CONTROLLER_LISTENER_NAMES: "CONTROLLER",
+    KAFKA_PROCESS_ROLES: "broker,controller",
+    KAFKA_LISTENERS: `PLAINTEXT://${clients},CONTROLLER://${controller}`,
+    KAFKA_CONTROLLER_QUORUM_VOTERS: `1@${controller}`,
+    ...variables,
+  };
+  const { child, stdout, finished } = start(["container", "--json", "--host", HOST, "--port", PORT], { env });
+  await waitFor(() => /"event":"(?:ready|refused)"/.test(stdout()), { what: name, timeoutMs: 90_000 });
+  child.kill("SIGTERM");
+  expect((await finished).stdout).toContain('"event":"ready"');
+}
+
 beforeAll(async () => {
   const [cluster, host] = [made("cluster"), made(`bundle/${HOST}`)];
   await succeed("up", "--detach", "--brokers", "1", "--port", "0", "--topic", "of-up", "--data-dir", cluster);
@@ -46,6 +77,9 @@ beforeAll(async () => {
   await succeed("topics", "create", "of-host", "--data-dir", host);
   await succeed("backup", made("hosts-backup"), "--data-dir", made("bundle/operator"));
   await succeed("down", "--data-dir", host);
+  await runContainer("container", {});
+  // The second start finds a member's volume, which only a container may start.
+  for (let count = 0; count < 2; count++) await runContainer("member", { VITRINE_CLUSTER_SECRET: "s".repeat(32) });
   for (const name of ["empty", "incomplete"]) mkdirSync(made(name));
   writeFileSync(made("incomplete/cluster.json"), JSON.stringify(INCOMPLETE_BACKUP));
   cpSync(made("bundle/operator"), made("incomplete/operator"), { recursive: true });
@@ -177,6 +211,7 @@ const ofNode = (owner: string): Outcomes => ({
   up: HOST_OUTCOMES.up,
   host: HOST_OUTCOMES.up,
 });
+const MEMBER = /^[13] .*one node of a cluster of containers. Start or restart its container/s;
 /** The stray cluster has logs. */
 const STRAY = { logs: /^0 / };
 
@@ -211,6 +246,24 @@ const KINDS: [kind: string, path: string, outcomes: Outcomes, isStray?: true][] 
       up: INCOMPLETE,
       host: INCOMPLETE,
       bundle: INCOMPLETE,
+    },
+  ],
+  [
+    "a container's volume",
+    "container",
+    { ...CLUSTER, restart: /^1 .*Restart a container in the way that you started/ },
+  ],
+  [
+    "the volume of a container in a cluster",
+    "member",
+    {
+      ...CLUSTER,
+      wait: MEMBER,
+      topics: MEMBER,
+      backup: /^1 .*one node of a cluster of containers/s,
+      restart: MEMBER,
+      up: MEMBER,
+      host: MEMBER,
     },
   ],
   ["a host", `bundle/${HOST}`, HOST_OUTCOMES],
@@ -300,6 +353,47 @@ test("LR6 restart keeps a host's options, and stops nothing that it cannot start
   // The restarted host wrote this from its own arguments and variables.
   const reused = /^0 Reusing VITRINE_SET_NUM_PARTITIONS --allow-origin https:..page.test\n.*The host is ready/s;
   expect(await restart()).toMatch(reused);
+});
+
+test("LR6 a host's restart checks its ports, and has the events and --no-detach of up", TIMEOUT, async () => {
+  const dir = copyOf(`bundle/${HOST}`);
+  const restart = ["restart", "--data-dir", dir, "--json"];
+  const eventsIn = (text: string) => jsonLines<{ event: string; pid?: number; sentence?: string }>(text);
+  const pidOf = () => (JSON.parse(readFileSync(join(dir, "cluster.lock"), "utf8")) as { pid: number }).pid;
+  await succeed("host", dir);
+  const detached = await run(restart);
+  const pid = pidOf();
+  const ready = { event: "ready", dataDir: dir, gateway: `https://${HOST}:${PORT}`, brokers: [{ id: 1 }] };
+  expect([detached.code, eventsIn(detached.stdout).at(-1)]).toMatchObject([0, { ...ready, pid }]);
+  expect(detached.stdout).not.toContain(JSON.parse(readFileSync(join(dir, "security/admin.json"), "utf8")).password);
+
+  const taken = Number(PORT) + 20;
+  const other = createServer().listen(taken, HOST);
+  onTestFinished(() => void other.close());
+  await once(other, "listening");
+  for (const [name, port] of Object.entries({ "gateway.json": PORT, "broker.json": Number(PORT) + 1_012 })) {
+    const settings = readFileSync(join(dir, name), "utf8");
+    writeFileSync(join(dir, name), settings.replaceAll(`:${port}`, `:${taken}`));
+    const refused = await run(restart);
+    const sentence = expect.stringMatching(`^Port ${taken} .* stop that process.\nNothing was changed`);
+    expect([refused.code, eventsIn(refused.stdout), pidOf()]).toEqual([1, [{ event: "refused", sentence }], pid]);
+    writeFileSync(join(dir, name), settings);
+  }
+
+  const attached = start([...restart, "--no-detach"]);
+  await waitFor(() => attached.stdout().includes('"ready"'), { what: "the host", timeoutMs: 90_000 });
+  expect(eventsIn(attached.stdout()).at(-1)).toMatchObject({ ...ready, pid: attached.child.pid });
+  attached.child.kill("SIGTERM");
+  expect((await attached.finished).code).toBe(0);
+
+  // Only the start finds this.
+  const keyStore = join(dir, "security/node-1.pem");
+  renameSync(keyStore, `${keyStore}.away`);
+  const failed = await run(restart);
+  const events = eventsIn(failed.stdout).filter(({ event }) => event !== "progress");
+  expect([failed.code, ...events.map(({ event }) => event)]).toEqual([1, "refused", "warning"]);
+  renameSync(`${keyStore}.away`, keyStore);
+  expect(await succeed(...commandsIn(events[1]!.sentence!)[0]!)).toContain("The host is ready");
 });
 
 test("DK2 a cluster keeps its kind beside files with the names of a host's", TIMEOUT, async () => {

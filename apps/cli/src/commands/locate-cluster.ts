@@ -84,7 +84,7 @@ function notRunningMessage(directory: RecognizedDirectory, given: string): strin
   if (owner !== null) return `${describeDirectory(directory)}. Pass --data-dir ${quoted(owner.path)}.`;
   if (kind === "operator" || kind === "bundle")
     return `${describeDirectory(directory)}. Pass a host's directory as --data-dir, or a gateway's address as --url.`;
-  if (kind !== "none" && kind !== "cluster" && kind !== "host")
+  if (directory.isMember || (kind !== "none" && kind !== "cluster" && kind !== "host"))
     return `${describeDirectory(directory)}. ${startAdvice(directory)}`;
   const start = kind === "host" ? hostCommand(given) : commandFor("up", given);
   return `No cluster is running in ${path}. Start one with \`${start}\`, or select another with --data-dir, --url or VITRINE_URL.`;

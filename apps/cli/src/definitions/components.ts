@@ -5,6 +5,7 @@ import {
   collect,
   CONNECT_CONFIG,
   HOST,
+  JSON_PROGRESS,
   withAccessOptions,
   withGatewayOptions,
   withServiceOptions,
@@ -52,7 +53,8 @@ export function defineComponentCommands(program: Command): void {
     .command("host")
     .summary("run one host of a bundle")
     .description("Run a host's broker, gateway, Schema Registry, Connect and SQL, and restart them if they crash.")
-    .argument("<dir>", "the host's directory from `vitrine bundle`");
+    .argument("<dir>", "the host's directory from `vitrine bundle`")
+    .option("--json", JSON_PROGRESS);
   withGatewayOptions(withServiceOptions(host)).action(async (dir, options) =>
     (await import("@vitrine/app-server/run-host")).runHost(dir, options),
   );

@@ -40,7 +40,8 @@ export async function runContainer(given: RawUpOptions): Promise<void> {
         "with `vitrine move` if you need them.",
     );
   }
-  const refusal = refusalOfUp(recognizeDirectory(dataDir));
+  const directory = recognizeDirectory(dataDir);
+  const refusal = directory.isMember ? null : refusalOfUp(directory);
   if (refusal !== null) return fail(refusal);
   const locked = lockVolume(dataDir);
   if (!locked.ok) return fail(locked.message);

@@ -15,13 +15,14 @@ const DESCRIPTIONS: Readonly<Record<DirectoryKind, string>> = {
   "bundle-backup": "is a backup of several hosts",
 };
 
-export const describeDirectory = ({ path, kind }: RecognizedDirectory) => `${path} ${DESCRIPTIONS[kind]}`;
+export const describeDirectory = ({ path, kind, isMember }: RecognizedDirectory) =>
+  `${path} ${isMember ? "belongs to one node of a cluster of containers" : DESCRIPTIONS[kind]}`;
 
 export const hostCommand = (path: string) => `${INSTALLATION.command} host ${quoted(path)}`;
 
 /** Why `up` must not start here, and how to start what is here; null if `up` may go on. */
 export function refusalOfUp(directory: RecognizedDirectory): string | null {
-  if (directory.kind === "none" || directory.kind === "cluster") return null;
+  if (directory.kind === "none" || (directory.kind === "cluster" && !directory.isMember)) return null;
   return `${describeDirectory(directory)}. ${startAdvice(directory)}`;
 }
 
@@ -31,6 +32,7 @@ export function startAdvice(directory: RecognizedDirectory): string {
   // Starting a part of a backup in place would change the backup.
   if (parent.kind === "bundle-backup" && (kind === "host" || kind === "operator"))
     return `${describeDirectory(parent)}. ${restoreSteps(parent.path)}`;
+  if (directory.isMember) return "Start or restart its container, with the variables that it had.";
   switch (kind) {
     case "none":
     case "cluster":

@@ -25,6 +25,8 @@ export interface RecognizedDirectory {
   readonly kind: DirectoryKind;
   /** It has the address, secret and CA of a bundle's cluster, so `openBundleDirectory` can reach the hosts. */
   readonly reachesHosts: boolean;
+  /** It is the volume of one node of a cluster of containers. Its kind is `cluster`, but only a container starts it. */
+  readonly isMember: boolean;
   /** The `vitrine up` of an earlier release created a second, unrelated cluster in it. */
   readonly hasStrayCluster: boolean;
 }
@@ -39,6 +41,7 @@ export function recognizeDirectory(given: string): RecognizedDirectory {
     path,
     kind,
     reachesHosts: hasCredentials || kind === "bundle" || kind === "bundle-backup",
+    isMember: kind === "cluster" && readField(join(path, "cluster.json"), "member") !== undefined,
     hasStrayCluster: has("cluster.json") && kind !== "cluster" && kind !== "incomplete-backup",
   };
 }

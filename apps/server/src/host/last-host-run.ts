@@ -14,9 +14,16 @@ export const HOST_OPTION = /^(?:insecure|allowedHost|allowOrigin|pathPrefix|conn
 export interface LastHostRun extends Pick<LastRun, "pid" | "dataDir" | "cwd" | "options" | "variables"> {
   /** systemd or a container runtime started it. A host that `restart` started would be out of their control. */
   readonly isService: boolean;
+  /** Absent if an earlier release wrote the file. */
+  readonly ports?: readonly number[];
 }
 
-export async function saveHostRun(dir: string, raw: RawServerOptions, warn: (text: string) => void): Promise<void> {
+export async function saveHostRun(
+  dir: string,
+  raw: RawServerOptions,
+  ports: readonly { readonly port: number }[],
+  warn: (text: string) => void,
+): Promise<void> {
   try {
     const stored = await storedVariables(process.env);
     // Any of them may describe this node, so one whose value is not stored must be set again.
@@ -27,6 +34,7 @@ export async function saveHostRun(dir: string, raw: RawServerOptions, warn: (tex
       cwd: process.cwd(),
       options: withAbsolutePaths(raw),
       variables: objectOf(names.map((name) => [name, ownValue(stored, name) ?? null])),
+      ports: ports.map(({ port }) => port),
       // A desktop's terminal inherits systemd's variable too.
       isService: process.pid === 1 || (!!process.env["INVOCATION_ID"] && !process.stdout.isTTY),
     } satisfies LastHostRun);
@@ -40,7 +48,10 @@ export function readHostRun(dir: string): LastHostRun | null {
   try {
     const last = JSON.parse(readFileSync(join(dir, FILE), "utf8")) as LastHostRun;
     const options = selectOptions(last.options, (name) => HOST_OPTION.test(name));
-    const isValid = !!last.variables && argumentsOf(options).every((word) => typeof word === "string");
+    const isValid =
+      !!last.variables &&
+      Array.isArray(last.ports ?? []) &&
+      argumentsOf(options).every((word) => typeof word === "string");
     return isValid && last.dataDir === realpathSync(dir) ? { ...last, options } : null;
   } catch {
     return null;

@@ -1,17 +1,15 @@
-/** `vitrine restart` for a host: stops it, and starts it in the background with its remembered options (LR6). */
-import { spawn } from "node:child_process";
-import { fstatSync, mkdirSync } from "node:fs";
+/** `vitrine restart` for a host: stops it, and starts it again with its remembered options (LR6). */
+import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
 import { commandFor } from "../command-name.ts";
-import { linesFrom, openLog } from "../up/detach.ts";
+import { checkNamedPorts, withoutPortAdvice } from "../layout/ports.ts";
+import { openLog, startInBackground } from "../up/detach.ts";
 import { argumentsOf, flagOf, RESTART_VARIABLE, selectOptions } from "../up/last-run.ts";
-import type { Progress } from "../up/progress.ts";
 import type { RawUpOptions } from "../up/up-options.ts";
+import { hostProgress } from "./host-progress.ts";
 import { HOST_OPTION } from "./last-host-run.ts";
-import { planHost, READY_LINE, runHost } from "./run-host.ts";
+import { planHost, portsOfHost, runHost } from "./run-host.ts";
 
-const POLL_INTERVAL_MS = 50;
 /** A host waits for a majority of the voters indefinitely, but this command does not. */
 const READY_WITHIN_MS = 300_000;
 
@@ -21,49 +19,45 @@ interface HostRestart {
   readonly options: RawUpOptions;
   readonly cwd: string;
   readonly detach: boolean;
-  readonly progress: Progress;
+  /** Whether the running host may hold this port. */
+  readonly isOwnPort: (port: number) => boolean;
   /** Returns a message for the user. */
   readonly stop: () => Promise<string>;
 }
 
 /** Throws a message for the user. */
-export async function restartHost({ dataDir, options, cwd, detach, progress, stop }: HostRestart): Promise<void> {
+export async function restartHost({ dataDir, options, cwd, detach, isOwnPort, stop }: HostRestart): Promise<void> {
   const other = Object.keys(options).find((name) => !HOST_OPTION.test(name) && name !== "dataDir" && name !== "json");
   if (other !== undefined)
     throw new Error(`--${flagOf(other)} does not apply to a host; its settings are in broker.json and gateway.json`);
+  const { json = false } = options;
+  const progress = hostProgress(json);
   const raw = selectOptions(options, (name) => HOST_OPTION.test(name));
   const [down, again, wait] = ["down", "restart", "wait"].map((command) => commandFor(command, dataDir));
   process.chdir(cwd);
   const plan = planHost(dataDir, raw);
-  if (!plan.ok) throw new Error(`${plan.message.replace(/\.$/, "")}.\nNothing was changed`);
+  const checked = plan.ok ? await checkNamedPorts(portsOfHost(plan.value), isOwnPort) : plan;
+  if (!checked.ok) throw new Error(`${withoutPortAdvice(checked.message).replace(/\.$/, "")}.\nNothing was changed`);
   progress.line(await stop());
-  if (!detach) return runHost(dataDir, raw);
+  const advise = (code: number) =>
+    code !== 0 && progress.warn(`The host is stopped. Fix the cause, and run \`${again}\`.`);
+  process.once("exit", advise);
+  if (!detach) return runHost(dataDir, { ...raw, json });
 
   const logs = join(dataDir, "logs");
   mkdirSync(logs, { recursive: true, mode: 0o700 });
-  const fd = openLog(logs);
-  const newLines = linesFrom(fd, fstatSync(fd).size);
-  const child = spawn(process.execPath, [...process.execArgv, process.argv[1]!, "host", dataDir, ...argumentsOf(raw)], {
-    // The new host is not a service, even if this command runs in one.
-    env: { ...process.env, INVOCATION_ID: "", [RESTART_VARIABLE]: "1" },
-    detached: true,
-    stdio: ["ignore", fd, fd],
-    windowsHide: true,
-  });
-  let hasEnded = false;
-  for (const event of ["exit", "error"]) child.once(event, () => (hasEnded = true));
-  child.unref();
-  const deadlineMs = performance.now() + READY_WITHIN_MS;
-  for (; performance.now() < deadlineMs; await delay(POLL_INTERVAL_MS)) {
-    // Read before the output, so that the host's final lines are not missed.
-    const hadEnded: boolean = hasEnded;
-    const lines = newLines();
-    for (const line of lines) progress.line(line);
-    if (hadEnded) throw new Error(`The host is stopped, because its start failed. Fix the cause, and run \`${again}\``);
-    if (lines.includes(READY_LINE))
-      return progress.line(
-        `Running in the background; stop it with \`${down}\`. Before you stop another host, run \`${wait}\`.`,
-      );
+  // The new host is not a service, even if this command runs in one.
+  const env = { ...process.env, INVOCATION_ID: "", [RESTART_VARIABLE]: "1" };
+  const start = { fd: openLog(logs), cwd, env, json, progress, withinMs: READY_WITHIN_MS };
+  const exitCode = await startInBackground(["host", dataDir, ...argumentsOf(raw)], start);
+  if (exitCode === null) {
+    process.off("exit", advise);
+    throw new Error(`The host is not ready after ${READY_WITHIN_MS / 1000} s, and keeps starting. Run \`${wait}\``);
   }
-  throw new Error(`The host is not ready after ${READY_WITHIN_MS / 1000} s, and keeps starting. Run \`${wait}\``);
+  process.exitCode = exitCode;
+  // For a program, `ready` is the last event.
+  if (exitCode === 0 && !json)
+    progress.line(
+      `Running in the background; stop it with \`${down}\`. Before you stop another host, run \`${wait}\`.`,
+    );
 }

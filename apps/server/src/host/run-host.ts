@@ -13,10 +13,10 @@ import { type GatewayLaunch, planGateway } from "../gateway/gateway-plan.ts";
 import { INSTALLATION } from "../installation.ts";
 import { isListenerVariable } from "../layout/broker-listeners.ts";
 import { hostPort, LEADER_RETURN } from "../layout/layout.ts";
-import { withoutPortAdvice } from "../layout/ports.ts";
+import { type NamedPort, withoutPortAdvice } from "../layout/ports.ts";
 import { environmentSettings, type NodeConfig, parseNodeConfig } from "../node/config.ts";
 import { readAdminFile } from "../node/security/admin-file.ts";
-import { failCommand, type Outcome } from "../outcome.ts";
+import type { Outcome } from "../outcome.ts";
 import { writeClientFiles } from "../secure/administrator.ts";
 import { openBundleDirectory } from "../secure/bundle-directory.ts";
 import { checkRequiredSettings, securityNamesIn, storeRequiredSettings } from "../secure/required-settings.ts";
@@ -27,8 +27,9 @@ import { rotateOutput, UP_LOG } from "../supervisor/output-rotation.ts";
 import { waitForLeftovers } from "../supervisor/process-identity.ts";
 import { prepareConsole } from "../up/console-build.ts";
 import { RESTART_VARIABLE } from "../up/last-run.ts";
+import type { Progress } from "../up/progress.ts";
 import { onShutdown } from "../up/shutdown-triggers.ts";
-import { serviceLines } from "../up/summary.ts";
+import { hostProgress } from "./host-progress.ts";
 import { hostReport } from "./host-report.ts";
 import { makeRoomToStart } from "../data-directory/disk-space.ts";
 import { HostSupervisor } from "./host-supervisor.ts";
@@ -37,8 +38,6 @@ import { recordFailure } from "./last-failure.ts";
 
 const WAITING_NOTICE_MS = 15_000;
 
-export const READY_LINE = "The host is ready.";
-
 interface HostPlan {
   readonly config: NodeConfig;
   readonly gateway: GatewayLaunch;
@@ -46,27 +45,39 @@ interface HostPlan {
   readonly fromEnvironment: readonly string[];
 }
 
-const print = (text: string) => void process.stdout.write(`${text}\n`);
-
-export async function runHost(directory: string, raw: RawServerOptions): Promise<void> {
-  await superviseDirectory(resolve(directory), raw).catch((error: unknown) => failCommand(errorMessageOf(error)));
+export async function runHost(
+  directory: string,
+  { json = false, ...raw }: RawServerOptions & { readonly json?: boolean },
+): Promise<void> {
+  const progress = hostProgress(json);
+  await superviseDirectory(resolve(directory), raw, progress).catch((error: unknown) =>
+    fail(progress, errorMessageOf(error)),
+  );
 }
 
-async function superviseDirectory(dataDir: string, raw: RawServerOptions): Promise<void> {
+function fail(progress: Progress, message: string): void {
+  progress.fail(message);
+  process.exitCode = 1;
+}
+
+async function superviseDirectory(dataDir: string, raw: RawServerOptions, progress: Progress): Promise<void> {
+  const startedAtMs = performance.now();
+  const print = (text: string) => progress.line(text);
   const directory = recognizeDirectory(dataDir);
   // A directory with both of a host's files can run as one, whatever else it contains.
   const hasHostFiles = ["broker.json", "gateway.json"].every((name) => existsSync(join(dataDir, name)));
   if (!hasHostFiles && directory.kind !== "host" && directory.kind !== "none")
-    return failCommand(`${describeDirectory(directory)}. ${startAdvice(directory)}`);
+    return fail(progress, `${describeDirectory(directory)}. ${startAdvice(directory)}`);
   const configFile = join(dataDir, "broker.json");
   const text = statSync(dataDir, { throwIfNoEntry: false })?.isDirectory() ? readIfExists(configFile) : null;
   if (text === null)
-    return failCommand(
+    return fail(
+      progress,
       `${dataDir} is not a directory with a broker.json; pass a host's directory from \`vitrine bundle\`.`,
     );
   const failStart = (message: string) => {
     recordFailure(dataDir, message, print);
-    failCommand(message);
+    fail(progress, message);
   };
   const plan = planHost(dataDir, raw);
   if (!plan.ok) return failStart(plan.message);
@@ -74,7 +85,8 @@ async function superviseDirectory(dataDir: string, raw: RawServerOptions): Promi
   makeRoomToStart(dataDir);
   const lock = takeLock(dataDir);
   if ("heldBy" in lock)
-    return failCommand(
+    return fail(
+      progress,
       `${dataDir} is in use by process ${lock.heldBy}; stop it first with \`${commandFor("down", dataDir)}\`.`,
     );
 
@@ -109,7 +121,7 @@ async function superviseDirectory(dataDir: string, raw: RawServerOptions): Promi
     config.voters.length > 1 &&
     lostDirectoryNotice(dataDir, config.clusterId, config.dataDir);
   if (lost) print(lost);
-  refreshClientFiles(dataDir);
+  refreshClientFiles(dataDir, print);
   if (process.env[RESTART_VARIABLE]) rotateOutput("self", { file: join(dataDir, "logs", UP_LOG), startByte: 0 });
   const notice = setTimeout(
     () => void waitingNotice(config, dataDir).then((line) => isReady || print(line)),
@@ -124,13 +136,19 @@ async function superviseDirectory(dataDir: string, raw: RawServerOptions): Promi
   }
   recordFailure(dataDir, null, print);
   storeRequiredSettings(dataDir, fromEnvironment, print);
-  await saveHostRun(dataDir, raw, print);
+  await saveHostRun(dataDir, raw, portsOfHost(plan.value), print);
   if (stop.begun) return;
   isReady = true;
   record();
-  const ready = report();
-  const kafka = ready.brokers.map((broker) => `  Kafka      ${broker.kafka}`);
-  print([READY_LINE, `  Console    ${ready.gateway}`, ...kafka, ...serviceLines(ready)].join("\n"));
+  progress.ready({
+    ready: report(),
+    ticket: "",
+    dataDir,
+    ephemeral: false,
+    startedInMs: performance.now() - startedAtMs,
+    consoleState: consoleBuild.state,
+    hasProcessControl: false,
+  });
   const buildError = await consoleBuild.run();
   if (buildError !== null && !stop.begun) print(buildError);
 }
@@ -149,6 +167,16 @@ export function planHost(dataDir: string, raw: RawServerOptions): Outcome<HostPl
   return gateway.ok ? { ok: true, value: { config, gateway: gateway.value, fromEnvironment } } : gateway;
 }
 
+/** The ports without which the host does not start. It starts without a service whose port is taken. */
+export function portsOfHost({ config: { listen }, gateway: { start } }: HostPlan): NamedPort[] {
+  return [
+    { name: "gateway", host: start.spec.host, port: start.spec.port },
+    ...listen.clients.map(({ name, host, port }) => ({ name: `listener ${name}`, host, port })),
+    { name: "peer listener", ...listen.peer },
+    ...(listen.http ? [{ name: "HTTP listener", ...listen.http }] : []),
+  ];
+}
+
 /** The defaults are variables, so that they also apply to the files of earlier releases. */
 function nodeEnv({ properties, logFile }: NodeConfig, defaultLogFile: string): NodeJS.ProcessEnv {
   return {
@@ -163,7 +191,7 @@ function nodeEnv({ properties, logFile }: NodeConfig, defaultLogFile: string): N
 }
 
 /** The files contain absolute paths, so `vitrine bundle` cannot write them for another host. */
-function refreshClientFiles(dataDir: string): void {
+function refreshClientFiles(dataDir: string, print: (text: string) => void): void {
   const files = securityFiles(dataDir);
   try {
     if (existsSync(files.admin)) writeClientFiles(files, readAdminFile(files.admin));

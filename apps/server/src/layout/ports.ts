@@ -113,8 +113,19 @@ export async function checkPorts(
   running: ClusterPorts | null,
 ): Promise<Outcome<void>> {
   const own = new Set(running && namesOf(running, host, []).map(({ port }) => port));
-  for (const named of namesOf(block, host, listeners?.explicit ?? [])) {
-    const held = await tryListen(block.gateway === 0 || own.has(named.port) ? 0 : named.port, named.host);
+  return checkNamedPorts(
+    namesOf(block, host, listeners?.explicit ?? []),
+    (port) => block.gateway === 0 || own.has(port),
+  );
+}
+
+/** For a port that `willBeFree`, only the address is checked. */
+export async function checkNamedPorts(
+  ports: readonly NamedPort[],
+  willBeFree: (port: number) => boolean,
+): Promise<Outcome<void>> {
+  for (const named of ports) {
+    const held = await tryListen(willBeFree(named.port) ? 0 : named.port, named.host);
     await held.release();
     if (held.error !== null) return failure(portErrorMessage(named, named.host, held.error));
   }
@@ -142,7 +153,7 @@ export async function withBrokerPorts(
   return { ok: true, value: { ...running, brokers: running.brokers.toSpliced(index, 1, own) } };
 }
 
-interface NamedPort {
+export interface NamedPort {
   readonly name: string;
   readonly host: string;
   readonly port: number;

@@ -33,10 +33,30 @@ export async function upDetached(raw: RawUpOptions, args: readonly string[], cwd
     return;
   }
   const { fd, cleanUp } = output.value;
+  const exitCode = await startInBackground(args, { fd, cwd, json, progress });
+  cleanUp();
+  process.exit(exitCode);
+}
+
+interface BackgroundStart {
+  /** The supervisor's output file. It is closed afterwards. */
+  readonly fd: number;
+  readonly cwd: string | undefined;
+  readonly env?: NodeJS.ProcessEnv;
+  readonly json: boolean;
+  readonly progress: Progress;
+  /** After this time, the supervisor is left to continue its start. */
+  readonly withinMs?: number;
+}
+
+/** Starts a supervisor and relays its events. Resolves with this command's exit code; null after `withinMs`. */
+export async function startInBackground(args: readonly string[], options: BackgroundStart): Promise<number | null> {
+  const { fd, cwd, env, json, progress, withinMs = Infinity } = options;
   const start = fstatSync(fd).size;
   const supervisorArgs = [...args.filter((arg) => arg !== "--detach" && arg !== "--json"), "--json"];
   const child = spawn(process.execPath, [...process.execArgv, process.argv[1]!, ...supervisorArgs], {
     cwd,
+    env,
     detached: true,
     stdio: ["ignore", fd, fd],
     windowsHide: true,
@@ -49,10 +69,11 @@ export async function upDetached(raw: RawUpOptions, args: readonly string[], cwd
     child,
     linesFrom(fd, start),
     json ? printLine : (line) => printEvent(progress, line),
+    performance.now() + withinMs,
   );
   closeSync(fd);
-  cleanUp();
-  process.exit(interrupted ? 1 : exitCode);
+  child.unref();
+  return interrupted ? 1 : exitCode;
 }
 
 interface Output {
@@ -94,7 +115,7 @@ function openClusterLog(dataDir: string): Output {
 export const openLog = (dir: string): number => openSync(join(dir, UP_LOG), "a+", 0o600);
 
 /** Returns a function that reads the complete lines appended since its previous call. */
-export function linesFrom(fd: number, start: number): () => string[] {
+function linesFrom(fd: number, start: number): () => string[] {
   let at = start;
   let rest = Buffer.alloc(0);
   const chunk = Buffer.alloc(64 * 1024);
@@ -112,12 +133,13 @@ export function linesFrom(fd: number, start: number): () => string[] {
   };
 }
 
-/** Resolves with the exit code that this command should have. */
+/** Resolves with the exit code that this command should have, or with null at the deadline. */
 async function relayUntilReady(
   child: ChildProcess,
   newLines: () => string[],
   print: (line: string) => void,
-): Promise<number> {
+  deadlineMs: number,
+): Promise<number | null> {
   let ended: number | null = null;
   child.once("error", (error) => {
     process.stderr.write(`vitrine: ${error.message}\n`);
@@ -131,7 +153,7 @@ async function relayUntilReady(
       print(line);
       if (parseUpEvent(line)?.event === "ready") return 0;
     }
-    if (code !== null) return code;
+    if (code !== null || performance.now() > deadlineMs) return code;
     await delay(POLL_INTERVAL_MS);
   }
 }

@@ -58,7 +58,8 @@ export async function restart(
       const run = rememberedHostRun(directory, isRunning ? lock.pid : null);
       const options = recall(run, withAbsolutePaths(given), forget, progress);
       const { restartHost } = await import("../host/restart-host.ts");
-      const request = { dataDir, options, cwd: existsSync(run.cwd) ? run.cwd : ownCwd, detach, progress };
+      const isOwnPort = (port: number) => isRunning && (run.ports?.includes(port) ?? true);
+      const request = { dataDir, options, cwd: existsSync(run.cwd) ? run.cwd : ownCwd, detach, isOwnPort };
       return await restartHost({ ...request, stop: async () => valueOf(await stop(dataDir)) });
     }
     if (last === null || isForeign(dataDir) || (isRunning && lock.pid !== last.pid))
