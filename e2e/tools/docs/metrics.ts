@@ -15,7 +15,7 @@ export const PAGE_FILE = join(ROOT, "apps/docs/reference/metrics.md");
 
 const HEADINGS = {
   "Cluster metrics": /^vitrine_(?:brokers|topics|partitions|release|broker_up)/,
-  "Problem metrics": /^vitrine_(?:problem|data_loss|contained|certificate|fault|refused)/,
+  "Problem metrics": /^vitrine_(?:problem|data_loss|contained|broker_host|certificate|fault|refused)/,
   "Consumer lag metrics": /^vitrine_consumer/,
   "Queue metrics": /^vitrine_queue/,
   "Replication metrics": /replicat|isr|leaders/,

@@ -116,6 +116,20 @@ describe("cluster health", () => {
     });
   });
 
+  test("HF32 an unfit broker is named although all replicas are in sync, unless it is down", () => {
+    const statusWith = (third: Row) => {
+      const nodes = [node(1), node(2), third];
+      const health = clusterHealth([partition(0, 1, [1, 2], { replicas: [1, 2] })], nodes);
+      return evaluateCluster({ nodes, health, quorum: { has: true, voters: [1, 2, 3] }, unfit: [3], nowMs: NOW });
+    };
+    expect(statusWith(node(3))).toMatchObject({
+      level: "warning",
+      text: "Writable; broker 3 is not fit to lead",
+      causes: [{ link: "/brokers/3" }],
+    });
+    expect(statusWith(node(3, { state: "down" })).text).toBe("Writable; broker 3 has been down for 41 s");
+  });
+
   test("a partition with a single replica is healthy, but not fully replicated", () => {
     const single = (p: number) => partition(p, 1, [1], { replicas: [1], min_isr: 1 });
     expect(evaluate([node(1)], [single(0), single(1)])).toEqual({

@@ -34,6 +34,10 @@ export interface BrokerOptions {
   readonly raftLimits?: Partial<RaftConfig["limits"]>;
   /** `vitrine recover` with this node's path, for messages. */
   readonly recoverCommand?: string | undefined;
+  /** False while the installation is replaced or missing, which makes this broker unfit to lead. Default: true. */
+  readonly canLoadCode?: () => boolean;
+  /** The node runs on a copy of another node's directory, and stays out of the cluster. The log has the message too. */
+  readonly onStandby?: ((message: string) => void) | undefined;
   /** The broker cannot continue (fail-stop or a broken invariant), and the process must exit. */
   readonly onFatal?: (reason: string) => void;
 }

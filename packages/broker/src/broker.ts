@@ -117,7 +117,7 @@ export class Broker {
       isRecoveringMetadata: this.#node.quorum.raft.isRecovering,
       supersedingVoters: this.#node.guard.supersedingVoters(),
       metadataRepairs: this.#node.metadataRepair.repairs,
-      clockJumpMs: this.#node.runtime.clockGuard.read().clockJumpMs,
+      clockJumpMs: this.#node.runtime.clockGuard.jumpMs(),
     };
   }
 

@@ -18,6 +18,8 @@ import { DeadBrokers } from "./controller/dead-brokers.ts";
 import { DiskHealth } from "./disk-health/disk-health.ts";
 import { FaultGate } from "./faults/fault-gate.ts";
 import { NodeFaults } from "./faults/node-faults.ts";
+import { HostFitness } from "./fitness/host-fitness.ts";
+import { Standby } from "./fitness/standby.ts";
 import { TOPICS_KEY } from "./handlers/03-metadata.ts";
 import { recheckFetches } from "./handlers/fetch-access.ts";
 import { IsrChannel } from "./replicas/isr-channel.ts";
@@ -59,6 +61,7 @@ export class NodeAssembly {
   readonly connections: ConnectionQuotas;
   readonly observer: Observer;
   readonly disk: DiskHealth;
+  readonly fitness: HostFitness;
   readonly faults: FaultPoint;
   readonly #options: BrokerOptions;
   readonly #traces: RecordTraces;
@@ -107,7 +110,9 @@ export class NodeAssembly {
       nextDeadlineMs: () => (this.#started ? this.#ticker.nextDeadlineMs() : Infinity),
       onBroken: (reason) => this.#die(reason),
     });
+    const standby = new Standby(options);
     const runtime = brokerRuntime(options, {
+      network: standby.network,
       settings: this.settings,
       loop: this.loop,
       reads: this.#reads,
@@ -137,6 +142,13 @@ export class NodeAssembly {
     this.metadataRepair = new MetadataRepair(runtime, this.quorum, this.metadata);
     const image = () => this.metadata.image;
     this.disk = new DiskHealth(runtime, { reads: this.#reads, quorum: this.quorum, loop: this.loop, image });
+    this.fitness = new HostFitness(runtime, {
+      quorum: this.quorum,
+      standby,
+      image,
+      canLoadCode: options.canLoadCode ?? (() => true),
+      onNews: () => this.lifecycle?.heartbeatSoon(),
+    });
     this.active = roles.controller
       ? new ActiveController(runtime, this.quorum, this.metadata, (nodes) => this.#deadBrokers.probe(nodes))
       : null;
@@ -148,7 +160,9 @@ export class NodeAssembly {
     this.partitions = new Partitions(runtime, brokerEpoch, options.changesPerTurn);
     const metadata = { image, isCurrent: () => this.#isCurrent(), appliedOffset: () => this.partitions.appliedOffset };
     this.lifecycle = roles.broker
-      ? new Lifecycle(runtime, this.channel, metadata, this.disk, () => this.#onDrained())
+      ? new Lifecycle(runtime, this.channel, metadata, { disk: this.disk, fitness: this.fitness }, () =>
+          this.#onDrained(),
+        )
       : null;
     this.#isr = new IsrChannel(runtime, this.channel, brokerEpoch);
     this.#retention = new Retention(runtime, this.partitions, () => this.parts.shares.retention);
@@ -162,6 +176,7 @@ export class NodeAssembly {
         purgatory: this.loop.purgatory,
         lifecycle: this.lifecycle,
         disk: this.disk,
+        fitness: this.fitness,
         traffic: this.traffic,
         writeStages: this.writeStages,
         traces: this.#traces,
@@ -197,6 +212,7 @@ export class NodeAssembly {
     this.#partList = [
       this.quorum,
       this.active,
+      this.fitness,
       this.lifecycle,
       roles.broker ? this.partitions : null,
       ...list,

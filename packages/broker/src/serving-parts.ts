@@ -41,6 +41,7 @@ import type { WriteStages } from "./write-stages/write-stages.ts";
 import { ProducerLimits } from "./safeguards/producer-limits.ts";
 import { Repairs } from "./repair/repairs.ts";
 import type { DiskHealth } from "./disk-health/disk-health.ts";
+import type { HostFitness } from "./fitness/host-fitness.ts";
 
 /** The context of the requests that this broker sends to itself. */
 const OWN_REQUEST: RequestContext = {
@@ -56,6 +57,7 @@ export interface ServedNode {
   readonly access: AccessControl;
   readonly quorum: Quorum;
   readonly disk: DiskHealth;
+  readonly fitness: HostFitness;
   readonly channel: ControllerChannel;
   readonly partitions: Partitions;
   readonly purgatory: Purgatory;
@@ -95,6 +97,7 @@ export function servingParts(node: ServedNode, options: BrokerOptions): Serving 
   const parts: BrokerParts = {
     runtime,
     disk: node.disk,
+    fitness: node.fitness,
     access: node.access,
     quorum: node.quorum,
     channel,

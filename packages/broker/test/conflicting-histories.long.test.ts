@@ -228,6 +228,11 @@ test.each(SEEDS)("R68 a voter stops if older copies of the others have reused it
   const { logEndOffset, epochs } = metadataLog(1);
   kill(1, 2, 3);
   start(older);
+  // About one start in ten needs two elections, and the copies must reach the same epoch.
+  while (metadataLog(2).epochs.latestEpoch < epochs.latestEpoch) {
+    kill(2, 3);
+    start({ 2: "own", 3: "own" });
+  }
   for (let count = 0; metadataLog(2).logEndOffset <= logEndOffset; count++)
     new AdminClient(cluster, 2).createTopic(`other-${count}`, [[2]]);
   pass(2_000);

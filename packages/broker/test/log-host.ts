@@ -52,7 +52,7 @@ export class LogHost {
   readonly touched: LogKey[] = [];
   nowMs = START_MS;
   wallMs = 10_000;
-  clockJumpMs = 0;
+  untrustedMs = 0;
 
   constructor() {
     this.store.onEvent((event) => "id" in event && this.reads.deliver(event));
@@ -65,7 +65,7 @@ export class LogHost {
       settings,
       config: { nodeId: 1, properties: NODE.staticConfigs },
       clock: { wallMs: () => this.wallMs },
-      clockGuard: { read: () => this, expiryMs: () => this.wallMs - this.clockJumpMs },
+      clockGuard: { read: () => this, stampMs: () => this.wallMs, expiryMs: () => this.wallMs - this.untrustedMs },
       logger: (level: string) => this.logLevels.push(level),
       touch: (key: LogKey) => this.touched.push(key),
       enqueue: (input: () => void) => this.#inputs.push(input),

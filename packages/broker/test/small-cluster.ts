@@ -4,7 +4,7 @@
  */
 import { ANONYMOUS, NODE_PRINCIPAL, type NodeId, type Principal, randomUuid, seededRandom } from "@vitrine/core";
 import { type DurableState, MemoryLogStore } from "@vitrine/storage/log";
-import { newestVersion, PEER_ADVERTISED, recordFormat } from "@vitrine/protocol";
+import { FITNESS_TAG, newestVersion, PEER_ADVERTISED, recordFormat, type UnknownTag } from "@vitrine/protocol";
 import {
   Broker,
   type ApiRequest,
@@ -43,6 +43,11 @@ interface SmallClusterOptions {
   readonly compileTopicRegex?: BrokerOptions["compileTopicRegex"];
 }
 
+function withoutFitness(request: ApiRequest): ApiRequest {
+  const body = request.body as { readonly unknownTags?: readonly UnknownTag[] };
+  return { ...request, body: { ...body, unknownTags: body.unknownTags?.filter(({ tag }) => tag !== FITNESS_TAG) } };
+}
+
 export class SmallCluster {
   readonly fatalErrors = new Map<NodeId, string>();
   readonly nodes = new Map<NodeId, Node>();
@@ -50,6 +55,12 @@ export class SmallCluster {
   nowMs = 0;
   /** How far the wall clocks are set ahead. */
   wallErrorMs = 0;
+  /** The same for single nodes. */
+  readonly clockErrorsMs = new Map<NodeId, number>();
+  /** The nodes to which requests time out, while their own requests succeed. */
+  readonly silentPorts = new Set<NodeId>();
+  /** The nodes that neither send nor read fitness tags. */
+  readonly olderReleases = new Set<NodeId>();
   /** How long the asynchronous validation of a compressed batch takes. It spans many turns. */
   checkMs = 1;
   /** The principal of the requests that `call` and `send` submit. */
@@ -230,7 +241,7 @@ export class SmallCluster {
       },
       clock: {
         nowMs: () => this.nowMs,
-        wallMs: () => 1_700_000_000_000 + Math.floor(this.nowMs) + this.wallErrorMs,
+        wallMs: () => 1_700_000_000_000 + Math.floor(this.nowMs) + this.wallErrorMs + (this.clockErrorsMs.get(id) ?? 0),
         originMs: this.#clockOriginMs,
       },
       random,
@@ -260,7 +271,10 @@ export class SmallCluster {
             id,
           ),
         request: (to, _connectionKind, request, timeoutMs, onResult) =>
-          this.#request(id, to, request, timeoutMs, onResult),
+          this.#request(id, to, request, timeoutMs, (result) => {
+            // A response must not wake a process that has been replaced, which would then run beside its successor.
+            if (this.nodes.get(id)!.store === store) onResult(result);
+          }),
       },
       logger: (level, message) => void this.logger.push(`${this.nowMs.toFixed(2)} [${id}] ${level} ${message}`),
       onFatal: (reason) => {
@@ -291,11 +305,11 @@ export class SmallCluster {
     this.#at(timeoutMs, () => waiting.end({ ok: false, reason: "timeout" }), from);
     this.#at(HOP_MS, () => {
       const node = this.nodes.get(to);
-      if (node?.frozen) return;
+      if (node?.frozen || this.silentPorts.has(to)) return;
       if (!node?.alive) return waiting.end({ ok: false, reason: "refused" });
       node.broker.submit(
         {
-          ...request,
+          ...(this.olderReleases.has(from) || this.olderReleases.has(to) ? withoutFitness(request) : request),
           apiVersion: request.apiVersion < 0 ? newestVersion(PEER_ADVERTISED, request.apiKey)! : request.apiVersion,
         },
         { listener: "peer", connectionId: "peer", remote: "peer", principal: NODE_PRINCIPAL },

@@ -48,6 +48,7 @@ export { VERSION } from "./version.ts";
 export * from "./write-parts.ts";
 export { SCHEMA_ID_HEADERS, schemaIdHeader, TYPE_HEADERS } from "./schema-id-header.ts";
 export * from "./disk-fault.ts";
+export * from "./host-fault.ts";
 export { describeNoGoodCopy } from "./no-good-copy.ts";
 export * from "./user-state.ts";
 export * from "./own-clients.ts";

@@ -79,7 +79,7 @@ test("B57 a failing gauge is NaN, and the others are unaffected", async () => {
   expect(page).toMatch(/^vitrine_brokers_active NaN$/im);
   expect(page).toMatch(/^vitrine_topics 1$/m);
   expect(page).toMatch(/^vitrine_broker_up 0$/m);
-  expect(page).toMatch(/^vitrine_contained_errors_total\{lost="metric"\} 3$/m);
+  expect(page).toMatch(/^vitrine_contained_errors_total\{lost="metric"\} 4$/m);
 });
 
 test("B57 an unexpected error, even a broken invariant, is a 500 that is logged with the request id", async () => {

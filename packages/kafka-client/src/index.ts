@@ -9,6 +9,7 @@ export { batchCapacity, maxMessageBytesOf, type NewRecord, sizeOf, splitBySize }
 export type { ProducerRecord } from "./produce/partitioning.ts";
 export { Producer } from "./produce/producer.ts";
 export { recordCheck } from "./produce/record-check.ts";
+export { correctRecordTime, recordTimeMs } from "./produce/record-time.ts";
 export { type CallerIdentity, producerIdOf } from "./produce/write-identity.ts";
 export { QUOTA_WAIT_MS_MAX } from "./quota-wait.ts";
 

@@ -9,6 +9,7 @@ import type {
   Principal,
   Uuid,
   DiskFault,
+  HostFault,
 } from "@vitrine/core";
 import type { ApiTokenChange } from "./api-tokens.ts";
 import type { MetadataRecord } from "./image/records.ts";
@@ -75,6 +76,7 @@ export type ControllerEvent =
   | { readonly type: "broker-fenced"; readonly brokerId: NodeId; readonly reason: string }
   | { readonly type: "broker-unfenced"; readonly brokerId: NodeId }
   | { readonly type: "broker-disk"; readonly brokerId: NodeId; readonly fault: DiskFault | null }
+  | { readonly type: "broker-fitness"; readonly brokerId: NodeId; readonly faults: readonly HostFault[] }
   | { readonly type: "broker-shutting-down"; readonly brokerId: NodeId }
   | {
       readonly type: "unclean-election";

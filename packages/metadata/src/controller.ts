@@ -35,6 +35,7 @@ import type { MetadataImage } from "./image/image.ts";
 import { LogEnds } from "./control/log-ends.ts";
 import { StartReports } from "./control/start-reports.ts";
 import { DiskWitnesses } from "./control/disk-witnesses.ts";
+import { FitnessJudge } from "./control/fitness-judge.ts";
 
 export interface ControllerOptions {
   readonly settings: ControllerSettings;
@@ -63,6 +64,7 @@ export class Controller {
       random: options.random,
       sessions: new BrokerSessions(),
       disks,
+      fitness: new FitnessJudge(options.settings.sessionTimeoutMs),
       logEnds: new LogEnds(),
       starts: new StartReports(),
     };

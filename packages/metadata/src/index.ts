@@ -29,3 +29,4 @@ export { type LogEnd, mostCompleteFirst, needsLogEnds } from "./control/log-ends
 export { type DiskHealthReport, diskReportTag } from "./disk-report.ts";
 export { storedUserStates, type UserChange, userStateOf } from "./user-states.ts";
 export type { LossCause, PartitionLosses, RecordLoss } from "./record-losses.ts";
+export { type ClockVerdict, type FitnessReport, fitnessReportTag, NO_FAULTS } from "./fitness-report.ts";

@@ -9,6 +9,7 @@ import { repeated } from "./repeated.ts";
 import { TestCluster } from "../test/test-cluster.ts";
 import { LogEnds } from "./control/log-ends.ts";
 import { DiskWitnesses } from "./control/disk-witnesses.ts";
+import { FitnessJudge } from "./control/fitness-judge.ts";
 import { StartReports } from "./control/start-reports.ts";
 
 test("each duplicate is reported once", () => {
@@ -41,6 +42,7 @@ function createCounting(count: number) {
     random,
     sessions: new BrokerSessions(),
     logEnds: new LogEnds(),
+    fitness: new FitnessJudge(0),
     disks: new DiskWitnesses(0),
     starts: new StartReports(),
   };

@@ -46,6 +46,7 @@ export type ConnectionKind =
   | "shares"
   | "dead-letters"
   | "leadership"
+  | "fitness"
   | "poll"
   | "follow"
   | "metadata"

@@ -104,6 +104,12 @@ export const EARLIER_ASSIGNMENT_TAG = FIRST_PRIVATE_TAG + 140;
 /** On a ListOffsets partition: a client, as JSON. On the response: where its fetching connections began to fetch. */
 export const FETCH_STARTS_TAG = FIRST_PRIVATE_TAG + 167;
 
+/**
+ * On DescribeCluster between nodes, and on its response: a fitness probe. On BrokerRegistration and BrokerHeartbeat:
+ * the broker's findings, which the heartbeat response confirms. On registration records: its faults. All are JSON.
+ */
+export const FITNESS_TAG = FIRST_PRIVATE_TAG + 210;
+
 /** The bytes of a tag, or null when the struct does not carry it. */
 export function tagData(struct: { readonly unknownTags?: readonly UnknownTag[] }, tag: number): Uint8Array | null {
   return struct.unknownTags?.find((entry) => entry.tag === tag)?.data ?? null;

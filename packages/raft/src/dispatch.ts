@@ -73,6 +73,9 @@ export function dispatch(core: RaftCore, event: RaftEvent, nowMs: number): void 
     case "disk":
       core.disk = event.disk;
       return;
+    case "fitness":
+      core.isFit = event.isFit;
+      return;
     case "committed":
     case "tick":
       return;

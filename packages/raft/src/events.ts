@@ -27,6 +27,8 @@ export type RaftEvent =
   /** The log's durable end offset advanced, or the quorum state was persisted. */
   | { readonly type: "committed" }
   | { readonly type: "disk"; readonly disk: RaftDisk }
+  /** Whether this node's host is fit to lead (R53). */
+  | { readonly type: "fitness"; readonly isFit: boolean }
   /** Fail-stop (T10): the state machine gives up leadership and produces no further output. The process must exit. */
   | { readonly type: "storeFailed" }
   /** The result of `readCold` on the metadata log, with an id from `config.nextReadId`. Other ids are ignored. */

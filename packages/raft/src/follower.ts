@@ -66,7 +66,7 @@ function sendFetch(core: RaftCore, to: NodeId, maxWaitMs: number, again?: BatchM
     // Leader discovery does not wait for the disk, but a non-durable offset must not count as acknowledged (R17).
     replicaId: nextFetcherId(core, isWritten(core)),
     replicaDirectoryId: config.directoryId,
-    ...(core.disk.avoidsLeadership && { avoidsLeadership: true }),
+    ...(core.avoidsLeadership && { avoidsLeadership: true }),
     currentLeaderEpoch: core.epoch,
     fetchOffset: again?.baseOffset ?? log.logEndOffset,
     lastFetchedEpoch: again?.leaderEpoch ?? core.lastEpoch(),

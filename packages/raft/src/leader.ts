@@ -9,7 +9,7 @@ import { completeParkedFetches } from "./fetch-service.ts";
 import type { Candidate, Leader } from "./quorum-state.ts";
 import type { RaftCore } from "./raft-core.ts";
 import { VoterProgress } from "./voter-progress.ts";
-import { shouldTransferLeadership } from "./disk-fault.ts";
+import { shouldTransferLeadership } from "./leadership-transfer.ts";
 
 /** Appends the new epoch's LeaderChange record and sends BeginQuorumEpoch to the other voters. */
 export function becomeLeader(core: RaftCore, won: Candidate, nowMs: number): void {

@@ -89,7 +89,7 @@ export interface FetchRequest {
   /** -1 is a reader that is not a replica, which is served only below the high watermark. */
   readonly replicaId: NodeId;
   readonly replicaDirectoryId: Uuid;
-  /** The sender's disk is not healthy (R52). */
+  /** The sender's disk is not healthy, or its host is unfit (R52, R53). */
   readonly avoidsLeadership?: boolean;
   /** -1: unknown. */
   readonly currentLeaderEpoch: number;

@@ -54,6 +54,7 @@ export class RaftCore {
   writtenTicket: Ticket = NO_TICKET;
   failed = false;
   disk: RaftDisk = { fault: null, avoidsLeadership: false, confirmMs: 0 };
+  isFit = true;
   #effects: RaftEffect[] = [];
   #stateTicket: Ticket = NO_TICKET;
   #saved = savedKey(0, -1, -1, ZERO_UUID);
@@ -178,6 +179,11 @@ export class RaftCore {
     return this.store.committedTicket < ticket || this.log.durableEndOffset < this.log.logEndOffset;
   }
 
+  /** Whether another voter should lead if it can (R52, R53). */
+  get avoidsLeadership(): boolean {
+    return this.disk.avoidsLeadership || !this.isFit;
+  }
+
   /** Whether this node follows the log in memory only, because its writes are stuck on a stalled disk (R50). */
   get bypassesDisk(): boolean {
     if (this.disk.fault !== "stalled" || !this.awaitsDisk) return false;
@@ -229,10 +235,10 @@ export class RaftCore {
     return 1 + randomBelow(this.config.random, ceiling);
   }
 
-  /** This voter's election delay after losing the leader. Voters are ranked by id, with unhealthy disks last. */
+  /** This voter's election delay after losing the leader. Voters are ranked by id, with those that avoid it last. */
   staggerMs(lostLeaderId: NodeId): number {
     const ranking = this.config.voters.filter((id) => id !== lostLeaderId).sort((a, b) => a - b);
-    const rank = Math.max(0, ranking.indexOf(this.selfId)) + (this.disk.avoidsLeadership ? ranking.length : 0);
+    const rank = Math.max(0, ranking.indexOf(this.selfId)) + (this.avoidsLeadership ? ranking.length : 0);
     return rank * this.config.timings.electionStaggerMs;
   }
 

@@ -17,7 +17,9 @@ const REQUEST_TIMEOUT_MS = 5_000;
 const STEADY_MS = 3_000;
 /** The next stop moves partitions to the restarted node, to which librdkafka may take this long to reconnect. */
 const STEADY_AFTER_OUTAGE_MS = 10_000;
-const CLUSTER_CHECK = /^(?:controller|voters|brokers|replicas|redundancy):/;
+const CLUSTER_CHECK = /^(?:controller|voters|brokers|fitness|replicas|redundancy|installation)(?::|$)/;
+/** Waiting does not help with these. A replaced installation needs the very restart that this command paces. */
+const LASTING_CHECK = /^(?:redundancy|installation)/;
 
 interface Target {
   readonly urls: readonly string[];
@@ -34,10 +36,12 @@ export function wait(options: ClusterOptions & { timeout: number; allowDowntime?
       if (typeof target === "string") target = await findTarget(options);
       const { failing, isReachable } = await probeAll(target);
       const lasting = failing.find((line) => line.startsWith("redundancy"));
-      const pending = failing.filter((line) => !line.startsWith("redundancy")).join("; ");
+      const pending = failing.filter((line) => !LASTING_CHECK.test(line)).join("; ");
       const nowMs = performance.now();
       steadySinceMs = pending === "" ? Math.min(steadySinceMs, nowMs) : Infinity;
       if (nowMs - steadySinceMs >= (printed === "" ? STEADY_MS : STEADY_AFTER_OUTAGE_MS)) {
+        const replaced = failing.find((line) => line.startsWith("installation"));
+        if (replaced !== undefined) warn(`a host still needs its restart (${replaced})`);
         if (lasting === undefined) return write("The cluster is in sync. You can stop one node.\n");
         const topics = await topicsAtRisk(target);
         const text = `The cluster is in sync, but stopping a node can interrupt clients (${lasting}${topics}).`;

@@ -84,6 +84,7 @@ test("ND3 without a broker.json, the registration in its own metadata decides", 
     fenced: true,
     inControlledShutdown: false,
     diskFault: null,
+    faults: [],
     logDirs: [peekDirectoryIdentity(dir)!.directoryId],
   };
   const image = { ...emptyImage(""), offset: Offset(5), epoch: 1, brokers: new Map([[2, broker]]) };

@@ -28,6 +28,7 @@ import { openHttpSecurity } from "../node/security/http-security.ts";
 import { openLogger } from "../node/logger.ts";
 import { realClock, realRandom, realScheduler, uniqueUuid } from "../node/real-time.ts";
 import { openNodeSecurity } from "../node/security/node-security.ts";
+import { fitnessChecks, followClockFault } from "../node/own-fitness.ts";
 import { syncChecker } from "../node/sync-checks.ts";
 import { type AttachedCluster, engineOptions, serveAttached } from "../attach/attached-cluster.ts";
 import { OWN_COLOUR, OWN_NAME } from "../attach/attached-specs.ts";
@@ -111,6 +112,7 @@ export async function openGateway({
     onFatal,
   });
   hold?.follow(broker);
+  if (start.hostNodeId !== undefined) followClockFault(broker, start.hostNodeId);
   const engine = embeddedEngine({ broker, logger, peers, ...(clients && { clients }), nowMs: () => realClock.nowMs() });
   const cluster = sharedCluster(engine);
   const security = await openHttpSecurity({
@@ -190,7 +192,7 @@ export async function openGateway({
     hold,
     services: () => start.services,
     serviceReports,
-    health: () => healthOf(broker),
+    health: () => healthOf(broker, start),
     syncChecks: syncChecker(cluster.internal),
   });
   const attached =
@@ -266,7 +268,7 @@ function untilClusterReady(broker: Broker): Promise<void> {
   });
 }
 
-function healthOf(broker: Broker): HealthCheck[] {
+function healthOf(broker: Broker, { hostNodeId }: GatewayStart): HealthCheck[] {
   const hasQuorum = broker.hasQuorum();
   return [
     {
@@ -274,5 +276,6 @@ function healthOf(broker: Broker): HealthCheck[] {
       ok: hasQuorum,
       detail: hasQuorum ? "a majority of the controllers is reachable" : "a majority of the controllers is unreachable",
     },
+    ...(hostNodeId === undefined ? [] : fitnessChecks(broker.image, hostNodeId)),
   ];
 }

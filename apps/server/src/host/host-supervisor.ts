@@ -1,6 +1,7 @@
 /** Keeps the processes of one host running: a node, and optionally a gateway with its services. */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
+import { upperFirst } from "@vitrine/core";
 import { ESTABLISHED_VARIABLE, establishedFileOf } from "../data-directory/established.ts";
 import { type GatewayLaunch, openGatewayServices } from "../gateway/gateway-plan.ts";
 import type { Hold } from "../init/client-hold.ts";
@@ -42,6 +43,8 @@ export class HostSupervisor {
   readonly node: ManagedProcess<NodeIdentity>;
   /** The password in the administrator file; null if there is none, or it has been changed. */
   adminPassword: string | null = null;
+  /** The node runs on a copy of another's directory, and has said so. */
+  isCopy = false;
   readonly #plan: HostPlan;
   readonly #exits: ExitHistory;
   readonly #nodeStarted = Promise.withResolvers<string | null>();
@@ -64,6 +67,10 @@ export class HostSupervisor {
       {
         onChange: () => this.#onNodeChange(),
         onExit: () => this.#onNodeExit(),
+        onStandby: (message) => {
+          this.isCopy = true;
+          plan.onLine(`${upperFirst(message)}.`);
+        },
         onSignal: () => void setTimeout(() => this.#stopping || this.node.stop(NODE_STOP_WITHIN_MS), SIGNAL_DELAY_MS),
       },
     );
@@ -121,7 +128,7 @@ export class HostSupervisor {
         entry: INSTALLATION.gatewayEntry,
         outputFile: this.#logFile("gateway.out"),
         exits: this.#exits,
-        start: { ...launch.start, ...files, services: this.services },
+        start: { ...launch.start, ...files, services: this.services, hostNodeId: this.node.spec.id },
         ticket: launch.start.ticket,
         stopWorkers: async () => services?.stopWorkers(),
         serviceReports: async () => services?.reports() ?? [],

@@ -124,7 +124,7 @@ async function superviseDirectory(dataDir: string, raw: RawServerOptions, progre
   refreshClientFiles(dataDir, print);
   if (process.env[RESTART_VARIABLE]) rotateOutput("self", { file: join(dataDir, "logs", UP_LOG), startByte: 0 });
   const notice = setTimeout(
-    () => void waitingNotice(config, dataDir).then((line) => isReady || print(line)),
+    () => void waitingNotice(config, dataDir).then((line) => isReady || supervisor.isCopy || print(line)),
     WAITING_NOTICE_MS,
   );
   const error = await supervisor.start().catch(errorMessageOf);

@@ -16,6 +16,7 @@ import type { NodeConfig } from "./config.ts";
 import type { DescriptorBudget } from "./descriptor-budget.ts";
 import type { NodeLogger } from "./logger.ts";
 import { brokerReading, nodeMetricsReader } from "./node-metrics.ts";
+import { fitnessChecks, followClockFault } from "./own-fitness.ts";
 import { openHttpSecurity } from "./security/http-security.ts";
 import type { NodeSecurity } from "./security/node-security.ts";
 import { syncChecker } from "./sync-checks.ts";
@@ -138,6 +139,7 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
     }),
   });
   descriptors.guard(app.server, "http");
+  followClockFault(broker, config.nodeId);
   await listenHttp(app, address, (message) => parts.logger.write("warn", message));
   return async () => {
     live.stop();
@@ -170,5 +172,6 @@ function healthOf(broker: Broker): HealthCheck[] {
       detail: broker.isReady ? "unfenced and serving" : "not registered, fenced or stopping",
     },
     { name: "disk", ...broker.disk.readiness() },
+    ...fitnessChecks(broker.image, broker.config.nodeId),
   ];
 }

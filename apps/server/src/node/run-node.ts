@@ -86,6 +86,7 @@ export async function runNode(path: string | undefined, { isSupervised = false }
     recoverCommand: recoverCommand(path),
     establishedFile: isSupervised ? process.env[ESTABLISHED_VARIABLE] : undefined,
     onReady: () => supervision.ready(),
+    onStandby: (message) => supervision.standby(message),
     onFatal: exitAfterFatalError,
   });
   if (!started.ok) return fail(started.message);

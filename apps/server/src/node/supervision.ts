@@ -17,6 +17,8 @@ export interface Supervision {
   ready(): void;
   /** Reports why the node cannot start; resolves when the message is sent. */
   failed(message: string): Promise<void>;
+  /** Reports why the node stays out of the cluster. */
+  standby(message: string): void;
   isolation(isolated: boolean): void;
 }
 
@@ -46,6 +48,7 @@ export function joinSupervision(isSupervised: boolean, handlers: SupervisionHand
   return {
     ready: () => void send({ type: "ready" }),
     failed: (message) => send({ type: "failed", message }),
+    standby: (message) => void send({ type: "standby", message }),
     isolation: (isolated) => void send({ type: "isolation", isolated }),
   };
 }

@@ -1,4 +1,4 @@
-import { Offset, ZERO_UUID } from "@vitrine/core";
+import { type HostFault, Offset, ZERO_UUID } from "@vitrine/core";
 import type { BrokerInfo, PartitionInfo } from "@vitrine/kafka-client/engine";
 import { newDescribeQuorumResponsePartitionData, newDescribeQuorumResponseReplicaState } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
@@ -14,6 +14,8 @@ interface Change {
   /** For each voter; null if no controller responds. */
   readonly caughtUpMs?: number[] | null;
 }
+
+const withFault = (fault: HostFault) => ({ fitness: { faults: [fault], peerAddress: "c:9192" } });
 
 /** The failing checks on broker 1. */
 function failing({ partition, third, position, caughtUpMs = [NOW_MS, NOW_MS - 500, NOW_MS - 500] }: Change) {
@@ -38,6 +40,9 @@ function failing({ partition, third, position, caughtUpMs = [NOW_MS, NOW_MS - 50
 
 test.each<[string, Change, string, string]>([
   ["a healthy cluster", {}, "", ""],
+  ["HF30 an unfit broker", { third: withFault({ reason: "clock", aheadMs: 3_600_000 }) }, "", "fitness"],
+  ["HF30 a broker that waits for its restart", { third: withFault({ reason: "installation" }) }, "", ""],
+  ["HF30 an unconfirmed clock", { third: withFault({ reason: "clock-unconfirmed", behind: null }) }, "", ""],
   ["this broker outside an ISR", { partition: { isr: [2, 3] } }, "replicas", "replicas"],
   ["another broker outside an ISR", { partition: { isr: [1, 2] } }, "", "replicas"],
   ["an offline partition", { partition: { leader: -1, isr: [] } }, "", "replicas"],

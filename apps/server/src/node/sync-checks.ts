@@ -1,9 +1,9 @@
 /** The checks of `/readyz?sync=`, which pace a rolling restart. They name no topics, because ACLs may hide those. */
 import { setTimeout as delay } from "node:timers/promises";
-import { counted, countedWithInternal, isHiddenTopic, type NodeId } from "@vitrine/core";
+import { counted, countedWithInternal, describeHostFault, isFit, isHiddenTopic, type NodeId } from "@vitrine/core";
 import type { HealthCheck, HttpApiOptions } from "@vitrine/http-api";
 import { Admin } from "@vitrine/kafka-client";
-import type { Engine } from "@vitrine/kafka-client/engine";
+import type { BrokerInfo, Engine } from "@vitrine/kafka-client/engine";
 
 /** The route is public and a reading visits every partition, so the requests of this period share one. */
 const SHARED_FOR_MS = 100;
@@ -57,6 +57,7 @@ export function syncChecks(metadata: Metadata, quorum: Quorum): Record<"broker" 
       current,
       check("voters", absent.length > 0 && `${listed(absent)} down or behind`),
       check("brokers", down.length > 0 && `${listed(down)} down or stopping`),
+      check("fitness", ...metadata.brokers().map(unfitText)),
       check("replicas", behind.length > 0 && `${count(behind)} not in sync on brokers ${listed(lagging)}`),
       check(
         "redundancy",
@@ -65,6 +66,17 @@ export function syncChecks(metadata: Metadata, quorum: Quorum): Record<"broker" 
       ),
     ],
   };
+}
+
+/**
+ * A replaced installation does not count here. Its remedy is a restart, so a rolling upgrade that first installs the
+ * new release on every host would wait for itself.
+ */
+function unfitText({ id, fenced, fitness }: BrokerInfo): string | false {
+  if (fenced || fitness === undefined) return false;
+  const faults = fitness.faults.filter((fault) => !isFit([fault]) && fault.reason !== "installation");
+  const causes = faults.map((fault) => describeHostFault(fault, fitness.peerAddress).cause);
+  return causes.length > 0 && `broker ${id} is not fit to lead: ${causes.join(", and ")}`;
 }
 
 const listed = (ids: Iterable<NodeId>) => `[${[...ids].toSorted((a, b) => a - b).join(", ")}]`;

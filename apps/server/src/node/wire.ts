@@ -10,6 +10,7 @@ import { listen, type Listener } from "@vitrine/broker/listener";
 import { LOG_FILE_GLOBS, openSqliteLogStore } from "@vitrine/storage/sqlite";
 import { addonWarnings } from "@vitrine/protocol";
 import { ownCpuWait } from "../cpu-meter.ts";
+import { watchInstallation } from "../installation-watch.ts";
 import { checkFileSystem } from "../data-directory/file-system.ts";
 import type { ClientHold } from "../init/client-hold.ts";
 import { CheckThreads } from "./batch-checks/check-threads.ts";
@@ -49,6 +50,8 @@ export interface NodeOptions {
   readonly onAdminPassword?: (password: string | null) => void;
   /** Called once, when the node is ready. */
   onReady(): void;
+  /** Called if the node turns out to run on a copy of another's directory. */
+  readonly onStandby?: (message: string) => void;
   /** Called on a fatal error; the process must exit. */
   onFatal(reason: string): void;
 }
@@ -128,6 +131,7 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
     checkSchemaIds: async (rules, ids) => checkSchemaIds(await schemas(), rules, ids),
   });
   const scheduler = realScheduler();
+  const installation = watchInstallation();
   const broker: Broker = new Broker({
     config: brokerConfig(config, incarnationId),
     clock: { ...realClock, cpuWaitedMs: ownCpuWait() },
@@ -140,6 +144,8 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
     compileTopicRegex,
     batchChecks,
     recoverCommand: options.recoverCommand,
+    onStandby: options.onStandby,
+    canLoadCode: () => !installation.isReplaced(),
     onFatal(reason) {
       logger.flush();
       options.onFatal(reason);

@@ -51,6 +51,8 @@ export interface GatewayStart {
   readonly chartsFile: string | null;
   /** Has one file of dismissals and losses for each served cluster; null keeps them in memory. */
   readonly problemsDirectory: string | null;
+  /** The node that runs on the same host. Absent if the gateway serves several nodes, or runs alone. */
+  readonly hostNodeId?: number;
   /** null without process control. */
   readonly rows: readonly ProcessRow[] | null;
 }
@@ -76,6 +78,8 @@ export type FromChild =
   | { readonly type: "ready" }
   /** The process cannot start and will exit. The message is for the user. */
   | { readonly type: "failed"; readonly message: string }
+  /** The node keeps running, but will not become ready. The message is for the user. */
+  | { readonly type: "standby"; readonly message: string }
   /** The child received a signal. The supervisor decides what to do, since it may have received the same one. */
   | { readonly type: "signal"; readonly signal: string }
   | { readonly type: "isolation"; readonly isolated: boolean }
@@ -113,6 +117,8 @@ export function readFromChild(message: unknown): FromChild | null {
       return { type: "admin-password", password: typeof fields["password"] === "string" ? fields["password"] : null };
     case "failed":
       return { type: "failed", message: String(fields["message"]) };
+    case "standby":
+      return { type: "standby", message: String(fields["message"]) };
     case "signal":
       return { type: "signal", signal: String(fields["signal"]) };
     case "isolation":

@@ -168,6 +168,7 @@ export class GatewayProcess {
         return;
       case "signal":
       case "isolation":
+      case "standby":
         return;
     }
   }

@@ -30,6 +30,7 @@ export interface ManagedProcessHooks<Spec extends NodeIdentity> {
   onExit(process: ManagedProcess<Spec>): void;
   /** The child received a signal directly. */
   onSignal(process: ManagedProcess<Spec>, signal: string): void;
+  onStandby?(message: string): void;
 }
 
 export interface NodeLaunch {
@@ -206,6 +207,9 @@ export class ManagedProcess<Spec extends NodeIdentity = NodeSpec> {
         return;
       case "failed":
         this.#failure = message.message;
+        return;
+      case "standby":
+        this.#hooks.onStandby?.(message.message);
         return;
       case "isolation":
         if (this.#current === "running" && message.isolated) this.#enter("isolated");

@@ -37,6 +37,8 @@ export interface HealthInput {
   readonly disruptions?: readonly Disruption[];
   /** The topics whose replication a drain has lowered. */
   readonly lowered?: readonly string[];
+  /** The brokers that are not fit to lead. */
+  readonly unfit?: readonly number[];
   /** Wall clock, for "down for 41 s". */
   readonly nowMs: number;
 }
@@ -86,6 +88,8 @@ export function evaluateCluster(input: HealthInput): HealthStatus {
   const loss = lossCause(input.losses ?? []);
   if (loss !== null) causes.push(loss);
   for (const node of unhealthy) causes.push(nodeCause(node, input.nowMs));
+  for (const id of onlineUnfit(input, nodes))
+    causes.push({ kind: "node", level: "warning", text: upperFirst(unfitText(id)), link: `/brokers/${id}` });
   for (const [node, count] of health.missing) {
     if (!unhealthy.some((row) => nodeColumns.get(row, "id") === node))
       causes.push(catchingUp(node, count, input.internal?.missing.get(node)));
@@ -129,7 +133,11 @@ function statusMessage(
     return (
       WRITABLE + partitionsAre(health.underReplicated, "under-replicated", internal?.underReplicated) + explanation
     );
-  if (unhealthy.length > 0) return `${WRITABLE}${list(unhealthy.map((node) => nodeText(node, input.nowMs)))}`;
+  const nodeTexts = [
+    ...unhealthy.map((node) => nodeText(node, input.nowMs)),
+    ...onlineUnfit(input, nodes).map(unfitText),
+  ];
+  if (nodeTexts.length > 0) return `${WRITABLE}${list(nodeTexts)}`;
   const brokers = nodes.filter((node) => nodeColumns.get(node, "roles").includes("broker")).length;
   if (brokers === 0) return "No brokers are known yet";
   const online = brokers === 1 ? "the broker is online" : `all ${brokers} brokers are online`;
@@ -227,6 +235,13 @@ function nodeCause(node: Row, nowMs: number): HealthCause {
     : "/quorum";
   return { kind: "node", level: "warning", text: upperFirst(nodeText(node, nowMs)), link };
 }
+
+function onlineUnfit({ unfit = [] }: HealthInput, nodes: readonly Row[]): number[] {
+  const online = nodes.filter((node) => nodeColumns.get(node, "state") === "online");
+  return online.map((node) => nodeColumns.get(node, "id")).filter((id) => unfit.includes(id));
+}
+
+const unfitText = (id: number) => `broker ${id} is not fit to lead`;
 
 function catchingUp(node: number, count: number, internal = 0): HealthCause {
   const text = `Broker ${node} is catching up on ${countedOwn(count, internal, "partition")}`;

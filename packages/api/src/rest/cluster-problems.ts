@@ -55,6 +55,7 @@ export const ProblemKind = Type.Enum([
   "writes-discarded",
   "unexpected-exit",
   "connections-refused",
+  "host-unfit",
 ]);
 export type ProblemKind = Static<typeof ProblemKind>;
 

@@ -6,7 +6,7 @@
  * leadership ends it is discarded, never rolled back: the outcome of its uncommitted decisions is unknown, and their
  * callers receive NOT_CONTROLLER.
  */
-import { counted, invariant, type NodeId, type Offset, describeDiskFault } from "@vitrine/core";
+import { counted, invariant, isFit, type NodeId, type Offset, describeDiskFault } from "@vitrine/core";
 import {
   Controller,
   controllerSettings,
@@ -260,6 +260,12 @@ export class ActiveController {
         if (event.fault === null) logger("info", `the disk of broker ${event.brokerId} has recovered`);
         else logger("warn", `the disk of broker ${event.brokerId} is ${describeDiskFault(event.fault)}`);
         return;
+      case "broker-fitness": {
+        const reasons = event.faults.map(({ reason }) => reason).join(", ");
+        if (isFit(event.faults)) logger("info", `broker ${event.brokerId} is fit to lead${reasons && ` (${reasons})`}`);
+        else logger("warn", `broker ${event.brokerId} is not fit to lead (${reasons}); its log has the remedy`);
+        return;
+      }
       case "broker-shutting-down":
         logger("info", `broker ${event.brokerId} is shutting down`);
         return;

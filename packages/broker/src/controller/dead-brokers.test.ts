@@ -43,13 +43,13 @@ test("B75 a refused connection during an uncommitted fencing causes no second fe
   expect([responses.length, logger]).toEqual([1, []]);
 });
 
-test("B75 a broker that is unfenced again and still refuses connections is reported as having a wrong address", () => {
+test("B75 a broker that is unfenced again and still refuses connections is not fenced a second time", () => {
   const { active, responses, logger, dead } = controller();
   dead.onPeerEvent(error);
   responses[0]!({ fenced: true });
   active.image = imageWith({ fenced: false });
   dead.onPeerEvent(error);
-  expect([responses.length, logger]).toEqual([1, [expect.stringContaining("error broker 2 is alive")]]);
+  expect([responses.length, logger]).toEqual([1, []]);
 });
 
 test("B75 an uncommitted fencing is repeated when this controller is elected again", () => {

@@ -3,7 +3,7 @@
  * early is always safe because of epochs. A broker that is merely unresponsive is fenced when its session expires.
  */
 import type { NodeId } from "@vitrine/core";
-import { type BrokerRegistration, endpointOf, type MetadataImage } from "@vitrine/metadata";
+import type { BrokerRegistration, MetadataImage } from "@vitrine/metadata";
 import type { ActiveController } from "./active-controller.ts";
 import type { PeerEvent } from "../ports.ts";
 import type { Runtime } from "../runtime/runtime.ts";
@@ -52,16 +52,8 @@ export class DeadBrokers {
     const broker = this.#registrationOf(nodeId);
     const active = this.#active();
     if (!active?.isActive || !broker || broker.fenced) return;
-    if (this.#fencedEpochs.get(nodeId) === broker.epoch) {
-      // The broker was unfenced again in the same epoch, so it is alive, and its address is wrong or blocked.
-      const at = endpointOf(broker, "PEER");
-      const address = at ? `${at.host}:${at.port}` : "unknown";
-      const message =
-        `broker ${nodeId} is alive, but its peer address ${address} refuses connections: followers cannot ` +
-        "fetch from it";
-      this.#runtime.logger("error", message);
-      return;
-    }
+    // A broker that was unfenced again in the same epoch is alive behind a closed port, which makes it unfit (HF22).
+    if (this.#fencedEpochs.get(nodeId) === broker.epoch) return;
     this.#fencedEpochs.set(nodeId, broker.epoch);
     const reason = "its process is gone: the connection broke and a reconnect was refused";
     active.execute<"fenceBroker">(

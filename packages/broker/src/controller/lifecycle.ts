@@ -22,7 +22,7 @@ import {
   VERSION,
 } from "@vitrine/core";
 import { METADATA_LOG } from "@vitrine/storage/log";
-import { type MetadataImage, supportedFeatures, diskReportTag } from "@vitrine/metadata";
+import { type MetadataImage, supportedFeatures, diskReportTag, fitnessReportTag } from "@vitrine/metadata";
 import {
   ApiKey,
   newBrokerHeartbeatRequest,
@@ -30,6 +30,7 @@ import {
   type BrokerHeartbeatResponse,
   type BrokerRegistrationResponse,
   DISK_HEALTH_TAG,
+  FITNESS_TAG,
   jsonTag,
   START_REPORT_TAG,
   type StartReport,
@@ -40,6 +41,7 @@ import {
 import type { ControllerChannel } from "./controller-channel.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import type { DiskHealth } from "../disk-health/disk-health.ts";
+import type { HostFitness } from "../fitness/host-fitness.ts";
 import { startedLogs } from "./start-report.ts";
 
 export type LifecycleState = "starting" | "recovering" | "running" | "draining" | "stopped";
@@ -69,6 +71,7 @@ export class Lifecycle {
   readonly #channel: ControllerChannel;
   readonly #metadata: LifecycleMetadata;
   readonly #disk: DiskHealth;
+  readonly #fitness: HostFitness;
   readonly #onStopped: () => void;
   /**
    * The end of the metadata log when the store was opened; 0 if the store has lost data. A registration beyond it was
@@ -97,13 +100,14 @@ export class Lifecycle {
     runtime: Runtime,
     channel: ControllerChannel,
     metadata: LifecycleMetadata,
-    disk: DiskHealth,
+    { disk, fitness }: { readonly disk: DiskHealth; readonly fitness: HostFitness },
     onStopped: () => void,
   ) {
     this.#runtime = runtime;
     this.#channel = channel;
     this.#metadata = metadata;
     this.#disk = disk;
+    this.#fitness = fitness;
     this.#onStopped = onStopped;
     const { store } = runtime;
     this.#ownMetadataEnd = store.cleanShutdown ? (store.logs.get(METADATA_LOG)?.logEndOffset ?? 0) : 0;
@@ -127,6 +131,13 @@ export class Lifecycle {
   onLeaderChanged(): void {
     this.#isInFlight = false;
     this.#requestId += 1;
+    this.#nextMs = this.#runtime.nowMs;
+    this.#idleUntilMs = 0;
+  }
+
+  /** Sends the next heartbeat now, unless one is in flight. */
+  heartbeatSoon(): void {
+    if (this.#state !== "running") return;
     this.#nextMs = this.#runtime.nowMs;
     this.#idleUntilMs = 0;
   }
@@ -210,8 +221,11 @@ export class Lifecycle {
       rack: config.rack,
       logDirs: [store.directoryId],
       previousBrokerEpoch: knownEpoch < this.#ownMetadataEnd ? knownEpoch : -1,
-      // After the first registration, the logs have roles and keep changing.
-      ...(this.#brokerEpoch < 0 && { unknownTags: [jsonTag(START_REPORT_TAG, report)] }),
+      unknownTags: [
+        // After the first registration, the logs have roles and keep changing.
+        ...(this.#brokerEpoch < 0 ? [jsonTag(START_REPORT_TAG, report)] : []),
+        fitnessReportTag(this.#fitness.report()),
+      ],
     });
     this.#send(ApiKey.BrokerRegistration, request, settings.heartbeatIntervalMs * 2, (body) =>
       this.#onRegistration(body as BrokerRegistrationResponse),
@@ -274,7 +288,7 @@ export class Lifecycle {
       currentMetadataOffset: this.#metadata.appliedOffset() ?? this.#metadata.image().offset,
       wantFence: false,
       wantShutDown: this.#state === "draining",
-      unknownTags: [diskReportTag(this.#disk.report())],
+      unknownTags: [diskReportTag(this.#disk.report()), fitnessReportTag(this.#fitness.report())],
     });
     this.#send(ApiKey.BrokerHeartbeat, request, settings.sessionTimeoutMs, (body) =>
       this.#onHeartbeat(body as BrokerHeartbeatResponse),
@@ -296,6 +310,7 @@ export class Lifecycle {
     }
     if (error !== "NONE") return RETRY_MS;
     this.#lastHeartbeatMs = this.#runtime.nowMs;
+    this.#fitness.onHeartbeatResponse(tagJson(reply, FITNESS_TAG) === true);
     if (this.#state === "draining") {
       if (reply.shouldShutDown) this.#stopped();
       return DRAIN_HEARTBEAT_MS;

@@ -247,11 +247,11 @@ export class CoordinatedPartition<
 
   #context(): DecisionContext {
     const { runtime } = this.#options;
-    const { wallMs, clockJumpMs } = runtime.clockGuard.read();
+    const { wallMs, untrustedMs } = runtime.clockGuard.read();
     return {
       nowMs: runtime.nowMs,
       wallMs,
-      clockJumpMs,
+      untrustedMs,
       nextOffset: Offset(this.partition.log.logEndOffset + this.#queue.length),
       writeError: this.writeError,
       leaderEpoch: this.leaderEpoch,

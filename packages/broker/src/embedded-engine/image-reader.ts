@@ -5,6 +5,7 @@ import {
   clientEndpointOf,
   effectiveTopicValue,
   endpointOf,
+  peerAddressOf,
   internalEndpointOf,
   isCordoned,
   minIsrOf,
@@ -156,6 +157,7 @@ export class ImageReader {
       inControlledShutdown: broker.inControlledShutdown,
       ...(cordoned && { cordoned }),
       ...(broker.diskFault !== null && { diskFault: broker.diskFault }),
+      ...(broker.faults.length > 0 && { fitness: { faults: broker.faults, peerAddress: peerAddressOf(broker) } }),
     };
     this.#brokers.set(broker, info);
     return info;

@@ -1,6 +1,7 @@
 /**
  * DescribeCluster, versions 0 to 2: the cluster id, the brokers with their client addresses, and a broker that forwards
  * to the controller. v1: only the broker endpoint type is supported (KIP-919). v2: fenced brokers on request.
+ * With `FITNESS_TAG`, it is a probe from another node.
  */
 import { errorCode, type ErrorName, type ReleaseReport, VERSION, VITRINE_VERSION } from "@vitrine/core";
 import { clientEndpointOf } from "@vitrine/metadata";
@@ -8,10 +9,12 @@ import {
   newDescribeClusterResponse,
   type DescribeClusterRequest,
   ApiKey,
+  FITNESS_TAG,
   jsonTag,
   RELEASES_TAG,
   tagJson,
 } from "@vitrine/protocol/types";
+import { probeIn } from "../fitness/probe.ts";
 import type { RequestContext } from "../ports.ts";
 import type { BrokerParts, Handler } from "../requests/request.ts";
 import { CLUSTER_OPERATIONS } from "./authorized-operations.ts";
@@ -19,6 +22,12 @@ import { aliveBrokers, controllerFor } from "./03-metadata.ts";
 
 export const describeCluster: Handler = (parts, request, from, reply) => {
   const body = request.body as DescribeClusterRequest;
+  const probe = from.listener === "peer" ? probeIn(body) : null;
+  if (probe !== null) {
+    const response = parts.fitness.onProbe(probe, from.remote);
+    reply(newDescribeClusterResponse({ unknownTags: [jsonTag(FITNESS_TAG, response)] }));
+    return;
+  }
   if (body.endpointType !== BROKERS) {
     reply(otherEndpoints(body.endpointType));
     return;

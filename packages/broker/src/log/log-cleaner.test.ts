@@ -68,7 +68,7 @@ test("a run installs each piece, waits for its commit, and is then reported", ()
   const { host, log, cleaner, requests, tick, finish, waitMs } = setUp({ "delete.retention.ms": 500 });
   log.setLogStartOffset(Offset(1));
   log.setCleanedTo(Offset(2), false);
-  host.clockJumpMs = 30;
+  host.untrustedMs = 30;
   tick(7);
   const plan = {
     dirtyFrom: 2,

@@ -227,16 +227,17 @@ export class LogCleaner {
     // A scan applies the lag to whole segments. A requested run includes the active one, so it checks each batch.
     const minLagMs = requested ? this.#rulesOf(partition).minLagMs : 0;
     const keys = this.#number("log.cleaner.dedupe.buffer.size") / KEY_SLOT_BYTES;
-    const { wallMs, clockJumpMs } = this.#runtime.clockGuard.read();
+    const { clockGuard } = this.#runtime;
+    const expiryMs = clockGuard.expiryMs();
     const plan: CompactionPlan = {
       dirtyFrom: cleanedOffsetOf(log),
       upTo,
       highWatermark: log.highWatermark,
-      nowMs: wallMs - clockJumpMs,
-      // New delete horizons must also be correct if the clock jump turns out to be real.
-      deleteRetentionMs: this.#configOf(partition).deleteRetentionMs + clockJumpMs,
+      nowMs: expiryMs,
+      // New delete horizons must also be correct if a later clock turns out to be the right one.
+      deleteRetentionMs: this.#configOf(partition).deleteRetentionMs + Math.max(0, clockGuard.stampMs() - expiryMs),
       purgeLimit: Offset(0),
-      newestTimestampMs: minLagMs > 0 ? wallMs - clockJumpMs - minLagMs : undefined,
+      newestTimestampMs: minLagMs > 0 ? expiryMs - minLagMs : undefined,
       logStartOffset: log.logStartOffset,
       keysMax: Math.max(1, Math.floor(keys * this.#number("log.cleaner.io.buffer.load.factor"))),
       producers: { unpacked: log.producers.unpacked, blocks: log.producers.blocks },

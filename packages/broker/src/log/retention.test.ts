@@ -161,8 +161,8 @@ test("a clock jump expires neither records nor producers", () => {
     [10_000, 0],
     [15_999, 5_000],
     [16_000, 5_000],
-  ].map(([wallMs, clockJumpMs]) => {
-    Object.assign(host, { wallMs, clockJumpMs });
+  ].map(([wallMs, untrustedMs]) => {
+    Object.assign(host, { wallMs, untrustedMs });
     tick(300_000);
     host.settle();
     return [log.producers.size, log.logStartOffset];

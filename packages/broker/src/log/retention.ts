@@ -58,7 +58,7 @@ export class Retention {
   tick(): void {
     const { nowMs, settings } = this.#runtime;
     // Read in every tick, so that a jump is reported when it happens.
-    const { wallMs, clockJumpMs } = this.#runtime.clockGuard.read();
+    const { wallMs, untrustedMs } = this.#runtime.clockGuard.read();
     this.#resume();
     if (this.#remaining) return;
     if (nowMs < this.#nextMs) {
@@ -70,7 +70,7 @@ export class Retention {
     const producerExpirationMs =
       this.#partitions.size > 0 ? this.#partitions.brokerNumber("producer.id.expiration.ms") : 0;
     // Every replica, leader or follower, expires idle producers by its own clock.
-    for (const { log } of this.#partitions.all()) log.producers.expire(wallMs, producerExpirationMs + clockJumpMs);
+    for (const { log } of this.#partitions.all()) log.producers.expire(wallMs, producerExpirationMs + untrustedMs);
     this.#remaining = this.#partitions.all()[Symbol.iterator]();
     this.#resume();
   }
@@ -94,13 +94,14 @@ export class Retention {
   #check(partition: Partition): void {
     const { log } = partition;
     const config = this.#partitions.topicConfig(partition.topicName);
-    markArrivals(log, config, this.#runtime.clock.wallMs());
+    markArrivals(log, config, this.#runtime.clockGuard.stampMs());
     if (!partition.isLeader || !config.cleanupPolicy.delete || log.logStartOffset >= log.highWatermark) return;
     // The first unexpired batch and all later ones are retained.
-    if (config.retentionMs >= 0)
+    const expiryMs = this.#runtime.clockGuard.expiryMs();
+    if (config.retentionMs >= 0 && expiryMs > 0)
       this.#runtime.findTimeRetentionOffset(
         log,
-        this.#runtime.clockGuard.expiryMs() - config.retentionMs,
+        expiryMs - config.retentionMs,
         this.#beginLookup(partition, "retention.ms"),
       );
     if (config.retentionBytes >= 0 && log.sizeBytes > config.retentionBytes)

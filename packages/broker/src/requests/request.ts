@@ -33,6 +33,7 @@ import type { BrokerCalls } from "./broker-calls.ts";
 import type { ProducerLimits } from "../safeguards/producer-limits.ts";
 import type { Repairs } from "../repair/repairs.ts";
 import type { DiskHealth } from "../disk-health/disk-health.ts";
+import type { HostFitness } from "../fitness/host-fitness.ts";
 
 /** The parts of a broker that handlers use. */
 export interface BrokerParts {
@@ -54,6 +55,7 @@ export interface BrokerParts {
   readonly sessions: FetchSessions;
   readonly lifecycle: Lifecycle | null;
   readonly disk: DiskHealth;
+  readonly fitness: HostFitness;
   /** null on nodes without the broker role. */
   readonly producerIds: ProducerIds | null;
   readonly groups: Groups;

@@ -8,6 +8,7 @@ import { ApiKey, type FetchRequest } from "@vitrine/protocol/types";
 import { fetcherId } from "@vitrine/replication";
 import type { BrokerPart } from "../runtime/broker-part.ts";
 import { CONTROLLER_APIS } from "../controller/controller-channel.ts";
+import { probeIn } from "../fitness/probe.ts";
 import { isMetadataFetch } from "../quorum/metadata-topic.ts";
 import type { ApiRequest, Reply, RequestContext } from "../ports.ts";
 import { unwrapForwarded } from "./forwarding.ts";
@@ -110,6 +111,7 @@ export class StartupGate implements BrokerPart {
 
 function formsCluster({ apiKey, body }: ApiRequest, { listener }: RequestContext): boolean {
   if (listener === "client") return false;
+  if (apiKey === ApiKey.DescribeCluster) return probeIn(body) !== null;
   if (apiKey !== ApiKey.Fetch) return CLUSTER_FORMING.has(apiKey);
   // Followers treat every error as retriable.
   return isMetadataFetch(body as FetchRequest) || fetcherId(body as FetchRequest) >= 0;

@@ -1,6 +1,7 @@
 import type { ContainedErrors } from "@vitrine/core";
 import type { BrokerOptions } from "../broker-options.ts";
 import type { ColdReads } from "../log/cold-reads.ts";
+import type { PeerNetwork } from "../ports.ts";
 import type { Runtime } from "./runtime.ts";
 import type { BrokerSettings } from "../config/settings.ts";
 import type { TurnLoop } from "./turn.ts";
@@ -8,6 +9,7 @@ import { ClockGuard } from "../safeguards/clock-guard.ts";
 
 export interface RuntimeParts {
   readonly settings: BrokerSettings;
+  readonly network: PeerNetwork;
   readonly loop: TurnLoop;
   readonly reads: ColdReads;
   readonly errors: ContainedErrors;
@@ -16,8 +18,8 @@ export interface RuntimeParts {
 
 /** Builds the runtime that a broker's components share, from its ports, event loop and disk reads. */
 export function brokerRuntime(
-  { config, clock, random, store, network, logger = () => {} }: BrokerOptions,
-  { settings, loop, reads, errors, touch }: RuntimeParts,
+  { config, clock, random, store, logger = () => {} }: BrokerOptions,
+  { settings, network, loop, reads, errors, touch }: RuntimeParts,
 ): Runtime {
   return {
     config,

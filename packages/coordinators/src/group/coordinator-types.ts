@@ -15,7 +15,7 @@ export interface DecisionContext {
   /** Wall-clock time, for timestamps in records. */
   readonly wallMs: number;
   /** A recent forward jump of the wall clock, which expiry ignores. Default 0. */
-  readonly clockJumpMs?: number;
+  readonly untrustedMs?: number;
   /** The offset of the next record to be appended. */
   readonly nextOffset: Offset;
   /** The error that an append would get; null if the partition is writable. */

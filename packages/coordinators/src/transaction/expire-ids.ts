@@ -8,7 +8,7 @@ import type { Draft } from "./shard.ts";
 export function expireIds(draft: Draft): void {
   const { shard, context } = draft;
   const { idExpirationMs, removeExpiredIntervalMs } = shard.settings;
-  const expiryMs = context.wallMs - (context.clockJumpMs ?? 0);
+  const expiryMs = context.wallMs - (context.untrustedMs ?? 0);
   for (const entry of shard.entries.values()) {
     const { committed, pending } = entry;
     if (pending || !committed || committed.updatedMs > expiryMs - idExpirationMs) continue;

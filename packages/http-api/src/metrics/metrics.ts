@@ -82,6 +82,18 @@ export function clusterGauges(context: HttpContext, engine: Engine): void {
     return engine.brokers().filter(({ id, fenced }) => !fenced && !dead.has(id)).length;
   });
   ofMetadata("vitrine_brokers_registered", "Registered brokers", () => engine.brokers().length);
+  new Gauge({
+    name: "vitrine_broker_host_fault",
+    help: "1 for each fault of an active broker's host; all but clock-unconfirmed make it unfit to lead",
+    labelNames: ["broker", "reason"],
+    registers: [context.registry],
+    collect() {
+      this.reset();
+      const brokers = context.errors.run("metric", "vitrine_broker_host_fault", () => engine.brokers()) ?? [];
+      for (const { id, fitness } of brokers.filter(({ fenced }) => !fenced))
+        for (const { reason } of fitness?.faults ?? []) this.set({ broker: id, reason }, 1);
+    },
+  });
   ofMetadata("vitrine_topics", "Topics, including internal ones", () => [...engine.topics()].length);
   ofMetadata("vitrine_partitions", "Partitions of all topics", () => counts().partitions);
   ofMetadata(

@@ -10,7 +10,15 @@ import { ELEMENTS_MAX } from "../body/array-body-splitter.ts";
 import { bodyMemory } from "../body/body-memory.ts";
 import { HEADER_HEAP_BYTES, RECORD_HEAP_BYTES } from "../body/expansion.ts";
 import { IncompleteBodyError, bodyChunks, throwIfInterrupted } from "../body/read-body.ts";
-import { awaitPartitions, type NewRecord, type Producer, recordCheck, sizeOf, sleep } from "@vitrine/kafka-client";
+import {
+  awaitPartitions,
+  type NewRecord,
+  type Producer,
+  recordCheck,
+  sizeOf,
+  sleep,
+  recordTimeMs,
+} from "@vitrine/kafka-client";
 import { expectedProblem, problemOf } from "@vitrine/operations";
 import type { BodySplitter } from "../body/body-splitter.ts";
 import { Latch } from "../latch.ts";
@@ -174,7 +182,7 @@ export class StreamRun<Piece> {
     const { options, source } = this.#write;
     const check = recordCheck(topic);
     const checkPage = pageWriteCheck(identity, topic.name);
-    const nowMs = Date.now();
+    const nowMs = recordTimeMs();
     const items: Item[] = [];
     for (const piece of pieces) {
       try {

@@ -21,7 +21,7 @@ import { toUtf8 } from "../body/text-encoding.ts";
 import { type Condition, placeConditional, readCondition, rejectCondition } from "../conditions/write-condition.ts";
 import { EVENT_BATCH, attributesIn, eventsOfBatch, isEvent } from "../http/cloud-events.ts";
 import type { HttpLimits } from "../options.ts";
-import { awaitPartitions, type CallerIdentity, hasPartitions, WITHDRAWN } from "@vitrine/kafka-client";
+import { awaitPartitions, type CallerIdentity, hasPartitions, WITHDRAWN, recordTimeMs } from "@vitrine/kafka-client";
 import { conditionMismatch, fail, findTopic, KafkaError } from "@vitrine/kafka-client";
 import type { StreamSource } from "../produce/stream-run.ts";
 import { checkQuota } from "../access/quota.ts";
@@ -172,7 +172,7 @@ async function produceValues(request: WriteRequest, reply: FastifyReply, limits:
       : chargeRequest(request.raw, valueExpansion(body));
   if (waiting !== undefined) await waiting;
   const records = valuesOf(request, type, body).map(({ value, headers }, index) => ({
-    record: { key: options.key, value, headers, timestampMs: Date.now() },
+    record: { key: options.key, value, headers, timestampMs: recordTimeMs() },
     partition: options.partition,
     pointer: `/${index}`,
   }));
@@ -328,6 +328,6 @@ async function produceRecords(request: WriteRequest, reply: FastifyReply, limits
   const body = toUtf8(await readWholeBody(request, limits), type.charset);
   const waiting = chargeList(request, recordsExpansion([body], listOptions(request, options)));
   if (waiting !== undefined) await waiting;
-  const records = parseRecordsBody(body, Date.now()).map(withKey);
+  const records = parseRecordsBody(body, recordTimeMs()).map(withKey);
   return await produceBuffered(request, reply, { options, records, identity });
 }

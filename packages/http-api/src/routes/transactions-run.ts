@@ -1,4 +1,5 @@
 /** POST /transactions:run: atomically writes records to several topics and commits group offsets. */
+import { recordTimeMs } from "@vitrine/kafka-client";
 import type { FaultSubject } from "@vitrine/core";
 import { denialOf, type Identity } from "@vitrine/http-server";
 import { throwProblem } from "@vitrine/operations";
@@ -60,7 +61,7 @@ export function transactionRunRoutes(routes: RouteList, gate: TailGate): void {
       if (body.length > UNAUTHORIZED_BYTES_MAX) authorizeTransactionalId(request.identity, producers);
       const text = toUtf8(body, charset);
       await chargeRequest(request.raw, recordsExpansion([text], { copies: 0, advice: "split the transaction" }));
-      const transaction = parseTransactionBody(text, Date.now());
+      const transaction = parseTransactionBody(text, recordTimeMs());
       authorizeTransaction(request.identity, producers, transaction);
       // The hook that applies fault rules to the other routes cannot know the topics in this body.
       const { faults } = request.context;

@@ -2,7 +2,7 @@
 import { isUtf8 } from "node:buffer";
 import { httpProblem, type Problem } from "@vitrine/api";
 import { SCHEMA_ID_HEADERS } from "@vitrine/core";
-import type { NewRecord } from "@vitrine/kafka-client";
+import { type NewRecord, recordTimeMs } from "@vitrine/kafka-client";
 import { ProblemError, throwProblem, rejectRequest } from "@vitrine/operations";
 import type { Envelope } from "../body/envelope.ts";
 import type { RequestContext } from "../options.ts";
@@ -169,7 +169,7 @@ type Parsed = ReturnType<StreamSource<unknown>["parse"]>;
 export function encodeEach<Piece>(source: StreamSource<Piece>, withSchema: WithSchema): StreamSource<Parsed | Error> {
   const { splitter } = source;
   const encode = async (pieces: readonly Piece[]) => {
-    const nowMs = Date.now();
+    const nowMs = recordTimeMs();
     const parsed = pieces.map((piece) => {
       try {
         return source.parse(piece, nowMs);

@@ -2,7 +2,7 @@
 import type { Problem, ProducedRange, ProduceFrame } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import type { Identity } from "@vitrine/http-server";
-import { fail, noPartition, recordCheck } from "@vitrine/kafka-client";
+import { fail, noPartition, recordCheck, recordTimeMs } from "@vitrine/kafka-client";
 import { rejectRequest } from "@vitrine/operations";
 import { partitionOfKey } from "@vitrine/protocol";
 import { rejectIfAttached } from "../access/attached.ts";
@@ -49,7 +49,7 @@ export async function planFrame(
     frame.producer?.resent_partitions === undefined &&
     topic.partitions[keyless]?.leader === -1 &&
     topic.partitions.some(({ leader }) => leader !== -1);
-  const nowMs = Date.now();
+  const nowMs = recordTimeMs();
   const writes: Write[] = [];
   const results: WriteResult[] = [];
   let highestPartition = -1;

@@ -1,5 +1,5 @@
 /** Brokers, topics and partitions as an engine describes them. */
-import type { NodeId, PartitionIndex, Uuid, DiskFault } from "@vitrine/core";
+import type { NodeId, PartitionIndex, Uuid, DiskFault, HostFault } from "@vitrine/core";
 
 export interface PartitionInfo {
   readonly partition: PartitionIndex;
@@ -57,4 +57,6 @@ export interface BrokerInfo {
   readonly cordoned?: true;
   /** Absent if the disk is healthy, or if the cluster does not report it. */
   readonly diskFault?: DiskFault;
+  /** Absent if its host has no fault, or if the cluster does not report it. */
+  readonly fitness?: { readonly faults: readonly HostFault[]; readonly peerAddress: string };
 }

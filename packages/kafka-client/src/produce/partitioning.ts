@@ -4,6 +4,7 @@ import { partitionOfKey, type RecordHeader } from "@vitrine/protocol";
 import type { Failure } from "../failure.ts";
 import { noPartition } from "../metadata/topic-lookup.ts";
 import type { NewRecord } from "./new-record.ts";
+import { recordTimeMs } from "./record-time.ts";
 
 export interface ProducerRecord {
   readonly topic: string;
@@ -37,7 +38,7 @@ export function groupByPartition(
   lookup: TopicLookup,
   stickyPartition: (topic: TopicInfo) => number,
 ): { readonly groups: readonly PartitionGroup[]; readonly failures: readonly (readonly [number, Failure])[] } {
-  const nowMs = Date.now();
+  const nowMs = recordTimeMs();
   const groups: PartitionGroup[] = [];
   const failures: [number, Failure][] = [];
   const topics = new Map<TopicInfo, { sticky?: number; readonly groups: Map<number, PartitionGroup> }>();

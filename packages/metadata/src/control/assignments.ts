@@ -31,7 +31,7 @@ export function checkAssignment(
   return null;
 }
 
-/** The brokers as placement sees them; one that shuts down or has a disk fault (DH8) counts as fenced. */
+/** The brokers as placement sees them; one that shuts down, has a disk fault (DH8) or is unfit counts as fenced. */
 export function placementBrokers(image: MetadataImage): PlacementBroker[] {
   const brokers = uncordonedBrokers(image);
   const isUsable = brokers.some(({ id }) => isHealthy(image, id)) ? isHealthy : isActive;

@@ -5,6 +5,7 @@
 import { errorCode, type ErrorName, type NodeId, type Rejection } from "@vitrine/core";
 import type { Command, ReplyOf } from "../controller-types.ts";
 import { featureRanges, supportedBy } from "../features.ts";
+import { fitnessReportOf, hostFaultsTag } from "../fitness-report.ts";
 import { enableAutomaticFeatures } from "./features.ts";
 import {
   type BrokerRegistration,
@@ -34,6 +35,7 @@ import { addLoss, incompleteLeader } from "./losses.ts";
 import { updatePartitions } from "./partition-updates.ts";
 import { ReturningBroker } from "./returning-broker.ts";
 import { Start } from "./start-reports.ts";
+import { inheritedFaults } from "./unfit-brokers.ts";
 
 export function registerBroker(
   control: Control,
@@ -65,6 +67,7 @@ export function registerBroker(
   // to leave and rejoin the ISR.
   const resumes = !repeated && cleanShutdown && known?.fenced === false && !known.inControlledShutdown;
   const fenced = repeated ? known.fenced : !resumes;
+  const faults = inheritedFaults(known, fitnessReportOf(request));
   draft.add([
     registerBrokerRecord({
       brokerId: request.brokerId,
@@ -83,13 +86,14 @@ export function registerBroker(
       inControlledShutdown: repeated && known.inControlledShutdown,
       logDirs: [...request.logDirs],
       cordonedLogDirs: null,
+      ...(faults.length > 0 && { unknownTags: [hostFaultsTag(faults)] }),
     }),
   ]);
   enableAutomaticFeatures(draft);
   if (repeated) return registrationReply("NONE", brokerEpoch);
 
   control.sessions.begin(request.brokerId, draft.at.nowMs);
-  control.disks.forget(request.brokerId);
+  forgetReports(control, request.brokerId);
   if (!resumes) {
     const leaving = new Set([request.brokerId]);
     updatePartitions(control, draft, { leaving, ...(cleanShutdown ? {} : { lossy: leaving }) });
@@ -99,6 +103,12 @@ export function registerBroker(
   const isIntact = cleanShutdown || known === undefined;
   if (!isIntact) draft.emit({ type: "directory-incomplete", brokerId: request.brokerId });
   return registrationReply("NONE", brokerEpoch, report && { isIntact, logsBehind });
+}
+
+/** What a broker has reported about disks and peers holds only while that process is an active member. */
+function forgetReports({ disks, fitness }: Control, id: NodeId): void {
+  disks.forget(id);
+  fitness.forget(id);
 }
 
 function registrationReply(
@@ -211,7 +221,7 @@ export function fenceBrokers(control: Control, draft: Draft, reasons: ReadonlyMa
   for (const { id } of fenced) {
     control.sessions.forgetShutdown(id);
     control.starts.fencedAtMs.set(id, draft.at.nowMs);
-    control.disks.forget(id);
+    forgetReports(control, id);
     draft.emit({ type: "broker-fenced", brokerId: id, reason: reasons.get(id) ?? "" });
   }
   return fenced.map((broker) => broker.id);
@@ -260,7 +270,7 @@ export function unregisterBroker(
   draft.add([unregisterBrokerRecord({ brokerId: broker.id, brokerEpoch: broker.epoch })]);
   control.sessions.end(broker.id);
   control.starts.byBroker.delete(broker.id);
-  control.disks.forget(broker.id);
+  forgetReports(control, broker.id);
   enableAutomaticFeatures(draft);
   return { throttleTimeMs: 0, ...errorFields(null) };
 }

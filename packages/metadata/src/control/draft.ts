@@ -11,6 +11,7 @@ import type { BrokerSessions } from "./broker-sessions.ts";
 import type { LogEnds } from "./log-ends.ts";
 import type { StartReports } from "./start-reports.ts";
 import type { DiskWitnesses } from "./disk-witnesses.ts";
+import type { FitnessJudge } from "./fitness-judge.ts";
 
 /** The controller's context besides the image: settings, randomness, and soft state that a failover discards. */
 export interface Control {
@@ -20,6 +21,7 @@ export interface Control {
   readonly logEnds: LogEnds;
   readonly starts: StartReports;
   readonly disks: DiskWitnesses;
+  readonly fitness: FitnessJudge;
 }
 
 export class Draft {

@@ -10,12 +10,14 @@ import { errorCode, unreachable } from "@vitrine/core";
 import type { Command, ReplyOf } from "../controller-types.ts";
 import { type BrokerRegistration, isActive } from "../image/image.ts";
 import { brokerRegistrationChangeRecord } from "../image/records.ts";
-import { type BrokerHeartbeatRequest, DISK_HEALTH_TAG, numberTag } from "@vitrine/protocol/types";
+import { type BrokerHeartbeatRequest, DISK_HEALTH_TAG, FITNESS_TAG, jsonTag, numberTag } from "@vitrine/protocol/types";
 import { fenceBrokers, unfenceBroker } from "./brokers.ts";
 import { checkBrokerEpoch, type Control, type Draft } from "./draft.ts";
 import { inAnyIsr, leadsAny, updatePartitions } from "./partition-updates.ts";
 import { diskReportOf } from "../disk-report.ts";
 import { applyDiskReport } from "./disk-faults.ts";
+import { fitnessReportOf } from "../fitness-report.ts";
+import { applyFitnessReport } from "./unfit-brokers.ts";
 
 export type BrokerControlState = "FENCED" | "UNFENCED" | "CONTROLLED_SHUTDOWN" | "SHUTDOWN_NOW";
 
@@ -39,13 +41,19 @@ export function brokerHeartbeat(
   enter(control, draft, broker, next);
   const disk = next === "UNFENCED" ? diskReportOf(request) : null;
   const needsProbe = disk !== null && applyDiskReport(control, draft, broker, disk);
+  const fitness = fitnessReportOf(request);
+  if (fitness !== null && next === "UNFENCED") applyFitnessReport(control, draft, broker.id, fitness);
+  const unknownTags = [
+    ...(needsProbe ? [numberTag(DISK_HEALTH_TAG, 1)] : []),
+    ...(fitness === null ? [] : [jsonTag(FITNESS_TAG, true)]),
+  ];
   return {
     throttleTimeMs: 0,
     errorCode: 0,
     isCaughtUp: caughtUp(broker, request),
     isFenced: next === "FENCED" || next === "SHUTDOWN_NOW",
     shouldShutDown: next === "SHUTDOWN_NOW",
-    ...(needsProbe && { unknownTags: [numberTag(DISK_HEALTH_TAG, 1)] }),
+    ...(unknownTags.length > 0 && { unknownTags }),
   };
 }
 

@@ -18,6 +18,7 @@ import type { LeaderRecoveryState, PartitionImage } from "./partition-map.ts";
 import { type MetadataRecord, NO_LEADER_CHANGE, type RecordOf, resourceTypeOf } from "./records.ts";
 import { sharedDirectories, sharedNodes } from "./shared-lists.ts";
 import { diskFaultAfter } from "../disk-report.ts";
+import { hostFaultsAfter, NO_FAULTS } from "../fitness-report.ts";
 import { discardChangeOf } from "../record-discards.ts";
 import { lossChangeOf } from "../record-losses.ts";
 
@@ -150,6 +151,7 @@ function brokerOf(record: RecordOf<"RegisterBrokerRecord">): BrokerRegistration 
     fenced: record.fenced,
     inControlledShutdown: record.inControlledShutdown,
     diskFault: diskFaultAfter(record, null),
+    faults: hostFaultsAfter(record, NO_FAULTS),
     logDirs: [...record.logDirs],
   };
 }
@@ -185,6 +187,7 @@ function changeRegistration(draft: ImageDraft, record: RecordOf<"BrokerRegistrat
     inControlledShutdown:
       record.inControlledShutdown === 0 ? broker.inControlledShutdown : record.inControlledShutdown === 1,
     diskFault: diskFaultAfter(record, broker.diskFault),
+    faults: hostFaultsAfter(record, broker.faults),
     logDirs: record.logDirs.length === 0 ? broker.logDirs : [...record.logDirs],
   });
 }

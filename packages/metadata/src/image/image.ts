@@ -2,8 +2,8 @@
  * The state of the cluster at one offset of the metadata log. An image is immutable: `applyRecords` returns a new one
  * that shares the unchanged parts, so a reader may hold an image indefinitely.
  */
-import type { Acl, Action, ApiToken, NodeId, Offset, PartitionIndex, Uuid, DiskFault } from "@vitrine/core";
-import { Offset as offset } from "@vitrine/core";
+import type { Acl, Action, ApiToken, NodeId, Offset, PartitionIndex, Uuid, DiskFault, HostFault } from "@vitrine/core";
+import { isFit, Offset as offset, PEER_LISTENER } from "@vitrine/core";
 import type { PartitionImage, PartitionMap } from "./partition-map.ts";
 import type { PartitionDiscards } from "../record-discards.ts";
 import type { PartitionLosses } from "../record-losses.ts";
@@ -35,6 +35,8 @@ export interface BrokerRegistration {
   readonly inControlledShutdown: boolean;
   /** A broker with a disk fault leads a partition only if no healthy replica can (DH8). */
   readonly diskFault: DiskFault | null;
+  /** The same holds for a broker that these faults make unfit (HF26). */
+  readonly faults: readonly HostFault[];
   readonly logDirs: readonly Uuid[];
 }
 
@@ -180,15 +182,22 @@ export function endpointOf(broker: BrokerRegistration, listener: string): Endpoi
   return broker.endpoints.find((endpoint) => endpoint.name === listener);
 }
 
+/** The host and port at which other nodes connect to the broker, for messages. */
+export function peerAddressOf(broker: BrokerRegistration): string {
+  const { host = "", port = 0 } = endpointOf(broker, PEER_LISTENER) ?? {};
+  return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+}
+
 /** Whether the broker may lead partitions and be in an ISR. */
 export function isActive(image: MetadataImage, id: NodeId): boolean {
   const broker = image.brokers.get(id);
   return broker !== undefined && !broker.fenced && !broker.inControlledShutdown;
 }
 
-/** Whether the broker is active and has no recorded disk fault. */
+/** Whether the broker is active and fit, and has no recorded disk fault. */
 export function isHealthy(image: MetadataImage, id: NodeId): boolean {
-  return isActive(image, id) && image.brokers.get(id)?.diskFault === null;
+  const broker = image.brokers.get(id);
+  return isActive(image, id) && broker?.diskFault === null && isFit(broker.faults);
 }
 
 export const CORDONED_DIRS = "cordoned.log.dirs";

@@ -2,7 +2,15 @@
  * The records of the metadata log (Kafka's `__cluster_metadata` schemas). The types come from the protocol tables, and
  * the codec serializes them. These constructors fill in every field, so that tests can compare whole record lists.
  */
-import { type Acl, aclCodes, type NodeId, type PartitionIndex, type Uuid, type DiskFault } from "@vitrine/core";
+import {
+  type Acl,
+  aclCodes,
+  type NodeId,
+  type PartitionIndex,
+  type Uuid,
+  type DiskFault,
+  type HostFault,
+} from "@vitrine/core";
 import type {
   BrokerRegistrationChangeRecord,
   ClientQuotaRecord,
@@ -22,6 +30,7 @@ import type {
 
 import type { ResourceType } from "./image.ts";
 import { diskFaultTag } from "../disk-report.ts";
+import { hostFaultsTag } from "../fitness-report.ts";
 
 export type { MetadataRecord } from "@vitrine/protocol/types";
 
@@ -71,12 +80,17 @@ export interface RegistrationChange {
   readonly fenced?: boolean;
   readonly inControlledShutdown?: true;
   readonly diskFault?: DiskFault | null;
+  readonly faults?: readonly HostFault[];
 }
 
 export function brokerRegistrationChangeRecord(
   broker: { readonly id: NodeId; readonly epoch: number },
   change: RegistrationChange,
 ): RecordOf<"BrokerRegistrationChangeRecord"> {
+  const unknownTags = [
+    ...(change.diskFault === undefined ? [] : [diskFaultTag(change.diskFault)]),
+    ...(change.faults === undefined ? [] : [hostFaultsTag(change.faults)]),
+  ];
   const fields: BrokerRegistrationChangeRecord = {
     brokerId: broker.id,
     brokerEpoch: broker.epoch,
@@ -84,7 +98,7 @@ export function brokerRegistrationChangeRecord(
     inControlledShutdown: change.inControlledShutdown ? 1 : 0,
     logDirs: [],
     cordonedLogDirs: null,
-    ...(change.diskFault !== undefined && { unknownTags: [diskFaultTag(change.diskFault)] }),
+    ...(unknownTags.length > 0 && { unknownTags }),
   };
   return { type: "BrokerRegistrationChangeRecord", version: 1, ...fields };
 }

@@ -20,6 +20,7 @@ import {
   userScramCredentialRecord,
 } from "./records.ts";
 import { diskFaultTag } from "../disk-report.ts";
+import { hostFaultsTag } from "../fitness-report.ts";
 import { discardRecord } from "../record-discards.ts";
 import { lossRecord } from "../record-losses.ts";
 
@@ -61,6 +62,10 @@ export function imageFromSnapshot(
 }
 
 function brokerRecord(broker: BrokerRegistration): MetadataRecord {
+  const unknownTags = [
+    ...(broker.diskFault === null ? [] : [diskFaultTag(broker.diskFault)]),
+    ...(broker.faults.length === 0 ? [] : [hostFaultsTag(broker.faults)]),
+  ];
   return registerBrokerRecord({
     brokerId: broker.id,
     isMigratingZkBroker: false,
@@ -77,7 +82,7 @@ function brokerRecord(broker: BrokerRegistration): MetadataRecord {
     inControlledShutdown: broker.inControlledShutdown,
     logDirs: [...broker.logDirs],
     cordonedLogDirs: null,
-    ...(broker.diskFault !== null && { unknownTags: [diskFaultTag(broker.diskFault)] }),
+    ...(unknownTags.length > 0 && { unknownTags }),
   });
 }
 

@@ -24,7 +24,7 @@ export interface PartitionChange {
   readonly election: ElectionKind;
   /** Alive, not shutting down, and not among those that this decision removes. */
   readonly mayLead: (id: NodeId) => boolean;
-  /** Replicas without a disk fault are elected first (DH8). Default: all. */
+  /** Fit replicas without a disk fault are elected first (DH8, HF26). Default: all. */
   readonly isHealthy?: (id: NodeId) => boolean;
   /** Effective `min.insync.replicas`. */
   readonly minIsr: number;

@@ -36,8 +36,8 @@ export function brokerFacts(live: LiveCluster): Omit<BrokerFacts, "adding" | "ga
     const node = nodeColumns.fields(row);
     const isExpectedToReport = live.selfId === null && node.http_port > 0;
     const isSilent = isExpectedToReport && (node.rss === null || (ages.get(node.id) ?? 0) > BRIEF_MS);
-    const { diskFault, cordoned = false } = engine.broker(node.id) ?? {};
-    return { ...node, diskFault, isSilent, isDrained: cordoned && node.replicas === 0 };
+    const { diskFault, fitness, cordoned = false } = engine.broker(node.id) ?? {};
+    return { ...node, diskFault, fitness, isSilent, isDrained: cordoned && node.replicas === 0 };
   });
   const hasFencedLeader = nodes.some(({ state, leaders }) => state === "fenced" && leaders > 0);
   const degraded = tables

@@ -14,7 +14,7 @@ import {
   evaluateCluster,
   unavailableNodes,
 } from "@vitrine/api";
-import { CLUSTER_COLOUR, CLUSTER_NAME, INTERNAL_TOPICS, isHiddenGroup } from "@vitrine/core";
+import { CLUSTER_COLOUR, CLUSTER_NAME, INTERNAL_TOPICS, isFit, isHiddenGroup } from "@vitrine/core";
 import type { NodeId } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import type { FailoverTracker } from "./events/failover-tracker.ts";
@@ -80,13 +80,15 @@ export class ClusterSummary {
     // No view serves these. The status of a restricted viewer is computed from them.
     tables.setInfo("disruptions", disruptions);
     tables.setInfo("lowered", lowered);
+    const unfit = engine.brokers().flatMap(({ id, fitness }) => (fitness && !isFit(fitness.faults) ? [id] : []));
+    tables.setInfo("unfit", unfit);
     tables.setInfo("losses", losses);
     const hidden = this.#parts.sums.internal();
     const internal = hidden.counts(unavailable);
     const status =
       this.#parts.isQuorumUnknown === true
         ? UNKNOWN_PAST
-        : evaluateCluster({ nodes: rows, health, internal, quorum, losses, lowered, disruptions, nowMs });
+        : evaluateCluster({ nodes: rows, health, internal, quorum, losses, lowered, unfit, disruptions, nowMs });
     const counts = countsOf(rows, health, topics);
     const controller = engine.controllerId();
     const info: ClusterInfo = {

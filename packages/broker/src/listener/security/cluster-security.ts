@@ -5,7 +5,7 @@
 import { createHash, timingSafeEqual } from "node:crypto";
 import { commonNameOf, type TlsSource } from "@vitrine/security/certificates";
 import { ANONYMOUS, GATEWAY_NODE_ID, type Principal } from "@vitrine/core";
-import { ApiKey, apiName, type RequestOf } from "@vitrine/protocol";
+import { ApiKey, apiName, FITNESS_TAG, type RequestOf, tagJson } from "@vitrine/protocol";
 import { PLAIN_SERVER } from "@vitrine/security";
 import { shortText } from "../connected-client.ts";
 import type { ListenerSecurity } from "./listener-security.ts";
@@ -74,6 +74,10 @@ function claimedNodeIds(apiKey: number, body: unknown): readonly number[] {
     case ApiKey.AlterPartition:
     case ApiKey.AllocateProducerIds:
       return [(body as { readonly brokerId: number }).brokerId];
+    case ApiKey.DescribeCluster: {
+      const probe = tagJson(body as object, FITNESS_TAG) as { readonly nodeId: number } | null;
+      return probe === null ? [] : [probe.nodeId];
+    }
     default:
       return [];
   }

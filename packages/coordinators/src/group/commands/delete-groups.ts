@@ -87,7 +87,7 @@ function expireOffsetsOf(draft: Draft, group: AnyGroup, records: GroupRecord[]):
   if (!durable.hasOffsets(group.groupId)) return true;
   const since = retentionBegin(group);
   if (!since) return false;
-  const expiryMs = draft.context.wallMs - (draft.context.clockJumpMs ?? 0);
+  const expiryMs = draft.context.wallMs - (draft.context.untrustedMs ?? 0);
   let allExpired = true;
   for (const offset of durable.offsetsOf(group.groupId)) {
     const { topic, partition, latest } = offset;

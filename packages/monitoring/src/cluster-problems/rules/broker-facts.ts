@@ -1,7 +1,7 @@
 /** What the rules know about nodes and replicas, and how findings refer to a broker. */
 import type { NodeFields, ProblemResource, ReplicaDamage } from "@vitrine/api";
 import type { DiskFault } from "@vitrine/core";
-import type { TopicInfo } from "@vitrine/kafka-client/engine";
+import type { BrokerInfo, TopicInfo } from "@vitrine/kafka-client/engine";
 import { findingKey } from "./finding.ts";
 
 export interface NodeFacts extends Pick<
@@ -22,6 +22,7 @@ export interface NodeFacts extends Pick<
   readonly open_files_max?: number | null;
   readonly untracked_fetches?: number | null;
   readonly diskFault: DiskFault | undefined;
+  readonly fitness?: BrokerInfo["fitness"];
   /** Its reports do not reach the gateway. */
   readonly isSilent: boolean;
   /** It is cordoned and has no replicas. */
@@ -46,7 +47,9 @@ export interface BrokerFacts {
 
 export const broker = (id: number): ProblemResource => ({ type: "broker", name: String(id) });
 export const hasExited = ({ state }: NodeFacts) => state === "down" || state === "stopped";
+export const unfitKey = (id: number) => findingKey("host-unfit", broker(id));
 export const faultsOf = (id: number) => [
   findingKey("node-unavailable", broker(id)),
   findingKey("disk-fault", broker(id)),
+  unfitKey(id),
 ];

@@ -229,3 +229,20 @@ test.each([
   const copies = rounds.map((lags) => lags.map((lag) => ({ node: 4, lag })));
   expect(copies.map((round, at) => [...rules.findings(round, at * 30_000)].length)).toEqual(expected);
 });
+
+test("HF31 an unreachable host is the one problem, with the followers that it leaves behind as its symptoms", () => {
+  const fitness = { faults: [{ reason: "unreachable", peers: [1] } as const], peerAddress: "10.0.0.2:9192" };
+  const nodes = [node(1), node(2, { fitness, isSilent: true })];
+  const { problems } = listAfter(60_000, { nodes, degraded: [topic("t", [2, 1], [2], 2)] });
+  expect(problems).toMatchObject([
+    {
+      kind: "host-unfit",
+      title: "Broker 2 on 10.0.0.2 is not fit to lead",
+      next_step: expect.stringContaining("Open 10.0.0.2:9192"),
+    },
+  ]);
+  const symptoms = problems[0]!.symptoms.map(({ kind }) => kind);
+  expect(symptoms.toSorted()).toEqual(["below-min-isr", "state-unknown", "under-replicated"]);
+  const whileDown = listAfter(60_000, { nodes: [node(2, { fitness, state: "fenced" })] });
+  expect(whileDown.problems.map(({ kind }) => kind)).toEqual(["node-unavailable"]);
+});

@@ -1,9 +1,9 @@
-/** Problems of nodes, the quorum, disks, certificates and replicas (PB6 to PB10, PB25, PB41, PB70, PB72). */
+/** Problems of nodes, the quorum, disks, certificates and replicas (PB6 to PB10, PB25, PB41, PB70, PB72, HF31). */
 import { durationText, type ProblemResource } from "@vitrine/api";
-import { describeDiskFault, diskSpaceText, releaseLines, upperFirst } from "@vitrine/core";
+import { describeDiskFault, describeHostFault, diskSpaceText, isFit, releaseLines, upperFirst } from "@vitrine/core";
 import type { Outage } from "@vitrine/kafka-client/engine";
 import type { Releases } from "@vitrine/kafka-client";
-import { broker, type BrokerFacts, hasExited, type NodeFacts } from "./broker-facts.ts";
+import { broker, type BrokerFacts, hasExited, type NodeFacts, unfitKey } from "./broker-facts.ts";
 import {
   amount,
   BRIEF_MS,
@@ -123,7 +123,7 @@ function* nodeFindings(node: NodeFacts, nowMs: number): Generator<Finding> {
       nextStep: "Check that the gateway can reach the broker's HTTP port.",
       audience: everyViewer,
       pendingMs: SUSTAINED_MS,
-      causes: [NO_QUORUM],
+      causes: [unfitKey(node.id), NO_QUORUM],
     };
   if (node.isDrained && !node.roles.includes("controller"))
     yield {
@@ -138,6 +138,7 @@ function* nodeFindings(node: NodeFacts, nowMs: number): Generator<Finding> {
     };
   if (hasExited(node)) return;
   yield* diskFindings(node);
+  yield* fitnessFindings(node);
   if (node.stray_logs) yield strayLogsFinding(node.id, node.stray_logs);
   if (node.forgotten_producers) yield forgottenProducersFinding(node.id, node.forgotten_producers);
   if (node.refused_connections) yield refusalFinding(node.id, node.refused_connections, node.open_files_max);
@@ -213,6 +214,29 @@ function refusalFinding(id: number, count: number, openFilesMax: number | null |
       "Close idle connections; the console's Clients page lists those of Kafka clients. Or raise the limit (ulimit -n, " +
       "systemd's LimitNOFILE or Docker's --ulimit nofile), and restart Vitrine on that host. This clears a minute " +
       "after the last refusal.",
+    audience: clusterViewers,
+  };
+}
+
+/** A fenced broker's faults are those of its last heartbeat, so they are listed again only when it has returned. */
+function* fitnessFindings({ id, state, fitness }: NodeFacts): Generator<Finding> {
+  if (fitness === undefined || state !== "online") return;
+  const texts = fitness.faults.map((fault) => describeHostFault(fault, fitness.peerAddress));
+  const host = fitness.peerAddress.replace(/:\d+$/, "");
+  const isUnfit = !isFit(fitness.faults);
+  yield {
+    kind: "host-unfit",
+    resource: broker(id),
+    ...(!isUnfit && { part: "unconfirmed" }),
+    severity: "warning",
+    title: isUnfit
+      ? `Broker ${id} on ${host} is not fit to lead`
+      : `The clock of broker ${id} on ${host} is unconfirmed`,
+    evidence: [
+      ...texts.map(({ cause }) => upperFirst(cause)),
+      ...(isUnfit ? ["It leads only partitions that no fit replica can, and deletes or expires nothing by time"] : []),
+    ],
+    nextStep: texts.map(({ remedy }) => remedy).join(" "),
     audience: clusterViewers,
   };
 }

@@ -45,7 +45,13 @@ const EVIDENCE_MAX = 5;
 const EVIDENCE_CHARS_MAX = 500;
 const RANKS: Record<ProblemSeverity, number> = { critical: 0, warning: 1, unknown: 2 };
 /** These are listed first, because the other problems can rarely be fixed without the nodes. */
-const NODE_KINDS: ReadonlySet<ProblemKind> = new Set(["no-quorum", "node-unavailable", "disk-fault", "outage"]);
+const NODE_KINDS: ReadonlySet<ProblemKind> = new Set([
+  "no-quorum",
+  "node-unavailable",
+  "disk-fault",
+  "host-unfit",
+  "outage",
+]);
 /** These interrupt clients, so they cannot explain what was wrong before. Other causes may be found after a symptom. */
 const OUTAGE_KINDS: ReadonlySet<ProblemKind> = new Set([
   "no-quorum",

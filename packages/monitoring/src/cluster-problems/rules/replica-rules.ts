@@ -2,7 +2,7 @@
 import type { ReplicaDamage } from "@vitrine/api";
 import { partitionKey } from "@vitrine/core";
 import type { PartitionInfo } from "@vitrine/kafka-client/engine";
-import { broker, type BrokerFacts, faultsOf, hasExited } from "./broker-facts.ts";
+import { broker, type BrokerFacts, faultsOf, hasExited, unfitKey } from "./broker-facts.ts";
 import { amount, BRIEF_MS, type Finding, findingKey, SUSTAINED_MS, topicViewers } from "./finding.ts";
 
 export function* replicaFindings(facts: BrokerFacts): Generator<Finding> {
@@ -17,6 +17,9 @@ function* availabilityFindings({ nodes, degraded, adding, setAside }: BrokerFact
   const gone = new Set(nodes.filter((node) => hasExited(node) || node.state === "fenced").map(({ id }) => id));
   const isOffline = ({ leader }: PartitionInfo) => leader < 0 || gone.has(leader);
   const outOfSync = new Map<number, Map<string, number>>();
+  // A follower cannot catch up with a leader that it cannot reach, which is no fault of its own.
+  const unreachable = nodes.filter(({ fitness }) => fitness?.faults.some(({ reason }) => reason === "unreachable"));
+  const blockedBy = new Map<number, Set<string>>();
   for (const { name, partitions, minInsyncReplicas } of degraded) {
     const isSetAside = ({ partition }: PartitionInfo) => setAside.has(partitionKey(name, partition));
     // Their replicas have no leader to catch up with, and the loss has the next step.
@@ -24,6 +27,8 @@ function* availabilityFindings({ nodes, degraded, adding, setAside }: BrokerFact
       for (const id of replicas) {
         if (isr.includes(id) || adding.get(partitionKey(name, partition))?.includes(id)) continue;
         if (leader < 0 && !gone.has(id) && replicas.some((other) => gone.has(other))) continue;
+        if (unreachable.some((node) => node.id === leader))
+          blockedBy.set(id, (blockedBy.get(id) ?? new Set<string>()).add(unfitKey(leader)));
         const topics = outOfSync.get(id) ?? new Map<string, number>();
         outOfSync.set(id, topics.set(name, (topics.get(name) ?? 0) + 1));
       }
@@ -52,7 +57,7 @@ function* availabilityFindings({ nodes, degraded, adding, setAside }: BrokerFact
         "If the broker is running and does not catch up, check its disk, its network and replication throttles.",
       audience: (viewer) => viewer.seesCluster || topics.keys().some((topic) => viewer.canSee("topic", topic)),
       pendingMs: SUSTAINED_MS,
-      causes: faultsOf(id),
+      causes: [...faultsOf(id), ...(blockedBy.get(id) ?? [])],
     };
 }
 

@@ -53,10 +53,11 @@ export function visibleClusterInfo(visibility: Visibility, tables: LiveTables, i
     const internal = hidden.counts(unavailable);
     const disruptions = (tables.info("disruptions").value as Disruption[] | null) ?? [];
     const lowered = ((tables.info("lowered").value ?? []) as string[]).filter((one) => visibility.canSee("topic", one));
+    const unfit = (tables.info("unfit").value ?? []) as number[];
     const { quorum } = info;
     const status = info.health_unknown
       ? info.verdict
-      : evaluateCluster({ nodes, health, internal, quorum, losses, lowered, disruptions, nowMs: Date.now() });
+      : evaluateCluster({ nodes, health, internal, quorum, losses, lowered, unfit, disruptions, nowMs: Date.now() });
     const load = (info.internal_load ?? []).map(({ id }) => ({ id, ...hidden.loadOf(id, unavailable) }));
     return { ...info, verdict: status, internal_load: load, failover: null, counts: countsOf(nodes, health, topics) };
   }

@@ -1,16 +1,18 @@
-/** A leader with a faulty disk transfers leadership to a voter with a healthy disk (R51). */
+/** A leader with a faulty disk or an unfit host transfers leadership to a healthy voter (R51, R53). */
 import type { NodeId } from "@vitrine/core";
 import type { Leader } from "./quorum-state.ts";
 import type { RaftCore } from "./raft-core.ts";
 
 /** Call on every tick of the leader. Fetches cause ticks, so this needs no deadline. */
 export function shouldTransferLeadership(core: RaftCore, state: Leader, nowMs: number): boolean {
-  if (core.disk.fault === null || !hasHealthySuccessor(core, state, nowMs)) {
+  const hasFault = core.disk.fault !== null || !core.isFit;
+  if (!hasFault || !hasHealthySuccessor(core, state, nowMs)) {
     state.replaceableSinceMs = null;
     return false;
   }
   state.replaceableSinceMs ??= nowMs;
-  const dueMs = state.replaceableSinceMs + core.disk.confirmMs;
+  const confirmMs = core.disk.fault === null ? core.config.timings.fetchTimeoutMs : core.disk.confirmMs;
+  const dueMs = state.replaceableSinceMs + confirmMs;
   // Only a fetch after the confirmation period proves that the successor has not detected the same fault.
   const successor = state.progress.replicas.get(state.progress.successors()[0]!)!;
   return !successor.avoidsLeadership && successor.lastFetchMs >= dueMs;

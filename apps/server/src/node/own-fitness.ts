@@ -1,0 +1,44 @@
+/** What the fitness of a host's broker means for the processes of that host that serve HTTP (HF30, HF33). */
+import type { Broker } from "@vitrine/broker";
+import { describeHostFault, type HostFault, isFit, type NodeId } from "@vitrine/core";
+import type { HealthCheck } from "@vitrine/http-api";
+import { correctRecordTime } from "@vitrine/kafka-client";
+import { isHealthy, type MetadataImage, peerAddressOf } from "@vitrine/metadata";
+
+/**
+ * An unfit host is not ready while a fit one can take its clients. Without one, it stays ready, because a load balancer
+ * would otherwise have no host left. A replaced installation is a check of its own, because `vitrine wait` treats it
+ * differently, and a caller without credentials sees only the names.
+ */
+export function fitnessChecks(image: MetadataImage, brokerId: NodeId): HealthCheck[] {
+  const broker = image.brokers.get(brokerId);
+  const isReplaceable = image.brokers.keys().some((id) => isHealthy(image, id));
+  const check = (name: string, faults: readonly HostFault[]): HealthCheck => {
+    if (broker === undefined || faults.length === 0) return { name, ok: true, detail: "ok" };
+    const causes = faults.map((fault) => describeHostFault(fault, peerAddressOf(broker)).cause).join(", and ");
+    if (isFit(faults)) return { name, ok: true, detail: `broker ${brokerId} leads, but ${causes}` };
+    return { name, ok: !isReplaceable, detail: `broker ${brokerId} is not fit to lead: ${causes}` };
+  };
+  const { installation, others = [] } = Object.groupBy(broker?.faults ?? [], ({ reason }) =>
+    reason === "installation" ? "installation" : "others",
+  );
+  return [check("fitness", others), ...(installation ? [check("installation", installation)] : [])];
+}
+
+/** Stamps this process's records with the majority's time while the clock of the host's broker is behind. */
+export function followClockFault(node: Broker, brokerId: NodeId): void {
+  let appliedMs = 0;
+  const follow = () => {
+    const broker = node.image.brokers.get(brokerId);
+    // Old metadata and a fenced broker have the faults of an earlier run, which may have been repaired since.
+    if (!node.hasCaughtUp || !broker || broker.fenced) return;
+    const fault = broker.faults.find((one) => one.reason === "clock");
+    const behindMs = Math.max(0, -(fault?.aheadMs ?? 0));
+    if (behindMs === appliedMs) return;
+    appliedMs = behindMs;
+    correctRecordTime(behindMs);
+  };
+  node.onDelta(follow);
+  // This is also called when the node has caught up.
+  node.onQuorumChange(follow);
+}
