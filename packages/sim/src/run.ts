@@ -15,6 +15,7 @@ import type { SimNode } from "./cluster/sim-node.ts";
 import { Workload } from "./clients/workload.ts";
 import { Months } from "./months/months.ts";
 import { checkSickDisk, isSickDiskKind } from "./faults/sick-disks.ts";
+import { checkUnfitHost } from "./faults/unfit-hosts.ts";
 
 export interface RunOptions {
   readonly seed: number;
@@ -76,7 +77,8 @@ class Run {
   readonly #faults: Faults;
   readonly #months: Months | null;
   readonly #faultMs: number;
-  readonly #checkSickDisk: () => void;
+  /** Injects one last fault, in the profiles that check how soon the cluster reacts to it. */
+  readonly #checkFailover: () => void;
   readonly #traceLines: string[] = [];
   readonly #recent: string[] = [];
   #hash = 0x811c9dc5;
@@ -109,11 +111,13 @@ class Run {
     });
     this.#faults = new Faults(plan, { ...ports, world: this.#checkers.world });
     this.#months = options.profile === "months" ? this.#newMonths(rng.stream("months")) : null;
-    this.#checkSickDisk = () => {
-      const kinds = plan.faults.filter(isSickDiskKind);
-      if (options.profile !== "sick-disk" || this.#failure !== null) return;
+    this.#checkFailover = () => {
+      if (this.#failure !== null) return;
       const until = (ms: number, done: () => boolean) => this.#until(ms, done);
-      checkSickDisk(kinds, { world: this.#checkers.world, rng: rng.stream("sick disk"), trace, until });
+      const checkPorts = { world: this.#checkers.world, trace, until };
+      if (options.profile === "sick-disk")
+        checkSickDisk(plan.faults.filter(isSickDiskKind), { ...checkPorts, rng: rng.stream("sick disk") });
+      if (options.profile === "unfit-host") checkUnfitHost({ ...checkPorts, rng: rng.stream("unfit host") });
     };
   }
 
@@ -174,7 +178,7 @@ class Run {
     // cluster must accept writes.
     this.#until(SESSION_MS + 200, () => false);
     this.#until(HEAL_MS, () => this.#workload.acknowledgedSince > 0 && this.#isRecovered());
-    this.#checkSickDisk();
+    this.#checkFailover();
     this.#workload.stopWriting();
     this.#workload.stopReading();
     this.#until(HEAL_MS, () => !this.#workload.isWriting);

@@ -75,6 +75,8 @@ export class SimNetwork {
   readonly #peers = new Map<NodeId, SimPeerNetwork>();
   readonly #connections = new Set<Connection>();
   readonly #cuts = new Map<string, number>();
+  /** A closed port affects only the connections to a node. Its own connections to others still work. */
+  readonly #closedPorts = new Map<NodeId, "refuses" | "drops">();
   faults: NetFaults;
   /** The number of inter-node Fetch requests so far, including those for the metadata log. */
   fetches = 0;
@@ -120,7 +122,19 @@ export class SimNetwork {
     this.#resetAfterDrops();
   }
 
+  closePort(nodeId: NodeId, manner: "refuses" | "drops"): void {
+    this.#closedPorts.set(nodeId, manner);
+    if (manner === "drops") return;
+    for (const connection of this.#connections) if (connection.to === nodeId) this.break(connection, true);
+  }
+
+  openPort(nodeId: NodeId): void {
+    this.#closedPorts.delete(nodeId);
+    this.#resetAfterDrops();
+  }
+
   healAll(): void {
+    this.#closedPorts.clear();
     this.#cuts.clear();
     this.#resetAfterDrops();
   }
@@ -167,9 +181,8 @@ export class SimNetwork {
     if (!peer) return;
     const { incarnation } = peer;
     this.#time.after(2 * this.delayMs(), () => {
-      if (this.#peers.get(from)?.incarnation !== incarnation || !this.#isOpen(from, to) || !this.#isOpen(to, from))
-        return;
-      peer.emit({ type: this.#listeners.has(to) ? "connected" : "refused", nodeId: to });
+      if (this.#peers.get(from)?.incarnation !== incarnation || !this.#canConnect(from, to)) return;
+      peer.emit({ type: this.#listenerOf(to) ? "connected" : "refused", nodeId: to });
     });
   }
 
@@ -189,11 +202,7 @@ export class SimNetwork {
   /** Once a link heals, connections that lost messages are reset. */
   #resetAfterDrops(): void {
     for (const connection of this.#connections)
-      if (
-        connection.hasDropped &&
-        this.#isOpen(connection.from, connection.to) &&
-        this.#isOpen(connection.to, connection.from)
-      )
+      if (connection.hasDropped && this.#canConnect(connection.from, connection.to))
         this.#time.after(this.#rng.between(1, 200), () => this.break(connection, true));
   }
 
@@ -208,6 +217,15 @@ export class SimNetwork {
 
   #isOpen(from: NodeId, to: NodeId): boolean {
     return !this.#cuts.has(`${from}>${to}`);
+  }
+
+  /** Whether an attempt to connect gets a response, even if that is a refusal. */
+  #canConnect(from: NodeId, to: NodeId): boolean {
+    return this.#isOpen(from, to) && this.#isOpen(to, from) && this.#closedPorts.get(to) !== "drops";
+  }
+
+  #listenerOf(nodeId: NodeId): Listener | undefined {
+    return this.#closedPorts.has(nodeId) ? undefined : this.#listeners.get(nodeId);
   }
 
   #connectionFor(from: NodeId, to: NodeId, connectionKind: ConnectionKind, fromIncarnation: number): Connection {
@@ -241,12 +259,12 @@ export class SimNetwork {
   #connect(connection: Connection, tries: number): void {
     if (connection.state !== "opening") return;
     const { from, to } = connection;
-    if (!this.#isOpen(from, to) || !this.#isOpen(to, from)) {
+    if (!this.#canConnect(from, to)) {
       if (tries < CONNECT_TRIES) this.#time.after(CONNECT_RETRY_MS, () => this.#connect(connection, tries + 1));
       else this.break(connection, false);
       return;
     }
-    const listener = this.#listeners.get(to);
+    const listener = this.#listenerOf(to);
     const peer = this.#peers.get(from);
     if (peer?.incarnation !== connection.fromIncarnation) return this.#drop(connection);
     if (!listener) {
@@ -278,7 +296,7 @@ export class SimNetwork {
     if (connection.state !== "open") return;
     const { from, to } = connection;
     // Drop the message. Real TCP would keep retransmitting for longer than any timeout here.
-    if (!this.#isOpen(from, to)) {
+    if (!this.#isOpen(from, to) || this.#closedPorts.has(to)) {
       connection.hasDropped = true;
       return;
     }

@@ -18,10 +18,13 @@ import { delayOf, plantInRequest, plantInStore, type Bugs } from "../faults/plan
 import { START_WALL_MS, type Timer, type VirtualTime } from "./scheduler.ts";
 import type { SimDisk } from "./sim-disk.ts";
 import type { SimNetwork, SimPeerNetwork } from "./sim-net.ts";
+import { dropFitnessTags } from "../faults/planted-fitness-bugs.ts";
 import { readmitFollowers } from "../faults/planted-sick-disk-bugs.ts";
 
 export interface SimNodeOptions {
   readonly nodeId: NodeId;
+  /** Set for a process on another machine, which has the node's id but not its address. */
+  readonly networkId?: NodeId;
   readonly roles: { readonly broker: boolean; readonly controller: boolean };
   readonly voters: readonly PeerEndpoint[];
   readonly properties: ReadonlyMap<string, string>;
@@ -52,6 +55,7 @@ export class SimNode {
   incarnation = 0;
   /** The error of this node's wall clock. The monotonic clock is unaffected. */
   wallErrorMs = 0;
+  canLoadCode = true;
   #paused = false;
   #waiting: (() => void)[] = [];
   #wake: Timer | null = null;
@@ -79,7 +83,7 @@ export class SimNode {
     const opened = this.#guarded(disk.open(config.incarnationId));
     const store = plantInStore(new QueuedStore(opened, options.store), options.bugs);
     this.store = store;
-    this.network = net.join(nodeId, {
+    this.network = net.join(options.networkId ?? nodeId, {
       incarnation: this.incarnation,
       accept: (request, from, reply) =>
         this.accept(
@@ -100,6 +104,7 @@ export class SimNode {
       conditionKeysMax: options.conditionKeysMax,
       metadataRecordsPerTurn: options.metadataRecordsPerTurn,
       raftLimits: options.raftLimits,
+      canLoadCode: () => this.canLoadCode,
       logger: (level, message) => options.trace(`${nodeId} ${level}: ${message}`),
       onFatal: (reason) => options.onFatal(this, reason),
     });
@@ -116,7 +121,7 @@ export class SimNode {
     this.#waiting = [];
     this.#paused = false;
     options.time.cancel(this.#wake);
-    options.net.leave(this.id);
+    options.net.leave(options.networkId ?? this.id);
     return options.disk.crash();
   }
 
@@ -145,9 +150,13 @@ export class SimNode {
       : from;
     const submit = () =>
       this.#runOrDefer(() =>
-        this.broker?.submit(plantInRequest(readmitFollowers(request, this.broker, bugs), bugs), context, (body) => {
-          if (this.incarnation === incarnation && this.isUp) reply(body);
-        }),
+        this.broker?.submit(
+          plantInRequest(readmitFollowers(dropFitnessTags(request, bugs), this.broker, bugs), bugs),
+          context,
+          (body) => {
+            if (this.incarnation === incarnation && this.isUp) reply(body);
+          },
+        ),
       );
     const delayMs = delayOf(request, bugs);
     if (delayMs > 0) time.after(delayMs, submit);

@@ -11,6 +11,7 @@ import type { VirtualTime } from "../cluster/scheduler.ts";
 import type { SimNode } from "../cluster/sim-node.ts";
 import { ReturningDisks } from "./returning-disks.ts";
 import { setSick, SICK_MS } from "./sick-disks.ts";
+import { breakHost, type HostFaultKind } from "./unfit-hosts.ts";
 
 const HOUR_MS = 3_600_000;
 /** Shorter than any retention period, so that a wrong clock cannot legitimately expire data. */
@@ -26,6 +27,7 @@ export class Faults {
   readonly #rng: SeededRandom;
   readonly #trace: (line: string) => void;
   #healed = false;
+  #wrongClock: SimNode | null = null;
 
   constructor(
     plan: RunPlan,
@@ -62,6 +64,7 @@ export class Faults {
       node.options.disk.nearlyFull = false;
       node.options.disk.hangsUntilMs = 0;
       node.wallErrorMs = 0;
+      node.canLoadCode = true;
       node.resume();
       if (!node.isUp) this.#restart(node);
     }
@@ -172,11 +175,26 @@ export class Faults {
         node.wallErrorMs = rng.percent(30) ? 0 : rng.between(-CLOCK_ERROR_MS, CLOCK_ERROR_MS);
         return this.#trace(`the clock of ${node.id} is wrong by ${(node.wallErrorMs / HOUR_MS).toFixed(1)} h`);
       }
+      case "starts-with-wrong-clock":
+      case "port-refuses":
+      case "port-drops":
+      case "code-replaced":
+        return this.#breakHost(node, kind, durationMs);
       case "disk-full":
         this.#trace(`the disk of ${node.id} is nearly full`);
         node.options.disk.nearlyFull = true;
         return this.#untilHealed(durationMs, () => void (node.options.disk.nearlyFull = false));
     }
+  }
+
+  /** Only one broker ever has a wrong clock, and never the only one, because a majority cannot be outvoted. */
+  #breakHost(chosen: SimNode, kind: HostFaultKind, forMs: number): void {
+    const { brokers } = this.#cluster;
+    const isClock = kind === "starts-with-wrong-clock";
+    if (isClock && brokers.length === 1) return;
+    const node = isClock ? (this.#wrongClock ??= this.#rng.pick(brokers)) : chosen;
+    this.#trace(`${kind} on ${node.id}`);
+    this.#untilHealed(500 + forMs, breakHost(node, kind, this.#rng));
   }
 
   #isolate(node: SimNode, forMs: number): void {

@@ -8,6 +8,7 @@ import { METADATA_LOG, type LogKey, type LogStore, type PartitionLog, type Ticke
 import { ApiKey, type FetchRequest, type ProduceRequest } from "@vitrine/protocol";
 import { ATTRIBUTE, BATCH_AT } from "@vitrine/protocol/batch";
 import type { Carrier } from "../cluster/transfer.ts";
+import { PLANTED_FITNESS_BUGS } from "./planted-fitness-bugs.ts";
 import { groupOverrides, corruptMemberRequest, PLANTED_GROUP_BUGS } from "./planted-group-bugs.ts";
 import { monthsOverrides, PLANTED_MONTHS_BUGS } from "./planted-months-bugs.ts";
 import { PLANTED_SICK_DISK_BUGS } from "./planted-sick-disk-bugs.ts";
@@ -133,6 +134,7 @@ export const PLANTED_BUGS = [
   },
   ...PLANTED_TRANSACTION_BUGS,
   ...PLANTED_SICK_DISK_BUGS,
+  ...PLANTED_FITNESS_BUGS,
   ...PLANTED_GROUP_BUGS,
   ...PLANTED_SHARE_BUGS,
   ...PLANTED_MONTHS_BUGS,

@@ -9,6 +9,7 @@ import { isSickDiskKind, SICK_DISK_PROPERTIES, type SickDiskKind } from "./sick-
 import type { FileDamageKind } from "./damaged-files.ts";
 import type { MetadataDamageKind } from "./damaged-metadata.ts";
 import type { ReturningDiskKind } from "./returning-disks.ts";
+import { HOST_FAULT_KINDS, type HostFaultKind, UNFIT_HOST_PROPERTIES } from "./unfit-hosts.ts";
 
 export const PROFILES = [
   "no-fault",
@@ -31,11 +32,13 @@ export const PROFILES = [
   "returning-disk",
   "months",
   "conditions",
+  "unfit-host",
 ] as const;
 export type Profile = (typeof PROFILES)[number];
 
 export type FaultKind =
   | SickDiskKind
+  | HostFaultKind
   | FileDamageKind
   | MetadataDamageKind
   | ReturningDiskKind
@@ -142,6 +145,7 @@ const KINDS: Readonly<Record<Profile, readonly FaultKind[]>> = {
     "isolate",
   ],
   conditions: ["crash-leader", "crash-many", "isolate-long", "one-way", "pause", "stop", "reassign", "depose"],
+  "unfit-host": [...HOST_FAULT_KINDS, "crash-leader", "crash-controller", "crash-many", "isolate", "pause", "stop"],
   // It schedules its own faults, in months/absences.ts.
   months: [],
   moves: ["reassign", "reassign", "crash", "isolate", "crash-leader", "crash-controller"],
@@ -151,6 +155,8 @@ const KINDS: Readonly<Record<Profile, readonly FaultKind[]>> = {
 export function planRun(profile: Profile, rng: SeededRandom): RunPlan {
   const plan = basePlan(profile, rng);
   if (profile === "conditions") return withConditions(plan, rng);
+  if (profile === "unfit-host")
+    return { ...plan, faults: [...plan.faults, "starts-with-wrong-clock"], properties: UNFIT_HOST_PROPERTIES };
   if (profile === "months") return forMonths(plan, rng);
   if (profile === "returning-disk") return withReturningDisks(withDiskFaults(plan, rng), rng);
   return profile === "disk-faults" ? withDiskFaults(plan, rng) : plan;
