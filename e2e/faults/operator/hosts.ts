@@ -18,6 +18,13 @@ export interface Reply<Body> {
   readonly body: Body;
 }
 
+export interface StartOptions {
+  /** Assignments of environment variables, as the shell takes them. */
+  readonly variables?: string;
+  /** The `vitrine` command of another installation. */
+  readonly entry?: string;
+}
+
 export const hasExited = ({ child }: Started) => child.exitCode !== null || child.signalCode !== null;
 export const outputOf = (started: Started) => started.stdout() + started.stderr();
 
@@ -31,13 +38,13 @@ export class Hosts {
   /** The gateways' port. It is below those that other tests bind on all addresses. */
   readonly port = randomInt(2_000, 2_500);
   readonly #subnet = `127.${randomInt(1, 255)}.${randomInt(255)}`;
-  readonly #entry: string;
+  readonly entry: string;
   readonly #running = new Map<number, Started>();
   readonly #started: Started[] = [];
   readonly #disks = new Set<string>();
 
   constructor(entry: string) {
-    this.#entry = entry;
+    this.entry = entry;
   }
 
   addressOf = (id: number) => `${this.#subnet}.${id}`;
@@ -45,8 +52,8 @@ export class Hosts {
   #diskOf = (id: number) => join(this.root, `disk-${id}`);
 
   /** Starts a command line through the shell, so that printed quoting is tested too. */
-  shell(command: string): Started {
-    const script = `vitrine() { exec "${process.execPath}" "${this.#entry}" "$@"; }; ${command}`;
+  shell(command: string, entry = this.entry): Started {
+    const script = `vitrine() { exec "${process.execPath}" "${entry}" "$@"; }; ${command}`;
     const started = startProgram("bash", ["-c", script], { cwd: this.root });
     started.child.stdin.end();
     this.#started.push(started);
@@ -72,8 +79,8 @@ export class Hosts {
   }
 
   /** Resolves with null when the host is ready, or with its output if it exits instead. */
-  async start(id: number): Promise<string | null> {
-    const host = this.shell(`vitrine host ${this.dirOf(id)}`);
+  async start(id: number, { variables = "", entry }: StartOptions = {}): Promise<string | null> {
+    const host = this.shell(`${variables} vitrine host ${this.dirOf(id)}`, entry);
     this.#running.set(id, host);
     await this.until(
       () => hasExited(host) || host.stdout().includes("The host is ready"),
@@ -107,17 +114,31 @@ export class Hosts {
     });
   }
 
+  /** Requests go to this host only if no other serves. */
+  useLast(id: number): void {
+    if (this.serving.delete(id)) this.serving.add(id);
+  }
+
   /** Sends a request as the administrator, by default to the host that has served longest. */
-  async send<Body>(method: string, path: string, body?: object, id = [...this.serving][0] ?? 1): Promise<Reply<Body>> {
+  async send<Body>(method: string, path: string, body?: object, id?: number): Promise<Reply<Body>> {
+    const response = await this.#fetch(method, path, body, id);
+    return { status: response.status, body: JSON.parse((await response.text()) || "{}") as Body };
+  }
+
+  /** The body of a GET request, whatever its status. */
+  async text(path: string, id?: number): Promise<string> {
+    return (await this.#fetch("GET", path, undefined, id)).text();
+  }
+
+  #fetch(method: string, path: string, body: object | undefined, id = [...this.serving][0] ?? 1): Promise<Response> {
     const read = (name: string) => readFileSync(join(this.bundle, "operator/security", name), "utf8");
     const authorization = `Basic ${btoa(`admin:${JSON.parse(read("admin.json")).password}`)}`;
-    const response = await tlsFetch({ ca: read("ca.pem") })(`https://${this.addressOf(id)}:${this.port}${path}`, {
+    return tlsFetch({ ca: read("ca.pem") })(`https://${this.addressOf(id)}:${this.port}${path}`, {
       method,
       headers: { authorization, "content-type": "application/json" },
       signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS),
       ...(body && { body: JSON.stringify(body) }),
     });
-    return { status: response.status, body: JSON.parse((await response.text()) || "{}") as Body };
   }
 
   /** Repeats an idempotent request until it succeeds. */

@@ -4,7 +4,7 @@ import { type Random, randomBelow, seededRandom } from "@vitrine/core";
 import { expect } from "vitest";
 import type { Started } from "../../fixtures/cluster/command-line.ts";
 import type { Books } from "./books.ts";
-import { hasExited, type Hosts, outputOf, VOTERS } from "./hosts.ts";
+import { hasExited, type Hosts, outputOf, type StartOptions, VOTERS } from "./hosts.ts";
 
 const MANNERS = ["once", "twice", "twice at once", "command killed", "host killed"] as const;
 const ACCEPTS_LOSS = /--accept-|--force/;
@@ -126,9 +126,9 @@ export class Operator {
     await Promise.all([...ids].map((id) => this.hosts.stop(id, signal)));
   }
 
-  async start(ids: Iterable<number>): Promise<void> {
+  async start(ids: Iterable<number>, options?: StartOptions): Promise<void> {
     this.note(`starting the hosts ${[...ids].join()}`);
-    await Promise.all([...ids].map(async (id) => expect(await this.hosts.start(id), `host ${id}`).toBeNull()));
+    await Promise.all([...ids].map(async (id) => expect(await this.hosts.start(id, options), `host ${id}`).toBeNull()));
   }
 
   /** Starts a host that may refuse to run. It must then print a command after which it does. */

@@ -5,6 +5,7 @@ import type { BrokerSummary, ReassignBody } from "@vitrine/api";
 import { expect } from "vitest";
 import { PLENTY_BYTES, VOTERS } from "./hosts.ts";
 import { adviceIn, CRAWL_BYTES_PER_SECOND, FAST_BYTES_PER_SECOND, type Operator } from "./operator.ts";
+import { UNFIT_HOST_STEPS } from "./unfit-host-steps.ts";
 
 const HOSTS_MAX = 5;
 /** Less than the reserve, so the broker rejects writes. */
@@ -176,6 +177,8 @@ export const STEPS = {
     await operator.start([...hosts.members].filter((id) => !late.includes(id)));
     await operator.start(late);
   },
+
+  ...UNFIT_HOST_STEPS,
 } satisfies Record<string, (operator: Operator) => Promise<void>>;
 
 export type Step = keyof typeof STEPS;
