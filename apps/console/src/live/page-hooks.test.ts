@@ -56,7 +56,7 @@ function scriptedCluster() {
   const watch = vi.fn().mockReturnValue(() => void log.push("stop"));
   const subscribe = vi.fn().mockImplementation((topics: string[]) => {
     log.push(`open ${topics.join()}`);
-    return { close: () => log.push(`close ${topics.join()}`) };
+    return { cursor: () => "0:1", close: () => log.push(`close ${topics.join()}`) };
   });
   const cluster = { subscribe, onStatus: () => () => {}, watchTable: watch } as unknown as Cluster;
   const deliver = (records: object[]) =>
