@@ -30,7 +30,7 @@ function run() {
 
 function watch() {
   const changes: boolean[] = [];
-  const watching = watchInstallation((isReplaced) => changes.push(isReplaced));
+  const watching = watchInstallation((replacement) => changes.push(replacement !== null));
   onTestFinished(() => watching.close());
   return { ...watching, changes };
 }

@@ -12,7 +12,10 @@ export interface InstallationWatch {
   close(): void;
 }
 
-const listeners = new Set<{ readonly onChange: ((isReplaced: boolean) => void) | undefined }>();
+/** Gets the new result of `checkInstallation`. */
+type OnChange = (replacement: string | null) => void;
+
+const listeners = new Set<{ readonly onChange: OnChange | undefined }>();
 let isReplaced = false;
 let timer: NodeJS.Timeout | undefined;
 
@@ -20,15 +23,16 @@ let timer: NodeJS.Timeout | undefined;
 export function checkInstallation(): string | null {
   const build = runningBuild();
   if (build === undefined) return null;
-  if (isInstalled(build) === isReplaced) {
-    isReplaced = !isReplaced;
-    for (const { onChange } of listeners) onChange?.(isReplaced);
-  }
-  return isReplaced ? describeReplacement(build) : null;
+  const hasChanged = isInstalled(build) === isReplaced;
+  if (hasChanged) isReplaced = !isReplaced;
+  const replacement = isReplaced ? describeReplacement(build) : null;
+  // A copy, because a listener may start another watch.
+  if (hasChanged) for (const { onChange } of Array.from(listeners)) onChange?.(replacement);
+  return replacement;
 }
 
 /** The watches of a process share one timer, which does not keep it alive. */
-export function watchInstallation(onChange?: (isReplaced: boolean) => void): InstallationWatch {
+export function watchInstallation(onChange?: OnChange): InstallationWatch {
   const listener = { onChange };
   if (listeners.add(listener).size === 1) timer = setInterval(checkInstallation, CHECK_INTERVAL_MS).unref();
   return {

@@ -7,6 +7,7 @@ import { readHostName, readOriginRule, readPathPrefix } from "@vitrine/api";
 import { isLoopback } from "@vitrine/core";
 import type { HttpApiOptions } from "@vitrine/http-api";
 import { INSTALLATION } from "./installation.ts";
+import { replacementMessage } from "./replaced-installation.ts";
 import { type Outcome, failure } from "./outcome.ts";
 import { readSqlProperties, readWorkerProperties } from "./properties-file.ts";
 import { CONNECTION_SETTING } from "./sql/sql-properties.ts";
@@ -109,5 +110,6 @@ export function gatewayHttpOptions(
     consoleDir: INSTALLATION.consoleDir,
     clientFile: INSTALLATION.clientFile,
     docsDir: INSTALLATION.docsDir,
+    installationFailure: replacementMessage,
   } satisfies Partial<HttpApiOptions>;
 }

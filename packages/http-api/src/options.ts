@@ -183,6 +183,8 @@ export interface HttpApiOptions {
   readonly clientFile?: string;
   /** Directory of the manual's Markdown files. */
   readonly docsDir?: string;
+  /** Why those files may be missing, and the fix; null while the installation is intact. */
+  readonly installationFailure?: () => string | null;
   /** The registry that /metrics serves, to which the HTTP metrics are added. Defaults to a new one. */
   readonly metrics?: Registry<OpenMetricsContentType>;
   /** Collects cluster and lag metrics with the caller's engine, because `cluster.internal` has no credentials. */

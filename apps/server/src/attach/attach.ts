@@ -16,6 +16,7 @@ import type { UserCluster } from "./secure/user-cluster.ts";
 import { prepareConsole } from "../up/console-build.ts";
 import { onShutdown } from "../up/shutdown-triggers.ts";
 import { INSTALLATION } from "../installation.ts";
+import { reportReplacements, RESTART_COMMAND } from "../replaced-installation.ts";
 import { hostPort, reachable } from "../layout/layout.ts";
 import { errorCodeOf } from "../outcome.ts";
 import { portErrorMessage } from "../layout/ports.ts";
@@ -59,6 +60,7 @@ async function serve(options: AttachOptions, progress: Progress): Promise<void> 
   const { clusters, port, host, httpAccess, readyFile } = options;
   const startedAtMs = performance.now();
   removeReadyFile(readyFile);
+  reportReplacements(RESTART_COMMAND, (message) => progress.warn(message));
   const errors = new ContainedErrors({ nowMs: () => performance.now() });
   const secure =
     options.secure &&

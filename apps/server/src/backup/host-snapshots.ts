@@ -1,9 +1,10 @@
 /** A broker's side of a bundle's backup: relays each step to a snapshot process (BK4). */
-import { type ChildProcess, fork } from "node:child_process";
+import type { ChildProcess } from "node:child_process";
 import { createReadStream } from "node:fs";
 import { Readable } from "node:stream";
 import type { BackupSource } from "@vitrine/http-api";
 import { IDLE_MS_MAX, type SnapshotReply, transferFileOf } from "./snapshot-protocol.ts";
+import { forkProgram } from "../replaced-installation.ts";
 
 const ENDED = "its snapshot has ended, because another backup began, the broker restarted or the transfer stalled";
 
@@ -27,7 +28,7 @@ export class HostSnapshots implements BackupSource {
 
   async open(): Promise<string> {
     while (this.#session !== null) await this.#close();
-    const child = fork(new URL("./snapshot-main.ts", import.meta.url), [this.#logDir, this.#hostDir]);
+    const child = forkProgram(new URL("./snapshot-main.ts", import.meta.url), [this.#logDir, this.#hostDir]);
     const idleTimer = setTimeout(() => child.kill(), IDLE_MS_MAX).unref();
     const session: Session = { id: crypto.randomUUID(), child, idleTimer, onReply: null };
     this.#session = session;

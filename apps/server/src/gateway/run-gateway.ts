@@ -6,6 +6,7 @@ import { errorMessageOf } from "@vitrine/core";
 import { exitAfterFatalError } from "../fatal-exit.ts";
 import { errorCodeOf, failCommand } from "../outcome.ts";
 import { portErrorMessage } from "../layout/ports.ts";
+import { reportReplacements, RESTART_COMMAND } from "../replaced-installation.ts";
 import { topicCheck } from "../secure/node-access.ts";
 import { onShutdown } from "../up/shutdown-triggers.ts";
 import { openGatewayServices, planGateway, type RawGatewayOptions } from "./gateway-plan.ts";
@@ -20,6 +21,7 @@ export async function startGateway(raw: RawGatewayOptions): Promise<void> {
   const { start, url } = plan.value;
   const { host, port } = start.options;
   const warn = (message: string) => process.stderr.write(`vitrine: ${message}\n`);
+  reportReplacements(RESTART_COMMAND, warn);
   const services = await openGatewayServices(plan.value, null, warn);
   try {
     const gateway = await openGateway({

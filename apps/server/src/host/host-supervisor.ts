@@ -7,6 +7,7 @@ import { type GatewayLaunch, openGatewayServices } from "../gateway/gateway-plan
 import type { Hold } from "../init/client-hold.ts";
 import { INSTALLATION } from "../installation.ts";
 import type { NodeKind } from "../layout/layout.ts";
+import { whenInstalled } from "../replaced-installation.ts";
 import { topicCheck } from "../secure/node-access.ts";
 import type { OpenServices } from "../services/open-services.ts";
 import type { ServiceAddresses } from "../services/services.ts";
@@ -175,7 +176,7 @@ export class HostSupervisor {
     if (reason !== "asked") this.#plan.onNodeFailure?.(`${node.name} exited (${cause})`);
     const delayMs = node.restartDelayMs();
     this.#reportRestart(node.name, reason === "asked" ? "it received a signal" : reason, delayMs);
-    setTimeout(() => this.#stopping || node.start(), delayMs);
+    setTimeout(() => whenInstalled(node.name, () => this.#stopping || node.start()), delayMs);
   }
 
   #reportRestart(name: string, reason: string, delayMs: number): void {

@@ -2,7 +2,9 @@
 import { readFileSync, realpathSync } from "node:fs";
 import { join } from "node:path";
 import { errorMessageOf, objectOf, ownValue } from "@vitrine/core";
+import { commandFor } from "../command-name.ts";
 import { writeAtomically } from "../data-directory/atomic-file.ts";
+import { RESTART_CONTAINER } from "../replaced-installation.ts";
 import type { RawServerOptions } from "../server-options.ts";
 import { argumentsOf, type LastRun, selectOptions, storedVariables, withAbsolutePaths } from "../up/last-run.ts";
 
@@ -16,6 +18,15 @@ export interface LastHostRun extends Pick<LastRun, "pid" | "dataDir" | "cwd" | "
   readonly isService: boolean;
   /** Absent if an earlier release wrote the file. */
   readonly ports?: readonly number[];
+}
+
+/** A desktop's terminal inherits systemd's variable too. */
+const isService = () => process.pid === 1 || (!!process.env["INVOCATION_ID"] && !process.stdout.isTTY);
+
+/** How the host in this process is restarted. */
+export function hostRestartAdvice(dir: string): string {
+  if (process.pid === 1) return RESTART_CONTAINER;
+  return `run \`${isService() ? "systemctl restart vitrine" : commandFor("restart", dir)}\``;
 }
 
 export async function saveHostRun(
@@ -35,8 +46,7 @@ export async function saveHostRun(
       options: withAbsolutePaths(raw),
       variables: objectOf(names.map((name) => [name, ownValue(stored, name) ?? null])),
       ports: ports.map(({ port }) => port),
-      // A desktop's terminal inherits systemd's variable too.
-      isService: process.pid === 1 || (!!process.env["INVOCATION_ID"] && !process.stdout.isTTY),
+      isService: isService(),
     } satisfies LastHostRun);
   } catch (error) {
     warn(`Cannot write ${join(dir, FILE)} (${errorMessageOf(error)}), so restart cannot reuse this run's options.`);

@@ -22,6 +22,7 @@ import { openBundleDirectory } from "../secure/bundle-directory.ts";
 import { checkRequiredSettings, securityNamesIn, storeRequiredSettings } from "../secure/required-settings.ts";
 import { securityFiles } from "../secure/security-files.ts";
 import type { RawServerOptions } from "../server-options.ts";
+import { reportReplacements } from "../replaced-installation.ts";
 import { childEnv } from "../supervisor/child-env.ts";
 import { rotateOutput, UP_LOG } from "../supervisor/output-rotation.ts";
 import { waitForLeftovers } from "../supervisor/process-identity.ts";
@@ -33,7 +34,7 @@ import { hostProgress } from "./host-progress.ts";
 import { hostReport } from "./host-report.ts";
 import { makeRoomToStart } from "../data-directory/disk-space.ts";
 import { HostSupervisor } from "./host-supervisor.ts";
-import { saveHostRun } from "./last-host-run.ts";
+import { hostRestartAdvice, saveHostRun } from "./last-host-run.ts";
 import { recordFailure } from "./last-failure.ts";
 
 const WAITING_NOTICE_MS = 15_000;
@@ -122,6 +123,7 @@ async function superviseDirectory(dataDir: string, raw: RawServerOptions, progre
     lostDirectoryNotice(dataDir, config.clusterId, config.dataDir);
   if (lost) print(lost);
   refreshClientFiles(dataDir, print);
+  reportReplacements(hostRestartAdvice(dataDir), print);
   if (process.env[RESTART_VARIABLE]) rotateOutput("self", { file: join(dataDir, "logs", UP_LOG), startByte: 0 });
   const notice = setTimeout(
     () => void waitingNotice(config, dataDir).then((line) => isReady || supervisor.isCopy || print(line)),

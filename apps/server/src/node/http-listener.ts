@@ -8,6 +8,7 @@ import { BrokerPositionFeed, MetricHistory, LiveCluster, type NodePositions } fr
 import { createHttpServer, type HealthCheck, type HttpApiOptions, listenHttp, liveEndpoints } from "@vitrine/http-api";
 import type { SchemaValues } from "@vitrine/schema-registry/on-demand";
 import type { openSqliteLogStore } from "@vitrine/storage/sqlite";
+import { replacementMessage } from "../replaced-installation.ts";
 import { HostSnapshots } from "../backup/host-snapshots.ts";
 import type { ClientHold } from "../init/client-hold.ts";
 import { recognizeDirectory } from "../data-directory/directory-kind.ts";
@@ -116,6 +117,7 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
     }),
     pathPrefix: config.pathPrefix,
     clientFile: join(import.meta.dirname, "client.js"),
+    installationFailure: replacementMessage,
     version: VERSION,
     faults: broker.faults,
     live: liveEndpoints(live),

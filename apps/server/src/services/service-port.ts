@@ -4,8 +4,10 @@
  */
 import { createServer, type Server, type Socket } from "node:net";
 import type { ServiceReport, ServiceWork } from "@vitrine/api";
-import type { OutageMode } from "@vitrine/core";
+import { errorMessageOf, type OutageMode } from "@vitrine/core";
 import { PortOutage } from "@vitrine/kafka-connections/port-outage";
+import { REPLACED_BRIEFLY, whenInstalled } from "../replaced-installation.ts";
+import { checkInstallation } from "../installation-watch.ts";
 import { errorCodeOf } from "../outcome.ts";
 import type { ServicePlan, ServiceProcess } from "./service-process.ts";
 
@@ -15,6 +17,8 @@ const RESTART_BACKOFF_MAX_MS = 30_000;
 const UNREACHABLE_AFTER_MS = 5_500;
 /** Only a request starts a service without work again, so its failed start is reported for a limited time. */
 const FAILED_START_SHOWN_MS = 60_000;
+
+type ProcessModule = typeof import("./service-process.ts");
 
 export class ServicePort {
   readonly #plan: ServicePlan;
@@ -77,9 +81,18 @@ export class ServicePort {
 
   /** Starts the process without waiting for a connection, so that it resumes its background work. */
   async startProcess(): Promise<void> {
-    const { ServiceProcess: Process } = await import("./service-process.ts");
+    const module = await import("./service-process.ts");
     this.#hasWork = true;
-    if (!this.#closed) this.#running(Process);
+    if (this.#closed) return;
+    try {
+      this.#running(module);
+    } catch {
+      this.#outage = {
+        reason: checkInstallation() ? REPLACED_BRIEFLY : "its process cannot be started",
+        untilMs: Infinity,
+      };
+      setTimeout(() => whenInstalled(this.#plan.title, () => void this.startProcess()), this.#backoffMs).unref();
+    }
   }
 
   /** Resolves when the port is closed and the process has exited. */
@@ -109,12 +122,19 @@ export class ServicePort {
   async #take(socket: Socket): Promise<void> {
     // A client may disconnect before the service has started.
     socket.on("error", () => socket.destroy());
-    const { ServiceProcess: Process } = await import("./service-process.ts");
-    if (this.#closed) {
-      socket.destroy();
-      return;
+    this.#pass(socket, await import("./service-process.ts"));
+  }
+
+  #pass(socket: Socket, module: ProcessModule): void {
+    if (this.#closed) return void socket.destroy();
+    try {
+      this.#running(module).take(socket);
+    } catch (error) {
+      // The caller is not authenticated, and the message names directories.
+      const brief = checkInstallation() ? REPLACED_BRIEFLY : errorCodeOf(error);
+      const reason = this.#plan.start.security === undefined ? errorMessageOf(error) : brief;
+      void module.rejectConnection(this.#plan, socket, `cannot start: ${reason}`);
     }
-    this.#running(Process).take(socket);
   }
 
   #noteExit({ wasReady, exitStatus }: ServiceProcess, hasWork: boolean | null): void {
@@ -125,9 +145,10 @@ export class ServicePort {
     else this.#outage = { reason, untilMs: performance.now() + FAILED_START_SHOWN_MS };
   }
 
-  #running(Process: typeof ServiceProcess): ServiceProcess {
+  /** Throws if there is no process, and none can be started. */
+  #running(module: ProcessModule): ServiceProcess {
     if (this.#process?.ended === false) return this.#process;
-    const process = new Process(this.#plan, this.#port);
+    const process = new module.ServiceProcess(this.#plan, this.#port);
     this.#process = process;
     void process.exited().then((hasWork) => {
       // A process that failed to start, for example because the brokers are down, leaves the earlier value unchanged.
@@ -135,9 +156,7 @@ export class ServicePort {
       this.#hasDeclined = !process.wasReady && hasWork === false;
       this.#backoffMs = hasWork === null ? Math.min(2 * this.#backoffMs, RESTART_BACKOFF_MAX_MS) : RESTART_BACKOFF_MS;
       if (this.#process === process && !this.#closed) this.#noteExit(process, hasWork);
-      for (const socket of process.reclaimSockets())
-        if (this.#closed) socket.destroy();
-        else this.#running(Process).take(socket);
+      for (const socket of process.reclaimSockets()) this.#pass(socket, module);
       if (this.#hasWork && this.#process === process)
         setTimeout(() => void this.startProcess(), this.#backoffMs).unref();
     });

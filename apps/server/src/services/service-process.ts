@@ -1,11 +1,12 @@
 /** One run of a service's process. Connections are queued while it starts, and their sockets are then passed to it. */
-import { type ChildProcess, fork } from "node:child_process";
+import type { ChildProcess } from "node:child_process";
 import { closeSync, fstatSync, mkdirSync, openSync } from "node:fs";
 import type { Socket } from "node:net";
 import { dirname } from "node:path";
 import type { ServiceWork } from "@vitrine/api";
 import type { HttpSecurity } from "@vitrine/http-server";
 import { diagnoseExit, type ExitDiagnosis, exitReason } from "../supervisor/exit-reason.ts";
+import { forkProgram } from "../replaced-installation.ts";
 import { heapFlags } from "../supervisor/heap-flags.ts";
 import { rotateOutput } from "../supervisor/output-rotation.ts";
 import { StartupWatch } from "../supervisor/startup-watch.ts";
@@ -54,17 +55,22 @@ export class ServiceProcess {
   /** Set while a request for a report is in flight. */
   #onReport: (() => void) | null = null;
 
+  /** Throws if no process can be started. */
   constructor(plan: ServicePlan, port: number) {
     this.#plan = plan;
     const output = openOutput(plan.outputFile);
     const log = output === null ? null : { file: plan.outputFile!, startByte: fstatSync(output).size };
-    const child = fork(plan.entry, [], {
-      // The service must not write to this process's standard output, which may carry `--json` events.
-      stdio: output === null ? ["ignore", "ignore", "inherit", "ipc"] : ["ignore", output, output, "ipc"],
-      env: plan.env,
-      execArgv: [...heapFlags(plan.env, plan.semiSpaceMib)],
-    });
-    if (output !== null) closeSync(output);
+    let child: ChildProcess;
+    try {
+      child = forkProgram(plan.entry, [], {
+        // The service must not write to this process's standard output, which may carry `--json` events.
+        stdio: output === null ? ["ignore", "ignore", "inherit", "ipc"] : ["ignore", output, output, "ipc"],
+        env: plan.env,
+        execArgv: [...heapFlags(plan.env, plan.semiSpaceMib)],
+      });
+    } finally {
+      if (output !== null) closeSync(output);
+    }
     if (log !== null) rotateOutput(child, log);
     this.#child = child;
     const exited = Promise.withResolvers<void>();
@@ -142,8 +148,12 @@ export class ServiceProcess {
   take(socket: Socket): void {
     if (this.#waiting === null) this.#transfer(socket);
     else if (this.#waiting.length + this.#handshakes >= WAITING_MAX)
-      void this.#reject(socket, "too many connections are waiting for the service to start; retry shortly");
-    else if (this.#isEncrypted(socket)) void this.#takeDecrypted(socket);
+      void rejectConnection(
+        this.#plan,
+        socket,
+        "too many connections are waiting for the service to start; retry shortly",
+      );
+    else if (isEncrypted(this.#plan, socket)) void this.#takeDecrypted(socket);
     else this.#waiting.push(socket);
   }
 
@@ -168,10 +178,6 @@ export class ServiceProcess {
     clearTimeout(timer);
   }
 
-  #isEncrypted(socket: Socket): boolean {
-    return this.#plan.tls !== undefined && !RELAYED.has(socket);
-  }
-
   async #takeDecrypted(connection: Socket): Promise<void> {
     const { tls, nodeTls, supportsHttp2 } = this.#plan;
     const { remoteAddress } = connection;
@@ -183,7 +189,7 @@ export class ServiceProcess {
     this.#handshakes--;
     if (client === null || socket === null) return void (client ?? connection).destroy();
     RELAYED.set(socket, { remoteAddress, alpnProtocol: client.alpnProtocol });
-    if (this.#ended) await this.#reject(socket, "failed to start: see its log");
+    if (this.#ended) await rejectConnection(this.#plan, socket, "failed to start: see its log");
     else this.take(socket);
   }
 
@@ -234,38 +240,40 @@ export class ServiceProcess {
     const isSecured = this.#plan.start.security !== undefined;
     const hint = this.#failure?.startsWith("no broker is reachable") ? NO_BROKER_HINT : "";
     const reason = `${isSecured ? "see its log" : this.#failure}${hint}`;
-    for (const socket of this.#waiting ?? []) void this.#reject(socket, `failed to start: ${reason}`);
+    for (const socket of this.#waiting ?? []) void rejectConnection(this.#plan, socket, `failed to start: ${reason}`);
     this.#waiting = [];
   }
+}
 
-  /** Responds with 503, in the error format of Confluent's REST APIs. */
-  async #reject(connection: Socket, reason: string): Promise<void> {
-    const { tls, nodeTls } = this.#plan;
-    setTimeout(() => connection.destroy(), FINAL_OUTPUT_MS).unref();
-    const socket = this.#isEncrypted(connection)
-      ? await acceptTls(connection, tls!.options, nodeTls?.options)
-      : connection;
-    if (socket === null) return;
-    const body = `${JSON.stringify({ error_code: 503, message: `${this.#plan.title}: ${reason}` })}\n`;
-    if (RELAYED.get(socket)?.alpnProtocol === "h2") {
-      const { performServerHandshake } = await import("node:http2");
-      if (socket.destroyed) return;
-      // A session does not start to read from a socket that was accepted paused.
-      socket.read(0);
-      const session = performServerHandshake(socket).on("error", () => socket.destroy());
-      session.on("stream", (stream) => {
-        if (stream.on("error", () => socket.destroy()).closed) return;
-        stream.respond({ ":status": 503, "content-type": "application/json", "retry-after": "1" });
-        stream.resume().end(body);
-        session.close();
-      });
-      return;
-    }
-    const head = `HTTP/1.1 503 Service Unavailable\r\ncontent-type: application/json\r\ncontent-length: ${Buffer.byteLength(body)}`;
-    // Closing a socket with unread input resets the connection, which would discard the response.
-    socket.resume();
-    socket.end(`${head}\r\nretry-after: 1\r\nconnection: close\r\n\r\n${body}`);
+const isEncrypted = ({ tls }: ServicePlan, socket: Socket) => tls !== undefined && !RELAYED.has(socket);
+
+/** Responds with 503, in the error format of Confluent's REST APIs. */
+export async function rejectConnection(plan: ServicePlan, connection: Socket, reason: string): Promise<void> {
+  const { tls, nodeTls } = plan;
+  setTimeout(() => connection.destroy(), FINAL_OUTPUT_MS).unref();
+  const socket = isEncrypted(plan, connection)
+    ? await acceptTls(connection, tls!.options, nodeTls?.options)
+    : connection;
+  if (socket === null) return;
+  const body = `${JSON.stringify({ error_code: 503, message: `${plan.title}: ${reason}` })}\n`;
+  if (RELAYED.get(socket)?.alpnProtocol === "h2") {
+    const { performServerHandshake } = await import("node:http2");
+    if (socket.destroyed) return;
+    // A session does not start to read from a socket that was accepted paused.
+    socket.read(0);
+    const session = performServerHandshake(socket).on("error", () => socket.destroy());
+    session.on("stream", (stream) => {
+      if (stream.on("error", () => socket.destroy()).closed) return;
+      stream.respond({ ":status": 503, "content-type": "application/json", "retry-after": "1" });
+      stream.resume().end(body);
+      session.close();
+    });
+    return;
   }
+  const head = `HTTP/1.1 503 Service Unavailable\r\ncontent-type: application/json\r\ncontent-length: ${Buffer.byteLength(body)}`;
+  // Closing a socket with unread input resets the connection, which would discard the response.
+  socket.resume();
+  socket.end(`${head}\r\nretry-after: 1\r\nconnection: close\r\n\r\n${body}`);
 }
 
 function openOutput(file: string | null): number | null {

@@ -1,10 +1,11 @@
-import { type ChildProcess, fork } from "node:child_process";
+import type { ChildProcess } from "node:child_process";
 import { closeSync, fstatSync, openSync } from "node:fs";
+import { forkProgram } from "../replaced-installation.ts";
 import type { ProcessOutput } from "./exit-reason.ts";
 import { heapFlags } from "./heap-flags.ts";
 import { rotateOutput } from "./output-rotation.ts";
 
-/** Forks a node or gateway. Without a file, it shares this process's output. Throws if the file cannot be opened. */
+/** Forks a node or gateway. Without a file, it shares this process's output. Throws if it cannot start. */
 export function forkChild(
   entry: string,
   args: readonly string[],
@@ -12,7 +13,7 @@ export function forkChild(
   file: string | null,
 ): { readonly child: ChildProcess; readonly output: ProcessOutput | null } {
   const forkTo = (out: number | "inherit") =>
-    fork(entry, args, { stdio: ["ignore", out, out, "ipc"], env, execArgv: [...heapFlags(env)] });
+    forkProgram(entry, args, { stdio: ["ignore", out, out, "ipc"], env, execArgv: [...heapFlags(env)] });
   if (file === null) return { child: forkTo("inherit"), output: null };
   const descriptor = openSync(file, "a", 0o600);
   try {

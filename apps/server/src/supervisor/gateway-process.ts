@@ -5,6 +5,7 @@ import type { ServiceReport } from "@vitrine/api";
 import { errorMessageOf } from "@vitrine/core";
 import type { ProcessControl } from "@vitrine/operations";
 import type { SetHold } from "../init/startup-hold.ts";
+import { whenInstalled } from "../replaced-installation.ts";
 import { type GatewayStart, readFromChild, type ToGateway } from "./control-messages.ts";
 import type { ExitHistory } from "./exit-history.ts";
 import { diagnoseExit, exitReason } from "./exit-reason.ts";
@@ -191,10 +192,11 @@ export class GatewayProcess {
     this.#hooks.onCrash?.(this.#failure ?? reason, delayMs);
     // Browser sessions end with the process, so users need a new ticket to sign in.
     const ticket = randomBytes(24).toString("base64url");
-    setTimeout(() => {
+    const restart = () => {
       if (this.#stopping) return;
       this.start(this.#plan.ticket && ticket);
       this.#hooks.onRestart(ticket);
-    }, delayMs);
+    };
+    setTimeout(() => whenInstalled("the gateway", restart), delayMs);
   }
 }

@@ -5,6 +5,7 @@
 import { type ProcessRow, type ProcessAction, RECOVERY_ACTIONS } from "@vitrine/api";
 import type { OutageMode } from "@vitrine/core";
 import type { ProcessCommand, ProcessResult, ResizeCommand, ResizeResult } from "@vitrine/operations";
+import { replacementMessage, whenInstalled } from "../replaced-installation.ts";
 import { GatewayProcess, type GatewayPlan } from "./gateway-process.ts";
 import type { Hold } from "../init/client-hold.ts";
 import type { Layout, NodeSpec } from "../layout/layout.ts";
@@ -233,6 +234,9 @@ export class Supervisor {
 
   /** Without a quorum, this returns before the node is ready, so that the caller can restart the others (UW5). */
   async #restart(process: ManagedProcess): Promise<string | null> {
+    // Before the stop, or a healthy process would stay down.
+    const obstacle = replacementMessage();
+    if (obstacle !== null) return `${process.name} was not restarted, because ${obstacle}`;
     const { state } = process;
     if (state === "frozen") process.kill("asked");
     // Without a controller, the transfer of leaderships could only time out.
@@ -291,7 +295,9 @@ export class Supervisor {
     if (!this.#options.restartOnCrash || this.#stopping || process.row().exit?.reason === "asked") return;
     const timer = setTimeout(() => {
       this.#restarts.delete(timer);
-      if (!this.#stopping && process.state === "exited" && this.processes.includes(process)) process.start();
+      whenInstalled(process.name, () => {
+        if (!this.#stopping && process.state === "exited" && this.processes.includes(process)) process.start();
+      });
     }, process.restartDelayMs());
     this.#restarts.add(timer);
   }

@@ -6,6 +6,7 @@ import { freeBrokerId, withBroker, withoutBroker } from "../data-directory/clust
 import { hasNodeData } from "../data-directory/node-directory.ts";
 import { type LayoutRequest, planLayout } from "../layout/layout.ts";
 import { withBrokerPorts } from "../layout/ports.ts";
+import { replacementMessage } from "../replaced-installation.ts";
 import type { Supervisor } from "../supervisor/supervisor.ts";
 import type { Run } from "./cluster-run.ts";
 import { BROKERS_MAX } from "./up-options.ts";
@@ -39,6 +40,8 @@ export function resizer(
     const { nodes } = planLayout({ ...atStart, cluster, ports: chosen.value, brokersAtStart });
     const spec = nodes.find((node) => node.id === id)!;
     if (hasNodeData(spec.dir)) return conflict(`${spec.dir} has the data of an earlier broker; move or delete it`);
+    const obstacle = replacementMessage();
+    if (obstacle !== null) return failed(`no broker was added, because ${obstacle}`);
     if (dryRun) return { ok: true, id };
     await security?.addNode?.(id);
     if (!isRunning()) return conflict("the cluster is stopping");

@@ -25,6 +25,8 @@ import { onShutdown } from "./shutdown-triggers.ts";
 import { openEphemeralDirectory } from "../data-directory/ephemeral-directory.ts";
 import { createDeclared, declaredStateOf } from "../init/init-hooks.ts";
 import { DECLARED_STATE, StartupHold } from "../init/startup-hold.ts";
+import { commandFor } from "../command-name.ts";
+import { reportReplacements, RESTART_COMMAND, RESTART_CONTAINER } from "../replaced-installation.ts";
 import { INSTALLATION } from "../installation.ts";
 import type { ManagedProcess } from "../supervisor/managed-process.ts";
 import { choosePorts, type ClusterPorts, isPortTaken } from "../layout/ports.ts";
@@ -99,6 +101,8 @@ export async function up(
   await warnOfUnknownSettings(progress);
   for (const note of listeners?.notes ?? []) progress.warn(note);
   reportSecurityChange(directory.value, raw, progress);
+  const ownAdvice = ephemeral ? RESTART_COMMAND : `run \`${commandFor("restart", directory.value.path)}\``;
+  reportReplacements(identity ? RESTART_CONTAINER : ownAdvice, (message) => progress.warn(message));
   const start = inOneProcess ? (await import("./one-process.ts")).runInOneProcess : run;
   const warn = (text: string) => progress.warn(text);
   const exits = new ExitHistory({ dataDir: directory.value.path, host: hostname(), hostNode: null, warn });

@@ -18,6 +18,7 @@ import { isNotModified } from "../http/etag.ts";
 import type { RouteOptions, HttpContext } from "../options.ts";
 import { querySchema } from "../http/query.ts";
 import { indexDocument } from "./index-document.ts";
+import { rejectIfUninstalled } from "./installed-files.ts";
 import type { RouteList } from "./route-list.ts";
 
 const TYPES = new Map(
@@ -73,7 +74,7 @@ export function consoleRoutes(
         return reply.code(303).headers({ location, "cache-control": "no-store" }).send("");
       }
       reply.header("vary", "Accept, Origin");
-      if (consoleDir !== undefined && wantsHtml(request)) return sendShell(reply, consoleDir);
+      if (consoleDir !== undefined && wantsHtml(request)) return sendShell(reply, consoleDir, options);
       // Only the console's page is public: the index names the cluster and the version.
       const failure = request.authenticationFailure;
       if (failure !== null) return sendProblem(reply, failure.problem, failure.headers);
@@ -92,7 +93,7 @@ export function consoleRoutes(
         config: PUBLIC,
         schema: { hide: true, querystring: Type.Object({}, { additionalProperties: true }) },
       },
-      (_request, reply) => sendShell(reply, consoleDir),
+      (_request, reply) => sendShell(reply, consoleDir, options),
     );
   routes.get<{ Params: { "*": string } }>("/assets/*", { config: PUBLIC, schema: { hide: true } }, (request, reply) =>
     sendFile(
@@ -111,9 +112,11 @@ function wantsHtml(request: FastifyRequest): boolean {
   return request.headers.accept?.includes("text/html") === true;
 }
 
-async function sendShell(reply: FastifyReply, consoleDir: string): Promise<FastifyReply> {
-  const html = await readFile(join(consoleDir, "index.html"), "utf8").catch(() => null);
-  if (html === null)
+async function sendShell(reply: FastifyReply, consoleDir: string, options: RouteOptions): Promise<FastifyReply> {
+  const html = await readFile(join(consoleDir, "index.html"), "utf8").catch(() =>
+    rejectIfUninstalled(reply.request, options),
+  );
+  if (html === undefined)
     return reply
       .code(503)
       .type("text/html; charset=utf-8")

@@ -1,7 +1,8 @@
 /** Documentation routes: OpenAPI, AsyncAPI, the API reference page, problem types and the manual. */
+import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { FastifyReply } from "fastify";
+import type { FastifyReply, FastifyRequest } from "fastify";
 import { problemSlug } from "@vitrine/api";
 import { ERRORS } from "@vitrine/core";
 import { rejectRequest } from "@vitrine/operations";
@@ -11,6 +12,7 @@ import { apiPage } from "../docs/api-page.ts";
 import { QUERY_CHARS_MAX } from "../docs/html.ts";
 import { asyncApiDocument } from "../docs/asyncapi.ts";
 import type { HttpContext, RouteOptions } from "../options.ts";
+import { rejectIfUninstalled } from "./installed-files.ts";
 import { type LazyRouter, OnDemand } from "./lazy-router.ts";
 import type { RouteList } from "./route-list.ts";
 
@@ -67,10 +69,13 @@ export function documentRoutes(
     },
   );
 
-  if (options.docsDir !== undefined) manualRoutes(routes, options.docsDir);
+  if (options.docsDir !== undefined) manualRoutes(routes, options.docsDir, options);
 }
 
-function manualRoutes(routes: RouteList, docsDir: string): void {
+function manualRoutes(routes: RouteList, docsDir: string, options: RouteOptions): void {
+  const onRequest = async (request: FastifyRequest) => {
+    if (!existsSync(docsDir)) rejectIfUninstalled(request, options);
+  };
   const manual = new OnDemand(async () => new (await import("../docs/manual.ts")).Manual(docsDir)).load;
   const sendPage = (reply: FastifyReply, html: string) =>
     reply.type("text/html; charset=utf-8").header("cache-control", "no-cache").send(html);
@@ -78,7 +83,7 @@ function manualRoutes(routes: RouteList, docsDir: string): void {
   const querystring = Type.Object({ q: Type.Optional(Type.String({ maxLength: QUERY_CHARS_MAX })) });
   routes.get<{ Querystring: { q?: string } }>(
     "/docs",
-    { config: PUBLIC, schema: { hide: true, querystring } },
+    { config: PUBLIC, schema: { hide: true, querystring }, onRequest },
     async (request, reply) => {
       const query = request.query.q?.trim() ?? "";
       const site = await manual();
@@ -94,7 +99,7 @@ function manualRoutes(routes: RouteList, docsDir: string): void {
   );
   routes.get<{ Params: { page: string } }>(
     "/docs/:page",
-    { config: PUBLIC, schema: { hide: true, params: Type.Object({ page: segment }) } },
+    { config: PUBLIC, schema: { hide: true, params: Type.Object({ page: segment }) }, onRequest },
     async (request, reply) => {
       const name = request.params.page.replace(/\.md$/, "");
       if (name === "") return sendPage(reply, await (await manual()).home());

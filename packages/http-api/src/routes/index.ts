@@ -106,7 +106,8 @@ export function unversionedAreas(router: LazyRouter, context: HttpContext, optio
   add(/^\/(docs|problems)|api\.json$/, async (to) =>
     (await import("./documents.ts")).documentRoutes(to, context, options, router),
   );
-  if (clientFile) add(/^\/\w+\.js$/, async (to) => (await import("./client-file.ts")).clientFileRoutes(to, clientFile));
+  if (clientFile)
+    add(/^\/\w+\.js$/, async (to) => (await import("./client-file.ts")).clientFileRoutes(to, clientFile, options));
   add(/^\/(c\/|assets\/|[^/]*$)/, async (to) =>
     (await import("./console.ts")).consoleRoutes(to, context, options, router.table.load),
   );

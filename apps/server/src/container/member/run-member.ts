@@ -12,6 +12,7 @@ import { declaredStateOf } from "../../init/init-hooks.ts";
 import { hostPort, reachable } from "../../layout/layout.ts";
 import type { Outcome } from "../../outcome.ts";
 import { checkRequiredSettings, storeRequiredSettings } from "../../secure/required-settings.ts";
+import { reportReplacements, RESTART_CONTAINER } from "../../replaced-installation.ts";
 import { childEnv } from "../../supervisor/child-env.ts";
 import type { Progress } from "../../up/progress.ts";
 import { type ReadyReport, removeReadyFile, saveReadyFile } from "../../up/ready-file.ts";
@@ -70,6 +71,7 @@ export async function runMember(plan: MemberPlan, raw: RawUpOptions, progress: P
     progress.line("Stopped.");
   });
   removeReadyFile(readyFile);
+  reportReplacements(RESTART_CONTAINER, (message) => progress.warn(message));
   for (const warning of plan.warnings) progress.warn(warning);
   const fileSystemWarning = checkFileSystem(dataDir);
   if (fileSystemWarning !== null) progress.warn(fileSystemWarning);

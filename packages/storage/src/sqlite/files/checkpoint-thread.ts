@@ -15,6 +15,8 @@ const port = parentPort!;
 const { durability, readRetryMs } = workerData as Pick<ResolvedOptions, "durability" | "readRetryMs">;
 const files = new Map<string, Database.Database>();
 
+// Loads the native module now, so that a missing one fails the start, and is not taken for a failure of the disk.
+new Database(":memory:").close();
 collectPeriodically();
 
 port.on("message", (message: ToCheckpoint) => {

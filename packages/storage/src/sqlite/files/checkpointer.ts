@@ -11,6 +11,8 @@ import type { ResolvedOptions } from "../options.ts";
 /** Estimated pages per commit in addition to its batches: counters, partition rows, and table and index leaves. */
 const PAGES_PER_COMMIT = 8;
 const PAGE_BYTES = 4096;
+/** The time after a thread has failed to start, before the next one is tried. */
+const START_RETRY_MS = 10_000;
 
 export interface Checkpointed {
   readonly path: string;
@@ -24,6 +26,7 @@ export class Checkpointer {
   #worker: Worker | null = null;
   #isRequested = false;
   #closed = false;
+  #startAtMs = 0;
 
   /** `onFailed` is called if the disk fails during a checkpoint. */
   constructor(options: ResolvedOptions, onFailed: (reason: string) => void) {
@@ -36,6 +39,7 @@ export class Checkpointer {
     const walBytes = (this.#walBytes.get(path) ?? 0) + batchBytes + PAGES_PER_COMMIT * PAGE_BYTES;
     this.#walBytes.set(path, walBytes);
     if (this.#isRequested || this.#closed || walBytes < this.#options.checkpointPages * PAGE_BYTES) return;
+    if (performance.now() < this.#startAtMs) return;
     this.#isRequested = true;
     this.#walBytes.set(path, 0);
     this.#post({ type: "checkpoint", path });
@@ -68,11 +72,17 @@ export class Checkpointer {
       workerData: { durability, readRetryMs },
       name: "vitrine checkpoint",
     });
+    let hasResponded = false;
     worker.on("message", (message: FromCheckpoint) => {
+      hasResponded = true;
       this.#isRequested = false;
       if (message.type === "failed") this.#onFailed(`the WAL checkpoint of ${message.path} failed: ${message.reason}`);
     });
-    worker.on("error", (error) => this.#onFailed(`the checkpoint thread exited: ${String(error)}`));
+    worker.on("error", (error) => {
+      if (hasResponded) return this.#onFailed(`the checkpoint thread exited: ${String(error)}`);
+      // It could not load SQLite, as during `npm ci`. That is no failure of the disk, and commits checkpoint too.
+      [this.#worker, this.#isRequested, this.#startAtMs] = [null, false, performance.now() + START_RETRY_MS];
+    });
     return worker;
   }
 }

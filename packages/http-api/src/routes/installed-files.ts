@@ -1,0 +1,16 @@
+/** The console, the manual and the client for pages are files of the installation, which npm can remove at any time. */
+import { httpProblem } from "@vitrine/api";
+import { throwProblem } from "@vitrine/operations";
+import type { FastifyRequest } from "fastify";
+import { mayDescribeCluster } from "../access/permissions.ts";
+import type { RouteOptions } from "../options.ts";
+
+/** Call it when such a file cannot be read. It returns if the installation is not the reason. */
+export function rejectIfUninstalled(request: FastifyRequest, { installationFailure }: RouteOptions): void {
+  const failure = installationFailure?.() ?? null;
+  if (failure === null) return;
+  // These routes are public, and the message names directories.
+  const reason = mayDescribeCluster(request.identity) ? failure : "the installation was replaced; see the server's log";
+  const detail = `this file is missing, because ${reason}`;
+  throwProblem(httpProblem({ status: 503, slug: "not-installed", title: "Not installed", detail, retriable: true }));
+}
