@@ -22,8 +22,8 @@ const untilPrinted = (output: () => string, part: string) =>
 const outputOf = (started: Started) => () => started.stdout() + started.stderr();
 const answerOf = async (request: Promise<Response>) => `${(await request).status} ${await (await request).text()}`;
 const untilServed = (url: string) => waitFor(async () => (await fetch(url)).ok, { what: url });
-const write = async (cluster: RunningCluster, body: string, topic = "orders") =>
-  (await cluster.fetch(`/topics/${topic}/values`, { method: "POST", body })).status;
+const write = async (cluster: RunningCluster, body: string) =>
+  (await cluster.fetch("/topics/orders/values", { method: "POST", body })).status;
 
 /** The arguments of the command that a message advises. */
 const adviceIn = (message: string) => /`[^`]*vitrine (restart[^`]*)`/.exec(message)![1]!.split(" ");
@@ -68,26 +68,23 @@ test(
   "new threads and connector tasks run the release of their process",
   async () => {
     using installation = new Installation();
-    const options = {
-      entry: installation.entry,
-      dataDir: join(installation.project, "cluster"),
-      args: ["--brokers", "1"],
-    };
-    {
-      await using earlier = await startCluster(options);
-      expect(await write(earlier, "on disk")).toBe(201);
+    await using cluster = await startCluster({ entry: installation.entry, args: ["--brokers", "1"] });
+    installation.replaceWithFailingRelease();
+    // A validation thread compresses the batches for this topic, and a cleaner thread compacts it with SQLite.
+    const body = JSON.stringify({ partitions: 1, config: { "compression.type": "gzip", "cleanup.policy": "compact" } });
+    expect((await cluster.fetch("/topics/small", { method: "PUT", headers: JSON_TYPE, body })).status).toBe(201);
+    for (const value of ["old", "new"]) {
+      const init = { method: "POST", body: value.repeat(30_000) };
+      expect((await cluster.fetch("/topics/small/values?key=k", init)).status).toBe(201);
     }
-    await using cluster = await startCluster(options);
-    const connect = new ConnectClient(cluster.ready.connect);
+    expect(await answerOf(cluster.control("/topics/small/compact"))).toMatch(/^20/);
+    const isCompacted = async () => /^200 (new)+\s*$/.test(await answerOf(cluster.fetch("/topics/small/values")));
+    await waitFor(isCompacted, { what: "the compaction" });
+
+    installation.install();
     await untilServed(`${cluster.ready.connect}/connectors`);
     installation.replaceWithFailingRelease();
-
-    // A reader thread has the record of the earlier run, and a validation thread compresses a batch for its topic.
-    expect(await answerOf(cluster.fetch("/topics/orders/values"))).toMatch(/^200 .*on disk/s);
-    const topic = JSON.stringify({ partitions: 1, config: { "compression.type": "gzip" } });
-    expect((await cluster.fetch("/topics/small", { method: "PUT", headers: JSON_TYPE, body: topic })).status).toBe(201);
-    expect(await write(cluster, "x".repeat(100_000), "small")).toBe(201);
-    await connect.create("users", {
+    await new ConnectClient(cluster.ready.connect).create("users", {
       "connector.class": "DatagenConnector",
       "kafka.topic": "users",
       quickstart: "users",
