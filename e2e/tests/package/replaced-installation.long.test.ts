@@ -30,7 +30,10 @@ const adviceIn = (message: string) => /`[^`]*vitrine (restart[^`]*)`/.exec(messa
 
 function start(installation: Installation, args: readonly string[], env: Record<string, string> = {}): Started {
   const started = startProgram(process.execPath, [installation.entry, ...args], { cwd: installation.project, env });
-  onTestFinished(async () => void (started.child.kill("SIGTERM"), await started.finished));
+  onTestFinished(async () => {
+    started.child.kill("SIGTERM");
+    await started.finished;
+  });
   return started;
 }
 

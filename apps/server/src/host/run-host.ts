@@ -123,7 +123,7 @@ async function superviseDirectory(dataDir: string, raw: RawServerOptions, progre
     lostDirectoryNotice(dataDir, config.clusterId, config.dataDir);
   if (lost) print(lost);
   refreshClientFiles(dataDir, print);
-  reportReplacements(hostRestartAdvice(dataDir), print);
+  reportReplacements(hostRestartAdvice(dataDir), (message) => progress.warn(message));
   if (process.env[RESTART_VARIABLE]) rotateOutput("self", { file: join(dataDir, "logs", UP_LOG), startByte: 0 });
   const notice = setTimeout(
     () => void waitingNotice(config, dataDir).then((line) => isReady || supervisor.isCopy || print(line)),
