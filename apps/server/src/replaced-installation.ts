@@ -1,6 +1,6 @@
 /**
  * What Vitrine does while its installation is replaced or removed. Running processes continue, with all of their routes
- * and threads (`running-build.ts`). A gateway therefore stays ready: it can serve its clients, and may be the only one.
+ * and threads (`running-build.ts`). That is why a gateway can stay ready if no fit host could take its clients.
  *
  * No process is started, because it would run another release. Such a broker would upgrade its directory, which cannot
  * be undone, and such a service would exchange messages with a parent that may not understand them.
