@@ -62,9 +62,9 @@ export const REQUEST_ELEMENTS_MAX = 1_000_000;
  * Decodes a request frame without its length prefix. Throws ProtocolError. Like Kafka, it ignores trailing bytes:
  * librdkafka leaves three after its request for all topics.
  */
-export function decodeRequest(frame: Uint8Array): DecodedRequest {
+export function decodeRequest(frame: Uint8Array, budget = { elementsLeft: REQUEST_ELEMENTS_MAX }): DecodedRequest {
   const reader = new Reader(frame);
-  reader.elementsLeft = REQUEST_ELEMENTS_MAX;
+  reader.elementsLeft = budget.elementsLeft;
   const { apiKey, apiVersion } = peekRequest(frame);
   const codec = codecOf(apiKey, apiVersion);
   try {
@@ -72,6 +72,8 @@ export function decodeRequest(frame: Uint8Array): DecodedRequest {
     return { header, body: codec.readRequest(reader, apiVersion) };
   } catch (error) {
     throw withContext(error, `${apiName(apiKey)} request v${apiVersion}`);
+  } finally {
+    budget.elementsLeft = reader.elementsLeft;
   }
 }
 

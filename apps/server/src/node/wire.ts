@@ -5,6 +5,7 @@ import { Broker, type BrokerConfig } from "@vitrine/broker";
 import type { UnexpectedExits, Uuid } from "@vitrine/core";
 import type { SharedEngine } from "@vitrine/kafka-client/engine";
 import { embeddedEngine } from "@vitrine/broker/embedded-engine";
+import { processHeapBytes } from "@vitrine/http-server/process-limits";
 import { TcpPeerNetwork } from "@vitrine/kafka-connections";
 import { listen, type Listener } from "@vitrine/broker/listener";
 import { LOG_FILE_GLOBS, openSqliteLogStore } from "@vitrine/storage/sqlite";
@@ -302,6 +303,7 @@ async function openListeners(
           listener: "client",
           handler: hold ? new HeldRequests(broker, hold, saslListeners) : broker,
           guardServer: (server) => descriptors.guard(server, "client"),
+          limits: { ...common.limits, heapBytes: processHeapBytes() },
           admission: broker.connections,
           errorCounts: broker.traffic.errors,
         })

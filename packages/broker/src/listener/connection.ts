@@ -22,7 +22,7 @@ export interface ConnectionSettings extends DispatchSettings {
   readonly incoming: IncomingRequests;
   /** Whether produce requests must wait, because the disk is behind (T12). */
   readonly shouldPauseProduce: () => boolean;
-  /** Schedules another run of a connection that is blocked by shouldPauseProduce. */
+  /** Schedules another run of a connection that is blocked by shouldPauseProduce, or waits for `requestMemory`. */
   readonly retryLater: (connection: Connection) => void;
   /** The connection is about to be closed, for the reason in `refusal`. */
   readonly onRejected: (client: ConnectedClient) => void;
@@ -136,6 +136,11 @@ export class Connection implements Receiver {
             break;
           }
           this.#dispatcher.dispatch(frame, numbers);
+          if (this.#dispatcher.isWaiting) {
+            this.#held = frame;
+            this.#settings.retryLater(this);
+            break;
+          }
         }
         if (this.#hasReservation) this.#releaseMemory();
       }

@@ -9,6 +9,7 @@ import { closingError, hostOf, RejectedClients, rejectedConnection, remoteOf } f
 import { Connection, type ConnectionSettings } from "./connection.ts";
 import { SharedReadBuffer } from "./shared-read-buffer.ts";
 import { IncomingRequests } from "./incoming-requests.ts";
+import { RequestMemory } from "./request-memory.ts";
 import { clientSecurity } from "./security/client-security.ts";
 import { clusterSecurity } from "./security/cluster-security.ts";
 import { type ListenerSecurity, protocolName } from "./security/listener-security.ts";
@@ -132,6 +133,7 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
     limits,
     reads: new SharedReadBuffer(),
     frameMemory: memoryForRequests(options.allocate),
+    requestMemory: new RequestMemory(limits.heapBytes),
     incoming: new IncomingRequests(limits),
     shouldPauseProduce: options.shouldPauseProduce ?? (() => false),
     retryLater: (connection) => {

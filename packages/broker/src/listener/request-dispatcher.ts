@@ -1,13 +1,14 @@
 /** Authenticates one connection, decodes its requests, passes them to the handler and encodes the responses. */
 import { isExemptFromFaults, type RequestContext } from "@vitrine/broker";
 import { attachFrame, errorCode, holdsOf, type Principal } from "@vitrine/core";
-import { ApiKey, apiName, decodeRequest, encodeResponseParts, encodeUnknownApiVersions } from "@vitrine/protocol";
+import { ApiKey, apiName, encodeResponseParts, encodeUnknownApiVersions } from "@vitrine/protocol";
 import type { ApiVersionsResponse, FetchRequest } from "@vitrine/protocol";
 import { isServed, ProtocolError, type RequestNumbers } from "@vitrine/protocol";
 import type { ClientRecord } from "./client-record.ts";
 import type { Outgoing } from "./outgoing.ts";
 import { partialFetchLimiter } from "./partial-fetch.ts";
 import type { Slot } from "./reply-queue.ts";
+import { RequestCharges } from "./request-charges.ts";
 import { protocolName } from "./security/listener-security.ts";
 import { SaslGate, type SaslGateHost } from "./security/sasl-gate.ts";
 import { type Accepted, type DispatchSettings, FETCH_BYTES_WHEN_FULL, type ReplyBody } from "./types.ts";
@@ -36,6 +37,7 @@ export class RequestDispatcher {
   readonly #host: DispatcherHost;
   readonly #accepted: Accepted;
   readonly #limitPartialFetch = partialFetchLimiter();
+  readonly #charges: RequestCharges;
   #context: RequestContext;
   /** null once the connection is closed. */
   #closeListeners: (() => void)[] | null = [];
@@ -44,6 +46,7 @@ export class RequestDispatcher {
     this.#accepted = accepted;
     this.#settings = settings;
     this.#host = host;
+    this.#charges = new RequestCharges(settings.requestMemory);
     this.#context = {
       listener: settings.listener,
       listenerName: accepted.listenerName,
@@ -64,9 +67,15 @@ export class RequestDispatcher {
   }
 
   onClosed(): void {
+    this.#charges.onClosed();
     const listeners = this.#closeListeners ?? [];
     this.#closeListeners = null;
     for (const listener of listeners) listener();
+  }
+
+  /** The last request waits for memory, and must be dispatched again. */
+  get isWaiting(): boolean {
+    return this.#charges.isWaiting;
   }
 
   /** Throws ProtocolError. */
@@ -74,10 +83,14 @@ export class RequestDispatcher {
     const { apiKey, apiVersion } = numbers;
     const { advertised, handler } = this.#settings;
     const host = this.#host;
-    host.client.recordRequest(numbers);
+    if (!this.isWaiting) host.client.recordRequest(numbers);
     if (!isServed(advertised, apiKey, apiVersion)) return this.#unsupported(frame, numbers);
-    if (this.sasl?.admits(frame, numbers) === false) return;
-    const { header, body } = decodeRequest(frame);
+    if (!this.isWaiting && this.sasl?.admits(frame, numbers) === false) return;
+    const admission = this.#charges.admit(frame, apiKey);
+    if (admission.outcome === "rejected") return host.reject(admission.reason);
+    if (admission.outcome === "waiting") return;
+    const { header, body } = admission.request;
+    const { charge } = admission;
     if (apiKey === ApiKey.Produce) attachFrame(body as object, frame);
     host.client.identify(header.clientId, apiKey, apiVersion, body);
     const rejection = this.#accepted.caller.checkRequest?.(apiKey, body);
@@ -92,6 +105,7 @@ export class RequestDispatcher {
     const slot = host.outgoing.open(frame.length, isFetch(apiKey));
     handler.submit({ apiKey, apiVersion, clientId: header.clientId, body }, this.#context, (response, muteMs = 0) => {
       this.#reply(slot, numbers, response);
+      if (charge !== null) this.#charges.release(charge);
       if (muteMs > 0) host.mute(muteMs);
     });
   }

@@ -2,6 +2,7 @@ import type { Socket } from "node:net";
 import type { ApiRequest, Arrival, RequestContext } from "@vitrine/broker";
 import type { FaultPoint } from "@vitrine/core";
 import type { Advertised } from "@vitrine/protocol/types";
+import type { RequestMemory } from "./request-memory.ts";
 import type { Caller, ListenerSecurity } from "./security/listener-security.ts";
 
 /** A handler's result: a response body, null for no response (acks=0), or "close" if no valid response exists. */
@@ -35,6 +36,7 @@ export interface DispatchSettings {
   readonly listener: "client" | "peer";
   readonly advertised: Advertised;
   readonly handler: RequestHandler;
+  readonly requestMemory: RequestMemory;
   /** Whether unread responses across all connections exceed their limit. */
   readonly isOutputHigh: () => boolean;
 }
@@ -68,6 +70,8 @@ export interface ListenerLimits {
   readonly receivingBytesMax: number;
   /** A separate pool for larger requests, so that they never delay smaller ones. One request is always allowed. */
   readonly receivingLargeBytesMax: number;
+  /** The heap that requests in progress share. A request waits, or closes the connection if it cannot fit. */
+  readonly heapBytes: number;
   /** In-flight requests per connection; reading pauses. */
   readonly inFlightMax: number;
   /** Bytes of in-flight requests per connection; reading pauses. */
@@ -101,6 +105,7 @@ export const DEFAULT_LIMITS: ListenerLimits = {
   preAuthFrameBytesMax: 512 * 1024,
   receivingBytesMax: 128 * MIB,
   receivingLargeBytesMax: 256 * MIB,
+  heapBytes: Infinity,
   inFlightMax: 256,
   inFlightBytesMax: 64 * MIB,
   inFlightFetchesMax: 4,
