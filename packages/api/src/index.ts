@@ -43,3 +43,4 @@ export { FILTER_CHARS_MAX, parseRecordFilter, type RecordFilter } from "./record
 export { requiredKey } from "./record-filter/required-key.ts";
 export type * from "./pipeline-state.ts";
 export { isRecentTombstone, splitKeyWarning } from "./split-keys.ts";
+export { ProblemError } from "./problem-error.ts";

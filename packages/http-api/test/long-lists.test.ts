@@ -1,9 +1,9 @@
 /** Every route and frame that takes a list is charged for what it expands to (src/body/SPEC.md). */
 import { gzipSync } from "node:zlib";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { bodyMemory } from "../src/body/body-memory.ts";
+import { bodyMemory } from "@vitrine/http-server";
 import { serve } from "./harness.ts";
-import { liveServer } from "./live-server.ts";
+import { liveServer, TestSocket } from "./live-server.ts";
 import { MemoryEngine } from "./memory-engine.ts";
 import { Users } from "./users.ts";
 
@@ -31,7 +31,7 @@ async function setUp() {
     engine.holds.set("t-0", promise);
     return resolve;
   };
-  return { engine, post, holdWrites, usedBytes: () => bodyMemory.usedBytes - usedBefore };
+  return { engine, server, post, holdWrites, usedBytes: () => bodyMemory.usedBytes - usedBefore };
 }
 
 test("a list that cannot fit is rejected in every form, and leaves no charge (BM1)", async () => {
@@ -104,4 +104,30 @@ test("the errors of an invalid list are bounded (BM6)", async () => {
     expect((await post("/frames", text)).text).not.toContain("/field20");
   for (const text of [`{"frames":${listOf("1", 5_000)}}`, frameOf(listOf("1", 5_000))])
     expect((await post("/frames", text)).text).toContain("cannot locate the error");
+});
+
+const listFrameOf = (count: number) => ({ t: "nothing", id: 1, list: Array.from({ length: count }, () => ({})) });
+
+test("a WebSocket message that cannot fit closes the connection (BM7)", async () => {
+  const { server } = await setUp();
+  const socket = await TestSocket.ready(server.port);
+  socket.send(listFrameOf(100_000));
+  expect(await socket.closed()).toMatchObject({ code: 4413, reason: expect.stringContaining("memory") });
+});
+
+test("a WebSocket message waits for memory, with those behind it, and the gauge shows the charge (BM7)", async () => {
+  const { server, usedBytes } = await setUp();
+  const socket = await TestSocket.ready(server.port);
+  const admit = vi.spyOn(bodyMemory, "admit");
+  onTestFinished(() => admit.mockRestore());
+  const held = bodyMemory.charge(HEAP_BYTES / 2);
+  socket.send(listFrameOf(20_000));
+  socket.send({ t: "nothing", id: 2 });
+  await expect.poll(() => admit.mock.results[0]?.value instanceof Promise).toBe(true);
+  const metrics = await (await fetch(`${server.url}/metrics`)).text();
+  expect(metrics).toContain(`vitrine_http_body_memory_bytes ${held}\n`);
+  bodyMemory.release(held);
+  expect([await socket.next("error"), await socket.next("error")]).toMatchObject([{ id: 1 }, { id: 2 }]);
+  socket.send({ t: "nothing", id: 3 });
+  expect([await socket.next("error"), usedBytes()]).toMatchObject([{ id: 3 }, 0]);
 });

@@ -1,14 +1,14 @@
 /**
- * The memory that request bodies and frames may use, shared by all servers of the process (rules in SPEC.md).
+ * The memory that request bodies and frames may use, shared by all servers of the process (BM1 to BM8).
  *
  * The producers' `BufferBudget` counts encoded bytes, which says little about the heap: `{"value":1}` is 31 bytes
  * there, and over 300 as objects. These charges cannot go into that budget, because a transaction waits for room in it
  * after its body was parsed, and would wait for itself.
  */
 import type { IncomingMessage } from "node:http";
-import { httpProblem } from "@vitrine/api";
-import { ProblemError, rejectRequest } from "@vitrine/operations";
-import { processHeapBytes } from "@vitrine/http-server/process-limits";
+import { httpProblem, ProblemError } from "@vitrine/api";
+import type { FastifyInstance } from "fastify";
+import { processHeapBytes } from "./process-limits.ts";
 
 const MIB = 2 ** 20;
 /** The rest is for connections, caches, the garbage collector, and a broker in the same process. */
@@ -77,15 +77,17 @@ export class BodyMemory {
     const { heapBytes, contents } = body.measure();
     const limitBytes = this.heapBytes * LONE_HEAP_SHARE;
     if (heapBytes > limitBytes)
-      rejectRequest({
-        status: 413,
-        slug: "body-too-large",
-        title: "Body too large",
-        detail:
-          `parsing ${contents} needs about ${Math.ceil(heapBytes / MIB)} MiB of memory, but the limit is ` +
-          `${Math.floor(limitBytes / MIB)} MiB, 85% of the server's heap`,
-        hint: `${body.advice}; or raise the server's heap limit with NODE_OPTIONS=--max-old-space-size=MIB`,
-      });
+      throw new ProblemError(
+        httpProblem({
+          status: 413,
+          slug: "body-too-large",
+          title: "Body too large",
+          detail:
+            `parsing ${contents} needs about ${Math.ceil(heapBytes / MIB)} MiB of memory, but the limit is ` +
+            `${Math.floor(limitBytes / MIB)} MiB, 85% of the server's heap`,
+          hint: `${body.advice}; or raise the server's heap limit with NODE_OPTIONS=--max-old-space-size=MIB`,
+        }),
+      );
     return heapBytes;
   }
 
@@ -205,4 +207,19 @@ export function releaseCharge(request: ChargedRequest, after?: readonly Promise<
   request[CHARGE] = 0;
   if (after === undefined) bodyMemory.release(bytes);
   else void Promise.allSettled(after).then(() => bodyMemory.release(bytes));
+}
+
+/** For a service, before it adds routes. A request may be rejected before its handler, or stream its response. */
+export function releaseChargesAtEnd(app: FastifyInstance): void {
+  app.addHook("onSend", ({ raw }, _reply, payload, done) => {
+    releaseCharge(raw);
+    done(null, payload);
+  });
+  app.addHook("onRoute", (route) => {
+    const { handler } = route;
+    route.handler = function (request, reply) {
+      const result: unknown = handler.call(this, request, reply);
+      return result instanceof Promise ? result.finally(() => releaseCharge(request.raw)) : result;
+    };
+  });
 }

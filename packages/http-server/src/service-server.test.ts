@@ -1,6 +1,7 @@
 import { connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { bodyMemory } from "./body-memory.ts";
 import { allowedMethods, createServiceServer, isBodyTooLarge, requestPath } from "./service-server.ts";
 
 const app = createServiceServer({
@@ -97,4 +98,33 @@ test("a service routes its own form of a path, and has its own error codes", asy
       { error_code: code, message: expect.stringMatching(ending) },
     ]);
   }
+});
+
+test("a body is charged until its request ends, however it ends, or is rejected in the service's format (BM8)", async () => {
+  const { usedBytes } = bodyMemory;
+  const charges: number[] = [];
+  await using service = createServiceServer({
+    access: {},
+    bodyBytesMax: 100,
+    contentType: "application/json",
+    serialize: (body) => JSON.stringify(body),
+    routedPath: (path) => path,
+    expansionOf(body) {
+      const heapBytes = body === "huge" ? Infinity : 1_000;
+      const measure = () => ({ heapBytes, contents: "a list" });
+      return { sizeBytes: body.length, heapBytesMax: heapBytes, measure, advice: "split it" };
+    },
+    parseRequest({ body }) {
+      charges.push(bodyMemory.usedBytes - usedBytes);
+      if (body === "invalid") throw new Error("invalid");
+    },
+  });
+  service.post("/", { config: { skipsBodyGuard: true } }, async ({ body }, reply) => {
+    if (body === "streamed") return void reply.hijack().raw.end();
+    return {};
+  });
+  const post = (payload: string) => service.inject({ method: "POST", url: "/", payload });
+  for (const payload of ["valid", "invalid", "streamed", "valid"]) await post(payload);
+  expect([charges, bodyMemory.usedBytes]).toEqual([[1_000, 1_000, 1_000, 1_000], usedBytes]);
+  expect((await post("huge")).json()).toEqual({ error_code: 413, message: expect.stringContaining("split it") });
 });

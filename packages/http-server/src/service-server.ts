@@ -1,8 +1,10 @@
 /** The server of a service with its own port and a Confluent-style JSON API: Schema Registry and Kafka Connect. */
-import type { Problem } from "@vitrine/api";
+import { type Problem, ProblemError } from "@vitrine/api";
 import { errorCodes, type FastifyInstance, type FastifyReply, type FastifyRequest } from "fastify";
 import { guardBodies } from "./body-guard.ts";
+import { chargeRequest, type Expansion, releaseChargesAtEnd } from "./body-memory.ts";
 import { type GuardOptions, guardRequests } from "./guard.ts";
+import { jsonExpansion } from "./json-expansion.ts";
 import { discardRest, lingerBeforeClose } from "./linger.ts";
 import { createServer, HEADER_BYTES_MAX, KEEP_ALIVE_MS } from "./server.ts";
 
@@ -13,6 +15,8 @@ interface ServiceServerOptions extends ServiceAccess, Pick<GuardOptions, "reject
   /** The `error_code` of the guard's rejections, by HTTP status. Default: the status. */
   readonly errorCodes?: ReadonlyMap<number, number>;
   readonly bodyBytesMax: number;
+  /** What a body needs in memory. Default: one `JSON.parse`. */
+  readonly expansionOf?: (body: string) => Expansion;
   /** The Content-Type of serialized responses. */
   readonly contentType: string;
   readonly serialize: (body: unknown) => string;
@@ -50,6 +54,7 @@ export function createServiceServer(options: ServiceServerOptions): FastifyInsta
   app.server.removeAllListeners("clientError");
   guardRequests(app, { ...options, reject: (reply, problem) => reject(reply, problem, options.errorCodes) });
   readBodiesAsText(app);
+  chargeBodies(app, options);
   const texts = new WeakMap<FastifyRequest, string>();
   app.addHook("preValidation", (request, _reply, done) => {
     if (typeof request.body === "string") texts.set(request, request.body);
@@ -96,6 +101,23 @@ function reject(reply: FastifyReply, { status, detail, hint }: Problem, codes?: 
   const message = hint === undefined ? detail : `${detail}: ${hint}`;
   const body = `${JSON.stringify({ error_code: codes?.get(status) ?? status, message })}\n`;
   void reply.code(status).type("application/json").send(Buffer.from(body));
+}
+
+/** BM8. The guard has checked the route's permission by then. */
+function chargeBodies(app: FastifyInstance, options: ServiceServerOptions): void {
+  releaseChargesAtEnd(app);
+  app.addHook("preValidation", (request, reply, done) => {
+    const { body, raw, is404 } = request;
+    if (typeof body !== "string" || is404) return done();
+    const charge = async () => chargeRequest(raw, (options.expansionOf ?? jsonExpansion)(body));
+    charge().then(
+      () => done(),
+      (error: Error) =>
+        error instanceof ProblemError
+          ? reject(reply.headers(error.headers), error.problem, options.errorCodes)
+          : done(error),
+    );
+  });
 }
 
 /** A body is accepted with any method and any Content-Type, since curl's default type is not JSON. */

@@ -6,6 +6,7 @@ import {
   auditRoutes,
   createServiceServer,
   isBodyTooLarge,
+  jsonExpansion,
   requestPath,
   type ServiceAccess,
 } from "@vitrine/http-server";
@@ -29,6 +30,8 @@ export function createConnectServer(options: ConnectServerOptions): FastifyInsta
     access,
     security,
     bodyBytesMax: BODY_BYTES_MAX,
+    // A body with a long number is parsed again, with a second tree for the text of its numbers.
+    expansionOf: (body) => jsonExpansion(body, { factor: /\d{8}|\d[eE]/.test(body) ? 3 : 1 }),
     contentType: "application/json",
     // Source offsets may contain integers of any length.
     serialize: (body) => `${jsonOf(body as ConnectValue)}\n`,

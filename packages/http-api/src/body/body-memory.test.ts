@@ -1,8 +1,8 @@
 import { afterEach, expect, test, vi } from "vitest";
+import { BodyMemory, type Expansion, jsonExpansion } from "@vitrine/http-server";
 import { problemFrom } from "../../test/write-fixtures.ts";
 import { oldSpaceBytes } from "@vitrine/http-server/process-limits";
-import { BodyMemory, type Expansion } from "./body-memory.ts";
-import { eventsExpansion, jsonExpansion, recordsExpansion } from "./expansion.ts";
+import { eventsExpansion, recordsExpansion } from "./expansion.ts";
 
 const MIB = 2 ** 20;
 const BUSY = { status: 503, type: "/problems/memory-busy", retriable: true };

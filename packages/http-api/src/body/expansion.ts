@@ -2,8 +2,8 @@
  * Estimates the heap that a body needs once it is parsed, without building its objects. The sizes are those of V8 on a
  * 64-bit machine, rounded up. Invalid JSON is left to the parser, which rejects it before it builds anything.
  */
-import type { Expansion } from "./body-memory.ts";
-import { JsonSyntaxError, scanString, skipSpace, type Span, walkArray, walkObject } from "./json-scanner.ts";
+import { type Expansion, parsedHeapBytes } from "@vitrine/http-server";
+import { JsonSyntaxError, skipSpace, type Span, walkArray, walkObject } from "./json-scanner.ts";
 
 /** A record with a value, from the parser to the producer's queue. */
 export const RECORD_HEAP_BYTES = 400;
@@ -18,16 +18,10 @@ const FIELD_HEAP_BYTES = new Map([
   ["timestamp", 50],
   ["topic", 400],
 ]);
-/** The densest inputs are `{"value":1},` for records, `{"34":` for JSON.parse, and `{},` for events. */
+/** The densest inputs are `{"value":1},` for records, and `{},` for events. */
 const RECORDS_RATIO_MAX = 200;
-const JSON_RATIO_MAX = 70;
 const EVENTS_RATIO_MAX = 900;
-/** The decoded text, and the strings in it. */
-const TEXT_RATIO = 3;
 
-const QUOTE = 0x22;
-const COMMA = 0x2c;
-const COLON = 0x3a;
 const OPEN_BRACKET = 0x5b;
 const OPEN_BRACE = 0x7b;
 
@@ -76,31 +70,6 @@ export function valueExpansion({ length }: Uint8Array): Expansion {
   const heapBytes = length + RECORD_HEAP_BYTES;
   const measure = () => ({ heapBytes, contents: `a value of ${length} bytes` });
   return { sizeBytes: length, heapBytesMax: heapBytes, measure, advice: "send a smaller value" };
-}
-
-/** For a text that goes to JSON.parse. */
-export function jsonExpansion(bytes: Uint8Array): Expansion {
-  const measure = () => ({ heapBytes: parsedHeapBytes(bytes), contents: `${bytes.length} bytes of JSON` });
-  const advice = "split the list over several requests";
-  return { sizeBytes: bytes.length, heapBytesMax: bytes.length * JSON_RATIO_MAX, measure, advice };
-}
-
-function parsedHeapBytes(bytes: Uint8Array): number {
-  let heapBytes = bytes.length * TEXT_RATIO;
-  ignoringSyntax(() => {
-    let isIndex = false;
-    for (let at = 0; at < bytes.length; at++) {
-      const byte = bytes[at];
-      if (byte === QUOTE) {
-        at = scanString(bytes, at, bytes.length) - 1;
-        isIndex = bytes[at - 1]! >= 0x30 && bytes[at - 1]! <= 0x39;
-      } else if (byte === OPEN_BRACE || byte === OPEN_BRACKET) heapBytes += 64;
-      else if (byte === COMMA) heapBytes += 32;
-      // For a name such as "34", V8 allocates an array with that many slots.
-      else if (byte === COLON) heapBytes += isIndex ? 320 : 120;
-    }
-  });
-  return heapBytes;
 }
 
 interface Tally {

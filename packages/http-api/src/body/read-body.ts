@@ -7,7 +7,7 @@ import type { Readable, Transform } from "node:stream";
 import { createBrotliDecompress, createGunzip, createInflate, createZstdDecompress } from "node:zlib";
 import { httpProblem, type Problem } from "@vitrine/api";
 import { ProblemError, throwProblem } from "@vitrine/operations";
-import { bodyMemory } from "./body-memory.ts";
+import { bodyMemory } from "@vitrine/http-server";
 import { ChunkReader } from "./chunk-reader.ts";
 
 export interface BodyLimits {

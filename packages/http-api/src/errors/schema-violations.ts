@@ -1,6 +1,6 @@
 /** Finds and formats the errors from validating a value against a schema. */
 import type { Validator } from "typebox/compile";
-import { bodyMemory } from "../body/body-memory.ts";
+import { bodyMemory } from "@vitrine/http-server";
 
 export interface SchemaViolation {
   readonly keyword: string;

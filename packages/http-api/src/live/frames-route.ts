@@ -6,7 +6,7 @@ import { FramesBody, WS_LIMITS } from "@vitrine/api";
 import { rejectRequest } from "@vitrine/operations";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
-import { releaseCharge } from "../body/body-memory.ts";
+import { releaseCharge } from "@vitrine/http-server";
 import { readJson } from "../body/read-json.ts";
 import { StreamReply } from "../http/stream-reply.ts";
 import type { HttpLimits } from "../options.ts";

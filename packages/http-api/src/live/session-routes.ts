@@ -8,7 +8,7 @@ import { actorOf } from "../access/caller.ts";
 import type { SharedLimit } from "../access/shared-limit.ts";
 import { sendProblem } from "../errors/error-reply.ts";
 import type { HttpContext } from "../options.ts";
-import { parseMessage } from "../subscriptions/client-frames.ts";
+import { readMessages } from "./message-reader.ts";
 import { GroupMemberships } from "../subscriptions/group-memberships.ts";
 import { Session, type SessionHost } from "../subscriptions/session.ts";
 import { releaseRequest, releaseResponse } from "../http/upgrade.ts";
@@ -75,9 +75,7 @@ export function sessionRoutes(routes: RouteList, context: HttpContext, state: Se
     wsHandler(socket, request) {
       releaseRequest(socket);
       const session = open(request, new SocketWriter(socket, request.socket, unsent), sockets.add(request.principal));
-      socket.on("message", (data: Buffer, isBinary) =>
-        session.receive(isBinary ? null : parseMessage(data.toString())),
-      );
+      readMessages(socket, session);
       socket.on("close", () => session.end());
     },
   });

@@ -5,6 +5,7 @@ import { areAttributesVisible } from "@vitrine/monitoring/live-state";
 import type { FastifyInstance, onResponseHookHandler } from "fastify";
 import { Counter, Gauge } from "prom-client";
 import { VERSION } from "@vitrine/core";
+import { bodyMemory } from "@vitrine/http-server";
 import { isCatchingUp } from "../access/catching-up.ts";
 import { isDispatched } from "../clusters/dispatch.ts";
 import type { HttpContext } from "../options.ts";
@@ -121,6 +122,8 @@ export function serverGauges(context: HttpContext, gauges: HttpGauges): void {
   const { registry, errors } = context;
   const gauge = gaugesIn(context);
   gauge("vitrine_http_produce_queue_bytes", "Produce bytes queued or in flight", gauges.produceQueueBytes);
+  gauge("vitrine_http_body_memory_bytes", "Heap charged to request bodies and frames", () => bodyMemory.usedBytes);
+  gauge("vitrine_http_body_memory_max_bytes", "The charge at which requests wait", () => bodyMemory.bytesMax);
   gauge("vitrine_http_open_tails", "Open long polls and tails", gauges.openTails);
   const { sharedTails: tails } = gauges;
   gauge("vitrine_http_shared_tail_readers", "Readers that are served from a shared tail", () => tails.sharedReaders);

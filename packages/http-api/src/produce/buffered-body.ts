@@ -6,12 +6,11 @@ import { ABSENT_VERSION, formatVersion, type Problem, type ProducedRange } from 
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { partitionOfKey } from "@vitrine/protocol";
 import type { FastifyReply } from "fastify";
-import { releaseCharge } from "../body/body-memory.ts";
 import type { Envelope } from "../body/envelope.ts";
 import { type CallerIdentity, recordCheck } from "@vitrine/kafka-client";
 import type { Acks, Failure, NewRecord, ProduceOutcome, Producer } from "@vitrine/kafka-client";
 import { ProblemError, problemOf } from "@vitrine/operations";
-import { countError } from "@vitrine/http-server";
+import { releaseCharge, countError } from "@vitrine/http-server";
 import type { WriteOutcome } from "../conditions/conditional-writer.ts";
 import { rejectParameter } from "../http/query.ts";
 import type { TombstonePlan } from "../tombstones/tombstone-plan.ts";

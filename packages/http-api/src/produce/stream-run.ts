@@ -5,9 +5,9 @@ import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import type { FastifyRequest } from "fastify";
 import { httpProblem } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
+import { bodyMemory } from "@vitrine/http-server";
 import { pageWriteCheck } from "../access/key-limit.ts";
 import { ELEMENTS_MAX } from "../body/array-body-splitter.ts";
-import { bodyMemory } from "../body/body-memory.ts";
 import { HEADER_HEAP_BYTES, RECORD_HEAP_BYTES } from "../body/expansion.ts";
 import { IncompleteBodyError, bodyChunks, throwIfInterrupted } from "../body/read-body.ts";
 import {

@@ -6,10 +6,10 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
 import { ProduceReply, ReceiptLine, RecordBatch, RecordEnvelope } from "@vitrine/api";
+import { chargeRequest, type Expansion } from "@vitrine/http-server";
 import { rejectIfAttached } from "../access/attached.ts";
 import { pageWriteCheck } from "../access/key-limit.ts";
 import { onTopic } from "../access/permissions.ts";
-import { chargeRequest, type Expansion } from "../body/body-memory.ts";
 import { jsonValue, parseRecordsBody } from "../body/envelope.ts";
 import type { Envelope } from "../body/envelope.ts";
 import { eventsExpansion, recordsExpansion, valueExpansion } from "../body/expansion.ts";

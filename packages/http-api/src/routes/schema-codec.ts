@@ -1,9 +1,8 @@
 /** POST /topics/{topic}/decode and /encode: edit a key or value by its schema. Neither reads nor writes the topic. */
 import { DecodeBody, DecodeReply, EncodeBody, EncodeReply } from "@vitrine/api";
 import { rejectRequest, throwProblem } from "@vitrine/operations";
+import { bodyMemory, jsonExpansion } from "@vitrine/http-server";
 import { onTopic } from "../access/permissions.ts";
-import { bodyMemory } from "../body/body-memory.ts";
-import { jsonExpansion } from "../body/expansion.ts";
 import { readJson } from "../body/read-json.ts";
 import type { HttpContext } from "../options.ts";
 import { encodingProblem, registryOf, writerOf } from "../schemas/write-with-schema.ts";

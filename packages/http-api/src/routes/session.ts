@@ -106,8 +106,8 @@ export function sessionRoutes(routes: RouteList, context: HttpContext): void {
       const authenticator = authenticatorOf(context);
       const { accounts } = authenticator;
       if (accounts.changePassword === undefined) unsupported("passwords are managed by the attached cluster");
-      const body = await readJson(request.raw, ChangePasswordBody, BODY_LIMITS);
       const { user } = requirePasswordLogin(request.identity, "change a password");
+      const body = await readJson(request.raw, ChangePasswordBody, BODY_LIMITS);
       const checked = await authenticator.checkPassword(request, user, body.current_password);
       if ("problem" in checked) {
         if (checked.problem.status !== 401) rejectUnauthenticated(checked);

@@ -1,11 +1,10 @@
 /** POST /transactions:run: atomically writes records to several topics and commits group offsets. */
 import { recordTimeMs } from "@vitrine/kafka-client";
 import type { FaultSubject } from "@vitrine/core";
-import { denialOf, type Identity } from "@vitrine/http-server";
+import { chargeRequest, denialOf, type Identity } from "@vitrine/http-server";
 import { throwProblem } from "@vitrine/operations";
 import { RunTransactionBody, RunTransactionReply } from "@vitrine/api";
 import { authorize, authorizeTopics } from "../access/permissions.ts";
-import { chargeRequest } from "../body/body-memory.ts";
 import { recordsExpansion } from "../body/expansion.ts";
 import { mediaType } from "../body/media-type.ts";
 import { toUtf8 } from "../body/text-encoding.ts";

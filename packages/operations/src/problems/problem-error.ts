@@ -1,21 +1,10 @@
 /** Rejects a request with a problem document from any call depth, over HTTP, SSE or WebSocket. */
 import type { SideEffects } from "@vitrine/core";
-import { httpProblem, type HttpProblemOptions, kafkaProblem, type Problem } from "@vitrine/api";
+import { httpProblem, type HttpProblemOptions, kafkaProblem, type Problem, ProblemError } from "@vitrine/api";
 import { KafkaError } from "@vitrine/kafka-client";
 import { problemOf } from "./failure-problems.ts";
 
-/** Thrown at any depth; the server responds with the problem document. */
-export class ProblemError extends Error {
-  override readonly name = "ProblemError";
-  readonly problem: Problem;
-  readonly headers: Readonly<Record<string, string>>;
-
-  constructor(problem: Problem, headers: Readonly<Record<string, string>> = {}) {
-    super(problem.detail);
-    this.problem = problem;
-    this.headers = headers;
-  }
-}
+export { ProblemError };
 
 /** Shorthand: fails the request with a problem. */
 export function throwProblem(problem: Problem, headers?: Readonly<Record<string, string>>): never {

@@ -5,6 +5,7 @@ import {
   auditRoutes,
   createServiceServer,
   isBodyTooLarge,
+  jsonExpansion,
   PAGE_TOKEN_ROUTES,
   requestPath,
   type ServiceAccess,
@@ -39,6 +40,7 @@ export function createRegistryServer(options: RegistryServerOptions): FastifyIns
     pageTokenRoutes: PAGE_TOKEN_ROUTES.registry,
     errorCodes: GUARD_ERROR_CODES,
     bodyBytesMax: BODY_BYTES_MAX,
+    expansionOf: (body) => jsonExpansion(body, { hasNestedJson: true }),
     // Older clients reject a response whose type is plain application/json.
     contentType: "application/vnd.schemaregistry.v1+json",
     serialize: (body) => JSON.stringify(body),

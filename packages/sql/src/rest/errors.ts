@@ -1,5 +1,5 @@
 /** The two error formats: ksqlDB's, and the problem documents of Vitrine's own routes. */
-import { httpProblem, type Problem } from "@vitrine/api";
+import { httpProblem, type Problem, ProblemError } from "@vitrine/api";
 import { errorMessageOf } from "@vitrine/core";
 import type { FastifyReply } from "fastify";
 import { ERROR_CODES, SqlError } from "../language/errors.ts";
@@ -30,9 +30,13 @@ export function badRequest(reason: string): SqlError {
   return new SqlError(reason, undefined, "badRequest");
 }
 
-/** Anything but a `SqlError` is a bug, and is passed to `onError`. */
+/** Anything but a `SqlError` or a lack of memory for the body is a bug, and is passed to `onError`. */
 export function toSqlError(error: unknown, onError: (error: unknown) => void): SqlError {
   if (error instanceof SqlError) return error;
+  if (error instanceof ProblemError) {
+    const { status, detail, hint } = error.problem;
+    return new SqlError(`${detail}; ${hint}`, undefined, status === 413 ? "tooLarge" : "notReady");
+  }
   onError(error);
   return new SqlError(`internal error: ${errorMessageOf(error)}; see the SQL server's log`, undefined, "serverError");
 }

@@ -2,10 +2,11 @@
 import type { IncomingMessage } from "node:http";
 import { errorMessageOf } from "@vitrine/core";
 import { parseWithNumbers } from "@vitrine/formats/json";
-import { discardRest } from "@vitrine/http-server";
+import { bodyMemory, chargeRequest, discardRest } from "@vitrine/http-server";
 import { SqlError } from "../language/errors.ts";
 import type { Session } from "../server/caller.ts";
 import type { SqlService } from "../server/service.ts";
+import { scriptExpansion } from "./body-expansion.ts";
 import { badRequest } from "./errors.ts";
 
 /** Also of one row in `/inserts-stream`. */
@@ -45,15 +46,23 @@ export async function* readChunks(body: IncomingMessage, signal: AbortSignal, id
   }
 }
 
+/** Charges the request for parsing the text (BM8). */
 export async function readText(body: IncomingMessage, signal: AbortSignal): Promise<string> {
   const chunks: Buffer[] = [];
   let sizeBytes = 0;
-  for await (const chunk of readChunks(body, signal, BODY_IDLE_MS)) {
-    sizeBytes += chunk.length;
-    if (sizeBytes > BODY_BYTES_MAX) throw tooLarge("the request body");
-    chunks.push(chunk);
+  try {
+    for await (const chunk of readChunks(body, signal, BODY_IDLE_MS)) {
+      if (sizeBytes + chunk.length > BODY_BYTES_MAX) throw tooLarge("the request body");
+      bodyMemory.holdUnparsed(chunk.length, sizeBytes + chunk.length);
+      sizeBytes += chunk.length;
+      chunks.push(chunk);
+    }
+  } finally {
+    bodyMemory.releaseUnparsed(sizeBytes);
   }
-  return decodeText(Buffer.concat(chunks));
+  const bytes = Buffer.concat(chunks.splice(0));
+  await chargeRequest(body, scriptExpansion(bytes));
+  return decodeText(bytes);
 }
 
 export function tooLarge(subject: string): SqlError {

@@ -1,5 +1,6 @@
 /** A streamed response with backpressure, for HTTP/1.1 and HTTP/2. It takes the reply over from Fastify. */
 import type { ServerResponse } from "node:http";
+import { releaseCharge } from "@vitrine/http-server";
 import type { FastifyReply } from "fastify";
 
 export interface StreamOptions {
@@ -32,6 +33,8 @@ export class ResponseStream {
   /** `signal` is the session's. Once it is aborted, `send` no longer waits. */
   constructor(reply: FastifyReply, signal: AbortSignal, options: StreamOptions) {
     this.#reply = reply.hijack();
+    // The body has been used by now, and a push query may run for days.
+    releaseCharge(reply.request.raw);
     this.#raw = reply.raw;
     this.#options = options;
     this.#signal = signal;

@@ -12,6 +12,7 @@ import {
   type HttpSecurity,
   lingerBeforeClose,
   PAGE_TOKEN_ROUTES,
+  releaseChargesAtEnd,
 } from "@vitrine/http-server";
 import { acceptHttp2, HTTP2_ALPN } from "@vitrine/http-server/http2";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
@@ -84,6 +85,7 @@ export async function createSqlServer({
   // Queries and inserts are not administrative, and the catalog records the statements that change it.
   auditRoutes(app, (actor) => actingFor(options.engine, actor), PAGE_TOKEN_ROUTES.sql);
   leaveBodiesToRoutes(app);
+  releaseChargesAtEnd(app);
   lingerBeforeClose(app);
   app.setErrorHandler((error, request, reply) =>
     request.is404 ? sendNoRoute(request, reply) : sendError(reply, toSqlError(error, context.onError)),

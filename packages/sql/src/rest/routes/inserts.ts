@@ -1,6 +1,8 @@
 /** `/inserts-stream`: a line with the target, then a JSON object for each row. Every row is acknowledged, in order. */
 import { RecordSplitter } from "@vitrine/formats/lines";
+import { bodyMemory, chargeRequest } from "@vitrine/http-server";
 import type { FastifyInstance, FastifyRequest } from "fastify";
+import { rowExpansion } from "../body-expansion.ts";
 import type { RestContext } from "../context.ts";
 import { badRequest, ksqlError, toSqlError } from "../errors.ts";
 import { DELIMITED, KSQL_JSON } from "../ksql-encodings.ts";
@@ -9,6 +11,7 @@ import {
   BODY_BYTES_MAX,
   configureSession,
   decodeText,
+  type Fields,
   parseFields,
   readChunks,
   requiredText,
@@ -33,9 +36,12 @@ export function insertRoutes(app: FastifyInstance, { service, sessions, onError 
       const first = await batches.next();
       if (first.done === true) throw badRequest('the first line must name the stream, as in {"target":"ORDERS"}');
       const [header, ...rows] = first.value;
-      const fields = parseFields(decodeText(header!));
-      configureSession(session, fields, service);
-      const insert = await service.openInserts(requiredText(fields, "target"), session);
+      await chargeRequest(request.raw, rowExpansion(header!));
+      const openTarget = (fields: Fields) => {
+        configureSession(session, fields, service);
+        return service.openInserts(requiredText(fields, "target"), session);
+      };
+      const insert = await openTarget(parseFields(decodeText(header!)));
       const isArray = type !== DELIMITED;
       const out = new ResponseStream(reply, session.signal, { type, isChunkPerMessage: !isArray });
       const run = new InsertRun(insert, out, isArray, onError);
@@ -85,10 +91,13 @@ class InsertRun {
 
   async add(lines: readonly Uint8Array[]): Promise<void> {
     const sizeBytes = lines.reduce((sum, line) => sum + line.length, 0);
+    const heapBytes = lines.reduce((sum, line) => sum + rowExpansion(line).measure().heapBytes, 0);
+    const chargedBytes = await bodyMemory.reserve(heapBytes);
     this.#unwrittenBytes += sizeBytes;
     this.#unsentAcks += lines.length;
     const written = Promise.all(lines.map((line) => this.#write(line, this.#rowCount++))).finally(() => {
       this.#unwrittenBytes -= sizeBytes;
+      bodyMemory.release(chargedBytes);
     });
     this.#sent = this.#sent.then(async () => {
       const acks = await written;
@@ -109,6 +118,8 @@ class InsertRun {
   /** An invalid row fails alone. */
   async #write(line: Uint8Array, seq: number): Promise<string> {
     try {
+      const expansion = rowExpansion(line);
+      if (expansion.heapBytesMax > bodyMemory.bytesMax) bodyMemory.measureOrReject(expansion);
       await this.#insert(decodeText(line));
       return this.#frame(`{"status":"ok","seq":${seq}}`, seq);
     } catch (error) {

@@ -28,8 +28,10 @@ export function queryRoutes(app: FastifyInstance, context: RestContext): void {
   const stream = async (request: FastifyRequest, reply: FastifyReply, type: string, hasMessages: boolean) => {
     const session = sessions.open(request, reply.raw);
     const { signal } = session;
-    const fields = parseFields(await readText(request.raw, signal));
-    const { result, isPrint, limit } = await startKsqlQuery(context, fields, session);
+    // No variable holds the fields, because their charge ends when the response begins.
+    const { result, isPrint, limit } = await readText(request.raw, signal).then((text) =>
+      startKsqlQuery(context, parseFields(text), session),
+    );
     const encodeRows = hasMessages ? messageEncoding : type === DELIMITED ? delimitedEncoding : arrayEncoding;
     const encoding = isPrint ? printEncoding("\n") : encodeRows(result, limit);
     const isChunkPerMessage = isPrint || type === DELIMITED || (hasMessages && result.kind !== "pull");

@@ -4,6 +4,7 @@ import type { FastifyInstance } from "fastify";
 import { SqlError } from "../../language/errors.ts";
 import { splitScript } from "../../language/parse.ts";
 import { isQuery } from "../../language/statement.ts";
+import { requireAdministrator } from "../../server/authorization.ts";
 import type { RestContext } from "../context.ts";
 import { commandStatusOf } from "../entities.ts";
 import { badRequest, StatementError, toSqlError } from "../errors.ts";
@@ -35,6 +36,7 @@ export function statementRoutes(app: FastifyInstance, context: RestContext): voi
 
   app.post("/ksql/terminate", async (request, reply) => {
     const session = sessions.open(request, reply.raw);
+    requireAdministrator(session.caller, "terminate the SQL cluster");
     // The body is required, so that an empty POST cannot terminate the service by accident.
     const patterns = parseFields(await readText(request.raw, session.signal)).get("deleteTopicList") ?? [];
     if (!Array.isArray(patterns) || !patterns.every((pattern) => typeof pattern === "string"))
