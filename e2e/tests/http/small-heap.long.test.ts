@@ -53,8 +53,8 @@ const describeConfigs = (count: number) =>
   Buffer.concat([repeated(count, () => [Buffer.of(2), string("t"), int32(-1)]), Buffer.of(0)]);
 
 test.each([
-  [ApiKey.Produce, 3, 490_000, false, produce],
-  [ApiKey.Produce, 3, 260_000, true, produce],
+  [ApiKey.Produce, 3, 400_000, false, produce],
+  [ApiKey.Produce, 3, 235_000, true, produce],
   [ApiKey.DescribeConfigs, 1, 100_000, false, describeConfigs],
   [ApiKey.DescribeConfigs, 1, 40_000, true, describeConfigs],
 ])("the broker survives API %i v%i with %i items", async (apiKey, version, count, isServed, bodyOf) => {
@@ -70,7 +70,7 @@ test.each([
     socket.destroy();
     return hasResponse;
   };
-  expect(await fourTimes(send)).toEqual([isServed, isServed, isServed, isServed]);
+  expect(await fourTimes(send), cluster.output).toEqual([isServed, isServed, isServed, isServed]);
   // Such requests occupy the broker's thread for seconds, in which it can be fenced.
   await expect.poll(async () => (await cluster.fetch("/readyz")).status, { timeout: 30_000 }).toBe(200);
 });

@@ -1,16 +1,17 @@
 /**
  * The heap of the client requests in progress. Their size does not bound it: 8 MB can name a million partitions, each
- * of which gets several objects before the response is encoded. The estimates are measured peaks, rounded up.
+ * of which gets several objects before the response is encoded. The estimates are well above the measured
+ * peaks, because V8 gives up when collections are slow and more than 80% of the heap stays in use.
  */
 import { ApiKey, type DescribeConfigsRequest } from "@vitrine/protocol";
 
 const MIB = 2 ** 20;
 /** An element of any array, with its part of the response. */
-const ELEMENT_BYTES = 450;
+const ELEMENT_BYTES = 550;
 const ELEMENT_BYTES_BY_API: ReadonlyMap<number, number> = new Map([
-  [ApiKey.Produce, 700],
-  [ApiKey.Fetch, 850],
-  [ApiKey.ShareFetch, 850],
+  [ApiKey.Produce, 950],
+  [ApiKey.Fetch, 1_100],
+  [ApiKey.ShareFetch, 1_100],
 ]);
 /** The response has every setting of a resource, unless the request names some. */
 const TOPIC_SETTINGS_BYTES = 4_500;

@@ -9,7 +9,7 @@ import { afterEach, expect, test, vi } from "vitest";
 import { RequestMemory } from "../../src/listener/request-memory.ts";
 import { Inbox, Opened } from "./support.ts";
 
-const HEAP_BYTES = 13_500_000;
+const HEAP_BYTES = 16_500_000;
 const opened = new Opened();
 afterEach(async () => {
   vi.restoreAllMocks();
@@ -39,7 +39,7 @@ async function setUp() {
 test("a list that cannot fit closes the connection, and the log has the fix", async () => {
   const { describe, handler } = await setUp();
   expect([await (await describe(26_000)).outcome, handler.seen]).toEqual(["closed", []]);
-  await opened.expectLogged(/lists need more than 10 MiB.*--max-old-space-size/);
+  await opened.expectLogged(/lists need more than 13 MiB.*--max-old-space-size/);
 });
 
 test("DescribeConfigs is charged for the settings in its response", async () => {
