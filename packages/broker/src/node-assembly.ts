@@ -108,6 +108,7 @@ export class NodeAssembly {
     this.loop = new TurnLoop(options, {
       run: (isDataOnly) => this.#run(isDataOnly),
       nextDeadlineMs: () => (this.#started ? this.#ticker.nextDeadlineMs() : Infinity),
+      stampMs: () => this.runtime.clockGuard.stampMs(),
       onBroken: (reason) => this.#die(reason),
     });
     const standby = new Standby(options);

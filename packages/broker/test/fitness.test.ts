@@ -1,4 +1,5 @@
 import type { NodeId } from "@vitrine/core";
+import { ApiKey, FITNESS_TAG, jsonTag, newDescribeClusterRequest, tagJson } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
 import { AdminClient } from "./admin-client.ts";
 import { GroupClient } from "./group-client.ts";
@@ -149,15 +150,21 @@ test("HF22 HF25 an unreachable leader whose followers have left the ISR yields t
   expect(admin.read("t")[0]).toBe("a");
 });
 
-test("HF24 a broker that restarts with its fault does not lead while its peers look for it again", () => {
-  const { cluster, admin, restart, faults } = withRecord([3, 1, 2]);
+test.each([
+  ["it restarts at once", 3, 0],
+  ["it returns after two sessions", 3, 2 * SESSION_MS],
+  ["a witness restarts", 2, 0],
+])("HF24 a broker behind a silent port stays unfit when %s", (_what, id, downMs) => {
+  const { cluster, restart, faults, leader } = withRecord([3, 1, 2]);
   cluster.silentPorts.add(3);
   cluster.pass(6 * SESSION_MS);
   const seen = new Set<string>();
   cluster.broker(1).onDelta(() => seen.add(faults()[2]!));
-  restart(3);
-  cluster.pass(SESSION_MS / 2);
-  expect([[...seen], admin.partition("t").leader]).toEqual([["unreachable"], 1]);
+  cluster.kill(id);
+  cluster.pass(downMs);
+  restart(id);
+  cluster.pass(6 * SESSION_MS);
+  expect([[...seen], leader() === 3]).toEqual([["unreachable"], false]);
 });
 
 test.each([[[1]], [[2]], [[1, 2]]])("HF6 beside the older releases %j, all are fit and retention runs", (older) => {
@@ -178,4 +185,88 @@ test("HF24 a broker that is rolled back to an older release loses its faults", (
   restart(3);
   cluster.pass(SESSION_MS);
   expect(faults()).toEqual(["", "", ""]);
+});
+
+test("HF6 a fault does not outlast a rollback of the controller", () => {
+  const { cluster, restart, faults } = withRecord([1, 2, 3]);
+  cluster.clockErrorsMs.set(3, DAY_MS);
+  cluster.pass(2 * SESSION_MS);
+  for (const id of [1, 2]) cluster.olderReleases.add(id);
+  restart(1, 2);
+  cluster.pass(2 * SESSION_MS);
+  expect([cluster.controllerId === 3, faults(), cluster.broker(3).isReady]).toEqual([false, ["", "", ""], true]);
+});
+
+test.each([
+  ["the only replica", [3], [1, 2, 3], 2 * SESSION_MS],
+  ["a leader, before the verdict", [3, 1, 2], [1, 2, 3], 0],
+  ["one of two nodes", [2, 1], [1, 2], 2 * SESSION_MS],
+])("HF15 what is stored by a clock that is behind does not expire early: %s", (_where, replicas, voters, afterMs) => {
+  const { cluster, admin } = withRecord(voters, { voters });
+  admin.createTopic("stamped", [replicas], { "message.timestamp.type": "LogAppendTime" });
+  const client = new TestClient(cluster);
+  cluster.clockErrorsMs.set(replicas[0]!, -10 * DAY_MS);
+  cluster.pass(afterMs);
+  client.produce("stamped", [{ key: null, value: Uint8Array.of(97), timestampMs: START_WALL_MS }]);
+  cluster.clockErrorsMs.clear();
+  cluster.pass(2 * SESSION_MS);
+  expect(client.values("stamped")).toEqual(["a"]);
+});
+
+test("HF15 an offset that is committed just after the coordinator's clock was set back does not expire", () => {
+  const { cluster } = withRecord([1, 2, 3]);
+  const group = new GroupClient(cluster, "g");
+  group.commit("t", 0);
+  cluster.clockErrorsMs.set(group.coordinator(), -10 * DAY_MS);
+  group.commit("t", 1);
+  cluster.pass(2 * SESSION_MS);
+  expect(group.fetch("t").offset).toBe(1);
+});
+
+test.each([[[]], [[2]], [[3]]])("HF15 a fast peer does not change the others' timestamps, with %j down", (down) => {
+  const { cluster, admin } = withRecord([1, 2, 3]);
+  admin.createTopic("stamped", [[1]], { "message.timestamp.type": "LogAppendTime" });
+  cluster.clockErrorsMs.set(3, 3_650 * DAY_MS);
+  cluster.pass(SESSION_MS);
+  for (const id of down) cluster.kill(id);
+  cluster.pass(SESSION_MS);
+  const record = { key: null, value: Uint8Array.of(97), timestampMs: START_WALL_MS };
+  const { logAppendTimeMs } = new TestClient(cluster).produce("stamped", [record]);
+  expect(Math.abs(logAppendTimeMs - START_WALL_MS)).toBeLessThan(60_000);
+});
+
+test("HF27 leaderships leave a replaced installation only once half of the brokers are fit", () => {
+  const { cluster, faults, leader } = withRecord([3, 1, 2]);
+  const afterEachRestart = [null, 1, 2, 3].map((id) => {
+    if (id === null) for (const one of [1, 2, 3]) cluster.replacedInstallations.add(one);
+    else cluster.replacedInstallations.delete(id);
+    cluster.pass(2 * SESSION_MS);
+    return [faults().filter(Boolean).length, leader()];
+  });
+  expect(afterEachRestart).toEqual([
+    [3, 3],
+    [2, 3],
+    [1, 1],
+    [0, 3],
+  ]);
+});
+
+test("HF7 a node that does not know an id cannot vouch for a process that claims it", () => {
+  const { cluster } = withRecord([1, 2, 3]);
+  const probe = jsonTag(FITNESS_TAG, { nodeId: 9, incarnationId: "copy", wallMs: START_WALL_MS });
+  const response = cluster.call<object>(
+    1,
+    ApiKey.DescribeCluster,
+    newDescribeClusterRequest({ unknownTags: [probe] }),
+    2,
+    "peer",
+  );
+  expect(tagJson(response as object, FITNESS_TAG)).toMatchObject({ nodeId: 1, atYourAddress: "unknown-node" });
+  const toClient = cluster.call<object>(
+    1,
+    ApiKey.DescribeCluster,
+    newDescribeClusterRequest({ unknownTags: [probe] }),
+    2,
+  );
+  expect(tagJson(toClient as object, FITNESS_TAG), "a client's probe is ignored").toBeNull();
 });

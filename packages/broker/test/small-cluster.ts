@@ -59,6 +59,7 @@ export class SmallCluster {
   readonly clockErrorsMs = new Map<NodeId, number>();
   /** The nodes to which requests time out, while their own requests succeed. */
   readonly silentPorts = new Set<NodeId>();
+  readonly replacedInstallations = new Set<NodeId>();
   /** The nodes that neither send nor read fitness tags. */
   readonly olderReleases = new Set<NodeId>();
   /** How long the asynchronous validation of a compressed batch takes. It spans many turns. */
@@ -247,6 +248,7 @@ export class SmallCluster {
       random,
       store,
       ...this.#slices,
+      canLoadCode: () => !this.replacedInstallations.has(id),
       batchChecks: checksInThisThread((run) => this.#at(this.checkMs, run, id)),
       ...(this.#scramKeys && { scramKeys: this.#scramKeys }),
       ...(this.#compileTopicRegex && { compileTopicRegex: this.#compileTopicRegex }),

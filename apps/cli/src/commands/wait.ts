@@ -17,9 +17,7 @@ const REQUEST_TIMEOUT_MS = 5_000;
 const STEADY_MS = 3_000;
 /** The next stop moves partitions to the restarted node, to which librdkafka may take this long to reconnect. */
 const STEADY_AFTER_OUTAGE_MS = 10_000;
-const CLUSTER_CHECK = /^(?:controller|voters|brokers|fitness|replicas|redundancy|installation)(?::|$)/;
-/** Waiting does not help with these. A replaced installation needs the very restart that this command paces. */
-const LASTING_CHECK = /^(?:redundancy|installation)/;
+const CLUSTER_CHECK = /^(?:controller|voters|brokers|fitness|replicas|redundancy)(?::|$)/;
 
 interface Target {
   readonly urls: readonly string[];
@@ -36,12 +34,11 @@ export function wait(options: ClusterOptions & { timeout: number; allowDowntime?
       if (typeof target === "string") target = await findTarget(options);
       const { failing, isReachable } = await probeAll(target);
       const lasting = failing.find((line) => line.startsWith("redundancy"));
-      const pending = failing.filter((line) => !LASTING_CHECK.test(line)).join("; ");
+      const pending = failing.filter((line) => !line.startsWith("redundancy")).join("; ");
       const nowMs = performance.now();
       steadySinceMs = pending === "" ? Math.min(steadySinceMs, nowMs) : Infinity;
       if (nowMs - steadySinceMs >= (printed === "" ? STEADY_MS : STEADY_AFTER_OUTAGE_MS)) {
-        const replaced = failing.find((line) => line.startsWith("installation"));
-        if (replaced !== undefined) warn(`a host still needs its restart (${replaced})`);
+        await warnOfReplacedInstallations(target);
         if (lasting === undefined) return write("The cluster is in sync. You can stop one node.\n");
         const topics = await topicsAtRisk(target);
         const text = `The cluster is in sync, but stopping a node can interrupt clients (${lasting}${topics}).`;
@@ -87,6 +84,19 @@ async function probeAll(target: Target | string): Promise<{ failing: string[]; i
   // The processes learn of a change at different times, so only one report of each check is kept.
   const byCheck = Map.groupBy((await Promise.all(lines)).flat(), (line) => line.split(" ")[0]);
   return { failing: Array.from(byCheck.values(), ([first]) => first!), isReachable: silent < lines.length };
+}
+
+/** Such a host is not ready, but waiting does not help: it needs the restart that this command paces. */
+async function warnOfReplacedInstallations(target: Target | string): Promise<void> {
+  if (typeof target === "string") return;
+  const pages = target.urls.map((url) =>
+    target
+      .send(`${url}/readyz`, { signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS) })
+      .then((response) => response.text())
+      .catch(() => ""),
+  );
+  const lines = (await Promise.all(pages)).flatMap((page) => page.match(/^installation.*/m) ?? []);
+  for (const line of new Set(lines)) warn(`a host needs a restart (${line})`);
 }
 
 /** `/readyz` is public and names no topics. Empty if the caller may not list them. */

@@ -3,21 +3,19 @@ import type { Broker } from "@vitrine/broker";
 import { describeHostFault, type HostFault, isFit, type NodeId } from "@vitrine/core";
 import type { HealthCheck } from "@vitrine/http-api";
 import { correctRecordTime } from "@vitrine/kafka-client";
-import { isHealthy, type MetadataImage, peerAddressOf } from "@vitrine/metadata";
+import { isReplaceable, type MetadataImage, peerAddressOf } from "@vitrine/metadata";
 
 /**
  * An unfit host is not ready while a fit one can take its clients. Without one, it stays ready, because a load balancer
- * would otherwise have no host left. A replaced installation is a check of its own, because `vitrine wait` treats it
- * differently, and a caller without credentials sees only the names.
+ * would otherwise have no host left. A replaced installation is a check of its own, because `/readyz?sync=` omits it.
  */
 export function fitnessChecks(image: MetadataImage, brokerId: NodeId): HealthCheck[] {
   const broker = image.brokers.get(brokerId);
-  const isReplaceable = image.brokers.keys().some((id) => isHealthy(image, id));
   const check = (name: string, faults: readonly HostFault[]): HealthCheck => {
     if (broker === undefined || faults.length === 0) return { name, ok: true, detail: "ok" };
     const causes = faults.map((fault) => describeHostFault(fault, peerAddressOf(broker)).cause).join(", and ");
     if (isFit(faults)) return { name, ok: true, detail: `broker ${brokerId} leads, but ${causes}` };
-    return { name, ok: !isReplaceable, detail: `broker ${brokerId} is not fit to lead: ${causes}` };
+    return { name, ok: !isReplaceable(image, faults), detail: `broker ${brokerId} is not fit to lead: ${causes}` };
   };
   const { installation, others = [] } = Object.groupBy(broker?.faults ?? [], ({ reason }) =>
     reason === "installation" ? "installation" : "others",

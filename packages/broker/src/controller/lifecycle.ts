@@ -310,10 +310,14 @@ export class Lifecycle {
     }
     if (error !== "NONE") return RETRY_MS;
     this.#lastHeartbeatMs = this.#runtime.nowMs;
-    this.#fitness.onHeartbeatResponse(tagJson(reply, FITNESS_TAG) === true);
     if (this.#state === "draining") {
       if (reply.shouldShutDown) this.#stopped();
       return DRAIN_HEARTBEAT_MS;
+    }
+    // A controller of an earlier release never clears a fault, except that its registration record has none (HF6).
+    if (this.#fitness.hasRecordedFaults && tagJson(reply, FITNESS_TAG) !== true) {
+      this.#state = "starting";
+      return RETRY_MS;
     }
     const wasRunning = this.#state === "running";
     this.#state = reply.isFenced ? "recovering" : "running";

@@ -205,7 +205,7 @@ export class CoordinatedPartition<
   flush(): void {
     if (this.#queue.length === 0 || !this.isActive) return;
     const { runtime, kind, onFailed } = this.#options;
-    const wallMs = runtime.clock.wallMs();
+    const wallMs = runtime.clockGuard.stampMs();
     let run: Run | null = null;
     for (const entry of this.#queue.splice(0)) {
       const written = kind.write(entry);

@@ -49,3 +49,13 @@ export function furthestBehind(peers: readonly PeerClock[], toleranceMs: number)
   const behind = peers.map(({ id, clockAheadMs }) => ({ id, byMs: -(clockAheadMs ?? 0) }));
   return behind.toSorted((a, b) => b.byMs - a.byMs).find(({ byMs }) => byMs > toleranceMs) ?? null;
 }
+
+/**
+ * Add this to the monotonic clock for the time to store with new data: the median of this node's clock and those of the
+ * trusted peers. Of two in the middle it takes the later, because data that is dated too early would expire too early.
+ * The result is -Infinity without such peers.
+ */
+export function stampOriginMs(trusted: readonly PeerClock[], ownOriginMs: number): number {
+  const origins = [ownOriginMs, ...trusted.flatMap(({ clockOriginMs }) => clockOriginMs ?? [])];
+  return origins.length === 1 ? -Infinity : origins.toSorted((a, b) => a - b)[Math.floor(origins.length / 2)]!;
+}

@@ -17,7 +17,13 @@ import type { Quorum } from "../quorum/quorum.ts";
 import type { BrokerPart } from "../runtime/broker-part.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import { CLOCK_ERROR_MIN_MS, SKEW_IGNORED_MS } from "../safeguards/clock-guard.ts";
-import { confirmedOriginMs, furthestBehind, majorityOpinion, type PeerClock } from "./clock-comparison.ts";
+import {
+  confirmedOriginMs,
+  furthestBehind,
+  majorityOpinion,
+  type PeerClock,
+  stampOriginMs,
+} from "./clock-comparison.ts";
 import { PeerWatch, type ProbeResult, type ProbeTimings } from "./peer-watch.ts";
 import type { Instant, Probe, ProbeResponse } from "./probe.ts";
 import type { Standby } from "./standby.ts";
@@ -44,8 +50,6 @@ export class HostFitness implements BrokerPart {
   /** Since when expiry has been far behind this node's clock; null if it is not. */
   #heldBackSinceMs: number | null = null;
   #lastNews = "";
-  /** A controller of an earlier release never clears a fault, so a recorded one may be out of date. */
-  #isJudged = true;
   #faults = NO_FAULTS;
 
   constructor(runtime: Runtime, parts: HostFitnessParts) {
@@ -72,11 +76,9 @@ export class HostFitness implements BrokerPart {
     };
   }
 
-  /** Whether the controller that responded to a heartbeat has read its report. */
-  onHeartbeatResponse(isJudged: boolean): void {
-    if (isJudged === this.#isJudged) return;
-    this.#isJudged = isJudged;
-    this.#followVerdict();
+  /** Whether this broker's registration has any fault. */
+  get hasRecordedFaults(): boolean {
+    return this.#faults.length > 0;
   }
 
   /** Handles another node's probe. `remote` is the address and port from which it connects. */
@@ -84,8 +86,7 @@ export class HostFitness implements BrokerPart {
     const address = remote.replace(/:\d+$/, "");
     const sighting = this.#peers.get(probe.nodeId)?.onProbeReceived(probe, address, this.#runtime.clock.nowMs());
     this.#onFinding();
-    // Only a registered node can be looked for. Until then, there is no reason for it to probe more often.
-    return { ...this.#ownProbe(), atYourAddress: sighting ?? "you" };
+    return { ...this.#ownProbe(), atYourAddress: sighting ?? "unknown-node" };
   }
 
   tick(): void {
@@ -145,6 +146,11 @@ export class HostFitness implements BrokerPart {
     const { clockGuard } = this.#runtime;
     const { nowMs, wallMs } = this.#now();
     clockGuard.confirmedOriginMs = confirmedOriginMs(this.#clocks());
+    const { brokers } = this.#parts.image();
+    // The last reading of a node that has stopped may be wrong, and could never be corrected.
+    const isTrusted = ({ id, clockAheadMs }: PeerClock) =>
+      clockAheadMs !== null && brokers.get(id)?.faults.some(({ reason }) => reason === "clock") !== true;
+    clockGuard.stampOriginMs = stampOriginMs(this.#clocks().filter(isTrusted), wallMs - nowMs);
     const isHeldBack = wallMs - (nowMs + clockGuard.confirmedOriginMs) > CLOCK_ERROR_MIN_MS;
     this.#heldBackSinceMs = isHeldBack ? (this.#heldBackSinceMs ?? nowMs) : null;
     // Only a fault is urgent. Its end, and which peers respond, can wait for the next heartbeat.
@@ -176,7 +182,7 @@ export class HostFitness implements BrokerPart {
     const registration = this.#parts.image().brokers.get(config.nodeId);
     const isOwn = registration?.incarnationId === config.incarnationId;
     const before = this.#faults;
-    const faults = isOwn && this.#isJudged ? registration.faults : NO_FAULTS;
+    const faults = isOwn ? registration.faults : NO_FAULTS;
     if (faults === before || faults.length + before.length === 0) return;
     this.#faults = faults;
     clockGuard.isSuspended = !isFit(faults);

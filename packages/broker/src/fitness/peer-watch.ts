@@ -141,7 +141,8 @@ export class PeerWatch {
     const { intervalMs, clockOriginMs } = this.#timings;
     this.#nextProbeMs = Math.min(this.#nextProbeMs, alignedDeadlineMs(at.nowMs, intervalMs, clockOriginMs));
     // The other node can settle its doubts about this one only if it keeps hearing from it.
-    if (result.type === "response" && result.response.atYourAddress !== "you") this.probeSoon();
+    const found = result.type === "response" ? result.response.atYourAddress : null;
+    if (found === "nobody" || found === "another-process") this.probeSoon();
   }
 
   /** Handles a probe from a process that has this node's id, and returns what the response should tell it. */

@@ -17,8 +17,11 @@ export function probeIn(body: unknown): Probe | null {
   return tagJson(body as object, FITNESS_TAG) as Probe | null;
 }
 
-/** Which process a node finds when it connects to the address of the one that probes it. */
-export type Sighting = "you" | "another-process" | "nobody";
+/**
+ * Which process a node finds when it connects to the address of the one that probes it. It has no address for an
+ * "unknown-node", one that is neither a voter nor registered in its metadata, and so cannot vouch for it or against it.
+ */
+export type Sighting = "you" | "another-process" | "nobody" | "unknown-node";
 
 export interface ProbeResponse extends Probe {
   readonly atYourAddress: Sighting;

@@ -75,7 +75,7 @@ export class ArrivingBatches {
     const partition = batch.admit();
     if (partition === null) return;
     const config = this.#partitions.topicConfig(partition.topicName);
-    const arrivedMs = this.#runtime.clock.wallMs();
+    const arrivedMs = this.#runtime.clockGuard.stampMs();
     const { key } = partition.log.descriptor;
     const queue = this.#queues.get(key);
     const check = queue ? null : this.#validateSync(batch, config, arrivedMs);

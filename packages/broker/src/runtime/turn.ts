@@ -16,6 +16,8 @@ export interface TurnBody {
   run(isDataOnly: boolean): void;
   /** When `run` is due even without input; Infinity if there is no deadline. */
   nextDeadlineMs(): number;
+  /** The time to store with batches that have no timestamp. */
+  stampMs(): number;
   /** Called if a turn throws. The broker must then send nothing more. */
   onBroken(reason: string): void;
 }
@@ -125,7 +127,7 @@ export class TurnLoop {
       this.#isDataOnly = true;
       for (const input of inputs) input();
       this.#body.run(isDataOnly);
-      const ticket = this.#store.submitWrites({ checkpoint: this.#isCheckpointDue(), wallMs: this.#clock.wallMs() });
+      const ticket = this.#store.submitWrites({ checkpoint: this.#isCheckpointDue(), wallMs: this.#body.stampMs() });
       this.#holdFor(ticket);
       this.purgatory.settle(this.#nowMs);
       // Replies made while settling depend on nothing newer than this turn.

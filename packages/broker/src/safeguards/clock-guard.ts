@@ -13,6 +13,7 @@ export const SKEW_IGNORED_MS = 1_000;
 export const CLOCK_PAUSE_SETTING = "vitrine.clock.jump.pause.ms";
 
 export interface GuardedTime {
+  /** The time to store with new data: see `stampMs`. */
   readonly wallMs: number;
   /** The part of `wallMs` that expiry must ignore; 0 while the clock is trusted. */
   readonly untrustedMs: number;
@@ -23,6 +24,8 @@ export class ClockGuard {
   pauseMs = Infinity;
   /** The monotonic clock plus this is the latest time that a majority confirms. Infinity for a node without peers. */
   confirmedOriginMs = Infinity;
+  /** The monotonic clock plus this is the median of the nodes' clocks. -Infinity for a node without peers. */
+  stampOriginMs = -Infinity;
   /** Nothing expires while the host is unfit (HF14). */
   isSuspended = false;
   readonly #clock: Clock;
@@ -44,7 +47,9 @@ export class ClockGuard {
     // Without a confirmed time, all of the wall clock is untrusted: it is 1970, and nothing has expired yet.
     const confirmedMs = this.isSuspended ? 0 : Math.max(0, nowMs + this.confirmedOriginMs);
     const unconfirmedMs = Math.round(wallMs - confirmedMs);
-    return { wallMs, untrustedMs: Math.max(jumpMs, unconfirmedMs > SKEW_IGNORED_MS ? unconfirmedMs : 0) };
+    const expiryMs = wallMs - Math.max(jumpMs, unconfirmedMs > SKEW_IGNORED_MS ? unconfirmedMs : 0);
+    const stampMs = this.#stampOf(nowMs, wallMs);
+    return { wallMs: stampMs, untrustedMs: stampMs - expiryMs };
   }
 
   /** The time by which data expires; 0 if nothing may. */
@@ -54,18 +59,22 @@ export class ClockGuard {
   }
 
   /**
-   * The time to store where something will expire a period later, such as a tombstone. It is the later of this node's
-   * clock and the majority's, because a clock that is behind would shorten that period.
+   * The time to store with anything that will expire a period later, such as a record or a committed offset. It is the
+   * wall clock, unless that is far behind the other nodes': what is dated ten days ago would expire at once (HF15).
    */
   stampMs(): number {
     const wallMs = this.#clock.wallMs();
-    const confirmedMs = Math.floor(this.#clock.nowMs() + this.confirmedOriginMs);
-    return Number.isFinite(confirmedMs) && confirmedMs - wallMs > CLOCK_ERROR_MIN_MS ? confirmedMs : wallMs;
+    return this.stampOriginMs === -Infinity ? wallMs : this.#stampOf(this.#clock.nowMs(), wallMs);
   }
 
   /** The jump that expiry currently ignores; 0 if there is none. */
   jumpMs(): number {
     return this.#ignoredJumpMs(this.#clock.nowMs(), this.#clock.wallMs());
+  }
+
+  #stampOf(nowMs: number, wallMs: number): number {
+    const medianMs = Math.floor(nowMs + this.stampOriginMs);
+    return medianMs - wallMs > CLOCK_ERROR_MIN_MS ? medianMs : wallMs;
   }
 
   #ignoredJumpMs(nowMs: number, wallMs: number): number {

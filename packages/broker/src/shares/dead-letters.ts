@@ -171,10 +171,10 @@ export class DeadLetters implements BrokerPart {
       groupId,
       topic: partition.topicName,
       partition: partition.log.descriptor.partition,
-      ...(partition.log.maxTimestampMs > runtime.clock.wallMs() && { topicId: partition.topicId }),
+      ...(partition.log.maxTimestampMs > runtime.clockGuard.stampMs() && { topicId: partition.topicId }),
       letters,
       omission,
-      timestampMs: Math.floor(runtime.clock.wallMs()),
+      timestampMs: Math.floor(runtime.clockGuard.stampMs()),
       batchBytesMax: Math.min(messageBytesMax, BATCH_BYTES_MAX),
     };
     const onBuilt = (batch: DeadLetterBatch | null) => {

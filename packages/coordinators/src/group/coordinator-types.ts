@@ -14,7 +14,7 @@ export interface DecisionContext {
   readonly nowMs: number;
   /** Wall-clock time, for timestamps in records. */
   readonly wallMs: number;
-  /** A recent forward jump of the wall clock, which expiry ignores. Default 0. */
+  /** The part of `wallMs` that expiry ignores, such as a recent jump, or a lead over the other nodes. Default 0. */
   readonly untrustedMs?: number;
   /** The offset of the next record to be appended. */
   readonly nextOffset: Offset;

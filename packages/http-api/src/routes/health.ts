@@ -47,8 +47,9 @@ export function healthRoutes(routes: RouteList, context: HttpContext, options: R
         if (sync === "broker" && request.engine.selfId === null)
           rejectSync("sync=broker does not apply to a gateway; use a broker's port");
         const synced = sync === undefined ? [] : (await options.syncChecks!())[sync];
+        // A replaced installation needs the very restart that `sync` paces.
+        const own = (options.health?.() ?? []).filter(({ name }) => sync === undefined || name !== "installation");
         // The process's own checks override metadata checks with the same name.
-        const own = options.health?.() ?? [];
         const known = clusterChecks(request.engine, context).filter((check) =>
           own.every(({ name }) => name !== check.name),
         );

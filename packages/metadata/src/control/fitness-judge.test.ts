@@ -72,3 +72,11 @@ test("HF27 only a replaced installation waits before leaderships move", () => {
   expect([SETTLE_MS - 1, SETTLE_MS].map((nowMs) => judge.isMoveDue(1, replaced, nowMs))).toEqual([false, true]);
   expect(judge.isMoveDue(1, [FAST, ...replaced], 0)).toBe(true);
 });
+
+test("HF24 an unreachable broker is cleared only a session after every witness has reached it", () => {
+  const recorded: HostFault[] = [{ reason: "unreachable", peers: [1] }];
+  const judge = judged({ 1: {}, 2: { reached: [3] }, 4: { unreachable: [1, 2] } });
+  expect([0, 5 * SETTLE_MS].map((nowMs) => judge.faultsOf(3, recorded, nowMs))).toEqual([recorded, recorded]);
+  judge.report(1, { ...CLEAN, reached: [3] }, 5 * SETTLE_MS);
+  expect([6 * SETTLE_MS - 1, 6 * SETTLE_MS].map((nowMs) => judge.faultsOf(3, recorded, nowMs))).toEqual([recorded, []]);
+});

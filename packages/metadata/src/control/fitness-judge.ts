@@ -37,6 +37,7 @@ export class FitnessJudge {
   forget(id: NodeId): void {
     this.#reports.delete(id);
     this.#replacedSinceMs.delete(id);
+    this.#lastEvidenceMs.delete(id);
   }
 
   /** The faults that a broker should have now, given those that are recorded. */
@@ -48,7 +49,10 @@ export class FitnessJudge {
     const isReplaced = own === undefined ? recordedFault("installation") !== undefined : !own.canLoadCode;
     return [
       clockFault(own?.clock ?? { type: "unknown" }, recordedFault("clock", "clock-unconfirmed")),
-      witnessed("unreachable", this.#unreachableFault(id)),
+      witnessed(
+        "unreachable",
+        this.#unreachableFault(id) ?? (this.#isReachedByAll(id) ? undefined : recordedFault("unreachable")),
+      ),
       witnessed("duplicate-id", this.#duplicateFault(id)),
       isReplaced ? { reason: "installation" as const } : undefined,
     ].filter((fault) => fault !== undefined);
@@ -74,6 +78,16 @@ export class FitnessJudge {
       .filter(([, { unreachable }]) => unreachable.includes(id) && (unreachable.length === 1 || !isReached))
       .map(([peer]) => peer);
     return peers.length === 0 ? undefined : { reason: "unreachable", peers: peers.toSorted((a, b) => a - b) };
+  }
+
+  /**
+   * A witness that has just started needs several timeouts to find a silent port again, so its silence does not clear
+   * the fault. One that cannot connect to several brokers might never succeed, and is not waited for.
+   */
+  #isReachedByAll(id: NodeId): boolean {
+    return [...this.#reports].every(
+      ([peer, { reached, unreachable }]) => peer === id || reached.includes(id) || unreachable.length > 1,
+    );
   }
 
   #duplicateFault(id: NodeId): HostFault | undefined {

@@ -1,7 +1,7 @@
 /** Records the faults that `FitnessJudge` finds, and moves the leaderships of unfit brokers (HF25 to HF27). */
 import { type HostFault, isFit, type NodeId } from "@vitrine/core";
 import { type FitnessReport, NO_FAULTS } from "../fitness-report.ts";
-import { type BrokerRegistration, isHealthy } from "../image/image.ts";
+import { type BrokerRegistration, isHealthy, isReplaceable } from "../image/image.ts";
 import { brokerRegistrationChangeRecord, type MetadataRecord } from "../image/records.ts";
 import type { Control, Draft } from "./draft.ts";
 import { proposeChange } from "./partition-updates.ts";
@@ -18,7 +18,8 @@ export function applyFitnessReport(control: Control, draft: Draft, reporterId: N
       draft.add([brokerRegistrationChangeRecord(broker, { faults })]);
       draft.emit({ type: "broker-fitness", brokerId: id, faults });
     }
-    if (!isFit(faults) && control.fitness.isMoveDue(id, faults, nowMs)) moveLeaderships(control, draft, id, faults);
+    if (isFit(faults) || !isReplaceable(draft.image, faults)) continue;
+    if (control.fitness.isMoveDue(id, faults, nowMs)) moveLeaderships(control, draft, id, faults);
   }
 }
 

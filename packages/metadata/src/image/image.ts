@@ -200,6 +200,14 @@ export function isHealthy(image: MetadataImage, id: NodeId): boolean {
   return isActive(image, id) && broker?.diskFault === null && isFit(broker.faults);
 }
 
+/** Whether the other brokers can take the leaderships and the clients of one that has these faults (HF25, HF27). */
+export function isReplaceable(image: MetadataImage, faults: readonly HostFault[]): boolean {
+  const active = [...image.brokers.keys()].filter((id) => isActive(image, id));
+  const healthyCount = active.filter((id) => isHealthy(image, id)).length;
+  const isOnlyInstallation = isFit(faults.filter(({ reason }) => reason !== "installation"));
+  return isOnlyInstallation ? 2 * healthyCount >= Math.max(1, active.length) : healthyCount > 0;
+}
+
 export const CORDONED_DIRS = "cordoned.log.dirs";
 
 /** Whether the broker accepts no new replicas (KIP-1066). */
