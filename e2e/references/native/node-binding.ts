@@ -102,7 +102,12 @@ async function nodeHeaders(node: string, platform: string, arch: string, cache: 
     const archive = join(work, readdirSync(work)[0]!);
     const unpacked = await runCommand("tar", ["-xzf", archive, "-C", work, "package/include/node"]);
     if (unpacked.exitCode !== 0) return null;
-    renameSync(join(work, "package/include/node"), fetched);
+    try {
+      renameSync(join(work, "package/include/node"), fetched);
+    } catch (error) {
+      // Another test run may have filled the shared cache meanwhile.
+      if (found() === null) throw error;
+    }
     return found();
   } finally {
     rmSync(work, { recursive: true, force: true });
