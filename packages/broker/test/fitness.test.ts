@@ -1,5 +1,12 @@
 import type { NodeId } from "@vitrine/core";
-import { ApiKey, FITNESS_TAG, jsonTag, newDescribeClusterRequest, tagJson } from "@vitrine/protocol/types";
+import {
+  ApiKey,
+  FITNESS_TAG,
+  jsonTag,
+  newDescribeClusterRequest,
+  newUnregisterBrokerRequest,
+  tagJson,
+} from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
 import { AdminClient } from "./admin-client.ts";
 import { GroupClient } from "./group-client.ts";
@@ -269,4 +276,47 @@ test("HF7 a node that does not know an id cannot vouch for a process that claims
     2,
   );
   expect(tagJson(toClient as object, FITNESS_TAG), "a client's probe is ignored").toBeNull();
+});
+
+test("HF1 a node is probed twice per session by each peer, and a gateway probes nobody", () => {
+  const { cluster } = withRecord([1, 2, 3]);
+  cluster.addBroker(4);
+  cluster.addObserver(100);
+  cluster.pass(SESSION_MS);
+  const probes = () => cluster.broker(1).traffic.byApi.get(ApiKey.DescribeCluster)!;
+  const before = probes();
+  cluster.pass(10 * SESSION_MS);
+  expect(Math.round((probes() - before) / 10)).toBe(3 * 2);
+});
+
+test("HF3 HF22 a port that refuses probes is reported without waiting for heartbeats", () => {
+  const properties = { "broker.heartbeat.interval.ms": "20000", "broker.session.timeout.ms": "60000" };
+  const { cluster, faults, restart } = withRecord([1, 2, 3], { properties });
+  cluster.closedPorts.add(3);
+  restart(3);
+  cluster.pass(12_000);
+  expect(faults()).toEqual(["", "", "unreachable"]);
+});
+
+test("HF10 a wrong clock is right again only within half of the limit", () => {
+  const { cluster, faults } = withRecord([1, 2, 3]);
+  const verdicts = [14, 16, 14, 7].map((errorMinutes) => {
+    cluster.clockErrorsMs.set(3, errorMinutes * 60_000);
+    cluster.pass(SESSION_MS);
+    return faults()[2];
+  });
+  expect(verdicts).toEqual(["", "clock", "clock", ""]);
+});
+
+test("HF12 removing the brokers that will not return lets a sole voter expire data again", () => {
+  const { cluster, faults, isRetained, restart } = withRecord([1], { voters: [1] });
+  cluster.addBroker(2);
+  cluster.kill(2);
+  cluster.wallErrorMs = 10 * DAY_MS;
+  restart(1);
+  cluster.pass(4 * SESSION_MS);
+  expect([faults(), isRetained()]).toEqual([["clock-unconfirmed"], true]);
+  cluster.call(1, ApiKey.UnregisterBroker, newUnregisterBrokerRequest({ brokerId: 2 }), 0);
+  cluster.pass(SESSION_MS);
+  expect([faults(), isRetained()]).toEqual([[""], false]);
 });

@@ -59,6 +59,8 @@ export class SmallCluster {
   readonly clockErrorsMs = new Map<NodeId, number>();
   /** The nodes to which requests time out, while their own requests succeed. */
   readonly silentPorts = new Set<NodeId>();
+  /** The same, but requests are refused. */
+  readonly closedPorts = new Set<NodeId>();
   readonly replacedInstallations = new Set<NodeId>();
   /** The nodes that neither send nor read fitness tags. */
   readonly olderReleases = new Set<NodeId>();
@@ -308,7 +310,7 @@ export class SmallCluster {
     this.#at(HOP_MS, () => {
       const node = this.nodes.get(to);
       if (node?.frozen || this.silentPorts.has(to)) return;
-      if (!node?.alive) return waiting.end({ ok: false, reason: "refused" });
+      if (!node?.alive || this.closedPorts.has(to)) return waiting.end({ ok: false, reason: "refused" });
       node.broker.submit(
         {
           ...(this.olderReleases.has(from) || this.olderReleases.has(to) ? withoutFitness(request) : request),

@@ -70,6 +70,9 @@ test("HF27 only a replaced installation waits before leaderships move", () => {
   const judge = judged({ 1: { canLoadCode: false } });
   const replaced = judge.faultsOf(1, [], 0);
   expect([SETTLE_MS - 1, SETTLE_MS].map((nowMs) => judge.isMoveDue(1, replaced, nowMs))).toEqual([false, true]);
+  judge.report(1, CLEAN, 1);
+  judge.report(1, { ...CLEAN, canLoadCode: false }, SETTLE_MS);
+  expect(judge.isMoveDue(1, replaced, SETTLE_MS + 1), "a second replacement waits again").toBe(false);
   expect(judge.isMoveDue(1, [FAST, ...replaced], 0)).toBe(true);
 });
 
