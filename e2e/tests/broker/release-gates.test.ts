@@ -30,6 +30,7 @@ const UNGATED = new Map([
   ["tag DISCARDS_TAG 193", "an older node skips the record, and a broker repeats its report until it is confirmed"],
   ["tag EARLIER_ASSIGNMENT_TAG 140", "an older node applies the same replicas, and remembers nothing"],
   ["tag FETCH_STARTS_TAG 167", "an older broker omits the result, and only committed offsets make a group ready"],
+  ["tag FITNESS_TAG 210", "an older node responds to a probe without it, and then counts as fit (HF6)"],
   ["tag FORCE_DELETION_TAG 95", "an older controller deletes the topic without it"],
   ["tag KEY_BATCHES_TAG 87", "without it in the response, the gateway fetches the ranges"],
   ["tag KEY_READ_TAG 86", "an older broker runs the empty search beside it"],
