@@ -82,8 +82,10 @@ async function probeAll(target: Target | string): Promise<{ failing: string[]; i
     }),
   );
   // The processes learn of a change at different times, so only one report of each check is kept.
-  const byCheck = Map.groupBy((await Promise.all(lines)).flat(), (line) => line.split(" ")[0]);
-  return { failing: Array.from(byCheck.values(), ([first]) => first!), isReachable: silent < lines.length };
+  const byCheck = Map.groupBy((await Promise.all(lines)).flat(), (line) => line.split(/:? /)[0]);
+  // A process that has not accepted the credentials gives only the check's name.
+  const bestOf = (reports: string[]) => reports.find((line) => line.includes(" ")) ?? reports[0]!;
+  return { failing: Array.from(byCheck.values(), bestOf), isReachable: silent < lines.length };
 }
 
 /** Such a host is not ready, but waiting does not help: it needs the restart that this command paces. */
