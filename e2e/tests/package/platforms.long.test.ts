@@ -1,9 +1,9 @@
 /** One installed package on other Node versions, on Windows, and with damaged files. */
-import { cpSync, mkdtempSync, rmSync } from "node:fs";
+import { cpSync, globSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { OLDEST_NODES } from "@vitrine/app-vitrine/choose-node";
-import { readChunks } from "@vitrine/app-vitrine/chunk-file";
+import { formatChunkFile, readChunks } from "@vitrine/app-vitrine/chunk-file";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import type { ReadyReport } from "../../../apps/server/src/up/ready-file.ts";
 import manifest from "../../../package.json" with { type: "json" };
@@ -111,10 +111,14 @@ test.each(["broker", "gateway-main", "storage-thread"])("up reports why %s.js do
 
 test("clients get the reason when a service or the connectors fail to load", async () => {
   const project = copyProject();
-  for (const name of ["connectors", "sql-main"]) project.write(`${DIST}/${name}.js`, `import "missing-${name}";`);
+  project.write(`${DIST}/sql-main.js`, 'import "missing-sql-main";');
+  // A worker reads the bundled connectors from the chunk file, and not from their entry file.
+  const dist = join(project.dir, DIST);
+  const chunks = readChunks(dist).set("connectors.cjs", 'require("missing-connectors");');
+  writeFileSync(globSync(join(dist, "chunks-*.bin"))[0]!, formatChunkFile(chunks, []));
   await withCluster(installationOf(project), { args: ONE_BROKER }, async ({ connect, ksql }) => {
     const creation = new ConnectClient(connect!).create("sink", { "connector.class": "FileStreamSink" });
-    await expect(creation).rejects.toThrow("Cannot find package 'missing-connectors'");
+    await expect(creation).rejects.toThrow("Cannot find module 'missing-connectors'");
     expect(await (await fetch(`${ksql}/info`)).text()).toContain("Cannot find package 'missing-sql-main'");
   });
 });
