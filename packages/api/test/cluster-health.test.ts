@@ -48,6 +48,7 @@ function node(id: number, change: Partial<NodeFields> = {}): Row {
     commit_ms: null,
     write_ms: null,
     certificate_expiry: null,
+    certificate_rejected: null,
     stray_logs: null,
     fault_rules: null,
     forgotten_producers: null,

@@ -176,6 +176,7 @@ export async function openGateway({
     topicRates: () => live.topicRates(),
     live: liveEndpoints(live, {
       certificateExpiryMs: nodeSecurity.certificateExpiryMs,
+      hasRejectedCertificate: nodeSecurity.hasRejectedCertificate,
       problemsFile: problemsFileOf(start, OWN_NAME, logger),
     }),
     schemas: schemaValuesOnDemand(() => engine),

@@ -6,6 +6,7 @@ import { checkNamedPorts, withoutPortAdvice } from "../layout/ports.ts";
 import { openLog, startInBackground } from "../up/detach.ts";
 import { argumentsOf, flagOf, RESTART_VARIABLE, selectOptions } from "../up/last-run.ts";
 import type { RawUpOptions } from "../up/up-options.ts";
+import { certificateProblemOf } from "./host-certificates.ts";
 import { hostProgress } from "./host-progress.ts";
 import { HOST_OPTION } from "./last-host-run.ts";
 import { planHost, portsOfHost, runHost } from "./run-host.ts";
@@ -25,6 +26,9 @@ interface HostRestart {
   readonly stop: () => Promise<string>;
 }
 
+const unchanged = (message: string) =>
+  new Error(`${withoutPortAdvice(message).replace(/\.$/, "")}.\nNothing was changed`);
+
 /** Throws a message for the user. */
 export async function restartHost({ dataDir, options, cwd, detach, isOwnPort, stop }: HostRestart): Promise<void> {
   const other = Object.keys(options).find((name) => !HOST_OPTION.test(name) && name !== "dataDir" && name !== "json");
@@ -36,8 +40,11 @@ export async function restartHost({ dataDir, options, cwd, detach, isOwnPort, st
   const [down, again, wait] = ["down", "restart", "wait"].map((command) => commandFor(command, dataDir));
   process.chdir(cwd);
   const plan = planHost(dataDir, raw);
-  const checked = plan.ok ? await checkNamedPorts(portsOfHost(plan.value), isOwnPort) : plan;
-  if (!checked.ok) throw new Error(`${withoutPortAdvice(checked.message).replace(/\.$/, "")}.\nNothing was changed`);
+  if (!plan.ok) throw unchanged(plan.message);
+  const ports = await checkNamedPorts(portsOfHost(plan.value), isOwnPort);
+  if (!ports.ok) throw unchanged(ports.message);
+  const problem = await certificateProblemOf(plan.value, dataDir);
+  if (problem !== null) throw unchanged(problem.message);
   progress.line(await stop());
   const advise = (code: number) =>
     code !== 0 && progress.warn(`The host is stopped. Fix the cause, and run \`${again}\`.`);

@@ -126,7 +126,7 @@ async function superviseDirectory(dataDir: string, raw: RawServerOptions, progre
   reportReplacements(hostRestartAdvice(dataDir), (message) => progress.warn(message));
   if (process.env[RESTART_VARIABLE]) rotateOutput("self", { file: join(dataDir, "logs", UP_LOG), startByte: 0 });
   const notice = setTimeout(
-    () => void waitingNotice(config, dataDir).then((line) => isReady || supervisor.isCopy || print(line)),
+    () => void waitingNotice(plan.value, dataDir).then((line) => isReady || supervisor.isCopy || print(line)),
     WAITING_NOTICE_MS,
   );
   const error = await supervisor.start().catch(errorMessageOf);
@@ -202,7 +202,12 @@ function refreshClientFiles(dataDir: string, print: (text: string) => void): voi
   }
 }
 
-async function waitingNotice({ voters, nodeId, dataDir }: NodeConfig, hostDir: string): Promise<string> {
+async function waitingNotice(plan: HostPlan, hostDir: string): Promise<string> {
+  const { voters, nodeId, dataDir } = plan.config;
+  const problem = await import("./host-certificates.ts")
+    .then(({ certificateProblemOf }) => certificateProblemOf(plan, hostDir))
+    .catch(() => null);
+  if (problem?.preventsJoining) return `${problem.message} The host then joins without a restart.`;
   const bundle = await openBundleDirectory(hostDir).catch(() => null);
   if (bundle?.own && !bundle.hosts.includes(bundle.own))
     return `Broker ${nodeId} was removed from the cluster. It can join again only if it starts without ${dataDir}.`;

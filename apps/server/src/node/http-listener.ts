@@ -87,6 +87,7 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
       refusedConnections: descriptors.recentlyRefused,
       openFilesMax: descriptors.openFilesMax,
       certificateExpiryMs: parts.nodeSecurity.certificateExpiryMs(),
+      hasRejectedCertificate: parts.nodeSecurity.hasRejectedCertificate(),
     }),
     quorum: () => broker.observer.quorum(),
     clients: parts.clients,

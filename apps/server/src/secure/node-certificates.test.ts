@@ -1,9 +1,9 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { issueCertificate } from "@vitrine/security/certificates/issue";
-import { expect, onTestFinished, test } from "vitest";
-import { openAuthority, renewKeyStore } from "./node-certificates.ts";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { checkAuthority, openAuthority, renewKeyStore } from "./node-certificates.ts";
 import { makePrivateDirectory, securityFiles } from "./security-files.ts";
 
 test("a certificate is reissued for a new name and before it expires, and the CA is never replaced", async () => {
@@ -27,6 +27,15 @@ test("a certificate is reissued for a new name and before it expires, and the CA
   expect(await renewed([])).not.toContain(certificate);
 
   expect(await openAuthority(files, "id")).toEqual(authority);
+  await checkAuthority(files, "id");
+  onTestFinished(() => void vi.useRealTimers());
+  vi.setSystemTime(Date.now() - 31 * 86_400_000);
+  await expect(checkAuthority(files, "id")).rejects.toThrow("is not yet valid");
+  vi.useRealTimers();
   rmSync(files.authorityKey);
   await expect(openAuthority(files, "id")).rejects.toThrow("has no matching key");
+  await expect(checkAuthority(files, "id")).rejects.toThrow("has no matching key");
+  rmSync(files.authority);
+  await checkAuthority(files, "id");
+  expect(existsSync(files.authority)).toBe(false);
 });

@@ -4,6 +4,7 @@ import { isIP, isIPv6 } from "node:net";
 import { domainToASCII } from "node:url";
 import type { KeyAndCertificate } from "@vitrine/security/certificates/issue";
 import { INTERNAL_SERVER_NAME } from "@vitrine/core";
+import { describeOutdated, outdatedOf } from "@vitrine/security/certificates";
 import { readIfExists } from "../data-directory/atomic-file.ts";
 import { type SecurityFiles, writePrivate } from "./security-files.ts";
 
@@ -26,6 +27,17 @@ export async function openAuthority(files: SecurityFiles, clusterId: string): Pr
   throw new Error(
     `The cluster CA ${files.authority} ${parsed === null ? "is damaged or has no matching key" : "has expired"}. ` +
       "Restore it from a backup, or delete that file to create a new CA, which clients must then trust.",
+  );
+}
+
+/** Throws unless a start could use the CA or create one, and writes nothing. A start renews the other certificates. */
+export async function checkAuthority(files: SecurityFiles, clusterId: string): Promise<void> {
+  if (readIfExists(files.authority) === null) return;
+  const outdated = outdatedOf(new X509Certificate((await openAuthority(files, clusterId)).certificate), []);
+  if (outdated === null) return;
+  throw new Error(
+    `Cannot use ${files.authority}: ${describeOutdated(outdated)}. If the clock is wrong, correct it. Otherwise ` +
+      "delete that file to create a new CA, which clients must then trust.",
   );
 }
 

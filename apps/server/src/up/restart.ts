@@ -73,7 +73,9 @@ export async function restart(
     const plainRestart = commandFor("restart", dataDir);
     process.chdir(cwd);
     await checkStart(raw, isRunning ? last.ports : null).catch((error: unknown) => {
-      throw new Error(`${errorMessageOf(error)}.\nNothing was changed. --forget NAME drops a remembered option.`);
+      throw new Error(
+        `${errorMessageOf(error).replace(/\.$/, "")}.\nNothing was changed. --forget NAME drops a remembered option.`,
+      );
     });
     progress.line(valueOf(await stop(dataDir)));
     // An init file can still fail once the cluster runs.
@@ -163,8 +165,11 @@ async function checkStart(raw: RawUpOptions, running: ClusterPorts | null): Prom
     throw new Error(`${topic.at}: replication factor ${topic.replication} exceeds the broker count, ${length}.`);
   const directory = { path, cluster, wasSecured: known.isSecured === true };
   const { listeners, isSecured } = valueOf(await planNetwork(options, directory, { warn() {} }));
-  if (cluster.isSecured)
-    await (await import("../secure/cluster-security.ts")).readCredentials({ options, directory, listeners });
+  if (cluster.isSecured) {
+    const { readCredentials } = await import("../secure/cluster-security.ts");
+    const { files } = await readCredentials({ options, directory, listeners });
+    await (await import("../secure/node-certificates.ts")).checkAuthority(files, cluster.clusterId);
+  }
   const block = portBlock(options.port, brokerSlots(cluster), cluster.controllers.length, isSecured || !!listeners);
   valueOf(await checkPorts(block, options.host, listeners, running));
 }

@@ -161,6 +161,8 @@ export interface NodeFields {
   readonly write_ms: readonly number[] | null;
   /** When the first of its TLS certificates expires. */
   readonly certificate_expiry: number | null;
+  /** Whether it has rejected changed certificate files, and still uses the previous ones. */
+  readonly certificate_rejected: boolean | null;
   /** Logs on its disk that the metadata neither assigns to it nor lists as deleted. */
   readonly stray_logs: number | null;
   /** The active fault rules that it applies, of all gateways. */
@@ -220,6 +222,7 @@ export const nodeColumns = columns<NodeFields>()([
   "unexpected_exits",
   "refused_connections",
   "open_files_max",
+  "certificate_rejected",
 ]);
 
 /**

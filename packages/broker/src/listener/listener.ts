@@ -9,6 +9,7 @@ import { closingError, hostOf, RejectedClients, rejectedConnection, remoteOf } f
 import { Connection, type ConnectionSettings } from "./connection.ts";
 import { SharedReadBuffer } from "./shared-read-buffer.ts";
 import { IncomingRequests } from "./incoming-requests.ts";
+import { RejectionLog } from "./rejection-log.ts";
 import { RequestMemory } from "./request-memory.ts";
 import { clientSecurity } from "./security/client-security.ts";
 import { clusterSecurity } from "./security/cluster-security.ts";
@@ -156,11 +157,12 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
     },
   };
   const nextId = () => `${listener}-${(lastId += 1)}`;
+  const rejectionLog = new RejectionLog(listener, logger);
   const recordRejected = (remote: string, reason: string) => {
     const client = rejectedConnection(nextId(), remote, reason);
     rejected.add(client);
     settings.onRejected(client);
-    logger("info", `the ${listener} at ${remote} was disconnected: it ${reason}`);
+    rejectionLog.add(remote, reason);
   };
   const accept = (transport: Socket) => {
     const { address, security, tls } = endpointOf.get(transport)!;
@@ -241,6 +243,7 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
     clearInterval(revocationTimer);
     acceptQueue?.close();
     for (const { tls } of endpoints) tls?.close();
+    rejectionLog.flush();
     const closed = ports.map((port) => port.close());
     for (const connection of connections) {
       if (isolated) connection.destroy();

@@ -74,6 +74,20 @@ test.each([
   if (clientAuth === "required") await opened.expectLogged(/sent no certificate/);
 });
 
+test("a repeated rejection is one warning, which names the clock, and a count", async () => {
+  const lines: string[] = [];
+  const { listener, userOf } = await start("required", { logger: (level, line) => lines.push(`${level} ${line}`) });
+  const expired = await issueCertificate(authority, { commonName: "alice", hosts: [], validDays: -1 });
+  for (const own of [expired, expired, expired, undefined]) await userOf(as(own));
+  await vi.waitFor(() => expect(lines).toHaveLength(2));
+  await listener.close();
+  expect(lines).toEqual([
+    expect.stringMatching(/^warn .*CERT_HAS_EXPIRED.*clock/),
+    expect.stringMatching(/^warn .*sent no certificate/),
+    "warn further client connections rejected in the last minute: 2",
+  ]);
+});
+
 test("SA30 a certificate that maps to no user, or to ANONYMOUS, is rejected", async () => {
   const { userOf } = await start("required");
   expect([await userOf(as(await issue("unmapped"))), await userOf(as(await issue("ANONYMOUS")))]).toEqual([null, null]);

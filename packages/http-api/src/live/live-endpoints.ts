@@ -20,6 +20,7 @@ interface Options extends LiveEndpointsOptions {
   readonly sourceOf?: (principal: Principal) => LiveSource | undefined;
   /** When the first of a gateway's TLS certificates expires. Brokers report theirs in their rows. */
   readonly certificateExpiryMs?: () => number | null;
+  readonly hasRejectedCertificate?: () => boolean;
   /** Where the problem list stores what it must remember across restarts. */
   readonly problemsFile?: StateFile | undefined;
 }
@@ -27,7 +28,7 @@ interface Options extends LiveEndpointsOptions {
 /** The WebSocket and SSE endpoints for a source: `createHttpServer({ ..., live: liveEndpoints(cluster) })`. */
 export function liveEndpoints(
   source: LiveSource,
-  { sourceOf, certificateExpiryMs, problemsFile, ...options }: Options = {},
+  { sourceOf, certificateExpiryMs, hasRejectedCertificate, problemsFile, ...options }: Options = {},
 ): HttpExtension {
   return (app, context, gate, router) => {
     const hub = new ViewHub(source, { errors: context.errors });
@@ -41,6 +42,7 @@ export function liveEndpoints(
       shared: source,
       sourceOf: ({ principal }) => sourceOf?.(principal) ?? source,
       certificateExpiryMs,
+      hasRejectedCertificate,
       stateFile: problemsFile,
     });
     router.add(/^\/cluster\/problems/, async (routes) =>

@@ -10,6 +10,7 @@ interface Sources {
   readonly shared: LiveSource;
   readonly sourceOf: (request: FastifyRequest) => LiveSource;
   readonly certificateExpiryMs?: (() => number | null) | undefined;
+  readonly hasRejectedCertificate?: (() => boolean) | undefined;
   readonly stateFile?: StateFile | undefined;
 }
 
@@ -20,7 +21,7 @@ const OWN_PIPELINE_INTERVAL_MS = 5_000;
 export function serveProblems(
   app: FastifyInstance,
   context: HttpContext,
-  { shared, sourceOf, certificateExpiryMs, stateFile }: Sources,
+  { shared, sourceOf, certificateExpiryMs, hasRejectedCertificate, stateFile }: Sources,
 ): (request: FastifyRequest) => ProblemMonitor | undefined {
   const monitorOf = (source: LiveSource, request?: FastifyRequest) => {
     if (!(source instanceof LiveCluster)) return undefined;
@@ -31,6 +32,7 @@ export function serveProblems(
       pipelineIntervalMs: source === shared ? 0 : OWN_PIPELINE_INTERVAL_MS,
       isAlwaysOn: source === shared && context.role === "gateway",
       certificateExpiryMs,
+      hasRejectedCertificate,
       stateFile: source === shared ? stateFile : undefined,
     }));
   };

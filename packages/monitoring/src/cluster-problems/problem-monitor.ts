@@ -48,6 +48,7 @@ interface MonitorOptions {
   /** Otherwise it runs only while the list is in use. */
   readonly isAlwaysOn: boolean;
   readonly certificateExpiryMs?: (() => number | null) | undefined;
+  readonly hasRejectedCertificate?: (() => boolean) | undefined;
   /** Without it, a restart forgets dismissals, losses and which groups have run. */
   readonly stateFile?: StateFile | undefined;
 }
@@ -254,7 +255,11 @@ export class ProblemMonitor implements ProblemSource {
     if (outage !== null) return yield unreachableCluster(outage);
     const brokers = brokerFacts(live);
     const gatewayCertificateExpiryMs = this.#options.certificateExpiryMs?.() ?? null;
-    yield* brokerFindings({ ...brokers, adding: lookups.adding, gatewayCertificateExpiryMs }, nowMs);
+    const gateway = {
+      gatewayCertificateExpiryMs,
+      gatewayRejectedCertificate: this.#options.hasRejectedCertificate?.(),
+    };
+    yield* brokerFindings({ ...brokers, adding: lookups.adding, ...gateway }, nowMs);
     const { own, rules: faultRules } = live.disruptions;
     const faults = live.disruptions.all(live.tables.snapshot("nodes"));
     yield* faultFindings(faults, own);

@@ -95,6 +95,7 @@ export interface NodeMetrics {
   readonly diskUsed: number | null;
   readonly diskFree: number | null;
   readonly certificateExpiryMs?: number | null;
+  readonly hasRejectedCertificate?: boolean;
   readonly strayLogs?: number;
   readonly supersedingVoters?: readonly number[];
   readonly faultRules?: number;

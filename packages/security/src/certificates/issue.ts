@@ -15,16 +15,16 @@ export interface CertificateRequest {
   readonly commonName: string;
   /** Host names and IP addresses. A certificate without any can identify only a client. */
   readonly hosts: readonly string[];
-  /** Default: 825 days, the longest that Apple's systems accept. */
+  /** Days from now. Default: 795, which with the backdating is the longest period that Apple's systems accept. */
   readonly validDays?: number;
 }
 
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as const;
 const DAY_MS = 86_400_000;
 const AUTHORITY_DAYS = 3_650;
-const CERTIFICATE_DAYS = 825;
-/** Certificates are valid from this long ago, for hosts whose clocks are behind. */
-const BACKDATE_MS = 3_600_000;
+/** A host whose clock is behind must still accept its peers, or the cluster cannot report that clock. */
+const BACKDATE_DAYS = 30;
+const CERTIFICATE_DAYS = 825 - BACKDATE_DAYS;
 
 export async function createAuthority(commonName: string): Promise<KeyAndCertificate> {
   const keys = await generateKeys();
@@ -77,7 +77,7 @@ function commonFields(validDays: number) {
   return {
     // The first byte keeps the number positive and its length constant.
     serialNumber: `01${randomBytes(15).toString("hex")}`,
-    notBefore: new Date(nowMs - BACKDATE_MS),
+    notBefore: new Date(nowMs - BACKDATE_DAYS * DAY_MS),
     notAfter: new Date(nowMs + validDays * DAY_MS),
     signingAlgorithm: ALGORITHM,
   };

@@ -103,14 +103,23 @@ test("a swapped link is reloaded; a partial or expired certificate is reported a
   swap("3", expired.key + expired.certificate);
   await logged("has expired");
   expect([source.options.cert, changed.mock.calls.length]).toEqual([first.certificate, 0]);
+  expect(source.isRejected).toBe(true);
+  swap("same", first.key + first.certificate);
+  await vi.waitFor(() => expect(source.isRejected).toBe(false), { timeout: 20_000, interval: 5 });
+
+  // Files that are not yet valid are loaded when the clock is corrected.
+  onTestFinished(() => void vi.useRealTimers());
+  vi.setSystemTime(Date.now() - 31 * DAY_MS);
   swap("4", second.key + second.certificate);
+  await logged("the certificate CN=second is not yet valid");
+  vi.useRealTimers();
   await logged("reloaded the certificates of listener X");
+  expect(source.isRejected).toBe(false);
   expect([source.options.cert, changed.mock.calls.length]).toEqual([second.certificate, 1]);
   expect(source.expiresMs).toBe(new X509Certificate(second.certificate).validToDate.getTime());
 
   // The certificate comes close to its expiry while it is in use.
   vi.setSystemTime(source.expiresMs - 86_400_000);
-  onTestFinished(() => void vi.useRealTimers());
   await logged("renew it");
 });
 
@@ -275,9 +284,11 @@ test("a server's chain needs a known root, a current certificate and the purpose
   expect(await verify(lasting, authority)).toHaveProperty("outdated.subject", "CN=lasting");
 });
 
-test("an issued certificate names each host once, and lasts 825 days plus an hour for slow clocks", async () => {
+test("an issued certificate names each host once, and spans 825 days, of which 30 are for slow clocks", async () => {
   const { certificate } = await issueCertificate(authority, { commonName: "a", hosts: ["a", "127.0.0.1", "a"] });
   const { subjectAltName, validFromDate, validToDate, serialNumber } = new X509Certificate(certificate);
   expect([subjectAltName, serialNumber.length]).toEqual(["DNS:a, IP Address:127.0.0.1", 32]);
-  expect(validToDate.getTime() - validFromDate.getTime()).toBe(825 * DAY_MS + 3_600_000);
+  expect(validToDate.getTime() - validFromDate.getTime()).toBe(825 * DAY_MS);
+  for (const from of [validFromDate, new X509Certificate(authority.certificate).validFromDate])
+    expect(Math.round((Date.now() - from.getTime()) / DAY_MS)).toBe(30);
 });

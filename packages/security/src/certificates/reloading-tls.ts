@@ -2,12 +2,14 @@
  * A listener's certificates, reloaded when their files or settings change. The files are polled and compared by
  * content, because watching misses replaced symbolic links, which is how Kubernetes and certbot renew them.
  */
+import type { X509Certificate } from "node:crypto";
 import { readFile, stat } from "node:fs/promises";
 import type { SecureContextOptions } from "node:tls";
 import { isStoreFile } from "./store-content.ts";
 import { type LoadedTls, loadTls, readFiles } from "./stores.ts";
 import { TlsSettingError, type TlsSettings } from "./tls-settings.ts";
 import type { TlsSource } from "./tls-source.ts";
+import { describeOutdated, isCurrent, outdatedOf } from "./validity.ts";
 
 export interface ReloadingTlsOptions {
   /** For log messages: `listener CLIENT`. */
@@ -34,6 +36,9 @@ export class ReloadingTls implements TlsSource {
   #attempted: string;
   #timer: NodeJS.Timeout | null = null;
   #warnedAtMs = -Infinity;
+  #isRejected = false;
+  /** The certificate whose dates failed the last reload. The reload is repeated once the clock is within them. */
+  #outdated: X509Certificate | null = null;
 
   /** Throws TlsSettingError. */
   constructor(options: ReloadingTlsOptions) {
@@ -58,6 +63,11 @@ export class ReloadingTls implements TlsSource {
 
   get chainExpiresMs(): number {
     return this.#loaded.chainExpiresMs;
+  }
+
+  /** Whether the last reload failed, so that the stores in use are not those that a restart would load. */
+  get isRejected(): boolean {
+    return this.#isRejected;
   }
 
   onChange(listener: () => void): () => void {
@@ -89,23 +99,27 @@ export class ReloadingTls implements TlsSource {
     // A file that is still being written differs between two polls.
     const isSettled = content === this.#polled;
     this.#polled = content;
-    if (!isSettled || content === this.#attempted) return;
+    const hasBecomeValid = this.#outdated !== null && isCurrent(this.#outdated);
+    if (!isSettled || (content === this.#attempted && !hasBecomeValid)) return;
     this.#attempted = content;
     this.#reload();
   }
 
   #reload(): void {
     const { name, logger, check } = this.#options;
+    this.#isRejected = false;
+    this.#outdated = null;
     try {
       const loaded = loadTls(this.#settings, readFiles(this.#settings));
       if (JSON.stringify(loaded.options) === JSON.stringify(this.options)) return;
-      if (loaded.certificate.validToDate.getTime() < Date.now())
-        throw new TlsSettingError("the new certificate has expired");
+      this.#outdated = outdatedOf(loaded.certificate, loaded.known);
+      if (this.#outdated !== null) throw new TlsSettingError(describeOutdated(this.#outdated));
       if (loaded.options.ca === undefined && this.options.ca !== undefined)
         throw new TlsSettingError("the trust store cannot be removed without a restart");
       check?.(loaded);
       this.#loaded = loaded;
     } catch (error) {
+      this.#isRejected = true;
       const reason = error instanceof Error ? error.message : String(error);
       logger("error", `cannot reload the certificates of ${name}: ${reason}; the previous ones stay in use`);
       return;

@@ -3,6 +3,7 @@ import { once } from "node:events";
 import type { KeyObject, X509Certificate } from "node:crypto";
 import { duplexPair } from "node:stream";
 import { connect, createServer } from "node:tls";
+import { isCurrent } from "./validity.ts";
 
 type Verification =
   /** In PEM: the key with the certificates to send, and every root with which a client accepts them. */
@@ -30,8 +31,6 @@ export async function verifyServerChain(
   return { ok: false, reason: errors[0] ?? "its issuer is unknown", outdated };
 }
 
-const isCurrent = ({ validFromDate, validToDate }: X509Certificate) =>
-  validFromDate.getTime() <= Date.now() && Date.now() < validToDate.getTime();
 const isSelfSigned = (one: X509Certificate) => one.issuer === one.subject && one.verify(one.publicKey);
 
 /** Drops duplicates and unrelated certificates, and puts issuers after their subjects, as TLS 1.2 requires. */

@@ -16,6 +16,8 @@ export interface LoadedTls {
   readonly certificate: X509Certificate;
   /** When the certificate expires, or an issuer in either store if that is earlier. */
   readonly chainExpiresMs: number;
+  /** The certificates of both stores. */
+  readonly known: readonly X509Certificate[];
 }
 
 type Kind = keyof StoreFiles;
@@ -34,7 +36,7 @@ export function loadTls(settings: TlsSettings, files: StoreFiles): LoadedTls {
   const problem = problemWith(options);
   if (problem !== null) throw new TlsSettingError(`${own.origin} cannot be used: ${problem}`);
   const known = [...own.certificates, ...(trusted ? certificatesOf(trusted) : [])];
-  return { options, certificate, chainExpiresMs: chainExpiryMs(certificate, known) };
+  return { options, certificate, known, chainExpiresMs: chainExpiryMs(certificate, known) };
 }
 
 /** A store may also hold unrelated CAs, and the predecessor of a renewed one. */
@@ -67,7 +69,7 @@ export function clientIdentity(settings: TlsSettings): SecureContextOptions {
   return own === null ? {} : identityOf(own, settings).options;
 }
 
-function identityOf(own: Store, settings: TlsSettings): Omit<LoadedTls, "chainExpiresMs"> {
+function identityOf(own: Store, settings: TlsSettings): Pick<LoadedTls, "certificate" | "options"> {
   const key = privateKeyOf(own, { name: "ssl.key.password", value: keyPassword(settings) });
   const certificate = own.certificates.find((candidate) => candidate.checkPrivateKey(key));
   if (certificate === undefined) throw new TlsSettingError(`${own.origin} has no certificate for its private key`);

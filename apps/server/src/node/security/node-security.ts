@@ -23,6 +23,8 @@ export interface NodeSecurity {
   readonly certificates: () => readonly { readonly listener: string; readonly expiresMs: number }[];
   /** When the first of those certificates or their CAs expires; null without TLS. */
   readonly certificateExpiryMs: () => number | null;
+  /** Whether a listener has rejected its changed stores, and still uses the previous ones. */
+  readonly hasRejectedCertificate: () => boolean;
   /** Applies a broker's dynamic `listener.name.NAME.ssl.*` store settings to its client listeners. */
   readonly reconfigure: (dynamic: Properties) => void;
   readonly close: () => void;
@@ -59,6 +61,7 @@ export function openNodeSecurity(properties: Properties, logger: Logger): NodeSe
     certificates: () => [...sources].map(([listener, { expiresMs }]) => ({ listener, expiresMs })),
     certificateExpiryMs: () =>
       sources.size === 0 ? null : Math.min(...sources.values().map(({ chainExpiresMs }) => chainExpiresMs)),
+    hasRejectedCertificate: () => sources.values().some(({ isRejected }) => isRejected),
     reconfigure(dynamic) {
       for (const name of dynamic.keys()) {
         if (/(?:^|\.)(?:ssl|sasl)\./.test(name) && !(name.startsWith("listener.name.") && DYNAMIC_SETTING.test(name)))
@@ -80,7 +83,7 @@ export function openNodeSecurity(properties: Properties, logger: Logger): NodeSe
 }
 
 /** Peers would reject any other certificate, which is harder to diagnose. `nodeId` is absent in the gateway. */
-function checkNodeCertificate(nodeId: string | undefined): (loaded: LoadedTls) => void {
+export function checkNodeCertificate(nodeId: string | undefined): (loaded: LoadedTls) => void {
   return ({ certificate, options }) => {
     if (options.ca === undefined)
       throw new TlsSettingError("peers are verified with the cluster's CA; set ssl.truststore.location");

@@ -81,7 +81,11 @@ function verify(socket: TLSSocket, clientAuth: ListenerTls["clientAuth"]): Hands
 const NO_CERTIFICATE = "sent no certificate, which this listener requires: set ssl.keystore.location";
 
 function untrusted({ authorizationError }: TLSSocket): string {
-  return `sent a certificate that this listener does not trust (${String(authorizationError)})`;
+  const code = String(authorizationError);
+  const advice = /NOT_YET_VALID|HAS_EXPIRED/.test(code)
+    ? ": compare its dates and its CA's with this host's clock"
+    : "";
+  return `sent a certificate that this listener does not trust (${code})${advice}`;
 }
 
 function explain({ code = "unknown error" }: NodeJS.ErrnoException, protocol: string): string | null {

@@ -19,6 +19,7 @@ export interface NodeFacts extends Pick<
   readonly fault_rules?: number | null;
   readonly superseding_voters?: readonly number[] | null;
   readonly refused_connections?: number | null;
+  readonly certificate_rejected?: boolean | null;
   readonly open_files_max?: number | null;
   readonly untracked_fetches?: number | null;
   readonly diskFault: DiskFault | undefined;
@@ -43,6 +44,7 @@ export interface BrokerFacts {
   /** The keys of the partitions that a set-aside file keeps offline. */
   readonly setAside: ReadonlySet<string>;
   readonly gatewayCertificateExpiryMs: number | null;
+  readonly gatewayRejectedCertificate?: boolean | undefined;
 }
 
 export const broker = (id: number): ProblemResource => ({ type: "broker", name: String(id) });

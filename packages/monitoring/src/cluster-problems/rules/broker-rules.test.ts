@@ -56,6 +56,7 @@ test.each<[string, Partial<NodeFacts>, string, string]>([
   ["PB8", { disk_free: 4e9 }, "ok", "ok"],
   ["PB9", { certificate_expiry: 15 * 86_400_000 }, "ok", "ok"],
   ["PB9", { certificate_expiry: 5_000 }, "warning", "critical"],
+  ["PB9", { certificate_rejected: true }, "warning", "warning"],
   ["PB72", { isDrained: true }, "ok", "warning"],
   ["PB72", { isDrained: true, roles: ["broker", "controller"] }, "ok", "ok"],
   ["PB90", { superseding_voters: [3] }, "critical", "critical"],
@@ -67,6 +68,11 @@ test.each<[string, Partial<NodeFacts>, string, string]>([
   ["PB41", { forgotten_producers: null }, "ok", "ok"],
 ])("%s: a broker with %o is %s at first, and %s after 10 s", (_rule, changes, ...expected) => {
   expect([0, 10_000].map((ms) => listAfter(ms, { nodes: [node(1, changes)] }).status)).toEqual(expected);
+});
+
+test("PB9: the gateway's rejected files are listed beside its expiring certificate", () => {
+  const { problems } = listAfter(0, { gatewayRejectedCertificate: true, gatewayCertificateExpiryMs: 5_000 });
+  expect(problems.map(({ kind }) => kind)).toEqual(["certificate-expiring", "certificate-expiring"]);
 });
 
 test("PB1, PB4: a broker's restart is one problem with two events", () => {

@@ -75,6 +75,7 @@ export function* brokerFindings(facts: BrokerFacts, nowMs: number): Generator<Fi
     };
   for (const node of facts.nodes) yield* nodeFindings(node, nowMs);
   yield* certificateFindings(CLUSTER, "the gateway", facts.gatewayCertificateExpiryMs, nowMs);
+  if (facts.gatewayRejectedCertificate) yield rejectedCertificateFinding(CLUSTER, "the gateway");
   yield* replicaFindings(facts);
 }
 
@@ -152,6 +153,7 @@ function* nodeFindings(node: NodeFacts, nowMs: number): Generator<Finding> {
       audience: clusterViewers,
     };
   yield* certificateFindings(resource, name, node.certificate_expiry, nowMs);
+  if (node.certificate_rejected) yield rejectedCertificateFinding(resource, name);
 }
 
 const NODE_STATES = {
@@ -270,6 +272,21 @@ function forgottenProducersFinding(id: number, count: number): Finding {
     nextStep:
       "Raise the cluster setting vitrine.producer.ids.max, or lower producer.id.expiration.ms. If the broker's log " +
       "reports damaged producer state, check its disk instead.",
+    audience: clusterViewers,
+  };
+}
+
+function rejectedCertificateFinding(resource: ProblemResource, owner: string): Finding {
+  return {
+    kind: "certificate-expiring",
+    resource,
+    part: "files",
+    severity: "warning",
+    title: `The new TLS certificate files of ${owner} were rejected`,
+    evidence: ["It uses the previous certificates only until it restarts. Its log has the reason"],
+    nextStep:
+      "Replace the files before it restarts; they are reloaded within seconds. For a host of a bundle, run " +
+      "`vitrine bundle --out BUNDLE`, and copy the host's security directory to it.",
     audience: clusterViewers,
   };
 }

@@ -239,6 +239,7 @@ export class BrokerPositionFeed implements PositionFeed {
       commit_ms: metrics.commitMs,
       write_ms: this.#writes.second(metrics.writeStages),
       certificate_expiry: metrics.certificateExpiryMs ?? null,
+      certificate_rejected: metrics.hasRejectedCertificate ?? null,
       superseding_voters: metrics.supersedingVoters ?? null,
       stray_logs: metrics.strayLogs ?? null,
       fault_rules: metrics.faultRules ?? null,

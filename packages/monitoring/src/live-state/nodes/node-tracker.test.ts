@@ -31,6 +31,7 @@ const report = {
   commit_ms: 2,
   write_ms: null,
   certificate_expiry: null,
+  certificate_rejected: null,
   stray_logs: null,
   fault_rules: null,
   forgotten_producers: null,

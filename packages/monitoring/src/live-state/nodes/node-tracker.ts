@@ -54,6 +54,7 @@ export const NO_REPORT = {
   commit_ms: null,
   write_ms: null,
   certificate_expiry: null,
+  certificate_rejected: null,
   stray_logs: null,
   fault_rules: null,
   forgotten_producers: null,
