@@ -118,16 +118,17 @@ describe("cluster health", () => {
   });
 
   test("HF32 an unfit broker is named although all replicas are in sync, unless it is down", () => {
-    const statusWith = (third: Row) => {
+    const statusWith = (third: Row, unfit = [3]) => {
       const nodes = [node(1), node(2), third];
       const health = clusterHealth([partition(0, 1, [1, 2], { replicas: [1, 2] })], nodes);
-      return evaluateCluster({ nodes, health, quorum: { has: true, voters: [1, 2, 3] }, unfit: [3], nowMs: NOW });
+      return evaluateCluster({ nodes, health, quorum: { has: true, voters: [1, 2, 3] }, unfit, nowMs: NOW });
     };
     expect(statusWith(node(3))).toMatchObject({
       level: "warning",
       text: "Writable; broker 3 is not fit to lead",
       causes: [{ link: "/brokers/3" }],
     });
+    expect(statusWith(node(3), [1, 2, 3]).text).toBe("Writable; brokers 1, 2 and 3 are not fit to lead");
     expect(statusWith(node(3, { state: "down" })).text).toBe("Writable; broker 3 has been down for 41 s");
   });
 

@@ -89,7 +89,7 @@ export function evaluateCluster(input: HealthInput): HealthStatus {
   if (loss !== null) causes.push(loss);
   for (const node of unhealthy) causes.push(nodeCause(node, input.nowMs));
   for (const id of onlineUnfit(input, nodes))
-    causes.push({ kind: "node", level: "warning", text: upperFirst(unfitText(id)), link: `/brokers/${id}` });
+    causes.push({ kind: "node", level: "warning", text: upperFirst(unfitText([id])), link: `/brokers/${id}` });
   for (const [node, count] of health.missing) {
     if (!unhealthy.some((row) => nodeColumns.get(row, "id") === node))
       causes.push(catchingUp(node, count, input.internal?.missing.get(node)));
@@ -133,9 +133,10 @@ function statusMessage(
     return (
       WRITABLE + partitionsAre(health.underReplicated, "under-replicated", internal?.underReplicated) + explanation
     );
+  const unfit = onlineUnfit(input, nodes);
   const nodeTexts = [
     ...unhealthy.map((node) => nodeText(node, input.nowMs)),
-    ...onlineUnfit(input, nodes).map(unfitText),
+    ...(unfit.length > 0 ? [unfitText(unfit)] : []),
   ];
   if (nodeTexts.length > 0) return `${WRITABLE}${list(nodeTexts)}`;
   const brokers = nodes.filter((node) => nodeColumns.get(node, "roles").includes("broker")).length;
@@ -241,7 +242,10 @@ function onlineUnfit({ unfit = [] }: HealthInput, nodes: readonly Row[]): number
   return online.map((node) => nodeColumns.get(node, "id")).filter((id) => unfit.includes(id));
 }
 
-const unfitText = (id: number) => `broker ${id} is not fit to lead`;
+function unfitText(ids: readonly number[]): string {
+  const subject = ids.length === 1 ? `broker ${ids[0]} is` : `brokers ${list(ids.map(String))} are`;
+  return `${subject} not fit to lead`;
+}
 
 function catchingUp(node: number, count: number, internal = 0): HealthCause {
   const text = `Broker ${node} is catching up on ${countedOwn(count, internal, "partition")}`;
