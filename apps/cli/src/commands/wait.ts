@@ -88,16 +88,16 @@ async function probeAll(target: Target | string): Promise<{ failing: string[]; i
   return { failing: Array.from(byCheck.values(), bestOf), isReachable: silent < lines.length };
 }
 
-/** Such a host is not ready, but waiting does not help: it needs the restart that this command paces. */
+/** Waiting does not help such a host: it needs the restart that this command paces. */
 async function warnOfReplacedInstallations(target: Target | string): Promise<void> {
   if (typeof target === "string") return;
   const pages = target.urls.map((url) =>
     target
-      .send(`${url}/readyz`, { signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS) })
+      .send(`${url}/readyz?verbose=1`, { signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS) })
       .then((response) => response.text())
       .catch(() => ""),
   );
-  const lines = (await Promise.all(pages)).flatMap((page) => page.match(/^installation.*/m) ?? []);
+  const lines = (await Promise.all(pages)).flatMap((page) => page.match(/(?<=^\[[+-]\] )installation.*/m) ?? []);
   for (const line of new Set(lines)) warn(`a host needs a restart (${line})`);
 }
 
