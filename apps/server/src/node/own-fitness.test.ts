@@ -1,5 +1,10 @@
 import { correctRecordTime, recordTimeMs } from "@vitrine/kafka-client";
-import { expect, onTestFinished, test } from "vitest";
+import {
+  correctAssertionTime,
+  nodeAuthorization,
+  principalOfNodeAuthorization,
+} from "@vitrine/security/authentication";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { SmallCluster } from "../../../../packages/broker/test/small-cluster.ts";
 import { fitnessChecks, followClockFault } from "./own-fitness.ts";
 
@@ -31,4 +36,19 @@ test("HF33 records get the majority's time only while the host's clock is behind
     return Math.abs(Math.round((recordTimeMs() - Date.now()) / HOUR_MS));
   });
   expect(correctionsHours).toEqual([0, 9, 0, 2, 0]);
+});
+
+test("HF34 a host accepts the assertions of the others only while its clock is known to be ahead", () => {
+  const ofOther = nodeAuthorization("secret");
+  vi.setSystemTime(Date.now() + 9 * HOUR_MS);
+  onTestFinished(() => (correctAssertionTime(0), void vi.useRealTimers()));
+  const cluster = new SmallCluster();
+  cluster.addObserver(100);
+  followClockFault(cluster.broker(100), 3);
+  const accepted = [0, 9, 0].map((errorHours) => {
+    cluster.clockErrorsMs.set(3, errorHours * HOUR_MS);
+    cluster.pass(3_000);
+    return principalOfNodeAuthorization("secret", ofOther) !== null;
+  });
+  expect(accepted).toEqual([false, true, false]);
 });

@@ -1,9 +1,10 @@
-/** What the fitness of a host's broker means for the processes of that host that serve HTTP (HF30, HF33). */
+/** What the fitness of a host's broker means for the processes of that host that serve HTTP (HF30, HF33, HF34). */
 import type { Broker } from "@vitrine/broker";
 import { describeHostFault, type HostFault, isFit, type NodeId } from "@vitrine/core";
 import type { HealthCheck } from "@vitrine/http-api";
 import { correctRecordTime } from "@vitrine/kafka-client";
 import { isReplaceable, type MetadataImage, peerAddressOf } from "@vitrine/metadata";
+import { correctAssertionTime } from "@vitrine/security/authentication";
 
 /**
  * An unfit host is not ready while a fit one can take its clients. Without one, it stays ready, because a load balancer
@@ -23,7 +24,7 @@ export function fitnessChecks(image: MetadataImage, brokerId: NodeId): HealthChe
   return [check("fitness", others), ...(installation ? [check("installation", installation)] : [])];
 }
 
-/** Stamps this process's records with the majority's time while the clock of the host's broker is behind. */
+/** Gives this process's records and assertions the majority's time while the clock of the host's broker is wrong. */
 export function followClockFault(node: Broker, brokerId: NodeId): void {
   let appliedMs = 0;
   const follow = () => {
@@ -31,10 +32,11 @@ export function followClockFault(node: Broker, brokerId: NodeId): void {
     // Old metadata and a fenced broker have the faults of an earlier run, which may have been repaired since.
     if (!node.hasCaughtUp || !broker || broker.fenced) return;
     const fault = broker.faults.find((one) => one.reason === "clock");
-    const behindMs = Math.max(0, -(fault?.aheadMs ?? 0));
-    if (behindMs === appliedMs) return;
-    appliedMs = behindMs;
-    correctRecordTime(behindMs);
+    const aheadMs = fault?.aheadMs ?? 0;
+    if (aheadMs === appliedMs) return;
+    appliedMs = aheadMs;
+    correctRecordTime(Math.max(0, -aheadMs));
+    correctAssertionTime(aheadMs);
   };
   node.onDelta(follow);
   // This is also called when the node has caught up.

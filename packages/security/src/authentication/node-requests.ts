@@ -23,13 +23,34 @@ const PURPOSE = "node-assertion";
 /** Long enough for the clocks of two hosts to differ. */
 const VALID_MS = 5 * 60_000;
 
+/** The majority's time minus the monotonic clock, while this host's clock is wrong. It belongs to the process. */
+let majorityOriginMs: number | null = null;
+
+/**
+ * States how far the wall clock is ahead of the majority's at this moment; 0 if it is right (HF34).
+ *
+ * Assertions are then signed by the later of the two clocks, and verified by the earlier one. They thus pass between
+ * this process and both the other hosts and the processes of its own host that know only the wall clock.
+ */
+export function correctAssertionTime(aheadMs: number): void {
+  majorityOriginMs = aheadMs === 0 ? null : Date.now() - aheadMs - performance.now();
+}
+
+function knownTimesMs(): number[] {
+  return majorityOriginMs === null ? [Date.now()] : [Date.now(), Math.floor(majorityOriginMs + performance.now())];
+}
+
 /** An `Authorization` value with which a process acts as itself, or for a caller that it has authenticated. */
 export function nodeAuthorization(secret: string, principal: Principal = NODE_PRINCIPAL): string {
+  return authorizationAt(Math.max(...knownTimesMs()), secret, principal);
+}
+
+function authorizationAt(nowMs: number, secret: string, principal: Principal): string {
   const { scope, ...rest } = principal;
   const assertion: Assertion = {
     principal: rest,
     ...(scope && { scope: packScope(scope) }),
-    expiresMs: Date.now() + VALID_MS,
+    expiresMs: nowMs + VALID_MS,
   };
   return SCHEME + signClaims(secret, PURPOSE, assertion);
 }
@@ -37,7 +58,8 @@ export function nodeAuthorization(secret: string, principal: Principal = NODE_PR
 /** null unless the value is a valid result of `nodeAuthorization`. */
 export function principalOfNodeAuthorization(secret: string, value: string): Principal | null {
   if (!value.startsWith(SCHEME)) return null;
-  const assertion = verifyClaims(secret, PURPOSE, value.slice(SCHEME.length)) as Assertion | null;
+  const nowMs = Math.min(...knownTimesMs());
+  const assertion = verifyClaims(secret, PURPOSE, value.slice(SCHEME.length), nowMs) as Assertion | null;
   return assertion && { ...assertion.principal, ...(assertion.scope && { scope: unpackScope(assertion.scope) }) };
 }
 
@@ -52,9 +74,24 @@ export function nodeTlsOptions({ ca }: Pick<NodeCredentials, "ca">): {
 /**
  * A `fetch` for the cluster's own HTTPS ports; the global one takes no TLS options. It acts as the node unless the
  * request has an `Authorization` header, buffers the request body and follows no redirects.
+ *
+ * A command does not know the majority's time, so it repeats a request that a node with a later clock has rejected,
+ * signed by that clock. TLS has proved that the `Date` header comes from a node, which has the secret anyway.
  */
 export function nodeFetch(credentials: NodeCredentials): typeof fetch {
-  return tlsFetch(nodeTlsOptions(credentials), () => ({ authorization: nodeAuthorization(credentials.secret) }));
+  const { secret } = credentials;
+  const sendWith = (authorization: string) => tlsFetch(nodeTlsOptions(credentials), () => ({ authorization }));
+  return async (input, init) => {
+    const request = new Request(input, init);
+    const options = { signal: init?.signal ?? request.signal };
+    const response = await sendWith(nodeAuthorization(secret))(request.clone(), options);
+    if (response.status !== 401 || request.headers.has("authorization")) return response;
+    const nodeMs = Date.parse(response.headers.get("date") ?? "");
+    // Half, because the header has whole seconds, and the request took time.
+    if (!(nodeMs - Date.now() > VALID_MS / 2)) return response;
+    await response.arrayBuffer();
+    return sendWith(authorizationAt(nodeMs, secret, NODE_PRINCIPAL))(request, options);
+  };
 }
 
 /** A `fetch` for HTTPS with the given TLS options. It buffers the request body and follows no redirects. */

@@ -13,14 +13,14 @@ export function signClaims(secret: string, purpose: string, claims: Expiring): s
 }
 
 /** null if the signature is wrong or the claims have expired. Nothing is parsed before the signature is checked. */
-export function verifyClaims(secret: string, purpose: string, signed: string): Expiring | null {
+export function verifyClaims(secret: string, purpose: string, signed: string, nowMs = Date.now()): Expiring | null {
   const dot = signed.indexOf(".");
   const payload = signed.slice(0, Math.max(0, dot));
   const given = Buffer.from(signed.slice(dot + 1));
   const expected = Buffer.from(signatureOf(secret, purpose, payload));
   if (given.length !== expected.length || !timingSafeEqual(given, expected)) return null;
   const claims = JSON.parse(Buffer.from(payload, "base64url").toString("utf8")) as Expiring;
-  return claims.expiresMs > Date.now() ? claims : null;
+  return claims.expiresMs > nowMs ? claims : null;
 }
 
 function signatureOf(secret: string, purpose: string, payload: string): string {
