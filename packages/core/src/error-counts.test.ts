@@ -51,3 +51,11 @@ test.each([
   const isRunning = (gaps: number) => counts.report(lastMs + gaps * gapMs).some((one) => one.repeats > 0);
   expect([isRunning(1.4), isRunning(1.5)]).toEqual([repeats > 1, false]);
 });
+
+test.each([0, 1])("PB112: a series ends when the clock is set back, with %d errors afterwards", (repeats) => {
+  const counts = new ErrorCounts();
+  for (const ms of [9e9, 9e9 + 5_000]) counts.add(ERROR, ms);
+  if (repeats > 0) counts.add(ERROR, 1e6);
+  expect(counts.report(1e6)).toMatchObject([{ count: 2 + repeats, repeats, ...(repeats > 0 && { series_ts: 1e6 }) }]);
+  expect(counts.report(2e6)).toEqual([]);
+});

@@ -1,4 +1,5 @@
 /** Counts the errors that one server returns to its clients, in bounded memory (PB60 in monitoring). */
+import { isInFuture } from "./clock-steps.ts";
 import type { ErrorCategory } from "./error-category.ts";
 import { detachedPrefix } from "./text.ts";
 
@@ -40,7 +41,7 @@ export const OTHER_ERRORS = "OTHER_ERRORS";
 /** Per category, so that the errors of an election or of key lookups cannot displace a client's failure. */
 export const ERROR_COUNTS_MAX = 300;
 const TEXT_CHARS_MAX = 256;
-const SERIES_GAP_MS = 60_000;
+export const SERIES_GAP_MS = 60_000;
 const RETAINED_MS = 15 * 60_000;
 /** A failure is remembered for this long, to recognize an hourly job. */
 const SCHEDULE_MAX_MS = 65 * 60_000;
@@ -87,6 +88,7 @@ export class ErrorCounts {
     }
     const entry = entries.get(key) ?? this.#create(returned);
     entry.count++;
+    endFutureSeries(entry, wallMs);
     if (Math.floor(wallMs / 1_000) === Math.floor(entry.last_ts / 1_000)) return;
     if (wallMs - entry.last_ts >= entry.endsAfterMs) startSeries(entry, wallMs);
     entry.repeats++;
@@ -99,6 +101,7 @@ export class ErrorCounts {
   report(wallMs: number): readonly ErrorCount[] {
     return Object.values(this.#entries).flatMap((entries) => {
       for (const [key, entry] of entries) {
+        endFutureSeries(entry, wallMs);
         if (wallMs - entry.last_ts < entry.endsAfterMs) continue;
         entry.repeats = 0;
         if (wallMs - entry.last_ts >= (entry.category === "failure" ? SCHEDULE_MAX_MS : RETAINED_MS))
@@ -114,6 +117,13 @@ export class ErrorCounts {
     const series = { series_ts: 0, repeats: 0, endsAfterMs: SERIES_GAP_MS, gapMs: Infinity };
     return { ...returned, ...names, ...series, serial: this.#serial++, count: 0, last_ts: -Infinity };
   }
+}
+
+/** After the clock was set back, the series would otherwise last until the clock had reached it again. */
+function endFutureSeries(entry: Entry, wallMs: number): void {
+  if (!isInFuture(entry.last_ts, wallMs)) return;
+  const endedMs = wallMs - SERIES_GAP_MS;
+  Object.assign(entry, { last_ts: endedMs, series_ts: endedMs, endsAfterMs: SERIES_GAP_MS, gapMs: Infinity });
 }
 
 /** The third run of a job that fails on a schedule continues the two before it, which count as one repeat each. */

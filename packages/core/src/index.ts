@@ -16,6 +16,7 @@ export { closest, editDistance } from "./did-you-mean.ts";
 export type * from "./discard.ts";
 export * from "./error-category.ts";
 export * from "./error-counts.ts";
+export * from "./clock-steps.ts";
 export * from "./error-message.ts";
 export * from "./errors.ts";
 export * from "./fault-rule.ts";

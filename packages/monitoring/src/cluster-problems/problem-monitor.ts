@@ -2,6 +2,7 @@
 import { hash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import type { GroupAlarm, PipelineSnapshot, ProblemList } from "@vitrine/api";
+import { isInFuture } from "@vitrine/core";
 import {
   GroupSchedule,
   type LiveCluster,
@@ -38,6 +39,7 @@ import { ErrorRules } from "./rules/error-rules.ts";
 import { withStallCauses } from "./rules/group-finding.ts";
 import { MoveRules } from "./rules/move-rules.ts";
 import { Obstacles } from "./rules/obstacles.ts";
+import { type SavedState, withoutFutureTimes } from "./rules/saved-state.ts";
 import { TimestampRules } from "./rules/timestamp-rules.ts";
 import { TransactionRules } from "./rules/transaction-rules.ts";
 import type { StateFile } from "./state-file.ts";
@@ -71,16 +73,16 @@ export class ProblemMonitor implements ProblemSource {
   readonly #lookups: Lookups;
   /** Ids are hashes, because the audit log shows them to viewers who may not see the resource. */
   readonly #tracker = new ProblemTracker((key) => hash("sha256", key).slice(0, 16));
-  readonly #groups = new GroupRules();
+  #groups = new GroupRules();
   readonly #schedule: GroupSchedule;
   readonly #expired = new ExpiredMembers();
-  readonly #obstacles = new Obstacles();
-  readonly #errors = new ErrorRules();
+  #obstacles = new Obstacles();
+  #errors = new ErrorRules();
   readonly #exits = new ExitRules((timeMs) => new Date(timeMs).toISOString());
-  readonly #transactions = new TransactionRules();
+  #transactions = new TransactionRules();
   readonly #timestamps = new TimestampRules();
-  readonly #moves = new MoveRules();
-  readonly #pipelineRules = new PipelineRules();
+  #moves = new MoveRules();
+  #pipelineRules = new PipelineRules();
   /** By viewer, or by this monitor for those who see everything. */
   readonly #lists = new WeakMap<object, { list: ProblemList; text: string; round: number; version: number }>();
   readonly #stateFile: StateFile | undefined;
@@ -93,6 +95,7 @@ export class ProblemMonitor implements ProblemSource {
   #pipelineDueMs = 0;
   /** The health that the listed problems describe. Null before the first evaluation, and during one. */
   #evaluatedHealth: string | null = null;
+  #evaluatedMs = -Infinity;
   #round = 0;
   #dueMs = 0;
   #watchers = 0;
@@ -133,7 +136,7 @@ export class ProblemMonitor implements ProblemSource {
   }
 
   async gathered(): Promise<void> {
-    if (Date.now() - this.#pipeline.atMs < PIPELINE_AGE_MAX_MS) return;
+    if (Math.abs(Date.now() - this.#pipeline.atMs) < PIPELINE_AGE_MAX_MS) return;
     await waitAtMost(FIRST_READ_MS, this.#pipelineRead);
     this.#evaluate();
   }
@@ -186,6 +189,8 @@ export class ProblemMonitor implements ProblemSource {
     live.refresh();
     const health = healthOutline(live);
     const [startMs, nowMs] = [performance.now(), Date.now()];
+    if (isInFuture(this.#evaluatedMs, nowMs)) this.#restartRules();
+    this.#evaluatedMs = nowMs;
     const findings = live.errors.run("view", "the problems", () => [...this.#findings(nowMs)]) ?? [
       unknown("error", "The problems cannot be evaluated", "See the server's log, and report the error."),
     ];
@@ -229,22 +234,46 @@ export class ProblemMonitor implements ProblemSource {
     const saved = this.#stateFile?.read(this.#live.clusterId);
     const mayHaveMissedGroups = !saved && this.#live.engine.topic("__consumer_offsets") !== undefined;
     this.#groups.newGroupsFromMs = Date.now() + (mayHaveMissedGroups || this.#live.engine.isAttached ? LISTING_MS : 0);
-    this.#groups.restore(saved?.groups ?? []);
-    this.#pipelineRules.restore(saved?.counters ?? []);
-    this.#exits.restore(saved?.dismissedExits ?? []);
+    if (saved) this.#continueFrom(saved);
+  }
+
+  #continueFrom(saved: SavedState): void {
+    const { groups, counters, dismissedExits = [] } = withoutFutureTimes(saved, Date.now());
+    this.#groups.restore(groups);
+    this.#pipelineRules.restore(counters);
+    this.#exits.restore(dismissedExits);
+  }
+
+  /** The clock has been set back. The rules that measure durations begin again, with what a restart retains (PB112). */
+  #restartRules(): void {
+    const saved = this.#state(this.#evaluatedMs);
+    this.#groups = new GroupRules();
+    this.#obstacles = new Obstacles();
+    this.#errors = new ErrorRules();
+    this.#transactions = new TransactionRules();
+    this.#moves = new MoveRules();
+    this.#pipelineRules = new PipelineRules();
+    this.#pipeline = EMPTY_PIPELINE;
+    this.#groups.newGroupsFromMs = Date.now() + LISTING_MS;
+    this.#continueFrom(saved);
+    for (const { id } of this.#live.groups.groups()) this.#activate(id);
   }
 
   #save(nowMs: number): void {
     if (this.#savedMs === null) return;
     this.#savedMs = performance.now();
+    this.#stateFile?.write(this.#state(nowMs));
+  }
+
+  #state(nowMs: number): SavedState {
     const dismissedExits = this.#exits.saved(nowMs);
-    this.#stateFile?.write({
+    return {
       formatVersion: 1,
       clusterId: this.#live.clusterId,
       groups: this.#groups.saved(nowMs),
       counters: this.#pipelineRules.saved(nowMs),
       ...(dismissedExits.length > 0 && { dismissedExits }),
-    });
+    };
   }
 
   *#findings(nowMs: number): Generator<Finding> {

@@ -52,3 +52,25 @@ test("PB18: without a known queue, a failure to list them is reported only if no
   pass(30);
   expect(titles()).toEqual(["Some queues cannot be checked"]);
 });
+
+test("PB112: after the clock is set back, a stall is still reported and cleared, and begins in the past", () => {
+  const { pass, join, problems } = scene();
+  const group = join("g");
+  const consume = (end: number) => group.commit(end, end);
+  pass(20, consume);
+  expect(pass(90)).toEqual(["warning group-stalled"]);
+  vi.setSystemTime(Date.now() - 10 * 86_400_000);
+  expect(pass(90)).toEqual(["warning group-stalled"]);
+  expect(Date.now() - problems()[0]!.since).toBeGreaterThan(0);
+  expect(pass(20, consume)).toEqual([]);
+  expect(group.row()).toMatchObject({ verdict: "caught_up" });
+});
+
+test("PB112: a wait that began before the clock was set back becomes a stall", () => {
+  const { pass, join } = scene();
+  const group = join("g");
+  pass(20, (end) => group.commit(end, end));
+  pass(2);
+  vi.setSystemTime(Date.now() - 10 * 86_400_000);
+  expect(pass(90)).toEqual(["warning group-stalled"]);
+});

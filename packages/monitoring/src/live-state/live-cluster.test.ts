@@ -197,6 +197,19 @@ describe("live views", () => {
     expect([...world.watchers[VIEWS.indexOf("topics")]!.view.rows.keys()]).toEqual(["a"]);
   });
 
+  test("PB112: deltas continue after the clock is set back", () => {
+    const world = newWorld();
+    for (const [topic, stepMs] of [
+      ["a", 9e8],
+      ["b", -9e8],
+    ] as const) {
+      world.engine.create(topic, 1);
+      world.hub.tick((world.nowMs += stepMs));
+    }
+    expect([...world.watchers[VIEWS.indexOf("topics")]!.view.rows.keys()]).toEqual(["a", "b"]);
+    world.hub.close();
+  });
+
   test("applying snap, delta and event frames equals a fresh snapshot, despite pauses and backpressure", async () => {
     await fc.assert(
       fc.property(fc.array(op, { maxLength: 60 }), (steps) => {

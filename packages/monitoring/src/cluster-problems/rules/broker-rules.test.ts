@@ -252,3 +252,8 @@ test("HF31 an unreachable host is the one problem, with the followers that it le
   const whileDown = listAfter(60_000, { nodes: [node(2, { fitness, state: "fenced" })] });
   expect(whileDown.problems.map(({ kind }) => kind)).toEqual(["node-unavailable"]);
 });
+
+test("PB112: no problem begins in the future", () => {
+  const { problems } = listAfter(1_000, { nodes: [node(1, { state: "down", state_since: 9e9 })] });
+  expect(problems).toMatchObject([{ kind: "node-unavailable", since: 0 }]);
+});

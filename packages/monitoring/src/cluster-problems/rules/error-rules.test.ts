@@ -7,7 +7,7 @@ import { withStallCauses } from "./group-finding.ts";
 function play(
   error: ErrorName,
   seconds: number,
-  { outageSeconds = 0, clientOf = (_second: number): string => "till" } = {},
+  { outageSeconds = 0, aheadMs = 0, clientOf = (_second: number): string => "till" } = {},
 ) {
   const [counts, rules] = [new ErrorCounts(), new ErrorRules()];
   const returned = {
@@ -22,9 +22,9 @@ function play(
   } as const;
   const findings = Array.from({ length: 180 }, (_, second) => {
     const nowMs = second * 1_000;
-    if (second < seconds) counts.add({ ...returned, client_id: clientOf(second) }, nowMs);
+    if (second < seconds) counts.add({ ...returned, client_id: clientOf(second) }, nowMs + aheadMs);
     const rows = counts
-      .report(nowMs)
+      .report(aheadMs > 0 ? aheadMs + 1_000 * Math.min(second, seconds) : nowMs)
       .filter(({ repeats }) => repeats > 0)
       .map((count) => ({ ...count, id: "1/kafka/0/topic/orders", broker: 1, via: "kafka" as const }));
     return [...rules.findings(rows, { nodes: [], hasQuorum: second >= outageSeconds }, nowMs)][0];
@@ -96,4 +96,8 @@ test("rejected origins form one problem at once, with the latest first (PB29)", 
       evidence: ["http://b.test", "http://a.test"].map((one) => `Pages from ${one} need --allow-origin records:${one}`),
     },
   ]);
+});
+
+test("PB112: errors from a clock that is ahead are dated by this one, and clear even if their series never ends", () => {
+  expect(play("POLICY_VIOLATION", 21, { aheadMs: 9e9 })).toMatchObject({ sinceMs: 0, from: 10, to: 79 });
 });

@@ -1,8 +1,9 @@
 /** Errors that clients keep receiving (PB29, PB30, PB62). */
 import { type ClientErrorFields, readOrigin, resourceOfError } from "@vitrine/api";
-import { OTHER_ERRORS, upperFirst } from "@vitrine/core";
+import { isInFuture, SERIES_GAP_MS, OTHER_ERRORS, upperFirst } from "@vitrine/core";
 import type { BrokerFacts } from "./broker-facts.ts";
 import { amount, clusterViewers, type Finding, MISSING_TOPIC_MS, SUSTAINED_MS, topicOutages } from "./finding.ts";
+import { ReportedTimes } from "./reported-times.ts";
 
 const TRANSIENT_MS = 30_000;
 /** A person who tries out a request with curl may repeat a mistake a few times. */
@@ -42,6 +43,7 @@ export function isMissingTopic({ error, category, resource_type: type }: ClientE
 export class ErrorRules {
   /** When an outage or a fault rule last explained transient errors. */
   #disruptedMs = -Infinity;
+  readonly #times = new ReportedTimes();
 
   *findings(
     errors: readonly ClientErrorFields[],
@@ -50,11 +52,26 @@ export class ErrorRules {
   ): Generator<Finding> {
     if (!hasQuorum || nodes.some((node) => node.state !== "online" || node.diskFault || node.fault_rules))
       this.#disruptedMs = nowMs;
-    const abnormal = errors.filter(({ category }) => category !== "normal");
+    const abnormal = this.#byOwnClock(errors, nowMs).filter(({ category }) => category !== "normal");
     const { pages, others = [] } = Object.groupBy(abnormal, (one) => (isRejectedPage(one) ? "pages" : "others"));
     if (pages !== undefined) yield originFinding(pages);
     for (const [part, all] of Map.groupBy(others, partOf))
       if (this.#keepsRepeating(all)) yield { ...finding(all.toSorted((a, b) => b.count - a.count)), part };
+  }
+
+  /** Release 0.5.0 does not end a series after its clock was set back, so one in the future must keep changing. */
+  #byOwnClock(errors: readonly ClientErrorFields[], nowMs: number): ClientErrorFields[] {
+    const ahead = errors.filter((one) => isInFuture(one.last_ts, nowMs));
+    this.#times.update(
+      ahead.map((one) => [one.id, one.last_ts]),
+      nowMs,
+    );
+    return errors.flatMap((one) => {
+      if (!isInFuture(one.last_ts, nowMs)) return one;
+      const lastMs = this.#times.localMs(one.id);
+      if (nowMs - lastMs >= SERIES_GAP_MS) return [];
+      return { ...one, last_ts: lastMs, series_ts: lastMs - (one.last_ts - one.series_ts) };
+    });
   }
 
   #keepsRepeating(all: readonly ClientErrorFields[]): boolean {

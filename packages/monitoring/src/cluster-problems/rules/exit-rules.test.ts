@@ -43,3 +43,9 @@ test("a dismissal survives a restart, and ends with the next exit (PB110)", () =
   expect([FIRST, SECOND].map((exits) => [...restarted.findings([exits], 6_000)].length)).toEqual([0, 1]);
   expect(restarted.saved(FIRST.lastMs + EXIT_LISTED_MS)).toEqual([]);
 });
+
+test("an exit that is dated in the future clears an hour after it was first seen (PB112)", () => {
+  const [rules, exits] = [new ExitRules(), { ...FIRST, lastMs: 9e9 }];
+  const counts = [0, EXIT_LISTED_MS - 1, EXIT_LISTED_MS].map((nowMs) => [...rules.findings([exits], nowMs)].length);
+  expect(counts).toEqual([1, 1, 0]);
+});

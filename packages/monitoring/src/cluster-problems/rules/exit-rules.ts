@@ -3,6 +3,7 @@ import type { ProblemResource } from "@vitrine/api";
 import { EXIT_LISTED_MS, type ExitCause, type UnexpectedExits, upperFirst } from "@vitrine/core";
 import { broker } from "./broker-facts.ts";
 import { CLUSTER, clusterViewers, type Finding, findingKey } from "./finding.ts";
+import { ReportedTimes } from "./reported-times.ts";
 
 const CAUSES: Record<ExitCause, readonly [event: string, remedy: string]> = {
   heap: [
@@ -33,6 +34,7 @@ type TimeText = (timeMs: number) => string;
 
 export class ExitRules {
   readonly #timeText: TimeText;
+  readonly #times = new ReportedTimes();
   /** The time of the last exit that was dismissed, by process. */
   #dismissed = new Map<string, number>();
 
@@ -52,8 +54,12 @@ export class ExitRules {
   /** A supervisor's list arrives through each of its children, and that of a dead broker may be outdated. */
   *findings(reported: readonly UnexpectedExits[], nowMs: number): Generator<Finding> {
     const latest = new Map(reported.toSorted((a, b) => a.lastMs - b.lastMs).map((one) => [keyOf(one), one]));
+    this.#times.update(
+      latest.entries().map(([part, { lastMs }]) => [part, lastMs]),
+      nowMs,
+    );
     for (const [part, exits] of latest) {
-      if (nowMs - exits.lastMs >= EXIT_LISTED_MS || this.#dismissed.get(part) === exits.lastMs) continue;
+      if (nowMs - this.#times.localMs(part) >= EXIT_LISTED_MS || this.#dismissed.get(part) === exits.lastMs) continue;
       yield {
         ...exitFinding(exits, this.#timeText),
         part,

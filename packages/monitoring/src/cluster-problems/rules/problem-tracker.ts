@@ -7,7 +7,7 @@ import type {
   ProblemSeverity,
   ProblemSymptom,
 } from "@vitrine/api";
-import { compareText } from "@vitrine/core";
+import { isInFuture, compareText } from "@vitrine/core";
 import type { Visibility } from "@vitrine/kafka-client/engine";
 import {
   type Audience,
@@ -25,7 +25,7 @@ interface Entry {
   readonly id: string;
   /** Its pending time counts from here. */
   foundMs: number;
-  readonly sinceMs: number;
+  sinceMs: number;
   /** Null while it is pending. */
   raisedMs: number | null;
   /** The finding as its event described it. */
@@ -88,6 +88,9 @@ export class ProblemTracker {
         raisedMs: null,
         announced: null,
       };
+      // The clock has been set back, or the start is from another clock (PB112).
+      for (const time of ["foundMs", "sinceMs", "raisedMs"] as const)
+        if (isInFuture(entry[time] ?? nowMs, nowMs)) entry[time] = nowMs;
       // What was raised before the obstacle arose is not its victim.
       const obstacle = entry.raisedMs === null ? finding.obstacle : undefined;
       if (obstacle) entry.foundMs = nowMs;

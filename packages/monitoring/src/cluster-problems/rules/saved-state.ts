@@ -64,6 +64,13 @@ export const SavedState = Type.Object({
 });
 export type SavedState = Static<typeof SavedState>;
 
+/** Moves the times that the clock has yet to reach to the present (PB112). Each field that ends in `Ms` is a time. */
+export function withoutFutureTimes(state: SavedState, nowMs: number): SavedState {
+  const limit = (name: string, value: unknown) =>
+    name.endsWith("Ms") && typeof value === "number" ? Math.min(value, nowMs) : value;
+  return JSON.parse(JSON.stringify(state, limit)) as SavedState;
+}
+
 /** Outlasts the start of a large cluster and of its services. */
 const UNCLAIMED_MS = 3_600_000;
 

@@ -121,3 +121,15 @@ test("an unwritable file does not affect the history in memory", () => {
   expect([...minutes.since(0)].length).toBe(1);
   expect(errors.length).toBe(1);
 });
+
+test("PB112: the history continues after the clock is set back, also in its file", () => {
+  const [file, tables] = [join(directory, "set-back.ndjson"), new LiveTables()];
+  const minutes = new MetricHistory({ file });
+  for (const ts of [NOON, NOON + 3_600_000, NOON + 60_000]) {
+    second(tables, ts, 1);
+    minutes.take(tables, ts);
+  }
+  minutes.close();
+  for (const history of [minutes, new MetricHistory({ file })])
+    expect(Array.from(history.since(0), ({ ts }) => ts)).toEqual([NOON, NOON + 60_000]);
+});

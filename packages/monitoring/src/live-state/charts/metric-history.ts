@@ -69,14 +69,12 @@ export class MetricHistory {
     });
   }
 
-  /** A restart within a minute produces two lines for that minute. The later one wins. */
+  /**
+   * A restart within a minute produces two lines for that minute. The later one wins. So does a minute after the
+   * clock was set back, which replaces all that the clock has yet to reach (PB112).
+   */
   #add(line: Line): void {
-    const last = this.#lines.at(-1);
-    if (last !== undefined && line.ts <= last.ts) {
-      if (line.ts < last.ts) return;
-      this.#chars -= last.text.length;
-      this.#lines.pop();
-    }
+    while (line.ts <= (this.#lines.at(-1)?.ts ?? -Infinity)) this.#chars -= this.#lines.pop()!.text.length;
     this.#lines.push(line);
     this.#chars += line.text.length;
     const oldestMs = line.ts - MINUTES_RETAINED * MINUTE_MS;

@@ -66,7 +66,7 @@ export class MinuteSamples {
         CLUSTER_SERIES.map((name) => (hasReports || !RATES.has(name) ? metricsColumns.get(sample, name) : null)),
       );
     // If no broker is reporting, the rows are stale.
-    if (hasReports && nowMs - this.#namedMs >= NAMED_EVERY_MS) {
+    if (hasReports && Math.abs(nowMs - this.#namedMs) >= NAMED_EVERY_MS) {
       this.#namedMs = nowMs;
       addTo(
         this.#topics,

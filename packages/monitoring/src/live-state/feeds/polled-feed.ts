@@ -160,7 +160,7 @@ export class PolledFeed implements PositionFeed {
 
   async #readSizes(): Promise<void> {
     const nowMs = performance.now();
-    if (nowMs - this.#sizesReadMs < SIZES_EVERY_MS) return;
+    if (Math.abs(nowMs - this.#sizesReadMs) < SIZES_EVERY_MS) return;
     this.#sizesReadMs = nowMs;
     await Promise.all(
       this.#engine.brokers().map(async ({ id, fenced }) => {

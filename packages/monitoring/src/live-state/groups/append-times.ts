@@ -62,6 +62,11 @@ export class AppendTimes {
     return isUndecided ? null : Math.min(ageS, waitS);
   }
 
+  clear(): void {
+    this.#marks.clear();
+    this.#followedSinceMs.clear();
+  }
+
   /** Forgets the partitions that no active group reads. */
   sweep(nowMs: number): void {
     for (const [key, marks] of this.#marks) {

@@ -22,7 +22,14 @@ import {
   withAlarms,
   type GroupLagSample,
 } from "@vitrine/api";
-import { awaitedTopics, type ContainedErrors, nextUnreadOffset, type NodeId, partitionKey } from "@vitrine/core";
+import {
+  isInFuture,
+  awaitedTopics,
+  type ContainedErrors,
+  nextUnreadOffset,
+  type NodeId,
+  partitionKey,
+} from "@vitrine/core";
 import { secondsSince } from "@vitrine/operations";
 import type { AppendTimes } from "./append-times.ts";
 import { ConsistentOffsets } from "./consistent-offsets.ts";
@@ -144,6 +151,7 @@ export class GroupRows {
    * topics whose group columns changed.
    */
   second(nowMs: number): ReadonlySet<string> {
+    if (isInFuture(this.#roundMs, nowMs)) this.#forgetTimes();
     this.refresh(nowMs);
     const isWatched = this.#listWatchers > 0 || this.#watched.size > 0 || nowMs - this.#readsUsedMs < UNWATCHED_MS;
     const { schedule } = this.#parts;
@@ -236,6 +244,13 @@ export class GroupRows {
     const progress = this.#groupProgress(group, nowMs);
     const fields = this.#showGroup(group, progress, nowMs);
     if (this.#watched.has(id)) this.#showPartitions(group, progress, fields);
+  }
+
+  /** The clock has been set back, so no earlier sample can be compared with a new one (PB112). */
+  #forgetTimes(): void {
+    this.#roundMs = this.#sampledMs = this.#readsUsedMs = 0;
+    for (const dated of [this.#history, this.#activeMs, this.#parts.appendTimes]) dated.clear();
+    for (const dated of [this.#consistentOffsets, this.#samples, this.#times]) dated.retainOnly(new Set());
   }
 
   #forget(id: string): void {

@@ -167,7 +167,7 @@ export class ViewHub {
   tick(nowMs: number): void {
     for (const sub of this.#subs) this.#followVisibility(sub);
     const due = [...this.#subs].filter(
-      (sub) => sub.intervalMs > 0 && sub.dueMs <= nowMs && !sub.paused && !sub.sink.blocked(),
+      (sub) => sub.intervalMs > 0 && untilDueMs(sub, nowMs) <= 0 && !sub.paused && !sub.sink.blocked(),
     );
     const waiting = [...this.#subs].filter((sub) => sub.intervalMs === 0 && !sub.sink.blocked());
     if (due.length > 0) this.#source.refresh();
@@ -331,9 +331,10 @@ export class ViewHub {
     const { tables, events } = this.#source;
     const nowMs = this.#nowMs();
     let waitMs = SLEEP_MS_MAX;
-    for (const { paused, needsSnap, intervalMs, since, eventIndex, dueMs } of this.#subs) {
+    for (const sub of this.#subs) {
+      const { paused, needsSnap, intervalMs, since, eventIndex } = sub;
       const lacksRows = needsSnap || (intervalMs > 0 && (this.#hasNews || since !== tables.version));
-      if (!paused && (lacksRows || eventIndex < events.end)) waitMs = Math.min(waitMs, dueMs - nowMs);
+      if (!paused && (lacksRows || eventIndex < events.end)) waitMs = Math.min(waitMs, untilDueMs(sub, nowMs));
     }
     return Math.max(TICK_MS, waitMs);
   }
@@ -373,4 +374,9 @@ function deltaBody(
   const gone = change.gone.length === 0 ? "" : `,"gone":${JSON.stringify(change.gone)}`;
   const info = change.info === undefined ? "" : `,"info":${JSON.stringify(change.info)}`;
   return `"ts":${nowMs},"rows":${JSON.stringify(change.rows)}${gone}${info}`;
+}
+
+/** A delta is due within one interval, unless the clock has been set back (PB112). */
+function untilDueMs({ dueMs, intervalMs }: Sub, nowMs: number): number {
+  return dueMs - nowMs > intervalMs ? 0 : dueMs - nowMs;
 }
