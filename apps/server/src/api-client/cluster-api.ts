@@ -80,6 +80,11 @@ export class ClusterApi {
     this.#send = send;
   }
 
+  /** Another server of the same cluster, which gets the same credentials. */
+  at(url: string): ClusterApi {
+    return new ClusterApi({ ...this.location, url }, this.#send);
+  }
+
   async text(
     method: string,
     path: string,

@@ -7,6 +7,7 @@ import { findingKey } from "./finding.ts";
 export interface NodeFacts extends Pick<
   NodeFields,
   | "id"
+  | "host"
   | "roles"
   | "state"
   | "state_since"

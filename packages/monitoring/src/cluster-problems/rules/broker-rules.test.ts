@@ -10,6 +10,7 @@ import { ProblemTracker, PROBLEMS_MAX, SYMPTOMS_MAX } from "./problem-tracker.ts
 
 const node = (id: number, changes: Partial<NodeFacts> = {}): NodeFacts => ({
   id,
+  host: "kafka-a",
   roles: ["broker"],
   state: "online",
   state_since: 0,
@@ -256,4 +257,19 @@ test("HF31 an unreachable host is the one problem, with the followers that it le
 test("PB112: no problem begins in the future", () => {
   const { problems } = listAfter(1_000, { nodes: [node(1, { state: "down", state_since: 9e9 })] });
   expect(problems).toMatchObject([{ kind: "node-unavailable", since: 0 }]);
+});
+
+test("PB111: refused connections name the broker's host", () => {
+  expect(listAfter(0, { nodes: [node(1, { refused_connections: 3 })] }).problems).toMatchObject([
+    { title: "Broker 1 on kafka-a refuses connections for lack of file descriptors" },
+  ]);
+});
+
+test.each([
+  ["kafka-a", /^Finish the installation/],
+  ["kafka-b", /^Start it/],
+])("PB6: with a replaced installation on %s, the next step for a broker on kafka-a matches %s", (host, nextStep) => {
+  const fitness = { peerAddress: `${host}:9192`, faults: [{ reason: "installation" }] } as const;
+  const { problems } = listAfter(0, { nodes: [node(1, { state: "down" }), node(2, { host, fitness })] });
+  expect(problems.find(({ kind }) => kind === "node-unavailable")!.next_step).toMatch(nextStep);
 });

@@ -73,7 +73,7 @@ export function* brokerFindings(facts: BrokerFacts, nowMs: number): Generator<Fi
       nextStep: "Stop all the other voters, then start them. They exit, and print how to keep either history.",
       audience: everyViewer,
     };
-  for (const node of facts.nodes) yield* nodeFindings(node, nowMs);
+  for (const node of facts.nodes) yield* nodeFindings(node, facts.nodes, nowMs);
   yield* certificateFindings(CLUSTER, "the gateway", facts.gatewayCertificateExpiryMs, nowMs);
   if (facts.gatewayRejectedCertificate) yield rejectedCertificateFinding(CLUSTER, "the gateway");
   yield* replicaFindings(facts);
@@ -93,7 +93,7 @@ export function* releaseFindings(releases: Releases | null): Generator<Finding> 
   };
 }
 
-function* nodeFindings(node: NodeFacts, nowMs: number): Generator<Finding> {
+function* nodeFindings(node: NodeFacts, all: readonly NodeFacts[], nowMs: number): Generator<Finding> {
   const type = typeOf(node);
   const resource = { type, name: String(node.id) } as const;
   const name = `${type} ${node.id}`;
@@ -111,7 +111,7 @@ function* nodeFindings(node: NodeFacts, nowMs: number): Generator<Finding> {
         continuedTitle: `${upperFirst(name)} is ${node.state}, and still unavailable`,
       }),
       evidence: [evidence],
-      nextStep,
+      nextStep: (hasExited(node) ? installationRemedy(node.host, all) : undefined) ?? nextStep,
       audience: everyViewer,
       pendingMs: node.state === "fenced" ? BRIEF_MS : isChanging(node) ? SUSTAINED_MS : 0,
       causes: [findingKey("disk-fault", resource), ...(isCutOff(node) ? [] : [NO_QUORUM])],
@@ -142,7 +142,7 @@ function* nodeFindings(node: NodeFacts, nowMs: number): Generator<Finding> {
   yield* fitnessFindings(node);
   if (node.stray_logs) yield strayLogsFinding(node.id, node.stray_logs);
   if (node.forgotten_producers) yield forgottenProducersFinding(node.id, node.forgotten_producers);
-  if (node.refused_connections) yield refusalFinding(node.id, node.refused_connections, node.open_files_max);
+  if (node.refused_connections) yield refusalFinding(node, node.refused_connections);
   if (node.untracked_fetches)
     yield {
       ...unknown,
@@ -154,6 +154,13 @@ function* nodeFindings(node: NodeFacts, nowMs: number): Generator<Finding> {
     };
   yield* certificateFindings(resource, name, node.certificate_expiry, nowMs);
   if (node.certificate_rejected) yield rejectedCertificateFinding(resource, name);
+}
+
+/** A host whose installation is gone cannot start a process. Its other brokers report that. */
+function installationRemedy(host: string, nodes: readonly NodeFacts[]): string | undefined {
+  const running = nodes.filter((node) => node.host === host && node.state === "online");
+  const fault = running.flatMap(({ fitness }) => fitness?.faults ?? []).find(({ reason }) => reason === "installation");
+  return fault && describeHostFault(fault, host).remedy;
 }
 
 const NODE_STATES = {
@@ -203,12 +210,12 @@ function* diskFindings({ id, diskFault, disk_free: free, disk_used: used }: Node
     };
 }
 
-function refusalFinding(id: number, count: number, openFilesMax: number | null | undefined): Finding {
+function refusalFinding({ id, host, open_files_max: openFilesMax }: NodeFacts, count: number): Finding {
   return {
     kind: "connections-refused",
     resource: broker(id),
     severity: "warning",
-    title: `Broker ${id} refuses connections for lack of file descriptors`,
+    title: `Broker ${id} on ${host} refuses connections for lack of file descriptors`,
     evidence: [
       `It has refused ${amount(count, "connection")}, to keep part of its open-file limit of ${openFilesMax} for storage`,
     ],
