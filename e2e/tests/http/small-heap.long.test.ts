@@ -54,9 +54,11 @@ const describeConfigs = (count: number) =>
 
 test.each([
   [ApiKey.Produce, 3, 400_000, false, produce],
-  [ApiKey.Produce, 3, 235_000, true, produce],
+  [ApiKey.Produce, 3, 235_000, false, produce],
+  [ApiKey.Produce, 3, 140_000, true, produce],
   [ApiKey.DescribeConfigs, 1, 100_000, false, describeConfigs],
-  [ApiKey.DescribeConfigs, 1, 40_000, true, describeConfigs],
+  [ApiKey.DescribeConfigs, 1, 40_000, false, describeConfigs],
+  [ApiKey.DescribeConfigs, 1, 26_000, true, describeConfigs],
 ])("the broker survives API %i v%i with %i items", async (apiKey, version, count, isServed, bodyOf) => {
   const frame = Buffer.concat([int16(apiKey), int16(version), int32(1), string("e2e"), bodyOf(count)]);
   const { hostname, port } = new URL(`tcp://${cluster.bootstrapServers}`);

@@ -20,9 +20,11 @@ const BROKER_RESOURCE = 4;
 
 /** The limits on a connection's requests in flight bound these well enough, so they never wait. */
 const UNCHARGED_BYTES_MAX = 32 * 1024;
+/**
+ * For all requests together, and so for one. The objects of a finished request can still occupy the heap while the next
+ * one builds its own, so there must be room for two.
+ */
 const HEAP_SHARE = 0.5;
-/** A request that needs more than half of the heap is the only large one. */
-const LONE_HEAP_SHARE = 0.85;
 /** Small requests always have this much, so that a large fetch that waits for records does not delay them. */
 const SMALL_HEAP_SHARE = 0.1;
 const SMALL_BYTES_MAX = MIB;
@@ -53,14 +55,14 @@ export class RequestMemory {
 
   constructor(heapBytes: number) {
     this.#heapBytes = heapBytes;
-    this.bytesMax = heapBytes * LONE_HEAP_SHARE;
+    this.bytesMax = heapBytes * HEAP_SHARE;
     this.elementsMax = Math.floor(this.bytesMax / ELEMENT_BYTES);
   }
 
   /** Completes "The client ...". */
   get tooLarge(): string {
     return (
-      `sent a request whose lists need more than ${Math.floor(this.bytesMax / MIB)} MiB of memory, 85% of the broker's ` +
+      `sent a request whose lists need more than ${Math.floor(this.bytesMax / MIB)} MiB of memory, half of the broker's ` +
       "heap; split the request, or raise the heap limit with NODE_OPTIONS=--max-old-space-size=MIB"
     );
   }

@@ -1,4 +1,4 @@
-/** Requests are charged for their lists. The heap here admits 15,000 elements at once, or 25,000 alone. */
+/** Requests are charged for their lists. The heap here admits 25,500 elements at once. */
 import {
   ApiKey,
   newDescribeConfigsRequest,
@@ -9,7 +9,7 @@ import { afterEach, expect, test, vi } from "vitest";
 import { RequestMemory } from "../../src/listener/request-memory.ts";
 import { Inbox, Opened } from "./support.ts";
 
-const HEAP_BYTES = 16_500_000;
+const HEAP_BYTES = 28_050_000;
 const opened = new Opened();
 afterEach(async () => {
   vi.restoreAllMocks();
@@ -44,8 +44,8 @@ test("a list that cannot fit closes the connection, and the log has the fix", as
 
 test("DescribeConfigs is charged for the settings in its response", async () => {
   const { port, handler } = await setUp();
-  const client = await opened.client(port);
-  const send = (configurationKeys: string[] | null) => {
+  const send = async (configurationKeys: string[] | null) => {
+    const client = await opened.client(port);
     const resources = Array.from({ length: 3_000 }, () => ({ resourceType: 2, resourceName: "t", configurationKeys }));
     return client.request(ApiKey.DescribeConfigs, 1, newDescribeConfigsRequest({ resources })).catch(() => "closed");
   };
