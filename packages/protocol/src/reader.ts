@@ -165,7 +165,8 @@ export class Reader {
       throw new ProtocolError(
         `an array of ${count} elements does not fit in the remaining ${this.end - this.at} bytes`,
       );
-    this.#spend(count);
+    // A null array has the count -1, which must not pay for another element.
+    if (count > 0) this.#spend(count);
     return count;
   }
 

@@ -52,6 +52,8 @@ test("DescribeConfigs is charged for the settings in its response", async () => 
   void send(["retention.ms"]);
   await handler.count(1);
   expect([await send(null), handler.seen.length]).toEqual(["closed", 1]);
+  // Its 3,000 resources count too, although each has a null array.
+  expect(opened.logger.at(-1)).toMatch(/lists need more than/);
 });
 
 test("large requests take turns, and small ones pass them", async () => {
