@@ -387,12 +387,12 @@ test("LR6 a host's restart checks its ports, and has the events and --no-detach 
   expect((await attached.finished).code).toBe(0);
 
   // Only the start finds this.
-  const keyStore = join(dir, "security/node-1.pem");
-  renameSync(keyStore, `${keyStore}.away`);
+  const metadata = join(dir, "data/metadata.db");
+  renameSync(metadata, `${metadata}.away`);
   const failed = await run(restart);
   const events = eventsIn(failed.stdout).filter(({ event }) => event !== "progress");
   expect([failed.code, ...events.map(({ event }) => event)]).toEqual([1, "refused", "warning"]);
-  renameSync(`${keyStore}.away`, keyStore);
+  renameSync(`${metadata}.away`, metadata);
   expect(await succeed(...commandsIn(events[1]!.sentence!)[0]!)).toContain("The host is ready");
 });
 
