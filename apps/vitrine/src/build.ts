@@ -134,7 +134,7 @@ const forChunkLoader: Plugin = {
     filter: { id: /\.ts$/, code: [/await import\(\w/, 'require("re2js")'] },
     handler: (code) =>
       code
-        // Cached code cannot import a user's plugin by itself.
+        // Cached code cannot use a dynamic import, which a user's plugin needs.
         .replaceAll(/await import\((?=\w)/g, "await importModule(")
         .replaceAll('require("re2js")', `requireChunk("./${RE2JS_FILE}")`),
   },

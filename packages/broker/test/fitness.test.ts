@@ -268,7 +268,7 @@ test("HF7 a node that does not know an id cannot vouch for a process that claims
     2,
     "peer",
   );
-  expect(tagJson(response as object, FITNESS_TAG)).toMatchObject({ nodeId: 1, atYourAddress: "unknown-node" });
+  expect(tagJson(response as object, FITNESS_TAG)).toMatchObject({ nodeId: 1, atSenderAddress: "unknown-node" });
   const toClient = cluster.call<object>(
     1,
     ApiKey.DescribeCluster,
@@ -278,7 +278,7 @@ test("HF7 a node that does not know an id cannot vouch for a process that claims
   expect(tagJson(toClient as object, FITNESS_TAG), "a client's probe is ignored").toBeNull();
 });
 
-test("HF1 a node is probed twice per session by each peer, and a gateway probes nobody", () => {
+test("HF1 a node is probed twice per session by each peer, and a gateway sends no probes", () => {
   const { cluster } = withRecord([1, 2, 3]);
   cluster.addBroker(4);
   cluster.addObserver(100);

@@ -86,7 +86,7 @@ export class HostFitness implements BrokerPart {
     const address = remote.replace(/:\d+$/, "");
     const sighting = this.#peers.get(probe.nodeId)?.onProbeReceived(probe, address, this.#runtime.clock.nowMs());
     this.#onFinding();
-    return { ...this.#ownProbe(), atYourAddress: sighting ?? "unknown-node" };
+    return { ...this.#ownProbe(), atSenderAddress: sighting ?? "unknown-node" };
   }
 
   tick(): void {

@@ -14,7 +14,7 @@ function watching() {
   const next = () => ({ nowMs: ++time.nowMs, wallMs: time.nowMs + time.wallErrorMs });
   const from = (incarnationId: Uuid, { nodeId = 2, aheadMs = 0 } = {}): ProbeResult => ({
     type: "response",
-    response: { nodeId, incarnationId, wallMs: time.nowMs + 2 + aheadMs, atYourAddress: "you" },
+    response: { nodeId, incarnationId, wallMs: time.nowMs + 2 + aheadMs, atSenderAddress: "this-process" },
   });
   const send = () => watch.onProbeSent(next());
   const receive = (result: ProbeResult) => watch.onProbeResult(result, next());
@@ -69,7 +69,7 @@ test("HF3 a process that is not registered yet, such as one at a new address, mi
 test("HF4 HF5 a second process is told so and reported, also while the real one is down, until it falls silent", () => {
   const { time, from, probe, hear, findings } = watching();
   probe(from(FIRST));
-  expect([hear(FIRST), hear(SECOND)]).toEqual(["you", "nobody"]);
+  expect([hear(FIRST), hear(SECOND)]).toEqual(["this-process", "no-response"]);
   probe(from(FIRST));
   expect([hear(SECOND), ...findings()]).toEqual(["another-process", false, null]);
   probe(FAILED);
@@ -84,10 +84,10 @@ test("HF4 a successor is not a copy because its predecessor's response arrives l
   send();
   hear(SECOND);
   receive(from(FIRST));
-  expect([hear(SECOND), hear(SECOND)]).toEqual(["nobody", "nobody"]);
+  expect([hear(SECOND), hear(SECOND)]).toEqual(["no-response", "no-response"]);
   probe(from(SECOND));
   hear(FIRST);
-  expect([hear(SECOND), ...findings()]).toEqual(["you", false, null]);
+  expect([hear(SECOND), ...findings()]).toEqual(["this-process", false, null]);
 });
 
 test("HF7 a copy that gets the node's address becomes the node", () => {
@@ -97,7 +97,7 @@ test("HF7 a copy that gets the node's address becomes the node", () => {
   hear(SECOND);
   hear(SECOND);
   probe(from(SECOND));
-  expect([hear(SECOND), ...findings()]).toEqual(["you", false, null]);
+  expect([hear(SECOND), ...findings()]).toEqual(["this-process", false, null]);
 });
 
 test("HF1 an unknown caller brings the next probe forward, but not beyond the retry interval", () => {

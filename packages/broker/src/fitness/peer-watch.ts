@@ -100,7 +100,7 @@ export class PeerWatch {
 
   /** What the node found at this node's address, according to its latest response. */
   get foundAtOwnAddress(): Sighting {
-    return this.#lastResult.type === "response" ? this.#lastResult.response.atYourAddress : "nobody";
+    return this.#lastResult.type === "response" ? this.#lastResult.response.atSenderAddress : "no-response";
   }
 
   isUnreachable(nowMs: number): boolean {
@@ -141,8 +141,8 @@ export class PeerWatch {
     const { intervalMs, clockOriginMs } = this.#timings;
     this.#nextProbeMs = Math.min(this.#nextProbeMs, alignedDeadlineMs(at.nowMs, intervalMs, clockOriginMs));
     // The other node can settle its doubts about this one only if it keeps hearing from it.
-    const found = result.type === "response" ? result.response.atYourAddress : null;
-    if (found === "nobody" || found === "another-process") this.probeSoon();
+    const found = result.type === "response" ? result.response.atSenderAddress : null;
+    if (found === "no-response" || found === "another-process") this.probeSoon();
   }
 
   /** Handles a probe from a process that has this node's id, and returns what the response should tell it. */
@@ -158,9 +158,9 @@ export class PeerWatch {
     this.#isOlderRelease = false;
     this.#clockOriginMs = wallMs - nowMs;
     const last = this.#lastResult;
-    if (last.type === "response" && last.response.incarnationId === incarnationId) return "you";
+    if (last.type === "response" && last.response.incarnationId === incarnationId) return "this-process";
     this.probeSoon();
-    return "nobody";
+    return "no-response";
   }
 
   #onResponse({ incarnationId, wallMs }: ProbeResponse, sent: Instant, at: Instant): void {

@@ -21,10 +21,10 @@ export function probeIn(body: unknown): Probe | null {
  * Which process a node finds when it connects to the address of the one that probes it. It has no address for an
  * "unknown-node", one that is neither a voter nor registered in its metadata, and so cannot vouch for it or against it.
  */
-export type Sighting = "you" | "another-process" | "nobody" | "unknown-node";
+export type Sighting = "this-process" | "another-process" | "no-response" | "unknown-node";
 
 export interface ProbeResponse extends Probe {
-  readonly atYourAddress: Sighting;
+  readonly atSenderAddress: Sighting;
 }
 
 /** One reading of a node's two clocks. */

@@ -5,11 +5,11 @@ import type { Sighting } from "./probe.ts";
 import { Standby } from "./standby.ts";
 
 test.each<[string, Sighting[][], boolean]>([
-  ["nobody finds it", [["nobody", "unknown-node"]], false],
-  ["a peer finds another process", [["nobody", "another-process"]], true],
-  ["the peers disagree", [["you", "another-process"]], false],
-  ["the real node stops", [["another-process"], ["another-process"], ["nobody", "unknown-node"]], true],
-  ["it gets the node's address", [["another-process"], ["you", "nobody"]], false],
+  ["no peer finds it", [["no-response", "unknown-node"]], false],
+  ["a peer finds another process", [["no-response", "another-process"]], true],
+  ["the peers disagree", [["this-process", "another-process"]], false],
+  ["the real node stops", [["another-process"], ["another-process"], ["no-response", "unknown-node"]], true],
+  ["it gets the node's address", [["another-process"], ["this-process", "no-response"]], false],
 ])("HF7 whether a process sends only probes if %s", (_what, updates, isKeptOut) => {
   const [sent, failures, notices]: [string[], unknown[], string[]] = [[], [], []];
   const standby = new Standby({

@@ -32,9 +32,9 @@ export class Standby {
     };
   }
 
-  /** Takes what each peer last found at this node's address. While the real node is down, that is nobody. */
+  /** Takes what each peer last found at this node's address. While the real node is down, no process responds there. */
   update(sightings: readonly (readonly [NodeId, Sighting])[]): void {
-    const isFound = sightings.some(([, sighting]) => sighting === "you");
+    const isFound = sightings.some(([, sighting]) => sighting === "this-process");
     const [witness] = sightings.find(([, sighting]) => sighting === "another-process") ?? [];
     if (this.#isActive && isFound) {
       this.#isActive = false;
