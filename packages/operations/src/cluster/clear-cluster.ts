@@ -2,6 +2,7 @@
 import { CLEARED_OFFSETS, isHiddenIn, partitionKey } from "@vitrine/core";
 import { type Admin, EARLIEST, fail, failureOf, type GroupDescription, LATEST } from "@vitrine/kafka-client";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
+import { isConnectTopic } from "./connect-topics.ts";
 
 const LIST_WITHIN_MS = 10_000;
 const RETRY_MS = 20;
@@ -15,12 +16,16 @@ export async function clearCluster(admin: Admin): Promise<void> {
   const topics = [...admin.engine.topics()].filter(
     ({ name }) => !isHiddenIn(admin.engine, name) && !groups.some((group) => isChangelogOf(group, name)),
   );
-  const logs = await Promise.all(
+  const candidates = await Promise.all(
     topics.map(async (topic) => {
       const [starts, ends] = await Promise.all([offsetsOf(admin, topic, EARLIEST), replicatedEnds(admin, topic)]);
       return { ...topic, starts, ends, setting: [topic.topicId, ...ends].join() };
     }),
   );
+  const isKept = await Promise.all(
+    candidates.map((log) => untilListed(`the records of topic ${log.name}`, () => isConnectTopic(admin.engine, log))),
+  );
+  const logs = candidates.filter((_, index) => !isKept[index]);
   const alterations = logs
     .filter(({ ends, config, setting }) => ends.some((end) => end > 0) && config.get(CLEARED_OFFSETS) !== setting)
     .map(({ name, setting }) => {
