@@ -1,5 +1,6 @@
 /** The time of POST /clear between two tests. */
-import { startCluster } from "../fixtures/cluster/cluster.ts";
+import { startCluster, waitFor } from "../fixtures/cluster/cluster.ts";
+import { runSql } from "../fixtures/http/sql-client.ts";
 import { median } from "./percentiles.ts";
 import { type Bench, rounded } from "./result.ts";
 
@@ -20,12 +21,14 @@ export const clear: Bench = {
       rows: [
         { shape: "One broker", figures: await measure(1, rounds) },
         { shape: "Three brokers", figures: await measure(3, rounds) },
+        { shape: "One broker, reset_sql with 4 aggregates", figures: await measure(1, rounds, 4) },
+        { shape: "Three brokers, reset_sql with 4 aggregates", figures: await measure(3, rounds, 4) },
       ],
     };
   },
 };
 
-async function measure(brokers: number, rounds: number) {
+async function measure(brokers: number, rounds: number, queryCount = 0) {
   const args = ["--brokers", String(brokers), ...TOPICS.map((topic) => `--topic=${topic}:3`)];
   await using cluster = await startCluster({ ephemeral: true, args });
   const post = async (path: string, body?: object) => {
@@ -34,11 +37,23 @@ async function measure(brokers: number, rounds: number) {
     if (!response.ok) throw new Error(`POST ${path} returned ${response.status}: ${text}`);
   };
   await post("/groups/service/members", { topics: TOPICS });
+  const tables = TOPICS.slice(0, queryCount).map((topic, index) => ({ topic, name: `counts_${index}` }));
+  for (const { topic, name } of tables)
+    await runSql(
+      cluster,
+      `CREATE STREAM ${name}_in (k STRING KEY, n INT)
+         WITH (KAFKA_TOPIC = '${topic}', VALUE_FORMAT = 'JSON', WRAP_SINGLE_VALUE = false);
+       CREATE TABLE ${name} AS SELECT n, COUNT(*) AS seen FROM ${name}_in GROUP BY n`,
+    );
   const timesMs: number[] = [];
   for (let round = 0; round < rounds; round++) {
     await Promise.all(TOPICS.map((topic) => post(`/topics/${topic}/records`, RECORDS)));
+    for (const { name } of tables) {
+      const isComplete = async () => (await runSql(cluster, `SELECT * FROM ${name}`)).length === RECORDS.length;
+      await waitFor(isComplete, { what: `the rows of ${name}` });
+    }
     const startMs = performance.now();
-    await post("/clear");
+    await post(queryCount > 0 ? "/clear?reset_sql=true" : "/clear");
     timesMs.push(performance.now() - startMs);
   }
   return { "median ms": rounded(median(timesMs)), "slowest ms": rounded(Math.max(...timesMs)) };

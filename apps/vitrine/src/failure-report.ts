@@ -12,7 +12,12 @@ export interface FailureReports {
   reportOnFailure(context: { onTestFailed(handler: () => Promise<void>, timeoutMs?: number): void }): void;
 }
 
-type Lifecycle = Record<"clear" | "reset" | "stop", () => Promise<void>>;
+export interface ClearOptions {
+  /** Also starts the cluster's SQL queries again with empty state. Default: false. */
+  readonly resetSql?: boolean | undefined;
+}
+
+type Lifecycle = Record<"reset" | "stop", () => Promise<void>> & { clear(options: ClearOptions): Promise<void> };
 
 const TIMEOUT_MS = 30_000;
 
@@ -32,14 +37,16 @@ export function withFailureReports<Cluster extends Lifecycle>(
     isKept ||= keep;
     return stdout;
   };
-  const unlessKept = (action: "clear" | "reset") => async () => {
+  const unlessKept = async (action: "clear" | "reset", run: () => Promise<void>) => {
     if (isKept) throw new Error(`Vitrine does not ${action} the kept cluster of a failed test; unset VITRINE_KEEP`);
-    await cluster[action]();
+    await run();
     sinceMs = Date.now();
   };
   const stop = async () => (isKept ? undefined : cluster.stop());
   const reportOnFailure: FailureReports["reportOnFailure"] = (context) =>
     context.onTestFailed(async () => console.error(`Vitrine's report:\n${await report()}`), TIMEOUT_MS);
-  const lifecycle = { clear: unlessKept("clear"), reset: unlessKept("reset"), stop, [Symbol.asyncDispose]: stop };
+  // Passed as a hook, it must have no required parameter for Jest, and a destructured one for Vitest.
+  const clear = ({ resetSql }: ClearOptions = {}) => unlessKept("clear", () => cluster.clear({ resetSql }));
+  const lifecycle = { clear, reset: () => unlessKept("reset", cluster.reset), stop, [Symbol.asyncDispose]: stop };
   return { ...cluster, ...lifecycle, report, reportOnFailure };
 }

@@ -15,6 +15,8 @@ export { expect } from "@playwright/test";
 export interface VitrineFixtures {
   /** The worker's cluster, cleared for this test. Pages have its address as `window.VITRINE_URL`. */
   vitrine: RunningVitrine;
+  /** Whether that clear also starts the SQL queries again with empty state. Default: false. */
+  vitrineResetSql: boolean;
 }
 
 export interface VitrineWorkerFixtures {
@@ -45,9 +47,10 @@ export const test: TestType<
     // `startVitrine()` limits its own waits.
     { scope: "worker", timeout: 0 },
   ],
+  vitrineResetSql: [false, { option: true }],
   vitrine: [
-    async ({ workerVitrine }, use, testInfo) => {
-      await workerVitrine.clear();
+    async ({ workerVitrine, vitrineResetSql }, use, testInfo) => {
+      await workerVitrine.clear({ resetSql: vitrineResetSql });
       await use(workerVitrine);
       if (testInfo.status === testInfo.expectedStatus || !["failed", "timedOut"].includes(testInfo.status!)) return;
       // Playwright replaces the worker after a failure, so the next test does not get a kept cluster.

@@ -2,9 +2,11 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { KafkaStreams, serdes, StreamsBuilder } from "@vitrine/streams";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type RunningCluster, startCluster } from "../../fixtures/cluster/cluster.ts";
 import { commandLine } from "../../fixtures/cluster/command-line.ts";
+import { post, runSql } from "../../fixtures/http/sql-client.ts";
 
 interface Reply {
   readonly records: { readonly value: unknown }[];
@@ -96,11 +98,42 @@ describe.each([
     expect(await receive()).toMatchObject({ value: { n: 4 } });
   });
 
+  test("the response names the SQL state that remains, and reset_sql leaves only the seed records", async () => {
+    const warning = async (path: string) =>
+      (await cluster.fetch(path, { method: "POST" })).headers.get("vitrine-warning");
+    const counts = () => runSql(cluster, "SELECT n, seen FROM counts");
+    expect(await warning("/clear?reset_sql=true")).toBeNull();
+    await runSql(
+      cluster,
+      `CREATE STREAM seeds (n INT) WITH (KAFKA_TOPIC = 'seeded', VALUE_FORMAT = 'JSON');
+       CREATE TABLE rows_by_key (k STRING PRIMARY KEY, n INT) WITH (KAFKA_TOPIC = 'table', VALUE_FORMAT = 'JSON');
+       CREATE STREAM copied AS SELECT * FROM seeds;
+       CREATE TABLE counts AS SELECT n, COUNT(*) AS seen FROM seeds GROUP BY n;
+       SELECT * FROM rows_by_key`,
+    );
+    await expect.poll(counts, { timeout: 60_000 }).toEqual([{ N: 0, SEEN: 1 }]);
+    expect(await warning("/clear")).toMatch(/state of query CTAS_COUNTS_\d+, table ROWS_BY_KEY\. .*reset_sql=true/);
+    await expect.poll(counts, { timeout: 60_000 }).toEqual([{ N: 0, SEEN: 2 }]);
+    if (secure) expect(await warning("/clear?reset_sql=true")).toBeNull();
+    else {
+      expect((await run(["clear", "--url", cluster.url])).stderr).toContain("CTAS_COUNTS");
+      expect(await run(["clear", "--reset-sql", "--url", cluster.url])).toMatchObject({ code: 0, stderr: "" });
+    }
+    await expect.poll(counts, { timeout: 60_000 }).toEqual([{ N: 0, SEEN: 1 }]);
+    await runSql(cluster, "DROP STREAM seeds CASCADE; DROP TABLE rows_by_key");
+  }, 180_000);
+
   if (secure)
     test("a clear needs an administrator, and keeps the users", async () => {
       const user = await cluster.createUser("olga", { role: "operator" });
       await clear();
       expect((await user.fetch("/clear", { method: "POST" })).status).toBe(403);
+      for (const [method, step] of [
+        ["POST", "begin"],
+        ["POST", "end"],
+        ["GET", "state"],
+      ] as const)
+        expect((await user.fetch(`/sql/clear/${step}`, { method })).status).toBe(403);
     });
   else
     test("the commands clear and reset, and a reset with members points to clear", async () => {
@@ -109,4 +142,22 @@ describe.each([
       expect(await run(["clear", ...at])).toMatchObject({ code: 0, stdout: "Cleared the cluster.\n", stderr: "" });
       expect(await run(["reset", ...at])).toMatchObject({ code: 0, stderr: expect.stringContaining("clear") });
     });
+});
+
+test("the response names a Streams application, while it runs and after it has stopped", async () => {
+  const topics = ["orders", "orders-changelog", "totals"].map((name) => `--topic=${name}:1`);
+  await using cluster = await startCluster({ ephemeral: true, args: ["--brokers", "1", ...topics] });
+  const warning = async () => (await cluster.control("/clear?reset_sql=true")).headers.get("vitrine-warning");
+  const builder = new StreamsBuilder();
+  const strings = { key: serdes.string(), value: serdes.string() };
+  builder.stream("orders", strings).groupByKey().count({ store: "counts" });
+  const { bootstrapServers } = cluster;
+  await using app = new KafkaStreams(builder.build(), { applicationId: "shop", bootstrapServers, stateDir: dir });
+  await post(cluster, "/groups/orders/members", { topics: ["orders"] });
+  expect(await warning()).toBeNull();
+  await app.start();
+  await expect.poll(() => app.state(), { timeout: 60_000 }).toBe("RUNNING");
+  expect(await warning()).toContain("state of Streams application shop. ");
+  await app.close();
+  expect(await warning()).toContain("state of Streams application shop. ");
 });

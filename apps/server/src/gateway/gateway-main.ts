@@ -25,7 +25,8 @@ let frozen: readonly number[] = [];
 let ending = false;
 let onWorkersStopped = () => {};
 let onResetHoldSet = () => {};
-let onServiceReports: (reports: readonly ServiceReport[]) => void = () => {};
+/** One for each request in flight, oldest first. */
+const onServiceReports: ((reports: readonly ServiceReport[]) => void)[] = [];
 
 function send(message: object): void {
   if (process.connected && process.send) process.send(message);
@@ -41,11 +42,10 @@ function setHold(next: Hold | null): Promise<void> {
   return new Promise((resolve) => (onResetHoldSet = resolve));
 }
 
-/** Calls must not overlap. */
 function serviceReports(): Promise<readonly ServiceReport[]> {
   // The callback receives the error of a channel that has just closed.
   process.send?.({ type: "report-services" }, () => {});
-  return new Promise((resolve) => (onServiceReports = resolve));
+  return new Promise((resolve) => onServiceReports.push(resolve));
 }
 
 function end(withinMs: number): void {
@@ -105,7 +105,7 @@ process.on("message", (message: ToGateway) => {
       onResetHoldSet();
       return;
     case "service-reports":
-      onServiceReports(message.reports);
+      onServiceReports.shift()?.(message.reports);
       return;
     case "frozen":
       frozen = message.pids;

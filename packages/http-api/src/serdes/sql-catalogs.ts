@@ -5,7 +5,7 @@ import { fetchFromLeader } from "@vitrine/kafka-client";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { DeclaredSerdes } from "./declared-serdes.ts";
 
-export const COMMAND_TOPIC = /^_vitrine-sql-.+-commands$/;
+export const COMMAND_TOPIC = /^_vitrine-sql-(.+)-commands$/;
 
 /** There is one for each SQL service id. */
 const CATALOGS_MAX = 16;

@@ -1,17 +1,20 @@
 /** Empties a cluster's topics between tests, without disturbing its running clients. */
-import { CLEARED_OFFSETS, isHiddenIn, partitionKey } from "@vitrine/core";
+import { CLEARED_OFFSETS, isHiddenGroup, isHiddenIn, partitionKey } from "@vitrine/core";
 import { type Admin, EARLIEST, fail, failureOf, type GroupDescription, LATEST } from "@vitrine/kafka-client";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { isConnectTopic } from "./connect-topics.ts";
 
 const LIST_WITHIN_MS = 10_000;
 const RETRY_MS = 20;
+/** The assignors of Kafka Streams and of `vitrine/streams`. */
+const STREAMS_PROTOCOLS: ReadonlySet<string | null> = new Set(["stream", "vitrine-streams"]);
 
 /**
  * The order matters: the brokers learn the offsets and the groups move before any record disappears, so that no client
  * is ever out of range and nothing counts as lost. Queues follow the recorded offsets without a request.
+ * Returns the ids of the Streams applications, whose state it cannot reach.
  */
-export async function clearCluster(admin: Admin): Promise<void> {
+export async function clearCluster(admin: Admin): Promise<{ readonly applications: string[] }> {
   const [groups] = await Promise.all([consumerGroups(admin), admin.reloadMetadata()]);
   const topics = [...admin.engine.topics()].filter(
     ({ name }) => !isHiddenIn(admin.engine, name) && !groups.some((group) => isChangelogOf(group, name)),
@@ -39,6 +42,20 @@ export async function clearCluster(admin: Admin): Promise<void> {
   );
   await Promise.all(groups.map((group) => moveGroup(admin, group, ends)));
   await admin.deleteRecordsOfAll(ends.filter((at) => at.start < at.offset));
+  return { applications: streamsApplications(admin, groups) };
+}
+
+/** Those that run, and those that have a changelog: a stopped one resumes from its state directory. */
+function streamsApplications({ engine }: Admin, groups: readonly GroupDescription[]): string[] {
+  const changelogs = Array.from(engine.topics(), ({ name }) => name).filter((name) => name.endsWith("-changelog"));
+  const hasChangelog = (id: string) =>
+    changelogs.some((name) => name.startsWith(`${id}-`) && name !== `${id}-changelog`);
+  return groups
+    .filter(({ group }) => !isHiddenGroup(group))
+    .filter(({ group, protocol, members }) =>
+      members.length > 0 ? STREAMS_PROTOCOLS.has(protocol) : hasChangelog(group),
+    )
+    .map(({ group }) => group);
 }
 
 /** A running Kafka Streams application keeps its stores, so their changelogs must stay complete. */

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { CatalogState } from "./catalog-state.ts";
-import type { Change, Command } from "./command.ts";
+import type { Change, Command, QueryDefinition } from "./command.ts";
 
 const LOG = readFileSync(new URL("../../test/commands-v1.ndjson", import.meta.url), "utf8")
   .trim()
@@ -66,4 +66,25 @@ test("XC5 XC6 a replacement keeps the application, and a cascade follows only cr
   const { sources, queries } = state.cascadeOf("V1_USERS");
   expect(sources).toEqual(["V1_USERS", "V1_SUMS", "TOP"]);
   expect(queries.map((query) => query.definition.id)).toEqual([definition.id, "DERIVED", "INSERT"]);
+});
+
+test.each<[string, (query: QueryDefinition) => Change, string[]]>([
+  ["its restart", (query) => ({ kind: "query", query: { ...query, applicationId: "new" } }), ["new"]],
+  [
+    "another creator of its sink",
+    (query) => ({ kind: "query", query: { ...query, id: "B", applicationId: "b" } }),
+    ["b"],
+  ],
+  ["a drop of its source", ({ sources }) => ({ kind: "drop", sources, queries: [], deletedTopicIds: [] }), []],
+  ["a drop of its sink", () => ({ kind: "drop", sources: ["V1_SUMS"], queries: [], deletedTopicIds: [] }), []],
+  ["TERMINATE", ({ id }) => ({ kind: "terminate", queries: [id], isAll: false }), []],
+])("XC8 a query awaits its restart until %s", (_name, changeOf, applicationIds) => {
+  const state = replayed();
+  const { definition } = state.queries.get("CTAS_V1_SUMS_5")!;
+  state.apply(0, next(state, { kind: "terminate", queries: [definition.id], isAll: true, isRestart: true }));
+  expect([...state.queries.values()]).toMatchObject([{ awaitsRestart: true }]);
+  expect(state.retiredApplicationIds).toContain(definition.applicationId);
+  state.apply(0, next(state, changeOf(definition)));
+  const queries = Array.from(state.queries.values(), (query) => query.awaitsRestart ?? query.definition.applicationId);
+  expect(queries).toEqual(applicationIds);
 });

@@ -1,4 +1,4 @@
-/** Applies the command topic's records (XC1 to XC7). */
+/** Applies the command topic's records (XC1 to XC9). */
 import type { Actor, Principal } from "@vitrine/core";
 import type { SqlType } from "../language/types.ts";
 import type { PersistentPlan } from "../planner/plan.ts";
@@ -19,6 +19,8 @@ export interface StoredSource extends Origin {
 export interface StoredQuery extends Origin {
   readonly definition: QueryDefinition;
   readonly isPaused: boolean;
+  /** Its application is retired, and it does not run until a command gives it a new one (XC8). */
+  readonly awaitsRestart?: true;
 }
 
 export interface StoredType extends Origin {
@@ -51,6 +53,7 @@ export class CatalogState {
   /** The topics that any query has written, even one that has ended. */
   readonly writtenTopics = new Set<string>();
   #revision = 0;
+  #readGeneration = 0;
   #isTerminated = false;
   #problem: string | null = null;
 
@@ -69,6 +72,11 @@ export class CatalogState {
 
   get revision(): number {
     return this.#revision;
+  }
+
+  /** How often the servers were told to discard their copies of tables and the state of push queries (XC9). */
+  get readGeneration(): number {
+    return this.#readGeneration;
   }
 
   get isTerminated(): boolean {
@@ -146,7 +154,10 @@ export class CatalogState {
       case "query": {
         const { id, plan, createsSink } = change.query;
         const replaced = this.queries.get(id);
-        const { applicationId, latestTopics } = replaced?.definition ?? change.query;
+        const { applicationId, latestTopics } =
+          replaced && !replaced.awaitsRestart ? replaced.definition : change.query;
+        if (createsSink)
+          this.#endStopped((other) => other.id !== id && other.createsSink && other.plan.sink.name === plan.sink.name);
         const definition = { ...change.query, applicationId, latestTopics };
         this.queries.set(id, { definition, sql, creator, isPaused: replaced?.isPaused ?? false });
         this.writtenTopics.add(plan.sink.topic);
@@ -158,6 +169,9 @@ export class CatalogState {
         const kind = this.sources.get(name)?.definition.kind ?? "STREAM";
         for (const source of change.sources) this.sources.delete(source);
         this.#end(change.queries, change.deletedTopicIds, actor);
+        this.#endStopped(({ sources, plan }) =>
+          [...sources, plan.sink.name].some((used) => change.sources.includes(used)),
+        );
         return [commandIdOf({ kind, name }, "drop"), `Dropped ${change.sources.join(", ")}`];
       }
       case "createType":
@@ -169,6 +183,8 @@ export class CatalogState {
       case "terminate":
       case "pause":
       case "resume": {
+        if (change.discardsReadState) this.#readGeneration++;
+        if (change.kind === "terminate" && change.isRestart) return this.#stop(change.queries);
         if (change.kind === "terminate") this.#end(change.queries, []);
         for (const id of change.queries) {
           const query = this.queries.get(id);
@@ -186,6 +202,22 @@ export class CatalogState {
         this.#isTerminated = true;
         return ["cluster/ALL/terminate", "Cluster terminated"];
     }
+  }
+
+  #stop(queryIds: readonly string[]): Summary {
+    for (const id of queryIds) {
+      const query = this.queries.get(id);
+      if (query === undefined) continue;
+      this.retiredApplicationIds.add(query.definition.applicationId);
+      this.queries.set(id, { ...query, awaitsRestart: true });
+    }
+    return ["terminate/ALL/execute", "Queries stopped for a restart"];
+  }
+
+  /** Release 0.5.0 does not know the queries that await a restart, so its statements may take their sources. */
+  #endStopped(isAffected: (definition: QueryDefinition) => boolean): void {
+    for (const [id, { definition, awaitsRestart }] of this.queries)
+      if (awaitsRestart && isAffected(definition)) this.queries.delete(id);
   }
 
   #end(queryIds: readonly string[], deletedTopicIds: readonly string[], actor?: Actor): void {

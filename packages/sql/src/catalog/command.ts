@@ -40,7 +40,15 @@ export type Change =
     }
   | { readonly kind: "createType"; readonly name: string; readonly type: SqlType }
   | { readonly kind: "dropType"; readonly name: string }
-  | { readonly kind: "terminate" | "pause" | "resume"; readonly queries: readonly string[]; readonly isAll: boolean }
+  | {
+      readonly kind: "terminate" | "pause" | "resume";
+      readonly queries: readonly string[];
+      readonly isAll: boolean;
+      /** With "terminate": the queries await a restart (XC8). Release 0.5.0 ends them. */
+      readonly isRestart?: true;
+      /** With "resume" of no queries, which changes nothing in release 0.5.0 (XC9). */
+      readonly discardsReadState?: true;
+    }
   | { readonly kind: "alterSystem"; readonly name: string; readonly value: string }
   | { readonly kind: "terminateCluster"; readonly deletedTopicIds: readonly string[] };
 

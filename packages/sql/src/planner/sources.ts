@@ -63,3 +63,8 @@ export function requireWritableSource(name: Name, catalog: Catalog): SourceDefin
 export function topicsOfPlan({ root, sink }: PersistentPlan): string[] {
   return [...sourcesOf(root), sink].map(({ topic }) => topic);
 }
+
+/** Whether a result can depend on earlier records, as that of a table's update depends on the row before it. */
+export function isStateful(root: Step): boolean {
+  return stepsOf(root).some((step) => step.kind === "join" || step.kind === "aggregate" || step.produces === "TABLE");
+}

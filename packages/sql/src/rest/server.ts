@@ -20,6 +20,7 @@ import { SqlError } from "../language/errors.ts";
 import type { RestContext } from "./context.ts";
 import { badRequest, ksqlError, problemOf, sendJson, statusOf, toSqlError } from "./errors.ts";
 import { catalogRoutes } from "./routes/catalog.ts";
+import { clearRoutes } from "./routes/clear.ts";
 import { insertRoutes } from "./routes/inserts.ts";
 import { queryRoutes } from "./routes/queries.ts";
 import { scriptRoutes } from "./routes/script.ts";
@@ -41,7 +42,7 @@ type Routes = (app: FastifyInstance, context: RestContext) => void;
 /** Served at the root, and under `/sql` for the gateway. Their errors have ksqlDB's format. */
 const KSQL_ROUTES: readonly Routes[] = [statementRoutes, queryRoutes, insertRoutes, serverInfoRoutes];
 /** Their errors are problem documents. */
-const OWN_ROUTES: readonly Routes[] = [scriptRoutes, catalogRoutes, tableChangeRoutes];
+const OWN_ROUTES: readonly Routes[] = [scriptRoutes, catalogRoutes, clearRoutes, tableChangeRoutes];
 
 const PERMISSION = { checkedBy: "the service authorizes each topic and subject that a request uses" };
 const PROBLEM_TYPE = "application/problem+json";

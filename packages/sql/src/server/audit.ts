@@ -6,7 +6,7 @@ import type { SourceDefinition } from "../catalog/definitions.ts";
 
 const OUTCOMES = { terminate: "terminated", pause: "paused", resume: "resumed" };
 
-/** `state` is the catalog before the change. Only a transfer has a `newOwner`. */
+/** `state` is the catalog before the change. Only a transfer or a restart has a `newOwner`. */
 export function auditedChanges(change: Change, state: CatalogState, newOwner?: Principal): ActionChange[] {
   const ofQueries = (ids: readonly string[], outcome: string) =>
     ids.map((id) => ofQuery(state.queries.get(id)!.definition, outcome));
@@ -20,6 +20,7 @@ export function auditedChanges(change: Change, state: CatalogState, newOwner?: P
     case "query": {
       const { query } = change;
       const stored = state.queries.get(query.id);
+      if (stored?.awaitsRestart) return [ofQuery(query, "restarted with empty state")];
       if (stored && newOwner)
         return [
           { ...ofQuery(query, principalText(newOwner)), field: "creator", before: principalText(stored.creator) },
@@ -39,7 +40,7 @@ export function auditedChanges(change: Change, state: CatalogState, newOwner?: P
     case "terminate":
     case "pause":
     case "resume":
-      return ofQueries(change.queries, OUTCOMES[change.kind]);
+      return ofQueries(change.queries, change.isRestart ? "stopped for a restart" : OUTCOMES[change.kind]);
     case "alterSystem": {
       const before = state.systemProperties.get(change.name) ?? null;
       return [{ of: "service", name: "SQL", field: change.name, before, after: change.value }];

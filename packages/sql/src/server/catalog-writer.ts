@@ -88,10 +88,11 @@ export class CatalogWriter {
       const prepared = await prepare(context);
       if ("unchanged" in prepared) return { kind: "unchanged", message: prepared.unchanged, warnings: [] };
       let draft: Draft = prepared;
-      for (const revise of REVISIONS) draft = await revise(draft, context);
+      // A transfer or a restart stores an existing query as it is.
+      if (draft.creator === undefined) for (const revise of REVISIONS) draft = await revise(draft, context);
       const command = { ...commandOf(draft.change, sql, context), ...(draft.creator && { creator: draft.creator }) };
       // The topic is never shortened, and any user may send TERMINATE ALL.
-      const isEmpty = "isAll" in draft.change && draft.change.queries.length === 0;
+      const isEmpty = "isAll" in draft.change && draft.change.queries.length === 0 && !draft.change.discardsReadState;
       const { actor } = context.session;
       const record = isEmpty ? context.state.apply(-1, command) : await this.#write(command, draft, actor);
       if (record === null) continue;

@@ -28,8 +28,7 @@ const ownPropertiesOf = (query: QueryDefinition) => propertiesOf(query, new Prop
 export async function withDefaultGuarantee(draft: Draft, context: StatementContext): Promise<Draft> {
   const { change, warnings = [] } = draft;
   const { properties, state } = context;
-  // A draft with a creator transfers an existing query.
-  if (change.kind !== "query" || draft.creator !== undefined || properties.isSet(GUARANTEE)) return draft;
+  if (change.kind !== "query" || properties.isSet(GUARANTEE)) return draft;
   const { query } = change;
   const replaced = state.queries.get(query.id)?.definition;
   const revised = (next: QueryDefinition, more: readonly string[]): Draft => ({

@@ -11,8 +11,7 @@ const LOOKUP_TIMEOUT_MS = 3_000;
 
 export async function withEarlierResultsAdvice(draft: Draft, context: StatementContext): Promise<Draft> {
   const { change, newTopic, warnings = [] } = draft;
-  // A draft with a creator transfers an existing query.
-  if (change.kind !== "query" || draft.creator !== undefined || newTopic !== undefined) return draft;
+  if (change.kind !== "query" || newTopic !== undefined) return draft;
   const { query } = change;
   const replaced = context.state.queries.get(query.id)?.definition;
   // A replacement continues its own results, but removes none of the earlier ones.

@@ -48,7 +48,7 @@ export async function joinKeyAdvice(sources: readonly SourceDefinition[], contex
 }
 
 export async function withJoinKeyAdvice(draft: Draft, context: StatementContext): Promise<Draft> {
-  if (draft.change.kind !== "query" || draft.creator !== undefined) return draft;
+  if (draft.change.kind !== "query") return draft;
   const advice = await joinKeyAdvice(sourcesOf(draft.change.query.plan.root).slice(1), context);
   return { ...draft, warnings: [...(draft.warnings ?? []), ...advice] };
 }

@@ -15,3 +15,5 @@ export const VARIABLES_MAX = 1_000;
 export const SAMPLE_RECORDS_MAX = 200;
 export const SAMPLE_BYTES_MAX = 4 << 20;
 export const PERMISSION_CHECK_INTERVAL_MS = 2_000;
+/** Longer than a crashed server stays a member of its queries' groups. */
+export const STOP_TIMEOUT_MS = 60_000;

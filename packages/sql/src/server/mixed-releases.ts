@@ -8,8 +8,8 @@ import { withoutTimeDefaults } from "./query-defaults.ts";
 import type { Draft, StatementContext } from "./statement-context.ts";
 
 export async function forEveryServer(draft: Draft, context: StatementContext): Promise<Draft> {
-  const { change, creator } = draft;
-  if (creator !== undefined || (change.kind !== "query" && change.kind !== "create")) return draft;
+  const { change } = draft;
+  if (change.kind !== "query" && change.kind !== "create") return draft;
   const obstacle = await upgradeObstacle(context.host.engine, `plan ${PLAN_VERSION}`);
   if (obstacle === null) return withDecodingVersion(draft, context);
   const result = await withDecodingVersion(asPreviousRelease(draft, context, obstacle), context);

@@ -1,5 +1,4 @@
 /** Validates CREATE, ALTER and INSERT INTO ... SELECT. */
-import { randomBytes } from "node:crypto";
 import type { StoredQuery, StoredSource } from "../catalog/catalog-state.ts";
 import type { QueryDefinition } from "../catalog/command.ts";
 import { SqlError } from "../language/errors.ts";
@@ -21,16 +20,13 @@ import { withLateTopic } from "./late-topic.ts";
 import { SOURCES_MAX } from "./limits.ts";
 import { planningCatalog } from "./planning-catalog.ts";
 import { planSettingsOf } from "./properties.ts";
-import { createApplication } from "./query-application.ts";
+import { createApplication, newApplicationId } from "./query-application.ts";
 import { cacheDefaultsFor, timeDefaultsFor, withDefaults } from "./query-defaults.ts";
 import { checkHasRegistry, readSchemas } from "./schemas.ts";
 import { type Draft, findSource, type Prepared, requireSource, type StatementContext } from "./statement-context.ts";
 import { checkWritable, planTopic } from "./topics.ts";
 
 type Creation = StatementOf<"create" | "createAs">;
-
-/** With the service id and a store's name, it must fit in a topic name. */
-const ID_CHARS_IN_TOPICS_MAX = 80;
 
 /** The source that is replaced, if there is one. */
 function checkName(statement: Creation, context: StatementContext): StoredSource | { unchanged: string } | undefined {
@@ -179,11 +175,9 @@ function draftQuery(
   const sources = sourcesOf(plan.root);
   const startsAtEnd = replaced === undefined && properties.text("auto.offset.reset") === "latest";
   const streams = sources.filter(({ kind }) => kind === "STREAM");
-  // The suffix keeps a reused id from finding the offsets and state of an earlier query.
-  const suffix = randomBytes(4).toString("hex");
   const definition: QueryDefinition = {
     id,
-    applicationId: `_vitrine-sql-${host.serviceId}-${id.slice(0, ID_CHARS_IN_TOPICS_MAX)}-${suffix}`,
+    applicationId: newApplicationId(host, id),
     plan: withCurrentRules(plan, replaced?.definition.plan),
     sources: sources.map(({ name }) => name),
     createsSink,

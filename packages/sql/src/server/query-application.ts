@@ -1,4 +1,5 @@
 /** The Streams application of a persistent query. */
+import { randomBytes } from "node:crypto";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin, maxMessageBytesOf } from "@vitrine/kafka-client";
 import { KafkaStreams, type LogLevel } from "@vitrine/streams";
@@ -14,6 +15,9 @@ import { exceptionHandlers } from "../topology/problems.ts";
 import { type Properties, streamsSettingsOf } from "./properties.ts";
 import { NO_UPSTREAM, plansOf } from "./upstream-queries.ts";
 
+/** With the service id and a store's name, it must fit in a topic name. */
+const ID_CHARS_IN_TOPICS_MAX = 80;
+
 export interface ApplicationHost {
   readonly serviceId: string;
   readonly engine: Engine;
@@ -22,6 +26,11 @@ export interface ApplicationHost {
   /** It has one directory for each application. */
   readonly stateDir: string;
   readonly log: (level: LogLevel, message: string) => void;
+}
+
+/** The suffix keeps a reused query id from finding the offsets and state of an earlier application. */
+export function newApplicationId({ serviceId }: ApplicationHost, queryId: string): string {
+  return `_vitrine-sql-${serviceId}-${queryId.slice(0, ID_CHARS_IN_TOPICS_MAX)}-${randomBytes(4).toString("hex")}`;
 }
 
 /** Undefined if the query keeps the timestamps of its input, or if the limit cannot be read now (XT16). */

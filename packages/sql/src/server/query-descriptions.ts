@@ -63,7 +63,7 @@ export function summarizePersistent(query: StoredQuery, context: QueryContext): 
     sql: query.sql,
     type: "PERSISTENT",
     creator: shownCreator(context.session.caller, query.creator),
-    state: failure !== null ? "ERROR" : query.isPaused ? "PAUSED" : "RUNNING",
+    state: failure !== null ? "ERROR" : query.isPaused || query.awaitsRestart ? "PAUSED" : "RUNNING",
     error: failure === null ? null : isOpen || failure.type === "USER" ? failure.message : HIDDEN,
     sources,
     sink: { name: plan.sink.name, topic: plan.sink.topic },
@@ -81,7 +81,7 @@ export function reportQuery(query: StoredQuery, supervisor: Supervisor): QueryRe
   return {
     id,
     group: applicationId,
-    state: error !== null ? "ERROR" : query.isPaused ? "PAUSED" : "RUNNING",
+    state: error !== null ? "ERROR" : query.isPaused || query.awaitsRestart ? "PAUSED" : "RUNNING",
     error,
     sourceTopics: [...new Set(sourcesOf(plan.root).map(({ topic }) => topic))],
     sinkTopics: [plan.sink.topic].concat(plan.lateTopic ?? []),
@@ -106,7 +106,7 @@ export function noticesOfWriters(sources: readonly string[], context: QueryConte
           "To include earlier ones, create it again after SET 'auto.offset.reset' = 'earliest'.";
         all.unshift({ reason: "started_at_latest", message, count: null });
       }
-      if (error !== null || query.isPaused)
+      if (error !== null || query.isPaused || query.awaitsRestart)
         all.push({ reason: "error", message: error ?? "It is paused; use RESUME.", count: null });
       return all.map((notice) => ({ ...notice, message: `Query ${id}: ${notice.message}` }));
     });

@@ -25,7 +25,7 @@ async function configsOf(
 
 export async function retainingOldResults(draft: Draft, context: StatementContext): Promise<Draft> {
   const { change, newTopic } = draft;
-  if (change.kind !== "query" || draft.creator !== undefined) return draft;
+  if (change.kind !== "query") return draft;
   const { root, sink } = change.query.plan;
   const warnings = [...(draft.warnings ?? [])];
   const own = newTopic ? new Map(Object.entries(newTopic.configs)) : await configsOf(context, sink.topic, warnings);

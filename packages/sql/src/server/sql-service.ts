@@ -7,7 +7,7 @@ import { isAdministrator } from "@vitrine/security";
 import { type Position, SqlError } from "../language/errors.ts";
 import type { StatementOf, StatementText } from "../language/statement.ts";
 import { UserQuotas } from "../quotas/user-quotas.ts";
-import { isCreator } from "./authorization.ts";
+import { isCreator, mayChange, requireAdministrator } from "./authorization.ts";
 import type { Caller, Session } from "./caller.ts";
 import { CatalogWriter } from "./catalog-writer.ts";
 import { checkScript, parseIn } from "./check-script.ts";
@@ -24,6 +24,7 @@ import { isChange, prepare } from "./prepare.ts";
 import { checkProperty, Properties } from "./properties.ts";
 import type { ApplicationHost } from "./query-application.ts";
 import { explainQuery, explainStatement, type QueryContext, reportQuery } from "./query-descriptions.ts";
+import { discardReadState, queriesWithState, type RestartParts, startStopped, stopForRestart } from "./restarts.ts";
 import type { CommandStatus, StatementOutcome, StatementResult } from "./results.ts";
 import type { ParsedStatement, ServiceHealth, SqlService, SqlServiceOptions } from "./service.ts";
 import { changeSession, isSessionStatement } from "./session-statements.ts";
@@ -129,6 +130,7 @@ class Service implements SqlService {
       if (isChange(statement)) {
         const contextOf = () => this.#contextOf(session);
         const result = await this.#writer.change(text, contextOf, (context) => prepare(statement, context));
+        if (statement.kind === "control" && statement.action === "RESUME") await this.#startResumed(statement, session);
         return { ...result, warnings: [...warnings, ...result.warnings] };
       }
       await this.#refresh();
@@ -237,6 +239,27 @@ class Service implements SqlService {
     });
   }
 
+  clear(step: "begin" | "end", session: Session) {
+    return this.#serve(undefined, async () => {
+      requireAdministrator(session.caller, "reset the state of all queries");
+      const parts = this.#restartParts(session);
+      if (step === "begin") return stopForRestart(() => true, parts);
+      await this.#commands.sync();
+      await startStopped(() => true, parts);
+      await discardReadState(parts);
+      await this.#transient.views.rebuilt(session.signal);
+    });
+  }
+
+  stateHolders(caller: Caller) {
+    return this.#serve(undefined, async () => {
+      requireAdministrator(caller, "list the state of all queries");
+      await this.#refresh();
+      const { state } = this.#commands;
+      return [...queriesWithState(state), ...this.#transient.stateHolders(state)];
+    });
+  }
+
   terminateCluster(patterns: readonly string[], session: Session) {
     return this.#serve(undefined, async () => {
       const contextOf = () => this.#contextOf(session);
@@ -282,6 +305,19 @@ class Service implements SqlService {
       supervisor: this.#supervisor,
       reads: this.#reads,
     };
+  }
+
+  #restartParts(session: Session): RestartParts {
+    return { writer: this.#writer, cleanup: this.#cleanup, contextOf: () => this.#contextOf(session) };
+  }
+
+  /** RESUME completes a restart whose second step never came (XC8). */
+  #startResumed({ query: name }: StatementOf<"control">, session: Session): Promise<void> {
+    return startStopped(
+      ({ creator, definition: { id, plan } }) =>
+        name === null ? mayChange(session.caller, creator, plan.sink.topic) : id === name.name.toUpperCase(),
+      this.#restartParts(session),
+    );
   }
 
   /** Push queries are local, so ending one needs no command. */

@@ -31,7 +31,7 @@ export interface StatementContext {
 /** A validated change and its side effects, none of which has happened yet. */
 export interface Draft {
   readonly change: Change;
-  /** Default: the caller. */
+  /** Set for a transfer or a restart of a query. Default: the caller. */
   readonly creator?: Principal;
   readonly newTopic?: TopicSpec | undefined;
   /** Its schemas are registered. */

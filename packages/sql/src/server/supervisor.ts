@@ -42,7 +42,8 @@ export class Supervisor {
   }
 
   reconcile(state: CatalogState, defaults: Properties): void {
-    const wanted = new Map(state.queries.values().map((query) => [query.definition.applicationId, query]));
+    const started = state.queries.values().filter(({ awaitsRestart }) => !awaitsRestart);
+    const wanted = new Map(started.map((query) => [query.definition.applicationId, query]));
     for (const applicationId of this.#running.keys()) if (!wanted.has(applicationId)) this.#stop(applicationId);
     for (const [applicationId, query] of wanted) {
       const { definition } = query;

@@ -10,10 +10,11 @@ import { SqlError } from "../language/errors.ts";
 import { formatName } from "../language/names.ts";
 import type { Query } from "../language/statement.ts";
 import { adviceFor, includingAdvice } from "../planner/advice.ts";
+import { isStateful } from "../planner/sources.ts";
 import { PullQueries } from "../pull/pull-queries.ts";
 import type { Notice, QueryEvent, QueryResult } from "../queries/query-result.ts";
 import { JOIN_KEY_ADVICE } from "../topology/join-matches.ts";
-import { runTransient } from "../transient/run.ts";
+import { type RestartableResult, runRestartable } from "../transient/restartable.ts";
 import { TableViews } from "../views/table-views.ts";
 import { accessTo } from "./authorization.ts";
 import { normalName } from "./inserts.ts";
@@ -39,6 +40,8 @@ export class TransientQueries {
   readonly #pulls: PullQueries;
   readonly #host: TransientHost;
   readonly #reads: OpenReads;
+  readonly #statefulPushes = new Set<RestartableResult>();
+  #readGeneration = 0;
   #sources: readonly SourceDefinition[] = [];
 
   constructor(host: TransientHost, reads: OpenReads) {
@@ -77,7 +80,8 @@ export class TransientQueries {
       if (request.plan === null)
         return serve(await this.#pulls.start(query, catalog, { ...asCaller, id, signal, plan, inferred }));
       const from = properties.text("auto.offset.reset") === "earliest" ? "earliest" : "latest";
-      const result = await runTransient(request.plan, {
+      const { root } = request.plan;
+      const result = await runRestartable(request.plan, () => ({
         ...this.#host,
         ...asCaller,
         id,
@@ -85,8 +89,12 @@ export class TransientQueries {
         cacheMaxBytes: properties.withDefaults(cacheDefaultsFor(query)).number("statestore.cache.max.bytes")!,
         idleTimeoutMs: properties.number("idle.timeout.ms"),
         maxTimestampAheadMs: properties.number("max.timestamp.ahead.ms")!,
-        upstream: plansOf(upstreamQueriesOf(request.plan.root, state), this.#host.registry),
-      });
+        upstream: plansOf(upstreamQueriesOf(root, state), this.#host.registry),
+      }));
+      if (isStateful(root) && !signal.aborted) {
+        this.#statefulPushes.add(result);
+        signal.addEventListener("abort", () => this.#statefulPushes.delete(result), { once: true });
+      }
       return serve(result);
     } catch (error) {
       lease.release();
@@ -130,6 +138,17 @@ export class TransientQueries {
       if (wasDropped(before, state)) this.#reads.endReadersOf(name, droppedError(before));
     }
     this.#sources = Array.from(sources.values(), ({ definition }) => definition);
+    if (state.readGeneration === this.#readGeneration) return;
+    this.#readGeneration = state.readGeneration;
+    this.views.startGeneration(state.readGeneration);
+    for (const push of this.#statefulPushes) push.restart();
+  }
+
+  /** What remembers records on this server, besides the persistent queries and the tables that they write. */
+  stateHolders(state: CatalogState): string[] {
+    const tables = this.views.names().filter((name) => state.queryThatCreated(name) === undefined);
+    const pushes = Array.from(this.#statefulPushes, ({ id }) => `query ${id}`);
+    return [...tables.map((name) => `table ${name}`), ...pushes];
   }
 
   close(): void {

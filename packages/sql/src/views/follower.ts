@@ -10,7 +10,6 @@ import { prefetchSchemas } from "../formats/registry/schema-cache.ts";
 import { changeReader } from "./change-reader.ts";
 import { deleteViewFile, isCorruptFile, VIEW_FORMAT_VERSION, type ViewState, ViewStore } from "./view-store.ts";
 
-/** The timeout only matters if a query discards a corrupt file. */
 const POLL = { timeoutMs: 2_000, maxRecords: 1_000, maxBytes: 1024 ** 2 };
 const FETCH_WAIT_MS = 5_000;
 const RETRY_MS = 500;
@@ -27,6 +26,8 @@ export interface FollowerOptions {
   readonly registry: RegistryAccess;
   readonly source: SourceDefinition;
   readonly path: string;
+  /** A file or cursor of another generation is invalid (XC9). */
+  readonly generation: () => number;
   /** After a commit, and when the store is opened or closed. */
   readonly onChange: () => void;
   /** The follower retries afterwards. */
@@ -37,6 +38,8 @@ export class Follower {
   readonly #options: FollowerOptions;
   readonly #stop = new AbortController();
   #store: ViewStore | null = null;
+  /** Ends the current read of the topic. */
+  #ended = new AbortController();
   #topicId = "";
   #tombstoneRetentionMs = DEFAULT_TOMBSTONE_RETENTION_MS;
   #completeAtMs = 0;
@@ -82,6 +85,7 @@ export class Follower {
   discard(): void {
     this.#store?.close();
     this.#store = null;
+    this.#ended.abort();
     deleteViewFile(this.#options.path);
     this.#options.onChange();
   }
@@ -122,6 +126,7 @@ export class Follower {
     endIfChanged();
     try {
       const store = this.#open(topic, starts);
+      this.#ended = ended;
       const read = changeReader(source, registry);
       consumer.assign(partitions.map((partition) => ({ topic: topic.name, partition })));
       for (const [partition, position] of store.state.positions.entries())
@@ -164,6 +169,8 @@ export class Follower {
     if (this.#topicId !== topic.topicId && this.#store !== null) this.discard();
     // Without a topic id, nothing shows that a file or cursor belongs to this topic.
     const parts = [VIEW_FORMAT_VERSION, source, storableTopicId(topic) ?? randomUUID()];
+    const generation = this.#options.generation();
+    if (generation > 0) parts.push(generation);
     const identity =
       this.#store?.state.identity ?? createHash("sha256").update(JSON.stringify(parts)).digest("hex").slice(0, 16);
     const initial: ViewState = {

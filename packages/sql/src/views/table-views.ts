@@ -2,6 +2,7 @@
 import { createHash } from "node:crypto";
 import { mkdirSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
 import type { Principal } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import type { SourceDefinition } from "../catalog/definitions.ts";
@@ -30,6 +31,7 @@ export class TableViews {
   readonly #views = new Map<string, TableView>();
   readonly #feeds = new WeakMap<TableView, ChangeFeed>();
   readonly #timer = setInterval(() => this.#closeIdle(), IDLE_CHECK_MS).unref();
+  #generation = 0;
   #closedBy: SqlError | null = null;
 
   constructor(options: TableViewsOptions) {
@@ -63,6 +65,25 @@ export class TableViews {
   /** Later queries see at least the records that the topic has now. Call it after a write was acknowledged. */
   noteWrite(topic: string): void {
     for (const view of this.#views.values()) if (view.source.topic === topic) view.noteWrite();
+  }
+
+  /** The tables whose copies are open. */
+  names(): string[] {
+    return [...this.#views.keys()];
+  }
+
+  /** Rebuilds the open copies now, and the others when they are opened. Subscriptions get a new snapshot (XV3). */
+  startGeneration(generation: number): void {
+    this.#generation = generation;
+    for (const view of this.#views.values()) view.follower.discard();
+  }
+
+  /** Resolves when the copies in use are current, and their subscriptions have had a turn to send `reset`. */
+  async rebuilt(signal: AbortSignal): Promise<void> {
+    const used = [...this.#views.values()].filter(({ users }) => users > 0);
+    // The subscribers of a table that cannot be read get `stale`.
+    await Promise.allSettled(used.map((view) => view.current(signal, 0)));
+    await setImmediate();
   }
 
   /** Deletes the copy of a table that was dropped or redefined, and ends its queries and subscriptions. */
@@ -101,7 +122,13 @@ export class TableViews {
     }
     const { engine, creatorOf } = this.#options;
     const registry = readingForTopics(this.#options.registry, [source.topic], creatorOf?.(source.name));
-    const view = new TableView({ engine, registry, source, path: this.#pathOf(source.name) });
+    const view = new TableView({
+      engine,
+      registry,
+      source,
+      path: this.#pathOf(source.name),
+      generation: () => this.#generation,
+    });
     this.#views.set(source.name, view);
     return view;
   }
