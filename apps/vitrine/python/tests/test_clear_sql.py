@@ -10,7 +10,7 @@ CREATE TABLE views AS SELECT page, COUNT(*) AS n FROM clicks GROUP BY page;
 
 @pytest.fixture(scope="module")
 def vitrine_reset_sql(vitrine_cluster):
-    vitrine_cluster.request("POST", "/ksql", {"ksql": COUNTS})
+    vitrine_cluster.request("POST", "/services/ksql/ksql", {"ksql": COUNTS})
     yield True
     vitrine_cluster.reset()
 
