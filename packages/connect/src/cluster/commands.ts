@@ -6,7 +6,7 @@ import type { StateRecord } from "./state-record.ts";
 
 export interface CommandFailure {
   readonly ok: false;
-  readonly kind: "unknown" | "exists" | "invalid" | "state";
+  readonly kind: "unknown" | "exists" | "conflict" | "invalid" | "state";
   readonly message: string;
 }
 

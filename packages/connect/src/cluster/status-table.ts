@@ -48,11 +48,17 @@ const STATES: ReadonlySet<string> = new Set([
 
 export class StatusTable {
   readonly #units = new Map<string, UnitStatus>();
+  /** The keys of the units that one of Apache Kafka's workers holds. */
+  readonly #ofApacheWorkers = new Set<string>();
   /** Connector to topics. */
   readonly #topics = new Map<string, Set<string>>();
 
   of(unit: Unit): UnitStatus | undefined {
     return this.#units.get(statusKey(unit));
+  }
+
+  isOfApacheWorker(unit: Unit): boolean {
+    return this.#ofApacheWorkers.has(statusKey(unit));
   }
 
   topicsOf(connector: string): readonly string[] {
@@ -65,19 +71,30 @@ export class StatusTable {
 
   clear(): void {
     this.#units.clear();
+    this.#ofApacheWorkers.clear();
     this.#topics.clear();
   }
 
-  apply(key: string, value: unknown): void {
+  /** Returns the connector's name if the record shows that one of Apache Kafka's workers holds it (CN15). */
+  apply(key: string, value: unknown): string | null {
     const [, topic, connector] = /^status-topic-(.+?):connector-(.+)$/s.exec(key) ?? [];
     if (topic !== undefined && connector !== undefined) {
       this.#applyTopic(topic, connector, value !== null);
-      return;
+      return null;
     }
-    if (!/^status-(?:connector|task)-/.test(key)) return;
+    const [, own, ofTask] = /^status-(?:connector-(.*)|task-(.*)-\d+)$/s.exec(key) ?? [];
+    const name = own ?? ofTask;
+    if (name === undefined) return null;
     const status = readStatus(value);
     if (status === null) this.#units.delete(key);
     else if (status.state !== "UNASSIGNED" || isOf(this.#units.get(key), status.workerId)) this.#units.set(key, status);
+    else return null;
+    // They write their group's generation, which starts at 1. Vitrine has always written 0.
+    const generation = isObject(value) ? value["generation"] : null;
+    const isHeld = status !== null && status.state !== "UNASSIGNED" && typeof generation === "number" && generation > 0;
+    if (isHeld) this.#ofApacheWorkers.add(key);
+    else this.#ofApacheWorkers.delete(key);
+    return isHeld ? name : null;
   }
 
   #applyTopic(topic: string, connector: string, isThere: boolean): void {

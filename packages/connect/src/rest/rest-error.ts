@@ -14,6 +14,7 @@ export class RestError extends Error {
 const STATUSES: Readonly<Record<CommandFailure["kind"], number>> = {
   unknown: 404,
   exists: 409,
+  conflict: 409,
   invalid: 400,
   state: 400,
 };

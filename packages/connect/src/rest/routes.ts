@@ -52,7 +52,11 @@ export const connectRoutes: FastifyPluginCallback<ConnectRoutesOptions> = (app, 
   app.get("/health", { config: { permission: "public" } }, (_request, reply) => {
     if (worker.isMember) return { status: "healthy", message: "this worker has received its assignment" };
     reply.code(503);
-    return { status: "starting", message: "this worker is joining the worker group" };
+    return { status: "starting", message: worker.obstacle ?? "this worker is joining the worker group" };
+  });
+  app.post<Path>("/admin/takeover", { config: { queryNames: ["force"] } }, async ({ query }, reply) => {
+    unwrap(await connectors.takeOver({ force: readFlag(query, "force") }));
+    return reply.code(204).send();
   });
   connectorRoutes(app, connectors, worker);
   lifecycleRoutes(app, connectors);

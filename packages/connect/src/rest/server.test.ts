@@ -101,7 +101,9 @@ test("every route that deletes, stops or resets rejects a body that asks for les
       app.inject({ method: method as "PUT", url: url.replace(":name", "a%20b").replace(":task", "0") + query, body });
     for (const response of [await send('{"dry_run":true}'), await send('{"partition":1}'), await send("", "?topic=a")])
       expect(response.json(), url).toEqual({ error_code: 422, message: expect.any(String) });
-    for (const body of ["", "{}", '{"name":"a b"}']) expect((await send(body)).statusCode, url).not.toBe(422);
+    for (const body of ["", "{}"]) expect((await send(body)).statusCode, url).not.toBe(422);
+    // A name that does not repeat the path would narrow the request.
+    expect((await send('{"name":"a b"}')).statusCode === 422, url).toBe(!url.includes(":name"));
   }
 });
 

@@ -16,9 +16,10 @@ import { writeDeadLetter } from "./dead-letters.ts";
 import { PluginCatalog } from "./plugin-catalog.ts";
 import { PluginInspector } from "./plugin-inspector.ts";
 import { StatusWriter } from "./status-writer.ts";
+import { checkEarlierWorkers, declineReason, groupConflictReason, standbyReason } from "./takeover.ts";
 import type { TaskHost } from "./task-host.ts";
 import { startTask, traceOf } from "./task-run.ts";
-import { type UnitRun, Units } from "./units.ts";
+import { NO_SLOTS, type UnitRun, Units } from "./units.ts";
 import { readWorkerSettings, type WorkerConfig } from "./worker-settings.ts";
 import { WorkerSlots } from "./worker-slots.ts";
 import { openWorkerState, type WorkerState } from "./worker-state.ts";
@@ -73,11 +74,16 @@ export class ConnectWorker {
   readonly #reported = new Map<string, Pick<UnitStatus, "state" | "trace">>();
   /** Active topics whose status records are in flight, to avoid duplicate writes. */
   readonly #pendingTopics = new Set<string>();
-  /** An explicit `config.storage.topic` is used even if Apache Kafka's workers wrote it. */
+  /** An explicit `config.storage.topic` is taken over from Apache Kafka's workers if they have stopped. */
   readonly #isTopicNamed: boolean;
   #state: WorkerState | null = null;
   #units: Units | null = null;
+  /** Null during a standby, so that Apache Kafka's workers can have the group even if its id is the same. */
   #slots: WorkerSlots | null = null;
+  #isStandingBy = false;
+  #isClosed = false;
+  /** Set while a standby leaves the group. The next member has the same static id, so it must wait. */
+  #leaving: Promise<void> | null = null;
   #progress: NodeJS.Timeout | undefined;
 
   constructor(options: ConnectWorkerOptions) {
@@ -106,7 +112,8 @@ export class ConnectWorker {
     });
     this.secrets = options.masksSecrets === true ? new MaskedSecrets(this.catalog, settings) : UNMASKED;
     this.#statuses = new StatusWriter(
-      (records) => this.state.writeStatuses(records),
+      // These would replace the statuses of the workers that now run the connectors.
+      async (records) => (this.state.apacheWorkers.arePresent ? undefined : this.state.writeStatuses(records)),
       (message) => log("warn", message),
     );
     this.#host = {
@@ -144,40 +151,33 @@ export class ConnectWorker {
     return this.#slots?.isMember === true;
   }
 
+  /** Why this worker runs no connectors, with the fix; null if nothing prevents it. */
+  get obstacle(): string | null {
+    if (this.state.apacheWorkers.arePresent) return standbyReason(this.config);
+    return this.#slots?.isGroupTaken === true ? groupConflictReason(this.config["group.id"]) : null;
+  }
+
   async begin(): Promise<void> {
     const warn = (message: string) => this.log("warn", message);
-    const follow = () => this.#follow();
     await this.catalog.refresh();
     this.#state = await openWorkerState({
       engine: this.engine,
       producer: this.#producer,
       closing: this.#closing.signal,
       config: this.config,
-      changed: () => void follow(),
+      isTopicNamed: this.#isTopicNamed,
+      changed: () => void this.#follow(),
       restart: (restart) => this.#units?.restart(restart),
       warn,
     });
-    if (this.#state.hasApacheWorkers && !this.#isTopicNamed) {
+    if ((await checkEarlierWorkers(this, this.#isTopicNamed)) === "declined") {
       this.#onWork(false);
-      throw new Error(
-        `the topic ${this.config["config.storage.topic"]} contains connectors of Apache Kafka Connect workers, ` +
-          "so each would run twice; give this worker its own topics (config.storage.topic, offset.storage.topic, " +
-          "status.storage.topic), or stop the other workers and set these settings to their topics",
-      );
+      throw new Error(declineReason(this.config));
     }
     this.#units = new Units({
       table: this.#state.connectors,
       start: (unit) => this.#start(unit),
       ended: (unit, why) => this.#ended(unit, why),
-    });
-    this.#slots = new WorkerSlots({
-      engine: this.engine,
-      groupId: this.config["group.id"],
-      workerId: this.id,
-      topic: this.config["offset.storage.topic"],
-      sessionTimeoutMs: this.config["session.timeout.ms"],
-      changed: follow,
-      warn,
     });
     this.#progress = setInterval(() => this.#reportProgress(), PROGRESS_EVERY_MS);
     await this.#follow();
@@ -185,10 +185,11 @@ export class ConnectWorker {
 
   /** Stops all connectors and tasks gracefully, then leaves the group. */
   async close(): Promise<void> {
+    this.#isClosed = true;
     clearInterval(this.#progress);
     await this.#units?.stopAll();
     await this.#statuses.flushed();
-    await this.#slots?.close();
+    await Promise.all([this.#leaving, this.#slots?.close()]);
     this.#closing.abort();
     await this.inspector.close();
   }
@@ -198,10 +199,42 @@ export class ConnectWorker {
     const hasWork = this.#state.connectors.size > 0;
     if (hasWork !== this.#hasWork) this.#onWork(hasWork);
     this.#hasWork = hasWork;
-    if (this.#slots === null || this.#units === null) return;
-    await this.#units.follow(this.#slots);
-    for (const unit of orphanedTasks(this.#state, this.#slots))
+    if (this.#units === null) return;
+    if (this.#state.apacheWorkers.arePresent) return this.#standBy(this.#units);
+    this.#isStandingBy = false;
+    if (this.#slots === null && this.#leaving === null && !this.#isClosed) this.#slots = this.#join();
+    await this.#units.follow(this.#slots ?? NO_SLOTS);
+    for (const unit of orphanedTasks(this.#state, this.#slots ?? NO_SLOTS))
       if (!this.#units.has(unit)) void this.#statuses.put(statusRecord(unit, null));
+  }
+
+  #join(): WorkerSlots {
+    return new WorkerSlots({
+      engine: this.engine,
+      groupId: this.config["group.id"],
+      workerId: this.id,
+      topic: this.config["offset.storage.topic"],
+      sessionTimeoutMs: this.config["session.timeout.ms"],
+      changed: () => this.#follow(),
+      warn: (message) => this.log("warn", message),
+    });
+  }
+
+  /** Resolves when the units have stopped. The group is left afterwards, and leaving calls this again. */
+  #standBy(units: Units): Promise<void> {
+    if (!this.#isStandingBy) this.log("warn", standbyReason(this.config));
+    this.#isStandingBy = true;
+    const [slots, stopped] = [this.#slots, units.follow(NO_SLOTS)];
+    this.#slots = null;
+    if (slots !== null) this.#leaving = this.#leave(slots, stopped);
+    return stopped;
+  }
+
+  async #leave(slots: WorkerSlots, stopped: Promise<void>): Promise<void> {
+    await stopped;
+    await slots.close();
+    this.#leaving = null;
+    await this.#follow();
   }
 
   async #start(unit: RunningUnit): Promise<UnitRun> {

@@ -19,7 +19,8 @@ export function connectorReports(worker: ConnectWorker, workerSettings: Settings
     const redact = (text: string) =>
       secrets.redactorOf(config, resolveSettings(config, worker.config["config.providers"]).settings)(text);
     const topics = topicsOf(status.value, config, worker.state.statuses.topicsOf(name));
-    return { ...reportOf(status.value, config, redact), topics };
+    const report = reportOf(status.value, config, redact);
+    return { ...report, problems: worker.obstacle === null ? report.problems : [worker.obstacle], topics };
   });
 }
 

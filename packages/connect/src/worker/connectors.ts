@@ -17,7 +17,7 @@ import {
   unknownConnector,
 } from "../cluster/commands.ts";
 import type { ConnectorRow, Settings, TargetState } from "../cluster/connector-table.ts";
-import type { UnitStatus } from "../cluster/status-table.ts";
+import type { Unit, UnitStatus } from "../cluster/status-table.ts";
 import { overrideErrors } from "../config/client-overrides.ts";
 import { resolveSettings } from "../config/config-providers.ts";
 import { defaultsFor, deadLetterLoopErrors, negateErrors, readFramework } from "../config/task-config.ts";
@@ -29,6 +29,7 @@ import { definedNames, listedSettings, type SettingDescription } from "../thread
 import type { PipelineCheck } from "../thread/thread-calls.ts";
 import type { ConnectWorker } from "./connect-worker.ts";
 import type { KnownPlugin } from "./plugin-catalog.ts";
+import { standbyReason, takeOver } from "./takeover.ts";
 
 export type CommandResult<Value> = { readonly ok: true; readonly value: Value } | CommandFailure;
 
@@ -83,11 +84,10 @@ export class Connectors {
   status(name: string): CommandResult<ConnectorStatus> {
     const row = this.#worker.state.connectors.row(name);
     if (row === undefined) return unknownConnector(name);
-    const { statuses } = this.#worker.state;
     const { tasks, type } = this.#infoOf(row);
     // A status may come from a worker that does not mask secrets.
     const redact = this.#worker.secrets.redactorOf(row.config, row.config);
-    const of = (task: number | null) => redactStatus(statuses.of({ connector: name, task }) ?? UNASSIGNED, redact);
+    const of = (task: number | null) => redactStatus(this.#statusOf({ connector: name, task }), redact);
     return { ok: true, value: { name, type, connector: of(null), tasks: tasks.map((_own, task) => of(task)) } };
   }
 
@@ -97,7 +97,9 @@ export class Connectors {
     given: Settings,
     { mustBeNew, initialState }: { readonly mustBeNew: boolean; readonly initialState: TargetState | null },
   ): Promise<CommandResult<Configured>> {
-    const { connectors } = this.#worker.state;
+    const { connectors, apacheWorkers } = this.#worker.state;
+    // They would run it, or fail it.
+    if (apacheWorkers.arePresent) return commandFailure("conflict", standbyReason(this.#worker.config));
     const decision = configure(connectors, { name, config: given, mustBeNew, initialState });
     if (!decision.ok) return decision;
     const { settings: config, errors: masked } = this.#worker.secrets.restore(given, connectors.row(name)?.config);
@@ -159,6 +161,10 @@ export class Connectors {
 
   restartTask(name: string, task: number): Promise<CommandResult<null>> {
     return this.#execute(restartTask(this.#worker.state.connectors, name, task));
+  }
+
+  async takeOver(options: { readonly force: boolean }): Promise<CommandResult<null>> {
+    return this.#execute(await takeOver(this.#worker, options));
   }
 
   topics(name: string): CommandResult<readonly string[]> {
@@ -288,6 +294,13 @@ export class Connectors {
     if (!decision.ok) return decision;
     await this.#worker.state.writeConnectors(decision.records);
     return { ok: true, value: null };
+  }
+
+  #statusOf(unit: Unit): UnitStatus {
+    const { state, obstacle } = this.#worker;
+    // A worker that stands by writes no statuses, so its last ones are outdated.
+    if (obstacle !== null && !state.statuses.isOfApacheWorker(unit)) return { ...UNASSIGNED, trace: obstacle };
+    return state.statuses.of(unit) ?? UNASSIGNED;
   }
 
   #infoOf({ name, config, target, tasks }: ConnectorRow): ConnectorInfo {

@@ -21,7 +21,7 @@ export interface UnitsOptions {
   readonly ended: (unit: Unit, why: "moved" | "stopped" | "removed") => Promise<void>;
 }
 
-const NO_SLOTS: Slots = { count: 1, has: () => false };
+export const NO_SLOTS: Slots = { count: 1, has: () => false };
 
 interface Entry {
   unit: RunningUnit;

@@ -27,6 +27,7 @@ export class WorkerSlots implements Slots {
   #consumer: Consumer;
   #slots: ReadonlySet<number> = new Set();
   #isMember = false;
+  #isGroupTaken = false;
   #closed = false;
   /** The last logged reason for losing membership, so that retries do not repeat it. */
   #loggedReason = "";
@@ -54,6 +55,11 @@ export class WorkerSlots implements Slots {
   /** Whether the worker has received an assignment. */
   get isMember(): boolean {
     return this.#isMember;
+  }
+
+  /** Whether the group's members use another protocol, as Apache Kafka's workers do. */
+  get isGroupTaken(): boolean {
+    return this.#isGroupTaken;
   }
 
   /** Leaves the group, so that other workers take over immediately. Stop all units first. */
@@ -110,6 +116,7 @@ export class WorkerSlots implements Slots {
     consumer.subscribe([topic], {
       onAssigned: (_added, partitions) => {
         this.#isMember = true;
+        this.#isGroupTaken = false;
         this.#loggedReason = "";
         this.#slots = new Set(partitions.map(({ partition }) => partition));
         void changed();
@@ -123,9 +130,10 @@ export class WorkerSlots implements Slots {
         without(partitions);
         void changed();
       },
-      onEnded: (_error, reason) => {
+      onEnded: (error, reason) => {
         if (this.#closed) return;
         this.#isMember = false;
+        this.#isGroupTaken = error === "INCONSISTENT_GROUP_PROTOCOL";
         this.#slots = new Set();
         void changed();
         if (reason !== this.#loggedReason) warn(`this worker is not a member of the group ${groupId}: ${reason}`);

@@ -1,6 +1,7 @@
 /** The three internal topics that workers share, and the state read from them. */
 import type { Engine } from "@vitrine/kafka-client/engine";
 import type { Producer, ProducerRecord } from "@vitrine/kafka-client";
+import { ApacheWorkers, SESSION_KEY } from "../cluster/apache-workers.ts";
 import { ConnectorTable, type Restart } from "../cluster/connector-table.ts";
 import { OffsetTable } from "../cluster/offset-table.ts";
 import type { StateRecord } from "../cluster/state-record.ts";
@@ -16,15 +17,16 @@ export interface WorkerStateOptions {
   readonly producer: Producer;
   readonly closing: AbortSignal;
   readonly config: WorkerConfig;
-  /** Called when the connector table changes. */
+  /** Whether the settings name the config topic. */
+  readonly isTopicNamed: boolean;
+  /** Called when the connector table or the presence of Apache Kafka's workers changes. */
   readonly changed: () => void;
   readonly restart: (restart: Restart) => void;
   readonly warn: (message: string) => void;
 }
 
 export interface WorkerState {
-  /** Whether Apache Kafka's workers have written to the config topic. */
-  readonly hasApacheWorkers: boolean;
+  readonly apacheWorkers: ApacheWorkers;
   readonly connectors: ConnectorTable;
   readonly statuses: StatusTable;
   readonly offsets: OffsetTable;
@@ -42,14 +44,12 @@ export interface WorkerState {
   untilOffsetsRead(): Promise<void>;
 }
 
-/** Apache Kafka's workers store their request signing key here. Vitrine never writes it. */
-const SESSION_KEY = "session-key";
 const COMPACTED = { "cleanup.policy": "compact" };
 
 /** Resolves after all three topics are replayed. */
 export async function openWorkerState(options: WorkerStateOptions): Promise<WorkerState> {
-  const { config, changed, restart, ...common } = options;
-  let hasApacheWorkers = false;
+  const { config, isTopicNamed, changed, restart, ...common } = options;
+  const apacheWorkers = new ApacheWorkers();
   const [connectors, statuses] = [new ConnectorTable(), new StatusTable()];
   const offsets = new OffsetTable({ parse: parseJson, keyOf: offsetKey });
   const replicationFactor = config["storage.replication.factor"];
@@ -59,7 +59,7 @@ export async function openWorkerState(options: WorkerStateOptions): Promise<Work
       ...common,
       topic: spec(config["config.storage.topic"], 1),
       apply(record, offset, isLive) {
-        if (record.key === SESSION_KEY) hasApacheWorkers = record.value !== null;
+        if (record.key === SESSION_KEY) apacheWorkers.applySessionKey(parsed(record), isLive || !isTopicNamed);
         const request = connectors.apply(record.key, parsed(record), offset);
         if (request !== null && isLive) restart(request);
       },
@@ -69,7 +69,13 @@ export async function openWorkerState(options: WorkerStateOptions): Promise<Work
     StateTopic.open({
       ...common,
       topic: spec(config["status.storage.topic"], config["status.storage.partitions"]),
-      apply: (record) => statuses.apply(record.key, parsed(record)),
+      apply(record, _offset, isLive) {
+        // A worker that restarts, or has `connect.protocol=eager`, writes no session key.
+        const held = statuses.apply(record.key, parsed(record));
+        if (!isLive || held === null || connectors.row(held) === undefined || apacheWorkers.arePresent) return;
+        apacheWorkers.notice();
+        changed();
+      },
       clear: () => statuses.clear(),
       changed: () => undefined,
     }),
@@ -93,7 +99,7 @@ export async function openWorkerState(options: WorkerStateOptions): Promise<Work
         "exactly one to keep changes in order; set config.storage.topic to another topic",
     );
   return {
-    hasApacheWorkers,
+    apacheWorkers,
     connectors,
     statuses,
     offsets,
