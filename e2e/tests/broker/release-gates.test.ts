@@ -13,6 +13,10 @@ const UNGATED = new Map([
   ["plan 2", "it can still be read and written"],
   ["sql-field among", "only the planner reads it"],
   ["sql-field defaulted", "an older server applies the defaults as overrides"],
+  [
+    "sql-field discardsReadState",
+    "XC9: an older server resumes no query, and keeps its own copies of tables as before",
+  ],
   ["sql-field expectsFraction", "only pull queries have it, and they are not stored"],
   ["sql-field fallsBackToLatestRows", "XC26 omits it, and 0.4.0 joins the first row as before, with the same state"],
   ["sql-field hasPostfixCast", "the planner removes it when it translates the cast"],
@@ -20,6 +24,7 @@ const UNGATED = new Map([
   ["sql-field hasWindowHeader", "XC26 omits it"],
   ["sql-field ignoresTombstoneTimes", "XC26 omits it"],
   ["sql-field isColumn", "only the planner reads it"],
+  ["sql-field isRestart", "XC8: an older server ends the queries, and starts them again with the next commands"],
   ["sql-field readsTablesFirst", "XC26 omits it"],
   ["sql-field spelling", "only pull queries read it, and they are not stored"],
   ["tag CLEANED_TO_TAG 70", "a replica that omits it holds purges back (PG2)"],
