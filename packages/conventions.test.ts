@@ -21,6 +21,7 @@ const EXAMPLE_FILES = [
   "notes.tsx",
   "tickets.tsx",
   "backend.spec.ts",
+  "secured.spec.ts",
   "name.ts",
   "orders.spec.ts",
   "orders.test.ts",

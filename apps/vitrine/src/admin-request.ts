@@ -2,6 +2,7 @@
 import { readFileSync } from "node:fs";
 import { request as httpRequest } from "node:http";
 import { request as httpsRequest } from "node:https";
+import { URL } from "node:url";
 import type { ReadyReport } from "../../server/src/up/ready-file.ts";
 
 /**

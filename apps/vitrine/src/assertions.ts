@@ -1,5 +1,7 @@
 /** The assertions of `startVitrine()`. The cluster does the waiting, and explains a timeout. */
 import { isUtf8 } from "node:buffer";
+import { performance } from "node:perf_hooks";
+import { types } from "node:util";
 import type { Send } from "./fault-injection.ts";
 
 /** Text, or bytes if they are not UTF-8. */
@@ -128,7 +130,7 @@ export function rejectLossy(messageOf: (name: string) => string) {
     const isLossy =
       typeof original === "number"
         ? !Number.isFinite(original)
-        : ArrayBuffer.isView(original) || [ArrayBuffer, Map, Set].some((type) => original instanceof type);
+        : [types.isArrayBufferView, types.isAnyArrayBuffer, types.isMap, types.isSet].some((is) => is(original));
     if (isLossy) throw new Error(messageOf(name));
     return value;
   };

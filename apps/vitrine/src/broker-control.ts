@@ -1,4 +1,5 @@
 /** The process actions of `startVitrine()`. */
+import { performance } from "node:perf_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Send } from "./fault-injection.ts";
 

@@ -4,7 +4,7 @@
  */
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { rolldown } from "rolldown";
+import { type Plugin, rolldown } from "rolldown";
 import { parseSync, Visitor } from "rolldown/utils";
 import { BUILD_TARGET } from "./build-target.ts";
 import { ROOT } from "./root.ts";
@@ -19,6 +19,12 @@ const ENTRIES = {
 const ALSO_FOR_NODE = new Set(["browser", "queues"]);
 const LINE_CHARS_MIN = 400;
 
+/** Lets the minifier remove the code for Jest and Vitest from the files that never make requests in Node. */
+const withoutNode: Plugin = {
+  name: "without-node",
+  load: { filter: { id: /live-client.src.node-module\.ts$/ }, handler: () => "export const nodeModule = null;" },
+};
+
 /** Adds the files to `outDir`. Resolves with the paths of the bundled source files. */
 export async function buildForPages(outDir: string): Promise<readonly string[]> {
   const files: string[] = [];
@@ -29,6 +35,7 @@ export async function buildForPages(outDir: string): Promise<readonly string[]> 
       external: ["react"],
       optimization: { inlineConst: { mode: "all" } },
       transform: { target: BUILD_TARGET },
+      plugins: ALSO_FOR_NODE.has(name) ? [] : [withoutNode],
     });
     const file = join(outDir, `${name}.js`);
     const { output } = await bundle.write({ file, format: "esm", minify: true, comments: { annotation: false } });

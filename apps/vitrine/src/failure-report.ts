@@ -1,5 +1,6 @@
 /** The failure reports of `startVitrine()`, which `vitrine report` writes. */
 import { execFile } from "node:child_process";
+import { performance } from "node:perf_hooks";
 import { promisify } from "node:util";
 
 export interface FailureReports {
@@ -40,7 +41,8 @@ export function withFailureReports<Cluster extends Lifecycle>(
   const unlessKept = async (action: "clear" | "reset", run: () => Promise<void>) => {
     if (isKept) throw new Error(`Vitrine does not ${action} the kept cluster of a failed test; unset VITRINE_KEEP`);
     await run();
-    sinceMs = Date.now();
+    // Not `Date.now()`, which a test may have set to another day.
+    sinceMs = Math.floor(performance.timeOrigin + performance.now());
   };
   const stop = async () => (isKept ? undefined : cluster.stop());
   const reportOnFailure: FailureReports["reportOnFailure"] = (context) =>

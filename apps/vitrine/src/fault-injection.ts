@@ -1,4 +1,5 @@
 /** The fault rules of `startVitrine()`. Its types are published, so they cannot refer to the workspace's packages. */
+import { performance } from "node:perf_hooks";
 import { objectOf } from "../../../packages/core/src/chosen-names.ts";
 
 export type FaultRequest =

@@ -3,6 +3,8 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+// The global timers may be jsdom's, which return numbers, or a test's fake ones.
+import { clearTimeout, setTimeout } from "node:timers";
 import { errorMessageOf } from "../../../packages/core/src/error-message.ts";
 import { type Outcome, failure } from "../../server/src/outcome.ts";
 import { type ReadyEvent, untilReady } from "../../server/src/up/up-events.ts";
@@ -13,11 +15,13 @@ import { type ClearOptions, type FailureReports, keepsFailedClusters, withFailur
 import { type FaultOptions, type InjectedFault, injectFault, type Send } from "./fault-injection.ts";
 import type { InitAcl, InitUser, VitrineInit } from "./init-types.ts";
 import { type Outage, type OutageOptions, startOutage } from "./outage.ts";
+import { createPageToken, type PageTokenOptions } from "./page-token.ts";
 import { findNodeForCluster } from "./runtime/newer-node.ts";
 
 export type { CompactionResult, RecordToProduce, TopicRecord } from "./assertions.ts";
 export type { FaultHit, FaultRequest, FaultStatus } from "./fault-injection.ts";
 export type { ClearOptions, FaultOptions, InjectedFault, Outage, OutageOptions, VitrineInit };
+export type { PageGrant, PageTokenOptions } from "./page-token.ts";
 
 export interface VitrineOptions {
   /** Number of brokers. One starts fastest; use three for replication. Default: 1. */
@@ -28,7 +32,10 @@ export interface VitrineOptions {
   readonly topics?: readonly string[];
   /** Topics, schemas, records, connectors, users and ACLs to create: the path of an init file, or its contents. */
   readonly init?: string | VitrineInit;
-  /** Origins of the pages that may use the cluster, for example `["http://localhost:5173"]`. */
+  /**
+   * Origins of the pages that may use the cluster, for example `["http://localhost:5173"]`. Default: under
+   * jsdom or happy-dom, the origin of the test's simulated page.
+   */
   readonly allowOrigins?: readonly string[];
   /** Turns on TLS, authentication and deny-by-default ACLs on every port. Default: false. */
   readonly secure?: boolean;
@@ -94,6 +101,8 @@ export interface SecuredVitrine extends RunningVitrine {
   };
   /** Creates a user, by default with a random password, and gives it the role and the ACLs. */
   createUser(name: string, options?: NewUserOptions): Promise<VitrineLogin>;
+  /** Creates a page token as the administrator, for `connect(url, { token })`. */
+  createPageToken(options: PageTokenOptions): Promise<string>;
 }
 
 /** A starting cluster reports every 10 s, and limits its own waits. */
@@ -118,7 +127,7 @@ export async function startVitrine(options: VitrineOptions = {}): Promise<Runnin
     supportedNode = undefined;
     throw new Error(`Vitrine did not start: ${errorMessageOf(error)}`);
   });
-  const { brokers = 1, settings = {}, topics = [], allowOrigins = [], init, startTimeoutMs } = options;
+  const { brokers = 1, settings = {}, topics = [], allowOrigins = simulatedOrigins(), init, startTimeoutMs } = options;
   const args = ["up", "--ephemeral", "--brokers", String(brokers), "--port", "0", "--json"];
   args.push(...topics.map((topic) => `--topic=${topic}`), ...allowOrigins.map((origin) => `--allow-origin=${origin}`));
   if (options.secure) args.push("--secure");
@@ -178,6 +187,12 @@ export async function startVitrine(options: VitrineOptions = {}): Promise<Runnin
   }
 }
 
+/** jsdom and happy-dom send the `Origin` of their page, as a browser does. That of `about:blank` cannot be allowed. */
+function simulatedOrigins(): string[] {
+  const origin = (globalThis as { location?: { readonly origin?: string } }).location?.origin ?? "";
+  return /^https?:/.test(origin) ? [origin] : [];
+}
+
 /** Follows the convention of Kafka's container images: `num.partitions` becomes VITRINE_SET_NUM_PARTITIONS. */
 function asEnvironment(settings: Readonly<Record<string, string>>): Record<string, string> {
   return Object.fromEntries(
@@ -221,5 +236,6 @@ function securedMembers(ready: ReadyEvent): Omit<SecuredVitrine, keyof RunningVi
       if (own.length > 0) await adminRequest(ready, failure, "POST", "/v1/acls", { acls: own });
       return { username: name, password: chosen };
     },
+    createPageToken: (options) => createPageToken((...request) => adminRequest(ready, ...request), options),
   };
 }

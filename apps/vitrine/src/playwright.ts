@@ -7,8 +7,15 @@ import {
   type PlaywrightWorkerOptions,
   type TestType,
 } from "@playwright/test";
+import { hasTrustedKeys, trustInThisProcess, withTrustedKeys } from "./certificate-trust.ts";
 import { keepsFailedClusters } from "./failure-report.ts";
-import { type RunningVitrine, startVitrine, type VitrineOptions } from "./index.ts";
+import {
+  type PageTokenOptions,
+  type RunningVitrine,
+  type SecuredVitrine,
+  startVitrine,
+  type VitrineOptions,
+} from "./index.ts";
 
 export { expect } from "@playwright/test";
 
@@ -17,6 +24,10 @@ export interface VitrineFixtures {
   vitrine: RunningVitrine;
   /** Whether that clear also starts the SQL queries again with empty state. Default: false. */
   vitrineResetSql: boolean;
+  /** The same cluster, with the members that `secure: true` adds. */
+  securedVitrine: SecuredVitrine;
+  /** On a secured cluster, pages get a page token with these permissions as `window.VITRINE_TOKEN`. */
+  vitrinePageToken: PageTokenOptions | undefined;
 }
 
 export interface VitrineWorkerFixtures {
@@ -28,6 +39,15 @@ export interface VitrineWorkerFixtures {
 
 /** Separate from the test's timeout, so that a test that timed out still gets its report. */
 const CLEAR_AND_REPORT_TIMEOUT_MS = 120_000;
+/** The longest lifetime, because a page cannot renew this token. */
+const PAGE_TOKEN_LIFETIME_S = 3_600;
+
+const isSecured = (cluster: RunningVitrine): cluster is SecuredVitrine => "security" in cluster;
+
+function secured(cluster: RunningVitrine, fixture: string): SecuredVitrine {
+  if (isSecured(cluster)) return cluster;
+  throw new Error(`${fixture} requires a secured cluster; add secure: true to vitrineOptions`);
+}
 
 export const test: TestType<
   PlaywrightTestArgs & PlaywrightTestOptions & VitrineFixtures,
@@ -41,6 +61,7 @@ export const test: TestType<
       const own = /^https?:/i.test(baseUrl) ? [new URL(baseUrl).origin] : [];
       const allowOrigins = [...own, ...(vitrineOptions.allowOrigins ?? [])];
       const cluster = await startVitrine({ ...vitrineOptions, allowOrigins });
+      if (isSecured(cluster)) trustInThisProcess(cluster.security.ca);
       await use(cluster);
       await cluster.stop();
     },
@@ -48,6 +69,19 @@ export const test: TestType<
     { scope: "worker", timeout: 0 },
   ],
   vitrineResetSql: [false, { option: true }],
+  launchOptions: [
+    async ({ launchOptions, browserName, workerVitrine }, use) => {
+      if (!isSecured(workerVitrine) || browserName !== "chromium") return use(launchOptions);
+      await use({ ...launchOptions, args: withTrustedKeys(launchOptions.args ?? [], workerVitrine.security.caFile) });
+    },
+    { scope: "worker" },
+  ],
+  // Playwright cannot give Firefox, WebKit or a remote browser one certificate to trust. The arguments are also missing
+  // if a file has replaced `launchOptions`.
+  ignoreHTTPSErrors: async ({ ignoreHTTPSErrors, launchOptions, connectOptions, workerVitrine }, use) => {
+    const isTrusted = connectOptions === undefined && hasTrustedKeys(launchOptions.args ?? []);
+    await use(ignoreHTTPSErrors || (isSecured(workerVitrine) && !isTrusted));
+  },
   vitrine: [
     async ({ workerVitrine, vitrineResetSql }, use, testInfo) => {
       await workerVitrine.clear({ resetSql: vitrineResetSql });
@@ -61,8 +95,15 @@ export const test: TestType<
     },
     { auto: true, timeout: CLEAR_AND_REPORT_TIMEOUT_MS },
   ],
-  context: async ({ context, vitrine }, use) => {
+  securedVitrine: ({ vitrine }, use) => use(secured(vitrine, "securedVitrine")),
+  vitrinePageToken: [undefined, { option: true }],
+  context: async ({ context, vitrine, vitrinePageToken }, use) => {
     await context.addInitScript(`window.VITRINE_URL = ${JSON.stringify(vitrine.url)};`);
+    if (vitrinePageToken !== undefined) {
+      const options = { expiresInS: PAGE_TOKEN_LIFETIME_S, ...vitrinePageToken };
+      const token = await secured(vitrine, "vitrinePageToken").createPageToken(options);
+      await context.addInitScript(`window.VITRINE_TOKEN = ${JSON.stringify(token)};`);
+    }
     await use(context);
   },
 });

@@ -33,6 +33,8 @@ const { Kafka, logLevel } = kafkajs;
 const INSTALLED_BYTES_MAX = 25e6;
 const NODE_20_VERSION = "20.20.2";
 const NPM_10_VERSION = "10.9.11";
+const PUBLINT = "publint@0.3.25";
+const ATTW = "@arethetypeswrong/cli@0.18.6";
 const PRINTED_URL = "git+file:///path/to/vitrine";
 const TARBALL = "the tarball, on the current Node";
 const GIT_URL = "the git URL, on Node 20 with npm 10";
@@ -52,6 +54,7 @@ setInterval(() => {}, 1000);
 const projects = new Map<string, UserProject>();
 let dir: string;
 let firstRunOnNode20: string;
+let tarballPath: string;
 
 beforeAll(() => void (dir = mkdtempSync(join(tmpdir(), "vitrine-package-"))));
 beforeAll(installFromGitUrl, INSTALL_TIMEOUT_MS);
@@ -95,6 +98,7 @@ async function installFromGitUrl(): Promise<void> {
 async function installBuiltPackages(): Promise<void> {
   const nodeDir = dirname(process.execPath);
   const { tarball, gitUrl } = await packCheckout(createProject("the build", nodeDir));
+  tarballPath = tarball;
   const fromTarball = printedCommands("install.md", ".tgz").replace(/\S+\.tgz/, tarball);
   await install(TARBALL, nodeDir, `npm init -y\n${fromTarball}`);
   await install(PNPM, nodeDir, `npm init -y\nnpx -y pnpm@12 add ${gitUrl}`);
@@ -279,6 +283,10 @@ test("the build has LF line endings although git is set to convert them, and lis
     readFileSync(join(projects.get(GIT_URL)!.dir, "node_modules/vitrine/dist", file), "utf8");
   expect(read("examples/metrics.sh")).not.toContain("\r");
   expect(read("THIRD-PARTY-NOTICES.txt")).toMatch(/^fastify \d/m);
+});
+
+test("publint and Are The Types Wrong find no fault in the tarball, with any module resolution", async () => {
+  await projects.get(TARBALL)!.run(`npx -y ${PUBLINT} --strict '${tarballPath}'; npx -y ${ATTW} '${tarballPath}'`);
 });
 
 describe("vitrine/streams", () => {

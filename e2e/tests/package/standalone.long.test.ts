@@ -132,10 +132,16 @@ describe("the archive", () => {
       `package orders
        import ("fmt"; "testing"; "time")
        func TestFails(t *testing.T) { vitrine(t, "GET", "/topics/missing", "") }
+       func TestReads(t *testing.T) {
+         vitrine(t, "POST", "/topics/read/records", \`[{"key":"k","value":{"a":1}},{"key_b64":"/w==","tombstone":true}]\`)
+         for _, r := range records(t, "read", 2) { fmt.Printf("%q %x %s %t\\n", r.Key, r.KeyBytes, r.Value, r.Value == nil) }
+       }
        func TestHangs(t *testing.T) { fmt.Println(vitrineURL); time.Sleep(time.Hour) }`,
     );
     await run("cd go; go test -c");
     expect(await run("go/orders.test -test.run Fails", 1)).toContain("Client errors, newest first");
+    const read = (await run("go/orders.test -test.run Reads")).split("\n");
+    expect(read).toEqual(expect.arrayContaining(['"k"  {"a":1} false', '"" ff  true']));
     await expectClusterToEndWith("go/orders.test -test.run Hangs");
   });
 

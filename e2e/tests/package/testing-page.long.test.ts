@@ -44,10 +44,55 @@ async function expectKept(output: string): Promise<void> {
 test.each(["module", "commonjs"])("the Playwright examples pass and are typed in a %s project", async (type) => {
   user.write("package.json", JSON.stringify({ type }));
   const run = printedCommands("testing.md", "playwright test").trim().split("\n").at(-1);
-  expect((await user.run(`${run} --config ${BROWSER_CONFIG}`)).stdout).toMatch(/using 2 workers.*3 passed/s);
+  expect((await user.run(`${run} --config ${BROWSER_CONFIG}`)).stdout).toMatch(/using 2 workers.*4 passed/s);
   const flags = "--ignoreConfig --noEmit --strict --module node16 --target esnext --lib esnext,dom --types node";
   const compiled = await runCommand("tsc", [...flags.split(" "), ...TYPED_EXAMPLES], { cwd: user.dir });
   expect(compiled.exitCode, compiled.output).toBe(0);
+});
+
+test("on a secured cluster, Playwright trusts only its certificate, and a token has only its grants", async () => {
+  writeFailing(
+    "trust.spec.ts",
+    `import { startVitrine } from "vitrine";
+     import { expect, test } from "vitrine/playwright";
+     test.use({ vitrineOptions: { secure: true, topics: ["orders"] } });
+     test("trust", async ({ page, request, securedVitrine, ignoreHTTPSErrors }) => {
+       expect(ignoreHTTPSErrors).toBe(false);
+       for (const url of ["url", "schemaRegistryUrl", "connectUrl"].map((name) => securedVitrine[name])) {
+         await page.goto(url + "/");
+         await request.get(url + "/");
+       }
+       const other = await startVitrine({ secure: true });
+       await expect(page.goto(other.url)).rejects.toThrow("ERR_CERT_AUTHORITY_INVALID");
+       await expect(request.get(other.url)).rejects.toThrow("certificate");
+       await other.stop();
+     });
+     test("tokens", async ({ request, securedVitrine: { createPageToken, url } }) => {
+       const grant = { topics: ["orders"], operations: ["WRITE"], keyPrefixes: ["ada/"] };
+       for (const options of [grant, { grants: [grant], expiresInS: 60 }]) {
+         const headers = { authorization: "Bearer " + (await createPageToken(options)) };
+         const write = (key) => request.post(url + "/topics/orders/records", { headers, data: { key, value: 1 } });
+         expect([(await write("ada/1")).ok(), (await write("bob/1")).status()]).toEqual([true, 403]);
+       }
+       await expect(createPageToken({ topics: ["orders"], keyPrefix: "ada/" })).rejects.toThrow("keyPrefix");
+       await expect(createPageToken({ topics: ["orders"], expiresInS: 3601 })).rejects.toThrow("3600");
+     });`,
+  );
+  user.write(
+    "failing/own-arguments.spec.ts",
+    `import { test } from "vitrine/playwright";
+     import config from "../${BROWSER_CONFIG}";
+     test.use({ vitrineOptions: { secure: true }, launchOptions: config.use.launchOptions });
+     test("connects", ({ page, vitrine }) => page.goto(vitrine.url + "/"));`,
+  );
+  user.write(
+    "failing/unsecured.spec.ts",
+    `import { expect, test } from "vitrine/playwright";
+     test("verifies", ({ ignoreHTTPSErrors }) => expect(ignoreHTTPSErrors).toBe(false));
+     test("has no secured members", ({ securedVitrine }) => {});`,
+  );
+  const { stdout } = await user.run(`npx playwright test --config ${BROWSER_CONFIG} failing`, 1);
+  expect(stdout).toMatch(/securedVitrine requires a secured cluster.*1 failed.*4 passed/s);
 });
 
 test("Playwright attaches the report to a failed test, keeps its cluster, and continues on another", async () => {

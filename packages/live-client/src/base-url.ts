@@ -5,12 +5,21 @@
 export function baseUrlOf(subject: string, address: string | undefined): string {
   const page = (globalThis as { location?: { readonly href: string } }).location?.href;
   if (page === undefined && /^(\.|\/|$)/.test(String(address))) return address!.replace(/\/+$/, "");
-  const url = address === undefined || !URL.canParse(address, page) ? null : new URL(address, page);
+  const url = address === undefined ? null : parsed(address, page);
   if (url === null || !/^https?:$/.test(url.protocol))
     throw new TypeError(
       `${subject} requires a cluster URL such as http://localhost:8080, but got ${address ?? "nothing"}`,
     );
   return (url.origin + url.pathname).replace(/\/+$/, "");
+}
+
+/** Jest 29's jsdom has neither `URL.parse` nor `URL.canParse`. */
+function parsed(address: string, page: string | undefined): URL | null {
+  try {
+    return new URL(address, page);
+  } catch {
+    return null;
+  }
 }
 
 /** Call it before each use of a result of `baseUrlOf`. */

@@ -3,6 +3,7 @@ import type { Cluster, ConnectOptions, GroupState, OnTable, TopicState } from ".
 import { definedFields } from "./defined-fields.ts";
 import { joinGroup } from "./group-subscription.ts";
 import { notifyAll } from "./notify-listeners.ts";
+import { abortWith, platformFetch } from "./platform.ts";
 import { logProblem } from "./problem-error.ts";
 import { listOf, openRecordsClient, recordsHandler } from "./records-client.ts";
 import { wireFormat } from "./subscribe-options.ts";
@@ -44,10 +45,18 @@ export function openCluster(address: string | undefined, connectOptions?: Connec
       checkOptions("watchTable", options, { onCurrent: 1, onError: 1 });
       const { onError = logProblem } = options;
       checkAbsolute(client.url);
+      // Throws if there is none. The watch would take that for an outage, and retry forever.
+      platformFetch();
       const stopped = new AbortController();
-      const signal = AbortSignal.any([stopped.signal, closed.signal]);
+      const unlink = abortWith(closed.signal, stopped);
       const url = `${client.url}/sql/tables/${encodeURIComponent(name)}/changes`;
-      void watchTable(listener as OnTable<unknown>, { ...options, url, tokens, onError, signal });
+      void watchTable(listener as OnTable<unknown>, {
+        ...options,
+        url,
+        tokens,
+        onError,
+        signal: stopped.signal,
+      }).finally(unlink);
       return () => stopped.abort();
     },
     close() {

@@ -1,5 +1,6 @@
 import type { ClientFrame } from "@vitrine/api";
 import { faultHeaders } from "./fault-exemption.ts";
+import { platformFetch } from "./platform.ts";
 import { ProblemError, problemOf } from "./problem-error.ts";
 import { sseBatches, type SseEvent } from "./sse-events.ts";
 
@@ -14,7 +15,7 @@ export async function* requestFrames(
   signal: AbortSignal,
   faults: boolean | undefined,
 ): AsyncGenerator<readonly SseEvent[]> {
-  const response = await fetch(`${baseUrl}/v1/frames`, {
+  const response = await platformFetch()(`${baseUrl}/v1/frames`, {
     method: "POST",
     headers: { ...faultHeaders(faults), ...(token !== undefined && { authorization: `Bearer ${token}` }) },
     body: JSON.stringify(body),

@@ -1,6 +1,7 @@
 import type { ProduceReply } from "@vitrine/api";
 import { definedFields } from "./defined-fields.ts";
 import { faultHeaders } from "./fault-exemption.ts";
+import { abortWith, newTextDecoder, platformFetch } from "./platform.ts";
 import { noResponse, ProblemError, problemOf } from "./problem-error.ts";
 import type { TokenSource } from "./token-source.ts";
 
@@ -65,15 +66,15 @@ export class HttpCalls {
 
   async #send(method: string, path: string, options: CallOptions, token: string | undefined): Promise<string> {
     const body = options.json === undefined ? options.body : JSON.stringify(options.json);
-    const silence = new AbortController();
+    const request = new AbortController();
     let timer: ReturnType<typeof setTimeout> | undefined;
     const restartTimer = () => {
       clearTimeout(timer);
-      timer = setTimeout(() => silence.abort(), this.#options.timeoutMs ?? TIMEOUT_MS);
+      timer = setTimeout(() => request.abort(), this.#options.timeoutMs ?? TIMEOUT_MS);
     };
+    const send = this.#options.fetch ?? platformFetch();
     restartTimer();
-    const signal = options.signal === undefined ? silence.signal : AbortSignal.any([options.signal, silence.signal]);
-    const send = this.#options.fetch ?? globalThis.fetch;
+    const unlink = abortWith(options.signal, request);
     let response: Response;
     let text: string;
     try {
@@ -82,7 +83,7 @@ export class HttpCalls {
         method,
         headers: this.#headers(options, token),
         ...definedFields({ body, cache: options.cache }),
-        signal,
+        signal: request.signal,
       });
       text = await textOf(response, restartTimer);
     } catch (error) {
@@ -91,6 +92,7 @@ export class HttpCalls {
       throw new ProblemError(noResponse(method, path));
     } finally {
       clearTimeout(timer);
+      unlink();
     }
     if (!response.ok) throw new ProblemError(problemOf(response.status, text));
     return text;
@@ -130,7 +132,7 @@ async function textOf(response: Response, onProgress: () => void): Promise<strin
   // The `fetch` of React Native and some polyfills have no streams.
   const reader = response.body?.getReader?.();
   if (!reader) return response.text();
-  const decoder = new TextDecoder();
+  const decoder = newTextDecoder();
   for (let text = ""; ; onProgress()) {
     const { value, done } = (await reader.read()) as { value?: Uint8Array; done: boolean };
     text += decoder.decode(value, { stream: !done });

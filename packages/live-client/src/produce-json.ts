@@ -1,6 +1,7 @@
 /** Converts between the public types of producing and the JSON of the produce route. */
 import { ABSENT_VERSION, type Problem, type ProduceFrame, type ProduceReply } from "@vitrine/api";
 import type { ProducedRange, ProducerRecord } from "./browser-types.ts";
+import { isDate, typeName } from "./platform.ts";
 import { ProblemError } from "./problem-error.ts";
 
 /** A call of `produce()` as a frame's write. Throws a TypeError for an invalid condition, which must not be dropped. */
@@ -28,7 +29,7 @@ export function envelopesJson(method: string, records: unknown): string {
   if (text.includes("{}") || text.includes("null") || text.includes('{"0":'))
     JSON.stringify(envelopes, function (this: object, name, value: unknown) {
       // An invalid Date has already become null.
-      if (value === null && Reflect.get(this, name) instanceof Date) rejectLost(method, name, "an invalid Date");
+      if (value === null && isDate(Reflect.get(this, name))) rejectLost(method, name, "an invalid Date");
       return preserved(method, name, value);
     });
   return text;
@@ -62,17 +63,17 @@ function envelopeOf(method: string, given: unknown): object {
       `${method}() requires records such as { key: "7", value: "hello" }, but got ${JSON.stringify(given)}`,
     );
   const { timestampMs, value, ...record } = given;
-  const bytes = value instanceof ArrayBuffer ? new Uint8Array(value) : value;
+  const bytes = typeName(value) === "ArrayBuffer" ? new Uint8Array(value as ArrayBuffer) : value;
   return {
     ...record,
-    ...(bytes instanceof Uint8Array ? { value_b64: base64Of(bytes) } : { value }),
+    ...(typeName(bytes) === "Uint8Array" ? { value_b64: base64Of(bytes as Uint8Array) } : { value }),
     ...(value === null && { tombstone: true }),
     ...(timestampMs === undefined ? {} : { timestamp: timestampMs }),
   };
 }
 
 function preserved(method: string, name: string, value: unknown): unknown {
-  const type = Object.prototype.toString.call(value).slice(8, -1);
+  const type = typeName(value);
   const isLost =
     type === "Number"
       ? !Number.isFinite(Number(value))

@@ -215,7 +215,8 @@ function warnIfUnreachable(socket: LiveSocket, url: string, origin: string | und
       origin === undefined || url.startsWith(origin)
         ? ""
         : `, and was it started with --allow-origin records:${origin}`;
-    console.warn(`Vitrine cannot be reached at ${url}; retrying. Is it running${allow}?`);
+    const trust = url.startsWith("https") ? " with a trusted certificate" : "";
+    console.warn(`Vitrine cannot be reached at ${url}; retrying. Is it running${trust}${allow}?`);
   });
 }
 

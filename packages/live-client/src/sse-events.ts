@@ -1,4 +1,5 @@
 import { createParser } from "eventsource-parser";
+import { newTextDecoder } from "./platform.ts";
 
 export interface SseEvent {
   readonly type: string;
@@ -34,10 +35,11 @@ export async function* sseBatches(
     },
   });
   // Safari cannot iterate over a stream.
-  const reader = body.pipeThrough(new TextDecoderStream()).getReader();
+  const reader = body.getReader();
+  const decoder = newTextDecoder();
   try {
     for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
-      parser.feed(chunk.value);
+      parser.feed(decoder.decode(chunk.value as Uint8Array, { stream: true }));
       yield events.splice(0);
     }
   } finally {

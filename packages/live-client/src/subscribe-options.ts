@@ -4,6 +4,7 @@
 import { httpProblem, parseCursor } from "@vitrine/api";
 import type { DecodeOptions, From, RecordFilter, SubscribeOptions } from "./browser-types.ts";
 import { definedFields } from "./defined-fields.ts";
+import { isDate } from "./platform.ts";
 import { ProblemError } from "./problem-error.ts";
 import { warnOnce } from "./warnings.ts";
 
@@ -36,7 +37,7 @@ export function wireFormat({ valueFormat }: DecodeOptions): "schema" | undefined
 
 /** Returns each topic's start. Throws a ProblemError. The server validates strings. */
 export function wireFrom(topics: readonly string[], { from }: SubscribeOptions): Map<string, string> {
-  const byTopic = typeof from === "object" && from !== null && !(from instanceof Date) && new Map(Object.entries(from));
+  const byTopic = typeof from === "object" && from !== null && !isDate(from) && new Map(Object.entries(from));
   const isOfOneTopic = typeof from === "string" && parseCursor(from) !== null && from.includes("~");
   if (isOfOneTopic && new Set(topics).size > 1)
     reject(`the cursor ${from} is of one topic; pass from: { topic: cursor } with an entry for each topic`);
@@ -48,7 +49,7 @@ export function wireFrom(topics: readonly string[], { from }: SubscribeOptions):
 function positionOf(from: From | undefined): string {
   if (typeof from === "string" && /^[1-9]\d{0,10}$/.test(from))
     console.warn(`from ${from} is in milliseconds since 1970; for an age, use "${from}s"`);
-  if (typeof from !== "number" && !(from instanceof Date)) return from ?? "latest";
+  if (typeof from !== "number" && !isDate(from)) return from ?? "latest";
   if (!Number.isInteger(+from) || (typeof from === "number" && from > 0 && from < TIME_MS_MIN))
     reject(`from ${+from} is not a position; use -20 for the last 20 records, a time, or a cursor such as "0:42"`);
   return Object.is(from, -0) ? "latest" : String(+from);

@@ -12,7 +12,8 @@ export interface TabRanking {
 }
 
 export function joinTabRanking(baseUrl: string): TabRanking {
-  if (page.document === undefined) return { mayStream: () => true, leave() {} };
+  // A test's simulated page may have no channel, and has no other tabs.
+  if (page.document === undefined || !("BroadcastChannel" in globalThis)) return { mayStream: () => true, leave() {} };
   const channel = new BroadcastChannel(`vitrine-streams ${baseUrl}`);
   const id = Math.random();
   const others = new Map<number, number>();

@@ -90,9 +90,11 @@ export class TokenSource {
 
 async function readToken(source: Token): Promise<{ token: string; expires_in_s?: number }> {
   let value: unknown = typeof source === "string" ? source : await source();
-  if (value instanceof Response) {
-    if (!value.ok) throw new Error(`its request got status ${value.status}`);
-    value = await value.json();
+  // Not `instanceof`: the response may come from a polyfill, and jsdom has no Response.
+  const response = value as Partial<Response> | null | undefined;
+  if (typeof response?.json === "function") {
+    if (!response.ok) throw new Error(`its request got status ${response.status}`);
+    value = await response.json();
   }
   const result = (typeof value === "string" ? { token: value } : value) as { token: string } | undefined;
   // Other characters would make the WebSocket constructor throw an error that quotes the token.

@@ -3,6 +3,7 @@ import { ownValue } from "@vitrine/core";
 import { Backoff } from "./backoff.ts";
 import type { OnTable, Problem, WatchTableOptions } from "./browser-types.ts";
 import { itemSlices, memberSlices } from "./json-slices.ts";
+import { platformFetch } from "./platform.ts";
 import { handlerFailed, ProblemError, problemOf } from "./problem-error.ts";
 import { sseBatches } from "./sse-events.ts";
 import type { TokenSource } from "./token-source.ts";
@@ -80,7 +81,7 @@ export async function watchTable(listener: OnTable<TableRow>, watch: Watch): Pro
 
   const read = async (connection: AbortSignal, onBytes: () => void) => {
     const token = await tokens?.get();
-    const response = await fetch(cursor === null ? url : `${url}?cursor=${cursor}`, {
+    const response = await platformFetch()(cursor === null ? url : `${url}?cursor=${cursor}`, {
       headers: token === undefined ? {} : { authorization: `Bearer ${token}` },
       signal: connection,
     });

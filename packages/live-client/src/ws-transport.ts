@@ -1,4 +1,5 @@
 import { type ClientFrame, WS_BEARER_PREFIX, WS_PART, WS_SUBPROTOCOL } from "@vitrine/api";
+import { newWebSocket } from "./platform.ts";
 import { deliverMessage, type Transport, type TransportEvents } from "./transport.ts";
 
 /** Reading `WebSocket.OPEN` makes Node load its HTTP client, and substitutes often lack `socket.OPEN`. */
@@ -8,7 +9,7 @@ const OPEN = 1;
 export function openWebSocket(baseUrl: string, events: TransportEvents, token?: string, faults?: boolean): Transport {
   const protocols = token === undefined ? [WS_SUBPROTOCOL] : [WS_SUBPROTOCOL, WS_BEARER_PREFIX + token];
   const url = webSocketUrl(baseUrl) + (faults === false ? "?faults=off" : "");
-  return socketTransport(new WebSocket(url, protocols), events);
+  return socketTransport(newWebSocket(url, protocols), events);
 }
 
 export function webSocketUrl(baseUrl: string): string {

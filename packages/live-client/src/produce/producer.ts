@@ -8,6 +8,7 @@ import { nextCallNumber } from "../call-order.ts";
 import { requestFrames } from "../frames-request.ts";
 import { LiveConnection, type SubscriptionFrame } from "../live-connection.ts";
 import type { LiveSocketOptions } from "../live-types.ts";
+import { timeoutSignal } from "../platform.ts";
 import { ProblemError } from "../problem-error.ts";
 import { producedRanges } from "../produce-json.ts";
 import type { TokenSource } from "../token-source.ts";
@@ -213,7 +214,7 @@ export class Producer {
   /** Undefined if the response ended without a result. */
   async #exchange(url: string, token: string | undefined, framed: Framed) {
     const { frame } = framed;
-    const signal = AbortSignal.timeout(REQUEST_MS + uploadMs(framed));
+    const signal = timeoutSignal(REQUEST_MS + uploadMs(framed));
     let result: Extract<SubscriptionFrame, { t: "produced" | "error" }> | undefined;
     const { faults } = this.#host.socketOptions();
     // Reading to the end lets the connection be used again.

@@ -2,6 +2,7 @@
 import type { Acknowledgement, AcknowledgementResult, AcknowledgeReply, ProduceReply } from "@vitrine/api";
 import { baseUrlOf, checkAbsolute } from "../base-url.ts";
 import { HttpCalls } from "../http-calls.ts";
+import { abortWith } from "../platform.ts";
 import { ProblemError } from "../problem-error.ts";
 import { TokenSource } from "../token-source.ts";
 import { type QueueCalls, type ReceiveRequest, RESPONSE_MS } from "./queue-calls.ts";
@@ -70,10 +71,9 @@ export class HttpQueue implements QueueCalls {
     const { tokens, faults } = this;
     const http = new HttpCalls({ baseUrl: this.urls[index]!, tokens, faults, timeoutMs: waitMs + RESPONSE_MS });
     const request = new AbortController();
-    const abort = () => request.abort(cancelled?.reason);
-    if (this.#isClosed || cancelled?.aborted === true) abort();
-    request.signal.throwIfAborted();
-    cancelled?.addEventListener("abort", abort);
+    if (this.#isClosed || cancelled?.aborted === true) request.abort(cancelled?.reason);
+    if (request.signal.aborted) throw request.signal.reason;
+    const unlink = abortWith(cancelled, request);
     this.#requests.add(request);
     try {
       return await send(http, request.signal);
@@ -82,7 +82,7 @@ export class HttpQueue implements QueueCalls {
       throw error;
     } finally {
       this.#requests.delete(request);
-      cancelled?.removeEventListener("abort", abort);
+      unlink();
     }
   }
 }

@@ -11,6 +11,7 @@ import type {
   SubId,
 } from "@vitrine/api";
 import { LiveConnection, type SubscriptionFrame } from "../live-connection.ts";
+import { abortWith } from "../platform.ts";
 import { noResponse, ProblemError } from "../problem-error.ts";
 import type { HttpQueue } from "./http-queue.ts";
 import { type QueueCalls, type ReceiveRequest, RESPONSE_MS } from "./queue-calls.ts";
@@ -64,10 +65,12 @@ export class SocketQueue implements QueueCalls {
 
   async receive(request: ReceiveRequest, signal: AbortSignal): Promise<string> {
     if (!this.#firstAttempt.signal.aborted) {
-      await pause(CONNECT_MS, AbortSignal.any([signal, this.#firstAttempt.signal]));
+      const unlink = abortWith(signal, this.#firstAttempt);
+      await pause(CONNECT_MS, this.#firstAttempt.signal);
+      unlink();
       this.#firstAttempt.abort();
     }
-    signal.throwIfAborted();
+    if (signal.aborted) throw signal.reason;
     if (!this.#connection.isWelcomed) return this.#receiveOverHttp(request, signal);
     const frame = { t: "receive", id: ++this.#lastId, queue: this.queue, ...request } as const;
     const response = this.#request(frame, request.wait_ms, signal);

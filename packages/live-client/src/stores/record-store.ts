@@ -17,6 +17,7 @@ import type {
 import { activityOf, type ClientActivity, hasGainedKeys, OBSERVER, type Observer } from "../client-activity.ts";
 import { definedFields } from "../defined-fields.ts";
 import { notifyAll } from "../notify-listeners.ts";
+import { isDate } from "../platform.ts";
 import { logProblem } from "../problem-error.ts";
 import { type StoreSubscription, subscribeShared } from "./shared-subscription.ts";
 import { type StaleFacts, staleReasonOf } from "./stale-reason.ts";
@@ -333,7 +334,7 @@ export abstract class RecordStore<Value, View extends object> {
   }
 
   #resumedFrom(from: SubscribeOptions["from"]): Record<string, From> {
-    const isByTopic = typeof from === "object" && from !== null && !(from instanceof Date);
+    const isByTopic = typeof from === "object" && from !== null && !isDate(from);
     const starts = isByTopic ? Object.entries(from) : this.topics.map((topic) => [topic, from ?? "latest"] as const);
     return Object.fromEntries([...starts, ...this.cursors]);
   }

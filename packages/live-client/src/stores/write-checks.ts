@@ -1,6 +1,7 @@
 /** What a store can write without changing a value by accident, and the errors of its writes (PW6, PW8). */
 import { httpProblem } from "@vitrine/api";
 import type { ConsumerRecord, Problem } from "../browser-types.ts";
+import { typeName } from "../platform.ts";
 import { ProblemError } from "../problem-error.ts";
 import { envelopesJson } from "../produce-json.ts";
 import type { LatestStoreOptions } from "./store-types.ts";
@@ -37,8 +38,8 @@ export function valueOf<Value>(json: Json): Value | undefined {
 
 export function jsonOf(method: string, value: unknown): Json {
   if (value === null) return undefined;
-  const isBytes = value instanceof ArrayBuffer || ArrayBuffer.isView(value);
-  const json: Json = isBytes || value instanceof Promise ? undefined : JSON.stringify(value);
+  const isBytes = typeName(value) === "ArrayBuffer" || ArrayBuffer.isView(value);
+  const json: Json = isBytes || typeName(value) === "Promise" ? undefined : JSON.stringify(value);
   if (!json) throw new TypeError(`${method}() requires a JSON value, but got ${Object.prototype.toString.call(value)}`);
   // It throws for the parts that JSON has lost.
   envelopesJson(method, { value });

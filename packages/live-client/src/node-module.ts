@@ -1,0 +1,13 @@
+/** Node's modules, without an import that a page's bundler would have to resolve. */
+
+interface NodeModules {
+  vm: { runInThisContext(code: "globalThis"): typeof globalThis };
+  util: { transferableAbortController(): AbortController };
+  http: { WebSocket?: typeof WebSocket };
+}
+
+type GetBuiltinModule = <Id extends keyof NodeModules>(id: Id) => NodeModules[Id];
+
+/** Undefined in a browser, and before Node 20.16. `build-for-pages.ts` replaces this file in `/client.js`. */
+export const nodeModule = (globalThis as { process?: { getBuiltinModule?: GetBuiltinModule } }).process
+  ?.getBuiltinModule;
