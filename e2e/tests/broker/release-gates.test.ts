@@ -37,6 +37,8 @@ const UNGATED = new Map([
   ["tag FETCH_STARTS_TAG 167", "an older broker omits the result, and only committed offsets make a group ready"],
   ["tag FITNESS_TAG 210", "an older node responds to a probe without it, and then counts as fit (HF6)"],
   ["tag FORCE_DELETION_TAG 95", "an older controller deletes the topic without it"],
+  ["tag GROUP_EVIDENCE_TAG 222", "an older broker omits the result, and the group's run is then unknown (GR3)"],
+  ["tag GROUP_START_TAG 221", "an older broker omits the result, and the group then owes every record (GR3)"],
   ["tag KEY_BATCHES_TAG 87", "without it in the response, the gateway fetches the ranges"],
   ["tag KEY_READ_TAG 86", "an older broker runs the empty search beside it"],
   ["tag PRODUCERS_TAG 85", "an older broker lists all producers"],

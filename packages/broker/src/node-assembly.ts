@@ -326,6 +326,8 @@ export class NodeAssembly {
       if (this.active?.isActive)
         this.#deadBrokers.probe(delta.brokers.flatMap(({ after }) => (after ? [after.id] : [])));
     }
+    const { traffic, runtime } = this.parts;
+    traffic.followMetadata(delta, runtime.config.nodeId, runtime.clock.wallMs());
     for (const part of this.#partList) part.applyDelta?.(delta);
     if (delta.clientQuotasChanged || delta.configs.some(({ resourceType }) => resourceType === "broker"))
       this.errors.run("news", "the connection quota update", () => this.connections.update(delta.after.clientQuotas));

@@ -32,6 +32,7 @@ export * from "./listener-names.ts";
 export type * from "./logger.ts";
 export * from "./kept-young.ts";
 export * from "./lru-map.ts";
+export * from "./consumer-evidence.ts";
 export type * from "./node-reports.ts";
 export type * from "./replica-state.ts";
 export * from "./offset.ts";

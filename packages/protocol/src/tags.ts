@@ -104,6 +104,12 @@ export const EARLIER_ASSIGNMENT_TAG = FIRST_PRIVATE_TAG + 140;
 /** On a ListOffsets partition: a client, as JSON. On the response: where its fetching connections began to fetch. */
 export const FETCH_STARTS_TAG = FIRST_PRIVATE_TAG + 167;
 
+/** On ListOffsets: a group's memberships, as JSON. On a response partition: where the group began to fetch it. */
+export const GROUP_START_TAG = FIRST_PRIVATE_TAG + 221;
+
+/** On DescribeGroups: the members' clients, as JSON. On each group of the response: the broker's `GroupEvidence`. */
+export const GROUP_EVIDENCE_TAG = FIRST_PRIVATE_TAG + 222;
+
 /**
  * On DescribeCluster between nodes, and on its response: a fitness probe. On BrokerRegistration and BrokerHeartbeat:
  * the broker's findings, which the heartbeat response confirms. On registration records: its faults. All are JSON.

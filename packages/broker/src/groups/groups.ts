@@ -23,6 +23,7 @@ import { CoordinatorTopic } from "../coordinators/coordinator-topic.ts";
 import { Coordinators } from "../coordinators/coordinators.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import { GROUP_LOG, OFFSETS_TOPIC } from "./group-log.ts";
+import { GroupRuns } from "./group-runs.ts";
 import { GroupClusterView } from "./group-cluster-view.ts";
 
 export type GroupPartition = CoordinatedPartition<GroupLogEntry, Decision, GroupCoordinator>;
@@ -80,6 +81,7 @@ const NEEDS_GROUP_ID: ReadonlySet<CommandType> = new Set<CommandType>([
 export class Groups implements GroupObserver {
   readonly topic: CoordinatorTopic;
   readonly host: Coordinators<GroupLogEntry, Decision, GroupCoordinator>;
+  readonly runs = new GroupRuns();
   /** Called after each decision of a coordinator whose share partitions may have unwritten dead letters. */
   onArchiving: () => void = () => {};
   readonly #runtime: Runtime;
@@ -147,6 +149,11 @@ export class Groups implements GroupObserver {
       (machine, token, context) => machine.decide({ ...command, token } as never, context),
       (body) => onReply(body as ReplyOf<T>),
     );
+  }
+
+  /** Call after a member has asked to leave. */
+  endRunIfEmpty(groupId: string): void {
+    if (this.describe(groupId)?.members.length === 0) this.runs.end(groupId, this.#runtime.clock.wallMs());
   }
 
   /** Returns the group's active coordinator on this broker, or the error for the client. */
@@ -233,6 +240,7 @@ export class Groups implements GroupObserver {
   #onActive(coordinator: GroupPartition): void {
     const { partition, leaderEpoch, machine } = coordinator;
     const groupIds = [...machine.ids()];
+    for (const id of groupIds) if (machine.describe(id)?.members.length !== 0) this.runs.markUnknown(id);
     this.#emit({ type: "loaded", coordinatorPartition: partition.index, coordinatorEpoch: leaderEpoch, groupIds });
     // Topics that were deleted while the partition had no coordinator. A topic that is merely unknown stays (DG5).
     const { topicsByName, deletedTopics } = this.#image();
@@ -253,6 +261,8 @@ export class Groups implements GroupObserver {
   }
 
   #emit(event: GroupNotice): void {
+    if (event.type === "groupDeleted") this.runs.forget(event.groupId);
+    if (event.type === "unloaded") for (const id of event.groupIds) this.runs.forget(id);
     const message = logMessageOf(event);
     if (message) this.#runtime.logger("info", message);
     for (const listener of this.#listeners) this.#runtime.errors.run("news", "a group listener", () => listener(event));

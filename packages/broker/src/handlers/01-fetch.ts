@@ -26,11 +26,10 @@ import type { QuotaClient } from "../quotas/client-limits.ts";
 import { isMetered, quotaClient as quotaClientOf } from "../quotas/request-meter.ts";
 import type { Reply } from "../ports.ts";
 import type { BrokerParts, Handler } from "../requests/request.ts";
-import type { Reader } from "../write-stages/record-traces.ts";
 import { ACLS_KEY, rejectFollowerFetch } from "./fetch-access.ts";
 import { partitionDataOf, type ResponseFormat } from "./fetch-partition-data.ts";
 import { type FetchOptions, FetchReader } from "./fetch-reader.ts";
-import { readerOf, type Slot, recordFetched, recordFetcher } from "./fetch-slot.ts";
+import { readerOf, type Slot, recordFetched, recordFetcher, type FetchingReader } from "./fetch-slot.ts";
 import { nodeEndpointsOf } from "./leader-hint.ts";
 
 export const fetch: Handler = (parts, request, from, reply) => {
@@ -81,7 +80,7 @@ class FetchInProgress {
   readonly #reply: Reply;
   /** The client whose quota is charged; null if no quota applies. */
   readonly #quotaClient: QuotaClient | null;
-  readonly #reader: Reader | null;
+  readonly #reader: FetchingReader | null;
   #hasResponded = false;
 
   constructor(parts: BrokerParts, options: FetchOptions, reply: Reply) {

@@ -13,6 +13,7 @@
  * - A partition with the private tag of `key-ranges.ts` is searched for the offset ranges of a key instead.
  * - With `CONDITIONS_TAG`, it returns the latest records of keys (CW7).
  * - With `FETCH_STARTS_TAG`, it also returns where a client's connections began to fetch the partition.
+ *   `GROUP_START_TAG` adds where that client's group began.
  * - Only the leader responds, even to requests from replicas, which no longer send this request.
  */
 import { errorCode, type ErrorName, Offset } from "@vitrine/core";
@@ -20,9 +21,6 @@ import type { Batch } from "@vitrine/storage/log";
 import { findRecordByTime, ProtocolError, type TimedOffset } from "@vitrine/protocol";
 import {
   CONDITIONS_TAG,
-  FETCH_STARTS_TAG,
-  jsonTag,
-  tagJson,
   keyQueryOf,
   type KeyReadQuery,
   keyReadOf,
@@ -34,12 +32,13 @@ import {
   type ListOffsetsRequestListOffsetsPartition,
   type ListOffsetsResponseListOffsetsPartitionResponse,
 } from "@vitrine/protocol/types";
-import type { FetchSpec, Partition } from "@vitrine/replication";
+import type { Partition } from "@vitrine/replication";
 import type { BrokerParts, Handler } from "../requests/request.ts";
 import { previewedChanges, previewRetention } from "../log/retention-preview.ts";
 import { isMetered, quotaClient } from "../quotas/request-meter.ts";
 import type { SearchRange } from "../runtime/runtime.ts";
 import { serveLatestQuery } from "../conditions/latest-query.ts";
+import { FetchStarts } from "./fetch-starts.ts";
 import { KeySearches } from "./key-ranges.ts";
 import { readErrorFor } from "../repair/read-error.ts";
 
@@ -65,6 +64,7 @@ export const listOffsets: Handler = (parts, request, from, reply) => {
   const body = request.body as ListOffsetsRequest;
   const changes = previewedChanges(body);
   const keySearches = new KeySearches(parts.runtime);
+  const fetchStarts = new FetchStarts(parts, body);
   // Only fetches count towards a byte rate.
   const hasQuota = () => isMetered(request, from) && parts.quotas.maxFetchBytes(quotaClient(request, from)) < Infinity;
   let waiting = 1;
@@ -95,9 +95,8 @@ export const listOffsets: Handler = (parts, request, from, reply) => {
         previewRetention(parts.runtime, parts.shares.retention, partition, changed, response, done);
         return response;
       }
-      const client = tagJson(requested, FETCH_STARTS_TAG);
-      if (client)
-        response.unknownTags = [jsonTag(FETCH_STARTS_TAG, fetchStarts(parts, found, requested, partition, client))];
+      const starts = fetchStarts.tagsFor(found, requested, partition);
+      if (starts) response.unknownTags = starts;
       const keyRead = keyReadOf(requested);
       const reader = {
         asReplica: body.replicaId >= 0,
@@ -117,25 +116,6 @@ export const listOffsets: Handler = (parts, request, from, reply) => {
   });
   done();
 };
-
-/** Of the connections whose last fetch is recent, and has a valid offset for the partition. */
-function fetchStarts(
-  { traffic, sessions, runtime }: BrokerParts,
-  topic: { readonly id: string; readonly name: string },
-  { partitionIndex }: ListOffsetsRequestListOffsetsPartition,
-  { log }: Partition,
-  client: { readonly clientId?: unknown; readonly host?: unknown; readonly withinMs?: unknown },
-): number[] {
-  const sinceMs = runtime.nowMs - (typeof client.withinMs === "number" ? client.withinMs : 0);
-  const isValid = (spec: FetchSpec) =>
-    spec.partitionIndex === partitionIndex &&
-    (spec.topicId === topic.id || spec.topicName === topic.name) &&
-    spec.fetchOffset >= log.logStartOffset &&
-    spec.fetchOffset <= log.highWatermark;
-  return [...traffic.fetchers.connectionsOf(client, topic.id, partitionIndex)]
-    .filter(({ atMs, sessionId, specs }) => atMs > sinceMs && (sessions.partitionsOf(sessionId) ?? specs).some(isValid))
-    .map(({ start }) => start);
-}
 
 function isKnown(timestamp: number, apiVersion: number): boolean {
   const since = KNOWN_SINCE.get(timestamp);

@@ -27,6 +27,7 @@ import type { Requester } from "../controller/controller-channel.ts";
 import type { BrokerParts, Handler } from "../requests/request.ts";
 import { actorOf } from "./audit.ts";
 import { CLUSTER_OPERATIONS, TOPIC_OPERATIONS } from "./authorized-operations.ts";
+import { lookerOf } from "./group-evidence.ts";
 
 const CREATION_TIMEOUT_MS_MIN = 1_000;
 /** The purgatory key of requests that wait for new topics. */
@@ -37,7 +38,9 @@ export const metadata: Handler = (parts, request, from, reply) => {
   const image = parts.image();
   if (from.listener === "client" && aliveBrokers(image).length === 0) return reply("close");
   const wantsAll = body.topics === null || (request.apiVersion === 0 && body.topics.length === 0);
+  const looker = lookerOf(request, from);
   if (wantsAll) {
+    if (looker) parts.traffic.lookups.addListing(looker, parts.runtime.nowMs);
     const view = viewOf(image, request.apiVersion, from.listenerName);
     reply(
       describe(
@@ -58,6 +61,7 @@ export const metadata: Handler = (parts, request, from, reply) => {
       ? [topic.name]
       : [],
   );
+  if (looker && missing.length > 0) parts.traffic.lookups.addMissingTopics(looker, missing);
   const errors = new Map<string, ErrorName>();
   const respond = () => {
     const now = parts.image();

@@ -20,6 +20,7 @@ import type { Groups } from "../groups/groups.ts";
 import type { BrokerParts, Handler } from "../requests/request.ts";
 import type { Transactions } from "../transactions/transactions.ts";
 import { TOPICS_KEY } from "./03-metadata.ts";
+import { lookerOf } from "./group-evidence.ts";
 
 /** How long a request waits for the coordinator's topic to be created. */
 const CREATION_WAIT_MS = 1_000;
@@ -48,6 +49,8 @@ export const findCoordinator: Handler = (parts, request, from, reply) => {
     reply(isSingle ? single(coordinators[0]!) : newFindCoordinatorResponse({ coordinators }));
     return true;
   };
+  const looker = body.keyType === GROUP && keys.length === 1 ? lookerOf(request, from) : null;
+  if (looker) parts.traffic.lookups.addGroupLookup(looker, keys[0]!);
   kind?.topic.createIfMissing();
   if (tryComplete(runtime.nowMs, false)) return;
   purgatory.park({ deadlineMs: runtime.nowMs + CREATION_WAIT_MS, keys: [TOPICS_KEY], tryComplete }, runtime.nowMs);

@@ -8,10 +8,12 @@
  *   (KIP-345). v7+: the protocol name may be null. v8+: a reason (KIP-800). v9+: the coordinator can make the leader
  *   skip the assignment (KIP-814).
  */
+import { subscribedTopicsOf } from "@vitrine/coordinators/group";
 import { errorCode } from "@vitrine/core";
 import { newJoinGroupResponse, type JoinGroupRequest } from "@vitrine/protocol/types";
 import type { Handler } from "../requests/request.ts";
 import { groupClient } from "./group-client.ts";
+import { identityOf } from "./group-evidence.ts";
 
 export const joinGroup: Handler = (parts, request, from, reply) => {
   const body = request.body as JoinGroupRequest;
@@ -21,7 +23,14 @@ export const joinGroup: Handler = (parts, request, from, reply) => {
   parts.groups.submit(
     body.groupId,
     { type: "joinGroup", request: body, client },
-    (response) => reply({ ...response, protocolName: response.protocolName ?? protocolName }),
+    (response) => {
+      if (response.errorCode === 0) {
+        const subscription = body.protocolType === "consumer" ? body.protocols[0]?.metadata : undefined;
+        const topics = (subscription && subscribedTopicsOf(subscription)) ?? [];
+        parts.groups.runs.addMember(body.groupId, identityOf(request, from), topics, parts.runtime.clock.wallMs());
+      }
+      reply({ ...response, protocolName: response.protocolName ?? protocolName });
+    },
     (error) => reply(newJoinGroupResponse({ errorCode: errorCode(error), memberId: body.memberId, protocolName })),
   );
 };

@@ -22,6 +22,7 @@ export const leaveGroup: Handler = (parts, request, _from, reply) => {
     { type: "leaveGroup", groupId: body.groupId, members },
     (response) => {
       const own = response.members[0]?.errorCode ?? 0;
+      if (response.members.some((member) => member.errorCode === 0)) parts.groups.endRunIfEmpty(body.groupId);
       reply(isSingle ? newLeaveGroupResponse({ errorCode: response.errorCode || own }) : response);
     },
     (error) => reply(newLeaveGroupResponse({ errorCode: errorCode(error) })),

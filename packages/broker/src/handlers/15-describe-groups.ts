@@ -4,9 +4,13 @@
  * - Served only by each group's coordinator, with an error per group. An unknown group has the state "Dead"; v6+ also
  *   returns GROUP_ID_NOT_FOUND (KIP-1043).
  * - v3+: authorized operations on request. v4+: instance ids.
+ * - With `GROUP_EVIDENCE_TAG`, any broker adds what it knows about the consumers of the first group.
  */
 import { errorCode, type ErrorName } from "@vitrine/core";
 import {
+  GROUP_EVIDENCE_TAG,
+  jsonTag,
+  tagJson,
   newDescribeGroupsResponse,
   newDescribeGroupsResponseDescribedGroup as newDescribed,
   type DescribeGroupsRequest,
@@ -14,6 +18,7 @@ import {
 import type { Handler } from "../requests/request.ts";
 import { GROUP_OPERATIONS } from "./authorized-operations.ts";
 import { groupClient } from "./group-client.ts";
+import { groupEvidence } from "./group-evidence.ts";
 
 export const describeGroups: Handler = (parts, request, from, reply) => {
   const body = request.body as DescribeGroupsRequest;
@@ -35,5 +40,10 @@ export const describeGroups: Handler = (parts, request, from, reply) => {
     const includesOperations = client.apiVersion >= 3 && body.includeAuthorizedOperations && described.errorCode === 0;
     return includesOperations ? { ...described, authorizedOperations: GROUP_OPERATIONS } : described;
   });
+  const members = tagJson(body, GROUP_EVIDENCE_TAG);
+  if (members !== null && groups[0]) {
+    const evidence = groupEvidence(parts, request, from, groups[0].groupId, members);
+    groups[0] = { ...groups[0], unknownTags: [jsonTag(GROUP_EVIDENCE_TAG, evidence)] };
+  }
   reply(newDescribeGroupsResponse({ groups }));
 };

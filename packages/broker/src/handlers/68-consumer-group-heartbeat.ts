@@ -8,6 +8,7 @@ import { errorCode } from "@vitrine/core";
 import { newConsumerGroupHeartbeatResponse, type ConsumerGroupHeartbeatRequest } from "@vitrine/protocol/types";
 import type { BrokerParts, Handler } from "../requests/request.ts";
 import { groupClient } from "./group-client.ts";
+import { identityOf } from "./group-evidence.ts";
 import { rejoiningAfterReset } from "./rejoin-after-reset.ts";
 
 /** Whether the consumer group protocol is enabled, which requires every node to support it. */
@@ -26,7 +27,13 @@ export const consumerGroupHeartbeat: Handler = (parts, request, from, reply) => 
   parts.groups.submit(
     body.groupId,
     { type: "consumerGroupHeartbeat", request: body, client: { ...groupClient(request, from), ...filter } },
-    (response) => reply(rejoiningAfterReset(parts, body.memberEpoch, response)),
+    (response) => {
+      const { groupId, memberEpoch, subscribedTopicNames: topics } = body;
+      if (response.errorCode === 0 && memberEpoch < 0) parts.groups.endRunIfEmpty(groupId);
+      else if (response.errorCode === 0 && (memberEpoch === 0 || topics !== null))
+        parts.groups.runs.addMember(groupId, identityOf(request, from), topics ?? [], parts.runtime.clock.wallMs());
+      reply(rejoiningAfterReset(parts, memberEpoch, response));
+    },
     (error) => reply(newConsumerGroupHeartbeatResponse({ errorCode: errorCode(error) })),
   );
 };

@@ -96,24 +96,27 @@ export function recordFollowerProgress(
   );
 }
 
+export type FetchingReader = Reader & { readonly connectionId: string };
+
 /** The client that consumes the fetched records; null for a fetch that only measures lag. */
-export function readerOf({ access }: BrokerParts, request: ApiRequest, from: RequestContext): Reader | null {
+export function readerOf({ access }: BrokerParts, request: ApiRequest, from: RequestContext): FetchingReader | null {
   const isLagProbe = isFromHttp(access, request, from) && (request.body as FetchRequest).rackId === LAG_PROBE_RACK_ID;
-  return isLagProbe ? null : { clientId: request.clientId, remote: from.remote };
+  return isLagProbe ? null : { clientId: request.clientId, remote: from.remote, connectionId: from.connectionId };
 }
 
 /** Reports the fetched records to the traffic counters and record traces. */
 export function recordFetched(
   { traffic, traces }: Pick<BrokerParts, "traffic" | "traces">,
-  { key, partition, spec, batches }: Slot,
+  { key, topicId, partition, spec, batches }: Slot,
   bytes: number,
-  reader: Reader,
+  reader: FetchingReader,
   rackId: string,
 ): void {
   let count = 0;
   for (const { meta } of batches) if (!meta.isControl) count += meta.recordCount;
   if (rackId !== CONSOLE_RACK_ID || reader.clientId !== HTTP_CLIENT_ID) traffic.fetched(key, count, bytes);
   const belowOffset = (batches.at(-1)?.meta.lastOffset ?? -1) + 1;
+  if (count > 0) traffic.fetchers.addReceived(reader.connectionId, topicId, spec.partitionIndex, belowOffset);
   if (partition) traces.delivered(partition, { fromOffset: spec.fetchOffset, belowOffset }, reader);
 }
 
@@ -139,5 +142,5 @@ export function recordFetcher(
     specs.push(spec);
   }
   const { sessionId, sessionEpoch } = request.body as FetchRequest;
-  fetchers.setLastFetch(id, { atMs: runtime.nowMs, sessionId: sessionEpoch > 0 ? sessionId : 0, specs });
+  fetchers.setLastFetch(id, { atMs: runtime.nowMs, wallMs, sessionId: sessionEpoch > 0 ? sessionId : 0, specs });
 }

@@ -1,6 +1,8 @@
 /** Monotonic counters of incoming and outgoing traffic, for the console's rates and for the metrics. */
 import { ErrorCounts } from "@vitrine/core";
+import type { MetadataDelta } from "@vitrine/metadata";
 import type { LogKey } from "@vitrine/storage/log";
+import { ConsumerLookups } from "./consumer-lookups.ts";
 import { PartitionWriters } from "./partition-writers.ts";
 import { TopicFetchers } from "./topic-fetchers.ts";
 import { TopicWriters } from "./topic-writers.ts";
@@ -26,9 +28,20 @@ export class Traffic {
   readonly writers = new TopicWriters();
   readonly partitionWriters = new PartitionWriters();
   readonly fetchers = new TopicFetchers();
+  readonly lookups = new ConsumerLookups();
   readonly processes = new ConnectedProcesses();
   readonly errors = new ErrorCounts();
   readonly #byPartition = new Map<LogKey, Counters>();
+
+  followMetadata({ topicsCreated, topicsDeleted, partitions }: MetadataDelta, nodeId: number, wallMs: number): void {
+    for (const { name } of topicsDeleted) this.lookups.removeTopic(name);
+    for (const { name } of topicsCreated) this.lookups.addTopic(name);
+    for (const { topicId, partition, before, after } of partitions)
+      if (after?.leader !== nodeId) this.fetchers.setLeaderSince(topicId, partition, null);
+      // A partition's first leader has seen all of its fetches, however old the group is.
+      else if (before?.leader !== nodeId && after.leaderEpoch > 0)
+        this.fetchers.setLeaderSince(topicId, partition, wallMs);
+  }
 
   request(apiKey: number): void {
     this.byApi.set(apiKey, (this.byApi.get(apiKey) ?? 0) + 1);

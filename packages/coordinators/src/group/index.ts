@@ -10,3 +10,4 @@ export type { CoordinatedGroup } from "./group-view.ts";
 export type { GroupLogEntry } from "./log-entry.ts";
 export { groupPartition } from "@vitrine/core";
 export { DEFAULT_GROUP_SETTINGS, type GroupCoordinatorSettings } from "./settings.ts";
+export { subscribedTopicsOf } from "./subscription.ts";

@@ -1,0 +1,63 @@
+/**
+ * Remembers which clients have been members of each group, and since when. A partition's leader needs that to tell
+ * where the group began to read, because a fetch names no group (GR1 in operations).
+ *
+ * It is held only in memory. A run that began under another coordinator is unknown, and readers must then assume the
+ * worst: that the group owes every record.
+ */
+import { type ClientIdentity, clientKey, type GroupRun, type Membership } from "@vitrine/core";
+
+/** A run with more clients or topics becomes unknown. */
+export const RUN_CLIENTS_MAX = 1_000;
+const RUN_TOPICS_MAX = 10_000;
+const EARLIER_MEMBERSHIPS_MAX = 100;
+
+interface History {
+  /** Empty between two runs. Null while the current run is unknown. */
+  current: Map<string, Membership> | null;
+  earlier: readonly Membership[];
+  /** Of the current run, or else of the last one. */
+  topics: Set<string>;
+}
+
+export class GroupRuns {
+  readonly #groups = new Map<string, History>();
+
+  /** Call before a member learns that it has joined or changed its subscription, and so before its first fetch. */
+  addMember(groupId: string, client: ClientIdentity, topics: Iterable<string>, nowMs: number): void {
+    const history = this.#groups.get(groupId) ?? { current: new Map(), earlier: [], topics: new Set() };
+    this.#groups.set(groupId, history);
+    const { current } = history;
+    if (current === null) return;
+    if (current.size === 0) history.topics = new Set();
+    if (!current.has(clientKey(client))) current.set(clientKey(client), { ...client, sinceMs: nowMs });
+    for (const topic of topics) history.topics.add(topic);
+    if (current.size > RUN_CLIENTS_MAX || history.topics.size > RUN_TOPICS_MAX) this.markUnknown(groupId);
+  }
+
+  /**
+   * Call when the last member has asked to leave. A member that times out does not end the run: after a long outage,
+   * the same consumer joins again, and still owes the records that were written in the meantime.
+   */
+  end(groupId: string, nowMs: number): void {
+    const history = this.#groups.get(groupId);
+    if (history === undefined) return;
+    const ended = Array.from(history.current?.values() ?? [], (membership) => ({ ...membership, untilMs: nowMs }));
+    history.earlier = [...history.earlier, ...ended].slice(-EARLIER_MEMBERSHIPS_MAX);
+    history.current = new Map();
+  }
+
+  markUnknown(groupId: string): void {
+    this.#groups.set(groupId, { current: null, earlier: [], topics: new Set() });
+  }
+
+  forget(groupId: string): void {
+    this.#groups.delete(groupId);
+  }
+
+  of(groupId: string): GroupRun | null {
+    const history = this.#groups.get(groupId);
+    if (!history?.current) return null;
+    return { memberships: [...history.earlier, ...history.current.values()], topics: [...history.topics] };
+  }
+}

@@ -1,0 +1,70 @@
+/** Serves the private tags of ListOffsets that ask where a client and its group began to fetch a partition. */
+import { clientKey, type Membership } from "@vitrine/core";
+import {
+  FETCH_STARTS_TAG,
+  GROUP_START_TAG,
+  jsonTag,
+  type ListOffsetsRequest,
+  type ListOffsetsRequestListOffsetsPartition,
+  tagJson,
+  type UnknownTag,
+} from "@vitrine/protocol/types";
+import type { FetchSpec, Partition } from "@vitrine/replication";
+import type { BrokerParts } from "../requests/request.ts";
+import { membershipsIn } from "./group-evidence.ts";
+
+type Topic = { readonly id: string; readonly name: string };
+type ClientQuery = { readonly clientId?: unknown; readonly host?: unknown; readonly withinMs?: unknown };
+
+/** For one request. */
+export class FetchStarts {
+  readonly #parts: BrokerParts;
+  readonly #memberships: ReadonlyMap<string, readonly Membership[]>;
+  /** Infinity if the request names no current membership. */
+  readonly #runSinceMs: number;
+
+  constructor(parts: BrokerParts, request: ListOffsetsRequest) {
+    const memberships = membershipsIn(tagJson(request, GROUP_START_TAG));
+    this.#parts = parts;
+    this.#memberships = Map.groupBy(memberships, clientKey);
+    this.#runSinceMs = memberships
+      .filter(({ untilMs }) => untilMs === undefined)
+      .reduce((earliestMs, { sinceMs }) => Math.min(earliestMs, sinceMs), Infinity);
+  }
+
+  /** Null if the partition has no such tag. */
+  tagsFor(topic: Topic, requested: ListOffsetsRequestListOffsetsPartition, { log }: Partition): UnknownTag[] | null {
+    const client = tagJson(requested, FETCH_STARTS_TAG) as ClientQuery | null;
+    if (!client) return null;
+    const partition = requested.partitionIndex;
+    const fetching = this.#fetching(client, topic, partition, log);
+    const starts = jsonTag(
+      FETCH_STARTS_TAG,
+      fetching.map(({ start }) => start),
+    );
+    if (this.#runSinceMs === Infinity || fetching.length === 0) return [starts];
+    const groupStart = this.#parts.traffic.fetchers.groupStart({
+      topicId: topic.id,
+      partition,
+      logStart: log.logStartOffset,
+      memberships: this.#memberships,
+      runSinceMs: this.#runSinceMs,
+      ownerSinceMs: Math.max(...fetching.map(({ sinceMs }) => sinceMs)),
+    });
+    return [starts, jsonTag(GROUP_START_TAG, groupStart)];
+  }
+
+  /** The client's connections whose last fetch is recent, and has a valid offset for the partition. */
+  #fetching(client: ClientQuery, topic: Topic, partition: number, log: Partition["log"]) {
+    const { traffic, sessions, runtime } = this.#parts;
+    const sinceMs = runtime.nowMs - (typeof client.withinMs === "number" ? client.withinMs : 0);
+    const isValid = (spec: FetchSpec) =>
+      spec.partitionIndex === partition &&
+      (spec.topicId === topic.id || spec.topicName === topic.name) &&
+      spec.fetchOffset >= log.logStartOffset &&
+      spec.fetchOffset <= log.highWatermark;
+    return [...traffic.fetchers.connectionsOf(client, topic.id, partition)].filter(
+      ({ atMs, sessionId, specs }) => atMs > sinceMs && (sessions.partitionsOf(sessionId) ?? specs).some(isValid),
+    );
+  }
+}
