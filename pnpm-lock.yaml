@@ -1171,6 +1171,9 @@ importers:
       '@vitrine/protocol':
         specifier: workspace:*
         version: link:../protocol
+      re2js:
+        specifier: 'catalog:'
+        version: 2.12.0
 
   packages/protocol:
     dependencies:

@@ -37,8 +37,8 @@ export function startBroker(settings: Readonly<Record<string, string>> = {}): Pr
   return start(settings, seededRandom(5));
 }
 
-export function startEphemeralBroker(): Promise<OneBroker> {
-  return start({}, seededRandom(5), undefined, 1, true);
+export function startEphemeralBroker(settings: Readonly<Record<string, string>> = {}): Promise<OneBroker> {
+  return start(settings, seededRandom(5), undefined, 1, true);
 }
 
 /** For code that opens its own connection. */
@@ -89,6 +89,7 @@ async function start(
     network: ALONE,
     store,
     random,
+    compileTopicRegex: (regex) => ({ ok: true, matches: (name) => new RegExp(`^(?:${regex})$`).test(name) }),
     logger: () => undefined,
     onFatal(reason) {
       throw new Error(reason);

@@ -10,7 +10,6 @@ export { FaultRules } from "./faults/fault-rules.ts";
 export { CommittedTimes, type TimeQuery } from "./groups/committed-times.ts";
 export { asOffsets, groupDetail, groupSummaries, revokingOf } from "./groups/group-details.ts";
 export { RecordTexts } from "./search/record-texts.ts";
-export { GroupWait } from "./groups/group-wait.ts";
 export { endsOf, groupLag, secondsSince, type LiveLagFacts, type StartOffsetOf } from "./groups/group-lag.ts";
 export { surveyGroups, type SurveyOptions } from "./groups/group-survey.ts";
 export { LAG_SURVEY_LIMITS, surveyLag } from "./groups/lag-survey.ts";
@@ -59,3 +58,7 @@ export { abortHanging, partitionProducers } from "./transactions/hanging-transac
 export { withPositions } from "./transactions/partition-producers.ts";
 export { describeTransactions, isOpen, transactionOf } from "./transactions/transaction-reads.ts";
 export { waitAtMost } from "./wait-at-most.ts";
+export { AcknowledgedEnds } from "./waits/acknowledged-ends.ts";
+export { whyNoMember } from "./waits/group-topics.ts";
+export { GroupWait } from "./waits/group-wait.ts";
+export { KnownRuns } from "./waits/known-runs.ts";

@@ -129,6 +129,8 @@ export const ReadRecord = Type.Object({
   encoding: Type.Optional(literals(["json", "text", "base64"])),
   tombstone: Type.Optional(Type.Boolean()),
   ...DECODED_VALUE,
+  decoded_key: Type.Optional(Type.String()),
+  decoded_value: Type.Optional(Type.String()),
 });
 export type ReadRecord = Static<typeof ReadRecord>;
 

@@ -2,7 +2,7 @@
 import { principalKey } from "@vitrine/core";
 import type { Caller, Cluster, Engine } from "@vitrine/kafka-client/engine";
 import { Admin, BufferBudget, Producer } from "@vitrine/kafka-client";
-import { GroupTimes, Reassignments } from "@vitrine/operations";
+import { GroupTimes, KnownRuns, Reassignments } from "@vitrine/operations";
 import { Queues } from "@vitrine/queues";
 import { ConditionalWriter } from "../conditions/conditional-writer.ts";
 import { MemberSessions } from "../groups/member-sessions.ts";
@@ -20,6 +20,7 @@ export interface Services {
   readonly topics: TopicAutoCreator;
   readonly cleanupPolicy: CleanupPolicy;
   readonly times: GroupTimes;
+  readonly runs: KnownRuns;
   readonly sessions: MemberSessions;
   readonly queues: Queues;
   readonly reassignments: Reassignments;
@@ -98,6 +99,7 @@ export class PrincipalServices {
       topics: new TopicAutoCreator(engine, settings, hold),
       cleanupPolicy,
       times: new GroupTimes(engine),
+      runs: new KnownRuns(),
       sessions: new MemberSessions(engine, () => members.take(principal)),
       queues: new Queues(engine),
       reassignments: new Reassignments(new Admin(engine), closing),

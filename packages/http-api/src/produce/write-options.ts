@@ -36,6 +36,7 @@ export const WriteQuery = querySchema({
   follow_keys: Type.Boolean({
     description: "send each keyed record without a partition to the one that the topic's producers use for its key",
   }),
+  check_schema: Type.Boolean({ description: "Vitrine-Warning reports plain values in a topic with a schema" }),
   auto_create: Type.Boolean({ description: "false: a missing topic is a 404" }),
   delay_ms: Type.Integer({
     minimum: 0,

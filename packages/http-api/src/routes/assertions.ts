@@ -1,6 +1,7 @@
 /** Waits for tests: for a topic's records, and until a group is ready or has caught up. A timeout is a 409. */
 import { parseRecordFilter, ReadRecord } from "@vitrine/api";
-import { expectedProblem, GroupWait, rejectRequest } from "@vitrine/operations";
+import type { Engine } from "@vitrine/kafka-client/engine";
+import { expectedProblem, GroupWait, rejectRequest, whyNoMember } from "@vitrine/operations";
 import type { FastifyReply } from "fastify";
 import Type from "typebox";
 import { authorizeTopics, onGroup, onTopic } from "../access/permissions.ts";
@@ -11,7 +12,6 @@ import { durationMs } from "../http/parse-date.ts";
 import { DURATION, querySchema, rejectParameter } from "../http/query.ts";
 import { Latch } from "../latch.ts";
 import { pollOptions } from "../read/read-options.ts";
-import { readRecord } from "../read/record-json.ts";
 import type { TailGate } from "../read/tail-gate.ts";
 import { TopicContents } from "../read/topic-contents.ts";
 import { addRoute } from "./add-route.ts";
@@ -23,12 +23,14 @@ const WAIT_MS_MAX = 600_000;
 const POLL_MS_MIN = 10;
 const POLL_MS_MAX = 250;
 const SHOWN_REASONS = 5;
+const WARNING_CHARS_MAX = 2_000;
 const PROBLEMS = [409, 422, 429, 503, 504];
 const Wait = Type.String({ ...DURATION, description: "how long to wait, at most 10m; required for a group" });
 const ContentsQuery = querySchema({
   count: Type.Integer({ minimum: 0, description: "the least number of records; default 1 with filter, otherwise 0" }),
   filter: Type.String({ maxLength: 2_000, description: "count and return only these records, as in a search" }),
-  value_format: Type.String({ enum: ["auto", "text", "base64"] }),
+  value_format: Type.String({ enum: ["auto", "text", "base64", "schema"] }),
+  decode: Type.Boolean({ description: "adds `decoded_key` and `decoded_value`, as JSON text" }),
   wait: Wait,
 });
 const GroupQuery = querySchema({
@@ -50,11 +52,15 @@ export function assertionRoutes(routes: RouteList, gate: TailGate): void {
       const filter = query.filter === undefined ? undefined : parseRecordFilter(query.filter);
       if (filter?.ok === false) rejectParameter("?filter", `${filter.detail}, at character ${filter.at + 1}`);
       checkQuota(context.engine, reply, "fetch");
-      const { count = filter ? 1 : 0, wait = "0" } = query;
-      const contents = new TopicContents(params.topic, filter?.matches);
-      await waitUntil(gate, reply, wait, (signal) => contents.whyFewerThan(count, context, signal));
+      const { count = filter ? 1 : 0, wait = "0", decode = false } = query;
       const { format } = pollOptions(query);
-      const records = contents.matches.map(({ record, partition }) => readRecord(record, partition, format));
+      const decodes = decode || format === "schema";
+      const contents = new TopicContents(context, { topic: params.topic, filter: filter?.matches, count, decodes });
+      await waitUntil(gate, reply, { engine: context.engine, topics: [params.topic], wait }, (signal) =>
+        contents.whyTooFew(signal),
+      );
+      setWarnings(reply, contents.warnings);
+      const records = contents.json(format, decode);
       return reply.type("application/json; charset=utf-8").send(`{"records":[${records.join(",")}]}\n`);
     },
   });
@@ -74,36 +80,67 @@ export function assertionRoutes(routes: RouteList, gate: TailGate): void {
       async handler({ admin, identity, params, query, services }, reply) {
         const topics = query.topics?.split(",");
         authorizeTopics(identity, "DESCRIBE", topics ?? []);
-        const wait = new GroupWait(admin, services.times);
-        await waitUntil(gate, reply, query.wait, async () => {
-          const group = await describeAnyGroup(admin, params.group);
+        const wait = new GroupWait(admin, services.times, services.runs);
+        await waitUntil(gate, reply, { engine: admin.engine, topics: topics ?? null, wait: query.wait }, async () => {
+          const group = await describeAnyGroup(admin, params.group).catch((error: unknown) => {
+            if (expectedProblem(error)?.status !== 404) throw error;
+          });
+          if (group === undefined)
+            return `group ${params.group} does not exist: ${shortList(await whyNoMember(admin, params.group, topics))}`;
           const { type, state, members } = group;
           if (type === "share") rejectParameter("/group", "is a share group", "poll GET /queues/NAME for its lag");
           const reasons = await wait[whyNot](group, topics);
           if (reasons.length === 0) return null;
-          if (reasons.length > SHOWN_REASONS) reasons.push(`and ${reasons.splice(SHOWN_REASONS).length} more`);
           const size = `${members.length} member${members.length === 1 ? "" : "s"}`;
-          return `group ${params.group} is ${state} with ${size}: ${reasons.join("; ")}`;
+          return `group ${params.group} is ${state} with ${size}: ${shortList(reasons)}`;
         });
+        setWarnings(reply, wait.warnings);
         return { group: params.group };
       },
     });
+}
+
+function shortList(reasons: readonly string[]): string {
+  const more = reasons.length > SHOWN_REASONS ? [`and ${reasons.length - SHOWN_REASONS} more`] : [];
+  return [...reasons.slice(0, SHOWN_REASONS), ...more].join("; ");
+}
+
+/** A header is short and in ASCII, unlike a client id. */
+function setWarnings(reply: FastifyReply, warnings: readonly string[]): void {
+  const text = shortList(warnings)
+    .slice(0, WARNING_CHARS_MAX)
+    .replace(/[^ -~]/gu, "?");
+  if (text !== "") reply.header("vitrine-warning", text);
+}
+
+interface WaitTerms {
+  readonly engine: Engine;
+  /** The topics whose metadata must be current; null for all. */
+  readonly topics: readonly string[] | null;
+  readonly wait: string | undefined;
 }
 
 /** Polls until `whyNot` returns null. Missing resources and transient errors are waited for too. */
 async function waitUntil(
   gate: TailGate,
   reply: FastifyReply,
-  wait: string | undefined,
+  { engine, topics, wait }: WaitTerms,
   whyNot: (signal: AbortSignal) => Promise<string | null>,
 ): Promise<void> {
   const waitMs = wait === undefined ? null : durationMs(wait);
   if (waitMs === null || waitMs > WAIT_MS_MAX) rejectParameter("?wait", "must be a duration up to 10m, such as 30s");
   const [startMs, signal] = [performance.now(), gate.signalOf(reply)];
   reply.header("cache-control", "no-store");
+  let hasMetadata = false;
+  const check = async () => {
+    // A topic or partition that a Kafka client has just created, and written to, may be unknown to this server.
+    if (!hasMetadata && engine.hasQuorum()) await engine.reloadMetadata?.(topics);
+    hasMetadata = true;
+    return whyNot(signal);
+  };
   await gate.count(reply, async () => {
     for (;;) {
-      const detail = await whyNot(signal).catch((error: unknown) => {
+      const detail = await check().catch((error: unknown) => {
         const problem = expectedProblem(error);
         if (!problem || ![404, 503, 504].includes(problem.status)) throw error;
         return problem.detail;

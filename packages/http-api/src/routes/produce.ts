@@ -32,6 +32,7 @@ import { produceBatches, type BufferedWrite } from "../produce/buffered-body.ts"
 import { ValuesQuery, WriteQuery, writeOptions } from "../produce/write-options.ts";
 import type { WriteOptions } from "../produce/write-options.ts";
 import { writeIdentity, WriteIdentityHeaders } from "../produce/identity-headers.ts";
+import { missingSchemaWarning } from "../schemas/missing-schema.ts";
 import { encodeAll, encodeEach, usesSchema, withSchemaOf } from "../schemas/write-with-schema.ts";
 import { rejectParameter } from "../http/query.ts";
 import { needsPlan, planTombstones } from "../tombstones/tombstone-plan.ts";
@@ -61,6 +62,7 @@ export function produceRoutes(routes: RouteList, limits: HttpLimits): void {
       content: { "application/json": { schema: ProduceReply }, "application/x-ndjson": { schema: ReceiptLine } },
     },
   };
+  const sameReceipts = { ...receipts, 200: { ...receipts[200], description: "As for POST /topics/{topic}/records" } };
   for (const [path, params, suffix] of [
     ["/topics/:topic", TopicParams, ""],
     ["/topics/:topic/partitions/:partition", PartitionParams, "ToPartition"],
@@ -83,7 +85,7 @@ export function produceRoutes(routes: RouteList, limits: HttpLimits): void {
         "text/csv": {},
         "*/*": BYTES,
       }),
-      response: receipts,
+      response: sameReceipts,
       handler: (request, reply) => produceValues(request, reply, limits),
     });
     addRoute(routes, "POST", `${path}/records`, {
@@ -102,7 +104,7 @@ export function produceRoutes(routes: RouteList, limits: HttpLimits): void {
         "application/json-seq": {},
         "text/csv": {},
       }),
-      response: receipts,
+      response: suffix ? sameReceipts : receipts,
       handler: (request, reply) => produceRecords(request, reply, limits),
     });
   }
@@ -183,7 +185,8 @@ function produceBuffered(request: WriteRequest, reply: FastifyReply, write: Omit
   const { options, records, identity } = write;
   if (records.length === 0)
     rejectRequest({ status: 422, slug: "no-records", title: "No records", detail: "the body contains no records" });
-  const topic = usesSchema(request.query) ? undefined : request.services.topics.existing(request.params.topic);
+  const needsRegistry = usesSchema(request.query) || request.query.check_schema === true;
+  const topic = needsRegistry ? undefined : request.services.topics.existing(request.params.topic);
   if (topic === undefined || !hasPartitions(topic, partitionsOf(write)))
     return prepareAndProduce(request, reply, write);
   return produceAllowed(request, reply, { topic, options, records, identity });
@@ -214,6 +217,14 @@ async function prepareAndProduce(request: WriteRequest, reply: FastifyReply, wri
   const records = usesSchema(query)
     ? await encodeAll(write.records, await withSchemaOf(context, topic.name, query))
     : write.records;
+  if (query.check_schema === true) {
+    const warning = await missingSchemaWarning(
+      context,
+      topic.name,
+      records.map(({ record }) => record),
+    );
+    if (warning !== null) reply.header("vitrine-warning", warning);
+  }
   return produceAllowed(request, reply, { ...write, topic, records });
 }
 

@@ -76,6 +76,10 @@ export class RecordDecoder implements ValueDecoder {
     return jsonOf(this.#keys.get(record));
   }
 
+  partsOf(record: LogRecord): Readonly<Record<RecordPart, DecodedPart | null>> {
+    return { key: this.#keys.get(record) ?? null, value: this.#values.get(record) ?? null };
+  }
+
   decode(stored: LogRecord): DecodedRecord {
     const decodedKey = this.#keys.get(stored) ?? null;
     const record = decodedKey === null ? stored : { ...stored, decodedKey };

@@ -2,7 +2,7 @@
  * The admin client. It keeps no state, so one can be created for every request. Methods retry for up to ten seconds and
  * then throw a `KafkaError`. Those marked "best effort" send one request per broker and omit what got no response.
  */
-import type { Acl, AclFilter, NodeId, TopicPartition, Uuid } from "@vitrine/core";
+import type { Acl, AclFilter, ClientIdentity, NodeId, TopicPartition, Uuid } from "@vitrine/core";
 import type { TopicDiscards, TopicInfo, TopicLosses } from "@vitrine/kafka-client/engine";
 import type { ProducerFilter } from "@vitrine/protocol/types";
 import { anyBroker, awaitMetadata, type ChangeOptions } from "../requests/admin-call.ts";
@@ -14,6 +14,7 @@ import { apiVersions } from "./api-versions.ts";
 import * as clients from "./clients.ts";
 import * as configs from "./configs.ts";
 import { GroupAdmin } from "./group-admin.ts";
+import * as groups from "./groups.ts";
 import * as logs from "./logs.ts";
 import * as losses from "./losses.ts";
 import * as replicas from "./replicas.ts";
@@ -209,9 +210,14 @@ export class Admin extends GroupAdmin {
     return logs.previewRetention(this.engine, topic, changes);
   }
 
-  /** Where each connection of a client began to fetch, if it fetched within the time. Null from Apache Kafka. */
-  fetchStarts(topic: TopicInfo, clients: logs.ClientsByPartition, withinMs: number) {
-    return logs.fetchStarts(this.engine, topic, clients, withinMs);
+  /** Where the owners' fetching connections, and their group, began to fetch. Both are null from Apache Kafka. */
+  fetchStarts(topic: TopicInfo, query: logs.FetchStartsQuery) {
+    return logs.fetchStarts(this.engine, topic, query);
+  }
+
+  /** What one Vitrine broker remembers about a group's consumers. Null from Apache Kafka, or without a response. */
+  groupEvidence(node: NodeId, group: string, members: readonly ClientIdentity[]) {
+    return groups.groupEvidence(this.engine, node, group, members);
   }
 
   /** The offset ranges that may contain a key, from the key index of Vitrine's brokers. Never retries. */

@@ -1,5 +1,5 @@
 /** Lists, describes and deletes groups of the classic protocol and of the consumer protocol (KIP-848). */
-import { errorFromCode, type NodeId, objectOf } from "@vitrine/core";
+import { type ClientIdentity, errorFromCode, type GroupEvidence, type NodeId, objectOf } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { readAssignment, readSubscription } from "@vitrine/kafka-client/group-member";
 import {
@@ -7,6 +7,9 @@ import {
   type ConsumerGroupDescribeResponseAssignment,
   type ConsumerGroupDescribeResponseDescribedGroup,
   type DescribeGroupsResponseDescribedGroup,
+  GROUP_EVIDENCE_TAG,
+  jsonTag,
+  tagJson,
   newConsumerGroupDescribeRequest,
   newDeleteGroupsRequest,
   newDescribeGroupsRequest,
@@ -74,6 +77,21 @@ export async function findGroup(engine: Engine, groupId: string): Promise<GroupD
   if (error === "GROUP_ID_NOT_FOUND" || row.groupState === "Dead") return findConsumerGroup(engine, groupId);
   if (error !== "NONE") fail(groupFailure(error, groupId, row.errorMessage ?? undefined));
   return classicGroup(engine, row, coordinator);
+}
+
+const EVIDENCE_MS = 2_000;
+
+export async function groupEvidence(
+  engine: Engine,
+  node: NodeId,
+  group: string,
+  members: readonly ClientIdentity[],
+): Promise<GroupEvidence | null> {
+  const clients = members.map(({ clientId, host }) => ({ clientId, host }));
+  const request = newDescribeGroupsRequest({ groups: [group], unknownTags: [jsonTag(GROUP_EVIDENCE_TAG, clients)] });
+  const result = await engine.call(ApiKey.DescribeGroups, request, { to: { node }, timeoutMs: EVIDENCE_MS });
+  const row = result.ok ? result.body.groups[0] : undefined;
+  return row ? (tagJson(row, GROUP_EVIDENCE_TAG) as GroupEvidence | null) : null;
 }
 
 async function findConsumerGroup(engine: Engine, groupId: string): Promise<GroupDescription | null> {

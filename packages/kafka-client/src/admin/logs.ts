@@ -1,5 +1,13 @@
 /** Requests about partition logs: their start, epochs and size, and Vitrine's extensions of ListOffsets. */
-import { errorFromCode, type ErrorName, type NodeId, partitionKey, type TopicPartition } from "@vitrine/core";
+import {
+  errorFromCode,
+  type ErrorName,
+  type NodeId,
+  partitionKey,
+  type TopicPartition,
+  type ClientIdentity,
+  type Membership,
+} from "@vitrine/core";
 import type { CallFailure, Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { ProtocolError, readRecords, splitBatches } from "@vitrine/protocol";
 import {
@@ -22,6 +30,7 @@ import {
   newOffsetForLeaderEpochRequest,
   numberTag,
   FETCH_STARTS_TAG,
+  GROUP_START_TAG,
   RETENTION_TAG,
   tagJson,
 } from "@vitrine/protocol/types";
@@ -241,17 +250,27 @@ export async function previewRetention(
   });
 }
 
-export type ClientsByPartition = ReadonlyMap<number, { readonly clientId: string; readonly host: string }>;
+export interface FetchStartsQuery {
+  /** The owner of each partition. */
+  readonly clients: ReadonlyMap<number, ClientIdentity>;
+  readonly withinMs: number;
+  /** Of the owners' group; empty if they are unknown. */
+  readonly memberships: readonly Membership[];
+}
 
-export async function fetchStarts(engine: Engine, topic: TopicInfo, clients: ClientsByPartition, withinMs: number) {
+export async function fetchStarts(engine: Engine, topic: TopicInfo, query: FetchStartsQuery) {
+  const { clients, withinMs, memberships } = query;
   const partitions = Array.from(clients, ([partitionIndex, { clientId, host }]) => ({
     partitionIndex,
     timestamp: LATEST,
     unknownTags: [jsonTag(FETCH_STARTS_TAG, { clientId, host, withinMs })],
   }));
-  return (await taggedListOffsets(engine, topic, partitions)).flatMap(({ partition, row }) =>
-    row ? [{ partition, offsets: tagJson(row, FETCH_STARTS_TAG) as number[] | null }] : [],
-  );
+  const tags = { unknownTags: [jsonTag(GROUP_START_TAG, memberships)] };
+  return (await taggedListOffsets(engine, topic, partitions, tags)).flatMap(({ partition, row }) => {
+    if (!row) return [];
+    const offsets = tagJson(row, FETCH_STARTS_TAG) as number[] | null;
+    return [{ partition, offsets, groupStart: tagJson(row, GROUP_START_TAG) as number | null }];
+  });
 }
 
 export type KeyQuery = Parameters<typeof keyQueryTag>[0] & { readonly partition: number };

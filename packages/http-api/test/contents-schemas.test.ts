@@ -1,0 +1,141 @@
+/** The filter of an assertion means what it means in a search, or fails. */
+import { seededRandom } from "@vitrine/core";
+import { expect, test } from "vitest";
+import { SchemaValues } from "../../schema-registry/src/schema-values.ts";
+import { MemoryRegistry } from "../../schema-registry/test/memory-registry.ts";
+import { serve } from "./harness.ts";
+
+const registry = new MemoryRegistry();
+const values = new SchemaValues(registry);
+const { send } = await serve({ schemas: () => Promise.resolve(values) });
+await send("PUT", "/topics/_schemas", { partitions: 1 });
+
+const INVOICE = {
+  type: "record",
+  name: "Invoice",
+  fields: [
+    { name: "id", type: "long" },
+    { name: "who", type: "string" },
+  ],
+};
+/** The frame of a schema that is not registered. */
+const UNKNOWN = Buffer.from([0, 0, 0, 3, 231, 14]).toString("base64");
+
+async function createTopic(topic: string): Promise<void> {
+  await send("PUT", `/topics/${topic}`, { partitions: 3 });
+  await registry.call("POST", `/subjects/${topic}-value/versions`, { schema: JSON.stringify(INVOICE) });
+  await registry.call("POST", `/subjects/${topic}-key/versions`, { schema: '"string"' });
+}
+const write = (topic: string, query: string, ...records: object[]) =>
+  send("POST", `/topics/${topic}/records?${query}`, records);
+const contents = (topic: string, terms: Record<string, string>) =>
+  send("GET", `/topics/${topic}/contents?${new URLSearchParams(terms).toString()}`);
+
+test("generated filters select the records that a search finds, among plain and encoded ones", async () => {
+  await createTopic("mixed");
+  const random = seededRandom(1);
+  const pick = <Item>(...items: Item[]) => items[random.nextUint32() % items.length]!;
+  const name = () => pick("ada", "bob", "eve");
+  for (let id = 0; id < 30; id++)
+    await write("mixed", pick("", "schema=latest", "schema=latest&key_schema=latest"), {
+      key: name(),
+      value: { id, who: name() },
+    });
+  const term = () =>
+    pick(`key = ${name()}`, `value.who = ${name()}`, `value.id > ${random.nextUint32() % 30}`, name(), "offset < 4");
+  let found = 0;
+  for (let round = 0; round < 40; round++) {
+    const filter = `${pick("", "not ")}${term()} ${pick("and", "or")} ${term()}`;
+    const search = await send("GET", `/topics/mixed/search?filter=${encodeURIComponent(filter)}`, undefined, {
+      "content-type": "application/x-ndjson",
+    });
+    const lines = search.text
+      .trimEnd()
+      .split("\n")
+      .map((line) => JSON.parse(line) as { p?: number; o?: number });
+    const searched = lines.flatMap(({ p, o }) => (o === undefined ? [] : [`${p}:${o}`]));
+    const records = (await contents("mixed", { filter, count: "0" })).json["records"] as unknown as {
+      partition: number;
+      offset: number;
+    }[];
+    expect(records.map(({ partition, offset }) => `${partition}:${offset}`).toSorted(), filter).toEqual(
+      searched.toSorted(),
+    );
+    found += searched.length;
+  }
+  expect(found).toBeGreaterThan(100);
+});
+
+test("records are decoded in place, or beside their stored bytes", async () => {
+  await createTopic("decoded");
+  await write("decoded", "schema=latest&key_schema=latest", { key: "ada", value: { id: 7, who: "bob" }, partition: 1 });
+  await write("decoded", "", { key: "plain", value: 2, partition: 2 });
+  expect((await contents("decoded", { value_format: "schema" })).json["records"]).toMatchObject([
+    { key_json: "ada", value: { id: 7, who: "bob" } },
+    { key: "plain", value: 2 },
+  ]);
+  const [encoded, plain] = (await contents("decoded", { value_format: "base64", decode: "1" })).json[
+    "records"
+  ] as unknown as object[];
+  expect(encoded).toMatchObject({
+    decoded_key: '"ada"',
+    decoded_value: '{"id":7,"who":"bob"}',
+    value: expect.stringMatching(/^AAAA/),
+  });
+  expect(plain).not.toHaveProperty("decoded_value");
+  expect((await contents("decoded", { filter: "value.id = 7" })).text).not.toContain("who");
+  expect((await contents("decoded", { filter: "value.id = 8" })).json["detail"]).toContain(
+    '"value":{"id":7,"who":"bob"}',
+  );
+});
+
+test("absence is not reported while the filter depends on a record that cannot be decoded", async () => {
+  await createTopic("damaged");
+  await write("damaged", "schema=latest", { key: "ada", value: { id: 7, who: "ada" }, partition: 0 });
+  await write("damaged", "", { key: "eve", value_b64: UNKNOWN, partition: 2 });
+  const reason = /value at partition 2, offset 0 cannot be decoded: .*schema 999/;
+  for (const filter of ["value.id = 8", "not value.id = 7", "zoe"])
+    expect((await contents("damaged", { filter, count: "0" })).json, filter).toMatchObject({
+      status: 422,
+      detail: expect.stringMatching(reason),
+    });
+  for (const filter of ["key = ada and value.id = 8", "key = zoe", "offset > 5"])
+    expect((await contents("damaged", { filter, count: "0" })).json, filter).toEqual({ records: [] });
+  expect((await contents("damaged", { filter: "eve" })).json["records"]).toMatchObject([{ key: "eve" }]);
+
+  const present = await contents("damaged", { filter: "value.id = 7" });
+  expect([present.status, present.headers["vitrine-warning"]]).toEqual([200, expect.stringMatching(reason)]);
+  expect((await contents("damaged", { filter: "not value.id = 7" })).json).toMatchObject({
+    status: 409,
+    detail: expect.stringMatching(reason),
+  });
+  expect((await contents("damaged", { decode: "1" })).json).toMatchObject({
+    status: 422,
+    detail: expect.stringContaining("schema 999"),
+  });
+  expect((await contents("damaged", { decode: "1", filter: "key = ada" })).status).toBe(200);
+});
+
+test("a filter on a field fails if all values are binary, but not for one malformed record among others", async () => {
+  await write("binary", "", { value_b64: "/wE=" }, { key: "gone", tombstone: true }, { value_b64: "/wI=" });
+  const absent = async (filter: string) => (await contents("binary", { filter, count: "0" })).status;
+  expect([await absent("value.id = 7"), await absent("value contains zoe")]).toEqual([422, 200]);
+  await write("binary", "", { value: { id: 8 } });
+  expect(await absent("value.id = 7")).toBe(200);
+});
+
+test("check_schema warns of a plain value only in a topic that has a schema", async () => {
+  await createTopic("checked");
+  const warningOf = async (topic: string, query: string, ...records: object[]) =>
+    (await write(topic, query, ...records)).headers["vitrine-warning"];
+  const plain = { value: { id: 7, who: "ada" } };
+  expect(await warningOf("checked", "check_schema=1", { value_b64: UNKNOWN }, plain)).toContain(
+    "checked-value has one",
+  );
+  expect([
+    await warningOf("checked", "", plain),
+    await warningOf("checked", "check_schema=1&schema=latest", plain),
+    await warningOf("checked", "check_schema=1", { key: "k", tombstone: true }),
+    await warningOf("unchecked", "check_schema=1", plain),
+  ]).toEqual([undefined, undefined, undefined, undefined]);
+});
