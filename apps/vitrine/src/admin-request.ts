@@ -7,14 +7,14 @@ import type { ReadyReport } from "../../server/src/up/ready-file.ts";
 
 /**
  * Acts as the administrator on a secured cluster, and with the start-up token on any other. Resolves with the JSON
- * response, if there is one. Rejects with `failure` and the response unless it succeeds.
+ * response, if there is one. Rejects with `failure` and the response unless it succeeds. A string `body` is JSON text.
  */
 export async function adminRequest<Reply = void>(
   { gateway, token, security }: ReadyReport,
   failure: string,
   method: string,
   path: string,
-  body?: object,
+  body?: object | string,
 ): Promise<Reply> {
   const options = {
     method,
@@ -36,7 +36,7 @@ export async function adminRequest<Reply = void>(
       response.setEncoding("utf8").on("data", (chunk: string) => (received += chunk));
       response.on("error", reject).on("end", () => resolve([response.statusCode!, received]));
     });
-    request.on("error", reject).end(body && JSON.stringify(body));
+    request.on("error", reject).end(typeof body === "object" ? JSON.stringify(body) : body);
   });
   // Thrown here and not in the callback, so that the stack has the line of the test.
   if (status >= 300) throw Object.assign(new Error(`${failure}: ${status} ${problemText(text)}`), { status });

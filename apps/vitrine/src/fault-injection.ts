@@ -95,7 +95,7 @@ export interface InjectedFault extends AsyncDisposable {
 /**
  * Sends a request to the cluster, and resolves with the JSON response. An error response rejects, with its `status`.
  */
-export type Send = <Reply>(failure: string, method: string, path: string, body?: object) => Promise<Reply>;
+export type Send = <Reply>(failure: string, method: string, path: string, body?: object | string) => Promise<Reply>;
 
 interface FaultReply extends Omit<FaultStatus, "lastHits"> {
   readonly id: number;

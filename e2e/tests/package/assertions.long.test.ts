@@ -2,7 +2,7 @@
 import { dirname, join } from "node:path";
 import { runInThisContext } from "node:vm";
 import { Kafka, logLevel } from "kafkajs";
-import { afterAll, expect, test, vi } from "vitest";
+import { afterAll, expect, onTestFinished, test, vi } from "vitest";
 import type * as Library from "../../../apps/vitrine/src/index.ts";
 import { vitrineEntry } from "../../fixtures/cluster/vitrine-entry.ts";
 import { codeBlocks, printedCommands } from "../../fixtures/manual/manual-blocks.ts";
@@ -68,4 +68,45 @@ test("records return as written, and a timeout shows them", async () => {
   const unmatched = vitrine.records("exact", { match: () => false, timeoutMs: 0 });
   await expect(unmatched).rejects.toThrow(/^Expected 1 matching record within 0 ms.*exact has 7 records\n.*é/);
   await expect(vitrine.produce("exact", { value: { total: NaN } })).rejects.toThrow('"total" is not a JSON value');
+});
+
+test("the example with a schema passes, and plain values or an undecoded match give warnings", async () => {
+  const fields = ["id", "cents"].map((name) => ({ name, type: "long" }));
+  const body = JSON.stringify({ schema: JSON.stringify({ type: "record", name: "Payment", fields }) });
+  const init = { method: "POST", headers: { "content-type": "application/json" }, body };
+  expect((await fetch(`${vitrine.schemaRegistryUrl}/subjects/payments-value/versions`, init)).ok).toBe(true);
+  const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+  onTestFinished(() => warn.mockRestore());
+  const source = `async (vitrine, expect) => {${codeBlocks("assertions.md")[1]!.code}}`;
+  await (runInThisContext(source) as (...names: unknown[]) => Promise<void>)(vitrine, expect);
+  const large = { id: 2n ** 62n, cents: 1 };
+  await vitrine.produce("payments", { key: "ada", value: large }, { format: "schema" });
+  expect((await vitrine.records("payments", { format: "schema" })).at(-1)!.value).toEqual(large);
+  const printed = await shell("vitrine topics wait payments --decode --filter 'value.id = 7'");
+  expect(printed).toMatchObject({ exitCode: 0, output: expect.stringContaining('"cents":1250') });
+  await vitrine.produce("payments", { value: "{" }, { format: "text" });
+  expect(warn.mock.calls).toEqual([]);
+
+  await vitrine.records("payments", { match: () => false, count: 0 });
+  await vitrine.produce("payments", { value: { id: 8, cents: 1 } });
+  expect(warn.mock.calls.map(([message]) => message)).toEqual([
+    expect.stringContaining("were not decoded"),
+    expect.stringContaining("the subject payments-value has one"),
+  ]);
+});
+
+test("a record that is acknowledged but not replicated is neither caught up with nor silently absent", async () => {
+  await vitrine.untilCaughtUp("billing");
+  await shell("vitrine topics alter orders --config min.insync.replicas=3");
+  await vitrine.stopBroker(3);
+  await vitrine.untilCaughtUp("billing", { timeoutMs: 100_000 });
+  await shell(`curl -fsS "$VITRINE_URL/topics/orders/values?acks=1&key=late" -d '{"id":9}'`);
+  await expect(vitrine.untilCaughtUp("billing", { timeoutMs: 0 })).rejects.toThrow("not yet replicated");
+  const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+  onTestFinished(() => warn.mockRestore());
+  expect(await vitrine.records("orders", { filter: "key = late", count: 0 })).toEqual([]);
+  expect(warn.mock.calls).toEqual([[expect.stringContaining("not replicated"), "VitrineWarning"]]);
+  await vitrine.restart(3);
+  await vitrine.untilCaughtUp("billing");
+  expect(await vitrine.records("invoices", { filter: "key = late", count: 0 })).toHaveLength(1);
 });

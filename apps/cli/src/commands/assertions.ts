@@ -9,15 +9,21 @@ interface WaitOptions extends CommonOptions {
   readonly timeout: number;
 }
 
+interface RecordsOptions extends WaitOptions {
+  readonly count: number;
+  readonly filter?: string;
+  readonly decode?: boolean;
+}
+
 /** The cluster's last check may itself wait for a broker. */
 const RESPONSE_MS = 40_000;
 
 export async function waitForRecords(
   api: ClusterApi,
   topic: string,
-  { count, filter, timeout, ...format }: WaitOptions & { readonly count: number; readonly filter?: string },
+  { count, filter, timeout, ...format }: RecordsOptions,
 ): Promise<void> {
-  const query = { count, filter, wait: `${timeout}ms`, value_format: "base64" };
+  const query = { count, filter, wait: `${timeout}ms`, value_format: format.decode ? "schema" : "base64" };
   const text = await api
     .text("GET", `${topicPath(topic)}/contents`, { query, timeoutMs: timeout + RESPONSE_MS })
     .catch((error: unknown) => {
@@ -26,7 +32,8 @@ export async function waitForRecords(
       for (const line of error.problem.detail.split("\n")) warn(line);
       throw new CommandError(`the wait timed out after ${timeout} ms`);
     });
-  await new RecordPrinter(topic, format, interruption()).print(parseReply(text, false).records);
+  if (api.warning) warn(api.warning);
+  await new RecordPrinter(topic, format, interruption()).print(parseReply(text, format.decode === true).records);
 }
 
 export async function waitForGroup(
@@ -36,5 +43,6 @@ export async function waitForGroup(
 ): Promise<void> {
   const query = { topics: options.topic?.join(), wait: `${options.timeout}ms` };
   await api.text("GET", `${groupPath(group)}/${options.until}`, { query, timeoutMs: options.timeout + RESPONSE_MS });
+  if (api.warning) warn(api.warning);
   await print(options, { group }, `Group ${group} ${options.until === "ready" ? "is ready" : "has caught up"}.`);
 }

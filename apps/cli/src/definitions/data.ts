@@ -47,6 +47,7 @@ function defineTopics(topics: Command): void {
   dataCommand(topics, "wait <topic>", "wait for records, and print them", "print one JSON envelope per record")
     .option("-n, --count <n>", "the least number of records", integer(0), 1)
     .option("--filter <filter>", "count and print only matching records, such as 'value.total > 100'")
+    .option("--decode", "print keys and values that have a schema as JSON")
     .addOption(timeoutOption())
     .action((topic, options) =>
       run(options, async (api) => (await import("../commands/assertions.ts")).waitForRecords(api, topic, options)),

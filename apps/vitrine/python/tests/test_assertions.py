@@ -1,12 +1,14 @@
 """Reads, writes and waits, with confluent-kafka as the service under test."""
 
+import json
+import random
 import threading
 from contextlib import contextmanager
 from queue import Queue
 from urllib.request import ProxyHandler, Request, build_opener
 
 import pytest
-from confluent_kafka import Consumer, Producer
+from confluent_kafka import Consumer, KafkaException, Producer
 
 from vitrine import Cluster, VitrineError
 
@@ -18,15 +20,16 @@ def vitrine_cluster():
 
 
 @contextmanager
-def service(cluster, group, protocol="classic"):
+def service(cluster, group, protocol="classic", topic="orders"):
     """A `latest` consumer with the default client id, which commits each record."""
     config = {"group.id": group, "group.protocol": protocol, "enable.auto.commit": False, "fetch.wait.max.ms": 50}
+    config["topic.metadata.refresh.interval.ms"] = 3_000 if topic.startswith("^") else 300_000
     consumer, received, stopped = Consumer(cluster.client_config | config), Queue(), threading.Event()
 
     def run():
-        consumer.subscribe(["orders"])
+        consumer.subscribe([topic])
         while not stopped.is_set():
-            if message := consumer.poll(0.02):
+            if (message := consumer.poll(0.02)) and not message.error():
                 received.put(message.value())
                 consumer.commit(message, asynchronous=False)
         consumer.close()
@@ -118,3 +121,135 @@ def test_compact_leaves_the_newest_record_of_each_key(vitrine):
     assert vitrine.compact("prices")["records_removed"] == 1
     with pytest.raises(VitrineError, match=r"cleanup\.policy"):
         vitrine.compact("orders")
+
+
+def test_values_are_read_and_written_as_a_page_does(vitrine):
+    values = ["Ada", "2", 2, True, {"id": 2**62}]
+    vitrine.produce("orders", [{"value": one, "partition": 1} for one in values], format="json")
+    assert [r["value"] for r in vitrine.request("GET", "/topics/orders/records")["records"]] == values
+    assert [record.value for record in vitrine.records("orders", format="json")] == values
+    with pytest.raises(ValueError, match="avro"):
+        vitrine.records("orders", format="avro")
+
+
+def test_records_with_a_schema_are_encoded_decoded_and_filtered(vitrine, recwarn):
+    invoice = {"type": "record", "name": "Invoice", "fields": [{"name": "id", "type": "long"}]}
+    for subject, schema in (("orders-value", invoice), ("orders-key", "string")):
+        body = json.dumps({"schema": json.dumps(schema)}).encode()
+        url = f"{vitrine.schema_registry_url}/subjects/{subject}/versions"
+        build_opener(ProxyHandler({})).open(Request(url, body, {"Content-Type": "application/json"})).close()
+    written = [{"key": "ada", "value": {"id": 7}}, {"key": "bob", "value": {"id": 8}}]
+    vitrine.produce("orders", written, format="schema", key_schema="latest")
+    [found] = vitrine.records("orders", filter="value.id = 8", format="schema")
+    assert (found.key, found.value, found.value_bytes[0]) == ("bob", {"id": 8}, 0)
+    assert vitrine.records("orders", filter="value.id = 9", count=0) == []
+    assert not recwarn.list
+    vitrine.produce("orders", {"value": {"id": 9}})
+    assert "orders-value has one" in str(recwarn.pop().message)
+
+
+def test_a_wait_names_the_missing_topic_of_a_consumer_that_cannot_join(vitrine):
+    with service(vitrine, "waiting", topic="unborn"), pytest.raises(VitrineError, match="topic unborn does not exist"):
+        vitrine.until_group_ready("waiting", timeout=5)
+
+
+@pytest.mark.parametrize("protocol", ["classic", "consumer"])
+def test_a_consumer_with_a_pattern_is_ready_only_when_it_has_noticed_a_new_topic(vitrine, protocol):
+    vitrine.request("PUT", "/topics/sales.eu", {"partitions": 1})
+    with service(vitrine, "sales", protocol, topic="^sales[.].*") as received:
+        vitrine.until_group_ready("sales")
+        vitrine.request("PUT", "/topics/sales.us", {"partitions": 2})
+        vitrine.until_group_ready("sales", timeout=60)
+        vitrine.produce("sales.us", {"value": "first", "partition": 1})
+        vitrine.until_caught_up("sales")
+        assert list(received.queue) == [b"first"]
+
+
+class SlowService:
+    """Keeps polling, but finishes and commits a record only when the test lets it."""
+
+    def __init__(self, cluster, group, protocol):
+        self.finished, self.allowed, self._stopped = set(), threading.Event(), threading.Event()
+        self._config = cluster.client_config | {"group.id": group, "group.protocol": protocol, "log_level": 0}
+        self._config |= {"enable.auto.commit": False, "auto.offset.reset": "earliest", "fetch.wait.max.ms": 50}
+        self._config |= {"reconnect.backoff.max.ms": 200, "retry.backoff.max.ms": 200}
+        self._threads = []
+
+    def add_member(self):
+        self._threads.append(threading.Thread(target=self._run, args=(len(self._threads),)))
+        self._threads[-1].start()
+
+    def stop(self):
+        self._stopped.set()
+        for thread in self._threads:
+            thread.join()
+
+    def _run(self, number):
+        consumer, pending = Consumer(self._config | {"client.id": f"slow-{number}"}), []
+        consumer.subscribe(["orders"], on_revoke=lambda *_: pending.clear())
+        while not self._stopped.is_set():
+            if (message := consumer.poll(0.02)) and not message.error():
+                pending.append(message)
+            while pending and self.allowed.is_set():
+                self.finished.add(pending[0].value().decode())
+                try:
+                    consumer.commit(pending[0], asynchronous=False)
+                except KafkaException:
+                    break
+                pending.pop(0)
+        consumer.close()
+
+
+@pytest.mark.parametrize(("seed", "protocol"), [(1, "classic"), (2, "consumer")])
+def test_catching_up_agrees_with_the_books_of_a_service(seed, protocol):
+    choose, owed = random.Random(seed), set()
+    with Cluster(brokers=3, topics=["orders:12"]) as cluster:
+        producer = Producer(cluster.client_config | {"transactional.id": "t", "log_level": 0})
+        producer.init_transactions(60)
+        slow = SlowService(cluster, "slow", protocol)
+        slow.add_member()
+        disruptions = ["outage", "kill", "member", "clear", "outage", "leader"]
+        try:
+            for number, disruption in enumerate(choose.sample(disruptions, len(disruptions))):
+                cluster.until_group_ready("slow", timeout=120)
+                slow.allowed.clear()
+                # A partition of its own, in which the group has no commit unless a clear has made one.
+                partition, value = 2 * number, f"order-{number}"
+                cluster.produce("orders", {"value": value, "partition": partition})
+                owed.add(value)
+                producer.begin_transaction()
+                producer.produce("orders", f"paid-{number}", partition=partition + 1)
+                producer.flush(60)
+                if choose.random() < 0.5:
+                    producer.commit_transaction(60)
+                    owed.add(f"paid-{number}")
+                else:
+                    producer.abort_transaction(60)
+                disrupt(cluster, slow, disruption, partition)
+                if disruption == "clear":
+                    owed.clear()
+                else:
+                    cluster.until_group_ready("slow", timeout=120)
+                    with pytest.raises(VitrineError, match="Not caught up"):
+                        cluster.until_caught_up("slow", timeout=1)
+                slow.allowed.set()
+                cluster.until_caught_up("slow", timeout=120)
+                assert owed <= slow.finished, disruption
+        finally:
+            slow.stop()
+
+
+def disrupt(cluster, slow, disruption, partition):
+    if disruption == "outage":
+        cluster.outage().end()
+    elif disruption == "kill":
+        leader = cluster.leader_of("orders", partition)
+        cluster.kill(leader)
+        cluster.leader_of("orders", partition)
+        cluster.restart(leader)
+    elif disruption == "leader":
+        cluster.move_leader("orders", partition)
+    elif disruption == "member":
+        slow.add_member()
+    else:
+        cluster.clear()

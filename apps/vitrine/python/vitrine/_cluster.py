@@ -3,6 +3,7 @@
 import json
 import os
 import time
+import warnings
 from base64 import b64decode
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, Literal
@@ -13,7 +14,7 @@ from ._api import Api, VitrineError
 from ._arguments import deadline_after, require_integer
 from ._fault import Fault
 from ._process import ClusterProcess
-from ._records import Record, decode_record, encode_record
+from ._records import Record, ValueFormat, check_format, decode_record, encode_record
 
 POLL_SECONDS = 0.05
 RECOVERY_ACTIONS = {"frozen": "unfreeze", "isolated": "rejoin", "exited": "restart"}
@@ -124,36 +125,74 @@ class Cluster:
         *,
         count: int | None = None,
         match: Callable[[Record], object] | None = None,
+        filter: str | None = None,
+        format: ValueFormat | None = None,
         timeout: float = 30,
     ) -> list[Record]:
         """The topic's committed records that `match`, by partition and offset. A topic that does not exist has none.
 
-        Waits for at least `count` of them: by default one with `match`, and otherwise none.
+        `filter` selects records as in a search, such as `value.total > 100`. Waits for at least `count` of them: by
+        default one with `match` or `filter`, and otherwise none.
         """
         __tracebackhide__ = True
-        total = count = int(match is not None) if count is None else count
+        is_selective = match is not None or filter is not None
+        total = count = int(is_selective) if count is None else count
         require_integer("count", count)
+        check_format(format)
         deadline = deadline_after(timeout)
-        wanted = f"{count} {'matching ' if match else ''}record{'' if count == 1 else 's'}"
+        wanted = f"{count} {'matching ' if is_selective else ''}record{'' if count == 1 else 's'}"
         failure = f"Expected {wanted} within {timeout} s" if count else f"Cannot read {topic}"
+        terms: dict[str, str | int] = {
+            "value_format": "base64",
+            "filter": filter or "",
+            "decode": int(format == "schema"),
+        }
         while True:
             is_late = time.monotonic() >= deadline
-            read = self._wait(failure, f"{_topic_path(topic)}/contents", deadline, count=total, value_format="base64")
-            found = list(filter(match, map(decode_record, read["records"])))
+            wires = self._wait(failure, f"{_topic_path(topic)}/contents", deadline, count=total, **terms)["records"]
+            read = [decode_record(wire, format or "text") for wire in wires]
+            found = [record for record in read if match is None or match(record)]
             if len(found) >= count:
+                if not found and format is None and any(_seems_encoded(record) for record in read):
+                    message = f"No record of {topic} matched, but its values seem to have a schema, and were not "
+                    message += 'decoded. Pass format="schema", or format="text" to match the stored bytes.'
+                    warnings.showwarning(UserWarning(message), UserWarning, "vitrine", 0)
                 return found
             # After the deadline, an unreachable count returns the report even if other records keep arriving.
-            total = 2**31 if is_late else len(read["records"]) + count - len(found)
+            total = 2**31 if is_late else len(read) + count - len(found)
 
-    def produce(self, topic: str, records: Mapping[str, Any] | Iterable[Mapping[str, Any]]) -> None:
+    def produce(
+        self,
+        topic: str,
+        records: Mapping[str, Any] | Iterable[Mapping[str, Any]],
+        *,
+        format: ValueFormat | None = None,
+        schema: str | int | None = None,
+        key_schema: str | int | None = None,
+        message: str | None = None,
+    ) -> None:
         """Writes dictionaries with `value`, and optionally `key`, `headers`, `partition` and `timestamp`.
 
-        Strings and bytes are written as they are, None as null, and anything else as JSON.
+        By default, strings and bytes are written as they are, None as null, and anything else as JSON. `schema` and
+        `key_schema` are `latest`, a schema id or `SUBJECT:VERSION`, and `message` names a Protobuf message.
         """
         __tracebackhide__ = True
-        listed: Iterable[Any] = [records] if isinstance(records, Mapping | str | bytes) else records
-        if body := [encode_record(record) for record in listed]:
-            self._api.request("POST", f"{_topic_path(topic)}/records", body)
+        check_format(format)
+        names_schema = schema is not None or message is not None
+        chosen = format or ("schema" if names_schema else "text")
+        if names_schema and chosen != "schema":
+            raise ValueError(f'schema and message need the format "schema", not {format!r}')
+        listed: list[Any] = [records] if isinstance(records, Mapping | str | bytes) else list(records)
+        body = [encode_record(record, chosen, key_schema is not None) for record in listed]
+        query = {"key_schema": key_schema, "message": message}
+        if chosen == "schema":
+            query["schema"] = schema or "latest"
+        # A test that passes bytes, or asks for text, knows what it writes.
+        elif format != "text" and not all(isinstance(one["value"], bytes | bytearray | memoryview) for one in listed):
+            query["check_schema"] = 1
+        terms = urlencode({name: one for name, one in query.items() if one is not None})
+        if body:
+            self._api.request("POST", f"{_topic_path(topic)}/records?{terms}", body)
 
     def compact(self, topic: str, partition: int | None = None) -> dict[str, Any]:
         """Compacts the topic now, on every reachable replica, so that the next read has one record per key.
@@ -170,17 +209,12 @@ class Cluster:
     def until_group_ready(self, group: str, *, topics: Sequence[str] = (), timeout: float = 30) -> None:
         """Waits until the group will receive each record written from now on to `topics`, or to its subscriptions."""
         __tracebackhide__ = True
-        path, names = (
-            f"/v1/groups/{quote(group, safe='')}/ready",
-            topics if isinstance(topics, str) else ",".join(topics),
-        )
-        self._wait(f"Not ready within {timeout} s", path, deadline_after(timeout), topics=names)
+        self._wait_for_group("ready", group, topics, timeout)
 
-    def until_caught_up(self, group: str, *, timeout: float = 30) -> None:
-        """Waits until the group has committed all records of its topics."""
+    def until_caught_up(self, group: str, *, topics: Sequence[str] = (), timeout: float = 30) -> None:
+        """Waits until the group has committed all records of `topics`, or of its subscriptions."""
         __tracebackhide__ = True
-        path = f"/v1/groups/{quote(group, safe='')}/caught-up"
-        self._wait(f"Not caught up within {timeout} s", path, deadline_after(timeout))
+        self._wait_for_group("caught-up", group, topics, timeout)
 
     def report(self, *, keep: bool = False) -> str:
         """Problems, client errors and the log's end. After `keep`, `clear()`, `reset()` and `stop()` delete nothing."""
@@ -308,10 +342,17 @@ class Cluster:
         self.was_disrupted = False
         self._emptied_ms = int(time.time() * 1000)
 
+    def _wait_for_group(self, state: str, group: str, topics: Sequence[str], timeout: float) -> None:
+        __tracebackhide__ = True
+        names = topics if isinstance(topics, str) else ",".join(topics)
+        failure = f"Not {state.replace('-', ' ')} within {timeout} s"
+        self._wait(failure, f"/v1/groups/{quote(group, safe='')}/{state}", deadline_after(timeout), topics=names)
+
     def _wait(self, failure: str, path: str, deadline: float, **query: str | int) -> Any:
         __tracebackhide__ = True
         left = max(0, deadline - time.monotonic())
-        path += "?" + urlencode({name: one for name, one in query.items() if one} | {"wait": f"{left * 1000:.0f}ms"})
+        terms = {name: one for name, one in query.items() if one != ""}
+        path += "?" + urlencode(terms | {"wait": f"{left * 1000:.0f}ms"})
         try:
             return self._api.request("GET", path, wait_seconds=left)
         except VitrineError as error:
@@ -336,6 +377,11 @@ class Cluster:
                 if error.status not in (503, 504) or time.monotonic() > deadline:
                     raise
             time.sleep(POLL_SECONDS)
+
+
+def _seems_encoded(record: Record) -> bool:
+    """A serializer writes a zero byte and a schema id of four bytes before the value."""
+    return record.value_bytes is not None and len(record.value_bytes) >= 5 and record.value_bytes[0] == 0
 
 
 def _topic_path(topic: str) -> str:

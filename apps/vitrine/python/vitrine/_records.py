@@ -5,17 +5,23 @@ from base64 import b64decode, b64encode
 from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, Literal
+
+#: `text` stores a string as it is, `json` every value as JSON, as a page does, and `schema` uses the Schema Registry.
+ValueFormat = Literal["text", "json", "schema"]
 
 
 @dataclass(frozen=True)
 class Record:
-    """`key`, `value` and `headers` are text, or bytes if not UTF-8. A JSON object or array in `value` is parsed."""
+    """`key`, `value` and `headers` are text, or bytes if not UTF-8. A JSON object or array in `value` is parsed.
+
+    With the formats `json` and `schema`, any JSON value is parsed. With `schema`, so is a key that has a schema.
+    """
 
     partition: int
     offset: int
     timestamp: int
-    key: str | bytes | None
+    key: Any
     value: Any
     headers: dict[str, str | bytes | None]
     key_bytes: bytes | None = field(repr=False)
@@ -23,21 +29,33 @@ class Record:
     header_bytes: list[tuple[str, bytes | None]] = field(repr=False)
 
 
-def decode_record(wire: dict[str, Any]) -> Record:
+def check_format(name: object) -> None:
+    if name not in (None, "text", "json", "schema"):
+        raise ValueError(f'format must be "text", "json" or "schema", not {name!r}')
+
+
+def decode_record(wire: dict[str, Any], value_format: ValueFormat = "text") -> Record:
     key = b64decode(wire["key_b64"]) if "key_b64" in wire else _bytes(wire.get("key"))
     stored = _bytes(wire.get("value"), "base64")
     pairs = [(name, _bytes(*data)) for name, *data in wire["headers"]]
-    value = _readable(stored)
-    if isinstance(value, str) and value.lstrip().startswith(("{", "[")):
+    value = wire.get("decoded_value", _readable(stored))
+    if isinstance(value, str) and value_format != "text":
+        with suppress(ValueError):
+            value = json.loads(value, parse_constant=_reject_constant)
+    elif isinstance(value, str) and value.lstrip().startswith(("{", "[")):
         with suppress(ValueError):
             value = json.loads(value)
+    shown_key = json.loads(wire["decoded_key"]) if "decoded_key" in wire else _readable(key)
     headers = {name: _readable(data) for name, data in pairs}
-    return Record(
-        wire["partition"], wire["offset"], wire["timestamp"], _readable(key), value, headers, key, stored, pairs
-    )
+    return Record(wire["partition"], wire["offset"], wire["timestamp"], shown_key, value, headers, key, stored, pairs)
 
 
-def encode_record(record: Mapping[str, Any]) -> dict[str, Any]:
+def _reject_constant(name: str) -> None:
+    """Python would read the text `NaN` as a number, although it is not JSON."""
+    raise ValueError(name)
+
+
+def encode_record(record: Mapping[str, Any], value_format: ValueFormat, has_key_schema: bool) -> dict[str, Any]:
     if not isinstance(record, Mapping) or "value" not in record:
         raise TypeError(f'a record must be a dictionary such as {{"key": "a", "value": "b"}}, not {record!r}')
     wire = dict(record)
@@ -45,7 +63,9 @@ def encode_record(record: Mapping[str, Any]) -> dict[str, Any]:
     pairs = headers.items() if isinstance(headers, Mapping) else headers
     wire["headers"] = [[name, None] if data is None else [name, _base64(data), "base64"] for name, data in pairs]
     if key is not None:
-        wire["key_b64"] = _base64(key)
+        wire |= {"key": key} if has_key_schema else {"key_b64": _base64(key)}
+    if isinstance(value, str) and value_format != "text":
+        value = json.dumps(value, ensure_ascii=False)
     return wire | ({"tombstone": True} if value is None else {"value_b64": _base64(value)})
 
 

@@ -1,0 +1,57 @@
+import { expect, test } from "vitest";
+import { decodeRecord, encodeRecord, type ValueFormat } from "./test-records.ts";
+
+const PLACE = { partition: 2, offset: 5, timestamp: 9, headers: [] };
+
+function stored(value: unknown, format: ValueFormat): string {
+  const envelope = JSON.parse(encodeRecord({ value }, { format, hasKeySchema: false, failure: "Failed" }));
+  return Buffer.from(envelope.value_b64, "base64").toString();
+}
+
+const read = (text: string, format: ValueFormat) =>
+  decodeRecord({ ...PLACE, value: Buffer.from(text).toString("base64") }, format).value;
+
+test.each<unknown>([
+  "Ada",
+  "",
+  "2",
+  '"quoted"',
+  2,
+  -0.5,
+  1e21,
+  true,
+  [1, "a"],
+  { note: 'a "12345678901234567890" \\' },
+])("with json, %j is stored as a page stores it, and read back equal", (value) => {
+  expect(stored(value, "json")).toBe(JSON.stringify(value));
+  expect(read(JSON.stringify(value), "json")).toEqual(value);
+});
+
+test("with text, a string is stored as it is, and only objects and arrays are parsed", () => {
+  expect(["Ada", 2, { id: 7 }].map((value) => stored(value, "text"))).toEqual(["Ada", "2", '{"id":7}']);
+  expect(['"Ada"', "2", " [7]"].map((text) => read(text, "text"))).toEqual(['"Ada"', "2", [7]]);
+});
+
+test("an integer that a number would round is a bigint, in both directions", () => {
+  const text = '{"id":9007199254740993,"safe":9007199254740991,"debt":[-90071992547409930],"rate":0.12345678901234568}';
+  const value = {
+    id: 9_007_199_254_740_993n,
+    safe: 2 ** 53 - 1,
+    debt: [-90_071_992_547_409_930n],
+    rate: 0.12345678901234568,
+  };
+  expect([read(text, "json"), stored(value, "json"), read(text, "text")]).toEqual([value, text, text]);
+});
+
+test("text that is not JSON is read as it is, as on a page", () => {
+  expect(["Ada", "12345678901234567890 apples"].map((text) => read(text, "json"))).toEqual([
+    "Ada",
+    "12345678901234567890 apples",
+  ]);
+});
+
+test("decoded parts replace the key and the value, and the bytes stay exact", () => {
+  const wire = { ...PLACE, key_b64: "AAE=", value: "AAI=", decoded_key: '{"id":1}', decoded_value: '"paid"' };
+  const bytes = { keyBytes: Buffer.from([0, 1]), valueBytes: Buffer.from([0, 2]) };
+  expect(decodeRecord(wire, "schema")).toMatchObject({ key: { id: 1 }, value: "paid", ...bytes });
+});

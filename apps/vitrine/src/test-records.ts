@@ -1,0 +1,143 @@
+/** The records of `produce()` and `records()`, and their conversion to and from the envelopes of the HTTP API. */
+import { isUtf8 } from "node:buffer";
+import { randomUUID } from "node:crypto";
+import { types } from "node:util";
+
+/** Text, or bytes if they are not UTF-8. */
+export type Data = string | Uint8Array | null;
+
+/**
+ * How values are stored.
+ *
+ * - `text`: a string is stored as it is, as most Kafka clients do. Only objects and arrays are JSON.
+ * - `json`: every value is JSON, as a page writes it. The string `Ada` is stored with its quotes.
+ * - `schema`: values are Avro, Protobuf or JSON Schema records of the Schema Registry, and the test sees them as JSON.
+ */
+export type ValueFormat = "text" | "json" | "schema";
+
+export interface TopicRecord<Value = unknown, Key = Data> {
+  readonly partition: number;
+  readonly offset: number;
+  readonly timestamp: number;
+  /** With the format `schema`, a key that has a schema is decoded. */
+  readonly key: Key;
+  /**
+   * By default like `key`, but a JSON object or array is parsed, unless it has an unsafe integer. With `json` and
+   * `schema`, any JSON is parsed, and an unsafe integer becomes a bigint. A tombstone is null.
+   */
+  readonly value: Value;
+  /** The last value of each name. */
+  readonly headers: Readonly<Record<string, Data>>;
+  readonly keyBytes: Uint8Array | null;
+  readonly valueBytes: Uint8Array | null;
+  readonly headerBytes: readonly (readonly [string, Uint8Array | null])[];
+}
+
+/** By default, strings and bytes are written as they are, null as null, and anything else as JSON. */
+export interface RecordToProduce {
+  readonly key?: unknown;
+  readonly value: unknown;
+  readonly headers?: Readonly<Record<string, Data>> | readonly (readonly [string, Data])[];
+  readonly partition?: number;
+  readonly timestamp?: number;
+}
+
+export interface WireRecord extends Pick<TopicRecord, "partition" | "offset" | "timestamp"> {
+  readonly key?: string | null;
+  readonly key_b64?: string;
+  readonly value?: string | null;
+  readonly decoded_key?: string;
+  readonly decoded_value?: string;
+  readonly headers: readonly (readonly [string, string | null, "base64"?])[];
+}
+
+/** A replacer. JSON would turn NaN into a tombstone, and bytes or a Map into an unrelated object. */
+export function rejectLossy(messageOf: (name: string) => string) {
+  return function (this: object, name: string, value: unknown): unknown {
+    // `value` is the result of `toJSON`, which hides a Buffer.
+    const original: unknown = Reflect.get(this, name);
+    const isLossy =
+      typeof original === "number"
+        ? !Number.isFinite(original)
+        : [types.isArrayBufferView, types.isAnyArrayBuffer, types.isMap, types.isSet].some((is) => is(original));
+    if (isLossy) throw new Error(messageOf(name));
+    return value;
+  };
+}
+
+/** Node 20 can neither write nor read the digits of a bigint, so JSON has them as a string with this prefix. */
+const BIGINT_PREFIX = `bigint-${randomUUID()}:`;
+const MARKED_BIGINT = new RegExp(`"${BIGINT_PREFIX}(-?\\d+)"`, "g");
+const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
+
+interface Encoding {
+  readonly format: ValueFormat;
+  readonly hasKeySchema: boolean;
+  /** The beginning of an error message. */
+  readonly failure: string;
+}
+
+/** The JSON text of the record's envelope. */
+export function encodeRecord(record: RecordToProduce, { format, hasKeySchema, failure }: Encoding): string {
+  const { key = null, value, headers = {}, ...rest } = record;
+  if (value === undefined) throw new Error(`${failure}: a record has no value; pass { value }, null for a tombstone`);
+  const checked = rejectLossy((name) => `${failure}: "${name}" is not a JSON value; pass a string or a Uint8Array`);
+  const json = (data: unknown) =>
+    JSON.stringify(data, function (this: object, name, member: unknown) {
+      return typeof member === "bigint" ? BIGINT_PREFIX + member : checked.call(this, name, member);
+    }).replace(MARKED_BIGINT, "$1");
+  const base64 = (data: unknown, quotesStrings = false) => {
+    if (ArrayBuffer.isView(data)) return Buffer.from(data.buffer, data.byteOffset, data.byteLength).toString("base64");
+    return Buffer.from(typeof data === "string" && !quotesStrings ? data : json(data)).toString("base64");
+  };
+  const pairs: (readonly [string, unknown])[] = Array.isArray(headers) ? headers : Object.entries(headers);
+  return json({
+    ...rest,
+    ...(key !== null && (hasKeySchema ? { key } : { key_b64: base64(key) })),
+    ...(value === null ? { tombstone: true } : { value_b64: base64(value, format !== "text") }),
+    headers: pairs.map(([name, data]) => (data === null ? [name, null] : [name, base64(data), "base64"])),
+  });
+}
+
+export function decodeRecord(wire: WireRecord, format: ValueFormat): TopicRecord<unknown, unknown> {
+  const { partition, offset, timestamp, decoded_key: decodedKey, decoded_value: decodedValue } = wire;
+  const bytes = (text?: string | null, encoding?: "base64") =>
+    typeof text === "string" ? Buffer.from(text, encoding) : null;
+  const readable = (data: Buffer | null) => (data && isUtf8(data) ? data.toString() : data);
+  const [keyBytes, valueBytes] = [bytes(wire.key_b64, "base64") ?? bytes(wire.key), bytes(wire.value, "base64")];
+  const headerBytes = wire.headers.map(([name, text, encoding]) => [name, bytes(text, encoding)] as const);
+  const headers = Object.fromEntries(headerBytes.map(([name, data]) => [name, readable(data)]));
+  const key = decodedKey === undefined ? readable(keyBytes) : parseJson(decodedKey);
+  const stored = decodedValue ?? readable(valueBytes);
+  const value = format === "text" ? parseContainer(stored) : parseJson(stored);
+  return { partition, offset, timestamp, key, value, headers, keyBytes, valueBytes, headerBytes };
+}
+
+/** What is not JSON is returned as it is, as on a page. */
+function parseJson(data: Data): unknown {
+  if (typeof data !== "string") return data;
+  try {
+    const parsed: unknown = JSON.parse(data);
+    if (!/\d{16}/.test(data)) return parsed;
+  } catch {
+    return data;
+  }
+  const marked = data.replace(STRING_OR_NUMBER, (token) =>
+    /^-?\d+$/.test(token) && !Number.isSafeInteger(Number(token)) ? `"${BIGINT_PREFIX}${token}"` : token,
+  );
+  return JSON.parse(marked, (_name, value: unknown) =>
+    typeof value === "string" && value.startsWith(BIGINT_PREFIX) ? BigInt(value.slice(BIGINT_PREFIX.length)) : value,
+  );
+}
+
+function parseContainer(data: Data): unknown {
+  if (typeof data !== "string" || !/^\s*[[{]/.test(data)) return data;
+  try {
+    return JSON.parse(data, (_name, value: unknown) => {
+      if (typeof value === "number" && Math.abs(value) > Number.MAX_SAFE_INTEGER) throw new RangeError("rounded");
+      return value;
+    });
+  } catch {
+    return data;
+  }
+}
