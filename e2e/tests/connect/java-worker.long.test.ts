@@ -152,6 +152,27 @@ describeWith(debeziumJars(), "beside a Java worker", ({ classPath }) => {
     },
   );
 
+  test(
+    "CN15 it keeps running beside a Java worker that shares only the status topic",
+    { timeout: TEST_MS },
+    async () => {
+      const dir = scratchDir();
+      const [own, theirs] = [fileSource(dir, "own"), fileSource(dir, "theirs")];
+      writeFileSync(join(dir, "connect.properties"), "config.storage.topic=vitrine-configs");
+      await using cluster = await startCluster({
+        args: [...ONE_BROKER, "--connect-config", join(dir, "connect.properties")],
+      });
+      await new ConnectClient(cluster.ready.connect).create("own", own.config);
+      await own.expectRunBy("vitrine", cluster);
+      await using java = await startJava(dir, cluster, KAFKA_SAMPLE);
+      await java.client.create("own", theirs.config);
+      await expect.poll(() => problemsOf(cluster), POLL).toContain("status.storage.topic=vitrine-connect-status in");
+      await own.expectRunBy("vitrine", cluster);
+      killConnectWorker(cluster);
+      await own.expectRunBy("vitrine", cluster);
+    },
+  );
+
   test("a group that Java workers hold is listed as a problem, whose advice works", { timeout: TEST_MS }, async () => {
     const dir = scratchDir();
     const own = fileSource(dir, "own");

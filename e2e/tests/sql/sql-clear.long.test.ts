@@ -229,3 +229,11 @@ describeWith(earlierRelease("0.5.0"), "a SQL server of release 0.5.0", ({ entry 
     }
   });
 });
+
+test("XC28 a durable cluster rejects the steps of a clear", TEST, async () => {
+  await using cluster = await startCluster({ args: ["--brokers", "1"] });
+  for (const step of ["begin", "end"]) {
+    const response = await post(cluster, `/sql/clear/${step}`, "");
+    expect([response.status, await response.text()]).toEqual([400, expect.stringContaining("--ephemeral")]);
+  }
+});

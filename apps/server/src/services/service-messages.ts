@@ -15,6 +15,8 @@ export interface ServiceContext {
   readonly commandConfig: string | null;
   /** The cluster must not be changed, so services that need to write are not opened. */
   readonly readOnly?: boolean;
+  /** The cluster was started with `--ephemeral`. */
+  readonly ephemeral?: boolean;
   /** Holds the logs and the SQL state. Without it, logs go to standard error and the state is temporary. */
   readonly dataDir: string | null;
   /** The nodes' security settings, with the `gateway` certificate. Absent if nothing is secured. */

@@ -15,6 +15,7 @@ runService(async (start, onWork, setReporter) => {
     bootstrap,
     client,
     readOnly,
+    isEphemeral: start.ephemeral,
     settings: settings.value,
     stateDir: start.sqlStateDir,
     isStateTemporary: start.dataDir === null,

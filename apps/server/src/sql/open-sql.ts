@@ -17,6 +17,8 @@ export interface SqlStart {
   readonly bootstrap: readonly KafkaAddress[];
   readonly client: Pick<KafkaEngineOptions, "auth" | "tls">;
   readonly readOnly?: boolean;
+  /** The cluster was started with `--ephemeral`. */
+  readonly isEphemeral?: boolean | undefined;
   /** The server's settings, with ksqlDB's property names. */
   readonly settings: ReadonlyMap<string, string>;
   /** Used unless the settings name a directory. */
@@ -57,6 +59,7 @@ export async function openSql(start: SqlStart): Promise<HttpInstance> {
     properties: queryPropertiesIn(settings),
     permissionsOf: security?.permissionsOf ?? anonymousPermissions,
     appliesUserQuotas: security !== undefined,
+    isEphemeral: start.isEphemeral,
     onWork,
     log: logProblems,
   });

@@ -92,7 +92,7 @@ export async function prepareRun(run: Run, { hasGatewayProcess, descriptors }: P
   );
   const secured = security && { ...access, apiUrls: [...new Set([gateway, ...brokerUrls])] };
   const context = { options, bootstrap: layout.internalBootstrap, commandConfig: null, dataDir, ...secured };
-  const services = await openServices(context, (message) => progress.line(message), {
+  const services = await openServices({ ...context, ephemeral }, (message) => progress.line(message), {
     preferredPorts: run.memory?.preferredPorts?.services,
     exits: run.exits,
     descriptors,

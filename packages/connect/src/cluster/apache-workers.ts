@@ -12,6 +12,7 @@ const SESSION_KEY_TTL_MS = 3_600_000;
 export class ApacheWorkers {
   /** When the stored session key was created; null if there is none. */
   #keyCreatedMs: number | null = null;
+  #hasHadSessionKey = false;
   #arePresent = false;
 
   /** Remains set when they stop, because a restart looks the same. Only a takeover ends it (CN16). */
@@ -23,6 +24,11 @@ export class ApacheWorkers {
     return this.#keyCreatedMs !== null;
   }
 
+  /** They ignore a tombstone, so a worker that returns may reuse a deleted key instead of writing one. */
+  get hasHadSessionKey(): boolean {
+    return this.#hasHadSessionKey;
+  }
+
   hasCurrentSessionKey(nowMs: number): boolean {
     return this.#keyCreatedMs !== null && nowMs - this.#keyCreatedMs < SESSION_KEY_TTL_MS;
   }
@@ -31,6 +37,7 @@ export class ApacheWorkers {
   applySessionKey(value: unknown, isEvidence: boolean): void {
     const created = isObject(value) ? value["creation-timestamp"] : null;
     this.#keyCreatedMs = value === null ? null : typeof created === "number" ? created : 0;
+    this.#hasHadSessionKey ||= value !== null;
     if (isEvidence) this.#arePresent = value !== null;
   }
 

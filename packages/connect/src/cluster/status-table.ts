@@ -50,6 +50,8 @@ export class StatusTable {
   readonly #units = new Map<string, UnitStatus>();
   /** The keys of the units that one of Apache Kafka's workers holds. */
   readonly #ofApacheWorkers = new Set<string>();
+  /** By key, the last of them that held the unit and has not released it, even if Vitrine has replaced the status. */
+  readonly #apacheWorkerIds = new Map<string, string>();
   /** Connector to topics. */
   readonly #topics = new Map<string, Set<string>>();
 
@@ -59,6 +61,10 @@ export class StatusTable {
 
   isOfApacheWorker(unit: Unit): boolean {
     return this.#ofApacheWorkers.has(statusKey(unit));
+  }
+
+  apacheWorkerIdOf(unit: Unit): string | undefined {
+    return this.#apacheWorkerIds.get(statusKey(unit));
   }
 
   topicsOf(connector: string): readonly string[] {
@@ -72,6 +78,7 @@ export class StatusTable {
   clear(): void {
     this.#units.clear();
     this.#ofApacheWorkers.clear();
+    this.#apacheWorkerIds.clear();
     this.#topics.clear();
   }
 
@@ -91,7 +98,10 @@ export class StatusTable {
     else return null;
     // They write their group's generation, which starts at 1. Vitrine has always written 0.
     const generation = isObject(value) ? value["generation"] : null;
-    const isHeld = status !== null && status.state !== "UNASSIGNED" && typeof generation === "number" && generation > 0;
+    const isTheirs = typeof generation === "number" && generation > 0;
+    const isHeld = status !== null && status.state !== "UNASSIGNED" && isTheirs;
+    if (isHeld) this.#apacheWorkerIds.set(key, status.workerId);
+    else if (isTheirs || status === null) this.#apacheWorkerIds.delete(key);
     if (isHeld) this.#ofApacheWorkers.add(key);
     else this.#ofApacheWorkers.delete(key);
     return isHeld ? name : null;

@@ -16,7 +16,13 @@ import { writeDeadLetter } from "./dead-letters.ts";
 import { PluginCatalog } from "./plugin-catalog.ts";
 import { PluginInspector } from "./plugin-inspector.ts";
 import { StatusWriter } from "./status-writer.ts";
-import { checkEarlierWorkers, declineReason, groupConflictReason, standbyReason } from "./takeover.ts";
+import {
+  ApacheStatusCheck,
+  checkEarlierWorkers,
+  declineReason,
+  groupConflictReason,
+  standbyReason,
+} from "./takeover.ts";
 import type { TaskHost } from "./task-host.ts";
 import { startTask, traceOf } from "./task-run.ts";
 import { NO_SLOTS, type UnitRun, Units } from "./units.ts";
@@ -76,6 +82,7 @@ export class ConnectWorker {
   readonly #pendingTopics = new Set<string>();
   /** An explicit `config.storage.topic` is taken over from Apache Kafka's workers if they have stopped. */
   readonly #isTopicNamed: boolean;
+  readonly #apacheStatuses = new ApacheStatusCheck(this, () => void this.#follow());
   #state: WorkerState | null = null;
   #units: Units | null = null;
   /** Null during a standby, so that Apache Kafka's workers can have the group even if its id is the same. */
@@ -167,6 +174,8 @@ export class ConnectWorker {
       config: this.config,
       isTopicNamed: this.#isTopicNamed,
       changed: () => void this.#follow(),
+      // `checkEarlierWorkers` covers what arrives while the other topics are replayed.
+      apacheStatus: () => void (this.#state && this.#apacheStatuses.check()),
       restart: (restart) => this.#units?.restart(restart),
       warn,
     });

@@ -5,6 +5,7 @@ import { sinkGroup } from "../config/task-config.ts";
 import { MaskedSecrets } from "../secrets/connector-secrets.ts";
 import type { ConnectWorker } from "./connect-worker.ts";
 import { Connectors, type ConnectorStatus } from "./connectors.ts";
+import { sharedStatusProblems } from "./takeover.ts";
 
 const ERROR_LENGTH_MAX = 500;
 
@@ -20,7 +21,9 @@ export function connectorReports(worker: ConnectWorker, workerSettings: Settings
       secrets.redactorOf(config, resolveSettings(config, worker.config["config.providers"]).settings)(text);
     const topics = topicsOf(status.value, config, worker.state.statuses.topicsOf(name));
     const report = reportOf(status.value, config, redact);
-    return { ...report, problems: worker.obstacle === null ? report.problems : [worker.obstacle], topics };
+    const { obstacle } = worker;
+    const problems = obstacle === null ? [...report.problems, ...sharedStatusProblems(worker, name)] : [obstacle];
+    return { ...report, problems, topics };
   });
 }
 

@@ -3,6 +3,8 @@ import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin } from "@vitrine/kafka-client";
 import { SESSION_KEY } from "../cluster/apache-workers.ts";
 import { commandFailure, type Decision } from "../cluster/commands.ts";
+import type { Unit } from "../cluster/status-table.ts";
+import { groupsOfWorkers } from "./apache-groups.ts";
 import { WORKER, type WorkerConfig } from "./worker-settings.ts";
 import type { WorkerState } from "./worker-state.ts";
 
@@ -56,8 +58,7 @@ export async function checkEarlierWorkers(worker: Worker, isTopicNamed: boolean)
     return commits.length > 0 ? "started" : "declined";
   }
   const mayRun = hasApacheTasks(state) || apacheWorkers.hasCurrentSessionKey(Date.now());
-  if (mayRun && (await runningGroups(engine)).length > 0) apacheWorkers.notice();
-  // Without a key, a worker that returns writes a new one at once.
+  if (mayRun && (await mayUseConfigTopic(worker))) apacheWorkers.notice();
   else if (apacheWorkers.hasSessionKey) await state.writeConnectors(RELEASE);
   return "started";
 }
@@ -73,26 +74,83 @@ export function declineReason(config: WorkerConfig): string {
 /** The records that end the standby of all workers (CN16). */
 export async function takeOver({ engine, state }: Worker, { force }: { readonly force: boolean }): Promise<Decision> {
   if (!state.apacheWorkers.arePresent) return { ok: true, records: [] };
-  const groups = !force && hasApacheTasks(state) ? await runningGroups(engine) : [];
-  if (groups.length === 0) return { ok: true, records: RELEASE };
+  if (force || !hasApacheTasks(state)) return { ok: true, records: RELEASE };
+  const { groups, isComplete } = await groupsOfWorkers(engine, apacheWorkerIds(state));
+  if (groups.length === 0 && isComplete) return { ok: true, records: RELEASE };
   return commandFailure(
     "conflict",
-    `Apache Kafka Connect workers still run in the group ${groups.join(", ")}; stop them, and retry when their ` +
-      "sessions have expired. If they use other topics, add ?force=true",
+    groups.length === 0
+      ? "Apache Kafka Connect workers may still run, because a group coordinator did not respond; retry when all " +
+          "brokers are available. If the workers have stopped, add ?force=true"
+      : `Apache Kafka Connect workers still run in the group ${groups.map(({ group }) => group).join(", ")}; stop ` +
+          "them, and retry when their sessions have expired. If they use other topics, add ?force=true",
   );
+}
+
+/** Starts the standby at a new status of Apache Kafka's workers, unless they share only the status topic (CN15). */
+export class ApacheStatusCheck {
+  readonly #worker: Worker;
+  readonly #noticed: () => void;
+  #isChecking = false;
+  #isDue = false;
+
+  constructor(worker: Worker, noticed: () => void) {
+    this.#worker = worker;
+    this.#noticed = noticed;
+  }
+
+  /** One check runs at a time. It does not reject. */
+  async check(): Promise<void> {
+    const { apacheWorkers } = this.#worker.state;
+    this.#isDue = true;
+    if (this.#isChecking) return;
+    this.#isChecking = true;
+    while (this.#isDue && !apacheWorkers.arePresent) {
+      this.#isDue = false;
+      if (!apacheWorkers.hasHadSessionKey && !(await mayUseConfigTopic(this.#worker).catch(() => true))) continue;
+      apacheWorkers.notice();
+      this.#noticed();
+    }
+    this.#isChecking = false;
+  }
+}
+
+/** The problem of a connector that runs here while Apache Kafka's workers report one of the same name. */
+export function sharedStatusProblems({ config, state }: Omit<Worker, "engine">, connector: string): string[] {
+  if (!unitsOf(state, connector).some((unit) => state.statuses.isOfApacheWorker(unit))) return [];
+  const topic = config["status.storage.topic"];
+  return [
+    `Apache Kafka Connect workers also write the status of a connector named ${connector} to the topic ${topic}, so ` +
+      `the status shown may be theirs. Restart this worker with status.storage.topic=vitrine-${topic} in ${SETTINGS_FILE}`,
+  ];
+}
+
+/**
+ * Whether the workers in the statuses may run, and with this config topic. Kafka does not record a group's topics, but
+ * workers with the default protocol, `sessioned`, write a key to theirs. With `connect.protocol=eager` or `compatible`
+ * only the names remain: a renamed config topic beside the default status topic is taken to be this worker's alone.
+ */
+async function mayUseConfigTopic({ engine, config, state }: Worker): Promise<boolean> {
+  const { hasHadSessionKey } = state.apacheWorkers;
+  const isDefault = (name: `${"config" | "status"}.storage.topic`) => config[name] === WORKER[name].default;
+  if (!hasHadSessionKey && !isDefault("config.storage.topic") && isDefault("status.storage.topic")) return false;
+  const { groups, isComplete } = await groupsOfWorkers(engine, apacheWorkerIds(state));
+  return !isComplete || groups.some(({ protocol }) => hasHadSessionKey || protocol !== "sessioned");
 }
 
 /** A killed worker leaves its statuses behind, so this alone does not prove that it runs. */
-function hasApacheTasks({ connectors, statuses }: WorkerState): boolean {
-  return Iterator.from(connectors.rows).some(({ name, tasks }) =>
-    [null, ...tasks.keys()].some((task) => statuses.isOfApacheWorker({ connector: name, task })),
-  );
+function hasApacheTasks(state: WorkerState): boolean {
+  return allUnits(state).some((unit) => state.statuses.isOfApacheWorker(unit));
 }
 
-/** Kafka does not record which topics these groups use. */
-async function runningGroups(engine: Engine): Promise<string[]> {
-  const { groups } = await new Admin(engine).listGroups();
-  return groups.flatMap(({ group, protocolType, state }) =>
-    protocolType === "connect" && state !== "Empty" && state !== "Dead" ? group : [],
-  );
+function apacheWorkerIds(state: WorkerState): Set<string> {
+  return new Set(allUnits(state).flatMap((unit) => state.statuses.apacheWorkerIdOf(unit) ?? []));
+}
+
+function allUnits(state: WorkerState): Unit[] {
+  return [...state.connectors.rows].flatMap(({ name }) => unitsOf(state, name));
+}
+
+function unitsOf({ connectors }: WorkerState, connector: string): Unit[] {
+  return [null, ...(connectors.row(connector)?.tasks.keys() ?? [])].map((task) => ({ connector, task }));
 }

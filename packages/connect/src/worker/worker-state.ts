@@ -21,6 +21,8 @@ export interface WorkerStateOptions {
   readonly isTopicNamed: boolean;
   /** Called when the connector table or the presence of Apache Kafka's workers changes. */
   readonly changed: () => void;
+  /** Called when one of Apache Kafka's workers reports that it holds a connector with the name of one of ours. */
+  readonly apacheStatus: () => void;
   readonly restart: (restart: Restart) => void;
   readonly warn: (message: string) => void;
 }
@@ -48,7 +50,7 @@ const COMPACTED = { "cleanup.policy": "compact" };
 
 /** Resolves after all three topics are replayed. */
 export async function openWorkerState(options: WorkerStateOptions): Promise<WorkerState> {
-  const { config, isTopicNamed, changed, restart, ...common } = options;
+  const { config, isTopicNamed, changed, apacheStatus, restart, ...common } = options;
   const apacheWorkers = new ApacheWorkers();
   const [connectors, statuses] = [new ConnectorTable(), new StatusTable()];
   const offsets = new OffsetTable({ parse: parseJson, keyOf: offsetKey });
@@ -70,11 +72,8 @@ export async function openWorkerState(options: WorkerStateOptions): Promise<Work
       ...common,
       topic: spec(config["status.storage.topic"], config["status.storage.partitions"]),
       apply(record, _offset, isLive) {
-        // A worker that restarts, or has `connect.protocol=eager`, writes no session key.
         const held = statuses.apply(record.key, parsed(record));
-        if (!isLive || held === null || connectors.row(held) === undefined || apacheWorkers.arePresent) return;
-        apacheWorkers.notice();
-        changed();
+        if (isLive && held !== null && connectors.row(held) !== undefined) apacheStatus();
       },
       clear: () => statuses.clear(),
       changed: () => undefined,

@@ -2,7 +2,7 @@
 import { CLEARED_OFFSETS, isHiddenGroup, isHiddenIn, partitionKey } from "@vitrine/core";
 import { type Admin, EARLIEST, fail, failureOf, type GroupDescription, LATEST } from "@vitrine/kafka-client";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
-import { isConnectTopic } from "./connect-topics.ts";
+import { isCompacted, isConnectTopic, readConnectEvidence, type TopicLog } from "./connect-topics.ts";
 
 const LIST_WITHIN_MS = 10_000;
 const RETRY_MS = 20;
@@ -25,9 +25,7 @@ export async function clearCluster(admin: Admin): Promise<{ readonly application
       return { ...topic, starts, ends, setting: [topic.topicId, ...ends].join() };
     }),
   );
-  const isKept = await Promise.all(
-    candidates.map((log) => untilListed(`the records of topic ${log.name}`, () => isConnectTopic(admin.engine, log))),
-  );
+  const isKept = await areConnectTopics(admin, candidates);
   const logs = candidates.filter((_, index) => !isKept[index]);
   const alterations = logs
     .filter(({ ends, config, setting }) => ends.some((end) => end > 0) && config.get(CLEARED_OFFSETS) !== setting)
@@ -43,6 +41,23 @@ export async function clearCluster(admin: Admin): Promise<{ readonly application
   await Promise.all(groups.map((group) => moveGroup(admin, group, ends)));
   await admin.deleteRecordsOfAll(ends.filter((at) => at.start < at.offset));
   return { applications: streamsApplications(admin, groups) };
+}
+
+async function areConnectTopics(admin: Admin, logs: readonly TopicLog[]): Promise<boolean[]> {
+  const { engine } = admin;
+  const read = (log: TopicLog) =>
+    untilListed(`the records of topic ${log.name}`, () => readConnectEvidence(engine, log));
+  const evidence = await Promise.all(logs.map(read));
+  const isUndecided = evidence.some((own) => own.connectors.size > 0 && !isConnectTopic(own, evidence));
+  // A worker may have renamed only its offsets topic. A config topic has one partition.
+  const hidden = [...(isUndecided ? engine.topics() : [])]
+    .filter((topic) => isHiddenIn(engine, topic.name) && isCompacted(topic) && topic.partitions.length === 1)
+    .map(async (topic) => {
+      const [starts, ends] = await Promise.all([offsetsOf(admin, topic, EARLIEST), offsetsOf(admin, topic, LATEST)]);
+      return read({ ...topic, starts, ends });
+    });
+  const all = [...evidence, ...(await Promise.all(hidden))];
+  return evidence.map((own) => isConnectTopic(own, all));
 }
 
 /** Those that run, and those that have a changelog: a stopped one resumes from its state directory. */

@@ -27,6 +27,8 @@ export interface SqlServiceOptions {
   readonly permissionsOf: (principal: Principal) => Promise<Permissions | null>;
   /** Set it if callers are authenticated. Otherwise the brokers apply the quotas. */
   readonly appliesUserQuotas?: boolean | undefined;
+  /** Whether the cluster is ephemeral. Only then are the steps of a clear allowed. */
+  readonly isEphemeral?: boolean | undefined;
   /** How often running queries are authorized again, and quotas are read. Default: 2,000. */
   readonly permissionCheckIntervalMs?: number | undefined;
   /** Whether persistent queries exist. Called once the command topic has been read, and after each change. */

@@ -35,6 +35,8 @@ import { TransientQueries } from "./transient-queries.ts";
 import { rejectUndeclaredTopic } from "./undeclared-topics.ts";
 
 const DEFAULT_SERVICE_ID = "default_";
+const NOT_EPHEMERAL =
+  "only the SQL service of a cluster started with --ephemeral can be cleared; drop and create the queries instead";
 const NO_PLANNED_TOPICS = new Map<string, null>();
 
 /** Returns at once, and reads the command topic in the background. Throws if an option is invalid. */
@@ -49,6 +51,7 @@ class Service implements SqlService {
   readonly #output: InsertOutput;
   readonly #onWork: (hasWork: boolean) => void;
   readonly #permissionsOf: SqlServiceOptions["permissionsOf"];
+  readonly #isEphemeral: boolean;
   readonly #closing = new AbortController();
   readonly #serverProperties: Properties;
   readonly #commands: CommandLog;
@@ -81,6 +84,7 @@ class Service implements SqlService {
     this.serviceId = serviceId;
     this.#host = host;
     this.#permissionsOf = permissionsOf;
+    this.#isEphemeral = options.isEphemeral === true;
     this.#admin = new Admin(engine);
     const producer = new Producer(engine, { deliveryTimeoutMs: INSERT_TIMEOUT_MS });
     this.#output = { producer, onWritten: (topic) => this.#transient.views.noteWrite(topic) };
@@ -242,6 +246,8 @@ class Service implements SqlService {
   clear(step: "begin" | "end", session: Session) {
     return this.#serve(undefined, async () => {
       requireAdministrator(session.caller, "reset the state of all queries");
+      // Without a clear between the steps, the queries would write their results again.
+      if (!this.#isEphemeral) throw new SqlError(NOT_EPHEMERAL, undefined, "badRequest");
       const parts = this.#restartParts(session);
       if (step === "begin") return stopForRestart(() => true, parts);
       await this.#commands.sync();

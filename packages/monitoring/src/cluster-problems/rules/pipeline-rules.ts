@@ -270,7 +270,8 @@ function* connectorFindings(
       severity: "warning",
       title: `${label} needs action`,
       evidence: problems.flatMap((problem) => quoted(upperFirst(problem), topics)),
-      nextStep: "Apply the fix that each problem names. Connect's GET /connectors?expand=progress lists all of them.",
+      nextStep:
+        "Apply the fix that the evidence names. Only users who may see the connector's errors see the evidence.",
     };
   if (state === "FAILED" || failed.length > 0)
     yield {
