@@ -1,5 +1,6 @@
 /** The assertions of `startVitrine()`. The cluster does the waiting, and explains a timeout. */
 import { performance } from "node:perf_hooks";
+import { inspect, types } from "node:util";
 import type { Send } from "./fault-injection.ts";
 import {
   type Data,
@@ -83,17 +84,16 @@ const TIMEOUT_MS = 30_000;
 const wait = (timeoutMs: number) => `wait=${Math.max(0, Math.ceil(timeoutMs))}ms`;
 
 export function assertions(send: Send): Assertions {
-  const until = async (
-    state: string,
-    group: string,
-    { topics = [], timeoutMs = TIMEOUT_MS }: GroupWaitOptions = {},
-  ) => {
+  const until = async (state: string, group: string, options: GroupWaitOptions = {}) => {
+    checkArguments(`The wait for ${state}`, group, options, ["topics", "timeoutMs"]);
+    const { topics = [], timeoutMs = TIMEOUT_MS } = options;
     const query = wait(timeoutMs) + (topics.length > 0 ? `&topics=${encodeURIComponent(topics.join())}` : "");
     const failure = `Not ${state.replace("-", " ")} within ${timeoutMs} ms`;
     await send(failure, "GET", `/v1/groups/${encodeURIComponent(group)}/${state}?${query}`);
   };
   return {
     async records<Value, Key>(topic: string, options: RecordsOptions<Value, Key> = {}) {
+      checkArguments("records()", topic, options, ["count", "match", "filter", "format", "timeoutMs"]);
       const { match, filter, timeoutMs = TIMEOUT_MS } = options;
       const isSelective = match !== undefined || filter !== undefined;
       const { count = isSelective ? 1 : 0 } = options;
@@ -108,7 +108,7 @@ export function assertions(send: Send): Assertions {
         const query = `&count=${total}&${wait(leftMs)}`;
         const { records } = await send<{ records: WireRecord[] }>(failure, "GET", path + query);
         const read = records.map((wire) => decodeRecord(wire, format) as TopicRecord<Value, Key>);
-        const found = match ? read.filter((record) => match(record)) : read;
+        const found = match ? read.filter((record) => isMatch(match, record)) : read;
         if (found.length >= count) {
           if (found.length === 0 && options.format === undefined && read.some(seemsEncoded)) warnOfSchema(topic);
           return found;
@@ -129,7 +129,9 @@ export function assertions(send: Send): Assertions {
       );
       // A test that passes bytes, or asks for text, knows what it writes.
       const mayLackSchema =
-        format !== "schema" && given !== "text" && list.some(({ value }) => !ArrayBuffer.isView(value));
+        format !== "schema" &&
+        given !== "text" &&
+        list.some(({ value }) => !ArrayBuffer.isView(value) && !types.isAnyArrayBuffer(value));
       const query = queryOf({
         schema: format === "schema" ? (schema ?? "latest") : undefined,
         key_schema: keySchema,
@@ -155,6 +157,29 @@ function queryOf(terms: Readonly<Record<string, string | number | undefined>>): 
   return Object.entries(terms)
     .flatMap(([name, value]) => (value === undefined ? [] : `${name}=${encodeURIComponent(value)}`))
     .join("&");
+}
+
+/** In plain JavaScript, a wrong argument would be ignored, and the assertion would pass without checking anything. */
+function checkArguments(method: string, name: unknown, options: unknown, known: readonly string[]): void {
+  if (typeof name !== "string" || name === "") throw new TypeError(`${method} needs a name, not ${inspect(name)}`);
+  if (typeof options !== "object" || options === null)
+    throw new TypeError(`${method} takes options such as { ${known.join(", ")} }, not ${inspect(options)}`);
+  const { match } = options as { readonly match?: unknown };
+  if (match && typeof match !== "function")
+    throw new TypeError(`match must be a function such as (record) => record.key === "ada", not ${inspect(match)}`);
+  const unknown = Object.keys(options).filter((option) => !known.includes(option));
+  if (unknown.length > 0)
+    process.emitWarning(
+      `${method} ignores ${unknown.join(", ")}; its options are ${known.join(", ")}`,
+      "VitrineWarning",
+    );
+}
+
+/** A promise is truthy, so an async function would match every record. */
+function isMatch<Item>(match: (record: Item) => unknown, record: Item): boolean {
+  const result = match(record);
+  if (types.isPromise(result)) throw new TypeError("match returned a promise; pass a function that is not async");
+  return Boolean(result);
 }
 
 /** Callers may use plain JavaScript, and an ignored `format: "avro"` would let an assertion pass. */

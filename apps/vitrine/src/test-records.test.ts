@@ -55,3 +55,17 @@ test("decoded parts replace the key and the value, and the bytes stay exact", ()
   const bytes = { keyBytes: Buffer.from([0, 1]), valueBytes: Buffer.from([0, 2]) };
   expect(decodeRecord(wire, "schema")).toMatchObject({ key: { id: 1 }, value: "paid", ...bytes });
 });
+
+test("a key is stored as text, unless it has a schema, and headers keep their bytes", () => {
+  const record = { key: "7", value: null, headers: { region: "EU", none: null } };
+  const envelope = (hasKeySchema: boolean) =>
+    JSON.parse(encodeRecord(record, { format: "json", hasKeySchema, failure: "" }));
+  const headers = [
+    ["region", "RVU=", "base64"],
+    ["none", null],
+  ] as const;
+  expect(envelope(false)).toEqual({ key_b64: "Nw==", tombstone: true, headers });
+  expect(envelope(true)).toEqual({ key: "7", tombstone: true, headers });
+  expect(decodeRecord({ ...PLACE, headers }, "json").headers).toEqual(record.headers);
+  expect(() => stored({ total: NaN }, "json")).toThrow('"total" is not a JSON value');
+});

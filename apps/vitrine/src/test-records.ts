@@ -87,6 +87,7 @@ export function encodeRecord(record: RecordToProduce, { format, hasKeySchema, fa
       return typeof member === "bigint" ? BIGINT_PREFIX + member : checked.call(this, name, member);
     }).replace(MARKED_BIGINT, "$1");
   const base64 = (data: unknown, quotesStrings = false) => {
+    if (types.isAnyArrayBuffer(data)) return Buffer.from(data).toString("base64");
     if (ArrayBuffer.isView(data)) return Buffer.from(data.buffer, data.byteOffset, data.byteLength).toString("base64");
     return Buffer.from(typeof data === "string" && !quotesStrings ? data : json(data)).toString("base64");
   };

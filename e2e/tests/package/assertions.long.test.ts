@@ -110,3 +110,24 @@ test("a record that is acknowledged but not replicated is neither caught up with
   await vitrine.untilCaughtUp("billing");
   expect(await vitrine.records("invoices", { filter: "key = late", count: 0 })).toHaveLength(1);
 });
+
+test("a wrong argument fails instead of matching everything", async () => {
+  const records = vitrine.records.bind(vitrine) as (...given: unknown[]) => Promise<unknown>;
+  await expect(records("orders", { match: () => Promise.resolve(false) })).rejects.toThrow("not async");
+  await expect(records("orders", { match: { key: "ada" } })).rejects.toThrow("must be a function");
+  await expect(records("orders", 5)).rejects.toThrow("takes options");
+  await expect(records(undefined)).rejects.toThrow("needs a name");
+});
+
+test("a user does not keep the permissions that it had before a clear", async () => {
+  await using secured = await startVitrine({ secure: true, topics: ["orders"] });
+  const status = async (login: Library.VitrineLogin) => {
+    const access = `--cacert '${secured.security.caFile}' -u ${login.username}:${login.password}`;
+    return (await shell(`curl -s -o /dev/null -w '%{http_code}' ${access} ${secured.url}/topics/orders/records`))
+      .output;
+  };
+  expect(await status(await secured.createUser("eve", { role: "admin" }))).toBe("200");
+  expect(await status(await secured.createUser("eve"))).toBe("200");
+  await secured.clear();
+  expect(await status(await secured.createUser("eve"))).toBe("403");
+});

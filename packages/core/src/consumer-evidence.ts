@@ -22,6 +22,8 @@ export interface GroupRun {
   readonly memberships: readonly Membership[];
   /** The topics to which its members subscribed by name. */
   readonly topics: readonly string[];
+  /** The group had no member when this broker took it over. If they had timed out, their run continues. */
+  readonly mayContinue: boolean;
 }
 
 /** One connection's request for all topics, which is how a consumer of the classic protocol resolves a pattern. */
@@ -32,6 +34,8 @@ export interface TopicListing {
   readonly unseen: readonly string[];
   /** It has only just seen a new topic, and may be about to rejoin the group. */
   readonly isReacting: boolean;
+  /** When an open connection first listed the topics after it had looked up the group; null if none has. */
+  readonly afterLookupMs: number | null;
 }
 
 /** One broker's knowledge of a group. */
@@ -40,6 +44,10 @@ export interface GroupEvidence {
   readonly run: GroupRun | null;
   /** By the requested members. */
   readonly listings: readonly (TopicListing & ClientIdentity)[];
+  /** The requested members that have asked for topics by name, as `clientKey`. */
+  readonly namingClients: readonly string[];
+  /** Topics that did not exist when an open connection of a requested member asked for them. They may by now. */
+  readonly awaitedTopics: readonly { readonly topic: string; readonly software: string | null }[];
   /** Topics that do not exist, and that a client requested which also looked up this group's coordinator. */
   readonly missingTopics: readonly string[];
 }

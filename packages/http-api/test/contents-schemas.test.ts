@@ -101,7 +101,8 @@ test("absence is not reported while the filter depends on a record that cannot b
     });
   for (const filter of ["key = ada and value.id = 8", "key = zoe", "offset > 5"])
     expect((await contents("damaged", { filter, count: "0" })).json, filter).toEqual({ records: [] });
-  expect((await contents("damaged", { filter: "eve" })).json["records"]).toMatchObject([{ key: "eve" }]);
+  for (const filter of ["eve", "key = eve and value exists"])
+    expect((await contents("damaged", { filter })).json["records"], filter).toMatchObject([{ key: "eve" }]);
 
   const present = await contents("damaged", { filter: "value.id = 7" });
   expect([present.status, present.headers["vitrine-warning"]]).toEqual([200, expect.stringMatching(reason)]);
@@ -117,11 +118,30 @@ test("absence is not reported while the filter depends on a record that cannot b
 });
 
 test("a filter on a field fails if all values are binary, but not for one malformed record among others", async () => {
-  await write("binary", "", { value_b64: "/wE=" }, { key: "gone", tombstone: true }, { value_b64: "/wI=" });
-  const absent = async (filter: string) => (await contents("binary", { filter, count: "0" })).status;
-  expect([await absent("value.id = 7"), await absent("value contains zoe")]).toEqual([422, 200]);
-  await write("binary", "", { value: { id: 8 } });
-  expect(await absent("value.id = 7")).toBe(200);
+  const protobuf = Buffer.from([8, 7]).toString("base64");
+  await write("binary", "", { key: "ada", value_b64: "/wE=" }, { key: "ada", tombstone: true });
+  await write("binary", "", { key: "bob", value_b64: protobuf });
+  const absent = async (filter: string) => {
+    const { status, headers } = await contents("binary", { filter, count: "0" });
+    return status === 200 && headers["vitrine-warning"] !== undefined ? "warning" : status;
+  };
+  const filters = ["value.id = 7", "key = ada and value.id = 7", "key = bob and value.id = 7", "value contains zoe"];
+  expect(await Promise.all(filters.map(absent))).toEqual([422, 422, 422, 200]);
+  await write("binary", "", { key: "ada", value: { id: 8 } });
+  expect(await Promise.all(filters.map(absent))).toEqual(["warning", "warning", 422, 200]);
+  await write("binary-keys", "", { key_b64: Buffer.from([0x10, 0x41]).toString("base64"), value: { id: 7 } });
+  expect((await contents("binary-keys", { filter: "key.id = 7", count: "0" })).status).toBe(422);
+});
+
+test("an empty result warns of a field that no record has", async () => {
+  await write("spelt", "", { value: { total: 1, note: null } }, { value: { items: [{ sku: "A" }] } });
+  const warningOf = async (filter: string) =>
+    (await contents("spelt", { filter, count: "0" })).headers["vitrine-warning"];
+  expect(await warningOf("value.totl > 1 or value.total > 1")).toMatch(/^no record of spelt .* value.totl; [^;]*$/);
+  expect(await warningOf("value.items.sku = A")).toContain("value.items.sku");
+  for (const filter of ["value.total > 1", "value.note = x", "value.error exists", "value.totl > 1 or value.total = 1"])
+    expect(await warningOf(filter), filter).toBeUndefined();
+  expect((await contents("spelt", { filter: "value.total is not null", count: "0" })).status).toBe(422);
 });
 
 test("check_schema warns of a plain value only in a topic that has a schema", async () => {

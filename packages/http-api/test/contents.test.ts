@@ -48,3 +48,8 @@ test("a topic is not reported as empty while an open transaction hides a record"
   await producer.abortTransaction();
   expect(await waiting).toMatchObject({ records: [{ value: 1 }] });
 });
+
+test("a topic above the size limit is rejected", async () => {
+  for (let at = 0; at < 34; at++) await write("huge", { value_text: "x".repeat(1_000_000) });
+  expect((await send("GET", "/topics/huge/contents")).json).toMatchObject({ type: "/problems/topic-too-large" });
+});

@@ -20,7 +20,7 @@ def vitrine_cluster():
 
 
 @contextmanager
-def service(cluster, group, protocol="classic", topic="orders"):
+def service(cluster, group, protocol="classic", topic="orders", lists_topics=False):
     """A `latest` consumer with the default client id, which commits each record."""
     config = {"group.id": group, "group.protocol": protocol, "enable.auto.commit": False, "fetch.wait.max.ms": 50}
     config["topic.metadata.refresh.interval.ms"] = 3_000 if topic.startswith("^") else 300_000
@@ -28,6 +28,8 @@ def service(cluster, group, protocol="classic", topic="orders"):
 
     def run():
         consumer.subscribe([topic])
+        if lists_topics:
+            consumer.list_topics()
         while not stopped.is_set():
             if (message := consumer.poll(0.02)) and not message.error():
                 received.put(message.value())
@@ -163,6 +165,14 @@ def test_a_consumer_with_a_pattern_is_ready_only_when_it_has_noticed_a_new_topic
         vitrine.produce("sales.us", {"value": "first", "partition": 1})
         vitrine.until_caught_up("sales")
         assert list(received.queue) == [b"first"]
+
+
+def test_a_health_check_does_not_make_a_consumer_look_like_one_with_a_pattern(vitrine):
+    with service(vitrine, "checked", lists_topics=True):
+        vitrine.until_group_ready("checked")
+        vitrine.produce("orders-dead", {"value": "failed"})
+        vitrine.until_group_ready("checked")
+        vitrine.until_caught_up("checked")
 
 
 class SlowService:

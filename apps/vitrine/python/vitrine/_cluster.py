@@ -1,5 +1,6 @@
 """A running cluster, and what a test can do to it."""
 
+import inspect
 import json
 import os
 import time
@@ -139,6 +140,8 @@ class Cluster:
         total = count = int(is_selective) if count is None else count
         require_integer("count", count)
         check_format(format)
+        if inspect.iscoroutinefunction(match):
+            raise TypeError("match is async, so every record would match; pass a plain function")
         deadline = deadline_after(timeout)
         wanted = f"{count} {'matching ' if is_selective else ''}record{'' if count == 1 else 's'}"
         failure = f"Expected {wanted} within {timeout} s" if count else f"Cannot read {topic}"

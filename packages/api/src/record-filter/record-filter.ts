@@ -111,7 +111,8 @@ class FilterParser {
     const isPattern = isWord(next, "like") && after?.kind === "word" && after.isQuoted && after.text.includes("%");
     if (isList || isPattern) this.#fail(unknownOperator(next.text), next.at);
     if (target.path.length === 0) return;
-    this.#rejectNext(isWord(after, "null") ? /^is$/i : FOREIGN_AFTER_MEMBER);
+    const isNullTest = isWord(after, "null") || (isWord(after, "not") && isWord(this.#tokens[this.#next + 2], "null"));
+    this.#rejectNext(isNullTest ? /^is$/i : FOREIGN_AFTER_MEMBER);
     const isCall = next.kind === "open" && next.at === at + text.length;
     if (isCall || (isWord(next, "not") && TEXT_OPERATORS.some((known) => isWord(after, known))))
       this.#fail(`${text} needs a comparison, such as = 1, contains x or exists; quote it to search for the text`, at);

@@ -7,10 +7,12 @@
  */
 import { type ClientIdentity, clientKey, type GroupRun, type Membership } from "@vitrine/core";
 
-/** A run with more clients or topics becomes unknown. */
-export const RUN_CLIENTS_MAX = 1_000;
+/** A run with more clients or topics, or with a longer client id, becomes unknown. */
+const RUN_CLIENTS_MAX = 1_000;
 const RUN_TOPICS_MAX = 10_000;
+const NAME_CHARS_MAX = 256;
 const EARLIER_MEMBERSHIPS_MAX = 100;
+export const MEMBERSHIPS_MAX = RUN_CLIENTS_MAX + EARLIER_MEMBERSHIPS_MAX;
 
 interface History {
   /** Empty between two runs. Null while the current run is unknown. */
@@ -18,21 +20,26 @@ interface History {
   earlier: readonly Membership[];
   /** Of the current run, or else of the last one. */
   topics: Set<string>;
+  mayContinue: boolean;
 }
+
+const newHistory = (): History => ({ current: new Map(), earlier: [], topics: new Set(), mayContinue: false });
 
 export class GroupRuns {
   readonly #groups = new Map<string, History>();
 
   /** Call before a member learns that it has joined or changed its subscription, and so before its first fetch. */
   addMember(groupId: string, client: ClientIdentity, topics: Iterable<string>, nowMs: number): void {
-    const history = this.#groups.get(groupId) ?? { current: new Map(), earlier: [], topics: new Set() };
+    const history = this.#groups.get(groupId) ?? newHistory();
     this.#groups.set(groupId, history);
     const { current } = history;
     if (current === null) return;
     if (current.size === 0) history.topics = new Set();
     if (!current.has(clientKey(client))) current.set(clientKey(client), { ...client, sinceMs: nowMs });
-    for (const topic of topics) history.topics.add(topic);
-    if (current.size > RUN_CLIENTS_MAX || history.topics.size > RUN_TOPICS_MAX) this.markUnknown(groupId);
+    for (const topic of topics) if (topic.length <= NAME_CHARS_MAX) history.topics.add(topic);
+    const isTooLarge = current.size > RUN_CLIENTS_MAX || history.topics.size > RUN_TOPICS_MAX;
+    if (isTooLarge || client.clientId.length > NAME_CHARS_MAX)
+      this.#groups.set(groupId, { ...newHistory(), current: null });
   }
 
   /**
@@ -45,10 +52,12 @@ export class GroupRuns {
     const ended = Array.from(history.current?.values() ?? [], (membership) => ({ ...membership, untilMs: nowMs }));
     history.earlier = [...history.earlier, ...ended].slice(-EARLIER_MEMBERSHIPS_MAX);
     history.current = new Map();
+    history.mayContinue = false;
   }
 
-  markUnknown(groupId: string): void {
-    this.#groups.set(groupId, { current: null, earlier: [], topics: new Set() });
+  /** Call for each group that this broker loads from the log. */
+  inherit(groupId: string, hasMembers: boolean): void {
+    this.#groups.set(groupId, { ...newHistory(), mayContinue: true, ...(hasMembers && { current: null }) });
   }
 
   forget(groupId: string): void {
@@ -58,6 +67,7 @@ export class GroupRuns {
   of(groupId: string): GroupRun | null {
     const history = this.#groups.get(groupId);
     if (!history?.current) return null;
-    return { memberships: [...history.earlier, ...history.current.values()], topics: [...history.topics] };
+    const { earlier, current, topics, mayContinue } = history;
+    return { memberships: [...earlier, ...current.values()], topics: [...topics], mayContinue };
   }
 }

@@ -240,7 +240,7 @@ export class Groups implements GroupObserver {
   #onActive(coordinator: GroupPartition): void {
     const { partition, leaderEpoch, machine } = coordinator;
     const groupIds = [...machine.ids()];
-    for (const id of groupIds) if (machine.describe(id)?.members.length !== 0) this.runs.markUnknown(id);
+    for (const id of groupIds) this.runs.inherit(id, machine.describe(id)?.members.length !== 0);
     this.#emit({ type: "loaded", coordinatorPartition: partition.index, coordinatorEpoch: leaderEpoch, groupIds });
     // Topics that were deleted while the partition had no coordinator. A topic that is merely unknown stays (DG5).
     const { topicsByName, deletedTopics } = this.#image();

@@ -56,8 +56,9 @@ export const fetch: Handler = (parts, request, from, reply) => {
   const quotaClient = parts.quotas.isActive && isMetered(request, from) ? quotaClientOf(request, from) : null;
   const options = { request, from, context: begun.context, replicaId, quotaClient, access };
   const inProgress = new FetchInProgress(parts, options, reply);
-  inProgress.start();
-  recordFetcher(parts, request, from, inProgress.slots);
+  // The fetch is recorded before its response, which notes what the connection has received.
+  recordFetcher(parts, request, from, inProgress.read());
+  inProgress.respondOrWait();
 };
 
 /**
@@ -102,12 +103,12 @@ class FetchInProgress {
     this.#quotaClient = options.quotaClient;
   }
 
-  get slots(): Iterable<Slot> {
+  read(): Iterable<Slot> {
+    this.#reads.read();
     return this.#reads.slots.values();
   }
 
-  start(): void {
-    this.#reads.read();
+  respondOrWait(): void {
     const { nowMs, clock } = this.#parts.runtime;
     if (this.#reads.canRespond() || (this.#request.maxWaitMs <= 0 && !this.#reads.isReading())) {
       this.#respond();

@@ -40,7 +40,7 @@ export const metadata: Handler = (parts, request, from, reply) => {
   const wantsAll = body.topics === null || (request.apiVersion === 0 && body.topics.length === 0);
   const looker = lookerOf(request, from);
   if (wantsAll) {
-    if (looker) parts.traffic.lookups.addListing(looker, parts.runtime.nowMs);
+    if (looker) parts.traffic.lookups.addListing(looker, parts.runtime.nowMs, parts.runtime.clock.wallMs());
     const view = viewOf(image, request.apiVersion, from.listenerName);
     reply(
       describe(
@@ -61,7 +61,7 @@ export const metadata: Handler = (parts, request, from, reply) => {
       ? [topic.name]
       : [],
   );
-  if (looker && missing.length > 0) parts.traffic.lookups.addMissingTopics(looker, missing);
+  if (looker && topics.length > 0) parts.traffic.lookups.addNamedTopics(looker, missing);
   const errors = new Map<string, ErrorName>();
   const respond = () => {
     const now = parts.image();

@@ -22,6 +22,8 @@ export class FetchStarts {
   readonly #memberships: ReadonlyMap<string, readonly Membership[]>;
   /** Infinity if the request names no current membership. */
   readonly #runSinceMs: number;
+  /** Each search visits all connections, so a request cannot repeat it by listing a partition many times. */
+  readonly #served = new Set<Partition>();
 
   constructor(parts: BrokerParts, request: ListOffsetsRequest) {
     const memberships = membershipsIn(tagJson(request, GROUP_START_TAG));
@@ -33,9 +35,11 @@ export class FetchStarts {
   }
 
   /** Null if the partition has no such tag. */
-  tagsFor(topic: Topic, requested: ListOffsetsRequestListOffsetsPartition, { log }: Partition): UnknownTag[] | null {
+  tagsFor(topic: Topic, requested: ListOffsetsRequestListOffsetsPartition, replica: Partition): UnknownTag[] | null {
     const client = tagJson(requested, FETCH_STARTS_TAG) as ClientQuery | null;
-    if (!client) return null;
+    if (!client || this.#served.has(replica)) return null;
+    this.#served.add(replica);
+    const { log } = replica;
     const partition = requested.partitionIndex;
     const fetching = this.#fetching(client, topic, partition, log);
     const starts = jsonTag(

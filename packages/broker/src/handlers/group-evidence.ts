@@ -1,9 +1,12 @@
 /** Collects and serves what this broker knows about a group's consumers, for the waits of tests. */
 import { type ClientIdentity, type GroupEvidence, HTTP_CLIENT_ID, type Membership } from "@vitrine/core";
+import { MEMBERSHIPS_MAX } from "../groups/group-runs.ts";
 import type { Looker } from "../observability/consumer-lookups.ts";
 import type { ApiRequest, RequestContext } from "../ports.ts";
 import type { BrokerParts } from "../requests/request.ts";
 import { groupClient } from "./group-client.ts";
+
+const SOFTWARE_CHARS_MAX = 100;
 
 export function identityOf(request: ApiRequest, from: RequestContext): ClientIdentity {
   const { clientId, clientHost: host } = groupClient(request, from);
@@ -14,10 +17,8 @@ export function identityOf(request: ApiRequest, from: RequestContext): ClientIde
 export function lookerOf(request: ApiRequest, from: RequestContext): Looker | null {
   if (from.listener !== "client" || from.isClosed === undefined || request.clientId === HTTP_CLIENT_ID) return null;
   const software = from.software?.().name?.slice(0, SOFTWARE_CHARS_MAX) ?? null;
-  return { ...identityOf(request, from), connectionId: from.connectionId, software };
+  return { ...identityOf(request, from), connectionId: from.connectionId, software, onClosed: from.onClosed };
 }
-
-const SOFTWARE_CHARS_MAX = 100;
 
 /** `members` is the JSON of the request's tag. The result has only topics that the caller may describe. */
 export function groupEvidence(
@@ -33,21 +34,27 @@ export function groupEvidence(
     names.filter((name) => access?.allows("DESCRIBE", "TOPIC", name) ?? true);
   const { topicsByName } = parts.image();
   const run = groups.runs.of(groupId);
+  const clients = listOf(members).filter(isClient);
   const hasFetched = (id: string) => traffic.fetchers.has(id);
+  const { listings, awaitedTopics } = traffic.lookups.ofMembers(groupId, clients, hasFetched, runtime.nowMs);
   return {
     run: run && { ...run, topics: visible(run.topics) },
-    listings: traffic.lookups
-      .listingsOf(groupId, listOf(members).filter(isClient), hasFetched, runtime.nowMs)
-      .map((listing) => ({ ...listing, unseen: visible(listing.unseen) })),
+    listings: listings.map((listing) => ({ ...listing, unseen: visible(listing.unseen) })),
+    awaitedTopics: awaitedTopics.filter(({ topic }) => visible([topic]).length > 0),
+    namingClients: traffic.lookups.namingClients(clients),
     missingTopics: visible(traffic.lookups.missingTopicsOf(groupId)).filter((name) => !topicsByName.has(name)),
   };
 }
 
-/** The valid entries in the JSON of a request's tag. */
-export function membershipsIn(json: unknown): Membership[] {
-  return listOf(json).filter(
-    (one): one is Membership => isClient(one) && "sinceMs" in one && Number.isFinite(one.sinceMs),
-  );
+/** The JSON of a request's tag. Empty, which makes a group's start unknown, unless a coordinator could have sent it. */
+export function membershipsIn(json: unknown): readonly Membership[] {
+  const isMembership = (value: unknown): value is Membership => {
+    if (!isClient(value)) return false;
+    const { sinceMs, untilMs = 0 } = value as Partial<Record<keyof Membership, unknown>>;
+    return Number.isFinite(sinceMs) && Number.isFinite(untilMs);
+  };
+  const list = listOf(json);
+  return list.length <= MEMBERSHIPS_MAX && list.every(isMembership) ? list : [];
 }
 
 function listOf(json: unknown): readonly unknown[] {

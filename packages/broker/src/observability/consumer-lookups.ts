@@ -2,7 +2,7 @@
  * What Kafka connections have looked up. It answers two questions that a group's description leaves open (GR6 and GR7
  * in operations): whether a consumer with a pattern has noticed a new topic, and why a consumer has not joined at all.
  */
-import { type ClientIdentity, clientKey, type GroupEvidence, LruMap, type TopicListing } from "@vitrine/core";
+import { type ClientIdentity, clientKey, type GroupEvidence, LruMap } from "@vitrine/core";
 
 /** The least recently active connection and the oldest topics are forgotten, which only loses a hint or a warning. */
 const CONNECTIONS_MAX = 5_000;
@@ -10,15 +10,20 @@ const CREATED_TOPICS_MAX = 1_000;
 const MISSING_TOPICS_MAX = 10;
 const NAME_CHARS_MAX = 256;
 /** A consumer that finds a new matching topic sends its JoinGroup well within this time. */
-export const REACTION_MS = 1_000;
+const REACTION_MS = 1_000;
 
 /** The sender of a request. */
 export interface Looker extends ClientIdentity {
   readonly connectionId: string;
   readonly software: string | null;
+  readonly onClosed: ((listener: () => void) => unknown) | undefined;
 }
 
-interface Lookups extends Looker {
+interface Lookups extends Omit<Looker, "onClosed"> {
+  hasNamedTopics?: true;
+  isClosed?: true;
+  /** The wall-clock time of its first listing after a group lookup. */
+  afterLookupMs?: number;
   /** The last group whose coordinator it looked up. */
   groupId?: string;
   missingTopics?: readonly string[];
@@ -44,14 +49,28 @@ export class ConsumerLookups {
     if (groupId.length <= NAME_CHARS_MAX) this.#of(looker).groupId = groupId;
   }
 
-  addMissingTopics(looker: Looker, names: readonly string[]): void {
-    this.#of(looker).missingTopics = names.slice(0, MISSING_TOPICS_MAX);
+  /** A request for some topics, of which `missing` do not exist. */
+  addNamedTopics(looker: Looker, missing: readonly string[]): void {
+    const lookups = this.#of(looker);
+    lookups.hasNamedTopics = true;
+    lookups.missingTopics = [...new Set([...missing, ...(lookups.missingTopics ?? [])])].slice(0, MISSING_TOPICS_MAX);
   }
 
-  addListing(looker: Looker, nowMs: number): void {
+  addListing(looker: Looker, nowMs: number, wallMs: number): void {
     const lookups = this.#of(looker);
+    if (lookups.groupId !== undefined) lookups.afterLookupMs ??= wallMs;
     if (lookups.listing?.creations !== this.#creations)
       lookups.listing = { creations: this.#creations, sinceMs: nowMs };
+  }
+
+  namingClients(members: readonly ClientIdentity[]): string[] {
+    const naming = new Set(
+      this.#connections
+        .values()
+        .filter((one) => one.hasNamedTopics)
+        .map(clientKey),
+    );
+    return [...new Set(members.map(clientKey))].filter((key) => naming.has(key));
   }
 
   /** The caller removes those that exist by now. */
@@ -62,33 +81,54 @@ export class ConsumerLookups {
   }
 
   /**
-   * Only a connection that has looked up the group or fetched counts. Default client ids are equal, so a test's admin
-   * client that lists the topics would otherwise make a plain consumer look like one with a pattern.
+   * Only a connection that has looked up the group or fetched counts. Default client ids are equal, so the lookups of a
+   * test's admin client or producer would otherwise be taken for the consumer's.
    */
-  listingsOf(
+  ofMembers(
     groupId: string,
     members: readonly ClientIdentity[],
     hasFetched: (connectionId: string) => boolean,
     nowMs: number,
-  ): GroupEvidence["listings"] {
+  ): Pick<GroupEvidence, "listings" | "awaitedTopics"> {
     const wanted = new Set(members.map(clientKey));
-    const newest = new Map<string, Lookups>();
-    for (const [id, lookups] of this.#connections) {
-      const key = clientKey(lookups);
-      if (!lookups.listing || !wanted.has(key) || (lookups.groupId !== groupId && !hasFetched(id))) continue;
-      if (lookups.listing.creations > (newest.get(key)?.listing?.creations ?? -1)) newest.set(key, lookups);
-    }
-    return Array.from(newest.values(), (one) => ({ clientId: one.clientId, host: one.host, ...this.#age(one, nowMs) }));
+    const own = [...this.#connections.values()].filter(
+      (one) =>
+        wanted.has(clientKey(one)) &&
+        (one.groupId === undefined ? hasFetched(one.connectionId) : one.groupId === groupId),
+    );
+    const awaitedTopics = own.flatMap(({ missingTopics = [], software, isClosed }) =>
+      isClosed ? [] : missingTopics.map((topic) => ({ topic, software })),
+    );
+    const listers = own.filter(({ listing }) => listing !== undefined);
+    return { listings: this.#listings(groupId, listers, nowMs), awaitedTopics };
   }
 
-  #age({ software, listing }: Lookups, nowMs: number): TopicListing {
-    const unseen = [...this.#created].flatMap(([name, creations]) => (creations > listing!.creations ? [name] : []));
-    return { software, unseen, isReacting: nowMs - listing!.sinceMs < REACTION_MS };
+  /** One for each client. */
+  #listings(groupId: string, listers: readonly Lookups[], nowMs: number): GroupEvidence["listings"] {
+    return Array.from(Map.groupBy(listers, clientKey).values(), (ofClient) => {
+      const newest = ofClient.reduce((a, b) => (b.listing!.creations > a.listing!.creations ? b : a));
+      const { creations, sinceMs } = newest.listing!;
+      const afterLookups = ofClient.flatMap((one) =>
+        one.groupId === groupId && !one.isClosed ? (one.afterLookupMs ?? []) : [],
+      );
+      return {
+        clientId: newest.clientId,
+        host: newest.host,
+        software: newest.software,
+        unseen: [...this.#created].flatMap(([name, created]) => (created > creations ? [name] : [])),
+        isReacting: nowMs - sinceMs < REACTION_MS,
+        afterLookupMs: afterLookups.length === 0 ? null : Math.min(...afterLookups),
+      };
+    });
   }
 
-  #of(looker: Looker): Lookups {
+  #of({ onClosed, ...looker }: Looker): Lookups {
     // A client id can have 32 kB. Such a client matches no member, so its lookups need not be stored.
     if (looker.clientId.length > NAME_CHARS_MAX) return { ...looker };
-    return this.#connections.of(looker.connectionId, () => ({ ...looker }));
+    return this.#connections.of(looker.connectionId, () => {
+      const lookups: Lookups = { ...looker };
+      onClosed?.(() => (lookups.isClosed = true));
+      return lookups;
+    });
   }
 }

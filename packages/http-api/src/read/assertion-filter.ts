@@ -13,12 +13,18 @@ import type { DecodedPart } from "../serdes/decode-part.ts";
 /** Null for a part that has neither a schema nor a serde. */
 export type DecodedParts = Readonly<Record<RecordPart, DecodedPart | null>>;
 
-export type FilterResult =
-  | { readonly kind: "match" | "mismatch" }
-  /** The filter read a part that names a schema, but could not be decoded. */
-  | { readonly kind: "undecodable"; readonly reason: string }
-  /** The filter looked for a field in bytes that are not text, and did not match. */
-  | { readonly kind: "binary"; readonly reason: string };
+export interface FilterResult {
+  readonly isMatch: boolean;
+  /** Why the filter could not be evaluated: it depends on a part that names a schema, but cannot be decoded. */
+  readonly undecodable?: string;
+  /** Set if it looked for a field: true in a readable part, or else why that part cannot have any. */
+  readonly fields?: true | string;
+  /** Whether the record has each field that the filter read, by its path. */
+  readonly paths?: ReadonlyMap<string, boolean>;
+}
+
+/** Protobuf without a schema id is often valid UTF-8, but it has control characters, which text and JSON lack. */
+const isControl = (byte: number) => byte < 0x09 || (byte > 0x0d && byte < 0x20);
 
 export function applyFilter(
   filter: RecordFilter,
@@ -30,37 +36,40 @@ export function applyFilter(
   const watched = new WatchedRecord(new RecordTexts(partition, record, texts));
   const isMatch = filter(watched);
   const at = `partition ${partition}, offset ${record.offset}`;
-  for (const part of watched.partsRead) {
+  // The stored bytes can decide a match such as `value exists`, but not one such as `not value.id = 7`.
+  for (const part of isMatch ? watched.partsWithFields : watched.partsRead) {
     const read = decoded[part];
     if (read !== null && "fault" in read)
-      return { kind: "undecodable", reason: `the ${part} at ${at} cannot be decoded: ${read.fault}` };
+      return { isMatch: false, undecodable: `the ${part} at ${at} cannot be decoded: ${read.fault}` };
   }
-  if (isMatch) return { kind: "match" };
-  for (const part of watched.partsWithFields) {
-    const bytes = part === "key" ? record.key : record.value;
-    if (decoded[part] === null && bytes !== null && !isUtf8(bytes))
-      return { kind: "binary", reason: `the ${part} at ${at} is binary and names no schema, so it has no fields` };
-  }
-  return { kind: "mismatch" };
+  const searched = [...watched.partsWithFields].filter((part) => bytesOf(record, part) !== null);
+  const binary = searched.find((part) => decoded[part] === null && isBinary(bytesOf(record, part)!));
+  if (binary) return { isMatch, fields: `the ${binary} at ${at} is binary and names no schema, so it has no fields` };
+  return searched.length === 0 ? { isMatch } : { isMatch, fields: true, paths: watched.paths };
 }
+
+const bytesOf = ({ key, value }: LogRecord, part: RecordPart) => (part === "key" ? key : value);
+const isBinary = (bytes: Uint8Array) => !isUtf8(bytes) || bytes.some(isControl);
 
 /** Records what the filter reads. `key = ada and value.id = 7` never reads the value of another key. */
 class WatchedRecord extends FilteredRecord {
   readonly partsRead = new Set<RecordPart>();
   readonly partsWithFields = new Set<RecordPart>();
+  readonly paths = new Map<string, boolean>();
 
   override contains(text: string): boolean {
-    const isFound = super.contains(text);
-    // Text that is found in the stored bytes is there, whatever else they hold.
-    if (!isFound) this.partsRead.add("key").add("value");
-    return isFound;
+    this.partsRead.add("key").add("value");
+    return super.contains(text);
   }
 
   override at(...[field, path]: Parameters<FilteredRecord["at"]>): unknown {
-    if (field === "key" || field === "value") {
-      this.partsRead.add(field);
-      if (path.length > 0) this.partsWithFields.add(field);
+    const found = super.at(field, path);
+    if (field !== "key" && field !== "value") return found;
+    this.partsRead.add(field);
+    if (path.length > 0) {
+      this.partsWithFields.add(field);
+      this.paths.set([field, ...path].join("."), found !== undefined);
     }
-    return super.at(field, path);
+    return found;
   }
 }

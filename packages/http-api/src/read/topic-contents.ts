@@ -24,6 +24,8 @@ const WHOLE_TOPIC = { partition: null, fallback: "earliest", prefer: undefined, 
 export interface ContentsQuery {
   readonly topic: string;
   readonly filter: RecordFilter | undefined;
+  /** The filter uses `exists`, so it expects that records lack a field. */
+  readonly testsExistence: boolean;
   /** The least number of matches. */
   readonly count: number;
   /** The caller wants the decoded keys and values of the matches, so a match that cannot be decoded is an error. */
@@ -99,12 +101,13 @@ export class TopicContents {
       const isPartial = count === 0 && blocked.some(({ partition, end }) => end < (awaited[partition] ?? 0));
       if (this.#matches().length < count || isPartial) return this.#describe(blocked.length > 0);
       this.#checkDecoding();
+      if (this.#matches().length === 0) this.warnings.push(...this.#unknownFields());
       return null;
     }
   }
 
   #matches(): Row[] {
-    return this.#rows.filter(({ result }) => result.kind === "match");
+    return this.#rows.filter(({ result }) => result.isMatch);
   }
 
   async #readPage(topic: TopicInfo, signal: AbortSignal) {
@@ -132,7 +135,7 @@ export class TopicContents {
     return parts.flatMap(({ partition, records: ofPartition }) =>
       ofPartition.map((record): Row => {
         const decoded = decoder.partsOf(record);
-        const result = filter ? applyFilter(filter, partition, record, decoded) : ({ kind: "match" } as const);
+        const result = filter ? applyFilter(filter, partition, record, decoded) : { isMatch: true };
         return { partition, record, readable: decoder.decode(record), decoded, result };
       }),
     );
@@ -142,22 +145,33 @@ export class TopicContents {
    * Why the filter could not be evaluated on some record. A few binary values among readable ones are the malformed
    * records that a test sends on purpose, and they do lack the field. If all are binary, the filter can never match.
    */
-  #whyUnevaluated(): string | null {
-    const results = this.#rows.filter(({ record }) => record.value !== null).map(({ result }) => result);
-    const [first] = results;
-    if (first?.kind === "binary" && results.every(({ kind }) => kind === "binary")) return first.reason;
-    for (const { result } of this.#rows) if (result.kind === "undecodable") return result.reason;
-    return null;
+  #unevaluated(): { readonly reason: string; readonly isMinor: boolean } | null {
+    const results = this.#rows.map(({ result }) => result);
+    const undecodable = results.find((result) => result.undecodable !== undefined)?.undecodable;
+    if (undecodable !== undefined) return { reason: undecodable, isMinor: false };
+    const binary = results.find(({ fields, isMatch }) => typeof fields === "string" && !isMatch)?.fields;
+    return typeof binary === "string"
+      ? { reason: binary, isMinor: results.some(({ fields }) => fields === true) }
+      : null;
+  }
+
+  /** A misspelt field matches nothing, and would let an assertion of absence pass. */
+  #unknownFields(): string[] {
+    const { topic, testsExistence } = this.#query;
+    const read = testsExistence ? [] : this.#rows.flatMap(({ result }) => [...(result.paths ?? [])]);
+    return [...Map.groupBy(read, ([path]) => path)]
+      .filter(([, uses]) => uses.every(([, exists]) => !exists))
+      .map(([path]) => `no record of ${topic} has the filter's field ${path}; check its spelling`);
   }
 
   #checkDecoding(): void {
     const { topic, count, decodes } = this.#query;
-    const unevaluated = this.#whyUnevaluated();
-    if (unevaluated !== null && count > 0)
-      this.warnings.push(`the filter skipped a record of ${topic}: ${unevaluated}`);
+    const unevaluated = this.#unevaluated();
+    if (unevaluated !== null && (count > 0 || unevaluated.isMinor))
+      this.warnings.push(`the filter skipped a record of ${topic}: ${unevaluated.reason}`);
     else if (unevaluated !== null)
       rejectUndecodable(
-        `the filter cannot be evaluated on ${topic}, because ${unevaluated}`,
+        `the filter cannot be evaluated on ${topic}, because ${unevaluated.reason}`,
         "register the schema, or begin the filter with a term that excludes the record, such as: key = ada and ...",
       );
     for (const { partition, record, decoded } of decodes ? this.#matches() : [])
@@ -176,11 +190,11 @@ export class TopicContents {
       const text = readRecord(readable, partition, "auto");
       return `\n  ${text.slice(0, SHOWN_CHARS)}${text.length > SHOWN_CHARS ? "…" : ""}`;
     });
-    const unevaluated = this.#whyUnevaluated();
+    const unevaluated = this.#unevaluated();
     const isEncoded = !filter && !decodes && this.#rows.some(({ record }) => record.value?.[0] === 0);
     return [
       `${topic} has ${length} record${length === 1 ? "" : "s"}`,
-      filter ? ` (${this.#matches().length} matching${unevaluated === null ? "" : `; ${unevaluated}`})` : "",
+      filter ? ` (${this.#matches().length} matching${unevaluated === null ? "" : `; ${unevaluated.reason}`})` : "",
       isBlocked ? " before an open transaction, which GET /transactions lists" : "",
       isEncoded ? " (values with a schema are decoded only with a filter or the format schema)" : "",
       length > SHOWN_RECORDS ? `, including these ${SHOWN_RECORDS}` : "",

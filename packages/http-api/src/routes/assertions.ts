@@ -55,7 +55,14 @@ export function assertionRoutes(routes: RouteList, gate: TailGate): void {
       const { count = filter ? 1 : 0, wait = "0", decode = false } = query;
       const { format } = pollOptions(query);
       const decodes = decode || format === "schema";
-      const contents = new TopicContents(context, { topic: params.topic, filter: filter?.matches, count, decodes });
+      const testsExistence = /\bexists\b/i.test(query.filter ?? "");
+      const contents = new TopicContents(context, {
+        topic: params.topic,
+        filter: filter?.matches,
+        testsExistence,
+        count,
+        decodes,
+      });
       await waitUntil(gate, reply, { engine: context.engine, topics: [params.topic], wait }, (signal) =>
         contents.whyTooFew(signal),
       );

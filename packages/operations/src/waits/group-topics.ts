@@ -3,15 +3,25 @@ import { createRequire } from "node:module";
 import { clientKey, type GroupEvidence, isHiddenIn, type TopicListing } from "@vitrine/core";
 import type { Admin, GroupDescription } from "@vitrine/kafka-client";
 
-/** These list all topics only for a pattern, or when told to. Sarama and node-rdkafka do it for every consumer. */
-const LISTS_ONLY_FOR_PATTERNS = /^(?:apache-kafka-java|confluent-kafka-(?:python|go|dotnet)|kgo)$/;
+/** With a pattern, these libraries never ask for a topic by name. Without one, they always do. */
+const NAMES_UNLESS_PATTERN = /^(?:apache-kafka-java|kgo)$/;
+/**
+ * librdkafka resolves a pattern between finding the coordinator and joining. An application's own `list_topics()`
+ * comes before or after that. The Node bindings are left out, because they list the topics whenever they connect.
+ */
+const LISTS_BEFORE_JOINING = /^confluent-kafka-(?:python|go|dotnet)$/;
+
+/** These leave a missing topic out of their subscription. Their consumers cannot produce, unlike those of franz-go. */
+const LIBRDKAFKA = /rdkafka|^confluent-kafka-/;
+const ADVICE =
+  "create it before the consumer starts, lower the client's metadata refresh interval, or name the topics to wait for";
 
 const require = createRequire(import.meta.url);
 
-/** A topic that a member's pattern may match, although the member has not subscribed to it yet. */
+/** A topic that a member wants, or may want, although it has not subscribed to it yet. */
 export interface UnnoticedTopic {
   readonly topic: string;
-  readonly clientId: string;
+  readonly message: string;
   /** If not, it is only worth a warning. */
   readonly isLikely: boolean;
 }
@@ -33,21 +43,58 @@ export async function unnoticedTopics(
   group: GroupDescription,
   subscribed: readonly string[],
 ): Promise<UnnoticedTopic[]> {
-  const listings = (await evidenceOfAllBrokers(admin, group.group, group.members)).flatMap((one) => one.listings);
+  const evidence = await evidenceOfAllBrokers(admin, group.group, group.members);
+  return [...awaitedByName(admin, evidence, subscribed), ...awaitedByPattern(admin, evidence, subscribed)];
+}
+
+function awaitedByName(
+  admin: Admin,
+  evidence: readonly GroupEvidence[],
+  subscribed: readonly string[],
+): UnnoticedTopic[] {
+  const awaited = evidence
+    .flatMap((one) => one.awaitedTopics)
+    .filter(({ software }) => LIBRDKAFKA.test(software ?? ""));
+  return [...new Set(awaited.map(({ topic }) => topic))]
+    .filter((topic) => !subscribed.includes(topic))
+    .map((topic) =>
+      admin.engine.topic(topic)
+        ? { topic, isLikely: true, message: `its consumer has not noticed that ${topic} exists by now; ${ADVICE}` }
+        : { topic, isLikely: false, message: missingTopic(topic) },
+    );
+}
+
+function awaitedByPattern(
+  admin: Admin,
+  evidence: readonly GroupEvidence[],
+  subscribed: readonly string[],
+): UnnoticedTopic[] {
+  const listings = evidence.flatMap((one) => one.listings);
   const candidates = [...admin.engine.topics()]
     .map(({ name }) => name)
     .filter((name) => !subscribed.includes(name) && !isHiddenIn(admin.engine, name));
-  return [...Map.groupBy(listings, clientKey).values()].flatMap((ofClient) => {
-    const { clientId, software } = ofClient[0]!;
-    const hasPattern = LISTS_ONLY_FOR_PATTERNS.test(software ?? "");
+  return [...Map.groupBy(listings, clientKey)].flatMap(([key, ofClient]) => {
+    const { clientId } = ofClient[0]!;
+    const hasPattern = showsPattern(key, ofClient, evidence);
     return candidates.flatMap((topic) => {
       const isUnseen = ofClient.every(({ unseen }) => unseen.includes(topic));
       if (!isUnseen && !isReacting(ofClient)) return [];
       const isSimilar = subscribed.length === 0 || subscribed.some((other) => resembles(topic, other));
       const isLikely = hasPattern && isSimilar;
-      return isLikely || (isUnseen && (hasPattern || isSimilar)) ? [{ topic, clientId, isLikely }] : [];
+      const how = `${isLikely ? "seems to" : "may"} subscribe by pattern`;
+      const message = `client ${clientId} ${how}, and has not noticed the new topic ${topic}; ${ADVICE}`;
+      return isLikely || (isUnseen && (hasPattern || isSimilar)) ? [{ topic, message, isLikely }] : [];
     });
   });
+}
+
+function showsPattern(client: string, listings: readonly TopicListing[], evidence: readonly GroupEvidence[]): boolean {
+  const software = listings[0]!.software ?? "";
+  if (NAMES_UNLESS_PATTERN.test(software)) return !evidence.some(({ namingClients }) => namingClients.includes(client));
+  const memberships = evidence.flatMap(({ run }) => run?.memberships ?? []);
+  const joined = memberships.find((one) => one.untilMs === undefined && clientKey(one) === client);
+  if (joined === undefined || !LISTS_BEFORE_JOINING.test(software)) return false;
+  return listings.some(({ afterLookupMs }) => afterLookupMs !== null && afterLookupMs <= joined.sinceMs);
 }
 
 /** Between the listing that shows a new topic and the JoinGroup that follows, the group still looks stable. */

@@ -2,19 +2,15 @@
  * Decides whether a group is ready or has caught up, by the rules of `SPEC.md`. Stable is too early for either: a
  * member without a committed offset looks up its position later, and only its fetch shows that it has done so.
  */
-import { type GroupRun, HTTP_CLIENT_ID, mayHaveRecords, ownValue } from "@vitrine/core";
+import { type GroupRun, HTTP_CLIENT_ID, mayHaveRecords } from "@vitrine/core";
 import type { PartitionLag } from "@vitrine/api";
 import type { Admin, GroupDescription } from "@vitrine/kafka-client";
 import { endsOf, groupLag } from "../groups/group-lag.ts";
 import type { GroupTimes } from "../groups/group-times.ts";
 import { AcknowledgedEnds } from "./acknowledged-ends.ts";
 import { missingTopic, subscriptions, unnoticedTopics, whyNoMember } from "./group-topics.ts";
+import { type At, fetchPositions, nameOf, ownersOf } from "./fetch-positions.ts";
 import type { KnownRuns } from "./known-runs.ts";
-
-type At = Pick<PartitionLag, "topic" | "partition">;
-
-/** A partition without a commit. Either its owner is fetching it, or `whyNot` explains why that is not known. */
-type Position = { readonly start: number | null; readonly whyNot?: undefined } | { readonly whyNot: string };
 
 /** Polled during one wait. Each check returns what the group still lacks. `named` are the topics of the request. */
 export class GroupWait {
@@ -115,6 +111,12 @@ export class GroupWait {
       const position = positions.get(nameOf(at));
       return position?.whyNot === undefined ? position?.start : undefined;
     };
+    for (const [at, position] of positions)
+      if (position.whyNot === undefined && position.skipped > 0)
+        this.warnings.push(
+          `the group skipped ${position.skipped} offsets of ${at} that were written while it had no member, because it ` +
+            "had no commit there; use auto.offset.reset=earliest to receive them",
+        );
     const facts = { startOffsetOf: (_group: string, at: At) => startOf(at) ?? null };
     const names = new Set(rows.map(nameOf));
     const counted =
@@ -127,9 +129,12 @@ export class GroupWait {
         return [`${nameOf(at)} has the committed offset ${committed}, which is beyond its end offset ${end}`];
       if (lag === 0 || this.#times.hasOnlyAborted({ ...at, offset: end - lag }, { logStart: null, end })) return [];
       const reason = `${nameOf(at)} has a lag of ${lag} (committed offset ${committed ?? "none"}, end offset ${end})`;
-      const whyNotFetched = positions.get(nameOf(at))?.whyNot;
-      if (whyNotFetched !== undefined) return [`${reason}; it ${whyNotFetched}`];
-      return [startOf(at) === null ? `${reason}, ${UNKNOWN_START}` : reason];
+      const position = positions.get(nameOf(at));
+      if (position === undefined) return [reason];
+      if (position.whyNot !== undefined) return [`${reason}; it ${position.whyNot}`];
+      if (position.start === null) return [`${reason}, ${UNKNOWN_START}`];
+      const shared = `, counted from the earliest start in this group and in ${position.twin}; give each its own client.id`;
+      return [position.twin === undefined ? reason : reason + shared];
     });
   }
 
@@ -154,14 +159,13 @@ export class GroupWait {
   ): Promise<string[]> {
     if (group.type !== "classic") return [];
     const reasons: string[] = [];
-    for (const { topic, clientId, isLikely } of await unnoticedTopics(this.#admin, group, topics))
-      if (await matters(topic))
-        (isLikely ? reasons : this.warnings).push(
-          `client ${clientId} ${isLikely ? "seems to" : "may"} subscribe by pattern, and has not noticed the new topic ` +
-            `${topic}; create it before the consumer starts, lower the client's metadata refresh interval, or name ` +
-            "the topics to wait for",
-        );
+    for (const { topic, message, isLikely } of await unnoticedTopics(this.#admin, group, topics))
+      if (await matters(topic)) (isLikely ? reasons : this.warnings).push(message);
     return reasons;
+  }
+
+  #positions(group: GroupDescription, run: GroupRun | null, rows: readonly PartitionLag[]) {
+    return fetchPositions(this.#admin, this.#runs, { group, run, rows, assignedMs: this.#assignedMs });
   }
 
   async #hasRecords(topic: string): Promise<boolean> {
@@ -169,56 +173,11 @@ export class GroupWait {
     const ends = (await endsOf(this.#admin, new Map([[topic, partitions]]))).get(topic);
     return [...(ends?.values() ?? [])].some(mayHaveRecords);
   }
-
-  /**
-   * Whether each partition's owner is fetching it, and where the group began. A fetch names no group, and default
-   * client ids are equal, so the owners with the same client id and host in all other groups must be fetching too.
-   */
-  async #positions(group: GroupDescription, run: GroupRun | null, rows: readonly At[]): Promise<Map<string, Position>> {
-    const positions = new Map<string, Position>(
-      rows.map((row) => [nameOf(row), { whyNot: "has no reachable leader" }]),
-    );
-    if (rows.length === 0) return positions;
-    const listed = (await this.#admin.listGroups()).groups;
-    const others = await this.#admin.describeGroups(
-      listed.filter((one) => one.group !== group.group && one.state !== "Empty" && one.type !== "share"),
-    );
-    for (const [topic, ofTopic] of Map.groupBy(rows, (row) => row.topic)) {
-      const clients = new Map(
-        ofTopic.flatMap((row) => ownersOf(group, row).map((one) => [row.partition, one] as const)),
-      );
-      const info = this.#admin.engine.topic(topic);
-      if (info === undefined) continue;
-      const query = { clients, withinMs: performance.now() - this.#assignedMs, memberships: run?.memberships ?? [] };
-      for (const { partition, offsets, groupStart } of await this.#admin.fetchStarts(info, query)) {
-        const [at, { clientId, host }] = [{ topic, partition }, clients.get(partition)!];
-        // A rebalancing group reports no assignment, but its members may still fetch.
-        const twins = others.filter((other) =>
-          (other.state === "Stable" ? ownersOf(other, at) : other.members).some(
-            (member) => member.clientId === clientId && member.host === host,
-          ),
-        );
-        if (offsets !== null && offsets.length > twins.length) {
-          const start = this.#runs.start([group.group, info.topicId, partition], run, groupStart);
-          positions.set(nameOf(at), { start: start === null ? null : Math.min(start, ...offsets) });
-        } else {
-          const shared = twins[0] ? `, in this group or in ${twins[0].group}; give each its own client.id` : "";
-          const reason = offsets ? `client ${clientId} is not fetching it${shared}` : UNREPORTED;
-          positions.set(nameOf(at), { whyNot: `has no valid committed offset, and ${reason}` });
-        }
-      }
-    }
-    return positions;
-  }
 }
 
-const UNREPORTED = "its broker does not report fetches; commit offsets before the consumer starts";
 const UNKNOWN_START =
   "counted from the log start because a broker change hid where the group began; for a latest consumer, wait until " +
   "it is ready before that change";
-const nameOf = ({ topic, partition }: At) => `${topic}-${partition}`;
 const assignmentOf = ({ state, members }: GroupDescription) => JSON.stringify([state, members]);
 const hasValidCommit = ({ committed, lost, end }: PartitionLag) =>
   committed !== null && lost === 0 && committed <= (end ?? -1);
-const ownersOf = ({ members }: GroupDescription, { topic, partition }: At) =>
-  members.filter(({ assigned }) => ownValue(assigned, topic)?.includes(partition));

@@ -7,26 +7,41 @@ import { type GroupRun, LruMap } from "@vitrine/core";
 const STARTS_MAX = 50_000;
 const GROUPS_MAX = 1_000;
 
+interface KnownStart {
+  readonly offset: number;
+  readonly runSinceMs: number | undefined;
+  readonly memberIds: ReadonlySet<string>;
+}
+
+/** A group as one check of a wait sees it. */
+export interface SeenGroup {
+  readonly group: string;
+  readonly run: GroupRun | null;
+  readonly memberIds: ReadonlySet<string>;
+}
+
 export class KnownRuns {
-  readonly #starts = new LruMap<string, { readonly offset: number; readonly runSinceMs: number | undefined }>(
-    STARTS_MAX,
-  );
+  readonly #starts = new LruMap<string, KnownStart>(STARTS_MAX);
   readonly #topics = new LruMap<string, readonly string[]>(GROUPS_MAX);
 
   /** The topics of the group's current or last run. */
   topics(group: string, run: GroupRun | null): readonly string[] {
-    return run === null ? (this.#topics.get(group) ?? []) : this.#topics.put(group, run.topics);
+    if (run === null || run.topics.length === 0) return this.#topics.get(group) ?? [];
+    return this.#topics.put(group, run.topics);
   }
 
-  /** Stores the start that the leader has `reported`. Without one, returns the stored start, unless its run is over. */
-  start(
-    key: readonly [group: string, topicId: string, partition: number],
-    run: GroupRun | null,
-    reported: number | null,
-  ) {
+  /** Combines the start that the leader has `reported`, if any, with the stored one. Null if it is unknown. */
+  start({ group, run, memberIds }: SeenGroup, topicId: string, partition: number, reported: number | null) {
+    const key = `${topicId}/${partition}/${group}`;
+    const known = this.#starts.get(key);
     const runSinceMs = run?.memberships.find(({ untilMs }) => untilMs === undefined)?.sinceMs;
-    if (reported !== null) return this.#starts.put(key.join("/"), { offset: reported, runSinceMs }).offset;
-    const known = this.#starts.get(key.join("/"));
-    return known && (run === null || known.runSinceMs === runSinceMs) ? known.offset : null;
+    if (reported !== null) {
+      const offset = run?.mayContinue && known ? Math.min(reported, known.offset) : reported;
+      return this.#starts.put(key, { offset, runSinceMs, memberIds }).offset;
+    }
+    if (known === undefined) return null;
+    // A new coordinator knows no run, but the members keep their ids. A later run may have begun further back.
+    const isSameRun = run === null ? !known.memberIds.isDisjointFrom(memberIds) : known.runSinceMs === runSinceMs;
+    return isSameRun ? known.offset : null;
   }
 }

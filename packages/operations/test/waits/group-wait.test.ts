@@ -4,7 +4,7 @@ import * as protocol from "@vitrine/protocol/types";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { type OneBroker, startBroker } from "../../../connect/test/one-broker.ts";
 import { GroupTimes, GroupWait, KnownRuns, whyNoMember } from "../../src/index.ts";
-import { resembles } from "../../src/waits/group-topics.ts";
+import { resembles, unnoticedTopics } from "../../src/waits/group-topics.ts";
 import { Connection, ScriptedService, type ServiceOptions, whilePolling } from "./scripted-service.ts";
 
 const UNTIL = { timeout: 30_000, interval: 5 };
@@ -72,6 +72,105 @@ test("GR3: a record that is being handled during a restart is still owed", async
   expect((await check("whyNotCaughtUp")).reasons).toEqual([expect.stringMatching(/lag of 1 .*offset 3\)$/)]);
 });
 
+test("GR3: a consumer that timed out before a restart still owes its record when it returns", async () => {
+  const { node, service, member, check, restart } = await scene();
+  await check("whyNotReady");
+  await node.write("orders.eu", [{ value: 3 }]);
+  await service.poll(member);
+  await service.expire(member);
+  await restart({});
+  await service.start("billing-1");
+  expect((await check("whyNotCaughtUp")).reasons).toEqual([expect.stringContaining("lag of 1 ")]);
+});
+
+test("GR3: the start of an earlier run does not apply after a restart", async () => {
+  const { service, member, check, restart } = await scene();
+  await check("whyNotReady");
+  await service.leave(member);
+  await service.start("billing-2");
+  await restart({});
+  expect((await check("whyNotCaughtUp")).reasons).toEqual([expect.stringContaining("counted from the log start")]);
+});
+
+test("GR2: a new run owes what the first fetch of an earlier connection received", async () => {
+  const { node, service, member, check } = await scene();
+  await service.poll(member);
+  await node.write("orders.eu", [{ value: 3 }]);
+  service.reconnect(member);
+  await service.poll(member);
+  await service.leave(member);
+  await service.start("billing-2");
+  expect((await check("whyNotCaughtUp")).reasons).toEqual([expect.stringContaining("lag of 1 ")]);
+});
+
+test("GR2: records that were written between two runs are a warning", async () => {
+  const { node, service, member, check } = await scene();
+  await service.poll(member);
+  await service.leave(member);
+  const second = await service.start("billing-2");
+  expect(await check("whyNotCaughtUp")).toEqual(PASSED);
+  await service.leave(second);
+  await node.write("orders.eu", [{ value: 3 }, { value: 4 }, { value: 5 }]);
+  await service.start("billing-3");
+  expect(await check("whyNotCaughtUp")).toEqual({
+    reasons: [],
+    warnings: [expect.stringContaining("skipped 3 offsets")],
+  });
+});
+
+test.each(["librdkafka", "kgo"])("GR7: %s has asked for a missing topic, and joined without it", async (software) => {
+  const { node, service, member, check } = await scene({ software });
+  const topics = [protocol.newMetadataRequestMetadataRequestTopic({ name: "refunds" })];
+  await member.connection.send(protocol.ApiKey.Metadata, 8, protocol.newMetadataRequest({ topics }));
+  await nameTopic(member.connection);
+  const ifRdkafka = (text: string) => (software === "kgo" ? [] : [expect.stringContaining(text)]);
+  expect(await check("whyNotReady")).toEqual({ reasons: [], warnings: ifRdkafka("refunds does not exist") });
+  await node.write("refunds", [{ value: 1 }]);
+  expect(await check("whyNotCaughtUp")).toEqual({ reasons: ifRdkafka("not noticed that refunds"), warnings: [] });
+  // Its successor does not subscribe to that topic.
+  await service.leave(member);
+  await service.start("billing-1");
+  expect(await check("whyNotCaughtUp")).toEqual(PASSED);
+});
+
+test("GR4: the fetch of another group with the same client id does not make a group ready", async () => {
+  const { node, admin, service, member } = await scene();
+  const audit = new ScriptedService(node, { ...service.options, group: "audit" });
+  const twin = await audit.start("billing-1");
+  const wait = new GroupWait(admin(), new GroupTimes(node.engine), new KnownRuns());
+  const whyNotReady = async () => wait.whyNotReady(await admin().describeGroup("billing"));
+  await whyNotReady();
+  for (let polls = 0; polls < 20; polls++) {
+    await audit.poll(twin);
+    expect(await whyNotReady()).toEqual([expect.stringContaining("in this group or in audit")]);
+  }
+  expect(await whilePolling(() => service.poll(member), whyNotReady)).toEqual([]);
+});
+
+test("GR4: neither a fetch out of range nor one before a rebalance makes a group ready", async () => {
+  const { node, admin, service, member } = await scene();
+  const wait = new GroupWait(admin(), new GroupTimes(node.engine), new KnownRuns());
+  const group = await admin().describeGroup("billing");
+  await wait.whyNotReady(group);
+  for (let polls = 0; polls < 20; polls++) {
+    await member.connection.fetch("orders.eu", new Map([[0, 3]]));
+    expect(await wait.whyNotReady(group)).toEqual([expect.stringContaining("is not fetching it")]);
+  }
+  await service.commit(member, 0, 2);
+  await service.start("billing-2");
+  expect(await wait.whyNotReady(group)).toEqual(["it is rebalancing"]);
+});
+
+test("GR7: a topic that was missing at first no longer holds a consumer that has subscribed to it", async () => {
+  const { node, member, check } = await scene({ software: "librdkafka", otherTopics: ["refunds"] });
+  const topics = [protocol.newMetadataRequestMetadataRequestTopic({ name: "refunds" })];
+  await member.connection.send(protocol.ApiKey.Metadata, 8, protocol.newMetadataRequest({ topics }));
+  const group = await new Admin(node.engine).describeGroup("billing");
+  expect(await unnoticedTopics(new Admin(node.engine), group, ["orders.eu"])).toMatchObject([{ topic: "refunds" }]);
+  expect(await unnoticedTopics(new Admin(node.engine), group, ["orders.eu", "refunds"])).toEqual([]);
+  expect(await check("whyNotCaughtUp")).toEqual(PASSED);
+});
+
 test("GR5: an offset beyond the end is not a commit", async () => {
   const { service, member, check } = await scene();
   await service.commit(member, 0, 2);
@@ -98,13 +197,26 @@ test("a named topic that does not exist prevents ready, and is a warning for cau
   expect(await check("whyNotCaughtUp", ["ordrs"])).toEqual({ reasons: [], warnings: ["topic ordrs does not exist"] });
 });
 
+const nameTopic = (connection: Connection) => {
+  const topics = [protocol.newMetadataRequestMetadataRequestTopic({ name: "orders.eu" })];
+  return connection.send(protocol.ApiKey.Metadata, 8, protocol.newMetadataRequest({ topics }));
+};
+const BEFORE_JOINING = { lists: listAll, names: nameTopic, nothing: () => Promise.resolve() };
+
 test.each([
-  ["confluent-kafka-python", "orders.us", "reasons"],
-  ["apache-kafka-java", "invoices", "warnings"],
-  ["sarama", "orders.us", "warnings"],
-  ["sarama", "invoices", null],
-] as const)("GR6: if %s has not listed the new topic %s, the result has %s", async (software, topic, field) => {
-  const { node, member, check } = await scene({ software });
+  ["confluent-kafka-python", "lists", "orders.us", "reasons"],
+  ["confluent-kafka-python", "lists", "invoices", "warnings"],
+  ["confluent-kafka-python", "nothing", "orders.us", "warnings"],
+  ["apache-kafka-java", "nothing", "orders.us", "reasons"],
+  ["apache-kafka-java", "names", "orders.us", "warnings"],
+  ["apache-kafka-java", "names", "invoices", null],
+  ["sarama", "lists", "orders.us", "warnings"],
+  ["sarama", "lists", "invoices", null],
+] as const)("GR6: %s, which %s before joining, has not listed %s: %s", async (software, before, topic, field) => {
+  const { node, member, check } = await scene({ software, beforeJoining: BEFORE_JOINING[before] });
+  // A listing in the millisecond of the join would count as one before it.
+  const joinedMs = Date.now();
+  await vi.waitUntil(() => Date.now() > joinedMs, UNTIL);
   await listAll(member.connection);
   await node.write(topic, [{ value: 1 }]);
   const expected = { ...PASSED, ...(field && { [field]: [expect.stringContaining(`the new topic ${topic};`)] }) };
@@ -126,8 +238,8 @@ test("GR6: the wait ends soon after a listing that the consumer does not react t
 });
 
 test("GR6: a listing by an admin client with the same client id does not count", async () => {
-  const { node, check } = await scene({ software: "confluent-kafka-python" });
-  await listAll(new Connection(node, "billing-1", "confluent-kafka-python"));
+  const { node, check } = await scene({ software: "kgo" });
+  await listAll(new Connection(node, "billing-1", "kgo"));
   await node.write("orders.us", [{ value: 1 }]);
   expect(await check("whyNotReady")).toEqual(PASSED);
 });

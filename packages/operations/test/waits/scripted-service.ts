@@ -14,7 +14,8 @@ const SESSION_MS = 600_000;
 let connections = 0;
 
 export class Connection {
-  isClosed = false;
+  #isClosed = false;
+  readonly #closeListeners: (() => void)[] = [];
   readonly #id = `connection-${++connections}`;
   readonly #node: OneBroker;
   readonly #clientId: string;
@@ -33,10 +34,16 @@ export class Connection {
       remote: "127.0.0.1:1",
       principal: ANONYMOUS,
       software: () => ({ name: this.#software, version: "1" }),
-      isClosed: () => this.isClosed,
+      isClosed: () => this.#isClosed,
+      onClosed: (listener: () => void) => void this.#closeListeners.push(listener),
     } as const;
     const request = { apiKey, apiVersion, clientId: this.#clientId, body };
     return new Promise((resolve) => this.#node.broker.submit(request, from, (reply) => resolve(reply as Response)));
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const listener of this.#closeListeners) listener();
   }
 
   /** Returns without waiting for records. */
@@ -67,6 +74,8 @@ export interface ServiceOptions {
   /** Further subscriptions, which the consumers never read. */
   readonly otherTopics?: readonly string[];
   readonly software?: string;
+  /** Sends further requests between the lookup of the coordinator and the join. */
+  readonly beforeJoining?: (connection: Connection) => Promise<unknown>;
 }
 
 export class ScriptedService {
@@ -92,6 +101,7 @@ export class ScriptedService {
       const found = await connection.send<protocol.FindCoordinatorResponse>(ApiKey.FindCoordinator, 2, lookUp);
       return found.errorCode === 0 && (await this.#admin.findGroup(this.options.group)) !== undefined;
     }, 30_000);
+    await this.options.beforeJoining?.(connection);
     // The new member joins first, so that the rebalance waits for the others.
     this.members.unshift(member);
     await this.rebalance();
@@ -116,7 +126,7 @@ export class ScriptedService {
   }
 
   reconnect(member: Member): void {
-    member.connection.isClosed = true;
+    member.connection.close();
     member.connection = new Connection(this.#node, member.clientId, this.options.software);
   }
 
@@ -184,7 +194,7 @@ export class ScriptedService {
   }
 
   async #remove(member: Member): Promise<void> {
-    member.connection.isClosed = true;
+    member.connection.close();
     this.members = this.members.filter((one) => one !== member);
     await this.rebalance();
   }

@@ -32,6 +32,9 @@ class Books {
   starts = new Map<number, number>();
   /** The last offset that it has committed, or that a clear has committed for it. */
   readonly commits = new Map<number, number>();
+  /** A broker cannot tell that the consumer discarded them, so a later run may be held to them. */
+  hasReceivedAborted = false;
+  runs = 1;
   readonly service: ScriptedService;
 
   constructor(service: ScriptedService) {
@@ -58,6 +61,7 @@ const [times, runs] = [new GroupTimes(node.engine), new KnownRuns()];
 class History {
   /** The committed records that no clear has deleted. */
   log: Written[] = [];
+  readonly aborted: Written[] = [];
   readonly trace: string[] = [];
   readonly all: readonly Books[];
   /** With equal client ids, a wait may take another consumer's fetches for the group's, and time out. */
@@ -89,6 +93,12 @@ class History {
 
   async end(): Promise<void> {
     await Promise.all([this.#producer.close(), this.#transactional.close()]);
+    // Every wait lists all groups, and every clear all topics, so later seeds would become slower.
+    for (const { service } of this.all) {
+      while (service.members[0]) await service.leave(service.members[0]);
+      await admin.deleteGroup(service.options.group);
+    }
+    await admin.deleteTopic(this.#topic);
   }
 
   get hasOpenTransaction(): boolean {
@@ -125,9 +135,9 @@ class History {
   async poll(books: Books, member: Member): Promise<void> {
     for (const { partition, from, until } of await books.service.poll(member)) {
       books.starts.set(partition, Math.min(from, books.starts.get(partition) ?? Infinity));
-      for (const record of this.log)
-        if (record.partition === partition && record.offset >= from && record.offset < until)
-          books.received.add(record);
+      const isInRange = (one: Written) => one.partition === partition && one.offset >= from && one.offset < until;
+      for (const record of this.log.filter(isInRange)) books.received.add(record);
+      books.hasReceivedAborted ||= this.aborted.some(isInRange);
     }
   }
 
@@ -146,7 +156,7 @@ class History {
 
   async #leave(books: Books, member: Member): Promise<void> {
     await books.service.leave(member);
-    if (books.service.members.length === 0) books.starts = new Map();
+    if (books.service.members.length === 0) [books.starts, books.runs] = [new Map(), books.runs + 1];
   }
 
   async #transact(): Promise<void> {
@@ -157,7 +167,7 @@ class History {
     }
     const commits = this.#random() < 0.5;
     await (commits ? this.#transactional.commitTransaction() : this.#transactional.abortTransaction());
-    if (commits) this.log.push(...this.#open);
+    (commits ? this.log : this.aborted).push(...this.#open);
     this.#open = null;
     // The markers are written after the response.
     const isMarked = async () => (await this.#ends("committed")).join() === (await this.#ends("uncommitted")).join();
@@ -182,7 +192,7 @@ class History {
   async #readAll(): Promise<void> {
     const connection = new Connection(node, this.sharesClientId ? "rdkafka" : "reader");
     await connection.fetch(this.#topic, new Map([0, 1, 2].map((partition) => [partition, 0])));
-    connection.isClosed = true;
+    connection.close();
   }
 
   async #write(producer: Producer, partition = Math.floor(this.#random() * PARTITIONS)): Promise<Written> {
@@ -227,7 +237,8 @@ async function checkWaits(history: History, books: Books, polls: boolean): Promi
   if (whyBehind.length === 0) expect(unfinished, `caught up early: ${context}`).toEqual([]);
   if (books.service.members.length > 0) {
     expect(whyNotReady, `not ready: ${context}`).toEqual([]);
-    if (unfinished.length === 0 && !history.hasOpenTransaction && !history.sharesClientId)
+    const mayBeHeld = history.sharesClientId || (books.hasReceivedAborted && books.runs > 1);
+    if (unfinished.length === 0 && !history.hasOpenTransaction && !mayBeHeld)
       expect(whyBehind, `not caught up: ${context}`).toEqual([]);
   }
   return { passed: Number(whyBehind.length === 0), held: Number(unfinished.length > 0) };
