@@ -164,7 +164,9 @@ function checkArguments(method: string, name: unknown, options: unknown, known: 
   if (typeof name !== "string" || name === "") throw new TypeError(`${method} needs a name, not ${inspect(name)}`);
   if (typeof options !== "object" || options === null)
     throw new TypeError(`${method} takes options such as { ${known.join(", ")} }, not ${inspect(options)}`);
-  const { match } = options as { readonly match?: unknown };
+  const { match, filter = "" } = options as { readonly match?: unknown; readonly filter?: unknown };
+  if (typeof filter !== "string")
+    throw new TypeError(`filter must be text such as "value.id = 7", not ${inspect(filter)}; pass a function as match`);
   if (match && typeof match !== "function")
     throw new TypeError(`match must be a function such as (record) => record.key === "ada", not ${inspect(match)}`);
   const unknown = Object.keys(options).filter((option) => !known.includes(option));

@@ -67,5 +67,6 @@ test("a key is stored as text, unless it has a schema, and headers keep their by
   expect(envelope(false)).toEqual({ key_b64: "Nw==", tombstone: true, headers });
   expect(envelope(true)).toEqual({ key: "7", tombstone: true, headers });
   expect(decodeRecord({ ...PLACE, headers }, "json").headers).toEqual(record.headers);
+  expect(() => stored({ file: new Blob(["a"]) }, "text")).toThrow('"file" is not a JSON value');
   expect(() => stored({ total: NaN }, "json")).toThrow('"total" is not a JSON value');
 });

@@ -51,6 +51,8 @@ export interface WireRecord extends Pick<TopicRecord, "partition" | "offset" | "
   readonly headers: readonly (readonly [string, string | null, "base64"?])[];
 }
 
+const isBlob = (value: unknown) => /^\[object (?:Blob|File)]$/.test(Object.prototype.toString.call(value));
+
 /** A replacer. JSON would turn NaN into a tombstone, and bytes or a Map into an unrelated object. */
 export function rejectLossy(messageOf: (name: string) => string) {
   return function (this: object, name: string, value: unknown): unknown {
@@ -59,7 +61,9 @@ export function rejectLossy(messageOf: (name: string) => string) {
     const isLossy =
       typeof original === "number"
         ? !Number.isFinite(original)
-        : [types.isArrayBufferView, types.isAnyArrayBuffer, types.isMap, types.isSet].some((is) => is(original));
+        : [types.isArrayBufferView, types.isAnyArrayBuffer, types.isMap, types.isSet, isBlob].some((is) =>
+            is(original),
+          );
     if (isLossy) throw new Error(messageOf(name));
     return value;
   };

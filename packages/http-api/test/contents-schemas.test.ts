@@ -138,6 +138,7 @@ test("an empty result warns of a field that no record has", async () => {
   const warningOf = async (filter: string) =>
     (await contents("spelt", { filter, count: "0" })).headers["vitrine-warning"];
   expect(await warningOf("value.totl > 1 or value.total > 1")).toMatch(/^no record of spelt .* value.totl; [^;]*$/);
+  expect(await warningOf("headers.regoin = EU")).toContain("headers.regoin");
   expect(await warningOf("value.items.sku = A")).toContain("value.items.sku");
   for (const filter of ["value.total > 1", "value.note = x", "value.error exists", "value.totl > 1 or value.total = 1"])
     expect(await warningOf(filter), filter).toBeUndefined();

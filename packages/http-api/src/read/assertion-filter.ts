@@ -45,7 +45,7 @@ export function applyFilter(
   const searched = [...watched.partsWithFields].filter((part) => bytesOf(record, part) !== null);
   const binary = searched.find((part) => decoded[part] === null && isBinary(bytesOf(record, part)!));
   if (binary) return { isMatch, fields: `the ${binary} at ${at} is binary and names no schema, so it has no fields` };
-  return searched.length === 0 ? { isMatch } : { isMatch, fields: true, paths: watched.paths };
+  return searched.length === 0 ? { isMatch, paths: watched.paths } : { isMatch, fields: true, paths: watched.paths };
 }
 
 const bytesOf = ({ key, value }: LogRecord, part: RecordPart) => (part === "key" ? key : value);
@@ -64,6 +64,7 @@ class WatchedRecord extends FilteredRecord {
 
   override at(...[field, path]: Parameters<FilteredRecord["at"]>): unknown {
     const found = super.at(field, path);
+    if (field === "headers") this.paths.set(`headers.${path[0]}`, super.at(field, path.slice(0, 1)) !== undefined);
     if (field !== "key" && field !== "value") return found;
     this.partsRead.add(field);
     if (path.length > 0) {

@@ -111,12 +111,6 @@ export class GroupWait {
       const position = positions.get(nameOf(at));
       return position?.whyNot === undefined ? position?.start : undefined;
     };
-    for (const [at, position] of positions)
-      if (position.whyNot === undefined && position.skipped > 0)
-        this.warnings.push(
-          `the group skipped ${position.skipped} offsets of ${at} that were written while it had no member, because it ` +
-            "had no commit there; use auto.offset.reset=earliest to receive them",
-        );
     const facts = { startOffsetOf: (_group: string, at: At) => startOf(at) ?? null };
     const names = new Set(rows.map(nameOf));
     const counted =
@@ -164,8 +158,15 @@ export class GroupWait {
     return reasons;
   }
 
-  #positions(group: GroupDescription, run: GroupRun | null, rows: readonly PartitionLag[]) {
-    return fetchPositions(this.#admin, this.#runs, { group, run, rows, assignedMs: this.#assignedMs });
+  async #positions(group: GroupDescription, run: GroupRun | null, rows: readonly PartitionLag[]) {
+    const positions = await fetchPositions(this.#admin, this.#runs, { group, run, rows, assignedMs: this.#assignedMs });
+    for (const [at, position] of positions)
+      if (position.whyNot === undefined && position.skipped > 0)
+        this.warnings.push(
+          `the group skipped ${position.skipped} offsets of ${at} that were written while it had no member, because it ` +
+            "had no commit there; use auto.offset.reset=earliest to receive them",
+        );
+    return positions;
   }
 
   async #hasRecords(topic: string): Promise<boolean> {

@@ -112,6 +112,7 @@ test("GR2: records that were written between two runs are a warning", async () =
   await service.leave(second);
   await node.write("orders.eu", [{ value: 3 }, { value: 4 }, { value: 5 }]);
   await service.start("billing-3");
+  expect((await check("whyNotReady")).warnings).toHaveLength(1);
   expect(await check("whyNotCaughtUp")).toEqual({
     reasons: [],
     warnings: [expect.stringContaining("skipped 3 offsets")],
