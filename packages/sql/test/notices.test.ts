@@ -121,7 +121,7 @@ test("counts of skipped records are exact on every server, and after restarts an
   expect(await countsOf(second.client)).toEqual(each(12));
   const result = await third.client.query("SELECT * FROM pages");
   result.close();
-  expect(result.upstream?.message).toContain("Skipped 12 unreadable records. Compare");
+  expect(result.upstream?.notice.message).toContain("Skipped 12 unreadable records. Compare");
   await third.client.run(insert);
   for (const { client } of [second, third]) await until(async () => expect(await countsOf(client)).toEqual(each(24)));
   await second.service.close();
@@ -141,7 +141,7 @@ test("SY8 results from a table with a key in several partitions are doubtful, al
   const doubtsOf = async (client: Client, table: string) => {
     const result = await client.query(`SELECT * FROM ${table}`);
     result.close();
-    return result.upstream?.message;
+    return result.upstream?.notice.message;
   };
   await first.client.run(tablesOf("stock"));
   const startMs = Date.now() - 3;

@@ -243,7 +243,9 @@ test("XC25 a SELECT reports what the queries before it have skipped", async () =
     return text;
   };
   await until(async () =>
-    expect(await response("SELECT n FROM l2", ndjsonEncoding)).toBe('vitrine-doubtful: upstream\n{"N":1}\n'),
+    expect(await response("SELECT n FROM l2", ndjsonEncoding)).toBe(
+      'vitrine-upstream: null_key=1\nvitrine-doubtful: upstream\n{"N":1}\n',
+    ),
   );
   for (const sql of ["SELECT n FROM l2", "SELECT n FROM l2 WHERE n = 2"])
     expect((await response(sql, sseEncoding)).match(/CTAS_L1_1: Skipped 1 record with a NULL key/g)).toHaveLength(1);

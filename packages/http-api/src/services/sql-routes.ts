@@ -29,6 +29,8 @@ const RESPONSE_HEADERS = [
   "allow",
   "vitrine-incomplete",
   "vitrine-doubtful",
+  "vitrine-upstream",
+  "vitrine-stale",
 ] as const;
 const LF = 0x0a;
 

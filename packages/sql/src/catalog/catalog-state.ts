@@ -52,6 +52,8 @@ export class CatalogState {
   readonly deletedTopicIds = new Map<string, Actor | undefined>();
   /** The topics that any query has written, even one that has ended. */
   readonly writtenTopics = new Set<string>();
+  /** When a command last paused or ended a query that writes each topic. */
+  readonly stoppedAtMs = new Map<string, number>();
   #revision = 0;
   #readGeneration = 0;
   #isTerminated = false;
@@ -93,7 +95,11 @@ export class CatalogState {
   }
 
   /** Returns null if the record changed nothing. */
-  applyRecord(offset: number, text: string): { readonly id: string; readonly record: CommandRecord } | null {
+  applyRecord(
+    offset: number,
+    text: string,
+    timestampMs = 0,
+  ): { readonly id: string; readonly record: CommandRecord } | null {
     if (this.#problem !== null) return null;
     const command = parseCommand(text);
     if (command === "newer")
@@ -101,7 +107,10 @@ export class CatalogState {
     else if (command === "unreadable")
       this.halt(`the record at offset ${offset} is not a valid command; restore the topic, or use a new service id`);
     else {
+      const running = [...this.queries.values()].filter(isRunning);
       const record = this.apply(offset, command);
+      for (const { definition } of running)
+        if (!isRunning(this.queries.get(definition.id))) this.stoppedAtMs.set(definition.plan.sink.topic, timestampMs);
       if (record !== null) return { id: command.id, record };
     }
     return null;
@@ -229,6 +238,8 @@ export class CatalogState {
     for (const topicId of deletedTopicIds) this.deletedTopicIds.set(topicId, actor);
   }
 }
+
+const isRunning = (query: StoredQuery | undefined) => query !== undefined && !query.isPaused && !query.awaitsRestart;
 
 function commandIdOf({ kind, name }: Pick<SourceDefinition, "kind" | "name">, action: string): string {
   return `${kind.toLowerCase()}/${name}/${action}`;

@@ -7,6 +7,7 @@ import { ValueError } from "../language/errors.ts";
 import { type Field, formatType, type SqlType, type TypeOf } from "../language/types.ts";
 import { abbreviate } from "../values/invalid-value.ts";
 import type { Value } from "../values/value.ts";
+import { noteAbsentColumn } from "./absent-columns.ts";
 import { inField, matchNames } from "./field-names.ts";
 import { exactDecimal, integerReaderFor, isIntegral, textParserFor } from "./scalars.ts";
 import type { Shape } from "./shape.ts";
@@ -189,8 +190,10 @@ function structReader(
     try {
       for (; index < row.length; index++) {
         const item = row[index];
-        if (item === undefined) row[index] = null;
-        else if (item !== null && !isValueOf(kinds[index]!, item)) row[index] = readers[index]!(item);
+        if (item === undefined) {
+          row[index] = null;
+          if (wanted?.[index]) noteAbsentColumn(index);
+        } else if (item !== null && !isValueOf(kinds[index]!, item)) row[index] = readers[index]!(item);
       }
     } catch (error) {
       throw inField(fields[index]!.name, error);

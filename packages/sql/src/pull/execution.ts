@@ -2,6 +2,7 @@
 import { SqlError } from "../language/errors.ts";
 import type { Notice, ResultRow } from "../queries/query-result.ts";
 import { JOIN_KEY_ADVICE, JoinMatches } from "../topology/join-matches.ts";
+import { MissingColumns } from "../topology/missing-columns.ts";
 import { counted, newerRowNotices, problemNotice } from "../topology/notices.ts";
 import type { Problem } from "../topology/problems.ts";
 import { inputNotices } from "../transient/input-notices.ts";
@@ -47,6 +48,7 @@ export class Execution {
         else this.#problems.set(last.reason, { last, count: (this.#problems.get(last.reason)?.count ?? 0) + 1 });
       },
       joins: new JoinMatches(),
+      missingColumns: new MissingColumns(false),
       readers: new Set(),
       counts: { records: 0, tombstones: 0, newerRowJoins: 0, WHERE: 0, HAVING: 0 },
       nullKeys: new Map(),
@@ -85,7 +87,7 @@ export class Execution {
     const { tables, counts, nullKeys } = this.#context;
     const notices = [...tables.values()].flatMap(({ store }) => store.state.skipped);
     notices.push(...nullKeys.values(), ...newerRowNotices([counts]));
-    if (this.isDone) notices.push(...this.#context.joins.notices());
+    if (this.isDone) notices.push(...this.#context.joins.notices(), ...this.#context.missingColumns.notices());
     for (const [{ view, store }, fromMs] of this.#context.windowsFromMs) {
       const expired = expiredWindowsNotice(view.source, store.state, fromMs);
       if (expired !== null) notices.push(expired);

@@ -6,6 +6,7 @@ import type { RegistryAccess } from "../formats/registry-access.ts";
 import type { Expression } from "../language/expression.ts";
 import type { Notice } from "../queries/query-result.ts";
 import type { JoinMatches } from "../topology/join-matches.ts";
+import type { MissingColumns } from "../topology/missing-columns.ts";
 import { guarded, type OnProblem } from "../topology/problems.ts";
 import type { InputPartition, TopicReader } from "../transient/topic-reader.ts";
 import type { Evaluator, Row } from "../values/value.ts";
@@ -48,6 +49,7 @@ export interface Context extends Inputs {
   readonly scratch: Scratch;
   readonly onProblem: OnProblem;
   readonly joins: JoinMatches;
+  readonly missingColumns: MissingColumns;
   readonly readers: Set<TopicReader>;
   /** The records that were read from topics, and the rows that each clause rejected. */
   readonly counts: { records: number; tombstones: number; newerRowJoins: number; WHERE: number; HAVING: number };

@@ -211,7 +211,10 @@ function roundingChecksOf({ source, columns }: Pick<TopicScan, "source" | "colum
 function decoderOf({ source, columns, bounds }: TopicScan, context: Context): (queue: Queue) => Row | null {
   const { topic } = source;
   const { counts, onProblem } = context;
-  const { timestampOf, rowOf, ...serdes } = sourceRows(source, columns, context.registry, onProblem);
+  // The columns of an undeclared topic are whatever some of its records have.
+  const missingColumns =
+    context.inferred.has(source.name) || source.kind === "TABLE" ? undefined : context.missingColumns;
+  const { timestampOf, rowOf, ...serdes } = sourceRows(source, columns, context.registry, onProblem, missingColumns);
   const readerOf = <Data>(serde: Serde<Data>, isKey: boolean) =>
     serde.fromBinaryString?.bind(serde) ??
     ((bytes: string, headers: StoredRecord<string>["headers"]) =>

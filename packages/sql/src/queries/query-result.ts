@@ -38,12 +38,20 @@ export interface Notice {
     | "nonstandard"
     | "numbers_as_text"
     | "dates_as_text"
+    | "missing_column"
     | "upstream"
+    | "stale"
     | "error";
   /** What happened, an example, and what to do. */
   readonly message: string;
   /** The number of records, if it applies. */
   readonly count: number | null;
+}
+
+export interface UpstreamNotice {
+  readonly notice: Notice;
+  /** The reasons behind it, with their counts if they have any, such as `late=12, nonstandard`. */
+  readonly summary: string;
 }
 
 /** Whether the result lacks records or values that the query asked for (XQ10). */
@@ -61,7 +69,9 @@ export function isDoubt({ reason }: Pick<Notice, "reason">): boolean {
     "misplaced_key",
     "expired_windows",
     "missing_year",
+    "missing_column",
     "upstream",
+    "stale",
   ].includes(reason);
 }
 
@@ -82,7 +92,9 @@ export interface QueryResult {
   /** What a pull query has skipped so far. Its notices follow only after the last row. */
   readonly skipped?: (() => readonly Notice[]) | undefined;
   /** What the persistent queries before it have skipped or doubted (XC25). */
-  readonly upstream?: Notice | undefined;
+  readonly upstream?: UpstreamNotice | undefined;
+  /** One of those queries is not running (XC40). */
+  readonly stale?: { readonly notice: Notice; readonly sinceMs: number } | undefined;
   /** Releases the query, also while `events` is waiting or if it was never read. It can be called again. */
   close(): void;
 }

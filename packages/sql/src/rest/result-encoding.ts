@@ -54,7 +54,10 @@ export async function sendResult(
     sink.mark("vitrine-incomplete", [...losses.keys()].join(", "));
   };
   try {
-    if (result.upstream !== undefined) note(result.upstream);
+    const { upstream, stale } = result;
+    if (upstream !== undefined) sink.mark("vitrine-upstream", upstream.summary);
+    if (stale !== undefined) sink.mark("vitrine-stale", new Date(stale.sinceMs).toISOString());
+    for (const known of [upstream, stale]) if (known !== undefined) note(known.notice);
     for (const notice of result.skipped?.() ?? []) note(notice);
     await sink.send([encoding.header]);
     for await (const event of result.events) {

@@ -16,9 +16,13 @@ export function sseEvent(name: string, json: string): string {
   return `event: ${name}\ndata: ${json}\n\n`;
 }
 
-export function sseEncoding(result: Pick<QueryResult, "id" | "kind" | "columns" | "upstream">): ResultEncoding {
-  const { id, kind, columns, upstream } = result;
-  const pending = upstream === undefined ? [] : [sseEvent("notice", JSON.stringify(upstream))];
+export function sseEncoding(
+  result: Pick<QueryResult, "id" | "kind" | "columns" | "upstream" | "stale">,
+): ResultEncoding {
+  const { id, kind, columns, upstream, stale } = result;
+  const eventsOf = (known?: { readonly notice: Notice }) =>
+    known ? [sseEvent("notice", JSON.stringify(known.notice))] : [];
+  const pending = eventsOf(upstream);
   const write = rowWriterFor(columns);
   const rowsJson = (rows: readonly ResultRow[]) => {
     const values = rows.map((row) => `[${write(row.values)}]`).join(",");
@@ -27,7 +31,10 @@ export function sseEncoding(result: Pick<QueryResult, "id" | "kind" | "columns" 
     return `{"rows":[${values}]${keys}${deleted.length === 0 ? "" : `,"deleted":[${deleted.join(",")}]`}}`;
   };
   return {
-    header: sseEvent("columns", JSON.stringify({ query_id: id, kind, columns: columns.map(columnInfo) })),
+    // A push query of a stale table may never have a row to which the notice could be attached.
+    header:
+      sseEvent("columns", JSON.stringify({ query_id: id, kind, columns: columns.map(columnInfo) })) +
+      eventsOf(stale).join(""),
     rows: (rows) => [sseEvent("rows", rowsJson(rows)), ...pending.splice(0)],
     notice(notice) {
       // The notices of the input's writers follow this one.

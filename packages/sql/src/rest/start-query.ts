@@ -81,6 +81,6 @@ async function afterFirstEvent(result: QueryResult): Promise<QueryResult> {
     result.close();
     void events.return?.().catch(() => {});
   };
-  const { id, kind, columns, skipped, upstream } = result;
-  return { id, kind, columns, skipped, upstream, close, events: { [Symbol.asyncIterator]: () => ({ next }) } };
+  const { id, kind, columns, skipped, upstream, stale } = result;
+  return { id, kind, columns, skipped, upstream, stale, close, events: { [Symbol.asyncIterator]: () => ({ next }) } };
 }

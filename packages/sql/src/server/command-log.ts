@@ -216,8 +216,8 @@ export class CommandLog {
       return "more";
     }
     if (chunk.error !== "NONE") return { error: chunk.error };
-    for (const { offset, value } of chunk.records) {
-      const applied = this.#state.applyRecord(offset, value === null ? "" : Buffer.from(value).toString());
+    for (const { offset, value, timestampMs } of chunk.records) {
+      const applied = this.#state.applyRecord(offset, value === null ? "" : Buffer.from(value).toString(), timestampMs);
       if (applied !== null) this.#pending.get(applied.id)?.(applied.record);
     }
     const hasAdvanced = chunk.next.offset > this.nextOffset;

@@ -8,7 +8,7 @@ import { includingAdvice } from "../planner/advice.ts";
 import { explainPlan } from "../planner/explain.ts";
 import type { ResultColumn } from "../planner/plan.ts";
 import { sourcesOf } from "../planner/sources.ts";
-import { isDoubt, isLoss, type Notice } from "../queries/query-result.ts";
+import { isDoubt, isLoss, type Notice, type UpstreamNotice } from "../queries/query-result.ts";
 import { buildPersistent } from "../topology/build.ts";
 import { explainPull } from "../pull/explain.ts";
 import { type Access, mayChange, maySeeQuery, missingAccess, shownCreator } from "./authorization.ts";
@@ -20,6 +20,7 @@ import { overridesOf } from "./query-defaults.ts";
 import type { QueryDescription, QuerySummary } from "./results.ts";
 import type { StatementContext } from "./statement-context.ts";
 import type { Supervisor } from "./supervisor.ts";
+import { lineageOf } from "./upstream-queries.ts";
 
 export interface QueryContext extends StatementContext {
   readonly supervisor: Supervisor;
@@ -32,7 +33,7 @@ const REPORTED_ERROR_CHARS_MAX = 1_000;
 const UPSTREAM_MESSAGES_MAX = 5;
 
 /** Errors and notices can quote the query's input. */
-function maySeeRecords({ definition }: StoredQuery, { state, session }: StatementContext): boolean {
+export function maySeeRecords({ definition }: StoredQuery, { state, session }: StatementContext): boolean {
   const reads = definition.sources.map((name): Access => [
     "READ",
     "TOPIC",
@@ -116,22 +117,19 @@ const affectsResults = (notice: Notice) =>
   isLoss(notice) || isDoubt(notice) || notice.reason === "nonstandard" || notice.reason === "epoch_unit";
 
 /** What has happened in the queries that write these topics, directly or through others (XC25). */
-export async function upstreamNotice(read: readonly string[], context: QueryContext): Promise<Notice | undefined> {
+export async function upstreamNotice(
+  read: readonly string[],
+  context: QueryContext,
+): Promise<UpstreamNotice | undefined> {
   const { state, session, supervisor } = context;
-  const topics = new Set(read);
-  const writers: StoredQuery[] = [];
-  for (const topic of topics)
-    for (const query of state.queries.values()) {
-      const { plan, sources } = query.definition;
-      if (plan.sink.topic !== topic) continue;
-      for (const name of sources) topics.add(state.sources.get(name)?.definition.topic ?? topic);
-      writers.push(query);
-    }
+  const { writers } = lineageOf(read, state);
   await supervisor.refreshNotices(writers);
   const messages: string[] = [];
+  const counts = new Map<Notice["reason"], number>();
   for (const query of writers) {
     const notices = supervisor.runnerOf(query)?.recentNotices.filter(affectsResults) ?? [];
     if (notices.length === 0 || !maySeeQuery(session.caller, query)) continue;
+    for (const { reason, count } of notices) counts.set(reason, (counts.get(reason) ?? 0) + (count ?? 0));
     const isOpen = maySeeRecords(query, context);
     for (const { reason, message } of notices)
       messages.push(`Query ${query.definition.id}: ${isOpen ? message : `${reason}; ${HIDDEN}.`}`);
@@ -139,7 +137,8 @@ export async function upstreamNotice(read: readonly string[], context: QueryCont
   if (messages.length === 0) return undefined;
   const omitted = messages.splice(UPSTREAM_MESSAGES_MAX).length;
   if (omitted > 0) messages.push(`GET /sql/catalog lists ${omitted} more.`);
-  return { reason: "upstream", message: messages.join(" "), count: null };
+  const summary = Array.from(counts, ([reason, count]) => (count === 0 ? reason : `${reason}=${count}`)).join(", ");
+  return { notice: { reason: "upstream", message: messages.join(" "), count: null }, summary };
 }
 
 export function describePersistent(query: StoredQuery, context: QueryContext): QueryDescription {

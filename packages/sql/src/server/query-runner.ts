@@ -3,7 +3,7 @@ import { addAbortListener } from "node:events";
 import { errorMessageOf, principalText } from "@vitrine/core";
 import { Admin, sleep } from "@vitrine/kafka-client";
 import type { KafkaStreams, StreamsMetrics } from "@vitrine/streams";
-import { resetAdvice } from "@vitrine/streams/embedding";
+import { resetAdvice, SETTLED_NULL_KEYS } from "@vitrine/streams/embedding";
 import type { StoredQuery } from "../catalog/catalog-state.ts";
 import { withoutBlocking } from "../formats/registry-access.ts";
 import { readingForTopics } from "../formats/registry/record-schema.ts";
@@ -24,6 +24,8 @@ const RESTART_DELAY_MS = 500;
 const RESTART_DELAY_MAX_MS = 30_000;
 /** A query that ran this long before it failed restarts after the shortest delay. */
 const STABLE_MS = 60_000;
+/** A query that fails on a record runs for a moment after each restart. Its result is stale until it runs this long. */
+const RECOVERY_MS = 3_000;
 const CLOSE_TIMEOUT_MS = 5_000;
 const AUTHORIZER_TIMEOUT_MS = 10_000;
 const ERRORS_MAX = 10;
@@ -47,6 +49,7 @@ export class QueryRunner {
   #recent: { readonly notices: readonly Notice[]; readonly untilMs: number } = { notices: [], untilMs: 0 };
   #isPaused: boolean;
   #error: QueryError | null = null;
+  #failure: { readonly error: QueryError; readonly sinceMs: number; runningSinceMs?: number } | null = null;
 
   /** It starts once `predecessor` has released the state directory. */
   constructor(
@@ -61,7 +64,7 @@ export class QueryRunner {
     this.#properties = properties;
     this.#upstream = upstream;
     this.#totals = new QueryTotals(new Admin(host.engine), query.definition.applicationId);
-    this.#notices = new QueryNotices(query.definition.plan.root);
+    this.#notices = new QueryNotices(query.definition.plan.root, { isPersistent: true });
     this.#isPaused = query.isPaused;
     this.#stopped = this.#supervise(predecessor);
   }
@@ -69,6 +72,12 @@ export class QueryRunner {
   /** Why the query is not running; null if it is running or starting. */
   get error(): QueryError | null {
     return this.#error;
+  }
+
+  /** The latest error and the time of the first, unless the query has recovered. */
+  get failure(): { readonly error: QueryError; readonly sinceMs: number } | null {
+    if (performance.now() - (this.#failure?.runningSinceMs ?? Infinity) >= RECOVERY_MS) this.#failure = null;
+    return this.#failure;
   }
 
   get metrics(): StreamsMetrics | null {
@@ -97,10 +106,15 @@ export class QueryRunner {
     return this.#totals.refresh(() => (this.#recent = { notices: [], untilMs: 0 }));
   }
 
-  /** Collecting the metrics would cost more than a lookup by key. */
+  /** The notices that can matter to a reader. Collecting the metrics would cost more than a lookup by key. */
   get recentNotices(): readonly Notice[] {
     const nowMs = performance.now();
-    if (nowMs >= this.#recent.untilMs) this.#recent = { notices: this.notices, untilMs: nowMs + NOTICES_AGE_MAX_MS };
+    if (nowMs >= this.#recent.untilMs) {
+      // A NULL foreign key is part of an exact result, and would otherwise make every later one doubtful.
+      const settled = this.#totals.sum(this.metrics?.tasks ?? []).get(SETTLED_NULL_KEYS) ?? 0;
+      const notices = this.notices.filter(({ reason, count }) => reason !== "null_key" || count! > settled);
+      this.#recent = { notices, untilMs: nowMs + NOTICES_AGE_MAX_MS };
+    }
     return this.#recent.notices;
   }
 
@@ -157,7 +171,9 @@ export class QueryRunner {
       return "SHUTDOWN_CLIENT";
     });
     streams.setStateListener((state) => {
-      if (state === "RUNNING" && !signal.aborted) this.#error = null;
+      if (state !== "RUNNING" || signal.aborted) return;
+      this.#error = null;
+      if (this.#failure !== null) this.#failure.runningSinceMs ??= performance.now();
     });
     if (this.#isPaused) streams.pause();
     this.#streams = streams;
@@ -231,6 +247,7 @@ export class QueryRunner {
   #report(message: string, type: QueryError["type"]): void {
     if (message === this.#error?.message) return;
     this.#error = { message, type, timestampMs: Date.now() };
+    this.#failure = { error: this.#error, sinceMs: this.failure?.sinceMs ?? this.#error.timestampMs };
     if (this.errors.push(this.#error) > ERRORS_MAX) this.errors.shift();
     this.#host.log("warn", `query ${this.#query.definition.id} is not running: ${message}`);
   }

@@ -22,6 +22,8 @@ import { joinKeyAdvice } from "./join-keys.ts";
 import type { OpenReads } from "./open-reads.ts";
 import { planSelect } from "./plan-select.ts";
 import { cacheDefaultsFor } from "./query-defaults.ts";
+import { changesWithWriters, pushWithWriters } from "./follow-writers.ts";
+import { stalenessOf } from "./staleness.ts";
 import { noticesOfWriters, type QueryContext, upstreamNotice } from "./query-descriptions.ts";
 import type { ReadLease, TableSubscription } from "./service.ts";
 import { findSource, unknownName, visibleSources } from "./statement-context.ts";
@@ -56,10 +58,10 @@ export class TransientQueries {
     const declared = query.sources.flatMap(({ name }) => state.sources.get(name)?.definition ?? []);
     const { request, catalog, pull: plan, inferred } = await planSelect(query, sql, context);
     const advice = adviceFor(query, request.plan && { catalog, retainsRows: request.plan.root.produces === "TABLE" });
-    const upstream = await upstreamNotice(
-      request.sources.flatMap((name) => catalog.source(name)?.topic ?? []),
-      context,
-    );
+    const topics = request.sources.flatMap((name) => catalog.source(name)?.topic ?? []);
+    const upstream = await upstreamNotice(topics, context);
+    const staleness = () => stalenessOf(topics, context);
+    const stale = staleness() ?? undefined;
     // `reconcile` ends only the queries that have a lease.
     for (const source of declared) if (wasDropped(source, state)) throw droppedError(source);
     const lease = this.#reads.open(request, session, properties);
@@ -74,7 +76,9 @@ export class TransientQueries {
       const events = quotas.paced(principal, result.events, signal);
       const explainEmpty = () => noticesOfWriters(request.sources, context);
       const advised = withAdvice(advice, events, () => joinKeyAdvice(declared, context));
-      return { ...leased(result, advised, lease, explainEmpty), upstream };
+      const followed =
+        result.kind === "pull" ? advised : pushWithWriters(advised, { staleness }, stale?.notice.message);
+      return { ...leased(result, followed, lease, explainEmpty), upstream, stale };
     };
     try {
       if (request.plan === null)
@@ -124,7 +128,10 @@ export class TransientQueries {
       plan: null,
     } as const;
     const lease = this.#reads.open(request, session, properties);
-    const events = this.views.subscribe(source, cursor, lease.signal);
+    const events = changesWithWriters(this.views.subscribe(source, cursor, lease.signal), {
+      staleness: () => stalenessOf([source.topic], context),
+      upstream: async () => (await upstreamNotice([source.topic], context))?.notice,
+    });
     return { ...lease, events: context.host.quotas.paced(session.caller.principal, events, lease.signal) };
   }
 

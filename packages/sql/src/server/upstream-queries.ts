@@ -1,6 +1,6 @@
 /** The queries whose progress a query's windows, joins and order must follow (XC20). */
 import { graphOf, type Upstream } from "@vitrine/streams/embedding";
-import type { CatalogState } from "../catalog/catalog-state.ts";
+import type { CatalogState, StoredQuery } from "../catalog/catalog-state.ts";
 import type { QueryDefinition } from "../catalog/command.ts";
 import type { RegistryAccess } from "../formats/registry-access.ts";
 import type { Step } from "../planner/plan.ts";
@@ -41,6 +41,23 @@ export function queriesBefore(root: Step, state: CatalogState, needsThem: (step:
     // The catalog does not validate steps. A malformed plan writes nothing, and its own runner reports it.
     return NO_UPSTREAM;
   }
+}
+
+/** These topics and all that feed them, and the queries that write any of them. */
+export function lineageOf(
+  read: readonly string[],
+  state: CatalogState,
+): { topics: Set<string>; writers: StoredQuery[] } {
+  const topics = new Set(read);
+  const writers: StoredQuery[] = [];
+  for (const topic of topics)
+    for (const query of state.queries.values()) {
+      const { plan, sources } = query.definition;
+      if (plan.sink.topic !== topic) continue;
+      for (const name of sources) topics.add(state.sources.get(name)?.definition.topic ?? topic);
+      writers.push(query);
+    }
+  return { topics, writers };
 }
 
 export function plansOf({ queries, writtenTopics }: UpstreamQueries, registry: RegistryAccess): Upstream {

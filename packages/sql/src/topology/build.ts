@@ -94,6 +94,7 @@ export function buildPersistent(plan: PersistentPlan, options: BuildOptions): To
     {
       ...context,
       joins: options.joins,
+      missingColumns: options.missingColumns,
       changelogBytesMax,
       readsTablesFirst,
       fallsBackToLatestRows: plan.fallsBackToLatestRows === true,

@@ -3,6 +3,7 @@ import type { KStream, KTable, Serde, StreamsBuilder, Windowed } from "@vitrine/
 import type { RegistryAccess } from "../formats/registry-access.ts";
 import type { Row, Value } from "../values/value.ts";
 import type { JoinMatches } from "./join-matches.ts";
+import type { MissingColumns } from "./missing-columns.ts";
 import type { OnProblem } from "./problems.ts";
 
 /** The key columns, with the window if the key has one. */
@@ -17,6 +18,7 @@ export interface BuildOptions {
   readonly registry: RegistryAccess;
   readonly onProblem: OnProblem;
   readonly joins?: JoinMatches | undefined;
+  readonly missingColumns?: MissingColumns | undefined;
   /** Returns the latest timestamp that a broker now accepts for the query's records (XT16). Default: any. */
   readonly latestTimeMs?: (() => number) | undefined;
   /** Returns the `max.message.bytes` of a store's changelog (XT19). Default: Kafka's, if there is a changelog. */

@@ -8,6 +8,7 @@ import { isLoss, type Notice } from "../queries/query-result.ts";
 import type { DoubtfulValue } from "../values/reporting.ts";
 import { windowGraceMs } from "./grace.ts";
 import { JOIN_KEY_ADVICE, JoinMatches } from "./join-matches.ts";
+import { MissingColumns } from "./missing-columns.ts";
 import type { OnProblem, Problem } from "./problems.ts";
 
 /** A problem's message may quote a large value. */
@@ -170,12 +171,14 @@ export class QueryNotices {
   /** How often an aggregate has been NULL because of an error, and the latest error. */
   failedAggregates: { readonly count: number; readonly message: string } | undefined;
   readonly joins = new JoinMatches();
+  readonly missingColumns: MissingColumns;
   readonly #steps: readonly Step[];
   readonly #problems = new Map<Problem["reason"], { count: number; last: Problem }>();
   /** Each is reported only once, so a later one must not replace it. */
   readonly #differences = new Set<string>();
 
-  constructor(root: Step) {
+  constructor(root: Step, { isPersistent = false } = {}) {
+    this.missingColumns = new MissingColumns(isPersistent);
     this.#steps = stepsOf(root);
   }
 
@@ -212,7 +215,12 @@ export class QueryNotices {
       const message = "A time does not look like milliseconds since 1970. Run the query's SELECT for the conversion.";
       problems.push({ reason: "epoch_unit", message, count: null });
     }
-    return [...problems, ...dropNotices(drops, totals), ...this.joins.notices(totals)];
+    return [
+      ...problems,
+      ...dropNotices(drops, totals),
+      ...this.joins.notices(totals),
+      ...this.missingColumns.notices(totals),
+    ];
   }
 
   /** Adds the steps that have had input but no output. `operators` are those of the query's metrics. */

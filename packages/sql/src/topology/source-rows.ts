@@ -1,12 +1,14 @@
 /** Reads the records of a stream or table as rows. */
 import type { Header, Serde, Window } from "@vitrine/streams";
 import type { Column, TopicLayout } from "../catalog/definitions.ts";
+import { absentColumnsOf, withAbsentColumns } from "../formats/absent-columns.ts";
 import { createCodec } from "../formats/create-codec.ts";
 import { testsOfParts } from "../formats/infer-wider.ts";
 import type { RegistryAccess } from "../formats/registry-access.ts";
 import type { PseudoColumn } from "../planner/plan.ts";
 import type { Row, Value } from "../values/value.ts";
 import { columnsOfKey, isNullKey, isWindowed, nullRow, type RowKey } from "./flows.ts";
+import type { MissingColumns } from "./missing-columns.ts";
 import type { OnProblem } from "./problems.ts";
 import { epochUnitCheck, type TimestampReader, timestampReader } from "./row-time.ts";
 import { topicKeySerde } from "./store-serdes.ts";
@@ -98,6 +100,7 @@ export function sourceRows(
   selected: readonly (number | PseudoColumn)[],
   registry: RegistryAccess,
   onProblem: OnProblem,
+  missingColumns?: MissingColumns,
 ): SourceRows {
   const { columns, timestamp } = layout;
   const wanted = columns.flatMap(({ name, role }, index) =>
@@ -111,11 +114,14 @@ export function sourceRows(
     return testsOfParts(type, ({ kind }) => kind === "TIMESTAMP", check).map((test) => (row: Row) => test(row[slot]!));
   });
   const empty = nullRow(getters.length);
+  const value = layoutValueSerde(layout, registry, wanted);
+  const observe = wanted.includes(true) ? missingColumns?.observerOf(layout) : undefined;
   return {
     key: layoutKeySerde(layout, registry),
-    value: layoutValueSerde(layout, registry, wanted),
+    value: observe ? withAbsentColumns(value) : value,
     timestampOf: timestampReader(layout, onProblem),
     rowOf(record, position) {
+      observe?.(position.partition, absentColumnsOf(record.value, wanted.length));
       const row = empty.slice();
       for (let at = 0; at < getters.length; at++) row[at] = getters[at]!(record, position);
       for (const check of unitChecks) check(row);

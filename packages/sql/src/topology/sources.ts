@@ -29,7 +29,13 @@ function extractorOf(
 
 /** With `readsAll`, the query starts at the topic's first record, whatever `auto.offset.reset` is (XT10). */
 export function readSource(context: BuildContext, step: StepOf<"source">, readsAll: boolean): Changes {
-  const { key, value, timestampOf, rowOf } = sourceRows(step.source, step.columns, context.registry, context.onProblem);
+  const { key, value, timestampOf, rowOf } = sourceRows(
+    step.source,
+    step.columns,
+    context.registry,
+    context.onProblem,
+    context.missingColumns,
+  );
   const isTable = step.produces === "TABLE";
   const skipsTombstones = context.ignoresTombstoneTimes && !isTable && context.forwardsTombstones !== true;
   const records = context.builder.stream<RowKey | null, Row>(step.source.topic, {

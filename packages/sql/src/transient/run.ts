@@ -109,9 +109,9 @@ class TransientQuery {
     const sources = sourcesOf(plan.root);
     const drivers = sources.filter(({ kind }) => kind === sources[0]!.kind);
     this.#skippedTopics = new Set(from === "latest" ? drivers.map(({ topic }) => topic) : []);
-    const { onProblem, joins } = this.#notices;
+    const { onProblem, joins, missingColumns } = this.#notices;
     const resultOf = resultRowsOf(plan);
-    const topology = buildTransient(plan, { registry, onProblem, joins }, (key, row) => {
+    const topology = buildTransient(plan, { registry, onProblem, joins, missingColumns }, (key, row) => {
       if (this.#feed.isLoading || this.#remainingRows === 0) return;
       this.#remainingRows--;
       if (this.#rows.push(resultOf(key, row)) > PENDING_ROWS_MAX)

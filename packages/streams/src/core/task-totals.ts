@@ -2,6 +2,8 @@
  * Counts in a task's commit metadata, which are committed and rolled back with its input offsets (ST9). Release 0.4.0
  * does not add to them, but commits them again unchanged.
  */
+import { LruMap } from "@vitrine/core";
+
 export type Totals = readonly (readonly [name: string, count: number])[];
 
 const PREFIX = "~#";
@@ -22,6 +24,28 @@ export function taskCounter(name: string): () => void {
     if (current?.has(SUBTOPOLOGY_KEY)) current.set(key, (current.get(key) ?? 0) + 1);
   };
 }
+
+/** A string that is joined for each record would also be hashed for each. */
+const keys = new LruMap<string, string>(10_000);
+const keyOf = (name: string) => keys.get(name) ?? keys.put(name, PREFIX + name);
+
+export interface Counts {
+  get(name: string): number | undefined;
+  set(name: string, count: number): unknown;
+}
+
+/** The counts of the running task, with the same conditions as `taskCounter`. A count must never decrease. */
+export const TASK_COUNTS: Counts = {
+  get: (name) => current?.get(keyOf(name)),
+  set: (name, count) => current?.has(SUBTOPOLOGY_KEY) && current.set(keyOf(name), count),
+};
+
+/**
+ * Counts a record that was dropped for a null key, but is not missing from the result: its foreign key is null, which
+ * an inner join never matches, or the table's row has been changed or deleted since.
+ */
+export const SETTLED_NULL_KEYS = "settled:null_key";
+export const countSettledNullKey = taskCounter(SETTLED_NULL_KEYS);
 
 export const isTotal = (key: string): boolean => key.startsWith(PREFIX);
 

@@ -1,4 +1,5 @@
 /** Regroups a table: each update subtracts the row from its old group and adds it to its new one. */
+import { countSettledNullKey } from "../core/task-totals.ts";
 import type { KeyValue } from "../api/dsl.ts";
 import type { Named } from "../api/options.ts";
 import type { Operator } from "../core/operator.ts";
@@ -31,6 +32,7 @@ export function groupTable(table: Table, selector: UserFunction, options: Named 
     const added = select(record.key, newValue, operator);
     const removed = select(record.key, oldValue, operator);
     if (added === null && newValue !== null) operator.drop("null_key");
+    if (removed === null && oldValue !== null) countSettledNullKey();
     // Within one group, a single record keeps the state between the two steps from being emitted.
     if (added !== null && removed !== null && isSameValue(added[0], removed[0]))
       return operator.emit(withKeyValue(record, added[0], { newValue: added[1], oldValue: removed[1], isLatest }));

@@ -9,6 +9,7 @@ import { isCompound, isPrimitive } from "../../values/compare.ts";
 import { jsonWriterFor } from "../../values/json-text.ts";
 import { textFormatterFor } from "../../values/text.ts";
 import type { Row, Value } from "../../values/value.ts";
+import { noteAbsentColumn } from "../absent-columns.ts";
 import { inField, matchNames, withUpperCaseNames } from "../field-names.ts";
 import { exactDecimal, integerReaderFor, isIntegral, textParserFor } from "../scalars.ts";
 import type { Entry, Shape, StructShape } from "../shape.ts";
@@ -121,6 +122,11 @@ function structReader(shape: StructShape, type: TypeOf<"STRUCT">, wanted?: reado
   const names = known.map((field) => field.name);
   const readers = matchNames(type.fields, names).map((match, index): ((data: Members) => Value) => {
     const field = known[match];
+    if (field === undefined && wanted?.[index])
+      return () => {
+        noteAbsentColumn(index);
+        return null;
+      };
     if (field === undefined || wanted?.[index] === false) return () => null;
     const read = readerFor(field.shape, type.fields[index]!.type);
     return (data) => read(ownValue(data, field.member));

@@ -1,4 +1,5 @@
 /** The processors of a foreign-key join (SJ13 to SJ17). */
+import { countSettledNullKey } from "../../core/task-totals.ts";
 import type { StreamRecord } from "../../api/record.ts";
 import type { Serde } from "../../api/serde.ts";
 import type { StoreBuilder } from "../../api/stores.ts";
@@ -92,7 +93,10 @@ export class SubscriptionSender implements BuiltInProcessor<unknown, Change<unkn
     const hash = this.hashOf(newValue);
     this.#confirmed.delete(primaryKey);
     if (newKey === null && !this.#join.isLeft) {
-      if (newValue !== null) operator.drop("null_key");
+      if (newValue !== null) {
+        operator.drop("null_key");
+        countSettledNullKey();
+      }
       if (oldKey !== null) this.#send(record, oldKey, "unsubscribeAndRespond", primaryKey, hash);
       return;
     }

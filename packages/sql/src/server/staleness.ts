@@ -1,0 +1,72 @@
+/**
+ * Says when a stream or table no longer follows its sources, since when, and why (XC40). Its rows are still served,
+ * because they were right at that time, and an outdated total is more useful than an error if the reader knows.
+ */
+import type { CatalogState, StoredQuery } from "../catalog/catalog-state.ts";
+import { formatName } from "../language/names.ts";
+import type { Notice } from "../queries/query-result.ts";
+import { maySeeQuery } from "./authorization.ts";
+import { maySeeRecords, type QueryContext } from "./query-descriptions.ts";
+import { lineageOf } from "./upstream-queries.ts";
+
+const CAUSES_MAX = 3;
+
+export interface Staleness {
+  readonly notice: Notice;
+  /** The earliest time among the causes. */
+  readonly sinceMs: number;
+  /** Every cause is a terminated query. Other producers may then be writing the topic on purpose. */
+  readonly isOnlyTerminated: boolean;
+}
+
+interface Cause {
+  readonly sinceMs: number;
+  /** A sentence, with the fix. */
+  readonly message: string;
+  readonly isTerminated?: true;
+}
+
+/** Null if every query that feeds these topics is running. It makes no request. */
+export function stalenessOf(read: readonly string[], context: QueryContext): Staleness | null {
+  const { topics, writers } = lineageOf(read, context.state);
+  const causes = [
+    ...writers.flatMap((query) => causeInQuery(query, context) ?? []),
+    ...terminatedWriters(topics, writers, context.state),
+  ].toSorted((a, b) => a.sinceMs - b.sinceMs);
+  if (causes.length === 0) return null;
+  const { sinceMs } = causes[0]!;
+  const messages = [...new Set(causes.map(({ message }) => message))];
+  const more = messages.length > CAUSES_MAX ? ` SHOW QUERIES lists ${messages.length - CAUSES_MAX} more.` : "";
+  const message = `The result is stale since ${new Date(sinceMs).toISOString()}. ${messages.slice(0, CAUSES_MAX).join(" ")}${more}`;
+  const isOnlyTerminated = causes.every(({ isTerminated }) => isTerminated);
+  return { notice: { reason: "stale", message, count: null }, sinceMs, isOnlyTerminated };
+}
+
+function causeInQuery(query: StoredQuery, context: QueryContext): Cause | null {
+  const { id, plan } = query.definition;
+  const isVisible = maySeeQuery(context.session.caller, query);
+  const subject = isVisible ? `Query ${id}` : "A query of another user";
+  const failure = context.supervisor.runnerOf(query)?.failure ?? null;
+  if (failure !== null) {
+    const { message, type } = failure.error;
+    // The error of a failed task may quote a record.
+    const isShown = isVisible && (type === "USER" || maySeeRecords(query, context));
+    return {
+      sinceMs: failure.sinceMs,
+      message: `${subject} has failed${isShown ? `: ${message.replace(/\.$/, "")}` : ""}.`,
+    };
+  }
+  if (!query.isPaused && !query.awaitsRestart) return null;
+  const sinceMs = context.state.stoppedAtMs.get(plan.sink.topic) ?? Date.now();
+  return { sinceMs, message: `${subject} is paused${isVisible ? `; run RESUME ${id}` : ""}.` };
+}
+
+/** The results of CREATE ... AS SELECT whose query has ended. */
+function terminatedWriters(topics: ReadonlySet<string>, writers: readonly StoredQuery[], state: CatalogState): Cause[] {
+  const written = new Set(writers.map(({ definition }) => definition.plan.sink.topic));
+  return [...state.sources.values()].flatMap(({ plan, definition: { name, topic } }) => {
+    const sinceMs = state.stoppedAtMs.get(topic);
+    if (plan === null || sinceMs === undefined || !topics.has(topic) || written.has(topic)) return [];
+    return { sinceMs, message: `The query that wrote ${formatName(name)} was terminated.`, isTerminated: true };
+  });
+}
