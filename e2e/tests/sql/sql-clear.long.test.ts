@@ -94,6 +94,10 @@ async function write(cluster: RunningCluster, books: Books): Promise<void> {
       `users-${s}`,
       users.map(({ u, tier }) => ({ key: u, value: { tier }, timestamp: books.startMs })),
     );
+    // A stream's record joins only the rows that the query has read, and the two topics may have different leaders.
+    const join = (await queriesAt(cluster)).find(({ id }) => id.includes(`JOINED_${s.toUpperCase()}`))!;
+    const loaded = await cluster.fetch(`/groups/${join.application_id}/caught-up?topics=users-${s}&wait=90s`);
+    expect(loaded.status, await loaded.text()).toBe(200);
     await send(
       `orders-${s}`,
       orders.map(({ u, atMs, ...value }) => ({ key: u, value, timestamp: atMs })),
