@@ -2,8 +2,9 @@
 import type { Actor, Principal } from "@vitrine/core";
 import type { SqlType } from "../language/types.ts";
 import type { PersistentPlan } from "../planner/plan.ts";
-import { type Command, parseCommand, type QueryDefinition } from "./command.ts";
+import { type Command, parseCommand, type QueryDefinition, type RebuiltQuery, type ResultStart } from "./command.ts";
 import type { SourceDefinition } from "./definitions.ts";
+import { advance, type Rebuild, type RebuildEvent } from "./rebuild-phases.ts";
 
 interface Origin {
   readonly sql: string;
@@ -21,6 +22,8 @@ export interface StoredQuery extends Origin {
   readonly isPaused: boolean;
   /** Its application is retired, and it does not run until a command gives it a new one (XC8). */
   readonly awaitsRestart?: true;
+  /** Set from REBUILD until its result is complete. */
+  readonly rebuild?: Rebuild;
 }
 
 export interface StoredType extends Origin {
@@ -54,6 +57,8 @@ export class CatalogState {
   readonly writtenTopics = new Set<string>();
   /** When a command last paused or ended a query that writes each topic. */
   readonly stoppedAtMs = new Map<string, number>();
+  /** By topic, where the results of its last finished rebuild begin (XB9). */
+  readonly resultStarts = new Map<string, ResultStart>();
   #revision = 0;
   #readGeneration = 0;
   #isTerminated = false;
@@ -68,6 +73,7 @@ export class CatalogState {
     for (const [name, value] of this.systemProperties) copy.systemProperties.set(name, value);
     for (const [topicId, actor] of this.deletedTopicIds) copy.deletedTopicIds.set(topicId, actor);
     for (const topic of this.writtenTopics) copy.writtenTopics.add(topic);
+    for (const [topic, start] of this.resultStarts) copy.resultStarts.set(topic, start);
     copy.#revision = this.#revision;
     return copy;
   }
@@ -168,7 +174,12 @@ export class CatalogState {
         if (createsSink)
           this.#endStopped((other) => other.id !== id && other.createsSink && other.plan.sink.name === plan.sink.name);
         const definition = { ...change.query, applicationId, latestTopics };
-        this.queries.set(id, { definition, sql, creator, isPaused: replaced?.isPaused ?? false });
+        const { resultStart } = change;
+        // Release 0.5.0 can start a query that is waiting, without recording where its results begin.
+        const rebuild = replaced?.awaitsRestart && resultStart === undefined ? undefined : replaced?.rebuild;
+        const isPaused = replaced?.isPaused ?? false;
+        this.queries.set(id, { definition, sql, creator, isPaused, ...(rebuild && { rebuild }) });
+        if (resultStart !== undefined) this.#advance(id, { kind: "started", start: resultStart });
         this.writtenTopics.add(plan.sink.topic);
         if (createsSink) this.sources.set(plan.sink.name, { definition: plan.sink, sql, creator, plan });
         return [commandIdOf(plan.sink, createsSink ? "create" : "insert"), `Created query with ID ${id}`, id];
@@ -193,6 +204,9 @@ export class CatalogState {
       case "pause":
       case "resume": {
         if (change.discardsReadState) this.#readGeneration++;
+        if (change.rebuild !== undefined)
+          return this.#beginRebuild(change.rebuild.queries, change.rebuild.sinceMs, creator);
+        if (change.rebuildStep !== undefined) return this.#advance(change.rebuildStep.query, change.rebuildStep);
         if (change.kind === "terminate" && change.isRestart) return this.#stop(change.queries);
         if (change.kind === "terminate") this.#end(change.queries, []);
         for (const id of change.queries) {
@@ -218,9 +232,38 @@ export class CatalogState {
       const query = this.queries.get(id);
       if (query === undefined) continue;
       this.retiredApplicationIds.add(query.definition.applicationId);
-      this.queries.set(id, { ...query, awaitsRestart: true });
+      const { rebuild: _, ...stopped } = query;
+      this.queries.set(id, { ...stopped, awaitsRestart: true });
     }
     return ["terminate/ALL/execute", "Queries stopped for a restart"];
+  }
+
+  /** XB1. */
+  #beginRebuild(rebuilt: readonly RebuiltQuery[], sinceMs: number, caller: Principal): Summary {
+    const ids = rebuilt.map(({ definition }) => definition.id);
+    this.#stop(ids);
+    const rebuild = { id: this.#revision, sinceMs, phase: "waiting" } as const;
+    for (const { definition: next, sql, creator = caller } of rebuilt) {
+      const { id, plan } = next;
+      const query = this.queries.get(id);
+      if (query === undefined) continue;
+      const definition = { ...next, applicationId: query.definition.applicationId };
+      this.queries.set(id, { ...query, definition, sql, creator, rebuild });
+      this.sources.set(plan.sink.name, { definition: plan.sink, sql, creator, plan });
+    }
+    const [first = ""] = ids;
+    return [`rebuild/${first}/execute`, `Rebuilding ${ids.join(", ")}; SHOW QUERIES shows the progress`, first];
+  }
+
+  #advance(id: string, event: RebuildEvent): Summary {
+    const stored = this.queries.get(id);
+    if (stored?.rebuild !== undefined) {
+      const { rebuild: before, ...query } = stored;
+      const rebuild = advance(before, event);
+      this.queries.set(id, { ...query, ...(rebuild && { rebuild }) });
+      if (rebuild === null && "start" in before) this.resultStarts.set(query.definition.plan.sink.topic, before.start);
+    }
+    return [`rebuild/${id}/execute`, event.kind === "finished" ? `Rebuilt ${id}` : `Rebuilding ${id}`, id];
   }
 
   /** Release 0.5.0 does not know the queries that await a restart, so its statements may take their sources. */

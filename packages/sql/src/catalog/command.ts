@@ -28,9 +28,29 @@ export interface QueryDefinition {
   readonly advice?: readonly Notice[];
 }
 
+export interface RebuiltQuery {
+  readonly definition: QueryDefinition;
+  /** Its CREATE statement. */
+  readonly sql: string;
+  /** Default: the command's. */
+  readonly creator?: Principal;
+}
+
+/** By partition of a result topic, the offset from which a rebuild has written. */
+export interface ResultStart {
+  readonly topicId: string;
+  readonly offsets: readonly number[];
+}
+
+export interface RebuildStep {
+  readonly kind: "caughtUp" | "finished";
+  readonly query: string;
+}
+
 export type Change =
   | { readonly kind: "create" | "alter"; readonly source: SourceDefinition }
-  | { readonly kind: "query"; readonly query: QueryDefinition }
+  /** With `resultStart`, it starts the computation of a rebuild (XB4). */
+  | { readonly kind: "query"; readonly query: QueryDefinition; readonly resultStart?: ResultStart }
   | {
       readonly kind: "drop";
       /** The first is the one that the statement names. */
@@ -48,6 +68,10 @@ export type Change =
       readonly isRestart?: true;
       /** With "resume" of no queries, which changes nothing in release 0.5.0 (XC9). */
       readonly discardsReadState?: true;
+      /** With `isRestart`: the queries are rebuilt with these definitions (XB1). */
+      readonly rebuild?: { readonly sinceMs: number; readonly queries: readonly RebuiltQuery[] };
+      /** With "resume" of no queries (XB6, XB8). */
+      readonly rebuildStep?: RebuildStep;
     }
   | { readonly kind: "alterSystem"; readonly name: string; readonly value: string }
   | { readonly kind: "terminateCluster"; readonly deletedTopicIds: readonly string[] };
@@ -111,13 +135,25 @@ const isQuery = shape({
   defaulted: (names) => names === undefined || isStrings(names),
   advice: (advice) => advice === undefined || listOf(shape({ reason: isString, message: isString }))(advice),
 });
-const isControl = shape({ queries: isStrings, isAll: isBoolean });
+const optional =
+  (isValid: Check): Check =>
+  (value) =>
+    value === undefined || isValid(value);
+const isControl = shape({
+  queries: isStrings,
+  isAll: isBoolean,
+  rebuild: optional(
+    shape({ sinceMs: Number.isFinite, queries: listOf(shape({ definition: isQuery, sql: isString })) }),
+  ),
+  rebuildStep: optional(shape({ kind: (kind) => kind === "caughtUp" || kind === "finished", query: isString })),
+});
+const isResultStart = shape({ topicId: isString, offsets: listOf(Number.isSafeInteger) });
 
 const CHANGES: ReadonlyMap<unknown, Check> = new Map(
   Object.entries({
     create: shape({ source: isSource }),
     alter: shape({ source: isSource }),
-    query: shape({ query: isQuery }),
+    query: shape({ query: isQuery, resultStart: optional(isResultStart) }),
     drop: shape({ sources: isStrings, queries: isStrings, deletedTopicIds: isStrings }),
     createType: shape({ name: isString, type: isType }),
     dropType: shape({ name: isString }),

@@ -33,6 +33,7 @@ const FIRST_WORDS = [
   "TERMINATE",
   "PAUSE",
   "RESUME",
+  "REBUILD",
   "SET",
   "UNSET",
   "DEFINE",
@@ -156,6 +157,11 @@ function readStatement(cursor: Cursor, textFrom: (at: Position) => string): Stat
         query: cursor.accept("ALL") ? null : readTopic(cursor, "a query id"),
         at,
       };
+    case "REBUILD": {
+      const name = cursor.name("a table, a stream or a query id");
+      const select = cursor.accept("AS") ? { text: textFrom(cursor.at), query: readQuery(cursor) } : null;
+      return { kind: "rebuild", name, select, at };
+    }
     case "SET":
       return { kind: "set", ...readSetting(cursor), at };
     case "UNSET":

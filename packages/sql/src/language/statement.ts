@@ -164,6 +164,12 @@ export type Statement = { readonly at: Position } & (
       readonly rows: readonly (readonly Expression[])[];
     }
   | { readonly kind: "select"; readonly query: Query }
+  /** `name` is a query's id or its result. `text` is that of the new SELECT. */
+  | {
+      readonly kind: "rebuild";
+      readonly name: Name;
+      readonly select: { readonly query: Query; readonly text: string } | null;
+    }
   /** `query` is null for ALL. */
   | { readonly kind: "control"; readonly action: "TERMINATE" | "PAUSE" | "RESUME"; readonly query: Name | null }
   /** `DESCRIBE STREAMS` and `DESCRIBE TABLES` have `isDescribed`. */

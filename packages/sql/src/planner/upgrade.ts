@@ -7,9 +7,35 @@ import { describeRow, describeStep } from "./explain.ts";
 import { describeWindow } from "./joins.ts";
 import type { PersistentPlan, Step } from "./plan.ts";
 import { columnsOf, inputsOf, stepsOf } from "./sources.ts";
+import { validResults } from "./valid-results.ts";
 
 /** Existing records and the queries that read them must stay valid, so columns can only be appended. */
 export function checkReplacement(old: SourceDefinition, next: SourceDefinition, at: Position): void {
+  const obstacle = layoutChange(old, next) ?? columnChange(old, next);
+  if (obstacle !== null) throw rejection(old, obstacle, `use DROP ${old.kind} and create it again`, at);
+}
+
+/** The old records stay in the topic and in the targets of sinks, so the key and the types cannot change (XB1). */
+export function checkRebuild(old: SourceDefinition, next: SourceDefinition, at: Position): void {
+  const reject = (reason: string, fix: string) =>
+    new SqlError(`${formatName(old.name)} cannot be rebuilt, because ${reason}; ${fix}`, at);
+  const layout = layoutChange(old, next);
+  if (layout !== null) throw reject(layout, `keep that, or create a ${next.kind.toLowerCase()} with another name`);
+  if (!["JSON", "JSON_SR", "AVRO"].includes(old.valueFormat.name)) {
+    const moved = columnChange(old, next);
+    if (moved !== null) throw reject(`${moved} in the format ${old.valueFormat.name}`, "keep the existing columns");
+  }
+  for (const column of old.columns) {
+    const replacement = next.columns.find(({ name }) => name === column.name);
+    if (replacement !== undefined && !isContinuedBy(column, replacement))
+      throw reject(
+        `column ${describeColumn(column)} would become ${describeColumn(replacement)}`,
+        "keep its type with CAST, or give it another name",
+      );
+  }
+}
+
+function layoutChange(old: SourceDefinition, next: SourceDefinition): string | null {
   const aspects: [string, (source: SourceDefinition) => string][] = [
     ["kind", ({ kind, isReadOnly }) => (isReadOnly ? `SOURCE ${kind}` : kind)],
     ["topic", ({ topic }) => topic],
@@ -28,24 +54,33 @@ export function checkReplacement(old: SourceDefinition, next: SourceDefinition, 
   ];
   for (const [aspect, describe] of aspects)
     if (describe(old) !== describe(next))
-      throw rejection(old, `its ${aspect} would change from ${describe(old)} to ${describe(next)}`, at);
+      return `its ${aspect} would change from ${describe(old)} to ${describe(next)}`;
+  return null;
+}
+
+function isContinuedBy(column: Column, replacement: Column): boolean {
+  const accepted = [column, { ...column, type: column.narrowType ?? column.type }].map(describeColumn);
+  return accepted.includes(describeColumn(replacement));
+}
+
+function columnChange(old: SourceDefinition, next: SourceDefinition): string | null {
   for (const [index, column] of old.columns.entries()) {
     const replacement = next.columns[index];
-    const accepted = [column, { ...column, type: column.narrowType ?? column.type }].map(describeColumn);
-    if (replacement !== undefined && accepted.includes(describeColumn(replacement))) continue;
+    if (replacement !== undefined && isContinuedBy(column, replacement)) continue;
     const change = replacement === undefined ? "be removed" : `become ${describeColumn(replacement)}`;
-    throw rejection(
-      old,
-      `column ${describeColumn(column)} would ${change}, but columns can only be added at the end`,
-      at,
-    );
+    return `column ${describeColumn(column)} would ${change}, but columns can only be added at the end`;
   }
+  return null;
 }
 
 /**
  * The new plan continues with the offsets, stores and repartition topics of the old one. It includes the sink's check.
  */
 export function checkUpgrade(old: PersistentPlan, next: PersistentPlan, at: Position): void {
+  const fix = `use REBUILD ${formatName(old.sink.name)} AS SELECT ...`;
+  const moved = columnChange(old.sink, next.sink);
+  if (moved !== null && validResults([next.sink], (sink) => checkRebuild(old.sink, sink, at)).next().done !== true)
+    throw rejection(old.sink, moved, fix, at);
   checkReplacement(old.sink, next.sink, at);
   const [before, after] = [durableParts(old.root), durableParts(next.root)];
   for (let index = 0; index < Math.max(before.length, after.length); index++)
@@ -54,15 +89,13 @@ export function checkUpgrade(old: PersistentPlan, next: PersistentPlan, at: Posi
         old.sink,
         `the query could not continue from its stored state: ` +
           `[${before[index] ?? "nothing"}] would become [${after[index] ?? "nothing"}]`,
+        fix,
         at,
       );
 }
 
-function rejection({ kind, name }: SourceDefinition, reason: string, at: Position): SqlError {
-  return new SqlError(
-    `${formatName(name)} cannot be replaced, because ${reason}; use DROP ${kind} and create it again`,
-    at,
-  );
+function rejection({ name }: SourceDefinition, reason: string, fix: string, at: Position): SqlError {
+  return new SqlError(`${formatName(name)} cannot be replaced, because ${reason}; ${fix}`, at);
 }
 
 function describeColumn({ name, type, role, header }: Column): string {

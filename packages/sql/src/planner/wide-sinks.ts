@@ -30,12 +30,15 @@ function keepsStoredForm({ sink }: PersistentPlan, { widensSums }: Catalog): boo
   return widened.length === 0 && widensSums !== true;
 }
 
-/** `replaced` is the plan of the query with that name, or else the source. Also returns the catalog that was used. */
+/**
+ * `replaced` is the plan of the query with that name, or else the source, or a check that throws. Also returns the
+ * catalog that was used.
+ */
 export function planWidestSink(
   statement: StatementOf<"createAs">,
   given: Catalog,
   settings: PlanSettings,
-  replaced: PersistentPlan | SourceDefinition | undefined,
+  replaced: PersistentPlan | SourceDefinition | ((plan: PersistentPlan) => void) | undefined,
 ) {
   const { query, name } = statement;
   const planWith = (catalog: Catalog) => ({ ...planCreateAs(statement, catalog, {}, settings), catalog });
@@ -47,7 +50,8 @@ export function planWidestSink(
     .filter(({ plan, catalog }) => keepsStoredForm(plan, catalog));
   if (replaced === undefined) return candidates.next().value ?? planWith(given);
   const checked = (planned: ReturnType<typeof planWith>) => {
-    if ("root" in replaced) checkUpgrade(replaced, planned.plan, name.at);
+    if (typeof replaced === "function") replaced(planned.plan);
+    else if ("root" in replaced) checkUpgrade(replaced, planned.plan, name.at);
     else checkReplacement(replaced, planned.plan.sink, name.at);
     return planned;
   };

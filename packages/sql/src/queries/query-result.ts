@@ -35,6 +35,8 @@ export interface Notice {
     | "at_least_once"
     | "earlier_release"
     | "earlier_results"
+    | "rebuilding"
+    | "replaced_state"
     | "nonstandard"
     | "numbers_as_text"
     | "dates_as_text"

@@ -40,6 +40,8 @@ export function auditedChanges(change: Change, state: CatalogState, newOwner?: P
     case "terminate":
     case "pause":
     case "resume":
+      if (change.rebuild) return ofQueries(change.queries, "stopped for a rebuild");
+      if (change.rebuildStep?.kind === "finished") return ofQueries([change.rebuildStep.query], "rebuilt");
       return ofQueries(change.queries, change.isRestart ? "stopped for a restart" : OUTCOMES[change.kind]);
     case "alterSystem": {
       const before = state.systemProperties.get(change.name) ?? null;

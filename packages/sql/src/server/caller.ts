@@ -19,3 +19,8 @@ export interface Session {
   /** Aborted when the client disconnects. */
   readonly signal: AbortSignal;
 }
+
+/** For work that has no request, and so no settings. */
+export function sessionOf(caller: Caller, signal: AbortSignal): Session {
+  return { caller, properties: new Map(), variables: new Map(), signal };
+}

@@ -8,6 +8,7 @@ import type { CommandRecord } from "../catalog/catalog-state.ts";
 import { type Change, type Command, COMMAND_VERSION } from "../catalog/command.ts";
 import { deleteSubjects, registerSchemas, type RegistryAccess } from "../formats/registry-access.ts";
 import { SqlError } from "../language/errors.ts";
+import { completingRebuild } from "../rebuild/complete-draft.ts";
 import { auditedChanges } from "./audit.ts";
 import { subjectsOf } from "./authorization.ts";
 import type { Cleanup } from "./cleanup.ts";
@@ -29,6 +30,7 @@ const REVISIONS = [
   forEveryServer,
   withJoinKeyAdvice,
   withEarlierResultsAdvice,
+  completingRebuild,
 ];
 
 export function commandOf(change: Change, sql: string, { state, session }: StatementContext): Command {
@@ -92,12 +94,14 @@ export class CatalogWriter {
       if (draft.creator === undefined) for (const revise of REVISIONS) draft = await revise(draft, context);
       const command = { ...commandOf(draft.change, sql, context), ...(draft.creator && { creator: draft.creator }) };
       // The topic is never shortened, and any user may send TERMINATE ALL.
-      const isEmpty = "isAll" in draft.change && draft.change.queries.length === 0 && !draft.change.discardsReadState;
+      const { change } = draft;
+      const isEmpty =
+        "isAll" in change && change.queries.length === 0 && !change.discardsReadState && !change.rebuildStep;
       const { actor } = context.session;
       const record = isEmpty ? context.state.apply(-1, command) : await this.#write(command, draft, actor);
       if (record === null) continue;
       const changes = auditedChanges(draft.change, context.state, draft.creator);
-      actingFor(this.#host.engine, actor).noteAction("alter-sql", changes);
+      if (changes.length > 0 || isEmpty) actingFor(this.#host.engine, actor).noteAction("alter-sql", changes);
       const { commandId, offset: sequenceNumber, message, queryId } = record;
       const warnings = [...(draft.warnings ?? []), ...(await this.#finish(draft, actor))];
       return { kind: "command", commandId, sequenceNumber, status: "SUCCESS", message, queryId, warnings };
@@ -114,19 +118,25 @@ export class CatalogWriter {
       throw new SqlError("the cluster is attached read-only, so only queries can run", undefined, "forbidden");
   }
 
-  async #write(command: Command, { newTopic, registered }: Draft, actor?: Actor): Promise<CommandRecord | null> {
+  async #write(command: Command, draft: Draft, actor?: Actor): Promise<CommandRecord | null> {
+    const { newTopic, registered, startOffsets = [] } = draft;
     const value = encodeCommand(command);
     if (registered !== undefined && subjectsOf(registered).length > 0) {
       if (newTopic !== undefined) await this.#admin.createTopic(newTopic, { validateOnly: true });
       await registerSchemas(this.#registryFor(actor), registered, command.change.kind === "query");
     }
+    for (const { definition } of ("rebuild" in command.change && command.change.rebuild?.queries) || [])
+      await registerSchemas(this.#registryFor(actor), definition.plan.sink, true);
     const admin = new Admin(actingFor(this.#host.engine, actor));
     // If another client was faster, its topic must be validated like any existing one.
     if (newTopic !== undefined && !(await admin.createTopic(newTopic))) return null;
-    if (command.change.kind !== "query" || command.change.query.latestTopics.length === 0)
-      return this.#commands.append(command, value);
+    if (command.change.kind !== "query") return this.#commands.append(command, value);
     const { applicationId, latestTopics } = command.change.query;
-    await this.#commitEndOffsets(applicationId, latestTopics);
+    const offsets = [...startOffsets, ...(await this.#endOffsets(latestTopics))].flatMap(([topic, starts]) =>
+      starts.map((offset, partition) => ({ topic, partition, offset, leaderEpoch: -1, metadata: "" })),
+    );
+    if (offsets.length === 0) return this.#commands.append(command, value);
+    await this.#admin.alterOffsets(applicationId, offsets);
     const record = await this.#commands.append(command, value);
     // If this fails, the unused offsets expire.
     if (record === null) await this.#admin.deleteGroup(applicationId).catch(() => undefined);
@@ -138,7 +148,7 @@ export class CatalogWriter {
     return registry && { ...registry, headers: actorHeaders(actor) };
   }
 
-  async #commitEndOffsets(groupId: string, topics: readonly string[]): Promise<void> {
+  #endOffsets(topics: readonly string[]): Promise<(readonly [topic: string, ends: number[]])[]> {
     const { engine } = this.#host;
     const deadline = performance.now() + CATALOG_TIMEOUT_MS;
     const endsOf = async (name: string) => {
@@ -146,15 +156,9 @@ export class CatalogWriter {
       const partitions = topic.partitions.map(({ partition }) => partition);
       const query = { topic, partitions, start: { from: "latest" }, isolation: "committed", deadline } as const;
       const ends = await startPositions(engine, query);
-      return Array.from(ends, ([partition, { offset }]) => ({
-        topic: name,
-        partition,
-        offset,
-        leaderEpoch: -1,
-        metadata: "",
-      }));
+      return [name, partitions.map((partition) => ends.get(partition)!.offset)] as const;
     };
-    await this.#admin.alterOffsets(groupId, (await Promise.all(topics.map(endsOf))).flat());
+    return Promise.all(topics.map(endsOf));
   }
 
   /** The command is applied, so failures are only warnings. */

@@ -1,34 +1,20 @@
 /** Validates a script without running it (XC17). */
 import { setImmediate } from "node:timers/promises";
 import { SqlError } from "../language/errors.ts";
-import { parseStatement, splitScript } from "../language/parse.ts";
-import type { Statement, StatementText } from "../language/statement.ts";
-import { withCollectLimits } from "../planner/collect-limits.ts";
+import { splitScript } from "../language/parse.ts";
+import type { StatementText } from "../language/statement.ts";
 import { commandOf } from "./catalog-writer.ts";
 import { prepareInsert } from "./inserts.ts";
 import { describeFunction } from "./listings.ts";
+import { parseIn } from "./parse-in.ts";
 import { isChange, prepare } from "./prepare.ts";
 import type { Properties } from "./properties.ts";
 import { explainQuery, explainStatement, type QueryContext } from "./query-descriptions.ts";
 import { changeSession, isSessionStatement } from "./session-statements.ts";
-import { type PlannedTopic, requireSource, type StatementContext } from "./statement-context.ts";
+import { type PlannedTopic, requireSource } from "./statement-context.ts";
 import { toSqlError } from "./to-sql-error.ts";
 
 const ERRORS_MAX = 100;
-
-export function parseIn(text: StatementText, { state, session, properties }: StatementContext): Statement {
-  const customType = (name: string) => state.types.get(name)?.type;
-  const isSubstituting = properties.isOn("ksql.variable.substitution.enable");
-  const statement = parseStatement(
-    text,
-    isSubstituting ? { customType, variables: session.variables } : { customType },
-  );
-  if (!("query" in statement) && statement.kind !== "explain") return statement;
-  return withCollectLimits(statement, {
-    list: properties.number("ksql.functions.collect_list.limit"),
-    set: properties.number("ksql.functions.collect_set.limit"),
-  });
-}
 
 export async function checkScript(script: string, start: QueryContext, server: Properties): Promise<SqlError[]> {
   const state = start.state.copy();
@@ -49,8 +35,9 @@ export async function checkScript(script: string, start: QueryContext, server: P
   await attempt(() => (texts = splitScript(script)));
   for (const text of texts) {
     if (errors.length >= ERRORS_MAX || session.signal.aborted) break;
-    const inEffect = server.with("system", state.systemProperties).with("session", session.properties);
-    const context = { ...start, state, session, plannedTopics, properties: inEffect };
+    const sharedProperties = server.with("system", state.systemProperties);
+    const inEffect = sharedProperties.with("session", session.properties);
+    const context = { ...start, state, session, plannedTopics, sharedProperties, properties: inEffect };
     await attempt(() => checkStatement(text, context, plannedTopics), text);
     await setImmediate();
   }

@@ -40,6 +40,8 @@ export async function transferQueries(
     await parts.writer.change(sql, parts.contextOf, ({ state }) => {
       if (state.queries.get(definition.id)?.definition !== definition)
         throw new SqlError(`query ${definition.id} changed during the transfer; retry`, undefined, "notReady");
+      if (state.queries.get(definition.id)!.rebuild !== undefined)
+        throw new SqlError(`query ${definition.id} is being rebuilt; retry when that has finished`);
       if (state.queries.get(definition.id)!.awaitsRestart)
         throw new SqlError(`query ${definition.id} awaits a restart; run RESUME ${definition.id}, and retry`);
       // With `latestTopics`, the writer would move the query's offsets to the end.

@@ -86,11 +86,11 @@ async function topicIdsOf(sources: readonly SourceDefinition[], { admin: { engin
   });
 }
 
-function visibleId(query: StoredQuery, { session }: StatementContext): string {
+export function visibleId(query: StoredQuery, { session }: StatementContext): string {
   return maySeeQuery(session.caller, query) ? query.definition.id : "a query of another user";
 }
 
-function ownerOf({ creator, definition }: StoredQuery) {
+export function ownerOf({ creator, definition }: StoredQuery) {
   return { creator, topic: definition.plan.sink.topic };
 }
 

@@ -11,7 +11,7 @@ import { planCreateAs, planInsertSelect, schemasToCheck } from "../planner/plan-
 import { withCurrentRules } from "../planner/plan-version.ts";
 import type { PersistentPlan } from "../planner/plan.ts";
 import { validResults } from "../planner/valid-results.ts";
-import { sourcesOf } from "../planner/sources.ts";
+import { sourcesOf, topicsOfPlan } from "../planner/sources.ts";
 import { checkReplacement } from "../planner/upgrade.ts";
 import { planWidestSink } from "../planner/wide-sinks.ts";
 import { preferringWideSums } from "../planner/wide-sums.ts";
@@ -157,12 +157,26 @@ function unusedId(prefix: string, { state }: StatementContext): string {
   return `${prefix}_${number}`;
 }
 
-function draftQuery(
+function draftQuery(...[planned, replaced, statement, context]: Parameters<typeof defineQuery>): Draft {
+  const { at } = statement.name;
+  const used = topicsOfPlan(planned.plan);
+  // It would read results that are about to be replaced, or add to them.
+  for (const query of context.state.queries.values())
+    if (query.rebuild !== undefined && used.includes(query.definition.plan.sink.topic))
+      throw new SqlError(
+        `${formatName(query.definition.plan.sink.name)} is being rebuilt; retry when SHOW QUERIES no longer reports that`,
+        at,
+      );
+  const query = defineQuery(planned, replaced, statement, context);
+  return { change: { kind: "query", query }, warnings: (planned.advice ?? []).map(({ message }) => message) };
+}
+
+export function defineQuery(
   { id, plan, createsSink, advice = [] }: Pick<QueryDefinition, "id" | "plan" | "createsSink" | "advice">,
   replaced: StoredQuery | undefined,
   statement: StatementOf<"createAs" | "insertSelect">,
   context: StatementContext,
-): Draft {
+): QueryDefinition {
   const { host, state, session, properties } = context;
   const { at } = statement.name;
   const limit = properties.number("ksql.query.persistent.active.limit")!;
@@ -188,7 +202,7 @@ function draftQuery(
   const defaults = [...timeDefaultsFor(replaced?.definition), ...cacheDefaultsFor(statement.query)];
   const query = withDefaults(definition, defaults, properties);
   createApplication(host, query, properties, { onProblem: () => undefined });
-  return { change: { kind: "query", query }, warnings: advice.map(({ message }) => message) };
+  return query;
 }
 
 function outputsOf({ sink, lateTopic }: PersistentPlan): string[] {

@@ -1,4 +1,5 @@
 import type { Statement } from "../language/statement.ts";
+import { prepareRebuild } from "../rebuild/prepare-rebuild.ts";
 import { rejectVisitor } from "./authorization.ts";
 import {
   prepareAlterSystem,
@@ -19,6 +20,7 @@ const CHANGE_KINDS = [
   "createType",
   "dropType",
   "control",
+  "rebuild",
   "alterSystem",
 ] as const;
 
@@ -48,6 +50,8 @@ export function prepare(statement: ChangeStatement, context: StatementContext): 
       return prepareDropType(statement, context);
     case "control":
       return prepareControl(statement, context);
+    case "rebuild":
+      return prepareRebuild(statement, context);
     case "alterSystem":
       return prepareAlterSystem(statement, context);
   }

@@ -11,12 +11,14 @@ import { sourcesOf } from "../planner/sources.ts";
 import { isDoubt, isLoss, type Notice, type UpstreamNotice } from "../queries/query-result.ts";
 import { buildPersistent } from "../topology/build.ts";
 import { explainPull } from "../pull/explain.ts";
+import type { Rebuilder } from "../rebuild/rebuilder.ts";
 import { type Access, mayChange, maySeeQuery, missingAccess, shownCreator } from "./authorization.ts";
 import type { OpenRead, OpenReads, ReadRequest } from "./open-reads.ts";
 import { planSelect } from "./plan-select.ts";
 import { requireQuery } from "./prepare-control.ts";
 import { prepare } from "./prepare.ts";
 import { overridesOf } from "./query-defaults.ts";
+import { isStopped } from "./restarts.ts";
 import type { QueryDescription, QuerySummary } from "./results.ts";
 import type { StatementContext } from "./statement-context.ts";
 import type { Supervisor } from "./supervisor.ts";
@@ -25,6 +27,7 @@ import { lineageOf } from "./upstream-queries.ts";
 export interface QueryContext extends StatementContext {
   readonly supervisor: Supervisor;
   readonly reads: OpenReads;
+  readonly rebuilder: Pick<Rebuilder, "progressOf">;
 }
 
 const HIDDEN = "the details may quote records, so they need READ on the query's topics";
@@ -51,6 +54,8 @@ function runtimeNotices(query: StoredQuery, context: QueryContext): readonly Not
 function allNotices(query: StoredQuery, context: QueryContext): Notice[] {
   const { advice = [] } = query.definition;
   const notices = runtimeNotices(query, context).map((notice) => includingAdvice(notice, advice));
+  const progress = context.rebuilder.progressOf(query);
+  if (progress !== null) notices.unshift({ reason: "rebuilding", message: `Rebuilding: ${progress}.`, count: null });
   return [...notices, ...advice.filter(({ reason }) => notices.every((notice) => notice.reason !== reason))];
 }
 
@@ -64,7 +69,7 @@ export function summarizePersistent(query: StoredQuery, context: QueryContext): 
     sql: query.sql,
     type: "PERSISTENT",
     creator: shownCreator(context.session.caller, query.creator),
-    state: failure !== null ? "ERROR" : query.isPaused || query.awaitsRestart ? "PAUSED" : "RUNNING",
+    state: failure !== null ? "ERROR" : query.isPaused || isStopped(query) ? "PAUSED" : "RUNNING",
     error: failure === null ? null : isOpen || failure.type === "USER" ? failure.message : HIDDEN,
     sources,
     sink: { name: plan.sink.name, topic: plan.sink.topic },
@@ -82,7 +87,7 @@ export function reportQuery(query: StoredQuery, supervisor: Supervisor): QueryRe
   return {
     id,
     group: applicationId,
-    state: error !== null ? "ERROR" : query.isPaused || query.awaitsRestart ? "PAUSED" : "RUNNING",
+    state: error !== null ? "ERROR" : query.isPaused || isStopped(query) ? "PAUSED" : "RUNNING",
     error,
     sourceTopics: [...new Set(sourcesOf(plan.root).map(({ topic }) => topic))],
     sinkTopics: [plan.sink.topic].concat(plan.lateTopic ?? []),
@@ -107,7 +112,7 @@ export function noticesOfWriters(sources: readonly string[], context: QueryConte
           "To include earlier ones, create it again after SET 'auto.offset.reset' = 'earliest'.";
         all.unshift({ reason: "started_at_latest", message, count: null });
       }
-      if (error !== null || query.isPaused || query.awaitsRestart)
+      if (error !== null || query.isPaused || isStopped(query))
         all.push({ reason: "error", message: error ?? "It is paused; use RESUME.", count: null });
       return all.map((notice) => ({ ...notice, message: `Query ${id}: ${notice.message}` }));
     });

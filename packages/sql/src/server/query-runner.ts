@@ -146,7 +146,7 @@ export class QueryRunner {
       } catch (error) {
         if (signal.aborted) return;
         const advice = resetAdvice(this.#query.definition.applicationId);
-        this.#report(errorMessageOf(error).replace(advice, "terminate the query and create it again"), "SYSTEM");
+        this.#report(errorMessageOf(error).replace(advice, `run REBUILD ${this.#query.definition.id}`), "SYSTEM");
         if (performance.now() - startMs > STABLE_MS) delayMs = RESTART_DELAY_MS;
         await sleep(delayMs, signal);
         delayMs = Math.min(2 * delayMs, RESTART_DELAY_MAX_MS);

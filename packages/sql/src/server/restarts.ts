@@ -19,23 +19,34 @@ export interface RestartParts {
 
 type Selection = (query: StoredQuery) => boolean;
 
+/** It awaits a restart that is not part of a rebuild, which starts its queries itself. */
+export function isStopped({ awaitsRestart, rebuild }: StoredQuery): boolean {
+  return awaitsRestart === true && rebuild === undefined;
+}
+
 /** Names those that a clear must restart, for its warning. */
 export function queriesWithState({ queries }: CatalogState): string[] {
-  return [...queries.values()].flatMap(({ definition: { id, plan }, awaitsRestart }) =>
-    awaitsRestart ? `query ${id} (stopped by an unfinished clear)` : isStateful(plan.root) ? `query ${id}` : [],
-  );
+  return [...queries.values()].flatMap((query) => {
+    const { id, plan } = query.definition;
+    if (isStopped(query)) return `query ${id} (stopped by an unfinished clear)`;
+    return isStateful(plan.root) || query.rebuild !== undefined ? `query ${id}` : [];
+  });
 }
 
 /** Resolves when the queries write nothing more on any server, and their state is deleted. It can be repeated. */
 export async function stopForRestart(isSelected: Selection, parts: RestartParts): Promise<void> {
-  const { writer, cleanup, contextOf } = parts;
+  const { writer, contextOf } = parts;
   await writer.change("TERMINATE;", contextOf, ({ state }) => {
-    const running = [...state.queries.values()].filter((query) => !query.awaitsRestart && isSelected(query));
+    const running = [...state.queries.values()].filter((query) => !isStopped(query) && isSelected(query));
     if (running.length === 0) return { unchanged: "no query is running" };
     const queries = running.map(({ definition }) => definition.id);
     return { change: { kind: "terminate", queries, isAll: true, isRestart: true } };
   });
-  // A group can be deleted only after its last member has left, so this covers the other servers too.
+  await awaitStopped(parts);
+}
+
+/** A group can be deleted only after its last member has left, so this covers the other servers too. */
+export async function awaitStopped({ cleanup, contextOf }: RestartParts): Promise<void> {
   const { signal } = contextOf().session;
   const backoff = new Backoff({ timeoutMs: STOP_TIMEOUT_MS, backoffMs: 10, backoffMaxMs: 200, signal });
   while (!(await cleanup.sweep()))
@@ -53,12 +64,12 @@ export async function startStopped(isSelected: Selection, { writer, contextOf }:
   // Writers go first, because a query that follows one restarts when that gets a new application (XC20).
   const depthOf = ({ definition }: StoredQuery) =>
     queriesBefore(definition.plan.root, before, () => true).queries.length;
-  const stopped = [...before.queries.values()].filter((query) => query.awaitsRestart && isSelected(query));
+  const stopped = [...before.queries.values()].filter((query) => isStopped(query) && isSelected(query));
   for (const { definition, sql, creator, isPaused } of stopped.toSorted((a, b) => depthOf(a) - depthOf(b))) {
     const { id } = definition;
     await writer.change(sql, contextOf, ({ state, host }) => {
       const query = state.queries.get(id);
-      if (!query?.awaitsRestart) return { unchanged: `query ${id} has been started or terminated` };
+      if (query === undefined || !isStopped(query)) return { unchanged: `query ${id} has been started or terminated` };
       const applicationId = newApplicationId(host, id);
       return { change: { kind: "query", query: { ...query.definition, applicationId, latestTopics: [] } }, creator };
     });

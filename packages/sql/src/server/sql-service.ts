@@ -3,14 +3,15 @@ import { setMaxListeners } from "node:events";
 import { join } from "node:path";
 import type { ServiceWork } from "@vitrine/api";
 import { Admin, Backoff, Producer } from "@vitrine/kafka-client";
-import { isAdministrator } from "@vitrine/security";
+import { isAdministrator, UNRESTRICTED } from "@vitrine/security";
 import { type Position, SqlError } from "../language/errors.ts";
 import type { StatementOf, StatementText } from "../language/statement.ts";
 import { UserQuotas } from "../quotas/user-quotas.ts";
+import { Rebuilder } from "../rebuild/rebuilder.ts";
 import { isCreator, mayChange, requireAdministrator } from "./authorization.ts";
-import type { Caller, Session } from "./caller.ts";
+import { type Caller, type Session, sessionOf } from "./caller.ts";
 import { CatalogWriter } from "./catalog-writer.ts";
-import { checkScript, parseIn } from "./check-script.ts";
+import { checkScript } from "./check-script.ts";
 import { Cleanup } from "./cleanup.ts";
 import { CommandLog } from "./command-log.ts";
 import { type InsertOutput, insertValues, openInserts } from "./inserts.ts";
@@ -18,6 +19,7 @@ import { CATALOG_TIMEOUT_MS, COMMAND_WAIT_MS, INSERT_TIMEOUT_MS, PERMISSION_CHEC
 import { describeFunction, describeSource, listFunctions, listQueries, listTypes, show } from "./listings.ts";
 import { OpenReads } from "./open-reads.ts";
 import { queriesOf, transferQueries } from "./ownership.ts";
+import { parseIn } from "./parse-in.ts";
 import { inferTopic } from "./plan-select.ts";
 import { prepareTermination } from "./prepare-control.ts";
 import { isChange, prepare } from "./prepare.ts";
@@ -58,6 +60,7 @@ class Service implements SqlService {
   readonly #supervisor: Supervisor;
   readonly #cleanup: Cleanup;
   readonly #writer: CatalogWriter;
+  readonly #rebuilder: Rebuilder;
   readonly #reads: OpenReads;
   readonly #transient: TransientQueries;
   /** The server's properties with those of ALTER SYSTEM. */
@@ -94,6 +97,12 @@ class Service implements SqlService {
     this.#supervisor = new Supervisor({ ...host, permissionsOf, permissionCheckIntervalMs });
     this.#cleanup = new Cleanup(host, this.#commands, this.#supervisor, signal);
     this.#writer = new CatalogWriter(host, this.#commands, this.#supervisor, this.#cleanup);
+    this.#rebuilder = new Rebuilder({
+      host,
+      commands: this.#commands,
+      // The statement was authorized when the rebuild began.
+      partsFor: (principal, stop) => this.#restartParts(sessionOf({ principal, permissions: UNRESTRICTED }, stop)),
+    });
     this.#reads = new OpenReads(permissionCheckIntervalMs);
     const creatorOf = (source: string) => this.#commands.state.sources.get(source)?.creator;
     this.#transient = new TransientQueries({ engine, registry, stateDir, creatorOf }, this.#reads);
@@ -214,12 +223,7 @@ class Service implements SqlService {
   async overview(caller: Caller) {
     await this.#refresh();
     await this.#supervisor.refreshNotices(this.#commands.state.queries.values());
-    const context = this.#contextOf({
-      caller,
-      properties: new Map(),
-      variables: new Map(),
-      signal: this.#closing.signal,
-    });
+    const context = this.#contextOf(sessionOf(caller, this.#closing.signal));
     return {
       sources: visibleSources(context).map(({ definition }) => definition),
       types: listTypes(context),
@@ -279,6 +283,7 @@ class Service implements SqlService {
 
   async close(): Promise<void> {
     this.#closing.abort();
+    this.#rebuilder.close();
     this.#reads.close();
     this.#transient.close();
     await Promise.all([this.#supervisor.close(), this.#cleanup.sweep()]);
@@ -307,9 +312,11 @@ class Service implements SqlService {
       state: this.#commands.state,
       session,
       properties: session.properties.size === 0 ? this.#defaults : this.#defaults.with("session", session.properties),
+      sharedProperties: this.#defaults,
       plannedTopics: NO_PLANNED_TOPICS,
       supervisor: this.#supervisor,
       reads: this.#reads,
+      rebuilder: this.#rebuilder,
     };
   }
 
@@ -386,6 +393,7 @@ class Service implements SqlService {
     this.#defaults = this.#serverProperties.with("system", state.systemProperties);
     this.#supervisor.reconcile(state, this.#defaults);
     this.#transient.reconcile(state);
+    this.#rebuilder.reconcile(state);
     this.#cleanup.request();
     const hasWork = state.queries.size > 0;
     if (hasWork !== this.#hasWork) this.#onWork((this.#hasWork = hasWork));

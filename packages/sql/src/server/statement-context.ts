@@ -24,6 +24,8 @@ export interface StatementContext {
   readonly session: Session;
   /** With the session's overrides. */
   readonly properties: Properties;
+  /** Without them. */
+  readonly sharedProperties: Properties;
   /** While a script is checked, the topics that earlier statements would have created, or with null deleted. */
   readonly plannedTopics: ReadonlyMap<string, PlannedTopic | null>;
 }
@@ -33,6 +35,8 @@ export interface Draft {
   readonly change: Change;
   /** Set for a transfer or a restart of a query. Default: the caller. */
   readonly creator?: Principal;
+  /** By source topic and partition, where the new application starts. Default: at the beginning. */
+  readonly startOffsets?: ReadonlyMap<string, readonly number[]>;
   readonly newTopic?: TopicSpec | undefined;
   /** Its schemas are registered. */
   readonly registered?: TopicLayout | undefined;

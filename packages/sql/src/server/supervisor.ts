@@ -17,6 +17,8 @@ export class Supervisor {
   /** Both are by application id. */
   readonly #running = new Map<string, Running>();
   readonly #stopping = new Map<string, Promise<void>>();
+  /** Those that keep their state while a rebuild deletes obsolete rows (XB7). */
+  #suspended = new Set<string>();
 
   constructor(host: RunnerHost) {
     this.#host = host;
@@ -32,7 +34,7 @@ export class Supervisor {
 
   /** Whether the application may be using its state directory. */
   isActive(applicationId: string): boolean {
-    return this.#running.has(applicationId) || this.#stopping.has(applicationId);
+    return this.#running.has(applicationId) || this.#stopping.has(applicationId) || this.#suspended.has(applicationId);
   }
 
   /** The running applications that no command has ended, although the catalog lacks them. */
@@ -44,6 +46,8 @@ export class Supervisor {
   reconcile(state: CatalogState, defaults: Properties): void {
     const started = state.queries.values().filter(({ awaitsRestart }) => !awaitsRestart);
     const wanted = new Map(started.map((query) => [query.definition.applicationId, query]));
+    this.#suspended = new Set(wanted.keys().filter((id) => wanted.get(id)!.rebuild?.phase === "deleting"));
+    for (const applicationId of this.#suspended) wanted.delete(applicationId);
     for (const applicationId of this.#running.keys()) if (!wanted.has(applicationId)) this.#stop(applicationId);
     for (const [applicationId, query] of wanted) {
       const { definition } = query;

@@ -43,6 +43,8 @@ export class TransientQueries {
   readonly #host: TransientHost;
   readonly #reads: OpenReads;
   readonly #statefulPushes = new Set<RestartableResult>();
+  /** By query id. */
+  #streamApplications = new Map<string, string>();
   #readGeneration = 0;
   #sources: readonly SourceDefinition[] = [];
 
@@ -145,10 +147,24 @@ export class TransientQueries {
       if (wasDropped(before, state)) this.#reads.endReadersOf(name, droppedError(before));
     }
     this.#sources = Array.from(sources.values(), ({ definition }) => definition);
+    this.#endReadersOfRewrittenStreams(state);
     if (state.readGeneration === this.#readGeneration) return;
     this.#readGeneration = state.readGeneration;
     this.views.startGeneration(state.readGeneration);
     for (const push of this.#statefulPushes) push.restart();
+  }
+
+  /** They would get the stream's records a second time (XB5). */
+  #endReadersOfRewrittenStreams({ queries, sources }: CatalogState): void {
+    const before = this.#streamApplications;
+    const writers = [...queries.values()].map(({ definition }) => definition);
+    const ofStreams = writers.filter(({ plan }) => plan.sink.kind === "STREAM");
+    this.#streamApplications = new Map(ofStreams.map(({ id, applicationId }) => [id, applicationId]));
+    for (const { id, applicationId, plan } of ofStreams) {
+      if (queries.get(id)!.rebuild === undefined || (before.get(id) ?? applicationId) === applicationId) continue;
+      for (const [name, { definition }] of sources)
+        if (definition.topic === plan.sink.topic) this.#reads.endReadersOf(name, rewrittenError(name));
+    }
   }
 
   /** What remembers records on this server, besides the persistent queries and the tables that they write. */
@@ -167,6 +183,10 @@ export class TransientQueries {
 function wasDropped({ name, kind, topic }: SourceDefinition, { sources }: CatalogState): boolean {
   const now = sources.get(name)?.definition;
   return now?.kind !== kind || now.topic !== topic;
+}
+
+function rewrittenError(name: string): SqlError {
+  return new SqlError(`stream ${formatName(name)} is being rebuilt, which replaces its records; run the query again`);
 }
 
 function droppedError({ name, kind }: SourceDefinition): SqlError {
