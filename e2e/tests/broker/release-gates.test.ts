@@ -26,6 +26,8 @@ const UNGATED = new Map([
   ["sql-field isColumn", "only the planner reads it"],
   ["sql-field isRestart", "XC8: an older server ends the queries, and starts them again with the next commands"],
   ["sql-field readsTablesFirst", "XC26 omits it"],
+  ["sql-field rebuildStep", "XB12: only a rebuild has it, and an older server resumes no query"],
+  ["sql-field resultStart", "XB12: only a rebuild has it, and an older server starts the same application"],
   ["sql-field spelling", "only pull queries read it, and they are not stored"],
   ["tag CLEANED_TO_TAG 70", "a replica that omits it holds purges back (PG2)"],
   ["tag CLEAR_TAG 96", "only an ephemeral cluster is cleared, and all its processes have one release"],

@@ -1,4 +1,5 @@
 /** What releases must agree on to share a cluster. `release-gates.test.ts` checks that nothing skips it. */
+import { VERSION } from "./version.ts";
 
 /** The feature whose level says which of Vitrine's own additions every broker understands (M83). */
 export const VITRINE_VERSION = "vitrine.version";
@@ -34,6 +35,8 @@ export interface Gate {
   readonly level: number;
   /** These processes do not register, so the finalized level says nothing about them. */
   readonly role?: ProcessRelease["role"];
+  /** The last release without it, if that has the level too. Only processes with `role` are checked. */
+  readonly after?: string;
 }
 
 /** What an older process would reject, ignore or misread. */
@@ -41,13 +44,15 @@ export const GATES: ReadonlyMap<string, Gate> = new Map([
   ["topic vitrine.retention.arrival.enable", { level: 1 }],
   ["token vitrine_url_", { level: 1, role: "gateway" }],
   ["plan 3", { level: 1, role: "sql" }],
+  ["sql-field rebuild", { level: 1, role: "sql", after: "0.5.0" }],
   ["connector FileStreamSource format=typed-csv", { level: 1, role: "connect" }],
   ["connector JdbcSink insert.mode=replica", { level: 1, role: "connect" }],
   ["connector PostgresConnector snapshot.mode=replica", { level: 1, role: "connect" }],
 ]);
 
+const rank = (text: string) => text.split(".", 3).reduce((sum, part) => sum * 1e4 + Number.parseInt(part, 10), 0);
+
 export function levelOf(release: string): number {
-  const rank = (text: string) => text.split(".", 3).reduce((sum, part) => sum * 1e4 + Number.parseInt(part, 10), 0);
   return LEVEL_RELEASES.filter((first) => rank(first) <= rank(release)).length;
 }
 
@@ -55,9 +60,12 @@ export function levelOf(release: string): number {
 export function gateObstacle(name: string, level: number, processes: readonly ProcessRelease[] = []): string | null {
   const gate = GATES.get(name);
   if (gate === undefined) return null;
-  const fix = `finish the upgrade to ${LEVEL_RELEASES[gate.level - 1]}, which GET /cluster/releases shows`;
+  const fix = `finish the upgrade to ${gate.after === undefined ? LEVEL_RELEASES[gate.level - 1] : VERSION}, which GET /cluster/releases shows`;
   if (level < gate.level) return `the cluster has ${VITRINE_VERSION} ${level} instead of ${gate.level}; ${fix}`;
-  const older = processes.find(({ role, release }) => role === gate.role && levelOf(release ?? "") < gate.level);
+  const isOlder = (release: string) =>
+    levelOf(release) < gate.level ||
+    (gate.after !== undefined && release !== VERSION && rank(release) <= rank(gate.after));
+  const older = processes.find(({ role, release }) => role === gate.role && isOlder(release ?? ""));
   return older === undefined ? null : `a ${older.role} process runs ${older.release}; ${fix}`;
 }
 

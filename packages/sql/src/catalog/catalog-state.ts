@@ -204,8 +204,7 @@ export class CatalogState {
       case "pause":
       case "resume": {
         if (change.discardsReadState) this.#readGeneration++;
-        if (change.rebuild !== undefined)
-          return this.#beginRebuild(change.rebuild.queries, change.rebuild.sinceMs, creator);
+        if (change.rebuild !== undefined) return this.#beginRebuild(change.rebuild.queries, change.rebuild.sinceMs);
         if (change.rebuildStep !== undefined) return this.#advance(change.rebuildStep.query, change.rebuildStep);
         if (change.kind === "terminate" && change.isRestart) return this.#stop(change.queries);
         if (change.kind === "terminate") this.#end(change.queries, []);
@@ -239,11 +238,11 @@ export class CatalogState {
   }
 
   /** XB1. */
-  #beginRebuild(rebuilt: readonly RebuiltQuery[], sinceMs: number, caller: Principal): Summary {
+  #beginRebuild(rebuilt: readonly RebuiltQuery[], sinceMs: number): Summary {
     const ids = rebuilt.map(({ definition }) => definition.id);
     this.#stop(ids);
     const rebuild = { id: this.#revision, sinceMs, phase: "waiting" } as const;
-    for (const { definition: next, sql, creator = caller } of rebuilt) {
+    for (const { definition: next, sql, creator } of rebuilt) {
       const { id, plan } = next;
       const query = this.queries.get(id);
       if (query === undefined) continue;

@@ -32,8 +32,7 @@ export interface RebuiltQuery {
   readonly definition: QueryDefinition;
   /** Its CREATE statement. */
   readonly sql: string;
-  /** Default: the command's. */
-  readonly creator?: Principal;
+  readonly creator: Principal;
 }
 
 /** By partition of a result topic, the offset from which a rebuild has written. */
@@ -109,6 +108,7 @@ const shape =
 
 const isStrings = listOf(isString);
 const isType = shape({ kind: isString });
+const isPrincipal = shape({ type: isString, name: isString });
 const isFormat = shape({ name: isString });
 const isSource = shape({
   name: isString,
@@ -143,7 +143,10 @@ const isControl = shape({
   queries: isStrings,
   isAll: isBoolean,
   rebuild: optional(
-    shape({ sinceMs: Number.isFinite, queries: listOf(shape({ definition: isQuery, sql: isString })) }),
+    shape({
+      sinceMs: Number.isFinite,
+      queries: listOf(shape({ definition: isQuery, sql: isString, creator: isPrincipal })),
+    }),
   ),
   rebuildStep: optional(shape({ kind: (kind) => kind === "caughtUp" || kind === "finished", query: isString })),
 });
@@ -170,7 +173,7 @@ const isCommand = shape({
   id: isString,
   revision: Number.isSafeInteger,
   sql: isString,
-  creator: shape({ type: isString, name: isString }),
+  creator: isPrincipal,
   change: (change) => CHANGES.get(fieldOf(change, "kind"))?.(change) === true,
 });
 

@@ -7,6 +7,7 @@ import { formatName } from "../language/names.ts";
 import type { Name, StatementOf } from "../language/statement.ts";
 import { sourcesOf, topicsOfPlan } from "../planner/sources.ts";
 import { maySeeQuery, requireAccess, requireOwnership } from "../server/authorization.ts";
+import { creatorOf } from "../server/caller.ts";
 import { ownerOf, requireQuery, visibleId } from "../server/prepare-control.ts";
 import { type Draft, findSource, type StatementContext } from "../server/statement-context.ts";
 import { shapeOfTopic } from "../server/topics.ts";
@@ -35,10 +36,10 @@ export async function prepareRebuild(statement: StatementOf<"rebuild">, given: S
     try {
       await checkSink(query, at, context);
       const { definition, sql } = await replan(query, { select, at }, own);
-      const creator = select === null ? query.creator : null;
+      const creator = select === null ? query.creator : creatorOf(caller);
       const next = { ...query, definition, sql };
       await checkHistory(next, rebuilt, at, context);
-      rebuilt.push({ definition: { ...definition, latestTopics: [] }, sql, ...(creator && { creator }) });
+      rebuilt.push({ definition: { ...definition, latestTopics: [] }, sql, creator });
       warnings.push(...warningsOf(query), ...(select && definition.advice ? definition.advice : []).map(messageOf));
       define(state, next);
     } catch (error) {

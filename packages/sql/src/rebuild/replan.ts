@@ -21,6 +21,8 @@ import { overridesOf } from "../server/query-defaults.ts";
 import type { StatementContext } from "../server/statement-context.ts";
 import { shapeOfTopic } from "../server/topics.ts";
 
+const ABOUT_OLD_RESULTS = ["earlier_results", "replaced_state", "at_least_once", "error"];
+
 export interface Replanned {
   readonly definition: QueryDefinition;
   readonly sql: string;
@@ -48,7 +50,9 @@ export async function replan(
   if (select === null && query.sql.includes("${")) {
     checkStillReadable(old.plan, at, context);
     requireAccess(context.session.caller, accessOfPlan(old.plan), at);
-    return { sql: query.sql, definition: { ...old, plan: await withKeysGathered(old.plan, old, context) } };
+    const plan = await withKeysGathered(old.plan, old, context);
+    const advice = old.advice?.filter(({ reason }) => !ABOUT_OLD_RESULTS.includes(reason)) ?? [];
+    return { sql: query.sql, definition: { ...old, plan, advice } };
   }
   const selectAt = tokenize(query.sql).find(({ kind, value }) => kind === "word" && value === "SELECT")!.at;
   const sql = select === null ? query.sql : query.sql.slice(0, selectAt.offset) + select.text;

@@ -24,3 +24,8 @@ export interface Session {
 export function sessionOf(caller: Caller, signal: AbortSignal): Session {
   return { caller, properties: new Map(), variables: new Map(), signal };
 }
+
+/** A login ends with the request's session, and a query outlives it. */
+export function creatorOf({ principal: { loginId: _loginId, ...creator } }: Caller): Principal {
+  return creator;
+}

@@ -9,8 +9,10 @@ import { type Change, type Command, COMMAND_VERSION } from "../catalog/command.t
 import { deleteSubjects, registerSchemas, type RegistryAccess } from "../formats/registry-access.ts";
 import { SqlError } from "../language/errors.ts";
 import { completingRebuild } from "../rebuild/complete-draft.ts";
+import { withReplacedStateAdvice } from "../rebuild/replaced-state.ts";
 import { auditedChanges } from "./audit.ts";
 import { subjectsOf } from "./authorization.ts";
+import { creatorOf } from "./caller.ts";
 import type { Cleanup } from "./cleanup.ts";
 import { type CommandLog, encodeCommand } from "./command-log.ts";
 import { withDefaultGuarantee } from "./default-guarantee.ts";
@@ -30,12 +32,12 @@ const REVISIONS = [
   forEveryServer,
   withJoinKeyAdvice,
   withEarlierResultsAdvice,
+  withReplacedStateAdvice,
   completingRebuild,
 ];
 
 export function commandOf(change: Change, sql: string, { state, session }: StatementContext): Command {
-  // A login ends with the request's session, and a query outlives it.
-  const { loginId: _loginId, ...creator } = session.caller.principal;
+  const creator = creatorOf(session.caller);
   const actor = "deletedTopicIds" in change && session.actor && { actor: session.actor };
   return { version: COMMAND_VERSION, id: randomUUID(), revision: state.revision, sql, creator, ...actor, change };
 }

@@ -47,13 +47,19 @@ function causeInQuery(query: StoredQuery, context: QueryContext): Cause | null {
   const isVisible = maySeeQuery(context.session.caller, query);
   const subject = isVisible ? `Query ${id}` : "A query of another user";
   const failure = context.supervisor.runnerOf(query)?.failure ?? null;
+  if (query.rebuild !== undefined && failure === null) {
+    // Progress would change the message, and so be sent to every subscriber each second.
+    const fix = query.isPaused ? `it is paused, so run RESUME ${id}` : "SHOW QUERIES shows the progress";
+    const message = `${subject} is being rebuilt, so its results are incomplete${isVisible ? `; ${fix}` : ""}.`;
+    return { sinceMs: query.rebuild.sinceMs, message };
+  }
   if (failure !== null) {
     const { message, type } = failure.error;
     // The error of a failed task may quote a record.
     const isShown = isVisible && (type === "USER" || maySeeRecords(query, context));
     return {
-      sinceMs: failure.sinceMs,
-      message: `${subject} has failed${isShown ? `: ${message.replace(/\.$/, "")}` : ""}.`,
+      sinceMs: query.rebuild?.sinceMs ?? failure.sinceMs,
+      message: `${subject} has failed${query.rebuild ? " during its rebuild" : ""}${isShown ? `: ${message.replace(/\.$/, "")}` : ""}.`,
     };
   }
   if (!query.isPaused && !query.awaitsRestart) return null;

@@ -1,6 +1,7 @@
 /** Turns the steps of a plan into operators. Every name comes from a step's id, so a plan always builds the same. */
 import { addOperator, asTableChanges, withKeyValue } from "@vitrine/streams/embedding";
 import type { Expression } from "../language/expression.ts";
+import { gathersKeys } from "../planner/moved-keys.ts";
 import type { FunctionCall, Step, StepOf } from "../planner/plan.ts";
 import { idsIn } from "../planner/stage.ts";
 import { aggregateStream, aggregateTable, aggregateTimeSlot } from "./aggregates.ts";
@@ -163,7 +164,10 @@ function tableOf(context: BuildContext, step: Step, demand: Demand): RowTable {
     case "rekey": {
       if (!isRepartitioned(context, step)) return tableOf(context, step.input, onInput);
       const input = tableOf(context, step.input, { ...onInput, isStored: false });
-      return toTable(asTableChanges(repartition(context, step, toChanges(input, step))), step, demand);
+      const changes = repartition(context, step, toChanges(input, step));
+      // A key's records come from several partitions, so a store must keep the one with the latest timestamp (SM18).
+      if (gathersKeys(step)) return toTable(changes, step, { ...demand, isStored: true });
+      return toTable(asTableChanges(changes), step, demand);
     }
     case "aggregate":
       return withTableRowTime(step, aggregateTimeSlot(step), demand, () =>
