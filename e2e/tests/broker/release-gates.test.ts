@@ -12,6 +12,9 @@ const UNGATED = new Map([
   ["report missing_topics", "client_errors replaces it, and a gateway works without either"],
   ["plan 2", "it can still be read and written"],
   ["sql-field among", "only the planner reads it"],
+  ...["definition", "kind caughtUp", "offsets", "sinceMs", "topicId"].map(
+    (name) => [`sql-field ${name}`, "XB12: it is a part of rebuild, rebuildStep or resultStart"] as const,
+  ),
   ["sql-field defaulted", "an older server applies the defaults as overrides"],
   [
     "sql-field discardsReadState",

@@ -89,7 +89,7 @@ test("SY4 a query whose offsets were lost reports that, and does not add its inp
   await first.service.close();
   await admin.deleteGroup((await resourcesOf("lost"))[0]!);
   const { client } = startService(cluster.engine, "lost");
-  const advice = /offsets of topic deposits have expired.*terminate the query/;
+  const advice = /offsets of topic deposits have expired.*run REBUILD CTAS_BALANCES_1/;
   await until(async () => expect(JSON.stringify(await client.queries())).toMatch(advice));
   expect(await client.rows("SELECT * FROM balances")).toEqual([["a", 1]]);
 });

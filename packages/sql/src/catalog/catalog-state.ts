@@ -237,7 +237,7 @@ export class CatalogState {
     return ["terminate/ALL/execute", "Queries stopped for a restart"];
   }
 
-  /** XB1. */
+  /** The new definitions apply at once, so that later statements are validated against them (XB1). */
   #beginRebuild(rebuilt: readonly RebuiltQuery[], sinceMs: number): Summary {
     const ids = rebuilt.map(({ definition }) => definition.id);
     this.#stop(ids);

@@ -11,8 +11,8 @@ import { awaitStopped, type RestartParts } from "../server/restarts.ts";
 import type { Draft } from "../server/statement-context.ts";
 import { buildPersistent } from "../topology/build.ts";
 import { counted } from "../topology/notices.ts";
+import { ObsoleteRows } from "../views/obsolete-rows.ts";
 import { lostHistory } from "./history.ts";
-import { ObsoleteRows } from "./obsolete-rows.ts";
 import { committedOffsets, offsetsOf, offsetsOfAll, rebuiltFrom, topicIdOf } from "./offsets.ts";
 import { tombstoneProducer } from "./tombstone-producer.ts";
 
@@ -44,7 +44,7 @@ function writeStep(kind: RebuildStep["kind"], context: StepContext): Promise<voi
   return write(`REBUILD ${id};`, () => ({ change }), context);
 }
 
-/** XB4 and XB5. */
+/** Gives the query a new application, and empties the topic of a stream (XB4, XB5). */
 export async function start(context: StepContext): Promise<void> {
   const { host, query, contextOf } = context;
   const { engine } = host;
@@ -78,7 +78,7 @@ export async function start(context: StepContext): Promise<void> {
   );
 }
 
-/** XB6. */
+/** Waits until the query has processed the records that its sources have now (XB6). */
 export async function compute(starts: readonly number[], context: StepContext): Promise<void> {
   const { host, query, signal, report } = context;
   const { engine, registry } = host;
@@ -114,7 +114,7 @@ export async function compute(starts: readonly number[], context: StepContext): 
   if (plan.sink.kind === "STREAM") return writeStep("finished", context);
   report("looking for obsolete rows");
   using obsolete = new ObsoleteRows(engine, plan.sink.topic, starts);
-  await obsolete.read(signal);
+  await obsolete.read(await offsetsOf(engine, plan.sink.topic, "latest"), signal);
   await writeStep(obsolete.count() === 0 ? "finished" : "caughtUp", context);
 }
 
@@ -122,21 +122,22 @@ async function hasMembers(admin: Admin, groupId: string): Promise<boolean> {
   return ((await admin.findGroup(groupId))?.members.length ?? 0) > 0;
 }
 
-/** XB7 and XB8. */
+/** Writes the tombstones while no server runs the query (XB7, XB8). */
 export async function deleteObsolete(starts: readonly number[], context: StepContext): Promise<void> {
   const { host, query, signal, report } = context;
-  const admin = new Admin(host.engine);
+  const { engine } = host;
+  const admin = new Admin(engine);
   const { id, applicationId, plan } = query.definition;
   report("waiting for every server to suspend the query, to delete obsolete rows");
-  using obsolete = new ObsoleteRows(host.engine, plan.sink.topic, starts);
+  using obsolete = new ObsoleteRows(engine, plan.sink.topic, starts);
   while ((await hasMembers(admin, applicationId)) && !signal.aborted) await sleep(POLL_MS, signal);
   // The long read precedes the fence, so that a server that is fenced has lost little.
-  await obsolete.read(signal);
+  await obsolete.read(await offsetsOf(engine, plan.sink.topic, "latest"), signal);
   const producer = tombstoneProducer(host, id);
   try {
     await producer.initTransactions();
     await context.confirm();
-    await obsolete.read(signal);
+    await obsolete.read(await offsetsOf(engine, plan.sink.topic, "latest"), signal);
     let remaining = obsolete.count();
     for (const tombstones of obsolete.tombstones()) {
       signal.throwIfAborted();

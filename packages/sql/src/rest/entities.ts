@@ -168,7 +168,14 @@ function offsetSummary({ groupId, topics }: GroupOffsets) {
   return { groupId, topicSummaries };
 }
 
-function queryInfo({ id, sql, type, state, sink }: QuerySummary) {
+/** Only a query that is being rebuilt has the field. */
+function rebuildInfo({ notices }: QuerySummary) {
+  const progress = notices.find(({ reason }) => reason === "rebuilding");
+  return progress && { rebuild: progress.message };
+}
+
+function queryInfo(query: QuerySummary) {
+  const { id, sql, type, state, sink } = query;
   return {
     queryString: sql,
     sinks: sink === null ? [] : [sink.name],
@@ -177,6 +184,7 @@ function queryInfo({ id, sql, type, state, sink }: QuerySummary) {
     statusCount: { [state]: 1 },
     queryType: type,
     state,
+    ...rebuildInfo(query),
   };
 }
 
@@ -201,6 +209,7 @@ function describeQuery(description: QueryDescription) {
     consumerGroupId: description.applicationId,
     // A statement that is only explained has no state.
     state: id === "" ? null : state,
+    ...rebuildInfo(description),
   };
 }
 

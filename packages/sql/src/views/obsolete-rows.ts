@@ -1,9 +1,8 @@
-/** Finds the rows of a result topic that the new computation has not written (XB7). */
+/** A temporary copy of a table's keys, which finds the rows that a rebuild has not written again (XB7). */
 import type { Engine } from "@vitrine/kafka-client/engine";
 import type { ProducerRecord } from "@vitrine/kafka-client";
 import Database from "better-sqlite3";
 import { partitionsOf, TopicReader } from "../transient/topic-reader.ts";
-import { offsetsOf } from "./offsets.ts";
 
 const POLL_MS = 100;
 const PAGE_ROWS = 1_000;
@@ -37,10 +36,9 @@ export class ObsoleteRows implements Disposable {
     this.#database.exec(SCHEMA);
   }
 
-  /** Continues to the current end of the topic. It waits for open transactions, whose rows may yet be committed. */
-  async read(signal: AbortSignal): Promise<void> {
+  /** Continues to these offsets. It waits for open transactions, whose rows may yet be committed. */
+  async read(ends: readonly number[], signal: AbortSignal): Promise<void> {
     const database = this.#database;
-    const ends = await offsetsOf(this.#engine, this.#topic, "latest");
     const inputs = await partitionsOf(this.#engine, { topic: this.#topic, from: "earliest" });
     for (const input of inputs) input.position = Math.max(input.position, this.#positions[input.partition] ?? 0);
     const put = database.prepare("INSERT OR REPLACE INTO earlier VALUES (?, ?, ?, ?)");
