@@ -15,6 +15,10 @@ const UNGATED = new Map([
   ...["definition", "kind caughtUp", "offsets", "sinceMs", "topicId"].map(
     (name) => [`sql-field ${name}`, "XB12: it is a part of rebuild, rebuildStep or resultStart"] as const,
   ),
+  ["sql-field columnOrigin list", "only a step of the kind changes has it"],
+  ["sql-field lostEventsAtMs", "only a step of the kind changes has it"],
+  ["sql-field table", "only a step of the kind changes has it"],
+  ["sql-field values", "only a step of the kind changes has it"],
   ["sql-field defaulted", "an older server applies the defaults as overrides"],
   [
     "sql-field discardsReadState",

@@ -44,6 +44,7 @@ export const GATES: ReadonlyMap<string, Gate> = new Map([
   ["topic vitrine.retention.arrival.enable", { level: 1 }],
   ["token vitrine_url_", { level: 1, role: "gateway" }],
   ["plan 3", { level: 1, role: "sql" }],
+  ["sql-field kind changes", { level: 1, role: "sql", after: "0.5.0" }],
   ["sql-field rebuild", { level: 1, role: "sql", after: "0.5.0" }],
   ["connector FileStreamSource format=typed-csv", { level: 1, role: "connect" }],
   ["connector JdbcSink insert.mode=replica", { level: 1, role: "connect" }],

@@ -37,6 +37,8 @@ type Create = StatementOf<"create">;
 /** The schemas whose columns `defineSource` needs: those of a registry format for which no columns are declared. */
 export function columnsToInfer(statement: Create, settings: PlanSettings = {}): TopicPart[] {
   const properties = new Properties(statement.properties, "CREATE", statement.name.at);
+  if (properties.has("ENVELOPE"))
+    throw properties.error("ENVELOPE", "ENVELOPE needs a cluster, whose events it samples");
   const topic = properties.topic(null);
   const columns = statement.columns.map((column) => columnOf(column, statement.sourceKind));
   return (["KEY", "VALUE"] as const).flatMap((side) => {

@@ -29,6 +29,8 @@ export function describeStep(step: Step): string {
   switch (step.kind) {
     case "source":
       return `${step.source.kind} ${formatName(step.source.name)} (${describeRow(step)}) in topic ${step.source.topic}`;
+    case "changes":
+      return `APPLY the change events to the rows (${describeRow(step)})`;
     case "filter":
       return `FILTER ${describe([step.condition], step.input)}`;
     case "project":
@@ -104,6 +106,8 @@ export function rowOf(step: Step): Expression[] {
       return step.columns.map((origin) =>
         column(typeof origin === "number" ? step.source.columns[origin]!.name : origin, step.source.name),
       );
+    case "changes":
+      return step.values.map(({ name }) => column(name));
     case "filter":
     case "rekey":
       return rowOf(step.input);

@@ -27,6 +27,7 @@ export function gatheringKeys(root: Step, partitions: ReadonlyMap<string, number
   };
   const visit = (step: Step, reliesOnKey: boolean): Step => {
     if (step.kind === "source") return reliesOnKey ? gather(step) : step;
+    if (step.kind === "changes") return step;
     if (step.kind === "join") return { ...step, left: visit(step.left, true), right: visit(step.right, true) };
     if (step.kind === "aggregate")
       return { ...step, input: visit(step.input, step.isGroupedByKey || step.input.produces === "TABLE") };

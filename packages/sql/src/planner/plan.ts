@@ -36,13 +36,28 @@ export interface FunctionCall extends Rules {
   readonly args: readonly Expression[];
 }
 
+interface SourceStep {
+  readonly kind: "source";
+  readonly source: SourceDefinition;
+  /** The row: indexes into the source's columns, and pseudo-columns. */
+  readonly columns: readonly (number | PseudoColumn)[];
+}
+
 export type Step = StepOutput &
   (
+    | SourceStep
+    /** Applies the change events of its input's topic to a table (XD1). It is always the root. */
     | {
-        readonly kind: "source";
-        readonly source: SourceDefinition;
-        /** The row: indexes into the source's columns, and pseudo-columns. */
-        readonly columns: readonly (number | PseudoColumn)[];
+        readonly kind: "changes";
+        /** Only its topic and the use of the Schema Registry count. */
+        readonly input: StepOutput & SourceStep;
+        readonly table: string;
+        /** The row. */
+        readonly values: readonly Field[];
+        /** Whether the statement listed the columns, or else what they were inferred from. */
+        readonly columnOrigin: "list" | "schema" | "values";
+        /** Set if the topic had lost its first events when the table was created (XD11). */
+        readonly lostEventsAtMs?: number;
       }
     /** On a table, a row that stops matching becomes a tombstone. */
     | { readonly kind: "filter"; readonly input: Step; readonly condition: Expression }

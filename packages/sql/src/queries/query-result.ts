@@ -41,6 +41,7 @@ export interface Notice {
     | "numbers_as_text"
     | "dates_as_text"
     | "missing_column"
+    | "differs_from_source"
     | "upstream"
     | "stale"
     | "error";
@@ -72,6 +73,7 @@ export function isDoubt({ reason }: Pick<Notice, "reason">): boolean {
     "expired_windows",
     "missing_year",
     "missing_column",
+    "differs_from_source",
     "upstream",
     "stale",
   ].includes(reason);

@@ -18,6 +18,8 @@ export function withReplacedStateAdvice(draft: Draft, { state }: StatementContex
   const { sink } = query.plan;
   const replaced = state.queries.get(query.id)?.definition;
   if (replaced === undefined || sink.kind !== "TABLE") return draft;
+  // A table over change events writes all its rows again (XD4).
+  if (query.plan.root.kind === "changes") return draft;
   const wasMixed = replaced.advice?.some(({ reason }) => reason === "replaced_state") === true;
   if (!wasMixed && computationOf(replaced.plan) === computationOf(query.plan)) return draft;
   const name = formatName(sink.name);

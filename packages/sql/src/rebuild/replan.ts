@@ -46,6 +46,12 @@ export async function replan(
   context: StatementContext,
 ): Promise<Replanned> {
   const old = query.definition;
+  if (old.plan.root.kind === "changes") {
+    if (select !== null)
+      throw new SqlError(`${formatName(old.plan.sink.name)} has an ENVELOPE instead of a query; remove AS SELECT`, at);
+    requireAccess(context.session.caller, accessOfPlan(old.plan), at);
+    return { sql: query.sql, definition: old };
+  }
   // The values of variables are not stored, so such a statement cannot be planned again.
   if (select === null && query.sql.includes("${")) {
     checkStillReadable(old.plan, at, context);

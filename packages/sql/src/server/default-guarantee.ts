@@ -20,7 +20,7 @@ const SET_EXACTLY_ONCE = `SET '${GUARANTEE}' = 'exactly_once_v2'`;
 const NAMED_QUERIES_MAX = 5;
 
 const keepsState = ({ kind, produces }: Step) =>
-  kind === "aggregate" || kind === "join" || (kind === "filter" && produces === "TABLE");
+  kind === "aggregate" || kind === "join" || kind === "changes" || (kind === "filter" && produces === "TABLE");
 
 const ownPropertiesOf = (query: QueryDefinition) => propertiesOf(query, new Properties());
 

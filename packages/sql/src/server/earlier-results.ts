@@ -1,13 +1,9 @@
 /** Warns if a new query writes to a topic that still has records, such as those of a dropped query (XC27). */
 import { errorMessageOf } from "@vitrine/core";
-import { startPositions } from "@vitrine/kafka-client";
-import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import type { QueryDefinition } from "../catalog/command.ts";
 import { rebuildAdvice } from "../topology/notices.ts";
 import type { Draft, StatementContext } from "./statement-context.ts";
-
-/** An offline partition does not prevent the statement, so it must not delay it for long. */
-const LOOKUP_TIMEOUT_MS = 3_000;
+import { offsetRangesOf } from "./topic-offsets.ts";
 
 export async function withEarlierResultsAdvice(draft: Draft, context: StatementContext): Promise<Draft> {
   const { change, newTopic, warnings = [] } = draft;
@@ -31,7 +27,7 @@ async function adviceForNewQuery(query: QueryDefinition, context: StatementConte
   if (topic === undefined || !query.createsSink || repeatsNothing || isShared) return undefined;
   const effect = sink.kind === "TABLE" ? "the table can have outdated rows" : "the stream can have duplicates";
   try {
-    if (!(await hasRecords(topic, context))) return undefined;
+    if ((await offsetRangesOf(topic, context)).every(({ start, end }) => start === end)) return undefined;
     return `Topic ${sink.topic} had records before this query was created, so ${effect}. ${rebuildAdvice(sink)}`;
   } catch (error) {
     return (
@@ -39,13 +35,4 @@ async function adviceForNewQuery(query: QueryDefinition, context: StatementConte
       `If it had records before this query was created, ${effect}.`
     );
   }
-}
-
-async function hasRecords(topic: TopicInfo, { admin: { engine } }: StatementContext): Promise<boolean> {
-  const partitions = topic.partitions.map(({ partition }) => partition);
-  const deadline = performance.now() + LOOKUP_TIMEOUT_MS;
-  const positionsAt = (from: "earliest" | "latest") =>
-    startPositions(engine, { topic, partitions, start: { from }, isolation: "uncommitted", deadline });
-  const [starts, ends] = await Promise.all([positionsAt("earliest"), positionsAt("latest")]);
-  return partitions.some((partition) => ends.get(partition)!.offset > starts.get(partition)!.offset);
 }

@@ -38,6 +38,8 @@ async function encoderFor(
   { state, host }: StatementContext,
 ): Promise<(row: InsertedRow) => ProducerRecord> {
   const { topic } = target;
+  if (state.sources.get(target.name)?.plan?.root.kind === "changes")
+    throw new SqlError(`${formatName(target.name)} follows a database table, so it is read-only; insert into that one`);
   const registry = await withoutBlocking(host.registry, target);
   const keys = createCodec({
     format: target.keyFormat,

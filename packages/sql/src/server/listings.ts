@@ -24,6 +24,7 @@ import type {
 } from "./results.ts";
 import { type StatementContext, unknownName, visibleSources } from "./statement-context.ts";
 import { isSystemTopic, shapeOfTopic, visibleTopicNames } from "./topics.ts";
+import { inputTopicsOf } from "./upstream-queries.ts";
 
 export async function show(statement: StatementOf<"show">, context: QueryContext): Promise<StatementOutcome> {
   const { listing, isExtended, isDescribed } = statement;
@@ -135,9 +136,7 @@ async function offsetsOf({ definition }: StoredQuery, context: StatementContext)
   const committed = await admin.fetchOffsets(groupId);
   const deadline = performance.now() + CATALOG_TIMEOUT_MS;
   const topics = [];
-  for (const name of new Set(
-    definition.sources.flatMap((source) => state.sources.get(source)?.definition.topic ?? []),
-  )) {
+  for (const name of new Set(inputTopicsOf(definition, state))) {
     if (!mayDescribe(session.caller, name) || (await shapeOfTopic(context, name)) === null) continue;
     const topic = await findTopic(admin.engine, name);
     const numbers = topic.partitions.map(({ partition }) => partition);

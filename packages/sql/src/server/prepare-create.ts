@@ -19,12 +19,14 @@ import { accessTo, isCreator, requireAccess, requireOwnership, requireWriter, su
 import { withLateTopic } from "./late-topic.ts";
 import { SOURCES_MAX } from "./limits.ts";
 import { planningCatalog } from "./planning-catalog.ts";
+import { hasEnvelope, planChangeTable } from "./prepare-change-table.ts";
 import { planSettingsOf } from "./properties.ts";
 import { createApplication, newApplicationId } from "./query-application.ts";
 import { cacheDefaultsFor, timeDefaultsFor, withDefaults } from "./query-defaults.ts";
 import { checkHasRegistry, readSchemas } from "./schemas.ts";
 import { type Draft, findSource, type Prepared, requireSource, type StatementContext } from "./statement-context.ts";
 import { checkWritable, planTopic } from "./topics.ts";
+import { inputTopicsOf } from "./upstream-queries.ts";
 
 type Creation = StatementOf<"create" | "createAs">;
 
@@ -56,6 +58,7 @@ export async function prepareCreate(statement: StatementOf<"create">, context: S
   const { caller } = context.session;
   const existing = checkName(statement, context);
   if (existing !== undefined && "unchanged" in existing) return existing;
+  if (hasEnvelope(statement)) return prepareChangeTable(statement, existing, context);
   if (context.state.queryThatCreated(statement.name.name) !== undefined)
     throw new SqlError(`a query writes ${formatName(statement.name.name)}; use CREATE OR REPLACE ... AS SELECT`, at);
   requireWriter(caller, at);
@@ -79,10 +82,25 @@ export async function prepareCreate(statement: StatementOf<"create">, context: S
   return { change: { kind: "create", source: { ...source, valueFormat } }, newTopic, registered, warnings };
 }
 
+async function prepareChangeTable(
+  statement: StatementOf<"create">,
+  existing: StoredSource | undefined,
+  context: StatementContext,
+): Promise<Draft> {
+  const { name, at } = statement.name;
+  const { plan, topicSettings, warnings } = await planChangeTable(statement, existing, context);
+  const newTopic = await planTopic(context, plan.sink.topic, topicSettings, at);
+  const replaced = context.state.queryThatCreated(name);
+  const id = replaced?.definition.id ?? unusedId(`CDC_${name.toUpperCase().replaceAll(/\W/g, "_")}`, context);
+  return { ...draftQuery({ id, plan, createsSink: true }, replaced, statement, context), newTopic, warnings };
+}
+
 export async function prepareAlter(statement: StatementOf<"alter">, context: StatementContext): Promise<Draft> {
   const { name, at } = statement.name;
   const { definition, creator, plan } = requireSource(context, statement.name);
   requireOwnership(context.session.caller, `alter ${formatName(name)}`, { creator, topic: definition.topic, at });
+  if (plan?.root.kind === "changes")
+    throw new SqlError(`${formatName(name)} has an ENVELOPE; repeat its statement with CREATE OR REPLACE`, at);
   if (plan !== null)
     throw new SqlError(`${formatName(name)} was created by a query; use CREATE OR REPLACE ... AS SELECT`, at);
   const catalog = await planningCatalog(context, {});
@@ -174,7 +192,7 @@ function draftQuery(...[planned, replaced, statement, context]: Parameters<typeo
 export function defineQuery(
   { id, plan, createsSink, advice = [] }: Pick<QueryDefinition, "id" | "plan" | "createsSink" | "advice">,
   replaced: StoredQuery | undefined,
-  statement: StatementOf<"createAs" | "insertSelect">,
+  statement: StatementOf<"create" | "createAs" | "insertSelect">,
   context: StatementContext,
 ): QueryDefinition {
   const { host, state, session, properties } = context;
@@ -186,7 +204,7 @@ export function defineQuery(
       at,
     );
   checkHasNoCycle(plan, at, context);
-  const sources = sourcesOf(plan.root);
+  const sources = statement.kind === "create" ? [] : sourcesOf(plan.root);
   const startsAtEnd = replaced === undefined && properties.text("auto.offset.reset") === "latest";
   const streams = sources.filter(({ kind }) => kind === "STREAM");
   const definition: QueryDefinition = {
@@ -199,7 +217,10 @@ export function defineQuery(
     properties: [...session.properties],
     ...(advice.length > 0 && { advice }),
   };
-  const defaults = [...timeDefaultsFor(replaced?.definition), ...cacheDefaultsFor(statement.query)];
+  const defaults = [
+    ...timeDefaultsFor(replaced?.definition),
+    ...("query" in statement ? cacheDefaultsFor(statement.query) : []),
+  ];
   const query = withDefaults(definition, defaults, properties);
   createApplication(host, query, properties, { onProblem: () => undefined });
   return query;
@@ -214,12 +235,11 @@ function checkHasNoCycle(plan: PersistentPlan, at: Name["at"], { state }: Statem
   const { root, sink, lateTopic } = plan;
   const reached = new Set(outputsOf(plan));
   const readersByTopic = Map.groupBy(
-    state.queries.values().flatMap(({ definition }) =>
-      definition.sources.map((name) => ({
-        from: state.sources.get(name)?.definition.topic,
-        to: outputsOf(definition.plan),
-      })),
-    ),
+    state.queries
+      .values()
+      .flatMap(({ definition }) =>
+        inputTopicsOf(definition, state).map((from) => ({ from, to: outputsOf(definition.plan) })),
+      ),
     ({ from }) => from,
   );
   for (const topic of reached)

@@ -52,7 +52,7 @@ export function createApplication(
   { engine, registry, stateDir, log }: ApplicationHost,
   { id, applicationId, plan }: QueryDefinition,
   properties: Properties,
-  { onProblem, joins, missingColumns }: Pick<BuildOptions, "onProblem" | "joins" | "missingColumns">,
+  { onProblem, joins, missingColumns, onFlaw }: Pick<BuildOptions, "onProblem" | "joins" | "missingColumns" | "onFlaw">,
   futureMaxMs?: number,
   upstream = NO_UPSTREAM,
 ): KafkaStreams {
@@ -79,7 +79,7 @@ export function createApplication(
     return topic === undefined ? Infinity : maxMessageBytesOf(topic);
   };
   return new KafkaStreams(
-    buildPersistent(plan, { registry, onProblem, joins, missingColumns, latestTimeMs, changelogBytesMax }),
+    buildPersistent(plan, { registry, onProblem, joins, missingColumns, onFlaw, latestTimeMs, changelogBytesMax }),
     config,
   );
 }

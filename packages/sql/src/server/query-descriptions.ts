@@ -22,7 +22,7 @@ import { isStopped } from "./restarts.ts";
 import type { QueryDescription, QuerySummary } from "./results.ts";
 import type { StatementContext } from "./statement-context.ts";
 import type { Supervisor } from "./supervisor.ts";
-import { lineageOf } from "./upstream-queries.ts";
+import { inputTopicsOf, lineageOf } from "./upstream-queries.ts";
 
 export interface QueryContext extends StatementContext {
   readonly supervisor: Supervisor;
@@ -37,11 +37,7 @@ const UPSTREAM_MESSAGES_MAX = 5;
 
 /** Errors and notices can quote the query's input. */
 export function maySeeRecords({ definition }: StoredQuery, { state, session }: StatementContext): boolean {
-  const reads = definition.sources.map((name): Access => [
-    "READ",
-    "TOPIC",
-    state.sources.get(name)?.definition.topic ?? "",
-  ]);
+  const reads = inputTopicsOf(definition, state).map((topic): Access => ["READ", "TOPIC", topic]);
   return missingAccess(session.caller, reads) === null;
 }
 

@@ -43,6 +43,12 @@ export function queriesBefore(root: Step, state: CatalogState, needsThem: (step:
   }
 }
 
+/** Change events are read from a topic that is not a declared source. Unlike `sourcesOf`, it accepts any plan. */
+export function inputTopicsOf({ plan: { root }, sources }: QueryDefinition, state: CatalogState): string[] {
+  if (root.kind === "changes") return [root.input.source.topic];
+  return sources.map((name) => state.sources.get(name)?.definition.topic ?? "");
+}
+
 /** These topics and all that feed them, and the queries that write any of them. */
 export function lineageOf(
   read: readonly string[],
@@ -52,9 +58,8 @@ export function lineageOf(
   const writers: StoredQuery[] = [];
   for (const topic of topics)
     for (const query of state.queries.values()) {
-      const { plan, sources } = query.definition;
-      if (plan.sink.topic !== topic) continue;
-      for (const name of sources) topics.add(state.sources.get(name)?.definition.topic ?? topic);
+      if (query.definition.plan.sink.topic !== topic) continue;
+      for (const input of inputTopicsOf(query.definition, state)) topics.add(input);
       writers.push(query);
     }
   return { topics, writers };

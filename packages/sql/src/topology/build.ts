@@ -95,6 +95,7 @@ export function buildPersistent(plan: PersistentPlan, options: BuildOptions): To
       ...context,
       joins: options.joins,
       missingColumns: options.missingColumns,
+      onFlaw: options.onFlaw,
       changelogBytesMax,
       readsTablesFirst,
       fallsBackToLatestRows: plan.fallsBackToLatestRows === true,

@@ -1,5 +1,6 @@
 /** What the operators of a query exchange, and what building them needs. */
 import type { KStream, KTable, Serde, StreamsBuilder, Windowed } from "@vitrine/streams";
+import type { Flaw } from "../cdc/table-state.ts";
 import type { RegistryAccess } from "../formats/registry-access.ts";
 import type { Row, Value } from "../values/value.ts";
 import type { JoinMatches } from "./join-matches.ts";
@@ -19,6 +20,8 @@ export interface BuildOptions {
   readonly onProblem: OnProblem;
   readonly joins?: JoinMatches | undefined;
   readonly missingColumns?: MissingColumns | undefined;
+  /** Gets examples of how a table differs from its source (XD10). */
+  readonly onFlaw?: ((flaw: Flaw, example: string) => void) | undefined;
   /** Returns the latest timestamp that a broker now accepts for the query's records (XT16). Default: any. */
   readonly latestTimeMs?: (() => number) | undefined;
   /** Returns the `max.message.bytes` of a store's changelog (XT19). Default: Kafka's, if there is a changelog. */

@@ -1,6 +1,8 @@
 /** Explains the records that a query skipped, and why it has no results. Persistent and push queries share it. */
 import type { DropReason, OperatorMetrics, RecordMetadata } from "@vitrine/streams";
 import { taskCounter } from "@vitrine/streams/embedding";
+import { differenceNotices } from "../cdc/notices.ts";
+import type { Flaw } from "../cdc/table-state.ts";
 import { formatName } from "../language/names.ts";
 import type { PersistentPlan, Step, StepOf } from "../planner/plan.ts";
 import { stepsOf } from "../planner/sources.ts";
@@ -176,6 +178,7 @@ export class QueryNotices {
   readonly #problems = new Map<Problem["reason"], { count: number; last: Problem }>();
   /** Each is reported only once, so a later one must not replace it. */
   readonly #differences = new Set<string>();
+  readonly #flaws = new Map<Flaw, string>();
 
   constructor(root: Step, { isPersistent = false } = {}) {
     this.missingColumns = new MissingColumns(isPersistent);
@@ -192,6 +195,8 @@ export class QueryNotices {
     const last = isDifference ? { ...problem, message: [...this.#differences].join(" ") } : problem;
     this.#problems.set(problem.reason, { count, last });
   };
+
+  readonly onFlaw = (flaw: Flaw, example: string): void => void this.#flaws.set(flaw, sampleOf(example));
 
   /** The latest error for each reason, without a count or location. */
   lastErrors(): Omit<Notice, "count">[] {
@@ -234,6 +239,7 @@ export class QueryNotices {
       ),
       ...newerRowNotices(totals ? [{ newerRowJoins: totals.get("newer_row") ?? 0 }] : operators),
       ...stalls,
+      ...this.#steps.flatMap((step) => (step.kind === "changes" ? differenceNotices(step, totals, this.#flaws) : [])),
     ];
     return [...new Map(notices.map((notice) => [notice.reason, notice])).values()];
   }

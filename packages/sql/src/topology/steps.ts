@@ -1,5 +1,6 @@
 /** Turns the steps of a plan into operators. Every name comes from a step's id, so a plan always builds the same. */
 import { addOperator, asTableChanges, withKeyValue } from "@vitrine/streams/embedding";
+import { applyChangeEvents } from "../cdc/operators.ts";
 import type { Expression } from "../language/expression.ts";
 import { gathersKeys } from "../planner/moved-keys.ts";
 import type { FunctionCall, Step, StepOf } from "../planner/plan.ts";
@@ -38,7 +39,7 @@ const slotsOf = (expressions: readonly Expression[]): number[] => [...idsIn(expr
 const slotsOfCalls = (calls: readonly FunctionCall[]): number[] => slotsOf(calls.flatMap(({ args }) => args));
 const ofState = (slots: readonly number[]): Demand => ({ slots, isStored: true, readsAll: true, names: [] });
 
-function demandOnInput(step: Extract<Step, { input: Step }>, demand: Demand): Demand {
+function demandOnInput(step: Exclude<Extract<Step, { input: Step }>, { kind: "changes" }>, demand: Demand): Demand {
   switch (step.kind) {
     case "filter":
       return { ...demand, slots: [...demand.slots, ...slotsOf([step.condition])] };
@@ -89,6 +90,7 @@ function streamOf(context: BuildContext, step: Step, demand: Demand): RowStream 
   const { onProblem } = context;
   const named = { name: step.id };
   if (step.kind === "source") return readSource(context, step, false) as RowStream;
+  if (step.kind === "changes") throw new TypeError(`step ${step.id} produces a table`);
   if (step.kind === "join") {
     const [onLeft, onRight] = demandsOnSides(step, demand);
     const left = streamOf(context, step.left, onLeft);
@@ -143,6 +145,7 @@ function tableOf(context: BuildContext, step: Step, demand: Demand): RowTable {
   const { onProblem } = context;
   const named = { name: step.id };
   if (step.kind === "source") return toTable(readSource(context, step, demand.readsAll), step, demand);
+  if (step.kind === "changes") throw new TypeError(`step ${step.id} must be the root of its plan`);
   if (step.kind === "join") {
     const [onLeft, onRight] = demandsOnSides(step, demand);
     const [left, right] = [tableOf(context, step.left, onLeft), tableOf(context, step.right, onRight)];
@@ -183,6 +186,7 @@ function tableOf(context: BuildContext, step: Step, demand: Demand): RowTable {
 /** Adds the operators of a whole query. `names` are those of the columns in the row of `root`. */
 export function addSteps(context: BuildContext, root: Step, names: readonly string[]): Changes {
   const demand: Demand = { slots: [...root.rowTypes.keys()], isStored: false, readsAll: false, names };
+  if (root.kind === "changes") return applyChangeEvents(context, root);
   if (root.produces === "STREAM") return streamOf(context, root, demand) as Changes;
   return tableOf(context, root, demand).toStream({ name: "result-changes" }) as Changes;
 }

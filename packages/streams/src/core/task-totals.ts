@@ -47,6 +47,14 @@ export const TASK_COUNTS: Counts = {
 export const SETTLED_NULL_KEYS = "settled:null_key";
 export const countSettledNullKey = taskCounter(SETTLED_NULL_KEYS);
 
+/** As `taskCounter`, for a total that the operator keeps itself. It never decreases. */
+export function raiseTotal(name: string, total: number): void {
+  if (current?.has(SUBTOPOLOGY_KEY) && total > (current.get(PREFIX + name) ?? 0)) current.set(PREFIX + name, total);
+}
+
+/** Followed by a task's id, the time at which that task last skipped input that was deleted (SU17). */
+export const LOST_INPUT_TOTAL = "lost_ms:";
+
 export const isTotal = (key: string): boolean => key.startsWith(PREFIX);
 
 export function totalsIn(metadata: ReadonlyMap<string, number>): Totals {

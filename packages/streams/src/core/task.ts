@@ -8,7 +8,7 @@ import { Sink } from "./sink.ts";
 import type { TaskStore } from "./state.ts";
 import type { TaskHost } from "./task-host.ts";
 import { TaskState } from "./task-state.ts";
-import { enterTask, SUBTOPOLOGY_KEY, taskCounter } from "./task-totals.ts";
+import { enterTask, LOST_INPUT_TOTAL, raiseTotal, SUBTOPOLOGY_KEY, taskCounter } from "./task-totals.ts";
 import { LeadLimit } from "../watermarks/lead-limit.ts";
 import { ACCEPTED_KEY, HISTORY_KEY, LATEST_KEY, SEEN_KEY, WATERMARK_KEY } from "../watermarks/marks.ts";
 import { readOrder } from "../watermarks/record-order.ts";
@@ -68,6 +68,12 @@ export class Task {
   count(name: string): void {
     enterTask(this.#state.metadata);
     taskCounter(name)();
+  }
+
+  /** Records that input was deleted before the started task could read it. */
+  noteLostInput(): void {
+    enterTask(this.#state.metadata);
+    raiseTotal(LOST_INPUT_TOTAL + this.#state.id, this.#state.host.nowMs());
   }
 
   /** The latest time that a clock is known to have shown, even if it was set back since (SU23). */

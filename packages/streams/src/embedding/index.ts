@@ -7,5 +7,12 @@ export { addOperator, asTableChanges, fallBackToLatestRow, joinOuter, readingTab
 export { SingleTask } from "./single-task.ts";
 export { graphOf } from "../core/topology-registry.ts";
 export type { Upstream } from "../watermarks/flow-graph.ts";
-export { type Counts, SETTLED_NULL_KEYS, TASK_COUNTS, taskCounter } from "../core/task-totals.ts";
+export {
+  LOST_INPUT_TOTAL,
+  raiseTotal,
+  type Counts,
+  SETTLED_NULL_KEYS,
+  TASK_COUNTS,
+  taskCounter,
+} from "../core/task-totals.ts";
 export { committedTotals } from "../runtime/commit-metadata.ts";

@@ -206,6 +206,8 @@ export class TaskRunner {
     if (policy === "none")
       throw new StreamsError(`${problem}, and the offset reset policy is "none"; reset the application's offsets`);
     if (offset !== next.offset) consumer.seek({ topic, partition }, offset);
+    local.task.noteLostInput();
+    local.isDirty = true;
     this.#report(`${problem}; task ${local.id} continues at offset ${offset}`);
   }
 

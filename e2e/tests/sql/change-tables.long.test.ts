@@ -1,0 +1,209 @@
+/** Tables with ENVELOPE = 'DEBEZIUM' against PostgreSQL's own answers, through generated histories. */
+import type { Schema } from "@vitrine/connect/plugin";
+import { seededRandom } from "@vitrine/core";
+import { Kafka, logLevel, Partitioners } from "kafkajs";
+import pg from "pg";
+import { expect, test } from "vitest";
+import { type RunningCluster, startCluster } from "../../fixtures/cluster/cluster.ts";
+import { ConnectClient, killConnectWorker } from "../../fixtures/connect/connect.ts";
+import { withProgram } from "../../fixtures/connect/connector-servers.ts";
+import { SHOP_QUERIES, SHOP_SCHEMA, SHOP_TABLES, SHOP_VIEWS, shopChange } from "../../fixtures/connect/shop-history.ts";
+import { jsonLines, post, runSql } from "../../fixtures/http/sql-client.ts";
+import { childrenOf } from "../../fixtures/system/process-memory.ts";
+import { describeWith } from "../../fixtures/system/prerequisite.ts";
+import { javaProgram } from "../../references/clients/available.ts";
+import { startSourceServer } from "../../references/comparisons/cdc/capture.ts";
+import { type Printed, startDebezium } from "../../references/comparisons/cdc/debezium.ts";
+
+const POLL = { timeout: 90_000, interval: 250 };
+const SEED = Number(process.env["VITRINE_TEST_SEED"] ?? 1);
+const AVRO = "io.confluent.connect.avro.AvroConverter";
+const JSON_CONVERTER = "org.apache.kafka.connect.json.JsonConverter";
+
+/** By the prefix of their topics and tables. */
+const CONNECTORS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  plain: {},
+  embedded: {
+    "key.converter": JSON_CONVERTER,
+    "key.converter.schemas.enable": "true",
+    "value.converter": JSON_CONVERTER,
+    "value.converter.schemas.enable": "true",
+    "tombstones.on.delete": "false",
+  },
+  avro: { "key.converter": AVRO, "value.converter": AVRO, "schema.name.adjustment.mode": "avro" },
+};
+
+const declaration = (prefix: string, table: string, replace = "") =>
+  `CREATE ${replace} TABLE ${prefix}_${table} WITH (KAFKA_TOPIC = '${prefix}.public.${table}', ENVELOPE = 'DEBEZIUM');`;
+
+async function openShop(program: string, stack: AsyncDisposableStack) {
+  const { port } = stack.use(await startSourceServer(program));
+  const database = stack.adopt(new pg.Client(`postgresql://vitrine@127.0.0.1:${port}/postgres`), (one) => one.end());
+  await database.connect();
+  for (const statement of [...SHOP_SCHEMA, "CREATE PUBLICATION shop FOR ALL TABLES"]) await database.query(statement);
+  const cluster = stack.use(await startCluster({ args: ["--brokers", "1"] }));
+  const random = seededRandom(SEED);
+  const select = async (query: string) => {
+    const response = await post(cluster, "/sql", query);
+    if (!response.ok) return { rows: await response.text(), doubts: null };
+    const rows = (await Array.fromAsync(jsonLines(response))).map((row) => Object.values(row));
+    return { rows, doubts: response.headers.get("vitrine-upstream") };
+  };
+  return {
+    database,
+    cluster,
+    select,
+    configOf: (prefix: string) => ({
+      "connector.class": "io.debezium.connector.postgresql.PostgresConnector",
+      "database.hostname": "127.0.0.1",
+      "database.port": String(port),
+      "database.user": "vitrine",
+      "database.dbname": "postgres",
+      "topic.prefix": prefix,
+      "slot.name": prefix,
+      "publication.name": "shop",
+      "publication.autocreate.mode": "disabled",
+      "skipped.operations": "none",
+    }),
+    async change(count: number) {
+      for (let done = 0; done < count; done++) await database.query(shopChange(random));
+    },
+    async declare(prefix: string) {
+      for (const table of SHOP_TABLES)
+        await expect.poll(async () => (await post(cluster, "/sql", declaration(prefix, table))).status, POLL).toBe(200);
+      await runSql(cluster, SHOP_VIEWS.replaceAll("@", `${prefix}_`));
+    },
+    async expectEqual(prefixes: readonly string[], step: string, doubts: string | null = null) {
+      for (const { postgres, vitrine } of SHOP_QUERIES) {
+        const { rows } = await database.query({ text: postgres, rowMode: "array" });
+        for (const prefix of prefixes)
+          await expect
+            .poll(() => select(vitrine.replaceAll("@", `${prefix}_`)), { ...POLL, message: `${prefix}, ${step}` })
+            .toEqual({ rows, doubts: vitrine.includes("@tags") ? null : doubts });
+      }
+    },
+  };
+}
+
+async function control(cluster: RunningCluster, method: string, path: string, body?: object): Promise<void> {
+  const response = await cluster.fetch(path, { method, ...(body && { body: JSON.stringify(body) }) });
+  expect(response.ok, await response.text()).toBe(true);
+}
+
+/** As Connect's JSON converter writes it. The printed form has numbers as strings, and bytes in hex. */
+function jsonOf(schema: Schema, value: unknown): string {
+  if (value === null) return "null";
+  if (schema.type === "bytes") return JSON.stringify(Buffer.from(value as string, "hex").toString("base64"));
+  if (schema.type !== "struct") return /^(?:int|float)/.test(schema.type) ? (value as string) : JSON.stringify(value);
+  const members = schema.fields!.map(
+    ({ field, schema: own }) => `"${field}":${jsonOf(own, Reflect.get(value as object, field))}`,
+  );
+  return `{${members.join()}}`;
+}
+
+function withSchema({ schema, value }: Printed): string | null {
+  const embedded = ({ fields, default: _default, ...rest }: Schema): object => ({
+    ...rest,
+    fields: fields?.map(({ field, schema: own }) => ({ ...embedded(own), field })),
+  });
+  if (schema === null || value === null) return null;
+  return `{"schema":${JSON.stringify(embedded(schema))},"payload":${jsonOf(schema, value)}}`;
+}
+
+withProgram("postgres", (program) => {
+  test("XD1 tables, a join and an aggregate equal PostgreSQL's in every format", { timeout: 600_000 }, async () => {
+    await using stack = new AsyncDisposableStack();
+    const shop = await openShop(program, stack);
+    const { cluster, database } = shop;
+    const connect = new ConnectClient(cluster.ready.connect);
+    const prefixes = Object.keys(CONNECTORS);
+    const snapshotAfter = async (statement: string) => {
+      for (const name of prefixes) {
+        await connect.request("PUT", `/connectors/${name}/stop`);
+        await connect.untilStates(name, "STOPPED ");
+        const dropSlot = () => database.query(`SELECT pg_drop_replication_slot('${name}')`).then(Boolean, String);
+        await expect.poll(dropSlot, POLL).toBe(true);
+      }
+      await database.query(statement);
+      for (const name of prefixes) {
+        expect((await connect.request("DELETE", `/connectors/${name}/offsets`)).status).toBe(200);
+        await connect.request("PUT", `/connectors/${name}/resume`);
+      }
+    };
+    for (const [name, settings] of Object.entries(CONNECTORS))
+      await connect.create(name, { ...shop.configOf(name), "topic.creation.default.partitions": "3", ...settings });
+    for (const prefix of prefixes) await shop.declare(prefix);
+    await shop.expectEqual(prefixes, "the snapshot");
+    await shop.change(80);
+    await shop.expectEqual(prefixes, "changes");
+
+    await shop.change(20);
+    killConnectWorker(cluster);
+    process.kill(childrenOf(cluster.ready.pid).find(({ command }) => command.includes("sql-main"))!.pid, "SIGKILL");
+    await shop.change(20);
+    await shop.expectEqual(prefixes, "kills");
+
+    for (const prefix of prefixes) await control(cluster, "DELETE", `/topics/${prefix}.public.orders/records`);
+    await shop.change(20);
+    await shop.expectEqual(prefixes, "retention");
+
+    await snapshotAfter("DELETE FROM orders WHERE id % 3 = 0");
+    await shop.expectEqual(prefixes, "a new snapshot");
+
+    await database.query("ALTER TABLE orders ADD COLUMN points int DEFAULT 5");
+    await database.query("UPDATE orders SET points = 7 WHERE id = (SELECT min(id) FROM orders)");
+    await shop.expectEqual(prefixes, "an added column", "differs_from_source");
+    for (const prefix of prefixes) await runSql(cluster, declaration(prefix, "orders", "OR REPLACE"));
+    const expectPoints = async (sum: number, doubts: string | null) => {
+      for (const prefix of prefixes)
+        await expect
+          .poll(() => shop.select(`SELECT SUM(points) FROM ${prefix}_orders`), POLL)
+          .toEqual({ rows: [[sum]], doubts });
+    };
+    await expectPoints(7, "differs_from_source");
+    await snapshotAfter("SELECT");
+    const { rows } = await database.query<{ sum: string }>("SELECT sum(points) FROM orders");
+    await expectPoints(Number(rows[0]!.sum), null);
+    await shop.expectEqual(prefixes, "a snapshot with the column");
+  });
+
+  describeWith(javaProgram("debezium/CaptureChanges.java"), "with Debezium", ({ classPath }) => {
+    test("XD1 the tables equal PostgreSQL's, also after a new snapshot", { timeout: 600_000 }, async () => {
+      await using stack = new AsyncDisposableStack();
+      const shop = await openShop(program, stack);
+      const kafka = new Kafka({ brokers: [shop.cluster.ready.brokers[0]!.kafka], logLevel: logLevel.NOTHING });
+      const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner });
+      await stack.adopt(producer, (one) => one.disconnect()).connect();
+      for (const table of SHOP_TABLES)
+        await control(shop.cluster, "PUT", `/topics/real.public.${table}`, { partitions: 3 });
+      const capture = async (slot: string, during: () => Promise<unknown>) => {
+        const config = { ...shop.configOf("real"), name: "real", "plugin.name": "pgoutput", "slot.name": slot };
+        await using debezium = startDebezium(classPath, [config]);
+        const isStreaming = `SELECT FROM pg_replication_slots WHERE slot_name = '${slot}' AND active_pid IN (
+          SELECT pid FROM pg_stat_replication WHERE state = 'streaming')`;
+        await expect.poll(async () => (await shop.database.query(isStreaming)).rowCount, POLL).toBe(1);
+        await during();
+        await shop.database.query(`CREATE TABLE ${slot} (id int PRIMARY KEY); INSERT INTO ${slot} VALUES (1)`);
+        const records = debezium.records.get("real")!;
+        await expect.poll(() => (debezium.check(), records.at(-1)?.topic), POLL).toBe(`real.public.${slot}`);
+        for (const table of SHOP_TABLES) {
+          const topic = `real.public.${table}`;
+          for (const { key, value, headers } of records.filter((record) => record.topic === topic)) {
+            const named = Object.fromEntries(headers.map(([name, header]) => [name, JSON.stringify(header.value)]));
+            await producer.send({
+              topic,
+              messages: [{ key: withSchema(key), value: withSchema(value), headers: named }],
+            });
+          }
+        }
+      };
+      // The table is declared afterwards, so it reads the partitions one after another.
+      await capture("first", () => shop.change(120));
+      await shop.declare("real");
+      await shop.expectEqual(["real"], "changes");
+      await shop.database.query("DELETE FROM orders WHERE id % 3 = 0");
+      await capture("second", () => shop.database.query("UPDATE orders SET total = total + 1 WHERE id % 2 = 0"));
+      await shop.expectEqual(["real"], "a new snapshot");
+    });
+  });
+});

@@ -1,0 +1,120 @@
+/** The operators of a table over change events. Their names and the store's are permanent. */
+import { type Cancellable, type Processor, type Serde, serdes, Stores } from "@vitrine/streams";
+import { addOperator, raiseTotal } from "@vitrine/streams/embedding";
+import type { StepOf } from "../planner/plan.ts";
+import type { BuildContext, Changes } from "../topology/flows.ts";
+import { storeKeySerde } from "../topology/store-serdes.ts";
+import type { Row } from "../values/value.ts";
+import { type ChangeEvent, changeEventOf, plainFields } from "./change-event.ts";
+import { keyReader, rowReader } from "./columns.ts";
+import { type Decoded, envelopeDecoder } from "./envelope.ts";
+import { totalsOf } from "./notices.ts";
+import { type Entry, type Summary, TableState } from "./table-state.ts";
+
+const SWEEP_INTERVAL_MS = 50;
+/** Bounds how long a sweep holds the thread that all queries share. */
+const SWEEP_ENTRIES_MAX = 2_000;
+/** A snapshot counts as complete after this pause. Sweeping too early only removes rows until they arrive (XD8). */
+const SNAPSHOT_PAUSE_MS = 2_000;
+
+function jsonSerde<Type>(): Serde<Type> {
+  const text = serdes.string();
+  return {
+    serialize: (value, context) => text.serialize(JSON.stringify(value), context),
+    deserialize: (bytes, context) => JSON.parse(text.deserialize(bytes, context)) as Type,
+  };
+}
+
+function readEvents({ builder, registry, onProblem }: BuildContext, step: StepOf<"changes">) {
+  const serdeOf = (part: "key" | "value"): Serde<Decoded> => {
+    const decode = envelopeDecoder(registry, part);
+    return { serialize: () => null, deserialize: (bytes, { headers }) => decode(bytes, headers) };
+  };
+  const { id, source } = step.input;
+  const records = builder.stream<Decoded | null, Decoded | null>(source.topic, {
+    name: id,
+    key: serdeOf("key"),
+    value: serdeOf("value"),
+    offsetReset: "earliest",
+  });
+  const [readKey, keys] = [keyReader(step.key.columns), storeKeySerde(step.key.columns.map(({ type }) => type))];
+  return addOperator<Decoded | null, Decoded | null, string, ChangeEvent>(
+    records,
+    `${step.id}-events`,
+    "read change events",
+    ({ key, value, headers, timestampMs }, operator) => {
+      const at = operator.recordMetadata()!;
+      const keyOf = () => {
+        if (!key?.members) return null;
+        const row = readKey(plainFields(key.members, key.types), Boolean(key.types ?? value?.types));
+        return row.includes(null) ? null : keys.toBinaryString!(row);
+      };
+      let event: ChangeEvent | null;
+      try {
+        event = changeEventOf({ value, headers, timestampMs, partition: at.partition }, keyOf);
+      } catch (error) {
+        onProblem({ reason: "unreadable", message: (error as Error).message, at });
+        return operator.drop("unreadable");
+      }
+      if (event === null) operator.drop("null_key");
+      else operator.emit({ key: "", value: event, timestampMs, headers: [] });
+    },
+  );
+}
+
+export function applyChangeEvents(context: BuildContext, step: StepOf<"changes">): Changes {
+  const store = Stores.keyValueStore<string, Entry>(`${step.id}-rows`, { key: serdes.string(), value: jsonSerde() });
+  const keys = storeKeySerde(step.key.columns.map(({ type }) => type));
+  const hasAllColumns = step.columnOrigin !== "list";
+  const columns = [...step.key.columns, ...step.values];
+  const read = rowReader(columns, { keyCount: step.key.columns.length, hasAllColumns }, (flaw, example) =>
+    context.onFlaw?.(flaw, example),
+  );
+  // Columns can only be appended.
+  const layout = `${columns.length}${hasAllColumns ? "*" : ""}`;
+
+  const supplier = (): Processor<string, ChangeEvent, Row, Row | null> => {
+    let state: TableState<Row>;
+    let settle: () => void;
+    let snapshotRowMs = 0;
+    return {
+      init(task) {
+        const write = (key: string, value: Row | null, timestampMs: number) =>
+          task.forward({ key: keys.fromBinaryString!(key), value, timestampMs });
+        state = new TableState(task.getStateStore(store), { layout, read, write }, task.currentSystemTimeMs());
+        let published: Summary | null = null;
+        // A permanent timer would make an idle query commit.
+        let timer: Cancellable | null = null;
+        const sweep = (nowMs: number) => {
+          if (Math.abs(nowMs - snapshotRowMs) >= SNAPSHOT_PAUSE_MS) state.sweep(SWEEP_ENTRIES_MAX, nowMs);
+          settle();
+        };
+        settle = () => {
+          if (state.summary === published) return;
+          published = state.summary;
+          for (const [name, total] of totalsOf(published)) raiseTotal(name, total);
+          if (published.isSweepDue) timer ??= task.schedule(SWEEP_INTERVAL_MS, "WALL_CLOCK_TIME", sweep);
+          else {
+            timer?.cancel();
+            timer = null;
+          }
+        };
+        if (state.summary.isSweepDue) snapshotRowMs = task.currentSystemTimeMs();
+        settle();
+      },
+      process({ value: event }, task) {
+        const nowMs = task.currentSystemTimeMs();
+        state.apply(event, nowMs);
+        if (event.order.snapshot !== undefined) snapshotRowMs = nowMs;
+        if (event.op === "truncate" && state.summary.reset === event.order) {
+          snapshotRowMs = 0;
+          state.sweep(SWEEP_ENTRIES_MAX, nowMs);
+        }
+        settle();
+      },
+    };
+  };
+  return readEvents(context, step)
+    .repartition({ name: step.id, key: serdes.string(), value: jsonSerde(), numberOfPartitions: 1 })
+    .process(supplier, { name: `${step.id}-apply`, stores: [store] }) as Changes;
+}
