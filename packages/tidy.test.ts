@@ -20,7 +20,8 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "packages/connect": `core formats/decimal formats/decimal-bytes formats/json http-server kafka-client
     kafka-client/backoff kafka-client/engine kafka-client/group-member protocol protocol/types`,
   // The mirror connector reads another cluster with the client.
-  "packages/connectors": `connect/plugin core formats/codecs formats/csv formats/decimal formats/decimal-bytes
+  "packages/connectors": `connect/plugin core formats/codecs formats/csv formats/csv-titles
+    formats/decimal formats/decimal-bytes
     formats/json formats/lines formats/registry-client kafka-client kafka-client/engine kafka-client/network-engine
     protocol/types security/authentication`,
   "packages/coordinators/src/group": "core protocol/types",
@@ -28,7 +29,7 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "packages/coordinators/src/transaction": "core protocol/types",
   "packages/core": "",
   "packages/formats": "core",
-  "packages/http-api": `api api/rest core formats/csv formats/lines http-server http-server/process-limits
+  "packages/http-api": `api api/rest core formats/csv formats/csv-titles formats/lines http-server http-server/process-limits
     kafka-client kafka-client/engine
     kafka-client/group-member live-client monitoring monitoring/live-state operations protocol protocol/batch
     protocol/types queues security security/authentication`,

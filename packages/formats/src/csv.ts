@@ -99,7 +99,7 @@ export interface CsvSamplerOptions {
 }
 
 /** A streamed text is sampled up to its second row, or up to this many while no row has a separator. */
-const STREAMED_ROWS_MAX = 11;
+export const STREAMED_ROWS_MAX = 11;
 
 const emptyRow = (line: number) => ({ line, text: "", hasContent: false, malformedBy: new Set<string>() });
 
@@ -220,13 +220,36 @@ export class MixedColumns {
   readonly #first: string[] = [];
   readonly #other = new Map<number, string>();
 
+  /** By column, its first number such as 1.249, or null once another one has shown that the point is decimal. */
+  readonly #grouped = new Map<number, string | null>();
+  readonly #mayGroupDigits: boolean;
+
+  /** Spreadsheets separate cells with a semicolon where the comma is decimal, and there the point groups digits. */
+  constructor(separator = ",") {
+    this.#mayGroupDigits = separator === ";";
+  }
+
   /** Returns the cell's JSON. */
   infer(cell: string, column: number): string {
     const json = inferredCellJson(cell);
     if (json === "null") return json;
+    if (this.#mayGroupDigits && json[0] !== '"' && json.includes(".")) {
+      if (!/^-?[1-9]\d{0,2}\.\d{3}$/.test(json)) this.#grouped.set(column, null);
+      else if (!this.#grouped.has(column)) this.#grouped.set(column, json);
+    }
     const first = (this.#first[column] ??= shortened(json));
     if (typeOfCell(first) !== typeOfCell(json) && !this.#other.has(column)) this.#other.set(column, shortened(json));
     return json;
+  }
+
+  /** Null unless a column has points only where they may separate thousands. */
+  describeThousands(names: readonly string[] | null): string | null {
+    const columns = [...this.#grouped].flatMap(([at, json]) => {
+      const name = shortened(JSON.stringify(names?.[at] ?? at + 1));
+      return json === null ? [] : `${json} in column ${name} may mean ${json.replace(".", "")}`;
+    });
+    const more = columns.splice(MIXED_COLUMNS_SHOWN_MAX).length;
+    return columns.length === 0 ? null : columns.join(", ") + (more > 0 ? `, and ${more} more` : "");
   }
 
   /** Null if no column is mixed. Columns without names are numbered. */

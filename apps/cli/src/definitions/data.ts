@@ -91,7 +91,7 @@ function defineProduce(program: Command): void {
     )
     .optionsGroup("CSV options:")
     .option("--separator <name>", "comma, semicolon, tab or pipe, or that character (default: detected)", csvSeparator)
-    .option("--header-line <n>", "line of the column names (default: the first non-empty line)", headerLine)
+    .option("--header-line <n>", "line of the column names (default: detected, below any title)", headerLine)
     .option("--header-absent", "there are no column names: rows become JSON arrays, and --key is a column number")
     .addOption(
       new Option("--types <types>", "text: strings (default); infer: also numbers, booleans and null").choices([

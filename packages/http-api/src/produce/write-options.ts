@@ -50,7 +50,7 @@ export const WriteQuery = querySchema({
   header_line: Type.Integer({
     minimum: 1,
     maximum: CSV_HEADER_LINE_MAX,
-    description: "text/csv: number of the header line; earlier lines are skipped. Default: the first non-empty line",
+    description: "text/csv: number of the header line; earlier lines are skipped. Detected by default",
   }),
   schema: Type.String({
     maxLength: 300,

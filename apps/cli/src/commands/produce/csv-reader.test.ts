@@ -28,6 +28,7 @@ test.each(["utf8", "utf16le"] as const)("rows in %s are the same wherever the ch
 
 test.each<[string, CsvInputOptions, string]>([
   ["Title\na,b\n1,2\n", { headerLine: 2 }, '3-3  {"a":"1","b":"2"}'],
+  ["Title\na,b\n1,2\n", {}, '3-3  {"a":"1","b":"2"}'],
   ["1,5;2\n", { headerAbsent: true, separator: ";", key: "2" }, '1-1 2 ["1,5","2"]'],
   ["a\nZo\xeb\n", { charset: "Windows-1252" }, '2-2  {"a":"Zoë"}'],
 ])("%j with %j", async (text, options, record) => {

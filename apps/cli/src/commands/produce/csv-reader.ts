@@ -55,7 +55,7 @@ export function csvReader(options: CsvInputOptions, onWarning = warn): InputRead
       if (chunk === null) rows = [...rows, ...(await splitter.end())];
       columns ??= rows[0]?.columns;
       const records = [...recordsOf(rows, options)];
-      if (chunk === null && columns?.warning) onWarning(columns.warning.replace("use types=", "use --types "));
+      if (chunk === null && columns?.warning) onWarning(columns.warning.replaceAll("use types=", "use --types "));
       return records;
     } catch (error) {
       return [...recordsOf(rows, options), inputErrorOf(error)];

@@ -44,6 +44,42 @@ async function read(chunks: readonly (string | Buffer)[], options: Partial<CsvOp
   return out;
 }
 
+test.each<[string, string, Partial<CsvOptions>]>([
+  ["a title", "Sales 2024\nid;name\n", {}],
+  ["a title and an empty row", "Sales 2024\r\n\r\nid;name\r\n", {}],
+  ["a title that a spreadsheet padded", "Sales;;\n;;\nid;name;\n", {}],
+  ["a title with a comma", "Sales, all\n\nid;name\n", {}],
+  ["a title of two lines", '"Sales\n2024"\nid;name\n', {}],
+  ["notes", "# by: me\n# on: today\n\nid;name\n", {}],
+  ["a title below Excel's line", "sep=;\nSales\nid;name\n", {}],
+  ["a title, with a given separator", "Sales\nid;name\n", { separator: ";" }],
+])("the names are found below %s, however the body is cut", async (_title, head, options) => {
+  const text = Buffer.from(`${head}1;Zoë\n2;Max\n`);
+  for (let cut = 0; cut <= text.length; cut++)
+    expect(await read([text.subarray(0, cut), text.subarray(cut)], options)).toEqual(TWO);
+});
+
+test("a streamed table without a title does not wait for later rows", async () => {
+  for (const [text, separator] of [
+    ["a,b\n1,2\n", null],
+    ["a\n1\n", "\t"],
+  ] as const)
+    expect(await new CsvBodySplitter({ ...PLAIN, separator }).push(Buffer.from(`${text}1234567890`))).toHaveLength(1);
+});
+
+test.each<[string, Partial<CsvOptions>, RegExp]>([
+  ["Sales\n\nid;n\n1;2\n", {}, /^line 3 has the column names; the lines above it were skipped/],
+  ["id;n\n1;1.249\n2;980\n", { types: "infer" }, /1\.249 in column "n" may mean 1249;/],
+  ["id;n\n1;1.249\n2;9.5\n", { types: "infer" }, /^$/],
+  ["id;n\n1;0.249\n", { types: "infer" }, /^$/],
+  ["id,n\n1,1.249\n", { types: "infer" }, /^$/],
+  ["id;n\n1;1.249\n", {}, /^$/],
+])("the warning for %j with %j is %s", async (text, options, warning) => {
+  const splitter = new CsvBodySplitter({ ...PLAIN, ...options });
+  for (const row of [...(await splitter.push(Buffer.from(text))), ...(await splitter.end())]) row.columns.record(row);
+  expect(splitter.warning ?? "").toMatch(warning);
+});
+
 const TWO = ['{"id":"1","name":"Zoë"}', '{"id":"2","name":"Max"}'];
 test.each([
   ["comma", "id,name\n1,Zoë\n2,Max\n"],
@@ -151,18 +187,11 @@ test("a quote inside an unquoted cell is literal", async () => {
 
 test.each<[string, string | Buffer, Partial<CsvOptions>, RegExp]>([
   [
-    "a title above the names",
-    "Sales 2024\n\nid;name\n1;a\n",
+    "a title, or one column with semicolons",
+    "Members\nname;city\nAda;Rome\n",
     {},
-    /^422 lines 1 and 3 .*: line 1 may be a title.*header_line=3/,
+    /^422 lines 1 and 2 .*: line 1 may be a title.*header_line=2/,
   ],
-  [
-    "a title that a spreadsheet padded",
-    "Sales;;\n;;\nid;name;x\n1;a;b\n",
-    {},
-    /^422 column 2 of line 1 has no name.*header_line/,
-  ],
-  ["notes above the names", "# by: me\n# on: today\n\nid;name\n1;a\n", {}, /^422 lines 1 and 4 .*: .*header_line=4/],
   ["text with commas under one name", "note\nwell, yes\n", {}, /^422 .*separator=/],
   ["two separators that both fit", "a;b,c\n1;2,3\n", {}, /^422 .*separator=comma or separator=semicolon/],
   ["a column without a name", ",a\n0,1\n", {}, /^422 column 1 of line 1 has no name/],

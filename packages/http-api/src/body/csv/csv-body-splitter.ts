@@ -26,7 +26,7 @@ export interface CsvOptions {
   readonly recordBytes: number;
   /** Null to detect it from the first rows. */
   readonly separator: string | null;
-  /** The header's line number. Null for the first non-empty line. */
+  /** The header's line number. Null to detect it. */
   readonly headerLine: number | null;
   /** False with `header=absent`. */
   readonly named: boolean;
@@ -49,6 +49,7 @@ export class CsvBodySplitter implements BodySplitter<CsvPiece> {
   readonly #head: CsvHead;
   #parser: Parser | null = null;
   #columns: CsvColumns | null = null;
+  #layout = { separator: ",", hasTitles: false };
   /** The line on which the next row starts. */
   #line = 1;
   /** Bytes parsed since the last chunk that completed a row. */
@@ -58,10 +59,15 @@ export class CsvBodySplitter implements BodySplitter<CsvPiece> {
   #problem: Problem | null = null;
 
   constructor(options: CsvOptions) {
-    const { charset, separator, headerLine, recordBytes } = options;
+    const { charset, separator, headerLine, named, recordBytes } = options;
     this.#options = options;
     this.#converter = new Utf8Converter(charset);
-    this.#head = new CsvHead({ separator, headerLine, bytesMax: recordBytes });
+    this.#head = new CsvHead({
+      separator,
+      headerLine,
+      skipsTitles: named && headerLine === null,
+      bytesMax: recordBytes,
+    });
   }
 
   /** A CSV without line breaks is parsed as a header only, and produces no records. */
@@ -130,7 +136,8 @@ export class CsvBodySplitter implements BodySplitter<CsvPiece> {
     return pieces;
   }
 
-  #begin({ separator, spaced, line }: CsvBeginning): Parser {
+  #begin({ separator, spaced, line, hasTitles }: CsvBeginning): Parser {
+    this.#layout = { separator, hasTitles };
     this.#line = line;
     this.#parser = new Parser({
       delimiter: separator,
@@ -173,7 +180,7 @@ export class CsvBodySplitter implements BodySplitter<CsvPiece> {
     const row = { cells, line };
     if (this.#columns === null) {
       const { named, key, types } = this.#options;
-      this.#columns = new CsvColumns(row, { named, key, types });
+      this.#columns = new CsvColumns(row, { named, key, types, ...this.#layout });
       if (named) return;
     }
     pieces.push({ ...row, columns: this.#columns });

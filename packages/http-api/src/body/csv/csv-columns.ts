@@ -25,6 +25,15 @@ export interface CsvRecord {
 /** `text`: every value is a string. `infer`: cells may also be numbers, booleans and null. */
 export type CsvTypes = "text" | "infer";
 
+interface ColumnOptions {
+  readonly named: boolean;
+  readonly key: string | null;
+  readonly types: CsvTypes;
+  readonly separator: string;
+  /** Title rows above the header were skipped. */
+  readonly hasTitles: boolean;
+}
+
 export class CsvColumns {
   /** Null without a header. */
   readonly names: readonly string[] | null;
@@ -33,6 +42,7 @@ export class CsvColumns {
   /** The column count. Extra empty cells are ignored, because many programs end each row with a separator. */
   readonly count: number;
   readonly #firstLine: number;
+  readonly #hasTitles: boolean;
   readonly #key: number;
   /** Null unless types are inferred. */
   readonly #mixed: MixedColumns | null;
@@ -41,19 +51,28 @@ export class CsvColumns {
    * `first` is the header, or the first data row if `named` is false. Fails with 422 for missing or duplicate names, or
    * an unknown key column.
    */
-  constructor(first: CsvRow, options: { named: boolean; key: string | null; types: CsvTypes }) {
+  constructor(first: CsvRow, options: ColumnOptions) {
     const names = options.named ? namesOf(first) : null;
     this.names = names;
     this.#members = names?.map((name) => `${JSON.stringify(name)}:`) ?? null;
     this.count = names?.length ?? first.cells.length;
     this.#firstLine = first.line;
     this.#key = options.key === null ? -1 : keyColumn(options.key, names ?? first.cells.map((_, i) => String(i + 1)));
-    this.#mixed = options.types === "infer" ? new MixedColumns() : null;
+    this.#mixed = options.types === "infer" ? new MixedColumns(options.separator) : null;
+    this.#hasTitles = options.hasTitles;
   }
 
   get warning(): string | null {
     const mixed = this.#mixed?.describe(this.names) ?? null;
-    return mixed && `the CSV was written with ${mixed}; use types=text to store every cell as a string`;
+    const thousands = this.#mixed?.describeThousands(this.names) ?? null;
+    const warnings = [
+      this.#hasTitles && `line ${this.#firstLine} has the column names; the lines above it were skipped as a title`,
+      mixed && `the CSV was written with ${mixed}; use types=text to store every cell as a string`,
+      thousands &&
+        `points were read as decimal points, but in a CSV with semicolons, ${thousands}; if so, save the file ` +
+          "without thousands separators, or use types=text to store every cell as a string",
+    ];
+    return warnings.filter(Boolean).join(". Also, ") || null;
   }
 
   /** Fails with 422 for the wrong number of cells, and with 400 for invalid UTF-8. */

@@ -3,12 +3,18 @@ import { httpProblem } from "@vitrine/api";
 import { CSV_SEPARATORS } from "@vitrine/core";
 import { type CsvAmbiguity, CsvSampler } from "@vitrine/formats/csv";
 import { throwProblem } from "@vitrine/operations";
+import { lineBelowTitles } from "./csv-title-rows.ts";
+
+/** Each chunk with a line break repeats the search, so this also bounds the work. */
+const TITLE_SEARCH_CHARS_MAX = 8_192;
 
 export interface CsvHeadOptions {
   /** Null to detect it. */
   readonly separator: string | null;
-  /** Line of the column names, from 1. Null for the first non-empty line. */
+  /** Line of the column names, from 1. Null to detect it. */
   readonly headerLine: number | null;
+  /** Title rows may precede the column names. */
+  readonly skipsTitles: boolean;
   /** Beyond this size, detection uses the rows received so far. */
   readonly bytesMax: number;
 }
@@ -19,17 +25,25 @@ export interface CsvBeginning {
   readonly spaced: boolean;
   /** Line at which `rest` begins. */
   readonly line: number;
+  /** Title rows were detected above that line. */
+  readonly hasTitles: boolean;
   /** The bytes received so far, without skipped lines. */
   readonly rest: Buffer;
 }
 
 export class CsvHead {
-  readonly #sampler: CsvSampler;
+  readonly #options: CsvHeadOptions;
   readonly #held: Uint8Array[] = [];
+  /** Null while title rows are searched. */
+  #sampler: CsvSampler | null;
+  #start = "";
+  #hasTitles = false;
   #bytesLeft: number;
 
-  constructor({ separator, headerLine, bytesMax }: CsvHeadOptions) {
-    this.#sampler = new CsvSampler({ separator, headerLine: headerLine ?? 1 });
+  constructor(options: CsvHeadOptions) {
+    const { separator, headerLine, skipsTitles, bytesMax } = options;
+    this.#options = options;
+    this.#sampler = skipsTitles ? null : new CsvSampler({ separator, headerLine: headerLine ?? 1 });
     this.#bytesLeft = bytesMax;
   }
 
@@ -39,14 +53,29 @@ export class CsvHead {
     this.#bytesLeft -= chunk.length;
     // In Latin-1, an index into the text is also one into the bytes.
     const text = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length).toString("latin1");
-    return this.#sampler.push(text) || this.#bytesLeft < 0 ? this.end() : null;
+    if (this.#sampler === null) this.#start += text;
+    const mayDecide = /[\r\n]/.test(text) || this.#start.length > TITLE_SEARCH_CHARS_MAX;
+    const isSampled = this.#sampler?.push(text) ?? (mayDecide && this.#skipTitles(false));
+    return isSampled || this.#bytesLeft < 0 ? this.end() : null;
   }
 
   end(): CsvBeginning {
-    const { separator, isSpaced, ambiguity, index, line } = this.#sampler.end();
+    if (this.#sampler === null) this.#skipTitles(true);
+    const { separator, isSpaced, ambiguity, index, line } = this.#sampler!.end();
     if (ambiguity !== null) throwProblem(problemOf(ambiguity));
     const rest = Buffer.concat(this.#held).subarray(index);
-    return { separator, spaced: isSpaced, line, rest };
+    return { separator, spaced: isSpaced, line, hasTitles: this.#hasTitles, rest };
+  }
+
+  /** Starts the sampler once the header line is known. Returns true if its sample is then complete. */
+  #skipTitles(isEnd: boolean): boolean {
+    const { separator } = this.#options;
+    const isCut = this.#start.length > TITLE_SEARCH_CHARS_MAX;
+    const line = lineBelowTitles(this.#start.slice(0, TITLE_SEARCH_CHARS_MAX), separator, isEnd || isCut);
+    if (line === undefined) return false;
+    this.#hasTitles = line !== null;
+    this.#sampler = new CsvSampler({ separator, headerLine: line ?? 1 });
+    return this.#sampler.push(this.#start);
   }
 }
 
