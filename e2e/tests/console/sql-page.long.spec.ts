@@ -60,7 +60,7 @@ test("a topic's link fills the editor, which completes names, marks errors and e
 
   await run(page, "SELECT RANK() OVER (ORDER BY serial) FROM `sql-payments`;");
   await expect(page.getByTestId("sql-error")).toHaveText(/OVER is not supported\.\s*$/);
-  await expect(page.getByTestId("sql-duckdb")).toHaveText(/^\(d=.* FROM "sql-payments";'\)$/);
+  await expect(page.getByTestId("sql-duckdb")).toHaveText(/^vitrine sql --duckdb --url .* FROM "?sql-payments"?;'$/);
 });
 
 test("a persistent query updates a table in place, shows its topology, pauses and terminates", async ({ ui }) => {

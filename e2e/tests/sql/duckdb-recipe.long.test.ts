@@ -1,11 +1,12 @@
 /** The manual's recipe for reading a topic from DuckDB, and the command in a rejection (XL9), run as printed. */
 import { execFile } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
 import { startCluster } from "../../fixtures/cluster/cluster.ts";
+import { vitrineEntry } from "../../fixtures/cluster/vitrine-entry.ts";
 import { post, runSql } from "../../fixtures/http/sql-client.ts";
 import { printedCommands } from "../../fixtures/manual/manual-blocks.ts";
 import { describeWith } from "../../fixtures/system/prerequisite.ts";
@@ -53,8 +54,12 @@ describeWith(findPython(), "the DuckDB recipe", ({ program }) => {
     await using cluster = await startCluster({ secure, args: ["--brokers", "1"] });
     await runSql(cluster, SOURCES);
     await post(cluster, "/topics/shop-sales/records", JSON.stringify(SALES.map((value) => ({ value }))));
+    const bin = mkdtempSync(join(tmpdir(), "vitrine-duckdb-bin-"));
+    onTestFinished(() => rmSync(bin, { recursive: true }));
+    const launcher = `#!/bin/sh\nexec "${process.execPath}" "${await vitrineEntry()}" "$@"\n`;
+    writeFileSync(join(bin, "vitrine"), launcher, { mode: 0o755 });
     const env = {
-      PATH: `${dirname(program)}${delimiter}${process.env["PATH"]}`,
+      PATH: `${bin}${delimiter}${dirname(program)}${delimiter}${process.env["PATH"]}`,
       TZ: "America/Lima",
       ...(secure && { VITRINE_CA_FILE: cluster.security.ca_file, VITRINE_PASSWORD: cluster.security.password }),
     };
@@ -62,20 +67,27 @@ describeWith(findPython(), "the DuckDB recipe", ({ program }) => {
       ((await (await post(cluster, url, sql)).json()) as { detail: string }).detail;
     const run = (detail: string) => promisify(execFile)("sh", ["-c", detail.split("duckdb): ")[1]!], { env });
     for (const [index, [sql, cells]] of REJECTED.entries()) {
-      const url = new URL("/sql", index === 1 ? cluster.ready.ksql! : cluster.url).href;
-      const detail = await detailOf(sql, url);
-      expect(detail).toContain(url);
+      const url = new URL("/sql", index === 1 ? cluster.ready.ksql! : cluster.url);
+      const detail = await detailOf(sql, url.href);
+      expect(detail).toContain(url.origin);
       expect(detail).not.toContain("\n");
       if (secure) expect(detail).not.toContain(cluster.security.password);
       expect.soft(cellsOf((await run(detail)).stdout), sql).toBe(cells);
     }
-    for (const sql of ["SELECT itme FROM prices", "SELECT rank() OVER () FROM prices EMIT CHANGES"])
-      expect(await detailOf(sql)).not.toContain("curl");
+    for (const sql of [
+      "SELECT itme FROM prices",
+      "SELECT item * 2 FROM prices",
+      "SELECT rank() OVER () FROM prices EMIT CHANGES",
+    ])
+      expect(await detailOf(sql)).not.toContain("--duckdb");
 
     await post(cluster, "/topics/returned/records", '[{"value":[1]},{"value":{"item":"pen"}}]');
     const counting = await detailOf("SELECT count(*) OVER () FROM returns");
     const { stdout, stderr } = await run(counting);
     expect([cellsOf(stdout), stderr]).toEqual(["1", expect.stringContaining("unreadable")]);
+    expect((await run(`${await detailOf("SELECT max(price) OVER () AS p FROM prices")} --json`)).stdout).toBe(
+      '{"p":12345678901234567890.25}\n'.repeat(2),
+    );
     await runSql(cluster, "DROP STREAM returns");
     await expect(run(counting)).rejects.toMatchObject({ stdout: "" });
   });

@@ -45,6 +45,8 @@ export const GATES: ReadonlyMap<string, Gate> = new Map([
   ["token vitrine_url_", { level: 1, role: "gateway" }],
   ["plan 3", { level: 1, role: "sql" }],
   ["sql-field kind changes", { level: 1, role: "sql", after: "0.5.0" }],
+  ["plan 4", { level: 1, role: "sql", after: "0.5.0" }],
+  ["sql-property sql.semantics", { level: 1, role: "sql", after: "0.5.0" }],
   ["sql-field rebuild", { level: 1, role: "sql", after: "0.5.0" }],
   ["connector FileStreamSource format=typed-csv", { level: 1, role: "connect" }],
   ["connector JdbcSink insert.mode=replica", { level: 1, role: "connect" }],

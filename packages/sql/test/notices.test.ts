@@ -196,14 +196,22 @@ test("XC27 a query that is created again over its old results warns, with advice
     expect(await warningsOf(sql)).toEqual([]);
 });
 
-test("a command for DuckDB never has a control character from a column's name (XL9)", async () => {
-  const { service, client } = startService(cluster.engine, "duckdb");
-  await client.run(`CREATE STREAM plain ("a b" INT) ${on("plain")} CREATE STREAM tabbed ("a\tb" INT) ${on("tabbed")}`);
-  const rejectionOf = async (source: string) => {
-    const sql = `SELECT rank() OVER () FROM ${source}`;
+test("DuckDB is offered for missing features, but not for a type error or with a control character (XL9)", async () => {
+  const { client } = startService(cluster.engine, "duckdb");
+  await client.run(`CREATE STREAM plain (n INT, "a\tb" STRING, d DATE) ${on("plain")}`);
+  const rejectionOf = async (list: string, rest = "") => {
+    const sql = `SELECT ${list} FROM plain${rest}`;
     const error = await client.query(sql).catch((thrown: unknown) => thrown);
-    return String(await withDuckDbCommand(error, sql, service, { ...client.session, curl: "curl" }));
+    expect(error).toBeInstanceOf(Error);
+    return String(withDuckDbCommand(error, sql, { ...client.session, clusterOptions: "--url U" }));
   };
-  expect(await rejectionOf("plain")).toContain('"a b"');
-  expect(await rejectionOf("tabbed")).toMatch(/OVER is not supported; there is no command .* control character$/);
+  for (const list of ["rank() OVER ()", "jaccard(n, n)"])
+    expect(await rejectionOf(list)).toContain(`: vitrine sql --duckdb --url U 'SELECT ${list} FROM plain'`);
+  expect(await rejectionOf('rank() OVER (), "a\tb"')).toMatch(
+    /not supported; there is no command .* control character$/,
+  );
+  const typeErrors = ["n + TRUE", "n = d", "CAST(d AS INT)", "UCASE(n)", "SUM(d)", "n->a", "n[1]", "NOT n", "n IN (d)"];
+  for (const list of [...typeErrors, "-d", "CASE WHEN n > 1 THEN n ELSE d END", "n LIKE 'a'"])
+    expect.soft(await rejectionOf(list)).not.toContain("DuckDB");
+  expect(await rejectionOf("n", " WHERE n")).not.toContain("DuckDB");
 });

@@ -8,7 +8,8 @@ Examples:
   vitrine sql
   vitrine sql "SELECT * FROM orders LIMIT 10"
   vitrine sql --from earliest --json "SELECT * FROM orders EMIT CHANGES"
-  vitrine sql --file setup.sql --define region=EU`;
+  vitrine sql --file setup.sql --define region=EU
+  vitrine sql --duckdb "SELECT item, rank() OVER (ORDER BY total) FROM orders"`;
 
 export function defineSqlCommands(program: Command): void {
   const description =
@@ -21,6 +22,11 @@ export function defineSqlCommands(program: Command): void {
     .option("-d, --define <name=value>", "define a variable, used as ${name}; repeatable", collect)
     .addOption(
       new Option("--from <position>", "where queries start; sets auto.offset.reset").choices(["earliest", "latest"]),
+    )
+    .addOption(
+      new Option("--duckdb", "export the sources of one SELECT, and run it in DuckDB (pip install duckdb)").conflicts(
+        "from",
+      ),
     )
     .addHelpText("after", EXAMPLES)
     .action((statements, options) =>

@@ -124,7 +124,7 @@ const isQuery = shape({
   // It names a directory, and the prefix of the topics that are deleted with the query.
   applicationId: (id) => typeof id === "string" && /^_vitrine-sql-[\w.-]+$/.test(id),
   plan: shape({
-    version: (version) => version === 1 || version === 2 || version === PLAN_VERSION,
+    version: (version) => version === 1 || version === 2 || version === 3 || version === PLAN_VERSION,
     root: shape({ kind: isString }),
     sink: isSource,
   }),

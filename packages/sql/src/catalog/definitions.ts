@@ -67,6 +67,10 @@ export interface Catalog {
   customType(name: string): SqlType | undefined;
   /** The partition count of the topic of a source that the statement names. */
   partitionCount(topic: string): number;
+  /** Push and persistent queries have the meaning of pull queries (XE40). */
+  readonly isStandard?: boolean;
+  /** The names of the sources that are undeclared topics. */
+  readonly inferred?: ReadonlySet<string>;
   /** Whether SUM has a wider type than its argument (XP36). */
   readonly widensSums?: true;
   /** Whether such a sum is cast back, so that only its state is wide (XP37). */

@@ -9,7 +9,14 @@ import { fractionDigits, integerDigits } from "../values/decimal.ts";
 import { areAlmostEqual, DIFFERENCES, hasMicroseconds, intendedDecimal, noting } from "../values/differences.ts";
 import { checkingNumberText } from "../values/number-text.ts";
 import { parseTimestamp } from "../values/time.ts";
-import { checkingTimeOrder, standardTextKey, withLeadingZeros } from "../values/time-text.ts";
+import {
+  checkingTimeOrder,
+  isAdvisedTime,
+  isTimeText,
+  standardTextKey,
+  timeTextKey,
+  withLeadingZeros,
+} from "../values/time-text.ts";
 import type { Evaluator, Row, Value } from "../values/value.ts";
 import { cast, coerce, describeOperand, isTimeType, unify } from "./coercion.ts";
 import { attempt, type Compiled, constantOf, derive, deriveUnary } from "./compiled.ts";
@@ -58,9 +65,8 @@ export function compileComparison(
   const asCompared = comparedFormOf([left, right], site);
   const first = asCompared(cast(left, type, at)).evaluate;
   const second = asCompared(cast(right, type, at)).evaluate;
-  // A literal gets advice before the query runs (XP34).
-  const checksTimeOrder =
-    type.kind === "STRING" && !site.isStandard && (literalText(left) ?? literalText(right)) === undefined;
+  const literal = literalText(left) ?? literalText(right) ?? "";
+  const checksTimeOrder = type.kind === "STRING" && !site.isStandard && !isAdvisedTime(literal, isOrdering);
   const ifNull = site.isStandard ? null : false;
   const test = evaluatorFor(operator, type, first, second, { ifNull, checksTimeOrder });
   const text = site.isStandard && type.kind === "TIMESTAMP" && [own, other].find((one) => one.type.kind === "STRING");
@@ -87,6 +93,10 @@ function withDatesAsInstants(operands: readonly Compiled[], { isStandard }: Rule
   return operands.map((operand) => (operand.type.kind === "DATE" ? cast(operand, TIMESTAMP) : operand));
 }
 
+function checkingSpellings(isEqual: Test): Test {
+  return checkingTimeOrder(isEqual, (asText, asTimes) => (asText === 0) !== (asTimes === 0));
+}
+
 function evaluatorFor(
   operator: ComparisonOperator,
   type: SqlType,
@@ -103,7 +113,7 @@ function evaluatorFor(
     );
   };
   if (operator === "IS DISTINCT FROM" || operator === "IS NOT DISTINCT FROM") {
-    const isEqual = notingNearMisses(equalityFor(type));
+    const isEqual = checksTimeOrder ? checkingSpellings(equalityFor(type)) : notingNearMisses(equalityFor(type));
     const expected = operator === "IS NOT DISTINCT FROM";
     return (row) => isEqual(first(row), second(row)) === expected;
   }
@@ -176,13 +186,16 @@ export function compileIn(operand: Compiled, list: readonly Compiled[], site: Si
   const [{ evaluate } = operand, ...candidates] = items.map(comparedFormOf(operands, site));
   const ifNull = isStandard ? null : false;
   const identify = identityFor(type);
-  const isEqual = equalityFor(type);
+  const checksSpellings = type.kind === "STRING" && !isStandard;
+  const isEqual = checksSpellings ? checkingSpellings(equalityFor(type)) : equalityFor(type);
   const constants = new Set<Value>();
   const computed: Evaluator[] = [];
   for (const candidate of candidates) {
     if (candidate.constant === undefined) computed.push(candidate.evaluate);
     else constants.add(identify(candidate.constant));
   }
+  const times = checksSpellings ? [...constants].filter((one) => one !== null && isTimeText(one as string)) : [];
+  const spellings = new Map(times.map((text) => [timeTextKey(text), text]));
   const hasNull = candidates.some(({ constant }) => constant === null);
   const isNearMiss = (x: Value) => x !== null && !constants.has(x) && constants.has(intendedDecimal(x as number));
   const read =
@@ -192,6 +205,8 @@ export function compileIn(operand: Compiled, list: readonly Compiled[], site: Si
     if (value === null) return ifNull;
     if (Number.isNaN(value)) return false;
     if (constants.has(identify(value))) return true;
+    // It only reports another spelling of a listed time.
+    if (spellings.size > 0) isEqual(value, spellings.get(timeTextKey(value)) ?? null);
     let otherwise = hasNull ? ifNull : false;
     for (const candidate of computed) {
       const item = candidate(row);

@@ -10,7 +10,7 @@ import { BIGINT, BOOLEAN, formatType, type SqlType, STRING } from "../language/t
 import type { Evaluator, Row, Value } from "../values/value.ts";
 import { timeLimited } from "../values/work.ts";
 import { compileArithmetic, compileConcatenation, compileSign } from "./arithmetic.ts";
-import { cast, coerce } from "./coercion.ts";
+import { coerce } from "./coercion.ts";
 import { compileComparison, compileIn } from "./comparison.ts";
 import { type Compiled, constantOf, derive, NULL_LITERAL } from "./compiled.ts";
 import {
@@ -33,6 +33,8 @@ import { type Argument, type LambdaArgument, resolveCall } from "./overloads.ts"
 import { scalarEvaluator } from "./scalar-call.ts";
 import {
   ignoresMicroseconds,
+  isInteger,
+  ksqlDbCast,
   notingLocalTimes,
   notingMicroseconds,
   standardArithmetic,
@@ -191,7 +193,7 @@ function compile(node: Expression, scope: Scope): Compiled {
       return compileBranches(node, child);
     case "cast":
       return lengthChecked(
-        node.isStandard ? standardCast(child(node.operand), node) : cast(child(node.operand), node.type, at),
+        node.isStandard ? standardCast(child(node.operand), node) : ksqlDbCast(child(node.operand), node),
       );
     case "call":
       return compileCall(node, scope);
@@ -218,7 +220,9 @@ function compileBinary(node: ExpressionOf<"binary">, left: Compiled, right: Comp
   if (operator === "AND" || operator === "OR") return compileLogical(operator, left, right, at);
   if (operator === "||") return compileConcatenation(left, right, node);
   if (operator === "+" || operator === "-" || operator === "*" || operator === "/" || operator === "%") {
-    if (node.isStandard) return standardArithmetic(operator, left, right, node, scope.rounding);
+    // The quotient of integers is the same in both dialects.
+    if (node.isStandard || (node.dividesUndeclared && isInteger(left.type) && isInteger(right.type)))
+      return standardArithmetic(operator, left, right, node, scope.rounding);
     return compileArithmetic(operator, left, right, at);
   }
   return compileComparison(operator, left, right, node);
@@ -279,7 +283,8 @@ function compileCall(call: ExpressionOf<"call">, scope: Scope): Compiled {
     const reason = `the ${definition.kind} function ${call.name} is not allowed here`;
     throw new SqlError(`${reason}; use it in ${places}, outside other ${definition.kind} functions`, call.at);
   }
-  const rounding = /^(?:ROUND|TRUNC|FLOOR|CEIL)/.exec(call.name)?.[0];
+  // FROM_UNIXTIME takes whole milliseconds, as from microseconds / 1000.
+  const rounding = call.name === "FROM_UNIXTIME" ? "TRUNC" : /^(?:ROUND|TRUNC|FLOOR|CEIL)/.exec(call.name)?.[0];
   const resolved = resolveCall(definition, argumentsOf(call, { ...scope, rounding }), call.at, call);
   const { type } = resolved;
   const args = resolved.args.map((argument, index) =>

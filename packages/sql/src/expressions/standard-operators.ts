@@ -3,12 +3,14 @@ import type { Big } from "big.js";
 import type { ArithmeticOperator, Expression, ExpressionOf } from "../language/expression.ts";
 import { DATE, type SqlType, TIMESTAMP } from "../language/types.ts";
 import { type Long, toInteger } from "../values/bigint.ts";
-import { type Caster, casterFor } from "../values/cast.ts";
+import { booleanParser, type Caster, casterFor } from "../values/cast.ts";
 import { equalityFor } from "../values/compare.ts";
 import {
   areAlmostEqual,
   DIFFERENCES,
+  differsFromPull,
   hasMicroseconds,
+  hasRoundingError,
   intendedDecimal,
   isRoundingError,
   noting,
@@ -20,7 +22,26 @@ import { compileArithmetic } from "./arithmetic.ts";
 import { cast } from "./coercion.ts";
 import { type Compiled, derive, deriveBinary, deriveUnary } from "./compiled.ts";
 
-const isInteger = ({ kind }: SqlType) => kind === "INTEGER" || kind === "BIGINT";
+export const isInteger = ({ kind }: SqlType) => kind === "INTEGER" || kind === "BIGINT";
+
+const SPELLINGS_OF_TRUE = /^(?:t|true|y|yes|1)$/i;
+
+/** A CAST with ksqlDB's result, which reports a value for which a pull query has another (XE39). */
+export function ksqlDbCast(operand: Compiled, { type, at, spelling }: ExpressionOf<"cast">): Compiled {
+  if (spelling === "::NUMERIC" && operand.type.kind === "DOUBLE") {
+    const message = differsFromPull("a cast to NUMERIC keeps the rounding error of a DOUBLE");
+    const format = noting(message, casterFor(operand.type, type)!, (_text, x) => hasRoundingError(x));
+    return deriveUnary(type, operand, format);
+  }
+  if (operand.type.kind !== "STRING" || type.kind !== "BOOLEAN") return cast(operand, type, at);
+  const standard = booleanParser(SPELLINGS_OF_TRUE);
+  const parse = noting(
+    differsFromPull("CAST to BOOLEAN makes FALSE of 'yes', 'y', 't' and '1'"),
+    (text: string) => text.trim().toLowerCase() === "true",
+    (result, text) => !result && standard(text),
+  );
+  return deriveUnary(type, operand, parse);
+}
 
 export function standardCast(
   operand: Compiled,
@@ -47,8 +68,7 @@ export function standardCast(
 
 /** Null if `plain` is standard. */
 function standardCasterFor(from: SqlType, to: SqlType, plain: Caster): ((value: never) => Value) | null {
-  if (from.kind === "STRING" && to.kind === "BOOLEAN")
-    return (text: string) => /^(?:t|true|y|yes|1)$/i.test(text.trim());
+  if (from.kind === "STRING" && to.kind === "BOOLEAN") return booleanParser(SPELLINGS_OF_TRUE);
   if (from.kind === "STRING" && (to.kind === "DATE" || to.kind === "TIME")) {
     const partOf = casterFor(TIMESTAMP, to)!;
     return (text: string) => (isTimeText(text) ? partOf(parseTimeText(text)) : plain(text));
@@ -79,7 +99,7 @@ export function standardArithmetic(
   operator: ArithmeticOperator,
   left: Compiled,
   right: Compiled,
-  { at, expectsFraction }: Expression,
+  { at, expectsFraction, dividesUndeclared }: Expression,
   rounding: string | undefined,
 ): Compiled {
   const [date, days] = operator === "+" && isInteger(left.type) ? [right, left] : [left, right];
@@ -112,8 +132,11 @@ export function standardArithmetic(
     ];
   else if (operator === "/" && type.kind === "DECIMAL" && rounding === undefined)
     check = [DIFFERENCES.shortQuotient, (result: Big, a, b) => Math.abs(Number(result) * b - a) > Math.abs(a) * 1e-12];
-  else if (expectsFraction && isInteger(type) && rounding !== "TRUNC")
-    check = [DIFFERENCES.integerQuotient, (_result, a, b) => a % b !== 0 && (rounding !== "FLOOR" || a / b < 0)];
+  else if ((expectsFraction || dividesUndeclared) && isInteger(type) && rounding !== "TRUNC")
+    check = [
+      expectsFraction ? DIFFERENCES.integerQuotient : DIFFERENCES.undeclaredQuotient,
+      (_result, a, b) => a % b !== 0 && (rounding !== "FLOOR" || a / b < 0),
+    ];
   if (check === undefined) return plain;
   // The operands are evaluated once, and the check gets numbers of every type as a DOUBLE.
   const seen: Value[] = [null, null];

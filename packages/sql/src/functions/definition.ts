@@ -8,7 +8,7 @@ export interface Call {
   readonly types: readonly SqlType[];
   /** The value of each argument that is a literal, otherwise undefined. */
   readonly constants: readonly (Value | undefined)[];
-  /** The call is in a pull query, which follows standard SQL (XE29, XE30). */
+  /** The call follows standard SQL, as in a pull query (XE29, XE30, XE40). */
   readonly isStandard: boolean;
 }
 

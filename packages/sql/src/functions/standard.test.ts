@@ -40,7 +40,11 @@ test.each([
   ["EXTRACT(DAY FROM TIMESTAMP '2026-03-01' - TIMESTAMP '2026-01-01')", "59", "1"],
   ["EXTRACT(HOUR FROM TIMESTAMP '2026-01-01' - TIMESTAMP '2026-01-02T03:30')", "-3", "20"],
 ])("only a pull query gives the standard result of %s (XE37)", (sql, standard, ksqlDb) => {
-  expect([pull(sql), stored(sql)]).toEqual([[standard], [ksqlDb]]);
+  const [result, ...notices] = stored(sql);
+  expect([pull(sql), result]).toEqual([[standard], ksqlDb]);
+  // Numbers are equal whatever their scale.
+  if (standard !== ksqlDb && Number(standard) !== Number(ksqlDb))
+    expect(notices).toEqual([expect.stringContaining("In push and persistent queries")]);
 });
 
 test.each([

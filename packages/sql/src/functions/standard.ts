@@ -1,7 +1,16 @@
 /** What changes for a function in a pull query: it gives standard SQL's result, or notes the difference (XE37). */
+import { isDeepStrictEqual } from "node:util";
 import { ownValue } from "@vitrine/core";
 import type { Big } from "big.js";
-import { areAlmostEqual, DIFFERENCES, intendedDecimal, isRoundingError, noting } from "../values/differences.ts";
+import { ValueError } from "../language/errors.ts";
+import {
+  areAlmostEqual,
+  DIFFERENCES,
+  differsFromPull,
+  intendedDecimal,
+  isRoundingError,
+  noting,
+} from "../values/differences.ts";
 import { checkLength } from "../values/limits.ts";
 import { COMPUTED_DURATION, DAY_MS, DURATION } from "../values/time.ts";
 import { SURROGATE_PAIR } from "../values/time-text.ts";
@@ -82,12 +91,12 @@ const DURATION_FIELDS = new Map<string, (ms: number) => number>([
   ["SECOND", (ms) => (ms / 1_000) % 60],
 ]);
 
-const datePart: Rule = (apply, { types }) => {
+const datePart: Rule = (apply, { types, isStandard }) => {
   if (types[1]!.kind !== "BIGINT") return apply;
   // SUM or INTERVAL makes a duration a plain BIGINT, which only its size distinguishes from a time.
   const limitMs = types[1] === COMPUTED_DURATION ? Infinity : 7_300 * DAY_MS;
   if (types[1] !== DURATION)
-    return noting(DIFFERENCES.numberAsTime, apply, (_part, _field, ms) => Math.abs(Number(ms)) < limitMs);
+    return noting(DIFFERENCES.numberAsTime, apply, (_part, _field, ms) => isStandard && Math.abs(Number(ms)) < limitMs);
   return (field: string, ms: number) => {
     const read = DURATION_FIELDS.get(field.toUpperCase());
     return read === undefined ? apply(field, ms) : Math.trunc(read(Number(ms))) + 0;
@@ -133,6 +142,15 @@ const regexAt =
   (...args) =>
     apply(...args.with(index, (args[index] as string).replaceAll(POSIX_CLASS, asJavaClass)));
 
+/** Also `\1` inserts a group, and a dollar sign that names none stands for itself. */
+function asJavaReplacement(replacement: string): string {
+  // A digit after the group's number is escaped, so that it does not become part of it.
+  return replacement.replaceAll(/\\([1-9])(\d?)|\\.|\$(?![\d{])/gs, (whole, group?: string, digit?: string) => {
+    if (group === undefined) return whole === "$" ? "\\$" : whole;
+    return `$${group}${digit && `\\${digit}`}`;
+  });
+}
+
 /** Amounts that cancel each other leave only their rounding errors. */
 const total: Rule<Accumulator> = (inner, { types }) => {
   if (types[0]!.kind !== "DOUBLE") return inner;
@@ -174,13 +192,58 @@ const SCALAR_RULES: Readonly<Record<string, Rule>> = {
   "REGEXP_EXTRACT REGEXP_EXTRACT_ALL": regexAt(0),
   REGEXP_SPLIT_TO_ARRAY: regexAt(1),
   REGEXP_REPLACE: (apply, call) =>
-    noting(DIFFERENCES.dollarGroup, regexAt(1)(apply, call), (_result, ...args) => NAMES_GROUP.test(args[2] as string)),
+    noting(
+      DIFFERENCES.dollarGroup,
+      regexAt(1)((...args) => apply(...args.with(2, asJavaReplacement(args[2] as string))), call),
+      (_result, ...args) => call.isStandard && NAMES_GROUP.test(args[2] as string),
+    ),
   ROUND: round,
   "CEIL FLOOR TRUNC": rounding,
   DATE_PART: datePart,
   "FORMAT_DATE FORMAT_TIME FORMAT_TIMESTAMP DATETOSTRING TIMESTAMPTOSTRING": datePattern,
   "PARSE_DATE PARSE_TIME PARSE_TIMESTAMP STRINGTODATE STRINGTOTIMESTAMP": datePattern,
 };
+
+const CODE_UNITS = "counts an emoji or another character beyond U+FFFF as two";
+const POSIX_CLASSES = "reads [[:digit:]] as a set of five characters";
+
+/** The rules that change a result, with what the function does without them. The others only report. */
+const KSQLDB_BEHAVIOURS: Readonly<Record<string, string>> = {
+  SUBSTRING: `starts at 1 if the position is 0, and ${CODE_UNITS}`,
+  STRPOS: CODE_UNITS,
+  INSTR: CODE_UNITS,
+  LPAD: `is NULL for a negative length, and ${CODE_UNITS}`,
+  RPAD: `is NULL for a negative length, and ${CODE_UNITS}`,
+  LCASE: "has Java's rules for İ and a final Σ",
+  UCASE: "splits a ligature into its letters",
+  REPLACE: "finds an empty string between all characters",
+  REGEXP_EXTRACT: POSIX_CLASSES,
+  REGEXP_EXTRACT_ALL: POSIX_CLASSES,
+  REGEXP_SPLIT_TO_ARRAY: POSIX_CLASSES,
+  REGEXP_REPLACE: `inserts 1 for \\1, and ${POSIX_CLASSES}`,
+  DATE_PART: "reads the difference of two times as a time in 1970",
+};
+
+/** Gives ksqlDB's result, and reports the first call for which the rule gives another (XE39). */
+function comparing(ksqlDb: Apply, rule: (apply: Apply) => Apply, message: string): Apply {
+  let last: { readonly result: Value; readonly args: readonly Value[] };
+  // A rule passes ordinary arguments on unchanged, so the function still runs only once for them.
+  const standard = rule((...args) => {
+    const isSame = args.every((arg, at) => at >= last.args.length || arg === last.args[at]);
+    return isSame && args.length >= last.args.length ? last.result : ksqlDb(...args);
+  });
+  return noting(message, ksqlDb, (result, ...args) => {
+    last = { result, args };
+    try {
+      const expected = standard(...args);
+      return expected !== result && !isDeepStrictEqual(expected, result);
+    } catch (error) {
+      // The pull query fails for this row, and that must not change this result.
+      if (error instanceof ValueError) return true;
+      throw error;
+    }
+  });
+}
 
 const RULES = new Map(
   Object.entries({ ...SCALAR_RULES, "SUM AVG": total, ARRAY_AGG: list }).flatMap(([names, rule]) =>
@@ -194,10 +257,16 @@ export function withStandardRule<Definition extends FunctionDefinition<Overload<
 ): Definition {
   const rule = RULES.get(definition.name) ?? RULES.get(aliasOf);
   if (rule === undefined) return definition;
+  const behaviour = ownValue(KSQLDB_BEHAVIOURS, aliasOf);
   const overloads = definition.overloads.map((overload): Overload<unknown> => ({
     ...overload,
-    implement: (call, type) =>
-      call.isStandard ? rule(overload.implement(call, type), call) : overload.implement(call, type),
+    implement(call, type) {
+      const plain = overload.implement(call, type);
+      if (call.isStandard) return rule(plain, call);
+      if (behaviour === undefined) return plain;
+      const message = differsFromPull(`${definition.name} ${behaviour}`);
+      return comparing(plain as Apply, (apply) => rule(apply, call) as Apply, message);
+    },
   }));
   return { ...definition, overloads };
 }

@@ -15,7 +15,7 @@ export const UNIT_MS = {
 } as const;
 export type TimeUnit = keyof typeof UNIT_MS;
 
-/** How a node is evaluated. Only the planner of pull queries sets these, so they are never stored. */
+/** How a node is evaluated. A stored plan has these only with `sql.semantics=standard` (XE40). */
 export interface Rules {
   /** A cast with `::`, or a sum with such a DATE. It has PostgreSQL's meaning, and is never in a plan (XL8). */
   readonly hasPostfixCast?: true;
@@ -25,6 +25,8 @@ export interface Rules {
   readonly isExactText?: true;
   /** The node divides what may be an integer only here, such as a SUM (XE37). */
   readonly expectsFraction?: true;
+  /** The node divides a JSON number that is an integer only in the sample of an undeclared topic (XE41). */
+  readonly dividesUndeclared?: true;
   /** The spelling whose translation has this node, which therefore has no earlier result to keep (XE37). */
   readonly spelling?: string;
 }

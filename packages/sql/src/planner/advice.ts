@@ -25,14 +25,19 @@ const TIME_COLUMNS = new Set(["ROWTIME", ...WINDOW_BOUNDS]);
 export function adviceFor(query: Query, streaming: { catalog: Catalog; retainsRows: boolean } | null): Notice[] {
   const nodes = [...queriesIn(query)].flatMap((one) => [...conditionsOf(one), ...valuesOf(one)]).flatMap(nodesIn);
   const differences =
-    streaming && differencesFromStandard(conditionsOf(query), valuesOf(query), new Scope(query, streaming.catalog));
+    streaming === null || streaming.catalog.isStandard
+      ? []
+      : differencesFromStandard(conditionsOf(query), valuesOf(query), {
+          ksqlDb: new Scope(query, streaming.catalog),
+          standard: new Scope(query, { ...streaming.catalog, isStandard: true }),
+        });
   return [
     ...noticeOf("swapped_arguments", nodes.flatMap(swappedPattern)),
     ...noticeOf("epoch_unit", nodes.flatMap(secondsLiteral)),
     ...noticeOf("missing_year", nodes.flatMap(yearlessCall)),
     ...noticeOf("never_expires", streaming?.retainsRows ? conditionsOf(query).flatMap(clockCondition) : []),
     ...noticeOf("repeated_keys", streaming !== null && deduplicates(query) ? [DEDUPLICATION_ADVICE] : []),
-    ...noticeOf("nonstandard", differences ?? []),
+    ...noticeOf("nonstandard", differences),
   ];
 }
 

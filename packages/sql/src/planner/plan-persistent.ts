@@ -249,9 +249,10 @@ function planOf({ scope, stage, values }: Projection, sink: SourceDefinition, at
   const input = buildResult(stage, values);
   const columns = columnsOf(sink, "key").map(({ name, type }) => ({ name, type }));
   const key = { columns, format: sink.keyFormat, window: sink.window };
-  if (JSON.stringify(key) === JSON.stringify(input.key)) return { version: versionOf(input), root: input, sink };
+  const rules = { version: versionOf(input), ...(scope.translator.isStandard && { isStandard: true as const }) };
+  if (JSON.stringify(key) === JSON.stringify(input.key)) return { ...rules, root: input, sink };
   return {
-    version: versionOf(input),
+    ...rules,
     root: { id: "sink-key", kind: "rekey", ...outputOf(input), key, expressions: null, partitions: null, input },
     sink,
   };

@@ -59,7 +59,8 @@ function withRetentionRule(plan: PersistentPlan, replaced: PersistentPlan | unde
 
 /** Adds the rules that only new queries get. */
 export function withCurrentRules(plan: PersistentPlan, replaced: PersistentPlan | undefined): PersistentPlan {
-  return [withTimeRules, withHeaderRule, withRetentionRule].reduce((next, rule) => rule(next, replaced), plan);
+  const next = [withTimeRules, withHeaderRule, withRetentionRule].reduce((one, rule) => rule(one, replaced), plan);
+  return plan.isStandard ? { ...next, version: 4 } : next;
 }
 
 /** The plan's steps, as the latest version expresses them. */

@@ -8,7 +8,7 @@ import type { JoinType, JoinWindow, SourceKind, WindowClause } from "../language
 import type { Field, SqlType } from "../language/types.ts";
 
 /** The latest version. */
-export const PLAN_VERSION = 3;
+export const PLAN_VERSION = 4;
 
 export type PseudoColumn = "ROWTIME" | "ROWPARTITION" | "ROWOFFSET" | "WINDOWSTART" | "WINDOWEND";
 
@@ -99,9 +99,11 @@ export type StepOf<Kind extends Step["kind"]> = Extract<Step, { kind: Kind }>;
 
 /** A persistent query. The key of `root` has the sink's key columns, and its row the sink's value columns. */
 export interface PersistentPlan {
-  readonly version: 1 | 2 | typeof PLAN_VERSION;
+  readonly version: 1 | 2 | 3 | typeof PLAN_VERSION;
   readonly root: Step;
   readonly sink: SourceDefinition;
+  /** It was planned with `sql.semantics=standard`, and its nodes have the rules of pull queries (XE40). */
+  readonly isStandard?: true;
   /** Gets the rows that a window or a join of streams drops as late (XT20). */
   readonly lateTopic?: string;
   /** Results name their key columns and window in a header (XT30). */

@@ -6,6 +6,7 @@ import { formatName, formatString, matchName } from "../language/names.ts";
 import type { Join, Query } from "../language/statement.ts";
 import { BIGINT, type Field, INTEGER, STRING, TIMESTAMP } from "../language/types.ts";
 import { casterFor } from "../values/cast.ts";
+import { withRules } from "./node-rules.ts";
 import type { PseudoColumn } from "./plan.ts";
 import { listNames, relationsOf, requireSource, suggestion } from "./sources.ts";
 import { Translator } from "./translator.ts";
@@ -55,6 +56,7 @@ export class Scope {
   constructor(query: Query, catalog: Catalog) {
     this.#query = query;
     this.#catalog = catalog;
+    this.translator.isStandard = catalog.isStandard === true;
     for (const named of relationsOf(query)) {
       const relation = { alias: named.alias ?? named.name, source: requireSource(named, catalog) };
       if (this.relations.some(({ alias }) => alias === relation.alias))
@@ -118,6 +120,15 @@ export class Scope {
 
   /** Replaces each column with a slot whose index refers to `columns`. */
   resolve(expression: Expression): Expression {
+    return withRules(this.#resolveNode(expression), this, this.#catalog);
+  }
+
+  /** Whether the slot has the result of a subquery. */
+  isComputed(_slot: ExpressionOf<"slot">): boolean {
+    return false;
+  }
+
+  #resolveNode(expression: Expression): Expression {
     if (this.translator.operands.has(expression)) return expression;
     if (expression.kind === "column") return this.#resolveColumn(expression);
     const resolved = this.#withTimeLiterals(mapChildren(expression, (child) => this.resolve(child)));

@@ -205,7 +205,11 @@ export class CallColumns {
     return slotOf(column);
   }
 
-  localized(built: Built): { name: string; args: Expression[] }[] {
-    return this.calls.map(({ name, args }) => ({ name, args: args.map((argument) => localize(argument, built)) }));
+  localized(built: Built): { name: string; args: Expression[]; isStandard?: true }[] {
+    return this.calls.map(({ name, args, isStandard }) => ({
+      name,
+      args: args.map((argument) => localize(argument, built)),
+      ...(isStandard && { isStandard }),
+    }));
   }
 }

@@ -47,7 +47,7 @@ export function isWrittenAggregate(node: Expression): boolean {
 }
 
 /** A lambda's parameter has no type yet. */
-function knownTypeOf(node: Expression): SqlType | undefined {
+export function knownTypeOf(node: Expression): SqlType | undefined {
   if (node.kind === "cast" || node.kind === "slot") return node.type;
   try {
     return typeOf(node);
@@ -106,7 +106,7 @@ export class Translator {
       if (sql === undefined) continue;
       for (const arg of args) this.operands.add(arg);
       const rulesOf = (part: Expression) =>
-        this.isStandard &&
+        (this.isStandard || name === "::NUMERIC") &&
         part.kind === "cast" &&
         part.type.kind === "STRING" && {
           spelling: name,

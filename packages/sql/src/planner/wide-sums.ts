@@ -19,7 +19,7 @@ function widerType(type: SqlType): SqlType | null {
 }
 
 /** `node` is resolved. The plan gets an ordinary CAST, so servers of every release compute the same. */
-export function withWideSum(node: Expression, { narrowsSums }: Catalog): Expression {
+export function withWideSum(node: Expression, { narrowsSums, isStandard }: Catalog): Expression {
   if (node.kind !== "call" || !/^SUM(?:_LIST)?$/i.test(node.name) || node.args.length !== 1) return node;
   const operand = node.args[0]!;
   const { type } = compileExpression(operand);
@@ -27,7 +27,7 @@ export function withWideSum(node: Expression, { narrowsSums }: Catalog): Express
   const wider = widerType(narrow);
   if (wider === null) return node;
   const argument: Expression = { kind: "cast", operand, type: type.kind === "ARRAY" ? arrayType(wider) : wider };
-  const sum = { ...node, args: [argument] };
+  const sum = { ...node, args: [argument], ...(isStandard && { isStandard }) };
   return narrowsSums ? { kind: "cast", operand: sum, type: narrow } : sum;
 }
 

@@ -1,10 +1,11 @@
 /** Adds subqueries, and their references to the outer query, to name resolution. */
 import type { Catalog } from "../catalog/definitions.ts";
 import { SqlError } from "../language/errors.ts";
-import { comparedOperands, type Expression, type ExpressionOf } from "../language/expression.ts";
+import type { Expression, ExpressionOf } from "../language/expression.ts";
 import type { Query } from "../language/statement.ts";
 import { BOOLEAN, DATE, formatType, type SqlType } from "../language/types.ts";
 import { requireNoTableFunction, typeOf } from "../planner/expression-checks.ts";
+import { isTableKey } from "../planner/node-rules.ts";
 import { Scope } from "../planner/scope.ts";
 import { isSameExpression } from "../planner/stage.ts";
 import { comparedType } from "./conditions.ts";
@@ -20,10 +21,6 @@ export interface Environment {
   plan(query: Query, outer: QueryScope): { readonly plan: SelectPlan; readonly parameters: readonly Expression[] };
 }
 
-const HAS_RULES: ReadonlySet<Expression["kind"]> = new Set(["binary", "between", "in", "like", "case", "cast", "call"]);
-/** In PostgreSQL, these can give a NUMERIC or a DOUBLE where the result here is an integer. */
-const FRACTIONAL = new Set(["SUM", "ROUND", "TRUNC", "FLOOR", "CEIL", "CEILING", "SIGN", "DATE_PART"]);
-
 export class QueryScope extends Scope {
   readonly parameters: { readonly inner: Column; readonly outer: Expression }[] = [];
   /** By the id of the column that has its value. */
@@ -34,8 +31,7 @@ export class QueryScope extends Scope {
   #nextId = this.columns.length;
 
   constructor(query: Query, catalog: Catalog, environment: Environment) {
-    super(query, catalog);
-    this.translator.isStandard = true;
+    super(query, { ...catalog, isStandard: true });
     this.#written = query.subqueries;
     this.#environment = environment;
   }
@@ -65,38 +61,12 @@ export class QueryScope extends Scope {
       return { ...this.#parameterFor(outer.resolve(node)), ...(node.at && { at: node.at }) };
     // XQ3: a constant can bound a scan.
     const time = node.kind === "call" && node.args.length === 0 ? clockValue(node.name, nowMs) : null;
-    return time === null ? this.#asStandard(super.resolve(node)) : this.resolve(time);
+    return time === null ? super.resolve(node) : this.resolve(time);
   }
 
-  /** XQ12. A table's key identifies a row by its bytes, which is what lets an equality look it up. */
-  #asStandard(node: Expression): Expression {
-    if (!HAS_RULES.has(node.kind)) return node;
-    if (node.kind === "binary" && node.operator === "/" && this.#mayBeFractional(node))
-      return { ...node, isStandard: true, expectsFraction: true };
-    const isEquality = node.kind === "in" || (node.kind === "binary" && ["=", "<>"].includes(node.operator));
-    const hasKey = isEquality && comparedOperands(node).some((operand) => this.#isTableKey(operand));
-    return { ...node, isStandard: true, ...(hasKey && { isExactText: true }) };
-  }
-
-  #mayBeFractional(node: Expression): boolean {
-    if (node.kind === "binary") return this.#mayBeFractional(node.left) || this.#mayBeFractional(node.right);
-    if (node.kind === "unary") return this.#mayBeFractional(node.operand);
-    if (node.kind === "call")
-      return (
-        FRACTIONAL.has(node.name) ||
-        (!node.name.startsWith("COUNT") && node.args.some((one) => this.#mayBeFractional(one)))
-      );
+  override isComputed(slot: Column): boolean {
     // A subquery, which has no topic, may compute anything.
-    return (
-      node.kind === "slot" && (this.subqueries.has(node.index) || this.columnOf(node)?.relation?.source.topic === "")
-    );
-  }
-
-  #isTableKey(node: Expression): boolean {
-    const { relation, origin } = this.columnOf(node) ?? {};
-    return (
-      relation?.source.kind === "TABLE" && typeof origin === "number" && relation.source.columns[origin]!.role === "key"
-    );
+    return this.subqueries.has(slot.index) || this.columnOf(slot)?.relation?.source.topic === "";
   }
 
   #has({ source, name }: ExpressionOf<"column">): boolean {
@@ -130,7 +100,7 @@ export class QueryScope extends Scope {
         `cannot compare ${formatType(typeOf(left))} with the subquery's ${formatType(right.type)}; CAST one of them`,
         at,
       );
-    const isTimeText = type.kind === "STRING" && !this.#isTableKey(left);
+    const isTimeText = type.kind === "STRING" && !isTableKey(this.columnOf(left));
     return this.addSubquery({ form, plan, parameters, comparison: { left, right, type, isTimeText } });
   }
 }

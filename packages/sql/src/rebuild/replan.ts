@@ -71,7 +71,7 @@ export async function replan(
     name: { ...stored.name, name: sink.name, at },
     query: select?.query ?? stored.query,
   };
-  const named = await planningCatalog(context, { read: statement.query.sources });
+  const named = await planningCatalog(context, { read: statement.query.sources, continued: old.plan });
   const { plan, catalog } = planWidestSink(statement, named, planSettingsOf(context.properties), (next) =>
     checkRebuild(sink, next.sink, at),
   );

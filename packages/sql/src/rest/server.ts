@@ -126,7 +126,7 @@ function leaveBodiesToRoutes(app: FastifyInstance): void {
 }
 
 function hasProblemErrors({ routeOptions, url }: FastifyRequest): boolean {
-  return routeOptions.config.hasKsqlErrors !== true && url.startsWith("/sql");
+  return routeOptions.config.hasKsqlErrors !== true && /^(?:\/v1)?\/sql/.test(url);
 }
 
 function sendError(reply: FastifyReply, error: SqlError): void {

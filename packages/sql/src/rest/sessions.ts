@@ -2,7 +2,7 @@
 import type { EventEmitter } from "node:events";
 import { setMaxListeners } from "node:events";
 import { isNode, type Principal } from "@vitrine/core";
-import { actorOf, curlFor, type HttpSecurity } from "@vitrine/http-server";
+import { actorOf, clusterOptionsFor, type HttpSecurity } from "@vitrine/http-server";
 import type { Permissions } from "@vitrine/security";
 import type { FastifyRequest } from "fastify";
 import { SqlError } from "../language/errors.ts";
@@ -53,7 +53,7 @@ export class Sessions {
       this.#watched.delete(entry);
       controller.abort(CLOSED);
     });
-    const sender = { caller, actor: actorOf(request), curl: curlFor(request, "/sql") };
+    const sender = { caller, actor: actorOf(request), clusterOptions: clusterOptionsFor(request) };
     return { ...sender, properties: new Map(), variables: new Map(), signal: controller.signal };
   }
 

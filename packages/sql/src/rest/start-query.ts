@@ -26,9 +26,8 @@ export async function startQuery(
   session: Session,
   { printsFromBeginning = false } = {},
 ): Promise<StartedQuery> {
-  const reject = async (error: unknown): Promise<never> => {
-    // If the text is too broken to build a command from, the first error says why.
-    throw await withDuckDbCommand(error, text.text, context.service, session).catch(() => error);
+  const reject = (error: unknown): never => {
+    throw withDuckDbCommand(error, text.text, session);
   };
   const { statement, text: sql } = await context.service.parse(text, session).catch(reject);
   if (statement.kind === "print") {

@@ -12,8 +12,8 @@ export interface Session {
   readonly caller: Caller;
   /** The caller as the audit log names it. */
   readonly actor?: Actor;
-  /** The start of a shell command that sends a statement as this caller. Secrets are shell variables. */
-  readonly curl?: string;
+  /** The options with which a `vitrine` command reaches this server as this caller. They hold no secret. */
+  readonly clusterOptions?: string;
   readonly properties: Map<string, string>;
   readonly variables: Map<string, string>;
   /** Aborted when the client disconnects. */

@@ -21,7 +21,7 @@ async function needsDecoding(source: SourceDefinition, context: StatementContext
 }
 
 export async function withDecodingVersion(draft: Draft, context: StatementContext): Promise<Draft> {
-  if (draft.change.kind !== "query" || draft.creator !== undefined) return draft;
+  if (draft.change.kind !== "query" || draft.creator !== undefined || draft.change.query.plan.version > 3) return draft;
   const { query } = draft.change;
   const needs = await Promise.all(sourcesOf(query.plan.root).map((source) => needsDecoding(source, context)));
   if (!needs.includes(true)) return draft;

@@ -2,7 +2,9 @@ import type { Catalog, SourceDefinition } from "../catalog/definitions.ts";
 import { SqlError } from "../language/errors.ts";
 import { formatName } from "../language/names.ts";
 import type { Name } from "../language/statement.ts";
+import type { PersistentPlan } from "../planner/plan.ts";
 import { accessTo, requireAccess } from "./authorization.ts";
+import { isStandard, Properties } from "./properties.ts";
 import { findSource, type StatementContext, visibleSources } from "./statement-context.ts";
 import { shapeOfTopic } from "./topics.ts";
 import { rejectUndeclaredTopic } from "./undeclared-topics.ts";
@@ -12,6 +14,14 @@ export interface StatementNames {
   readonly written?: Name;
   /** The undeclared topics among `read`, by name. */
   readonly inferred?: ReadonlyMap<string, SourceDefinition>;
+  /** The plan that the statement replaces. */
+  readonly continued?: PersistentPlan | undefined;
+}
+
+/** XE40. Only the session changes the meaning of an existing query; a new default does not. */
+function isStandardFor({ properties, session }: StatementContext, continued: PersistentPlan | undefined): boolean {
+  const isChosen = new Properties().with("session", session.properties).isSet("sql.semantics");
+  return continued === undefined || isChosen ? isStandard(properties) : continued.isStandard === true;
 }
 
 /** Authorizes the sources that a statement names. The planner sees no others, so its errors reveal nothing. */
@@ -38,5 +48,10 @@ export async function planningCatalog(context: StatementContext, names: Statemen
     sourceNames: () => visibleSources(context).map(({ definition }) => definition.name),
     customType: (name) => context.state.types.get(name)?.type,
     partitionCount: (topic) => partitionCounts.get(topic)!,
+    isStandard: isStandardFor(context, names.continued),
+    // With a type header, a database has declared the columns.
+    inferred: new Set(
+      names.inferred?.values().flatMap(({ name, valueFormat }) => (valueFormat.readsTypeHeader ? [] : [name])),
+    ),
   };
 }

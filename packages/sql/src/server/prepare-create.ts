@@ -115,9 +115,9 @@ export async function prepareCreateAs(
   const { state, session } = context;
   const existing = checkName(statement, context);
   if (existing !== undefined && "unchanged" in existing) return existing;
-  const named = await planningCatalog(context, { read: statement.query.sources });
-  const settings = planSettingsOf(context.properties);
   const replaced = state.queryThatCreated(name);
+  const named = await planningCatalog(context, { read: statement.query.sources, continued: replaced?.definition.plan });
+  const settings = planSettingsOf(context.properties);
   const old = replaced?.definition.plan ?? existing?.definition;
   const planWith = (trustsStructKeys: boolean) =>
     planWidestSink(statement, { ...named, trustsStructKeys }, settings, old);

@@ -44,6 +44,7 @@ const QUERY_PROPERTIES = {
   "idle.timeout.ms": [integer(1), ""],
   "max.timestamp.ahead.ms": [integer(0, Number.MAX_SAFE_INTEGER), "0"],
   "late.record.topic": [matching(/^[\w.-]{0,249}$/, "a topic name"), ""],
+  "sql.semantics": [oneOf("ksqldb", "standard"), "ksqldb"],
   "ksql.persistence.default.format.key": [FORMAT, "KAFKA"],
   "ksql.persistence.default.format.value": [FORMAT, ""],
   "ksql.persistence.wrap.single.values": [BOOLEAN, "true"],
@@ -195,6 +196,10 @@ const EXACTLY_ONCE_COMMIT_INTERVAL_MS = 100;
 
 export function usesTransactions(properties: Properties): boolean {
   return properties.text("processing.guarantee").startsWith("exactly_once");
+}
+
+export function isStandard(properties: Properties): boolean {
+  return properties.text("sql.semantics") === "standard";
 }
 
 export function streamsSettingsOf(properties: Properties) {

@@ -45,6 +45,14 @@ export interface TestQuery {
   readonly rows: readonly ResultRow[];
 }
 
+interface DriverOptions {
+  readonly registry?: RegistryAccess;
+  /** It is passed only to the planner, and decides which sides of a join are repartitioned. */
+  readonly partitions?: ReadonlyMap<string, number>;
+  /** As with `sql.semantics=standard`. */
+  readonly isStandard?: boolean;
+}
+
 interface RunningQuery {
   readonly driver: TopologyTestDriver;
   readonly notices: QueryNotices;
@@ -67,14 +75,14 @@ export class SqlTestDriver {
   readonly #log: (readonly [topic: string, record: StoredRecord])[] = [];
   readonly #queries: RunningQuery[] = [];
 
-  /** `partitions` is passed only to the planner, and decides which sides of a join are repartitioned. */
-  constructor(script = "", options: { registry?: RegistryAccess; partitions?: ReadonlyMap<string, number> } = {}) {
+  constructor(script = "", options: DriverOptions = {}) {
     this.#registry = options.registry ?? null;
     this.catalog = {
       source: (name) => this.#sources.get(name),
       sourceNames: () => this.#sources.keys(),
       customType: (name) => this.#types.get(name),
       partitionCount: (topic) => options.partitions?.get(topic) ?? 1,
+      isStandard: options.isStandard ?? false,
     };
     this.run(script);
   }

@@ -220,6 +220,12 @@ export class QueryNotices {
       const message = "A time does not look like milliseconds since 1970. Run the query's SELECT for the conversion.";
       problems.push({ reason: "epoch_unit", message, count: null });
     }
+    if (totals?.has("nonstandard") && !this.#problems.has("nonstandard")) {
+      const message =
+        "An earlier result differed from standard SQL's. Run the query's SELECT with EMIT CHANGES, from the " +
+        "earliest offset, for the reason.";
+      problems.push({ reason: "nonstandard", message, count: null });
+    }
     return [
       ...problems,
       ...dropNotices(drops, totals),

@@ -151,7 +151,7 @@ test.each(["", "WINDOW TUMBLING (SIZE 1 HOUR)", "WINDOW SESSION (1 HOUR)"])(
 
 test("XP33: a version 1 plan retains its limit of collected values", () => {
   const { plan } = planOf("SELECT id, COLLECT_SET(v) FROM s GROUP BY id");
-  const textOf = (version: 1 | 2 | 3) =>
+  const textOf = (version: typeof plan.version) =>
     stepsOf(currentRootOf({ ...plan, version }))
       .map(describeStep)
       .join();

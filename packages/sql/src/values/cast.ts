@@ -5,6 +5,7 @@ import { arrayType, DOUBLE, isSameType, mapType, type SqlType, structType, type 
 import { type Long, parseLong, toInteger, toLong } from "./bigint.ts";
 import { isPrimitive } from "./compare.ts";
 import { asDecimalType, boundedDecimalType, decimalToDouble, fitDecimal, parseDecimal } from "./decimal.ts";
+import { DIFFERENCES, noting } from "./differences.ts";
 import { parseDouble } from "./double.ts";
 import { outOfRange } from "./invalid-value.ts";
 import { textFormatterFor } from "./text.ts";
@@ -61,8 +62,17 @@ function startOfDay(days: number): number {
   throw outOfRange(formatDate(days), "TIMESTAMP", "DATE");
 }
 
+/** All other text is FALSE, which is reported unless every database agrees (XE41). */
+export function booleanParser(spellingsOfTrue: RegExp): (text: string) => boolean {
+  return noting(
+    DIFFERENCES.unknownBoolean,
+    (text: string) => spellingsOfTrue.test(text.trim()),
+    (result, text) => !result && !/^(?:false|f|no|n|off|0)$/i.test(text.trim()),
+  );
+}
+
 function parserFor(to: SqlType): ((text: string) => Value) | null {
-  if (to.kind === "BOOLEAN") return (text) => text.trim().toLowerCase() === "true";
+  if (to.kind === "BOOLEAN") return booleanParser(/^true$/i);
   if (to.kind === "INTEGER") return (text) => toInteger(parseLong(text.trim(), "INTEGER"));
   if (to.kind === "BIGINT") return (text) => parseLong(text.trim());
   if (to.kind === "DOUBLE") return (text) => parseDouble(text.trim());

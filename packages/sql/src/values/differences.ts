@@ -15,6 +15,12 @@ export const DIFFERENCES = {
   integerQuotient:
     "A division dropped its remainder, because SUM, ROUND, EXTRACT or a subquery gave an integer: 7 / 2 is 3. For " +
     "the fraction, write CAST(x AS DOUBLE) / y; to drop it, TRUNC(x / y).",
+  undeclaredQuotient:
+    "A division dropped its remainder, because a field of an undeclared topic has only integers: 7 / 2 is 3. For " +
+    "the fraction, write CAST(x AS DOUBLE) / y; to drop it, TRUNC(x / y).",
+  unknownBoolean:
+    "CAST to BOOLEAN made FALSE of text that is not false, f, no, n, off or 0. To choose the texts that are TRUE, " +
+    "write LCASE(TRIM(x)) IN ('true', 'on').",
   shortQuotient:
     "A DECIMAL quotient was rounded to its scale: 1 / 3.0 is 0.333333. For more digits, write CAST(x AS DOUBLE) / y.",
   datesAsText:
@@ -53,6 +59,14 @@ export const DIFFERENCES = {
     "EXTRACT took a number for a time since 1970. If it is a computed duration, write TRUNC(EPOCH(x) / 86400) for " +
     "its days, or divide by 3600 for hours; if it is a time, write FROM_UNIXTIME(x).",
 } as const;
+
+export const SETTING_ADVICE =
+  "For that result, put SET 'sql.semantics' = 'standard'; before a new query, in the same request.";
+
+/** For a push or persistent query whose result was not the pull query's (XE39). */
+export const differsFromPull = (behaviour: string): string =>
+  `In push and persistent queries, as in ksqlDB, ${behaviour}, so a result differed from the pull query's. ` +
+  SETTING_ADVICE;
 
 export const hasMicroseconds = (text: unknown): boolean => typeof text === "string" && /:\d\d\.\d{3}0*[1-9]/.test(text);
 

@@ -10,14 +10,23 @@ import { SqlSession } from "./sql-session.ts";
 interface SqlOptions extends CommonOptions {
   readonly file?: readonly string[];
   readonly define?: readonly string[];
+  readonly duckdb?: boolean;
   readonly from?: "earliest" | "latest";
 }
 
 export async function sql(api: ClusterApi, statements: string | undefined, options: SqlOptions): Promise<void> {
+  const variables = new Map(options.define?.map(parseDefinition));
+  if (options.duckdb) {
+    if (statements === undefined && options.file === undefined && process.stdin.isTTY)
+      throw new CommandError("--duckdb needs a query; pass it as an argument or with --file.");
+    const text = (await readSources(statements, options.file)).map((source) => source.text).join("\n");
+    const { runInDuckDb } = await import("./duckdb.ts");
+    return runInDuckDb(api, text, { variables, isJson: options.json ?? false }, interruption());
+  }
   const session = new SqlSession(api, {
     isJson: options.json ?? false,
     properties: new Map(options.from === undefined ? [] : [["auto.offset.reset", options.from]]),
-    variables: new Map(options.define?.map(parseDefinition)),
+    variables,
   });
   if (statements === undefined && options.file === undefined && process.stdin.isTTY)
     return runRepl(api, session, interruption());

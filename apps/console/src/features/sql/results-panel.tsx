@@ -157,7 +157,7 @@ function emptyText({ phase, shape }: ScriptRun): string {
 function RunError({ text }: { text: string }) {
   // An error may quote a record with the introduction. The real one occurs once, and its command ends the text.
   const parts = text.replace(/\.$/, "").split(DUCKDB_INTRODUCTION);
-  const [reason, command = ""] = parts.length === 2 && /^\(.*\)$/.test(parts[1]!) ? parts : [text];
+  const [reason, command = ""] = parts.length === 2 && /^vitrine sql --duckdb .*'$/.test(parts[1]!) ? parts : [text];
   return (
     <>
       <Notice tone="bad" testId="sql-error">

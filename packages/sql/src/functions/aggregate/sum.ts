@@ -36,23 +36,29 @@ function sumOf(type: SqlType, isList: boolean): Accumulator {
   };
 }
 
-/** In standard SQL, the result is NULL without a value. Such a state is never stored in a changelog. */
+/** In standard SQL, the result is NULL without a value. The state counts them, because a table's rows can leave. */
 function nullIfEmpty({ isStandard }: Call, inner: Accumulator): Accumulator {
   if (!isStandard) return inner;
   return {
-    stateType: inner.stateType,
-    initial: () => null,
-    add: (state, args, ...rest) => (args[0] === null ? state : inner.add(state ?? inner.initial(), args, ...rest)),
-    merge: (first, second) => (first === null || second === null ? (first ?? second) : inner.merge(first, second)),
-    result: (state) => (state === null ? null : inner.result(state)),
+    stateType: structType([
+      { name: "SUM", type: inner.stateType },
+      { name: "COUNT", type: BIGINT },
+    ]),
+    initial: () => [inner.initial(), 0],
+    add: (state: CountedSum, args, position) =>
+      args[0] === null ? state : [inner.add(state[0], args, position), state[1] + 1],
+    subtract: (state: CountedSum, args) => (args[0] === null ? state : [inner.subtract!(state[0], args), state[1] - 1]),
+    merge: (first: CountedSum, second: CountedSum) => [inner.merge(first[0], second[0]), first[1] + second[1]],
+    result: (state: CountedSum) => (state[1] === 0 ? null : inner.result(state[0])),
   };
 }
 
-type AverageState = [sum: Value, count: number];
+type CountedSum = [sum: Value, count: number];
 
-function averageOf({ types: [type = NULL] }: Call): Accumulator {
+function averageOf({ types: [type = NULL], isStandard }: Call): Accumulator {
   const summation = summationFor(type);
-  const update = (state: AverageState, value: Value, sign: 1 | -1): Value => {
+  const ifEmpty = isStandard ? null : 0;
+  const update = (state: CountedSum, value: Value, sign: 1 | -1): Value => {
     if (value === null) return state;
     state[0] = summation.add(state[0], value, sign);
     state[1] += sign;
@@ -64,10 +70,10 @@ function averageOf({ types: [type = NULL] }: Call): Accumulator {
       { name: "COUNT", type: BIGINT },
     ]),
     initial: () => [summation.initial(), 0],
-    add: (state: AverageState, args) => update(state, args[0] ?? null, 1),
-    subtract: (state: AverageState, args) => update(state, args[0] ?? null, -1),
-    merge: (first: AverageState, second: AverageState) => [summation.merge(first[0], second[0]), first[1] + second[1]],
-    result: (state: AverageState) => (state[1] === 0 ? 0 : summation.approximate(state[0]) / state[1]),
+    add: (state: CountedSum, args) => update(state, args[0] ?? null, 1),
+    subtract: (state: CountedSum, args) => update(state, args[0] ?? null, -1),
+    merge: (first: CountedSum, second: CountedSum) => [summation.merge(first[0], second[0]), first[1] + second[1]],
+    result: (state: CountedSum) => (state[1] > 0 ? summation.approximate(state[0]) / state[1] : ifEmpty),
   };
 }
 
@@ -114,7 +120,7 @@ export const SUMMING_AGGREGATES: readonly AggregateFunction[] = [
     overloads: NUMERIC_TYPES.map((name) => ({
       parameters: `value ${name}`,
       returns: "DOUBLE",
-      implement: (call) => nullIfEmpty(call, averageOf(call)),
+      implement: averageOf,
     })),
   },
 ];

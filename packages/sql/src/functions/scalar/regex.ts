@@ -80,21 +80,12 @@ function replace(text: string, pattern: string, replacement: string, countMax = 
   return result + text.slice(copied);
 }
 
-/** Also `\1` inserts a group, and a dollar sign that names none stands for itself. */
-function standardReplace(text: string, pattern: string, replacement: string, flags = "g"): string {
+function replaceWithFlags(text: string, pattern: string, replacement: string, flags = "g"): string {
   if (/[^gi]/.test(flags)) throw new ValueError(`the flags '${abbreviate(flags)}' are not supported; use g and i`);
-  // A digit after the group's number is escaped, so that it does not become part of it.
-  const translated = replacement.replaceAll(
-    /\\([1-9])(\d?)|\\.|\$(?![\d{])/gs,
-    (whole, group?: string, digit?: string) => {
-      if (group === undefined) return whole === "$" ? "\\$" : whole;
-      return `$${group}${digit && `\\${digit}`}`;
-    },
-  );
   return replace(
     text,
     flags.includes("i") ? `(?i)${pattern}` : pattern,
-    translated,
+    replacement,
     flags.includes("g") ? Infinity : 1,
   );
 }
@@ -110,9 +101,9 @@ const REPLACEMENT: ScalarOverload = {
     if (!isStandard) return replace;
     return noting(
       DIFFERENCES.allMatches,
-      standardReplace,
+      replaceWithFlags,
       (all, text, pattern, replacement, flags) =>
-        flags === undefined && all !== text && all !== standardReplace(text, pattern, replacement, ""),
+        flags === undefined && all !== text && all !== replaceWithFlags(text, pattern, replacement, ""),
     );
   },
 };

@@ -32,7 +32,7 @@ const FORMAT_BY_TYPE: ReadonlyMap<string, Format> = new Map([
 const BODY_FIELDS = ["sql", "properties", "variables"];
 
 export function scriptRoutes(app: FastifyInstance, context: RestContext): void {
-  app.post("/sql", async (request, reply) => {
+  const run = async (request: FastifyRequest, reply: FastifyReply) => {
     const format = parameter(request, "format", ["ndjson", "sse", "csv"]) ?? negotiateFormat(request);
     const from = parameter(request, "from", ["earliest", "latest"]);
     const session = context.sessions.open(request, reply.raw);
@@ -40,7 +40,10 @@ export function scriptRoutes(app: FastifyInstance, context: RestContext): void {
     const statements = splitScript(await readScript(request, session, context));
     checkOrder(statements, format);
     await runScript(reply, context, { session, statements, format, from });
-  });
+  };
+  app.post("/sql", run);
+  // As on the gateway, so that `vitrine sql` also works with this server's own address.
+  app.post("/v1/sql", run);
 
   app.post("/sql/check", async (request, reply) => {
     const session = context.sessions.open(request, reply.raw);

@@ -10,13 +10,9 @@ export function clientHeaders({ headers, protocol, host, identity }: FastifyRequ
   return { [BASE]: `${isHttps ? "https" : protocol}://${host}${pathPrefix}`, [METHOD]: identity.method };
 }
 
-/** Secrets are the variables of the `vitrine` commands. Without a password in its variable, curl prompts for one. */
-export function curlFor(request: FastifyRequest, path: string): string {
+/** The `vitrine` commands read a token, a password and the CA's file from their variables. */
+export function clusterOptionsFor(request: FastifyRequest): string {
   const { [BASE]: base, [METHOD]: method } = { ...clientHeaders(request), ...request.headers };
-  const start = `curl -fsS ${shellWord(base + path)}`;
-  if (method === "none") return start;
-  const user = `-u ${shellWord(request.identity.principal.name)}"\${VITRINE_PASSWORD:+:$VITRINE_PASSWORD}"`;
-  const credentials = /token|oidc/.test(method) ? '-H "Authorization: Bearer ${VITRINE_TOKEN:?}"' : user;
-  // Two expansions, because zsh does not split one into words.
-  return `${start} \${VITRINE_CA_FILE:+--cacert} \${VITRINE_CA_FILE:+"$VITRINE_CA_FILE"} ${credentials}`;
+  const url = `--url ${shellWord(base)}`;
+  return /^none$|token|oidc/.test(method) ? url : `${url} --user ${shellWord(request.identity.principal.name)}`;
 }

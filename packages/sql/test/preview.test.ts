@@ -1,0 +1,163 @@
+/** A pull query previews a push or persistent query: the results are equal, or the running query says so (XE39). */
+import { Producer } from "@vitrine/kafka-client";
+import { expect, onTestFinished, test } from "vitest";
+import { startBroker } from "../../connect/test/one-broker.ts";
+import { allFunctions } from "../src/functions/registry.ts";
+import { SqlError } from "../src/language/errors.ts";
+import { parseStatement, splitScript } from "../src/language/parse.ts";
+import type { StatementOf } from "../src/language/statement.ts";
+import type { SqlType } from "../src/language/types.ts";
+import { adviceFor } from "../src/planner/advice.ts";
+import { planPull } from "../src/pull/plan-pull.ts";
+import { type RawRecord, SqlTestDriver } from "../src/testing/sql-test-driver.ts";
+import { jsonWriterFor } from "../src/values/json-text.ts";
+import type { Row } from "../src/values/value.ts";
+import { type GeneratedCall, generatedCalls, inputsOf } from "./generated-calls.ts";
+import { rowsOf, startService } from "./service-harness.ts";
+
+const SEED = Number(process.env["VITRINE_TEST_SEED"] ?? 1);
+const ROWS_PER_CALL = 1_100;
+const ROWS_PER_AGGREGATE = 60;
+
+/** The records with one id are a group, or the one record of a scalar call. */
+interface Input {
+  readonly name: string;
+  readonly declaration: string;
+  readonly groups: readonly (readonly RawRecord[])[];
+}
+
+/** By id, the JSON of each value. */
+type Results = Map<number, string>;
+
+const queryOf = (sql: string) => (parseStatement(splitScript(sql)[0]!) as StatementOf<"select">).query;
+
+function unlessRejected<Result>(run: () => Result): Result | null {
+  try {
+    return run();
+  } catch (error) {
+    if (error instanceof SqlError) return null;
+    throw error;
+  }
+}
+
+/** A group's result is its last row. Numbers are equal whatever their scale; the casts to text cover that. */
+function resultsOf(rows: readonly Row[], type: SqlType, { isAggregate }: GeneratedCall): Results {
+  const write = jsonWriterFor(type);
+  const results: Results = new Map();
+  for (const [id, value = null] of rows) {
+    // The entries of a map have no order.
+    const sorted = value instanceof Map ? new Map([...value].sort(([a], [b]) => (a < b ? -1 : 1))) : value;
+    const text = type.kind === "DECIMAL" && value !== null ? String(Number(value)) : write(sorted);
+    results.set(id as number, isAggregate ? text : `${results.get(id as number) ?? ""}${text} `);
+  }
+  return results;
+}
+
+const inputs = new Map<string, Input>();
+
+function inputFor({ sql, isAggregate }: GeneratedCall): Input {
+  const { columns, rows } = inputsOf(sql, 0, SEED);
+  const name = ["s", isAggregate, ...columns.map((column) => column.name)].join("_").toUpperCase();
+  const list = ["id INT", ...columns.map((column) => `${column.name} ${column.type}`)].join(", ");
+  const declaration = `CREATE STREAM ${name} (${list})
+    WITH (KAFKA_TOPIC = '${name}', VALUE_FORMAT = 'JSON', PARTITIONS = 1);`;
+  const generate = () => {
+    const all = [...rows, ...inputsOf(sql, isAggregate ? ROWS_PER_AGGREGATE : ROWS_PER_CALL, SEED).rows];
+    const groups = all.flatMap((row, at) => (isAggregate ? [[row], all.slice(at, at + 2)] : [[row]]));
+    const driver = new SqlTestDriver(declaration);
+    for (const [id, group] of groups.entries())
+      for (const row of group) driver.run(`INSERT INTO ${name} VALUES (${[id, ...row].join()});`);
+    const records = driver.readRaw(name);
+    return groups.map(({ length }) => records.splice(0, length));
+  };
+  let groups: Input["groups"] | undefined;
+  if (!inputs.has(name))
+    inputs.set(name, {
+      name,
+      declaration,
+      get groups() {
+        return (groups ??= generate());
+      },
+    });
+  return inputs.get(name)!;
+}
+
+const selectOf = ({ sql, isAggregate }: GeneratedCall, { name }: Input) =>
+  `SELECT id, ${sql} AS x FROM ${name}${isAggregate ? " GROUP BY id" : ""}`;
+
+/** Null if the query is rejected. `advice` comes before any record, and `notices` while it runs. */
+function running(kind: "push" | "persistent", call: GeneratedCall, ids: readonly number[], isStandard = false) {
+  const input = inputFor(call);
+  const select = `${selectOf(call, input)} EMIT CHANGES`;
+  return unlessRejected(() => {
+    const driver = new SqlTestDriver(input.declaration, { isStandard });
+    const push = kind === "push" ? driver.query(select) : null;
+    if (push === null) driver.run(`CREATE ${call.isAggregate ? "TABLE" : "STREAM"} result AS ${select};`);
+    for (const id of ids) for (const record of input.groups[id]!) driver.writeRaw(input.name, record);
+    const rows =
+      push?.rows.map(({ values }) => values) ??
+      driver.read("RESULT").map(({ key, value }) => [...(key ?? []), ...value!]);
+    const { type } = (push ?? driver.catalog.source("RESULT")!).columns[1]!;
+    const advice = adviceFor(queryOf(select), { catalog: driver.catalog, retainsRows: false });
+    return { results: resultsOf(rows, type, call), advice, notices: driver.notices() };
+  });
+}
+
+const isDifference = ({ reason }: { reason: string }) => reason === "nonstandard";
+/** The value is then NULL, in the pull query too if it is so with the setting. */
+const isError = ({ reason }: { reason: string }) => reason === "error";
+
+/** What is wrong with the running forms of a call, given its preview. */
+function* faultsOf(call: GeneratedCall, preview: Results): Iterable<string> {
+  const { groups } = inputFor(call);
+  const ids = [...groups.keys()];
+  const recordsOf = (id: number) => groups[id]!.map(({ value }) => String(value)).join();
+  for (const kind of ["push", "persistent"] as const) {
+    const describe = (id: number, results: Results) =>
+      `${kind} ${call.sql} is ${results.get(id)}, not ${preview.get(id)}, for ${recordsOf(id)}`;
+    const standard = running(kind, call, ids, true);
+    const wrong = standard && ids.find((id) => standard.results.get(id) !== preview.get(id));
+    if (standard === null) yield `with the setting, ${kind} ${call.sql} is rejected`;
+    else if (wrong !== undefined) yield `with the setting, ${describe(wrong!, standard.results)}`;
+
+    const all = running(kind, call, ids);
+    if (all === null || all.advice.some(isDifference)) continue;
+    const differing = new Set(ids.filter((id) => all.results.get(id) !== preview.get(id)));
+    // A difference is reported once, so each needs a query of its own.
+    const hasNotice = (id: number) =>
+      running(kind, call, [id])!.notices.some((one) => isDifference(one) || isError(one)) ||
+      running(kind, call, [id], true)!.notices.some(isError);
+    const silent = differing.values().find((id) => !hasNotice(id));
+    if (silent !== undefined) yield `without a notice, ${describe(silent, all.results)}`;
+    // The first row of each input has ordinary values.
+    const needless = differing.has(0) ? undefined : running(kind, call, [0])!.notices.find(isDifference);
+    if (needless !== undefined && !needless.message.startsWith("CAST to BOOLEAN"))
+      yield `${kind} ${call.sql} has a needless notice: ${needless.message}`;
+  }
+}
+
+test(`every function, cast and operator equals its preview, or has a notice (seed ${SEED})`, async () => {
+  const broker = await startBroker();
+  onTestFinished(() => broker.stop());
+  const { client } = startService(broker.engine, "preview");
+  const [written, compared] = [new Set<Input>(), new Set<string>()];
+  const faults: string[] = [];
+  for (const call of generatedCalls()) {
+    const input = inputFor(call);
+    const select = selectOf(call, input);
+    if (unlessRejected(() => planPull(queryOf(select), new SqlTestDriver(input.declaration).catalog)) === null)
+      continue;
+    if (!written.has(input)) {
+      written.add(input);
+      await client.run(input.declaration);
+      const records = input.groups.flat().map(({ value }) => ({ topic: input.name, value }));
+      await new Producer(broker.engine).produceAll(records);
+    }
+    const pull = await client.query(select);
+    faults.push(...faultsOf(call, resultsOf(await rowsOf(pull), pull.columns[1]!.type, call)));
+    compared.add(call.name);
+  }
+  expect(faults.join("\n")).toBe("");
+  const missed = allFunctions().filter((one) => !compared.has(one.name) && !("isVolatile" in one));
+  expect(missed.map(({ name }) => name)).toEqual([]);
+}, 600_000);
