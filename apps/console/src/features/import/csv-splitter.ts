@@ -8,6 +8,7 @@ export interface CsvRow {
   /** Where the row starts, from 1. */
   readonly line: number;
   readonly cells: readonly string[];
+  readonly separator: string;
 }
 
 export interface CsvOptions {
@@ -56,7 +57,7 @@ export class CsvSplitter implements Splitter<CsvRow> {
       relax_quotes: true,
       relax_column_count: true,
       on_record: (cells) => {
-        if (cells.some((cell) => cell.trim() !== "")) this.#rows.push({ line: this.#line, cells });
+        if (cells.some((cell) => cell.trim() !== "")) this.#rows.push({ line: this.#line, cells, separator });
         this.#line += 1 + (cells.join().match(LINE_BREAK)?.length ?? 0);
         return null;
       },

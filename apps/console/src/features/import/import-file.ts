@@ -193,11 +193,17 @@ function requestOf(bodies: readonly string[], columns: readonly string[], option
 
 /** The result returns a warning about all items that it has been given, or null. */
 export function mixedTypeFinder({ query }: ImportOptions) {
-  const mixed = query["types"] === "infer" && !("schema" in query) ? new MixedColumns() : null;
+  let mixed: MixedColumns | undefined;
   return (items: readonly Item[], columns: readonly string[]): string | null => {
-    if (mixed === null) return null;
-    for (const item of items) if ("cells" in item) for (const [at, cell] of item.cells.entries()) mixed.infer(cell, at);
-    const found = mixed.describe(columns);
+    if (query["types"] !== "infer" || "schema" in query) return null;
+    for (const item of items) {
+      if (!("cells" in item)) continue;
+      mixed ??= new MixedColumns(item.separator);
+      for (const [at, cell] of item.cells.entries()) mixed.infer(cell, at);
+    }
+    const thousands = mixed?.describeThousands(columns);
+    const kinds = [mixed?.describe(columns), thousands && `points that may separate thousands: ${thousands}`];
+    const found = kinds.filter(Boolean).join("; and ") || null;
     return found && `The file has ${found}. Clear "Detect numbers and booleans" to store only strings.`;
   };
 }

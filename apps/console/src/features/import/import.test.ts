@@ -1,6 +1,6 @@
 import { httpProblem } from "@vitrine/api";
 import { describe, expect, test } from "vitest";
-import { importFile, type ImportOptions, type Produce } from "./import-file.ts";
+import { importFile, type ImportOptions, mixedTypeFinder, type Produce } from "./import-file.ts";
 import { areEnvelopes, detectFormat, readItems } from "./read-items.ts";
 import { JsonSplitter, LineSplitter } from "./splitters.ts";
 import { toRecord } from "./to-record.ts";
@@ -26,6 +26,16 @@ async function read(content: Content, change: Partial<ImportOptions> = {}): Prom
       found.push(`${record.line} ${"body" in record ? record.body : record.error}`);
   return found;
 }
+
+test.each([
+  ["id;n\n1;1.249\n", /1\.249 in column "n" may mean 1249/],
+  ["id,n\n1,1.249\n", /^$/],
+])("the warning about thousands separators in %j is %s", async (text, warning) => {
+  const options: ImportOptions = { ...defaults, format: "csv", query: { types: "infer" } };
+  const find = mixedTypeFinder(options);
+  const chunks = await Array.fromAsync(readItems(new Blob([text]), options));
+  expect(chunks.map(({ items, columns }) => find(items, columns)).at(-1) ?? "").toMatch(warning);
+});
 
 describe("IM1 encodings", () => {
   const text = "Zoë €\r\n";

@@ -59,6 +59,13 @@ test.each<[string, string, Partial<CsvOptions>]>([
     expect(await read([text.subarray(0, cut), text.subarray(cut)], options)).toEqual(TWO);
 });
 
+test("a table inside a quoted cell is not taken for the body's, even if the cell has not ended", async () => {
+  for (const rowCount of [20, 5_000]) {
+    const cell = `report\nid,n\n${"1,2\n".repeat(rowCount)}`;
+    expect(await read([`note\n"${cell}`, '"\n'])).toEqual([JSON.stringify({ note: cell })]);
+  }
+});
+
 test("a streamed table without a title does not wait for later rows", async () => {
   for (const [text, separator] of [
     ["a,b\n1,2\n", null],

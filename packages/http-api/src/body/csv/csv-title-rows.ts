@@ -27,12 +27,13 @@ export function lineBelowTitles(text: string, given: string | null, isComplete: 
 const isSingleColumn = (rows: readonly string[]) =>
   rows.length >= STREAMED_ROWS_MAX && !SEPARATORS.some((one) => rows.some((row) => row.includes(one)));
 
-/** A row has several lines if a quoted cell does. */
+/** A row has several lines if a quoted cell does. The last row is the one in which a quote is still open, if any. */
 function rowsOf(text: string, separator: string | null): { rows: string[]; lines: number[] } {
   const written = text.split(LINE_BREAK);
   const lines: number[] = [];
   let line = 1;
   const rows = masked(text, separator)
+    .replace(/(^|[\r\n,;\t|] *)".*/s, "$1")
     .split(LINE_BREAK)
     .map((row) => {
       const start = line;
