@@ -8,7 +8,7 @@ import { type RunningCluster, startCluster } from "../../fixtures/cluster/cluste
 import { earlierRelease } from "../../fixtures/cluster/earlier-release.ts";
 import { jsonLines, post, runSql } from "../../fixtures/http/sql-client.ts";
 import { startSqlServer } from "../../fixtures/http/sql-server.ts";
-import { SseReader } from "../../fixtures/http/sse.ts";
+import { followTable, sortedRows as sorted } from "../../fixtures/http/table-subscription.ts";
 import { describeWith } from "../../fixtures/system/prerequisite.ts";
 import { childrenOf } from "../../fixtures/system/process-memory.ts";
 
@@ -54,7 +54,6 @@ function generate(round: number, orderCount: number) {
 }
 
 const NOTHING: Books = { startMs: 0, a: { users: [], orders: [] }, b: { users: [], orders: [] } };
-const sorted = (rows: readonly unknown[]) => rows.map((row) => JSON.stringify(row)).toSorted();
 
 /** Groups by all columns but the last, and adds that up. */
 function sums(rows: Rows): Rows {
@@ -121,24 +120,7 @@ async function clear(cluster: RunningCluster): Promise<void> {
   await expectResults(cluster, NOTHING, { ...POLL, timeout: 0 });
 }
 
-/** Applies a subscription's events as a page does. */
-async function subscribe(cluster: RunningCluster, table: string) {
-  const reader = await SseReader.open(`${cluster.url}/sql/tables/${table}/changes`);
-  onTestFinished(() => reader.close());
-  const rows = new Map<string, unknown>();
-  const apply = ({ event, data }: SseReader["events"][number]) => {
-    if (event === "reset") rows.clear();
-    if (event !== "rows") return;
-    const page = JSON.parse(data) as { rows: unknown[]; keys: string[]; deleted?: number[] };
-    for (const [at, key] of page.keys.entries())
-      if (page.deleted?.includes(at)) rows.delete(key);
-      else rows.set(key, page.rows[at]);
-  };
-  const shows = (expected: Rows) => sorted([...rows.values()]).join() === sorted(expected).join();
-  return async (expected: Rows) => {
-    if (!shows(expected)) await reader.next((event) => (apply(event), shows(expected)), `${table} to be exact`);
-  };
-}
+const subscribe = (cluster: RunningCluster, table: string) => followTable(`${cluster.url}/sql/tables/${table}/changes`);
 
 function killSql(cluster: RunningCluster): void {
   process.kill(childrenOf(cluster.ready.pid).find(({ command }) => command.includes("sql-main"))!.pid, "SIGKILL");

@@ -185,7 +185,7 @@ test("XC27 a query that is created again over its old results warns, with advice
   await client.run(`CREATE OR REPLACE ${sums(2)}`);
   const notices = (await client.queries()).flatMap((query) => query.notices);
   expect(notices).toMatchObject([{ reason: "earlier_results", message: outdated }]);
-  expect(await warningsOf(`${/`(.+)`/.exec(outdated!)![1]} CREATE ${sums(2)}`)).toEqual([]);
+  expect(await warningsOf(/`(.+)`/.exec(outdated!)![1]!)).toEqual([]);
   await hasRows("paid_sums", ["2,1"]);
 
   await client.run(`CREATE STREAM paid_view (n INT) ${on("PAID_COPY")}`);

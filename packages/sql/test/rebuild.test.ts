@@ -1,7 +1,9 @@
 import { Producer } from "@vitrine/kafka-client";
-import { describe, expect, test } from "vitest";
-import { ACCOUNTS, linesOf, recordsOf, startCluster, untilLines, untilRebuilt } from "./rebuild-harness.ts";
-import { stream, until } from "./service-harness.ts";
+import { UNRESTRICTED } from "@vitrine/security";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { startBroker } from "../../connect/test/one-broker.ts";
+import { ACCOUNTS, linesOf, progressOf, recordsOf, startCluster, untilLines, untilRebuilt } from "./rebuild-harness.ts";
+import { Client, startService, stream, until } from "./service-harness.ts";
 
 const totals = (least: number, more = "") =>
   `SELECT region, COUNT(*) AS n, SUM(balance) AS total${more} FROM accounts WHERE balance >= ${least} GROUP BY region`;
@@ -23,8 +25,8 @@ describe("REBUILD", { timeout: 60_000 }, () => {
     await client.run(`REBUILD totals AS ${totals(100, ", AVG(balance) AS mean")}`);
     await untilRebuilt(client);
     expect((await recordsOf(engine, "TOTALS")).filter(({ value }) => value === null)).toMatchObject([{ key: "south" }]);
-    await untilLines(client, "SELECT * FROM totals", ["north 1 100 100"]);
-    await untilLines(client, "SELECT * FROM sizes", ["1 100"]);
+    expect(await linesOf(client, "SELECT * FROM totals")).toEqual(["north 1 100 100"]);
+    expect(await linesOf(client, "SELECT * FROM sizes")).toEqual(["1 100"]);
     await client.run("INSERT INTO accounts VALUES ('a', 'north', 0), ('c', 'south', 200)");
     await untilLines(client, "SELECT * FROM sizes", ["1 300"]);
   });
@@ -41,6 +43,57 @@ describe("REBUILD", { timeout: 60_000 }, () => {
     expect(await failure("region, AVG(balance) AS n FROM accounts GROUP BY region")).toContain("would become N DOUBLE");
     expect(await client.failure("REBUILD accounts")).toContain("no query computes ACCOUNTS");
     expect(await definitions()).toEqual(before);
+  });
+
+  test("XB11 results are stale until it has finished, and a second rebuild supersedes the first", async () => {
+    const { client } = await startPipeline();
+    const { id } = (await client.queries())[0]!;
+    const staleness = async () => {
+      const result = await client.query("SELECT * FROM sizes");
+      result.close();
+      return result.stale?.notice.message;
+    };
+    await client.run(`PAUSE ${id}; REBUILD ${id} AS ${totals(1_000)}`);
+    expect(await progressOf(client)).toEqual([expect.stringContaining(`RESUME ${id}`), expect.any(String)]);
+    expect(await staleness()).toContain("is being rebuilt, so its results are incomplete");
+    expect(await client.failure("CREATE TABLE more AS SELECT * FROM sizes")).toContain("SIZES is being rebuilt");
+    await client.run(`REBUILD totals AS ${totals(50)}; RESUME ALL`);
+    await untilRebuilt(client);
+    expect([await linesOf(client, "SELECT * FROM sizes"), await staleness()]).toEqual([["2 190"], undefined]);
+  });
+
+  test("XB13 CREATE OR REPLACE warns of another condition until the table is rebuilt", async () => {
+    const { client } = await startPipeline();
+    const replace = async (least: number) =>
+      (await client.run(`CREATE OR REPLACE TABLE totals AS ${totals(least)}`)).warnings.join();
+    expect(await replace(0)).toBe("");
+    const advice = /`(REBUILD .*;)`/.exec(await replace(100))![1]!;
+    expect(await replace(100)).toContain(advice);
+    await client.run(advice);
+    await untilRebuilt(client);
+    expect(await linesOf(client, "SELECT * FROM totals")).toEqual(["north 1 100"]);
+    expect(await replace(100)).toBe("");
+  });
+
+  test("XB1 a caller must be allowed to change every dependent", async () => {
+    const { client, service } = await startCluster();
+    const permissions = { ...UNRESTRICTED, allows: (operation: string) => !["ALTER", "DELETE"].includes(operation) };
+    const as = (name: string) => new Client(service, { principal: { type: "User", name }, permissions });
+    await as("ada").run(`${ACCOUNTS} CREATE TABLE totals AS ${totals(0)}`);
+    await as("bob").run("CREATE TABLE copy AS SELECT * FROM totals");
+    expect(await as("ada").failure("REBUILD totals")).toContain("User:ada cannot rebuild CTAS_COPY");
+    await client.run("REBUILD totals");
+    await untilRebuilt(client);
+    expect((await client.queries()).map(({ creator }) => creator)).toEqual(["User:ada", "User:bob"]);
+  });
+
+  test("XB12 it is rejected while an older server is connected", async () => {
+    const cluster = await startBroker({ "offsets.topic.num.partitions": "1" });
+    onTestFinished(() => cluster.stop());
+    const { client } = startService(cluster.engine, "gated");
+    await client.run(`${stream("clicks")} CREATE STREAM copy AS SELECT * FROM clicks`);
+    await cluster.connectAs("vitrine-sql", "0.4.0");
+    expect(await client.failure("REBUILD copy")).toContain("cannot be used yet: a sql process runs 0.4.0");
   });
 
   test("XB2 a source that has lost records is rejected", async () => {

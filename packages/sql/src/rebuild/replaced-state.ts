@@ -4,6 +4,7 @@ import { describeRow, describeStep } from "../planner/explain.ts";
 import type { PersistentPlan } from "../planner/plan.ts";
 import { stepsOf } from "../planner/sources.ts";
 import type { Draft, StatementContext } from "../server/statement-context.ts";
+import { rebuildAdvice } from "../topology/notices.ts";
 
 /** It omits the sources, which may have got columns that the query does not use. */
 function computationOf({ root }: PersistentPlan): string {
@@ -25,7 +26,7 @@ export function withReplacedStateAdvice(draft: Draft, { state }: StatementContex
   const name = formatName(sink.name);
   const message =
     `The rows and totals that ${name} already has were computed by an earlier definition, and the new one continues ` +
-    `from them, so the table can have results that neither definition gives. Run \`REBUILD ${name};\` to recompute it.`;
+    `from them, so the table can have results that neither definition gives. ${rebuildAdvice(sink)}`;
   const advice = [...(query.advice ?? []), { reason: "replaced_state", message, count: null } as const];
   return { ...draft, change: { kind: "query", query: { ...query, advice } }, warnings: [...warnings, message] };
 }

@@ -75,7 +75,9 @@ export async function replan(
   const { plan, catalog } = planWidestSink(statement, named, planSettingsOf(context.properties), (next) =>
     checkRebuild(sink, next.sink, at),
   );
-  const advice = adviceFor(statement.query, { catalog, retainsRows: true });
+  // The plan keeps the rules of the old one, because the readers of its results depend on them.
+  const kept = old.advice?.filter(({ reason }) => reason === "earlier_release") ?? [];
+  const advice = [...adviceFor(statement.query, { catalog, retainsRows: true }), ...kept];
   const gathered = await withKeysGathered({ ...plan, ...(lateTopic && { version: 2, lateTopic }) }, old, context);
   requireAccess(context.session.caller, accessOfPlan(gathered), at);
   return { sql, definition: defineQuery({ ...old, plan: gathered, advice }, query, statement, context) };

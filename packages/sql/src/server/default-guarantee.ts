@@ -44,7 +44,7 @@ export async function withDefaultGuarantee(draft: Draft, context: StatementConte
   if (obstacle === null) return revised(exact, repeatedInputWarnings(query, context));
   const message =
     `The query runs at least once, so it can count or emit records twice after a crash: ${obstacle}. ` +
-    "Then run the statement again with OR REPLACE, or terminate and recreate the query.";
+    `Then run the statement again with OR REPLACE, or correct the results too with REBUILD ${query.id}.`;
   const advice = [...(query.advice ?? []), { reason: "at_least_once", message, count: null } as const];
   return revised({ ...query, advice }, [message]);
 }

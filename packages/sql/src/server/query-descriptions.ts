@@ -101,11 +101,13 @@ export function noticesOfWriters(sources: readonly string[], context: QueryConte
     .flatMap((query) => {
       const { id, error } = summarizePersistent(query, context);
       const all = [...runtimeNotices(query, context)];
-      const { latestTopics } = query.definition;
+      const { latestTopics, createsSink } = query.definition;
       if (latestTopics.length > 0) {
         const message =
           `It reads only the records that were added to ${latestTopics.join(" and ")} after it was created. ` +
-          "To include earlier ones, create it again after SET 'auto.offset.reset' = 'earliest'.";
+          (createsSink
+            ? `To include earlier ones, run REBUILD ${id}.`
+            : "To include earlier ones, create it again after SET 'auto.offset.reset' = 'earliest'.");
         all.unshift({ reason: "started_at_latest", message, count: null });
       }
       if (error !== null || query.isPaused || isStopped(query))

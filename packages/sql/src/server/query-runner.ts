@@ -3,7 +3,7 @@ import { addAbortListener } from "node:events";
 import { errorMessageOf, principalText } from "@vitrine/core";
 import { Admin, sleep } from "@vitrine/kafka-client";
 import type { KafkaStreams, StreamsMetrics } from "@vitrine/streams";
-import { resetAdvice, SETTLED_NULL_KEYS } from "@vitrine/streams/embedding";
+import { MOVED_KEYS_ADVICE, resetAdvice, SETTLED_NULL_KEYS } from "@vitrine/streams/embedding";
 import type { StoredQuery } from "../catalog/catalog-state.ts";
 import { withoutBlocking } from "../formats/registry-access.ts";
 import { readingForTopics } from "../formats/registry/record-schema.ts";
@@ -34,6 +34,12 @@ export type RunnerHost = ApplicationHost &
   Pick<SqlServiceOptions, "permissionsOf"> & { readonly permissionCheckIntervalMs: number };
 
 type Grant = "granted" | { readonly message: string; readonly isDenied: boolean };
+
+/** Streams advises a reset with its own command, and a change of the topology. REBUILD does both (XB3). */
+function withSqlAdvice(message: string, { id, applicationId, createsSink }: StoredQuery["definition"]): string {
+  if (!createsSink) return message.replace(resetAdvice(applicationId), "terminate the query and create it again");
+  return message.replace(resetAdvice(applicationId), `run REBUILD ${id}`).replace(`. ${MOVED_KEYS_ADVICE}`, "");
+}
 
 export class QueryRunner {
   readonly errors: QueryError[] = [];
@@ -145,8 +151,7 @@ export class QueryRunner {
         await sleep(this.#host.permissionCheckIntervalMs, signal);
       } catch (error) {
         if (signal.aborted) return;
-        const advice = resetAdvice(this.#query.definition.applicationId);
-        this.#report(errorMessageOf(error).replace(advice, `run REBUILD ${this.#query.definition.id}`), "SYSTEM");
+        this.#report(withSqlAdvice(errorMessageOf(error), this.#query.definition), "SYSTEM");
         if (performance.now() - startMs > STABLE_MS) delayMs = RESTART_DELAY_MS;
         await sleep(delayMs, signal);
         delayMs = Math.min(2 * delayMs, RESTART_DELAY_MAX_MS);

@@ -38,7 +38,7 @@ import { rejectUndeclaredTopic } from "./undeclared-topics.ts";
 
 const DEFAULT_SERVICE_ID = "default_";
 const NOT_EPHEMERAL =
-  "only the SQL service of a cluster started with --ephemeral can be cleared; drop and create the queries instead";
+  "only the SQL service of a cluster started with --ephemeral can be cleared; use REBUILD to recompute a query";
 const NO_PLANNED_TOPICS = new Map<string, null>();
 
 /** Returns at once, and reads the command topic in the background. Throws if an option is invalid. */

@@ -43,6 +43,7 @@ export class TransientQueries {
   readonly #host: TransientHost;
   readonly #reads: OpenReads;
   readonly #statefulPushes = new Set<RestartableResult>();
+  #resultStarts: CatalogState["resultStarts"] = new Map();
   /** By query id. */
   #streamApplications = new Map<string, string>();
   #readGeneration = 0;
@@ -148,6 +149,10 @@ export class TransientQueries {
     }
     this.#sources = Array.from(sources.values(), ({ definition }) => definition);
     this.#endReadersOfRewrittenStreams(state);
+    // A result that is no longer marked as incomplete must include the rebuild's last records (XV4).
+    for (const [topic, start] of state.resultStarts)
+      if (this.#resultStarts.get(topic) !== start) this.views.noteWrite(topic);
+    this.#resultStarts = new Map(state.resultStarts);
     if (state.readGeneration === this.#readGeneration) return;
     this.#readGeneration = state.readGeneration;
     this.views.startGeneration(state.readGeneration);

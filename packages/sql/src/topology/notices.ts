@@ -82,13 +82,9 @@ const DROP_MESSAGES = new Map<DropReason, (count: number, at: string) => string>
   ],
 ]);
 
-/** Without DELETE TOPIC, the new query would add its results to the old ones. */
-export function rebuildAdvice({ kind, name }: PersistentPlan["sink"]): string {
-  return (
-    "If only this query writes the result, and its sources still have all their records, " +
-    `run \`DROP ${kind} ${formatName(name)} DELETE TOPIC; SET 'auto.offset.reset' = 'earliest';\` ` +
-    "and create the query again in the same request, because SET ends with its request."
-  );
+/** A rebuild also deletes what other producers have written to the topic. */
+export function rebuildAdvice({ name }: PersistentPlan["sink"]): string {
+  return `If only this query writes the result, run \`REBUILD ${formatName(name)};\` to recompute it from its sources.`;
 }
 
 /** Stream time cannot follow a clock back: the windows that it has passed are already emitted or deleted. */
@@ -113,7 +109,7 @@ export function newerRowNotices(operators: readonly Pick<OperatorMetrics, "newer
   const message =
     `The join used a newer table row for ${counted(count, "record")}, because it had no version of that time, and ` +
     "the table has changed. That is right for a correction. Otherwise give each row the time from which it applies, " +
-    "in a TIMESTAMP column, and use a pull query or recreate the query from the earliest offset.";
+    "in a TIMESTAMP column, and use a pull query or REBUILD the query.";
   return count === 0 ? [] : [{ reason: "newer_row", message, count }];
 }
 

@@ -2,7 +2,7 @@
 export type { InputQueue } from "../core/input-queue.ts";
 export type { InputRecord } from "../core/task-host.ts";
 export { withKeyValue } from "../dsl/stateless.ts";
-export { resetAdvice, withoutDeadLetters } from "../group/internal-topics.ts";
+export { MOVED_KEYS_ADVICE, resetAdvice, withoutDeadLetters } from "../group/internal-topics.ts";
 export { addOperator, asTableChanges, fallBackToLatestRow, joinOuter, readingTableFirst } from "./operators.ts";
 export { SingleTask } from "./single-task.ts";
 export { graphOf } from "../core/topology-registry.ts";

@@ -13,8 +13,8 @@ export interface Catalog {
 }
 
 const words = (text: string) => text.split(/\s+/);
-const FIRST_WORDS = words(`ALTER ASSERT CREATE DEFINE DESCRIBE DROP EXIT EXPLAIN HELP INSERT LIST PAUSE PRINT RESUME RUN
-  SELECT SET SHOW TERMINATE UNDEFINE UNSET`);
+const FIRST_WORDS = words(`ALTER ASSERT CREATE DEFINE DESCRIBE DROP EXIT EXPLAIN HELP INSERT LIST PAUSE PRINT REBUILD
+  RESUME RUN SELECT SET SHOW TERMINATE UNDEFINE UNSET`);
 const LISTINGS = words("ALL CONNECTOR CONNECTORS FUNCTIONS PROPERTIES QUERIES STREAMS TABLES TOPICS TYPES VARIABLES");
 const KEYWORDS = words(`ADVANCE BEGINNING CASCADE CHANGES CONNECTOR DAYS DELETE DESC END EXISTS EXTENDED FINAL GRACE
   HEADERS HOPPING HOURS IF KAFKA_TOPIC KEY KEY_FORMAT MATERIALIZED MILLISECONDS MINUTES ORDER PARTITION PARTITIONS PERIOD
@@ -52,6 +52,7 @@ function candidates(statement: readonly string[], { sources, types, functions, q
   if (previous === "FUNCTION") return functions.map(({ name }) => name);
   if (previous === "DESCRIBE") return [...namesOf(sources), "CONNECTOR", "FUNCTION", "STREAMS", "TABLES"];
   if (previous === "EXPLAIN") return [...queryIds, "CREATE", "INSERT", "SELECT"];
+  if (previous === "REBUILD") return [...namesOf(sources), ...queryIds];
   if (BEFORE_QUERY_ID.has(previous)) return [...queryIds, "ALL"];
   if (BEFORE_SOURCE.has(previous)) return statement[0] === "PRINT" ? ["BEGINNING"] : namesOf(sources);
   // The select list comes before FROM, so until a source is named, any column may be meant.

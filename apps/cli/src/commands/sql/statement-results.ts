@@ -24,7 +24,10 @@ interface Field {
 }
 
 type SourceInfo = Strings<"type" | "name" | "topic" | "keyFormat" | "valueFormat"> & { readonly isWindowed?: boolean };
-type QueryInfo = Strings<"id" | "queryType" | "state" | "queryString"> & { readonly sinks: readonly string[] };
+type QueryInfo = Strings<"id" | "queryType" | "state" | "queryString"> & {
+  readonly sinks: readonly string[];
+  readonly rebuild?: string;
+};
 type PartitionOffsets = Readonly<Record<"partition" | "logStartOffset" | "logEndOffset" | "consumerOffset", number>>;
 
 interface SourceDescription extends SourceInfo, Strings<"timestamp" | "statistics" | "errorStats" | "statement"> {
@@ -43,6 +46,7 @@ interface SourceDescription extends SourceInfo, Strings<"timestamp" | "statistic
 
 interface QueryDescription extends Strings<"id" | "statementText" | "queryType" | "executionPlan" | "topology"> {
   readonly state: string | null;
+  readonly rebuild?: string;
   readonly windowType: string | null;
   readonly consumerGroupId: string | null;
   readonly fields: readonly Field[];
@@ -137,7 +141,7 @@ function blocksOf(result: StatementResult): Block[] {
       return [table(names, result.topics, (one) => [...topicCells(one), one.consumerCount, one.consumerGroupCount])];
     }
     case "queries":
-      return [queryList("Query", result.queries)];
+      return [queryList("Query", result.queries), rebuildProgress(result.queries)];
     case "queryDescription":
       return describeQuery(result.queryDescription);
     case "query_descriptions":
@@ -217,6 +221,10 @@ function queryList(title: string, queries: readonly QueryInfo[]): Block {
   return table([title, "Type", "State", "Sink", "Statement"], queries, cellsOf);
 }
 
+function rebuildProgress(queries: readonly Pick<QueryInfo, "id" | "rebuild">[]): Block {
+  return section("Rebuilds", queries.flatMap(({ id, rebuild }) => (rebuild ? `${id}: ${rebuild}` : [])).join("\n"));
+}
+
 function columnList(fields: readonly Field[], keyword: string): Block {
   const constraint = ({ type, headerKey }: Field) => {
     if (type === "HEADER") return headerKey === undefined ? " HEADERS" : ` HEADER('${headerKey}')`;
@@ -255,6 +263,7 @@ function describeSource(source: SourceDescription): Block[] {
     section("Statement", source.statement),
     queryList("Written by", source.writeQueries),
     queryList("Read by", source.readQueries),
+    rebuildProgress(source.writeQueries),
     section("Statistics", source.statistics),
     section("Notices", source.errorStats),
     ...source.queryOffsetSummaries.flatMap(({ groupId, topicSummaries }) => [
@@ -281,6 +290,7 @@ function describeQuery(query: QueryDescription): Block[] {
       Sink: query.sinks.join(", "),
       "Consumer group": query.consumerGroupId,
     }),
+    rebuildProgress([query]),
     section("Statement", query.statementText),
     columnList(query.fields, "KEY"),
     section("Execution plan", query.executionPlan),

@@ -73,7 +73,7 @@ async function optionsAfter(before: Token[], statement: Token[], names: Completi
     if (is(first, "SHOW", "LIST")) return keywords(LISTINGS);
     if (is(first, "PRINT")) return topics;
     if (is(first, "DESCRIBE")) return [...sources, ...keywords(["FUNCTION", "STREAMS", "TABLES"])];
-    if (is(first, "PAUSE", "RESUME", "TERMINATE")) return queries;
+    if (is(first, "PAUSE", "RESUME", "TERMINATE", "REBUILD")) return queries;
     if (is(first, "EXPLAIN")) return [...queries, ...keywords(["SELECT", "CREATE"])];
   }
   if (is(first, "PRINT"))

@@ -43,8 +43,13 @@ const columns: readonly Column<SqlQuery>[] = [
   {
     id: "state",
     header: "State",
-    min: 88,
-    cell: ({ state }) => <Status tone={STATES[state][0]}>{STATES[state][1]}</Status>,
+    min: 104,
+    cell: ({ state, notices }) =>
+      state === "RUNNING" && notices.some(({ reason }) => reason === "rebuilding") ? (
+        <Status tone="note">Rebuilding</Status>
+      ) : (
+        <Status tone={STATES[state][0]}>{STATES[state][1]}</Status>
+      ),
   },
   { id: "sources", header: "Reads", min: 100, grow: 1, priority: 3, cell: ({ sources }) => sources.join(", ") },
   { id: "sink", header: "Writes", min: 100, grow: 1, priority: 2, cell: ({ sink }) => sink },
