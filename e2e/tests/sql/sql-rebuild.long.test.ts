@@ -78,7 +78,7 @@ test(`XB10 a rebuild converges after a kill in each phase, seed ${seed}`, { time
 
   let range: Range = [0, 50];
   await sql(
-    `SET 'session.timeout.ms' = '3000';
+    `SET 'session.timeout.ms' = '6000';
      CREATE TABLE accounts (id STRING PRIMARY KEY, region STRING, balance INT)
        WITH (KAFKA_TOPIC = 'accounts', VALUE_FORMAT = 'JSON', PARTITIONS = 3);
      CREATE TABLE totals AS ${totalsIn(range, "")};
