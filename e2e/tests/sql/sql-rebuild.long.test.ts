@@ -54,7 +54,9 @@ test(`XB10 a rebuild converges after a kill in each phase, seed ${seed}`, { time
   const args = ["--bootstrap-server", cluster.bootstrapServers, "--service-id", "rebuild", "--state-dir"];
   const start = (index: number) => startSqlServer([...args, join(directory, `${index}`)]);
   const servers = await Promise.all([0, 1].map(start));
-  onTestFinished(async () => void (await Promise.all(servers.map((server) => server.kill()))));
+  onTestFinished(async () => {
+    await Promise.all(servers.map((server) => server.kill()));
+  });
   const sql = (script: string, index = 0) => runSql(cluster, script, `${servers[index]!.url}/sql?from=earliest`);
   const progressAt = async (index: number) => {
     const response = await post(cluster, `${servers[index]!.url}/ksql`, { ksql: "SHOW QUERIES;" });

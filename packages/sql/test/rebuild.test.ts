@@ -31,6 +31,30 @@ describe("REBUILD", { timeout: 60_000 }, () => {
     await untilLines(client, "SELECT * FROM sizes", ["1 300"]);
   });
 
+  test("XB7 a subscription reconnects to a result that has got a column, and arrives at its rows", async () => {
+    const { client, service } = await startPipeline();
+    const rows = new Map<string, unknown>();
+    let cursor: string | null = null;
+    const follow = async (isDone: () => Promise<boolean>) => {
+      const subscription = await service.subscribe("TOTALS", cursor, client.session);
+      onTestFinished(() => subscription.release());
+      for await (const { event, data, cursor: next } of subscription.events) {
+        cursor = next ?? cursor;
+        if (event === "reset") rows.clear();
+        const page = JSON.parse(data) as { rows: unknown[]; keys?: string[]; deleted?: number[] };
+        for (const [at, key] of page.keys?.entries() ?? [])
+          if (page.deleted?.includes(at)) rows.delete(key);
+          else rows.set(key, page.rows[at]);
+        if (event === "caught-up" && (await isDone())) return;
+      }
+    };
+    const rebuild = () => client.run(`REBUILD totals AS ${totals(100, ", AVG(balance) AS mean")}`).then(() => false);
+    await expect(follow(rebuild)).rejects.toMatchObject({ code: "notReady" });
+    await untilRebuilt(client);
+    await follow(() => Promise.resolve(true));
+    expect([...rows.values()]).toEqual([["north", 1, 100, 100]]);
+  });
+
   test("XB1 a definition that breaks a dependent, a key or a type is rejected, and changes nothing", async () => {
     const { client } = await startPipeline();
     const definitions = async () => (await client.queries()).map(({ sql, applicationId }) => [sql, applicationId]);
@@ -92,8 +116,8 @@ describe("REBUILD", { timeout: 60_000 }, () => {
     onTestFinished(() => cluster.stop());
     const { client } = startService(cluster.engine, "gated");
     await client.run(`${stream("clicks")} CREATE STREAM copy AS SELECT * FROM clicks`);
-    await cluster.connectAs("vitrine-sql", "0.4.0");
-    expect(await client.failure("REBUILD copy")).toContain("cannot be used yet: a sql process runs 0.4.0");
+    await cluster.connectAs("vitrine-sql", "0.5.0");
+    expect(await client.failure("REBUILD copy")).toContain("cannot be used yet: a sql process runs 0.5.0");
   });
 
   test("XB2 a source that has lost records is rejected", async () => {
