@@ -167,7 +167,7 @@ describe("REBUILD", { timeout: 60_000 }, () => {
     await client.run(
       `${ACCOUNTS} ${stream("clicks")} CREATE TABLE totals AS ${totals(0)};
        CREATE TABLE copy AS SELECT id, balance FROM accounts;
-       CREATE TABLE counts AS SELECT k, COUNT(*) AS n FROM clicks GROUP BY k;`,
+       CREATE TABLE counts WITH (PARTITIONS = 5) AS SELECT k, COUNT(*) AS n FROM clicks GROUP BY k;`,
     );
     await insert(1);
     await untilLines(client, "SELECT * FROM totals", ["north 12 12"]);
