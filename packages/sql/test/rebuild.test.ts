@@ -181,6 +181,7 @@ describe("REBUILD", { timeout: 60_000 }, () => {
       await untilLines(client, "SELECT * FROM totals", ["north 12 24"]);
       await untilLines(client, "SELECT balance, COUNT(*) FROM copy GROUP BY balance", ["2 12"]);
       await untilLines(client, "SELECT n, COUNT(*) FROM counts GROUP BY n", ["2 12"]);
+      expect((await client.queries()).flatMap(({ notices }) => notices)).toEqual([]);
     }
     await new Producer(engine).produceAll(ids.slice(1).map((key) => ({ topic: "accounts", key, value: null })));
     await untilLines(client, "SELECT * FROM totals", ["north 1 2"]);

@@ -27,8 +27,16 @@ function extractorOf(
   };
 }
 
-/** With `readsAll`, the query starts at the topic's first record, whatever `auto.offset.reset` is (XT10). */
-export function readSource(context: BuildContext, step: StepOf<"source">, readsAll: boolean): Changes {
+/**
+ * With `readsAll`, the query starts at the topic's first record, whatever `auto.offset.reset` is (XT10). With
+ * `hasMovedKeys`, the plan expects a table's keys in any partition, so they are not reported as misplaced (XB3).
+ */
+export function readSource(
+  context: BuildContext,
+  step: StepOf<"source">,
+  readsAll: boolean,
+  hasMovedKeys = false,
+): Changes {
   const { key, value, timestampOf, rowOf } = sourceRows(
     step.source,
     step.columns,
@@ -47,7 +55,7 @@ export function readSource(context: BuildContext, step: StepOf<"source">, readsA
     }),
     ...(readsAll && { offsetReset: "earliest" as const }),
   });
-  const input = (isTable ? asTableChanges(records) : records) as Changes;
+  const input = (isTable && !hasMovedKeys ? asTableChanges(records) : records) as Changes;
   return addOperator(input, `${step.id}-row`, "read columns", (record, operator) => {
     if (isTable && record.key === null) operator.drop("null_key");
     else if (record.value !== null)

@@ -31,6 +31,8 @@ interface Demand {
   readonly isStored: boolean;
   /** Their results depend on all rows of a table, not only on those that change (XT10). */
   readonly readsAll: boolean;
+  /** They repartition a source table whose topic has grown (XB3). */
+  readonly hasMovedKeys?: boolean;
   /** The names of the row's columns, if it is the query's result. */
   readonly names: readonly string[];
 }
@@ -144,7 +146,8 @@ function hasOldValues(step: Step, { isStored, slots }: Demand): boolean {
 function tableOf(context: BuildContext, step: Step, demand: Demand): RowTable {
   const { onProblem } = context;
   const named = { name: step.id };
-  if (step.kind === "source") return toTable(readSource(context, step, demand.readsAll), step, demand);
+  if (step.kind === "source")
+    return toTable(readSource(context, step, demand.readsAll, demand.hasMovedKeys), step, demand);
   if (step.kind === "changes") throw new TypeError(`step ${step.id} must be the root of its plan`);
   if (step.kind === "join") {
     const [onLeft, onRight] = demandsOnSides(step, demand);
@@ -166,7 +169,7 @@ function tableOf(context: BuildContext, step: Step, demand: Demand): RowTable {
       return tableOf(context, step.input, onInput).mapValues(projectionOf(step, onProblem, demand.names), named);
     case "rekey": {
       if (!isRepartitioned(context, step)) return tableOf(context, step.input, onInput);
-      const input = tableOf(context, step.input, { ...onInput, isStored: false });
+      const input = tableOf(context, step.input, { ...onInput, isStored: false, hasMovedKeys: gathersKeys(step) });
       const changes = repartition(context, step, toChanges(input, step));
       // A key's records come from several partitions, so a store must keep the one with the latest timestamp (SM18).
       if (gathersKeys(step)) return toTable(changes, step, { ...demand, isStored: true });
