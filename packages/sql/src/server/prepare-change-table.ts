@@ -190,6 +190,11 @@ export async function planChangeTable(
     input: { id: "source", kind: "source", produces: "STREAM", key: noKey, rowTypes: [], source, columns: [] },
   };
   const warnings = replaced === null ? differenceNotices(root).map(({ message }) => message) : [];
+  if (isInferred && events.length === 0)
+    warnings.push(
+      `Topic ${topic} no longer has an event to infer columns from, so no column was added. Repeat the statement ` +
+        "after the next change of a row, or list all columns in it.",
+    );
   return { plan: { version: 1, root, sink }, topicSettings: { ...topicSettings, inheritsFrom: topic }, warnings };
 }
 
