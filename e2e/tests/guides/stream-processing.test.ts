@@ -51,6 +51,7 @@ describeWith(findProgram("postgres"), "the stream processing guide", ({ path }) 
     await load(0);
     const { stdout, stderr } = await guide.run("cat > pipeline.sql");
     expect(stdout + stderr).toContain("HAVING with a count of 1");
+    expect(stdout + stderr).not.toContain("has retention");
     await guide.run("CREATE SINK CONNECTOR");
     await expectEqualTotals();
     expect((await guide.run("psql")).stdout).toMatch(/Europe +\| +2 \| +160\.5$/m);

@@ -263,7 +263,11 @@ class Pipeline implements AsyncDisposable {
   /** The page stays open through every step, except that a restart gives the cluster new ports. */
   #openPage(): void {
     const client = connect(this.cluster.url);
-    const page = (this.#page = { rows: [] as readonly object[], isCurrent: false, close: () => client.close() });
+    const page = (this.#page = {
+      rows: [] as readonly object[],
+      isCurrent: false as boolean,
+      close: () => client.close(),
+    });
     client.watchTable<object>("totals", (rows) => (page.rows = rows), { onCurrent: (is) => (page.isCurrent = is) });
   }
 }

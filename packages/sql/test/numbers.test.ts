@@ -208,7 +208,7 @@ test("XF20 the rows of a database are read by their type header, declared or not
   );
   expect(await select(client, "after->* FROM captured")).toBe(DECODED);
   expect(await select(client, "after->* FROM captured EMIT CHANGES LIMIT 2")).toBe(DECODED);
-  expect(await select(client, "MAX(after->created / 1000) FROM captured")).toBe("253402300799999");
+  expect(await select(client, "MAX(after->created / 1000) FROM captured")).toBe("change_events 253402300799999");
   const last = "253402300799999999";
   for (const condition of [
     "# > 1700000000000000",
@@ -220,7 +220,9 @@ test("XF20 the rows of a database are read by their type header, declared or not
     expect(await select(client, sql), sql).toBe("-26588.24");
     expect(await select(client, `${sql} EMIT CHANGES LIMIT 1`), sql).toBe("-26588.24");
   }
-  expect(await select(client, `t FROM (SELECT MAX(after->created) t FROM captured) WHERE t = ${last}`)).toBe(last);
+  expect(await select(client, `t FROM (SELECT MAX(after->created) t FROM captured) WHERE t = ${last}`)).toBe(
+    `change_events ${last}`,
+  );
   expect(await select(client, "after->due FROM captured WHERE after->due = 19797")).toBe("19797");
   expect(await select(client, "after->due FROM captured WHERE after->due < NOW() AND ROWTIME <= NOW()")).toBe(
     "2024-03-15",

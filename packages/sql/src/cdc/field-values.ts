@@ -12,8 +12,8 @@ export type Plain = null | boolean | number | string | readonly Plain[] | { read
 export type Fields = Readonly<Record<string, Plain>>;
 export type FieldType = Pick<Label, "name" | "scale">;
 
-const PLACEHOLDER = "__debezium_unavailable_value";
-const PLACEHOLDER_BYTES = Buffer.from(PLACEHOLDER);
+export const PLACEHOLDER = "__debezium_unavailable_value";
+export const PLACEHOLDER_BYTES = Buffer.from(PLACEHOLDER);
 const PLACEHOLDER_MAP = { [PLACEHOLDER]: PLACEHOLDER };
 const PLACEHOLDER_TEXTS: ReadonlySet<unknown> = new Set([
   PLACEHOLDER,

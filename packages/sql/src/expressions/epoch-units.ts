@@ -1,4 +1,4 @@
-/** Detects seconds since 1970 in the place of milliseconds (XE32). */
+/** Detects other units since 1970 in the place of milliseconds (XE32). */
 import { SECONDS } from "../values/epoch-unit.ts";
 import { DoubtfulValue, reportWithoutFailing } from "../values/reporting.ts";
 import type { Value } from "../values/value.ts";
@@ -12,6 +12,23 @@ export function isEpochSeconds(value: Value): boolean {
 
 function isEpochMs(value: Value): boolean {
   return typeof value === "number" && value > SECONDS.min * 1_000 && value < SECONDS.max * 1_000;
+}
+
+/** Microseconds, as in an Avro timestamp of a CDC topic, or nanoseconds. Null for any other value. */
+function finerUnitOf(value: Value): { name: string; perMs: number } | null {
+  if ((typeof value !== "number" && typeof value !== "bigint") || value <= SECONDS.min * 1e6) return null;
+  if (value < SECONDS.max * 1e6) return { name: "microseconds", perMs: 1e3 };
+  return value > SECONDS.min * 1e9 && value < SECONDS.max * 1e9 ? { name: "nanoseconds", perMs: 1e6 } : null;
+}
+
+function reportFinerUnit(value: Value, ms: Value, use: string): boolean {
+  const unit = isEpochMs(ms) ? finerUnitOf(value) : null;
+  if (unit === null) return false;
+  const message =
+    `${value as number} looks like ${unit.name} since 1970, but is ${use} ${ms as number}, which looks like ` +
+    `milliseconds. Times in SQL are milliseconds, so divide it by ${unit.perMs}. Over a CDC topic, a table WITH ` +
+    "(ENVELOPE = 'DEBEZIUM') has TIMESTAMP columns.";
+  return reportWithoutFailing(new DoubtfulValue("epoch_unit", message));
 }
 
 export function epochUnitMessage(seconds: number, use: string): string {
@@ -41,6 +58,7 @@ export function checkingEpochUnits<Operand extends Value, Result>(
     if (isReported) return operation(a, b);
     if (isEpochSeconds(a) && isEpochMs(b)) check(a, b);
     else if (isEpochSeconds(b) && isEpochMs(a)) check(b, a);
+    else isReported = reportFinerUnit(a, b, use) || reportFinerUnit(b, a, use);
     return operation(a, b);
   };
 }

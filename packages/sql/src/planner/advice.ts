@@ -1,5 +1,6 @@
 /** Finds the parts of a valid query that probably do not compute what its author expects (XP34). */
 import type { Catalog } from "../catalog/definitions.ts";
+import { changeEventAdvice } from "../cdc/advice.ts";
 import { epochUnitMessage, isEpochSeconds } from "../expressions/epoch-units.ts";
 import { comparedOperands, type Expression, findNodes, mapChildren } from "../language/expression.ts";
 import { formatExpression } from "../language/format.ts";
@@ -22,7 +23,11 @@ const TIME_COLUMNS = new Set(["ROWTIME", ...WINDOW_BOUNDS]);
  * At most one notice for each reason. The query must have been planned. `retainsRows` is set for a persistent query,
  * and for a push query whose result is a table.
  */
-export function adviceFor(query: Query, streaming: { catalog: Catalog; retainsRows: boolean } | null): Notice[] {
+export function adviceFor(
+  query: Query,
+  streaming: { catalog: Catalog; retainsRows: boolean } | null,
+  catalog = streaming?.catalog,
+): Notice[] {
   const nodes = [...queriesIn(query)].flatMap((one) => [...conditionsOf(one), ...valuesOf(one)]).flatMap(nodesIn);
   const differences =
     streaming === null || streaming.catalog.isStandard
@@ -37,6 +42,7 @@ export function adviceFor(query: Query, streaming: { catalog: Catalog; retainsRo
     ...noticeOf("missing_year", nodes.flatMap(yearlessCall)),
     ...noticeOf("never_expires", streaming?.retainsRows ? conditionsOf(query).flatMap(clockCondition) : []),
     ...noticeOf("repeated_keys", streaming !== null && deduplicates(query) ? [DEDUPLICATION_ADVICE] : []),
+    ...noticeOf("change_events", catalog ? changeEventAdvice(query, nodes, catalog) : []),
     ...noticeOf("nonstandard", differences),
   ];
 }

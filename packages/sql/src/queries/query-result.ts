@@ -42,6 +42,8 @@ export interface Notice {
     | "dates_as_text"
     | "missing_column"
     | "differs_from_source"
+    | "change_events"
+    | "placeholder"
     | "upstream"
     | "stale"
     | "error";
@@ -74,6 +76,8 @@ export function isDoubt({ reason }: Pick<Notice, "reason">): boolean {
     "missing_year",
     "missing_column",
     "differs_from_source",
+    "change_events",
+    "placeholder",
     "upstream",
     "stale",
   ].includes(reason);

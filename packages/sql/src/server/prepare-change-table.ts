@@ -1,6 +1,6 @@
 /** Validates CREATE TABLE with an ENVELOPE, and plans the query that fills the table (XD2, XD4). */
 import { errorMessageOf } from "@vitrine/core";
-import { type LogRecord, upgradeObstacle } from "@vitrine/kafka-client";
+import { Backoff, type LogRecord, upgradeObstacle } from "@vitrine/kafka-client";
 import { StreamsError } from "@vitrine/streams";
 import type { StoredSource } from "../catalog/catalog-state.ts";
 import type { Column, Format, SourceDefinition } from "../catalog/definitions.ts";
@@ -36,6 +36,7 @@ interface SampledEvent {
   readonly row: Members;
 }
 
+const FIRST_EVENT_MS = 3_000;
 const FORMAT_PROPERTIES = ["FORMAT", "KEY_FORMAT", "VALUE_FORMAT"];
 
 export const hasEnvelope = ({ properties }: Create): boolean => properties.some(({ name }) => name === "ENVELOPE");
@@ -150,8 +151,12 @@ export async function planChangeTable(
   if (info === null)
     throw properties.error("KAFKA_TOPIC", `topic ${topic} does not exist; wait until the connector has sent a row`);
   const replaced = replacedStep(statement, topic, context);
-  const events = await sampleEvents(topic, context, at);
   const isInferred = statement.columns.length === 0;
+  let events = await sampleEvents(topic, context, at);
+  // A connector creates the topic a moment before it writes the first row.
+  const backoff = new Backoff({ timeoutMs: FIRST_EVENT_MS, backoffMs: 100, signal: context.session.signal });
+  while (isInferred && replaced === null && events.length === 0 && (await backoff.wait()))
+    events = await sampleEvents(topic, context, at);
   if (isInferred && events.length === 0 && replaced === null)
     throw new SqlError(`topic ${topic} has no row to infer columns from; wait for one, or declare the columns`, at);
   const keyNames = events.length === 0 ? null : keyNamesOf(events, topic, at);

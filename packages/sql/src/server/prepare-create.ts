@@ -18,6 +18,7 @@ import { preferringWideSums } from "../planner/wide-sums.ts";
 import { accessTo, isCreator, requireAccess, requireOwnership, requireWriter, subjectsOf } from "./authorization.ts";
 import { withLateTopic } from "./late-topic.ts";
 import { SOURCES_MAX } from "./limits.ts";
+import { lostRowWarnings } from "./lost-rows.ts";
 import { planningCatalog } from "./planning-catalog.ts";
 import { hasEnvelope, planChangeTable } from "./prepare-change-table.ts";
 import { planSettingsOf } from "./properties.ts";
@@ -78,7 +79,10 @@ export async function prepareCreate(statement: StatementOf<"create">, context: S
     ...source.valueFormat,
     ...(source.valueFormat.name === "JSON" && { readsTypeHeader: true as const }),
   };
-  const warnings = yearlessPattern(source.timestamp?.format ?? "");
+  const warnings = [
+    ...yearlessPattern(source.timestamp?.format ?? ""),
+    ...(newTopic === undefined ? await lostRowWarnings(source, context) : []),
+  ];
   return { change: { kind: "create", source: { ...source, valueFormat } }, newTopic, registered, warnings };
 }
 

@@ -60,7 +60,8 @@ export class TransientQueries {
     const { state, session, properties } = context;
     const declared = query.sources.flatMap(({ name }) => state.sources.get(name)?.definition ?? []);
     const { request, catalog, pull: plan, inferred } = await planSelect(query, sql, context);
-    const advice = adviceFor(query, request.plan && { catalog, retainsRows: request.plan.root.produces === "TABLE" });
+    const streaming = request.plan && { catalog, retainsRows: request.plan.root.produces === "TABLE" };
+    const advice = adviceFor(query, streaming, catalog);
     const topics = request.sources.flatMap((name) => catalog.source(name)?.topic ?? []);
     const upstream = await upstreamNotice(topics, context);
     const staleness = () => stalenessOf(topics, context);

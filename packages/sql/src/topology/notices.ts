@@ -1,6 +1,7 @@
 /** Explains the records that a query skipped, and why it has no results. Persistent and push queries share it. */
 import type { DropReason, OperatorMetrics, RecordMetadata } from "@vitrine/streams";
 import { taskCounter } from "@vitrine/streams/embedding";
+import { placeholderMessage } from "../cdc/advice.ts";
 import { differenceNotices } from "../cdc/notices.ts";
 import type { Flaw } from "../cdc/table-state.ts";
 import { formatName } from "../language/names.ts";
@@ -46,6 +47,7 @@ function sampleOf(message: string): string {
 }
 
 export function problemNotice({ reason, message, at }: Problem, count: number): Notice {
+  if (reason === "placeholder") return { reason, message, count: null };
   if (reason === "epoch_unit" || reason === "nonstandard" || reason === "numbers_as_text" || reason === "dates_as_text")
     return { reason, message, count: null };
   return { reason, message: PROBLEM_MESSAGES[reason](count, ` Example${located(at)}: ${sampleOf(message)}.`), count };
@@ -212,6 +214,8 @@ export class QueryNotices {
       const count = this.#problems.has(reason) ? undefined : totals?.get(reason);
       if (count !== undefined) problems.push({ reason, message: PROBLEM_MESSAGES[reason](count, ""), count });
     }
+    if (totals?.has("placeholder") && !this.#problems.has("placeholder"))
+      problems.push({ reason: "placeholder", message: placeholderMessage(), count: null });
     if (totals?.has("epoch_unit") && !this.#problems.has("epoch_unit")) {
       const message = "A time does not look like milliseconds since 1970. Run the query's SELECT for the conversion.";
       problems.push({ reason: "epoch_unit", message, count: null });

@@ -2,6 +2,7 @@
 import type { Header, Serde, Window } from "@vitrine/streams";
 import type { Column, TopicLayout } from "../catalog/definitions.ts";
 import { absentColumnsOf, withAbsentColumns } from "../formats/absent-columns.ts";
+import { placeholderChecks } from "../cdc/advice.ts";
 import { createCodec } from "../formats/create-codec.ts";
 import { testsOfParts } from "../formats/infer-wider.ts";
 import type { RegistryAccess } from "../formats/registry-access.ts";
@@ -113,6 +114,7 @@ export function sourceRows(
     const check = epochUnitCheck(name, onProblem, type.kind !== "TIMESTAMP");
     return testsOfParts(type, ({ kind }) => kind === "TIMESTAMP", check).map((test) => (row: Row) => test(row[slot]!));
   });
+  const checks = [...unitChecks, ...placeholderChecks(layout, selected, onProblem)];
   const empty = nullRow(getters.length);
   const value = layoutValueSerde(layout, registry, wanted);
   const observe = wanted.includes(true) ? missingColumns?.observerOf(layout) : undefined;
@@ -124,7 +126,7 @@ export function sourceRows(
       observe?.(position.partition, absentColumnsOf(record.value, wanted.length));
       const row = empty.slice();
       for (let at = 0; at < getters.length; at++) row[at] = getters[at]!(record, position);
-      for (const check of unitChecks) check(row);
+      for (const check of checks) check(row);
       return row;
     },
   };
