@@ -1325,6 +1325,9 @@ importers:
       '@vitrine/kafka-client':
         specifier: workspace:*
         version: link:../kafka-client
+      '@vitrine/monitoring':
+        specifier: workspace:*
+        version: link:../monitoring
       '@vitrine/protocol':
         specifier: workspace:*
         version: link:../protocol

@@ -62,8 +62,9 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "packages/sim": `broker coordinators/group core kafka-client/group-member metadata protocol protocol/batch
     protocol/types raft replication storage/log`,
   "packages/sql": `api core formats/codecs formats/decimal-bytes formats/json formats/lines formats/registry-client
-    formats/subject-names http-server http-server/http2 kafka-client kafka-client/engine protocol protocol/types
-    security streams streams/calendar streams/embedding streams/shared-engine streams/shared-serdes`,
+    formats/subject-names http-server http-server/http2 kafka-client kafka-client/engine monitoring/connect-statuses
+    protocol protocol/types security streams streams/calendar streams/embedding streams/shared-engine
+    streams/shared-serdes`,
   "packages/storage/src/log": "core",
   // The cleaner thread reads records.
   "packages/storage/src/sqlite": "core protocol protocol/copy-into protocol/crc32c protocol/find-time storage/log",

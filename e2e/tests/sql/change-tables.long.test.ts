@@ -167,6 +167,33 @@ withProgram("postgres", (program) => {
     await shop.expectEqual(prefixes, "a snapshot with the column");
   });
 
+  test("XD16 a skipped truncate and a paused connector are in the results", { timeout: 300_000 }, async () => {
+    await using stack = new AsyncDisposableStack();
+    const shop = await openShop(program, stack);
+    const { cluster, database } = shop;
+    const connect = new ConnectClient(cluster.ready.connect);
+    const { "skipped.operations": _skipped, ...defaults } = shop.configOf("plain");
+    await connect.create("plain", defaults);
+    await shop.declare("plain");
+    await shop.expectEqual(["plain"], "the snapshot");
+
+    await database.query(`CREATE TEMPORARY TABLE kept AS SELECT * FROM orders ORDER BY id LIMIT 2;
+      TRUNCATE orders; INSERT INTO orders SELECT * FROM kept`);
+    const doubtsOf = async (table: string) => (await shop.select(`SELECT COUNT(*) FROM plain_${table}`)).doubts;
+    await expect.poll(() => doubtsOf("orders"), POLL).toBe("differs_from_source");
+    expect(await doubtsOf("tags")).toBeNull();
+    const progress = JSON.stringify((await connect.request("GET", "/connectors?expand=progress")).body);
+    const repair = { "snapshot.repair.ids": /add (\d+) to snapshot\.repair\.ids/.exec(progress)![1]! };
+    await connect.request("PUT", "/connectors/plain/config", { ...defaults, ...repair });
+    await shop.expectEqual(["plain"], "the repair");
+
+    const isStale = async () => (await post(cluster, "/sql", "SELECT * FROM plain_tags")).headers.has("vitrine-stale");
+    await connect.request("PUT", "/connectors/plain/pause");
+    await expect.poll(isStale, POLL).toBe(true);
+    await connect.request("PUT", "/connectors/plain/resume");
+    await expect.poll(isStale, POLL).toBe(false);
+  });
+
   describeWith(javaProgram("debezium/CaptureChanges.java"), "with Debezium", ({ classPath }) => {
     test("XD1 the tables equal PostgreSQL's, also after a new snapshot", { timeout: 600_000 }, async () => {
       await using stack = new AsyncDisposableStack();

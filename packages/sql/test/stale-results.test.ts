@@ -164,3 +164,50 @@ test("XC41 NULL keys make a result doubtful only while it lacks a row", async ()
   await until(async () => expect(await summary()).toBeUndefined());
   expect((await client.queries()).map(({ notices }) => notices[0]?.count)).toEqual([2, 1]);
 });
+
+test("XD16 a table over change events follows the state and the problems of its own connector", async () => {
+  const server = startService(cluster.engine, "connectors");
+  const { client } = server;
+  const status = (key: string, state: string, progress = {}) =>
+    cluster.write("connect-status", [{ key, value: { state, worker_id: "w:1", "vitrine.progress": progress } }]);
+  const uses = (connector: string, table: string) =>
+    cluster.write("connect-status", [{ key: `status-topic-shop.public.${table}:connector-${connector}`, value: {} }]);
+  for (const table of ["orders", "items"]) {
+    await cluster.write(`shop.public.${table}`, [{ key: '{"id":1}', value: { op: "c", after: { id: 1, n: 2 } } }]);
+    await client.run(`CREATE TABLE ${table} (id INT PRIMARY KEY, n INT)
+      WITH (KAFKA_TOPIC = 'shop.public.${table}', ENVELOPE = 'DEBEZIUM')`);
+    await uses("shop", table);
+  }
+  await client.run(`${EARLIEST} CREATE TABLE by_n AS SELECT n, COUNT(*) AS c FROM orders GROUP BY n`);
+  const expectDoubts = (expected: readonly boolean[]) =>
+    until(async () => {
+      const marks = await Promise.all(["by_n", "items"].map((table) => marksOf(client, table)));
+      expect(marks.map(({ upstream }) => upstream?.summary === "differs_from_source")).toEqual(expected);
+    });
+
+  await status("status-task-shop-0", "RUNNING", { problems: ["copies of public.orders may have wrong rows"] });
+  await expectDoubts([true, false]);
+  await status("status-task-shop-0", "RUNNING", { problems: ["copies of all captured tables may have wrong rows"] });
+  await expectDoubts([true, true]);
+  await status("status-task-shop-0", "RUNNING", { problems: ["the table public.logs is not captured"] });
+  await expectDoubts([false, false]);
+
+  // A running sink on the same topic must not hide that the source has failed.
+  await uses("archive", "orders");
+  await status("status-task-archive-0", "RUNNING");
+  await new Admin(cluster.engine).alterOffsets("connect-archive", [
+    { topic: "shop.public.orders", partition: 0, offset: 0, leaderEpoch: -1, metadata: "" },
+  ]);
+  const seen = await subscribe(server, "by_n");
+  const beforeMs = Date.now();
+  await status("status-task-shop-0", "FAILED");
+  await until(() => expect(seen.at(-1)).toMatch(/^stale .*Connector shop, which sends the changes, has failed/));
+  const { sinceMs } = (await marksOf(client, "by_n")).stale!;
+  expect(sinceMs).toBeGreaterThanOrEqual(beforeMs);
+
+  await uses("successor", "orders");
+  await status("status-task-successor-0", "RUNNING");
+  await status("status-task-shop-0", "FAILED", { read: 1 });
+  await until(() => expect(seen.at(-1)).toBe("caught-up {}"));
+  expect((await marksOf(client, "items")).stale?.sinceMs).toBe(sinceMs);
+});

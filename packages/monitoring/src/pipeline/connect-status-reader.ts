@@ -3,6 +3,8 @@ import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { fail, fetchFromLeader, startPositions, unreadable } from "@vitrine/kafka-client";
 import { ConnectStatuses } from "./connect-statuses.ts";
 
+export type { TopicWriter } from "./connect-statuses.ts";
+
 const TIMEOUT_MS = 2_000;
 const TERMS = { waitMs: 0, bytes: 1 << 20, recordsMax: 5_000, isolation: "uncommitted" } as const;
 const UTF8 = new TextDecoder();
@@ -41,8 +43,8 @@ export class ConnectStatusReader {
         const error = outcome.ok ? (chunk?.error ?? "LEADER_NOT_AVAILABLE") : outcome.reason;
         if (error === "OFFSET_OUT_OF_RANGE") this.#topicId = null;
         if (chunk === undefined || error !== "NONE") fail(unreadable(engine, topic.name, partition, error));
-        for (const { key, value } of chunk.records)
-          if (key !== null) this.#statuses.apply(UTF8.decode(key), value && UTF8.decode(value));
+        for (const { key, value, timestampMs } of chunk.records)
+          if (key !== null) this.#statuses.apply(UTF8.decode(key), value && UTF8.decode(value), timestampMs);
         if (chunk.next.offset <= offset) break;
         offset = chunk.next.offset;
         this.#offsets.set(partition, offset);

@@ -3,6 +3,8 @@ import type { ConnectorRunState, ObservedConnector } from "@vitrine/api";
 
 const ENTRIES_MAX = 50_000;
 const KEY_LENGTH_MAX = 1_000;
+const PROBLEMS_MAX = 50;
+const PROBLEM_LENGTH_MAX = 2_000;
 const KEY =
   /^status-(?:connector-(?<own>.+)|task-(?<ofTask>.+)-(?<task>\d{1,9})|topic-(?<topic>.+?):connector-(?<ofTopic>.+))$/s;
 const STATES: readonly ConnectorRunState[] = ["RUNNING", "PAUSED", "STOPPED", "UNASSIGNED", "FAILED", "RESTARTING"];
@@ -10,16 +12,29 @@ const STATES: readonly ConnectorRunState[] = ["RUNNING", "PAUSED", "STOPPED", "U
 type Status = NonNullable<ReturnType<typeof parseStatus>>;
 type Entry = { readonly connector: string } & (
   | { readonly topic: string }
-  | (Status & { readonly task: number | null })
+  | (Status & { readonly task: number | null; readonly sinceMs: number })
 );
+
+/** A source connector that has written to a topic. */
+export interface TopicWriter {
+  readonly name: string;
+  /** Why the connector or one of its tasks sends nothing now. Null if all run, or are between two workers. */
+  readonly halt: { readonly state: "FAILED" | "PAUSED" | "STOPPED" | "RETRYING"; readonly sinceMs: number } | null;
+  /** As its tasks report them. They can name anything in the connector's source, so they are not for every reader. */
+  readonly problems: readonly string[];
+  readonly topics: readonly string[];
+}
 
 export class ConnectStatuses {
   readonly #entries = new Map<string, Entry>();
+  /** Derived from the entries when it is needed, because every SQL query over change events asks for it. */
+  #writers: Map<string, TopicWriter[]> | null = null;
   /** Records were dropped at the limit. */
   isTruncated = false;
 
-  apply(key: string, value: string | null): void {
+  apply(key: string, value: string | null, timestampMs = 0): void {
     const { own, ofTask, ofTopic, task, topic } = (key.length <= KEY_LENGTH_MAX && KEY.exec(key)?.groups) || {};
+    this.#writers = null;
     const connector = own ?? ofTask ?? ofTopic;
     const before = this.#entries.get(key);
     if (connector === undefined || value === null) this.#entries.delete(key);
@@ -30,14 +45,45 @@ export class ConnectStatuses {
       if (status === null) return;
       // The previous owner may report after the new one (CN41).
       if (status.state === "UNASSIGNED" && before && "worker" in before && before.worker !== status.worker) return;
-      this.#entries.set(key, { connector, task: task === undefined ? null : Number(task), ...status });
+      // A task repeats its status whenever its counters change.
+      const isUnchanged = before && "state" in before && haltOf(before) === haltOf(status);
+      const sinceMs = isUnchanged ? before.sinceMs : timestampMs;
+      this.#entries.set(key, { connector, task: task === undefined ? null : Number(task), sinceMs, ...status });
     }
+  }
+
+  /** By topic. It includes the sinks that read a topic and report no lag, which only their groups reveal. */
+  get writers(): ReadonlyMap<string, readonly TopicWriter[]> {
+    return (this.#writers ??= writersByTopic(this.#entries.values()));
   }
 
   connectors(groups: ReadonlySet<string>): ObservedConnector[] {
     const byName = Map.groupBy(this.#entries.values(), ({ connector }) => connector);
     return [...byName.keys()].toSorted().flatMap((name) => connectorOf(name, byName.get(name)!, groups) ?? []);
   }
+}
+
+function haltOf({ state, retryError }: Status): NonNullable<TopicWriter["halt"]>["state"] | null {
+  if (state === "FAILED" || state === "PAUSED" || state === "STOPPED") return state;
+  return retryError === null ? null : "RETRYING";
+}
+
+function writersByTopic(all: Iterable<Entry>): Map<string, TopicWriter[]> {
+  const writers = new Map<string, TopicWriter[]>();
+  for (const [name, entries] of Map.groupBy(all, ({ connector }) => connector)) {
+    const statuses = entries.filter((entry) => "state" in entry).toSorted((a, b) => a.sinceMs - b.sinceMs);
+    // Connect records the topics that a sink reads in the same way. Those of a deleted connector can outlast it.
+    if (statuses.length === 0 || statuses.some(({ hasLag }) => hasLag)) continue;
+    const halted = statuses.find((status) => haltOf(status) !== null);
+    const writer: TopicWriter = {
+      name,
+      halt: halted === undefined ? null : { state: haltOf(halted)!, sinceMs: halted.sinceMs },
+      problems: statuses.flatMap(({ problems }) => problems),
+      topics: entries.flatMap((entry) => ("topic" in entry ? entry.topic : [])),
+    };
+    for (const topic of writer.topics) writers.set(topic, [...(writers.get(topic) ?? []), writer]);
+  }
+  return writers;
 }
 
 function connectorOf(name: string, entries: readonly Entry[], groups: ReadonlySet<string>): ObservedConnector | null {
@@ -68,6 +114,8 @@ function connectorOf(name: string, entries: readonly Entry[], groups: ReadonlySe
   };
 }
 
+const problemText = (problem: unknown) => (typeof problem === "string" ? problem.slice(0, PROBLEM_LENGTH_MAX) : "");
+
 function parseStatus(text: string) {
   let value: Partial<Record<"state" | "worker_id" | "trace" | "vitrine.progress", unknown>> | null;
   try {
@@ -84,14 +132,16 @@ function parseStatus(text: string) {
   const exception = typeof trace === "string" ? (/^[\w.$]{1,200}Exception: /.exec(trace)?.[0] ?? "") : null;
   const fields = new Map<string, unknown>(Object.entries(typeof progress === "object" ? (progress ?? {}) : {}));
   const count = (name: string) => (Number.isSafeInteger(fields.get(name)) ? Math.max(0, Number(fields.get(name))) : 0);
-  const problems = fields.get("problems");
-  const hasProblems = Array.isArray(problems) && problems.length > 0;
+  const listed = fields.get("problems");
+  const problems = Array.isArray(listed) ? listed.slice(0, PROBLEMS_MAX).map(problemText) : [];
+  const hasProblems = problems.length > 0;
   return {
     state,
     worker,
     error: exception === null ? null : exception + advice,
     retryError: state === "RUNNING" && typeof fields.get("connectionError") === "string" ? advice : null,
     problem: hasProblems ? `GET /connectors?expand=progress on worker ${worker} has the problems and fixes` : null,
+    problems,
     counts: fields.size > 0 ? { read: count("read"), written: count("written"), skipped: count("skipped") } : null,
     hasLag: typeof fields.get("lag") === "number",
   };

@@ -1,7 +1,7 @@
-/** Words why a table may differ from its source (XD3, XD10, XD11). */
+/** Words why a table may differ from its source (XD3, XD10, XD11, XD16). */
 import { LOST_INPUT_TOTAL } from "@vitrine/streams/embedding";
 import { formatName, formatString } from "../language/names.ts";
-import type { StepOf } from "../planner/plan.ts";
+import type { Step, StepOf } from "../planner/plan.ts";
 import type { Notice } from "../queries/query-result.ts";
 import { type Flaw, FLAWS, type Summary } from "./table-state.ts";
 
@@ -69,5 +69,42 @@ export function differenceNotices(
   }
   if (messages.length === 0) return [];
   const message = `Table ${formatName(step.table)} may differ from its source. ${messages.join(" ")}`;
+  return [{ reason: "differs_from_source", message, count: null }];
+}
+
+interface ReportingConnector {
+  readonly name: string;
+  readonly problems: readonly string[];
+  readonly topics: readonly string[];
+}
+
+/** The qualified name in a topic of the form PREFIX.SCHEMA.TABLE. A transform may have routed it to any other name. */
+const tableOf = (topic: string) => /^.+\.([^.]+\.[^.]+)$/.exec(topic)?.[1];
+
+/**
+ * A problem counts unless it is evidently about other tables, so one that is not understood is reported. With the
+ * topic shop.public.orders, "copies of public.items lack rows" does not count. "Copies of all captured tables may have
+ * wrong rows" does, although it names no table.
+ */
+function mayConcern(problem: string, topic: string, { topics }: ReportingConnector): boolean {
+  const own = tableOf(topic);
+  // A topic has an underscore for each character that Kafka does not allow in its name.
+  const text = `${problem} `.replaceAll(/[^\w.-]/g, "_");
+  if (own === undefined || text.includes(`_${own}_`)) return true;
+  const schemas = topics.flatMap((other) => tableOf(other)?.split(".")[0] ?? []);
+  return !schemas.some((schema) => text.includes(`_${schema}.`));
+}
+
+/** The problems themselves are not quoted, because a reader of this table may not be allowed to see the connector. */
+export function connectorNotices(root: Step, connectors: readonly ReportingConnector[]): Notice[] {
+  if (root.kind !== "changes") return [];
+  const { topic } = root.input.source;
+  const reporter = connectors.find((one) => one.problems.some((problem) => mayConcern(problem, topic, one)));
+  if (reporter === undefined) return [];
+  const message =
+    `Table ${formatName(root.table)} may differ from its source, because connector ${reporter.name} lists a problem, ` +
+    "such as a TRUNCATE or a migration that it did not send. `vitrine status` has the problem and its fix. Where that " +
+    "says to empty the copies, leave this table: it replaces its rows when they are sent again. If the source table " +
+    "is empty, set skipped.operations=none and truncate it again.";
   return [{ reason: "differs_from_source", message, count: null }];
 }

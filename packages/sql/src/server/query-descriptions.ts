@@ -2,6 +2,7 @@
 import type { QueryReport } from "@vitrine/api";
 import { principalText } from "@vitrine/core";
 import type { StoredQuery } from "../catalog/catalog-state.ts";
+import { connectorNotices } from "../cdc/notices.ts";
 import { SqlError } from "../language/errors.ts";
 import type { Name, StatementOf } from "../language/statement.ts";
 import { includingAdvice } from "../planner/advice.ts";
@@ -20,6 +21,7 @@ import { prepare } from "./prepare.ts";
 import { overridesOf } from "./query-defaults.ts";
 import { isStopped } from "./restarts.ts";
 import type { QueryDescription, QuerySummary } from "./results.ts";
+import type { SourceConnectors } from "./source-connectors.ts";
 import type { StatementContext } from "./statement-context.ts";
 import type { Supervisor } from "./supervisor.ts";
 import { inputTopicsOf, lineageOf } from "./upstream-queries.ts";
@@ -28,6 +30,7 @@ export interface QueryContext extends StatementContext {
   readonly supervisor: Supervisor;
   readonly reads: OpenReads;
   readonly rebuilder: Pick<Rebuilder, "progressOf">;
+  readonly connectors: SourceConnectors;
 }
 
 const HIDDEN = "the details may quote records, so they need READ on the query's topics";
@@ -124,13 +127,16 @@ export async function upstreamNotice(
   read: readonly string[],
   context: QueryContext,
 ): Promise<UpstreamNotice | undefined> {
-  const { state, session, supervisor } = context;
+  const { state, session, supervisor, connectors } = context;
   const { writers } = lineageOf(read, state);
-  await supervisor.refreshNotices(writers);
+  await Promise.all([supervisor.refreshNotices(writers), connectors.refresh(writers)]);
   const messages: string[] = [];
   const counts = new Map<Notice["reason"], number>();
   for (const query of writers) {
-    const notices = supervisor.runnerOf(query)?.recentNotices.filter(affectsResults) ?? [];
+    const notices = [
+      ...connectorNotices(query.definition.plan.root, connectors.behind(query)),
+      ...(supervisor.runnerOf(query)?.recentNotices.filter(affectsResults) ?? []),
+    ];
     if (notices.length === 0 || !maySeeQuery(session.caller, query)) continue;
     for (const { reason, count } of notices) counts.set(reason, (counts.get(reason) ?? 0) + (count ?? 0));
     const isOpen = maySeeRecords(query, context);

@@ -30,6 +30,7 @@ import { discardReadState, queriesWithState, type RestartParts, startStopped, st
 import type { CommandStatus, StatementOutcome, StatementResult } from "./results.ts";
 import type { ParsedStatement, ServiceHealth, SqlService, SqlServiceOptions } from "./service.ts";
 import { changeSession, isSessionStatement } from "./session-statements.ts";
+import { SourceConnectors } from "./source-connectors.ts";
 import { requireSource, visibleSources } from "./statement-context.ts";
 import { Supervisor } from "./supervisor.ts";
 import { toSqlError } from "./to-sql-error.ts";
@@ -61,6 +62,7 @@ class Service implements SqlService {
   readonly #cleanup: Cleanup;
   readonly #writer: CatalogWriter;
   readonly #rebuilder: Rebuilder;
+  readonly #connectors: SourceConnectors;
   readonly #reads: OpenReads;
   readonly #transient: TransientQueries;
   /** The server's properties with those of ALTER SYSTEM. */
@@ -103,6 +105,7 @@ class Service implements SqlService {
       // The statement was authorized when the rebuild began.
       partsFor: (principal, stop) => this.#restartParts(sessionOf({ principal, permissions: UNRESTRICTED }, stop)),
     });
+    this.#connectors = new SourceConnectors(this.#admin, signal);
     this.#reads = new OpenReads(permissionCheckIntervalMs);
     const creatorOf = (source: string) => this.#commands.state.sources.get(source)?.creator;
     this.#transient = new TransientQueries({ engine, registry, stateDir, creatorOf }, this.#reads);
@@ -317,6 +320,7 @@ class Service implements SqlService {
       supervisor: this.#supervisor,
       reads: this.#reads,
       rebuilder: this.#rebuilder,
+      connectors: this.#connectors,
     };
   }
 

@@ -26,11 +26,12 @@ interface Cause {
   readonly isTerminated?: true;
 }
 
-/** Null if every query that feeds these topics is running. It makes no request. */
+/** Null if every query and connector that feeds these topics is running. It makes no request. */
 export function stalenessOf(read: readonly string[], context: QueryContext): Staleness | null {
   const { topics, writers } = lineageOf(read, context.state);
   const causes = [
     ...writers.flatMap((query) => causeInQuery(query, context) ?? []),
+    ...writers.flatMap((query) => causeInConnector(query, context) ?? []),
     ...terminatedWriters(topics, writers, context.state),
   ].toSorted((a, b) => a.sinceMs - b.sinceMs);
   if (causes.length === 0) return null;
@@ -65,6 +66,22 @@ function causeInQuery(query: StoredQuery, context: QueryContext): Cause | null {
   if (!query.isPaused && !query.awaitsRestart) return null;
   const sinceMs = context.state.stoppedAtMs.get(plan.sink.topic) ?? Date.now();
   return { sinceMs, message: `${subject} is paused${isVisible ? `; run RESUME ${id}` : ""}.` };
+}
+
+const HALTS = {
+  FAILED: "has failed; `vitrine status` has the error",
+  RETRYING: "cannot reach its database; `vitrine status` has the error",
+  PAUSED: "is paused",
+  STOPPED: "is stopped",
+};
+
+/** One running connector suffices, because a stopped one may have been replaced by it. */
+function causeInConnector(query: StoredQuery, context: QueryContext): Cause | null {
+  const connectors = context.connectors.behind(query);
+  if (connectors.length === 0 || connectors.some(({ halt }) => halt === null)) return null;
+  const { name, halt } = connectors.toSorted((a, b) => b.halt!.sinceMs - a.halt!.sinceMs)[0]!;
+  const subject = maySeeRecords(query, context) ? `Connector ${name}` : "The connector";
+  return { sinceMs: halt!.sinceMs, message: `${subject}, which sends the changes, ${HALTS[halt!.state]}.` };
 }
 
 /** The results of CREATE ... AS SELECT whose query has ended. */

@@ -1,0 +1,53 @@
+/**
+ * What the connector behind a table over change events reports about itself (XD16).
+ *
+ * The events cannot show what was never sent. If the connector skips a TRUNCATE, or has failed, its topic merely looks
+ * quiet, and the table would be served as exact and current. Connect's status topic has the missing facts: which
+ * connector writes a topic, whether it runs, and the problems that Vitrine's connector has found in the database.
+ */
+import type { Admin } from "@vitrine/kafka-client";
+import { ConnectStatusReader, findStatusTopic, type TopicWriter } from "@vitrine/monitoring/connect-statuses";
+import type { StoredQuery } from "../catalog/catalog-state.ts";
+import { RecentRead } from "./recent-read.ts";
+import { lookUpTopic } from "./topics.ts";
+
+export class SourceConnectors {
+  readonly #admin: Admin;
+  readonly #closing: AbortSignal;
+  readonly #reader = new ConnectStatusReader();
+  readonly #recent = new RecentRead();
+  #byTopic: ReadonlyMap<string, readonly TopicWriter[]> = new Map();
+  #groupIds: ReadonlySet<string> = new Set();
+
+  constructor(admin: Admin, closing: AbortSignal) {
+    this.#admin = admin;
+    this.#closing = closing;
+  }
+
+  /** Makes no request unless one of the queries reads change events. After a failure, the last known state remains. */
+  async refresh(queries: readonly StoredQuery[]): Promise<void> {
+    if (queries.some(({ definition }) => definition.plan.root.kind === "changes"))
+      await this.#recent.refresh(() => this.#read().catch(() => undefined));
+  }
+
+  /** The connectors that have written the change events of this query, as of the last refresh. */
+  behind({ definition: { plan } }: StoredQuery): TopicWriter[] {
+    if (plan.root.kind !== "changes") return [];
+    const connectors = this.#byTopic.get(plan.root.input.source.topic) ?? [];
+    // A sink that reads the same topic has a consumer group, and its state means nothing for this table.
+    return connectors.filter(({ name }) => !this.#groupIds.has(`connect-${name}`));
+  }
+
+  async #read(): Promise<void> {
+    const { engine } = this.#admin;
+    await engine.loadTopics?.(null);
+    const [name = "connect-status"] = findStatusTopic(Array.from(engine.topics(), (topic) => topic.name));
+    const topic = await lookUpTopic({ admin: this.#admin }, name);
+    const statuses = topic && (await this.#reader.read(engine, topic, this.#closing));
+    const byTopic = statuses?.writers ?? new Map<string, TopicWriter[]>();
+    // While all connectors are healthy, it does not matter which of them are sinks.
+    if (byTopic.values().some((all) => all.some(({ halt, problems }) => halt !== null || problems.length > 0)))
+      this.#groupIds = new Set((await this.#admin.listGroups()).groups.map(({ group }) => group));
+    this.#byTopic = byTopic;
+  }
+}
