@@ -10,8 +10,8 @@ import { type Client, startService, until } from "./service-harness.ts";
 export const ACCOUNTS = `CREATE TABLE accounts (id STRING PRIMARY KEY, region STRING, balance INT)
   WITH (KAFKA_TOPIC = 'accounts', VALUE_FORMAT = 'JSON', PARTITIONS = 2);`;
 
-export async function startCluster(options: Partial<SqlServiceOptions> = {}) {
-  const cluster = await startEphemeralBroker();
+export async function startCluster(options: Partial<SqlServiceOptions> = {}, brokerSettings = {}) {
+  const cluster = await startEphemeralBroker(brokerSettings);
   onTestFinished(() => cluster.stop());
   const { engine } = cluster;
   return { cluster, engine, admin: new Admin(engine), ...startService(engine, "rebuild", options) };
@@ -42,5 +42,5 @@ export async function recordsOf(engine: Engine, topic: string) {
   const batches = [];
   while (inputs.some(({ position, endOffset }) => position < endOffset)) batches.push(...(await reader.read(50)));
   reader.close();
-  return batches.flatMap(({ records }) => records);
+  return batches.flatMap(({ input: { partition }, records }) => records.map((record) => ({ ...record, partition })));
 }

@@ -20,6 +20,8 @@ export interface QueryDefinition {
   readonly createsSink: boolean;
   /** The topics whose earlier records the query has skipped (XC11). */
   readonly latestTopics: readonly string[];
+  /** The ids that the source topics had when it was created or rebuilt (XB2). Earlier releases do not record them. */
+  readonly sourceTopicIds?: readonly (readonly [topic: string, id: string])[];
   /** The session's overrides, and the defaults that were chosen for this query (XC22). */
   readonly properties: PropertyList;
   /** The names of those defaults. Earlier releases apply them as overrides. */
@@ -131,6 +133,7 @@ const isQuery = shape({
   sources: isStrings,
   createsSink: isBoolean,
   latestTopics: isStrings,
+  sourceTopicIds: (ids) => ids === undefined || listOf(isStrings)(ids),
   properties: listOf(isStrings),
   defaulted: (names) => names === undefined || isStrings(names),
   advice: (advice) => advice === undefined || listOf(shape({ reason: isString, message: isString }))(advice),

@@ -6,6 +6,15 @@ import { RESERVED_WORDS } from "./names.ts";
 const REFERENCE = /\$(\$?)\{([\w@]+)\}/g;
 const LITERAL_WORDS = new Set(["TRUE", "FALSE", "NULL"]);
 
+/** Whether the statement's meaning can depend on the session's variables. */
+export function hasVariables(tokens: readonly Token[]): boolean {
+  const isReference = ([, escape]: RegExpExecArray) => escape === "";
+  return tokens.some(
+    ({ kind, value }) =>
+      kind === "variable" || ((kind === "string" || kind === "quoted") && value.matchAll(REFERENCE).some(isReference)),
+  );
+}
+
 /** XL3: a variable becomes one token or part of one, so its value cannot change the statement's structure. */
 export function substituteVariables(tokens: readonly Token[], variables?: ReadonlyMap<string, string>): Token[] {
   const values = new Map(Array.from(variables ?? [], ([name, value]) => [name.toUpperCase(), value]));

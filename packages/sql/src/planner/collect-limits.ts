@@ -30,3 +30,12 @@ export function withCollectLimits<Tree>(tree: Tree, limits: CollectLimits): Tree
     return limit === undefined ? node : { ...node, args: [...node.args, { kind: "number", text: String(limit) }] };
   }) as Tree;
 }
+
+/** The limit of each of the collector's calls in a statement or a plan; undefined for a call without one. */
+export function collectLimitsIn(tree: unknown, collector: keyof CollectLimits): (number | undefined)[] {
+  if (typeof tree !== "object" || tree === null) return [];
+  if (!isCall(tree) || collectorOf(tree) !== collector)
+    return Object.values(tree).flatMap((child) => collectLimitsIn(child, collector));
+  const [, limit] = tree.args;
+  return [limit?.kind === "number" ? Number(limit.text) : undefined];
+}

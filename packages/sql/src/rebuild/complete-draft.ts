@@ -4,7 +4,7 @@ import { SqlError } from "../language/errors.ts";
 import { withDecodingVersion } from "../server/decoding-version.ts";
 import { withDefaultGuarantee } from "../server/default-guarantee.ts";
 import type { Draft, StatementContext } from "../server/statement-context.ts";
-import { withSettingsOf } from "./replan.ts";
+import { withSettingsOf } from "./settings.ts";
 import { tombstoneProducer } from "./tombstone-producer.ts";
 
 export async function completingRebuild(draft: Draft, context: StatementContext): Promise<Draft> {
@@ -19,7 +19,7 @@ export async function completingRebuild(draft: Draft, context: StatementContext)
   const warnings = [...(draft.warnings ?? [])];
   const queries = [];
   for (const rebuilt of change.rebuild.queries) {
-    const own = withSettingsOf(rebuilt, new Map(), { ...context, state });
+    const own = withSettingsOf(rebuilt, [], { ...context, state });
     let single: Draft = { change: { kind: "query", query: rebuilt.definition } };
     for (const revise of [withDefaultGuarantee, withDecodingVersion]) single = await revise(single, own);
     warnings.push(...(single.warnings ?? []));

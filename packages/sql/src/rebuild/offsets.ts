@@ -2,6 +2,8 @@
 import { type Admin, findTopic, startPositions } from "@vitrine/kafka-client";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import type { CatalogState } from "../catalog/catalog-state.ts";
+import type { PersistentPlan } from "../planner/plan.ts";
+import { sourcesOf } from "../planner/sources.ts";
 import type { Offsets } from "./order.ts";
 import { CATALOG_TIMEOUT_MS } from "../server/limits.ts";
 
@@ -32,6 +34,12 @@ export async function committedOffsets(admin: Admin, groupId: string): Promise<O
 export function rebuiltFrom(engine: Engine, { resultStarts }: CatalogState, topic: string): readonly number[] {
   const start = resultStarts.get(topic);
   return start !== undefined && start.topicId === topicIdOf(engine, topic) ? start.offsets : [];
+}
+
+export function sourceTopicIdsOf(engine: Engine, { root }: PersistentPlan): [topic: string, id: string][] {
+  return [...new Map(sourcesOf(root).map(({ topic }) => [topic, topicIdOf(engine, topic)]))].filter(
+    ([, id]) => id !== "",
+  );
 }
 
 /** Empty for a broker without topic ids, because a substitute differs between servers. */

@@ -1,6 +1,6 @@
-/** Validates REBUILD (XB1, XB2, XB5). It changes nothing. */
+/** Validates REBUILD (XB1, XB2, XB5, XB15 to XB17). It changes nothing. */
 import type { CatalogState, StoredQuery } from "../catalog/catalog-state.ts";
-import type { RebuiltQuery } from "../catalog/command.ts";
+import type { PropertyList, RebuiltQuery } from "../catalog/command.ts";
 import { withDependents } from "./order.ts";
 import { type Position, SqlError } from "../language/errors.ts";
 import { formatName } from "../language/names.ts";
@@ -9,12 +9,15 @@ import { sourcesOf, topicsOfPlan } from "../planner/sources.ts";
 import { maySeeQuery, requireAccess, requireOwnership } from "../server/authorization.ts";
 import { creatorOf } from "../server/caller.ts";
 import { ownerOf, requireQuery, visibleId } from "../server/prepare-control.ts";
+import { usesTransactions } from "../server/properties.ts";
+import { propertiesOf } from "../server/query-defaults.ts";
 import { type Draft, findSource, type StatementContext } from "../server/statement-context.ts";
 import { shapeOfTopic } from "../server/topics.ts";
-import { configsOf, lostHistory } from "./history.ts";
-import { replan, withSettingsOf } from "./replan.ts";
-
-const NAMES_SHOWN_MAX = 10;
+import { lostHistory, recreatedTopic, USE_REMAINING_RECORDS } from "./history.ts";
+import { sourceTopicIdsOf } from "./offsets.ts";
+import { replan } from "./replan.ts";
+import { hasPlainProducer, rewriteObstacle } from "./result-topic.ts";
+import { changedSettings, withSettingsOf } from "./settings.ts";
 
 export async function prepareRebuild(statement: StatementOf<"rebuild">, given: StatementContext): Promise<Draft> {
   const { at } = statement.name;
@@ -32,15 +35,18 @@ export async function prepareRebuild(statement: StatementOf<"rebuild">, given: S
   const warnings: string[] = [];
   for (const query of queries) {
     const select = query === root ? statement.select : null;
-    const own = withSettingsOf(query, query === root ? given.session.properties : new Map(), context);
+    const changed = query === root ? changedSettings(query.definition, given.session.properties) : [];
+    const own = withSettingsOf(query, changed, context);
     try {
       await checkSink(query, at, context);
-      const { definition, sql } = await replan(query, { select, at }, own);
+      const { definition, sql } = await replan(query, { select, at }, changed, own);
       const creator = select === null ? query.creator : creatorOf(caller);
       const next = { ...query, definition, sql };
       await checkHistory(next, rebuilt, at, context);
-      rebuilt.push({ definition: { ...definition, latestTopics: [] }, sql, creator });
-      warnings.push(...warningsOf(query), ...(select && definition.advice ? definition.advice : []).map(messageOf));
+      const sourceTopicIds = sourceTopicIdsOf(admin.engine, definition.plan);
+      rebuilt.push({ definition: { ...definition, latestTopics: [], sourceTopicIds }, sql, creator });
+      warnings.push(...warningsOf(query, changed), ...(await otherProducerWarnings(query, context)));
+      warnings.push(...(select && definition.advice ? definition.advice : []).map(messageOf));
       define(state, next);
     } catch (error) {
       if (!(error instanceof SqlError) || select !== null) throw error;
@@ -102,34 +108,11 @@ async function checkSink(query: StoredQuery, at: Position, context: StatementCon
   if (context.plannedTopics.has(topic)) return;
   if ((await shapeOfTopic(context, topic)) === null)
     throw new SqlError(`topic ${topic} of ${name} no longer exists; create it first`, at);
-  if (kind === "TABLE") return;
-  requireAccess(context.session.caller, [["DELETE", "TOPIC", topic]], at);
-  if ((await configsOf(context.admin, topic)).get("cleanup.policy") === "compact")
-    throw new SqlError(
-      `the records of stream ${name} cannot be deleted; set cleanup.policy=delete on topic ${topic}`,
-      at,
-    );
-  const groups = await consumersOf(topic, context);
-  if (groups.length > 0)
-    throw new SqlError(
-      `a rebuild writes every record of stream ${name} again, so these consumer groups would get duplicates: ` +
-        `${groups.slice(0, NAMES_SHOWN_MAX).join(", ")}; stop them and delete their offsets, or create another stream`,
-      at,
-    );
-}
-
-/** The groups that have committed an offset in the topic, except those of this service, which are rebuilt too. */
-async function consumersOf(topic: string, { admin, host, session }: StatementContext): Promise<string[]> {
-  const { groups, unavailable } = await admin.listGroups();
-  if (unavailable.length > 0)
-    throw new SqlError(`the consumer groups of topic ${topic} cannot be listed; retry later`, undefined, "notReady");
-  const consumers = new Set<string>();
-  for (const { group } of groups) {
-    if (group.startsWith(`_vitrine-sql-${host.serviceId}-`)) continue;
-    if ((await admin.fetchOffsets(group)).every((committed) => committed.topic !== topic)) continue;
-    consumers.add(session.caller.permissions.allows("DESCRIBE", "GROUP", group) ? group : "a group of another user");
-  }
-  return [...consumers];
+  const { caller } = context.session;
+  if (kind === "STREAM") requireAccess(caller, [["DELETE", "TOPIC", topic]], at);
+  const mayName = (group: string) => caller.permissions.allows("DESCRIBE", "GROUP", group);
+  const obstacle = await rewriteObstacle(plan.sink, context, mayName);
+  if (obstacle !== null) throw new SqlError(obstacle, at);
 }
 
 async function checkHistory(
@@ -142,21 +125,41 @@ async function checkHistory(
   const rewritten = new Set([...before, ...unfinished].map((query) => query.definition.plan.sink.topic));
   for (const source of sourcesOf(definition.plan.root)) {
     if (rewritten.has(source.topic) || plannedTopics.has(source.topic)) continue;
-    const loss = await lostHistory(source, admin, state);
-    if (loss !== null)
+    const recreated = recreatedTopic(source, definition, admin);
+    if (recreated !== null)
       throw new SqlError(
-        `${loss}, so a rebuild would lose results; to compute from the remaining records, create a query with ` +
-          "another name after SET 'auto.offset.reset' = 'earliest'",
+        `${recreated}, so a rebuild would delete the results of its earlier records; to accept that, run TERMINATE ` +
+          `${definition.id}, repeat the query's statement with CREATE OR REPLACE, and then run REBUILD`,
         at,
       );
+    const loss = await lostHistory(source, admin, state);
+    if (loss !== null) throw new SqlError(`${loss}, so a rebuild would lose results; ${USE_REMAINING_RECORDS}`, at);
   }
 }
 
-function warningsOf({ definition: { id, plan, latestTopics }, isPaused }: StoredQuery): string[] {
+/** XB17. A record does not name its producer, but a query with transactions writes none outside them. */
+async function otherProducerWarnings({ definition }: StoredQuery, context: StatementContext): Promise<string[]> {
+  const { id, plan } = definition;
+  const { kind, topic } = plan.sink;
+  if (kind === "STREAM" || context.plannedTopics.has(topic)) return [];
+  const isExactlyOnce = usesTransactions(propertiesOf(definition, context.sharedProperties));
+  const isShared = isExactlyOnce ? await hasPlainProducer(topic, context.admin) : null;
+  const effect = `the rebuild deletes every row that query ${id} does not compute`;
+  if (isShared === null) return [`If INSERT or another producer has written to topic ${topic}, ${effect}.`];
+  if (!isShared) return [];
+  return [`Another producer has written to topic ${topic}, unless the query once ran without transactions: ${effect}.`];
+}
+
+function warningsOf(
+  { definition: { id, plan, latestTopics }, isPaused }: StoredQuery,
+  changed: PropertyList,
+): string[] {
   return [
+    changed.length > 0 &&
+      `Query ${id} now has these settings of the session: ${changed.map((pair) => pair.join(" = ")).join(", ")}.`,
     plan.sink.kind === "STREAM" &&
-      `All records of stream ${formatName(plan.sink.name)} are deleted, and its results are written again at new ` +
-        "offsets. A consumer that has read them gets them twice.",
+      `All records of stream ${formatName(plan.sink.name)} are deleted, also those of INSERT and other producers. ` +
+        "The query's results are written again at new offsets. A consumer that has read them gets them twice.",
     plan.lateTopic !== undefined && `Query ${id} writes its late rows to topic ${plan.lateTopic} again.`,
     latestTopics.length > 0 &&
       `Query ${id} now also reads the records that ${latestTopics.join(" and ")} had before it was created.`,

@@ -24,6 +24,9 @@ interface Worker {
 
 const stepKeyOf = ({ definition, rebuild }: StoredQuery) => `${definition.id} ${rebuild?.id} ${rebuild?.phase}`;
 
+/** The steps of the other phases delete results, so PAUSE holds them (XB11). */
+const isHeld = ({ isPaused, rebuild }: StoredQuery) => isPaused && rebuild?.phase !== "computing";
+
 export class Rebuilder {
   readonly #parts: RebuilderParts;
   readonly #workers = new Map<string, Worker>();
@@ -35,7 +38,8 @@ export class Rebuilder {
   /** What the rebuild of the query is doing; null if it has none. */
   progressOf(query: StoredQuery): string | null {
     if (query.rebuild === undefined) return null;
-    const progress = this.#workers.get(stepKeyOf(query))?.progress ?? "waiting for the rebuild of its sources";
+    const idle = isHeld(query) ? "waiting" : "waiting for the rebuild of its sources";
+    const progress = this.#workers.get(stepKeyOf(query))?.progress ?? idle;
     return query.isPaused ? `${progress}; it is paused, so run RESUME ${query.definition.id}` : progress;
   }
 
@@ -43,7 +47,7 @@ export class Rebuilder {
     const canWrite = state.problem === null && this.#parts.host.engine.isReadOnly !== true;
     const rebuilt = [...state.queries.values()].filter(({ rebuild }) => canWrite && rebuild !== undefined);
     const due = rebuilt.filter((query) => query.rebuild!.phase !== "waiting" || awaitedBy(query, rebuilt).length === 0);
-    this.#run(new Map(due.map((query) => [stepKeyOf(query), query])));
+    this.#run(new Map(due.filter((query) => !isHeld(query)).map((query) => [stepKeyOf(query), query])));
   }
 
   close(): void {
@@ -82,6 +86,8 @@ export class Rebuilder {
       confirm: async () => {
         await commands.sync();
         if (!isCurrent(commands.state)) throw new Error("another server has taken this step");
+        if (isHeld(commands.state.queries.get(id)!)) throw new Error("the query is paused");
+        signal.throwIfAborted();
       },
       report: (progress) =>
         (worker.progress = lastError === "" ? progress : `${progress}; retrying after: ${lastError}`),

@@ -1,25 +1,29 @@
 /** Plans a query again for a rebuild, against the current sources and partition counts (XB1, XB3). */
 import type { StoredQuery } from "../catalog/catalog-state.ts";
-import type { QueryDefinition } from "../catalog/command.ts";
+import type { PropertyList, QueryDefinition } from "../catalog/command.ts";
 import { type Position, SqlError } from "../language/errors.ts";
 import { START, tokenize } from "../language/lexer.ts";
 import { formatName } from "../language/names.ts";
 import type { StatementOf } from "../language/statement.ts";
 import { isSameType } from "../language/types.ts";
+import { hasVariables } from "../language/variables.ts";
 import { adviceFor } from "../planner/advice.ts";
+import { collectorOf, withCollectLimits } from "../planner/collect-limits.ts";
 import { gatheredTopics, gatheringKeys } from "../planner/moved-keys.ts";
 import type { PersistentPlan } from "../planner/plan.ts";
 import { sourcesOf, stepsOf } from "../planner/sources.ts";
 import { checkRebuild } from "../planner/upgrade.ts";
 import { planWidestSink } from "../planner/wide-sinks.ts";
 import { accessOfPlan, requireAccess } from "../server/authorization.ts";
-import { parseIn } from "../server/parse-in.ts";
+import { collectLimitsOf, parseAsWritten } from "../server/parse-in.ts";
 import { planningCatalog } from "../server/planning-catalog.ts";
 import { defineQuery } from "../server/prepare-create.ts";
 import { planSettingsOf } from "../server/properties.ts";
-import { overridesOf } from "../server/query-defaults.ts";
+import { createApplication } from "../server/query-application.ts";
+import { withDefaults } from "../server/query-defaults.ts";
 import type { StatementContext } from "../server/statement-context.ts";
 import { shapeOfTopic } from "../server/topics.ts";
+import { plannedLimits } from "./settings.ts";
 
 const ABOUT_OLD_RESULTS = ["earlier_results", "replaced_state", "at_least_once", "error"];
 
@@ -28,21 +32,11 @@ export interface Replanned {
   readonly sql: string;
 }
 
-/** The query's own settings, and over them those of `overrides`. */
-export function withSettingsOf(
-  { definition }: Pick<StoredQuery, "definition">,
-  overrides: ReadonlyMap<string, string>,
-  context: StatementContext,
-): StatementContext {
-  const properties = new Map([...overridesOf(definition), ...overrides]);
-  const session = { ...context.session, properties };
-  return { ...context, session, properties: context.sharedProperties.with("session", properties) };
-}
-
-/** Without `select`, the query keeps its statement. */
+/** Without `select`, the query keeps its statement. `context` has its settings, which include `changed`. */
 export async function replan(
   query: StoredQuery,
   { select, at }: Pick<StatementOf<"rebuild">, "select" | "at">,
+  changed: PropertyList,
   context: StatementContext,
 ): Promise<Replanned> {
   const old = query.definition;
@@ -50,26 +44,28 @@ export async function replan(
     if (select !== null)
       throw new SqlError(`${formatName(old.plan.sink.name)} has an ENVELOPE instead of a query; remove AS SELECT`, at);
     requireAccess(context.session.caller, accessOfPlan(old.plan), at);
-    return { sql: query.sql, definition: old };
+    return { sql: query.sql, definition: withKeptPlan(old, context) };
   }
+  const tokens = tokenize(query.sql);
   // The values of variables are not stored, so such a statement cannot be planned again.
-  if (select === null && query.sql.includes("${")) {
+  if (select === null && hasVariables(tokens)) {
+    checkKeepsMeaning(old.plan, changed, at);
     checkStillReadable(old.plan, at, context);
     requireAccess(context.session.caller, accessOfPlan(old.plan), at);
     const plan = await withKeysGathered(old.plan, old, context);
-    const advice = old.advice?.filter(({ reason }) => !ABOUT_OLD_RESULTS.includes(reason)) ?? [];
-    return { sql: query.sql, definition: { ...old, plan, advice } };
+    return { sql: query.sql, definition: withKeptPlan({ ...old, plan }, context) };
   }
-  const selectAt = tokenize(query.sql).find(({ kind, value }) => kind === "word" && value === "SELECT")!.at;
+  const selectAt = tokens.find(({ kind, value }) => kind === "word" && value === "SELECT")!.at;
   const sql = select === null ? query.sql : query.sql.slice(0, selectAt.offset) + select.text;
-  const stored = parseIn({ text: sql, at: START }, context) as StatementOf<"createAs">;
+  const stored = parseAsWritten({ text: sql, at: START }, context) as StatementOf<"createAs">;
+  const limits = select === null ? plannedLimits(old, stored, context) : collectLimitsOf(context);
   const { sink, lateTopic } = old.plan;
   // With the caller's own tree, an error has its position in the caller's script.
   const statement = {
     ...stored,
     at,
     name: { ...stored.name, name: sink.name, at },
-    query: select?.query ?? stored.query,
+    query: withCollectLimits(select?.query ?? stored.query, limits),
   };
   const named = await planningCatalog(context, { read: statement.query.sources, continued: old.plan });
   const { plan, catalog } = planWidestSink(statement, named, planSettingsOf(context.properties), (next) =>
@@ -81,6 +77,33 @@ export async function replan(
   const gathered = await withKeysGathered({ ...plan, ...(lateTopic && { version: 2, lateTopic }) }, old, context);
   requireAccess(context.session.caller, accessOfPlan(gathered), at);
   return { sql, definition: defineQuery({ ...old, plan: gathered, advice }, query, statement, context) };
+}
+
+/** The query with the settings of `context`, and without the advice about the results that are replaced. */
+function withKeptPlan(old: QueryDefinition, { host, session, properties }: StatementContext): QueryDefinition {
+  const defaults = new Map(old.properties.filter(([name]) => old.defaulted?.includes(name)));
+  const advice = old.advice?.filter(({ reason }) => !ABOUT_OLD_RESULTS.includes(reason)) ?? [];
+  const overridden = { ...old, advice, properties: [...session.properties], defaulted: [] };
+  const query = withDefaults(overridden, [...defaults], properties);
+  // It throws if the settings contradict each other.
+  createApplication(host, query, properties, { onProblem: () => undefined });
+  return query;
+}
+
+/** These settings take effect only when a statement is planned. */
+function checkKeepsMeaning({ root, sink, isStandard }: PersistentPlan, changed: PropertyList, at: Position): void {
+  const calls = stepsOf(root).flatMap((step) => (step.kind === "aggregate" ? step.calls : []));
+  const limits = calls.map((call) => `ksql.functions.collect_${collectorOf(call)}.limit`);
+  const [setting] =
+    changed.find(([name, value]) =>
+      name === "sql.semantics" ? (value === "standard") !== (isStandard === true) : limits.includes(name),
+    ) ?? [];
+  if (setting !== undefined)
+    throw new SqlError(
+      `the session's ${setting} cannot be applied, because the query's statement has variables, whose values are not ` +
+        `stored; run REBUILD ${formatName(sink.name)} AS SELECT ..., or UNSET '${setting}'`,
+      at,
+    );
 }
 
 function checkStillReadable({ root }: PersistentPlan, at: Position, { state }: StatementContext): void {

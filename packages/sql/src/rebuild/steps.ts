@@ -1,10 +1,10 @@
 /** What a server does in each phase of a rebuild. Every server does it, and each step can be repeated (XB10). */
-import { Admin, sleep } from "@vitrine/kafka-client";
+import { Admin, type ProducerRecord, sleep } from "@vitrine/kafka-client";
 import { graphOf } from "@vitrine/streams/embedding";
 import type { CatalogState, StoredQuery } from "../catalog/catalog-state.ts";
-import type { RebuildStep } from "../catalog/command.ts";
+import type { QueryDefinition, RebuildStep } from "../catalog/command.ts";
 import { remainingOffsets } from "./order.ts";
-import { sourcesOf } from "../planner/sources.ts";
+import { sourcesOf, topicsOfPlan } from "../planner/sources.ts";
 import type { Notice } from "../queries/query-result.ts";
 import { type ApplicationHost, newApplicationId } from "../server/query-application.ts";
 import { awaitStopped, type RestartParts } from "../server/restarts.ts";
@@ -12,29 +12,36 @@ import type { Draft } from "../server/statement-context.ts";
 import { buildPersistent } from "../topology/build.ts";
 import { counted } from "../topology/notices.ts";
 import { ObsoleteRows } from "../views/obsolete-rows.ts";
-import { lostHistory } from "./history.ts";
+import { lostHistory, recreatedTopic, USE_REMAINING_RECORDS } from "./history.ts";
 import { committedOffsets, offsetsOf, offsetsOfAll, rebuiltFrom, topicIdOf } from "./offsets.ts";
+import { consumersOf, rewriteObstacle, timestampObstacle } from "./result-topic.ts";
 import { tombstoneProducer } from "./tombstone-producer.ts";
 
 const POLL_MS = 200;
+const INCOMPLETE = "The last rebuild may be incomplete";
+/** Whoever sees the query sees its progress, and may lack the permission to describe a group. */
+const NO_GROUP_NAMES = () => false;
 
 export interface StepContext extends RestartParts {
   readonly host: ApplicationHost;
   readonly query: StoredQuery;
-  /** Aborted when the query leaves the phase. */
+  /** Aborted when the query leaves the phase, or PAUSE holds it. */
   readonly signal: AbortSignal;
-  /** Reads the command topic to its end, and throws if the query has left the phase. */
+  /** Reads the command topic to its end, and throws if the query has left the phase, or PAUSE holds it. */
   readonly confirm: () => Promise<void>;
   readonly isCurrent: (state: CatalogState) => boolean;
   readonly report: (progress: string) => void;
 }
 
-async function write(sql: string, draftOf: (query: StoredQuery) => Draft, context: StepContext): Promise<void> {
+/** `draftOf` returns null if nothing is left to change. */
+async function write(sql: string, draftOf: (query: StoredQuery) => Draft | null, context: StepContext): Promise<void> {
   const { writer, contextOf, isCurrent, query } = context;
   await writer.change(sql, contextOf, ({ state }) => {
-    if (!isCurrent(state)) return { unchanged: "another server has taken this step" };
     const current = state.queries.get(query.definition.id)!;
-    return { ...draftOf(current), creator: current.creator };
+    const draft = isCurrent(state) ? draftOf(current) : null;
+    return draft === null
+      ? { unchanged: "another server has taken this step" }
+      : { ...draft, creator: current.creator };
   });
 }
 
@@ -42,6 +49,53 @@ function writeStep(kind: RebuildStep["kind"], context: StepContext): Promise<voi
   const { id } = context.query.definition;
   const change = { kind: "resume", queries: [], isAll: true, rebuildStep: { kind, query: id } } as const;
   return write(`REBUILD ${id};`, () => ({ change }), context);
+}
+
+/** What the first incomplete source has lost; null if all are complete. */
+async function lossOfSources(admin: Admin, { query: { definition }, contextOf }: StepContext): Promise<string | null> {
+  await admin.reloadMetadata(topicsOfPlan(definition.plan));
+  for (const source of sourcesOf(definition.plan.root)) {
+    const loss = recreatedTopic(source, definition, admin) ?? (await lostHistory(source, admin, contextOf().state));
+    if (loss !== null) return loss;
+  }
+  return null;
+}
+
+/** Repeats the statement's checks, because a pause or an outage may have lasted for days since (XB14). */
+async function checkBeforeStart(admin: Admin, context: StepContext): Promise<void> {
+  const { host, query } = context;
+  const { id, plan } = query.definition;
+  const { topic } = plan.sink;
+  const loss = await lossOfSources(admin, context);
+  if (loss !== null) {
+    const [firsts, ends] = await Promise.all([
+      offsetsOfAll(host.engine, [topic], "earliest"),
+      offsetsOfAll(host.engine, [topic], "latest"),
+    ]);
+    // An empty topic has no results to lose. An attempt that was interrupted may have emptied it.
+    if (remainingOffsets(firsts, new Map(), ends) > 0)
+      throw new Error(
+        `${loss}, so the rebuild would lose results; to keep them, run TERMINATE ${id}; ${USE_REMAINING_RECORDS}`,
+      );
+  }
+  const obstacle = await rewriteObstacle(plan.sink, { admin, host }, NO_GROUP_NAMES);
+  if (obstacle !== null) throw new Error(obstacle);
+}
+
+/** A source may lose records before the query has read them, or after, and its offsets do not show which (XB2). */
+async function noteLostHistory(admin: Admin, context: StepContext): Promise<void> {
+  const isNoted = ({ advice = [] }: QueryDefinition) => advice.some(({ message }) => message.startsWith(INCOMPLETE));
+  const loss = await lossOfSources(admin, context);
+  if (loss === null) return;
+  const notice: Notice = { reason: "error", message: `${INCOMPLETE}: ${loss}.`, count: null };
+  await write(
+    context.query.sql,
+    ({ definition }) =>
+      isNoted(definition)
+        ? null
+        : { change: { kind: "query", query: { ...definition, advice: [...(definition.advice ?? []), notice] } } },
+    context,
+  );
 }
 
 /** Gives the query a new application, and empties the topic of a stream (XB4, XB5). */
@@ -53,7 +107,7 @@ export async function start(context: StepContext): Promise<void> {
   const { topic } = plan.sink;
   context.report("waiting for the previous computation to stop on every server");
   await awaitStopped(context);
-  await admin.reloadMetadata([topic]);
+  await checkBeforeStart(admin, context);
   const ends = await offsetsOf(engine, topic, "latest");
   // Otherwise another server may have started the query, and `ends` would include new results.
   await context.confirm();
@@ -62,15 +116,10 @@ export async function start(context: StepContext): Promise<void> {
   const { state } = contextOf();
   const sources = sourcesOf(plan.root);
   const startOffsets = new Map(sources.map((source) => [source.topic, rebuiltFrom(engine, state, source.topic)]));
-  const losses = await Promise.all(sources.map((source) => lostHistory(source, admin, state)));
-  const lost = losses.flatMap((loss): Notice[] =>
-    loss === null ? [] : [{ reason: "error", message: `The last rebuild is incomplete: ${loss}.`, count: null }],
-  );
   await write(
     query.sql,
     ({ definition }) => {
-      const advice = [...(definition.advice ?? []), ...lost];
-      const started = { ...definition, applicationId: newApplicationId(host, id), ...(lost.length > 0 && { advice }) };
+      const started = { ...definition, applicationId: newApplicationId(host, id) };
       const resultStart = { topicId: topicIdOf(engine, topic), offsets: ends };
       return { change: { kind: "query", query: started, resultStart }, startOffsets };
     },
@@ -111,15 +160,36 @@ export async function compute(starts: readonly number[], context: StepContext): 
   while (!(await hasMembers(admin, applicationId)) && !signal.aborted) await sleep(POLL_MS, signal);
   // Each round moves the effects of those records through at least one more internal topic.
   for (let round = 0; round < internal.length; round++) await catchUp(internal, () => undefined);
+  await noteLostHistory(admin, context);
   if (plan.sink.kind === "STREAM") return writeStep("finished", context);
   report("looking for obsolete rows");
   using obsolete = new ObsoleteRows(engine, plan.sink.topic, starts);
   await obsolete.read(await offsetsOf(engine, plan.sink.topic, "latest"), signal);
-  await writeStep(obsolete.count() === 0 ? "finished" : "caughtUp", context);
+  const isClean = obsolete.count() === 0 && obsolete.formerEnds().size === 0;
+  await writeStep(isClean ? "finished" : "caughtUp", context);
 }
 
 async function hasMembers(admin: Admin, groupId: string): Promise<boolean> {
   return ((await admin.findGroup(groupId))?.members.length ?? 0) > 0;
+}
+
+/**
+ * Partitions are read in any order, so a sink could apply a moved row first, and then the tombstone from its former
+ * partition. The row is therefore written again only when every group has read that tombstone (XB18).
+ */
+async function awaitConsumers(ends: ReadonlyMap<number, number>, admin: Admin, context: StepContext): Promise<void> {
+  const { host, query, signal, report } = context;
+  const { topic } = query.definition.plan.sink;
+  const isBehind = (offsets: readonly number[]) => offsets.some((offset, at) => offset < (ends.get(at) ?? 0));
+  for (; ; await sleep(5 * POLL_MS, signal)) {
+    signal.throwIfAborted();
+    const behind = [...(await consumersOf(topic, { admin, host })).values()].filter(isBehind);
+    if (behind.length === 0) return;
+    report(
+      `waiting until the consumer groups of topic ${topic} have read the tombstones of rows that are now in other ` +
+        `partitions, with ${counted(behind.length, "group")} behind; run those groups, or delete their offsets`,
+    );
+  }
 }
 
 /** Writes the tombstones while no server runs the query (XB7, XB8). */
@@ -128,28 +198,41 @@ export async function deleteObsolete(starts: readonly number[], context: StepCon
   const { engine } = host;
   const admin = new Admin(engine);
   const { id, applicationId, plan } = query.definition;
+  const { topic } = plan.sink;
+  const obstacle = await timestampObstacle(topic, admin);
+  if (obstacle !== null) throw new Error(`${obstacle}, and then REBUILD ${id} to restore the rejected results`);
   report("waiting for every server to suspend the query, to delete obsolete rows");
-  using obsolete = new ObsoleteRows(engine, plan.sink.topic, starts);
+  using obsolete = new ObsoleteRows(engine, topic, starts);
+  const readToEnd = async () => obsolete.read(await offsetsOf(engine, topic, "latest"), signal);
   while ((await hasMembers(admin, applicationId)) && !signal.aborted) await sleep(POLL_MS, signal);
   // The long read precedes the fence, so that a server that is fenced has lost little.
-  await obsolete.read(await offsetsOf(engine, plan.sink.topic, "latest"), signal);
+  await readToEnd();
   const producer = tombstoneProducer(host, id);
+  const commit = async (records: readonly ProducerRecord[]) => {
+    signal.throwIfAborted();
+    producer.beginTransaction();
+    await Promise.all(records.map((record) => producer.produce(record)));
+    if (await hasMembers(admin, applicationId)) {
+      await producer.abortTransaction();
+      throw new Error("a server still runs the query");
+    }
+    await producer.commitTransaction();
+  };
   try {
     await producer.initTransactions();
     await context.confirm();
-    await obsolete.read(await offsetsOf(engine, plan.sink.topic, "latest"), signal);
+    await readToEnd();
     let remaining = obsolete.count();
     for (const tombstones of obsolete.tombstones()) {
-      signal.throwIfAborted();
       report(`deleting ${counted(remaining, "obsolete row")}`);
-      producer.beginTransaction();
-      await Promise.all(tombstones.map((tombstone) => producer.produce(tombstone)));
-      if (await hasMembers(admin, applicationId)) {
-        await producer.abortTransaction();
-        throw new Error("a server still runs the query");
-      }
-      await producer.commitTransaction();
+      await commit(tombstones);
       remaining -= tombstones.length;
+    }
+    if (obsolete.formerEnds().size > 0) {
+      await readToEnd();
+      await awaitConsumers(obsolete.formerEnds(), admin, context);
+      report("writing the rows that are now in other partitions");
+      for (const rows of obsolete.movedRows()) await commit(rows);
     }
   } finally {
     producer.cancel();
