@@ -199,9 +199,9 @@ export async function deleteObsolete(starts: readonly number[], context: StepCon
   const admin = new Admin(engine);
   const { id, applicationId, plan } = query.definition;
   const { topic } = plan.sink;
+  report("waiting for every server to suspend the query, to delete obsolete rows");
   const obstacle = await timestampObstacle(topic, admin);
   if (obstacle !== null) throw new Error(`${obstacle}, and then REBUILD ${id} to restore the rejected results`);
-  report("waiting for every server to suspend the query, to delete obsolete rows");
   using obsolete = new ObsoleteRows(engine, topic, starts);
   const readToEnd = async () => obsolete.read(await offsetsOf(engine, topic, "latest"), signal);
   while ((await hasMembers(admin, applicationId)) && !signal.aborted) await sleep(POLL_MS, signal);
