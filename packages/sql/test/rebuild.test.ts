@@ -93,8 +93,15 @@ describe("REBUILD", { timeout: 60_000 }, () => {
     expect(await replace(0)).toBe("");
     const advice = /`(REBUILD .*;)`/.exec(await replace(100))![1]!;
     expect(await replace(100)).toContain(advice);
+    const readersWarning = async () => {
+      const result = await client.query("SELECT * FROM totals");
+      result.close();
+      return result.upstream?.notice.message;
+    };
+    expect(await readersWarning()).toContain(advice);
     await client.run(advice);
     await untilRebuilt(client);
+    expect(await readersWarning()).toBeUndefined();
     expect(await linesOf(client, "SELECT * FROM totals")).toEqual(["north 1 100"]);
     expect(await replace(100)).toBe("");
   });

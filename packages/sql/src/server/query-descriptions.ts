@@ -122,6 +122,9 @@ export function noticesOfWriters(sources: readonly string[], context: QueryConte
 const affectsResults = (notice: Notice) =>
   isLoss(notice) || isDoubt(notice) || notice.reason === "nonstandard" || notice.reason === "epoch_unit";
 
+/** Warnings about results that already exist. Whoever reads those has usually not seen the statement's response. */
+const outlastsStatement = ({ reason }: Notice) => reason === "replaced_state" || reason === "error";
+
 /** What has happened in the queries that write these topics, directly or through others (XC25). */
 export async function upstreamNotice(
   read: readonly string[],
@@ -136,6 +139,7 @@ export async function upstreamNotice(
     const notices = [
       ...connectorNotices(query.definition.plan.root, connectors.behind(query)),
       ...(supervisor.runnerOf(query)?.recentNotices.filter(affectsResults) ?? []),
+      ...(query.definition.advice?.filter(outlastsStatement) ?? []),
     ];
     if (notices.length === 0 || !maySeeQuery(session.caller, query)) continue;
     for (const { reason, count } of notices) counts.set(reason, (counts.get(reason) ?? 0) + (count ?? 0));
