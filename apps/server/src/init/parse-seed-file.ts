@@ -73,6 +73,7 @@ async function csvRecords({ path, bytes, fields, keyField, shape }: SeedFile): P
     recordBytes: bytes.length + 1,
     separator: ownValue(CSV_SEPARATORS, choice("separator", Object.keys(CSV_SEPARATORS)) ?? "") ?? null,
     headerLine: fields.get("header_line")?.integer(1, LINE_MAX) ?? null,
+    rejectsTitles: true,
     named: true,
     key: keyField,
     types: shape.valueEncoding === null ? cellTypes : "text",

@@ -28,6 +28,8 @@ export interface CsvOptions {
   readonly separator: string | null;
   /** The header's line number. Null to detect it. */
   readonly headerLine: number | null;
+  /** For a caller that cannot report skipped title rows. The error then suggests the header's line. */
+  readonly rejectsTitles?: boolean;
   /** False with `header=absent`. */
   readonly named: boolean;
   /** The key column's name, or its 1-based number if there is no header. */
@@ -65,7 +67,7 @@ export class CsvBodySplitter implements BodySplitter<CsvPiece> {
     this.#head = new CsvHead({
       separator,
       headerLine,
-      skipsTitles: named && headerLine === null,
+      skipsTitles: named && headerLine === null && options.rejectsTitles !== true,
       bytesMax: recordBytes,
     });
   }
