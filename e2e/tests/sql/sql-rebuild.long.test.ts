@@ -16,12 +16,13 @@ const REGION_COUNT = 2_000;
 const seed = Number(process.env["VITRINE_TEST_SEED"] ?? 1);
 const random = seededRandom(seed);
 
+const SUSPENDING = /TOTALS.*to delete obsolete rows/;
 /** The progress at which a round kills, and how many of the two servers. */
 const KILLS: readonly (readonly [progress: RegExp, servers: number])[] = [
   [/TOTALS.*/, 0],
   [/TOTALS.*/, 2],
   [/TOTALS.*% of its sources/, 1],
-  [/TOTALS.*to delete obsolete rows/, 2],
+  [SUSPENDING, 2],
   [/TOTALS.*deleting \d/, 2],
   [/SIZES.*(?:reading|% of) its sources/, 2],
 ];
@@ -64,6 +65,16 @@ test(`XB10 a rebuild converges after a kill in each phase, seed ${seed}`, { time
     return queries.flatMap(({ id, rebuild }) => (rebuild === undefined ? [] : `${id} ${rebuild}`));
   };
   const progress = async () => (await Promise.all([0, 1].map(progressAt))).flat().join("\n");
+  /** The phase before the first tombstone would otherwise be over too soon for a poll to see it. */
+  const holdTombstoneProducer = async () => {
+    const headers = { authorization: `Bearer ${cluster.ready.token}`, "content-type": "application/json" };
+    const [queryId] = /CTAS_TOTALS_\d+/.exec(JSON.stringify(await sql("SHOW QUERIES")))!;
+    const transactionalId = `_vitrine-sql-rebuild-rebuild-${queryId}`;
+    const rule = { request: "InitProducerId", transactional_id: transactionalId, delay_ms: POLL.timeout };
+    const response = await post(cluster, "/faults", rule, { headers });
+    expect(response.ok, await response.text()).toBe(true);
+    return () => cluster.fetch("/faults", { method: "DELETE", headers: { authorization: headers.authorization } });
+  };
   const accounts = new Map<string, Account>();
   const change = async (count: number) => {
     const records = Array.from({ length: count }, () => {
@@ -97,11 +108,13 @@ test(`XB10 a rebuild converges after a kill in each phase, seed ${seed}`, { time
 
   for (const [round, [moment, killed]] of KILLS.entries()) {
     range = round % 2 === 0 ? [50 + randomBelow(random, 10), 100] : [0, 40 + randomBelow(random, 10)];
+    const release = moment === SUSPENDING ? await holdTombstoneProducer() : null;
     await sql(`REBUILD totals AS ${totalsIn(range, round % 3 === 0 ? ", AVG(balance) AS mean" : "")}`, round % 2);
     const isBusy = round % 2 === 0;
     const changingProgress = async () => (isBusy && (await change(5)), progress());
     await expect.poll(changingProgress, POLL).toMatch(moment);
     await Promise.all(servers.slice(0, killed).map((server) => server.kill()));
+    await release?.();
     if (isBusy) await change(100);
     for (let index = 0; index < killed; index++) servers[index] = await start(index);
     await expect.poll(changingProgress, { ...POLL, interval: 50 }).toBe("");
