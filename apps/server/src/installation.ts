@@ -22,7 +22,7 @@ export interface Installation {
   readonly consoleDir: string;
   /** The sources from which `consoleDir` is built; null in the published package. */
   readonly consoleSources: string | null;
-  /** The browser client; exists only in a build. */
+  /** The browser client. It is part of a build; beside the sources, only `pnpm dev` writes it. */
   readonly clientFile: string;
   /** The pages of the manual. */
   readonly docsDir: string;
@@ -36,7 +36,7 @@ export const INSTALLATION: Installation = {
   gatewayEntry: join(HERE, isBuilt ? "gateway-main.js" : "gateway/gateway-main.ts"),
   consoleDir: checkout === null ? join(HERE, "console") : join(checkout, "apps/console/dist"),
   consoleSources: checkout === null ? null : join(checkout, "apps/console"),
-  clientFile: join(HERE, "client.js"),
+  clientFile: isBuilt ? join(HERE, "client.js") : join(ROOT, "node_modules/.cache/vitrine-pages/client.js"),
   docsDir: checkout === null ? join(HERE, "docs") : join(checkout, "apps/docs"),
   compileCacheDir: compileCacheDir(),
 };

@@ -1,6 +1,6 @@
 /** A broker's HTTP listener: the engine over the in-process broker, and live views of its partitions. Loaded lazily. */
 import { randomBytes } from "node:crypto";
-import { dirname, join } from "node:path";
+import { dirname } from "node:path";
 import { VERSION, type ConnectedClient, type UnexpectedExits } from "@vitrine/core";
 import type { Broker, HostPort } from "@vitrine/broker";
 import { type SharedEngine, sharedCluster } from "@vitrine/kafka-client/engine";
@@ -8,6 +8,7 @@ import { BrokerPositionFeed, MetricHistory, LiveCluster, type NodePositions } fr
 import { createHttpServer, type HealthCheck, type HttpApiOptions, listenHttp, liveEndpoints } from "@vitrine/http-api";
 import type { SchemaValues } from "@vitrine/schema-registry/on-demand";
 import type { openSqliteLogStore } from "@vitrine/storage/sqlite";
+import { INSTALLATION } from "../installation.ts";
 import { replacementMessage } from "../replaced-installation.ts";
 import { HostSnapshots } from "../backup/host-snapshots.ts";
 import type { ClientHold } from "../init/client-hold.ts";
@@ -117,7 +118,7 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
       },
     }),
     pathPrefix: config.pathPrefix,
-    clientFile: join(import.meta.dirname, "client.js"),
+    clientFile: INSTALLATION.clientFile,
     installationFailure: replacementMessage,
     version: VERSION,
     faults: broker.faults,

@@ -1,7 +1,9 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
+import { INSTALLATION } from "../../../server/src/installation.ts";
 import { type ReadyEvent, untilReady } from "../../../server/src/up/up-events.ts";
+import { buildForPages } from "../build-for-pages.ts";
 import { ROOT } from "../root.ts";
 
 const STOP_TIMEOUT_MS = 30_000;
@@ -13,7 +15,12 @@ export interface DevClusterListener {
   onFailure(message: string): void;
 }
 
-/** Runs `vitrine up` from the checkout, one instance at a time. */
+/**
+ * Runs `vitrine up` from the checkout, one instance at a time.
+ *
+ * It runs the TypeScript sources, not a build. Node replaces their types with spaces, so every position in a stack
+ * trace or a debugger is the position in the source file, in all processes and threads, without source maps.
+ */
 export class DevCluster {
   readonly #args: readonly string[];
   readonly #listener: DevClusterListener;
@@ -30,7 +37,11 @@ export class DevCluster {
   restart(): void {
     const stopped = this.stop();
     const generation = this.#generation;
-    void stopped.then(() => (generation === this.#generation ? this.#start() : undefined));
+    // Browsers cannot run the sources, so `/client.js` is the one part that is built.
+    const built = buildForPages(dirname(INSTALLATION.clientFile)).catch((error: unknown) =>
+      this.#listener.onWarning(`The browser client was not built: ${(error as Error).message}`),
+    );
+    void Promise.all([stopped, built]).then(() => (generation === this.#generation ? this.#start() : undefined));
   }
 
   stop(): Promise<void> {
@@ -40,14 +51,18 @@ export class DevCluster {
     return this.#stopped;
   }
 
-  async #start(): Promise<void> {
-    const child = spawn(process.execPath, [join(ROOT, "apps/vitrine/src/start.ts"), "up", "--json", ...this.#args], {
+  #start(): void {
+    const child = spawn(process.execPath, [join(ROOT, "apps/cli/src/main.ts"), "up", "--json", ...this.#args], {
       // Ctrl-C reaches only this process, which then stops the cluster. The IPC channel stops it if this one is killed.
       detached: true,
       stdio: ["ignore", "pipe", "pipe", "ipc"],
       windowsHide: true,
     });
     this.#current = child;
+    void this.#follow(child);
+  }
+
+  async #follow(child: ChildProcess): Promise<void> {
     const ready = await untilReady(child, (message) => this.#listener.onWarning(message));
     if (child !== this.#current) return;
     if (!ready.ok) return this.#listener.onFailure(ready.message);

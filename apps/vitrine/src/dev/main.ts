@@ -34,6 +34,7 @@ const cluster = new DevCluster(args, {
   Console    ${consoleServer.url}  (hot reload, signed in)
   HTTP       ${ready.gateway}
   Kafka      ${ready.brokers.map(({ kafka }) => kafka).join(",")}
+  Processes  ${ready.brokers.map(({ id, pid }) => `broker ${id}: ${pid}`).join(", ")}  (kill -USR1 PID to debug one)
   Token      ${ready.token}`);
   },
   onWarning: print,
