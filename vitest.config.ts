@@ -1,6 +1,5 @@
 import { join } from "node:path";
 import { defineConfig } from "vitest/config";
-import { checkoutBuild } from "./apps/vitrine/src/checkout-build.ts";
 import { GO_RUNTIME_ENV } from "./e2e/fixtures/system/go-env.ts";
 
 // Shared by the test workers and by the threads and processes that tests start, which all load the same sources.
@@ -48,7 +47,6 @@ export default defineConfig({
       "e2e/tools/runner/property-seed.ts",
       "e2e/tools/runner/unit-setup.ts",
     ],
-    provide: { buildDir: await checkoutBuild() },
     pool: "threads",
     // Reloading the modules for each file takes longer than the tests. `unit-setup.ts` cleans up between files.
     isolate: false,

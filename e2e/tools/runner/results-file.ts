@@ -20,12 +20,13 @@ export async function runWithResults(
   program: string,
   args: readonly string[],
   echo: boolean,
+  variables: Readonly<Record<string, string>> = {},
 ): Promise<readonly TestResult[]> {
   const dir = mkdtempSync(join(tmpdir(), "vitrine-results-"));
   const file = join(dir, "results.ndjson");
   try {
     writeFileSync(file, "");
-    const env = { [RESULTS_FILE_VARIABLE]: file };
+    const env = { ...variables, [RESULTS_FILE_VARIABLE]: file };
     const run = await runCommand(program, args, { echo, env, timeoutMs: SUITE_TIMEOUT_MS });
     // The text after the last line break is empty, or incomplete after a kill.
     const lines = readFileSync(file, "utf8").split("\n").slice(0, -1);

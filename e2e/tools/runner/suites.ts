@@ -1,6 +1,8 @@
 /** Runs the selected tests with the program that each suite needs. */
-import { runChecks } from "../check.ts";
+import { checkoutBuild } from "@vitrine/app-vitrine/checkout-build";
+import { ALL_CHECKS, runChecks } from "../check.ts";
 import { runCommand } from "../run-command.ts";
+import { BUILD_DIR_VARIABLE } from "./bundled-threads.ts";
 import { runWithResults } from "./results-file.ts";
 import { simulate } from "./simulation.ts";
 import { countResults, formatCounts, type TestResult, withFileCheck } from "./test-result.ts";
@@ -20,6 +22,9 @@ const LAST_LONG_SEED = 196;
 
 /** Outside `long`, only this file needs clients in other languages. */
 const CLIENTS_FILE = "e2e/tests/clients/clients-data.test.ts";
+
+/** From about this many unit test files, faster threads repay the time that the build takes. */
+const BUNDLED_FILES_MIN = 100;
 
 const VITEST = ["run", "--allowOnly=false", "--reporter=./e2e/tools/runner/vitest-reporter.ts"];
 const PLAYWRIGHT = ["test", "--forbid-only", "--reporter=./e2e/tools/runner/playwright-reporter.ts"];
@@ -43,14 +48,19 @@ export async function runSuites({ tiers, files, simulates, echo }: Selection): P
     const paths = filesOf(suite);
     if (paths.length === 0) return [];
     const [program, ...args] = COMMANDS[suite];
-    return report(suite, async () => withFileCheck(await runWithResults(program, [...args, ...paths], echo), paths));
+    const isBundled = suite === "unit" && paths.length >= BUNDLED_FILES_MIN;
+    return report(suite, async () => {
+      const variables = isBundled ? { [BUILD_DIR_VARIABLE]: await checkoutBuild() } : {};
+      return withFileCheck(await runWithResults(program, [...args, ...paths], echo, variables), paths);
+    });
   };
 
   // These have no deadlines to miss, so they run at a low CPU priority beside the other suites.
   const isLong = tiers.includes("long");
   const [firstSeed, lastSeed] = isLong ? [LAST_FULL_SEED + 1, LAST_LONG_SEED] : [1, LAST_FULL_SEED];
   const simulated = simulates ? report("sim", () => simulate(firstSeed, lastSeed)) : [];
-  const checked = filesOf("check").length > 0 ? report("check", () => runChecks(echo)) : [];
+  const checked =
+    filesOf("check").length > 0 ? report("check", () => runChecks(echo, ALL_CHECKS, { niceness: 19 })) : [];
   const needsPrograms = isLong ? filesOf("processes").length > 0 : files.includes(CLIENTS_FILE);
   const prepared = needsPrograms ? preparePrograms(isLong ? "long" : "full", echo) : [];
 
