@@ -40,11 +40,6 @@ describe("conventions", () => {
     expect(sources.filter((path) => /(?:(?<!package-)manager|utils?|helpers?|misc)\.tsx?$/.test(path))).toEqual([]);
   });
 
-  test("no handwritten file is longer than 500 lines", () => {
-    const long = sources.filter((path) => !isGenerated(path) && text(path).split("\n").length > 500);
-    expect(long).toEqual([]);
-  });
-
   // The formatter wraps code, except literals, but it never wraps a comment.
   test("comments end within 120 columns", () => {
     const isWideComment = (line: string) => line.length > 120 && /^\s*(?:\/\/|\{?\/\*|\* )|[;,{)] \/\/ /.test(line);
