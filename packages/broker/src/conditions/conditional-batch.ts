@@ -68,5 +68,6 @@ export function conditionalBatch(
       if (partition.appendedRecords > appendedRecords) parts.keyLookups.addAppended(partition, all);
     });
   };
-  return { ...batch, append };
+  const { records, topicName, apiVersion } = batch;
+  return { records, topicName, apiVersion, admit: () => batch.admit(), append };
 }

@@ -1,3 +1,16 @@
+/**
+ * Decides when a produce request gets its response. Its batches are in the leader's memory, and `acks` says how much
+ * more the producer wants to know:
+ *
+ * - acks=0: nothing. There is no response.
+ * - acks=1: that they are on the leader's disk. The response waits in the outbox for this turn's commit. The records
+ *   survive a restart of the leader, but not the election of a follower that had not yet copied them.
+ * - acks=all: that they are on the disk of every in-sync replica. The request waits in the purgatory until the high
+ *   watermark has passed each batch.
+ *
+ * An error from here on does not mean that the records are absent. They are in the log, and after a timeout or a leader
+ * change they may still be committed. The messages say so, and an idempotent producer can retry without a duplicate.
+ */
 import { errorCode, type ErrorName, type Offset, type Uuid } from "@vitrine/core";
 import {
   newProduceResponse,
@@ -25,7 +38,7 @@ export interface Waiting {
   readonly data: ProduceResponsePartitionProduceResponse;
 }
 
-/** Responds once the appended batches are as durable as `acks` requires. */
+/** Responds once the appended batches are as durable as `acks` requires. `waiting` is empty unless that is all. */
 export function respondWhenDurable(
   parts: BrokerParts,
   request: ApiRequest,
@@ -44,6 +57,7 @@ export function respondWhenDurable(
   }
   const respond = () => reply(buildResponse(parts, results, from.listenerName));
   if (waiting.length > 0) return park(parts, waiting, timeoutMs, respond);
+  // Nothing was appended, so there is nothing to wait for.
   if (results.every(({ data }) => data.errorCode !== 0)) return respond();
   parts.runtime.afterThisTurn(respond, () => {
     const errorMessage = "the disk of this broker stalled before the batch was committed; it may still be written";
@@ -54,7 +68,11 @@ export function respondWhenDurable(
   });
 }
 
-/** Waits for the high watermark to pass every batch. */
+/**
+ * Waits for the high watermark to pass every batch. The purgatory calls `tryComplete` whenever one of the partitions
+ * changes, and at the deadline. A batch whose outcome is known leaves `pending` permanently: if its leader moves while
+ * another partition's batch still waits, a write that was already committed must not turn into an error.
+ */
 function park(parts: BrokerParts, waiting: readonly Waiting[], timeoutMs: number, respond: () => void): void {
   const pending = [...waiting];
   const { runtime, purgatory } = parts;
@@ -106,6 +124,7 @@ function explain(parts: BrokerParts, { partition }: Waiting, error: ErrorName): 
   }
 }
 
+/** The partition's leader according to this broker's metadata; -1 if it does not know the partition. */
 export function leaderOf(parts: BrokerParts, topicId: Uuid, index: number) {
   const partition = parts.image().topicsById.get(topicId)?.partitions.get(index);
   return newProduceResponseLeaderIdAndEpoch(
@@ -118,6 +137,7 @@ function buildResponse(
   results: readonly PartitionResult[],
   listenerName: string | undefined,
 ): object {
+  // Most requests have one partition, and need no grouping.
   const only = results.length === 1 ? results[0]! : null;
   if (only !== null && only.data.currentLeader.leaderId < 0)
     return newProduceResponse({
