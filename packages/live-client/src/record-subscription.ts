@@ -1,3 +1,20 @@
+/**
+ * A page's subscription to records, as in `connect().subscribe("orders", handler)`. It passes the server's frames to
+ * the handler, one batch at a time and in order, across any number of reconnects.
+ *
+ * The server remembers nothing about a lost connection, so the subscription keeps the positions. It has two sets,
+ * because a handler can be asynchronous, and batches queue behind it:
+ *
+ *     offsets      ... 39 40 | 41 42 43 | 44 ...
+ *                  processed ^          ^ received
+ *
+ * After a lost connection, the queued batches are dropped and the subscription resumes from `processed`, so no record
+ * is skipped. When an SSE stream is merely replaced, as for a new subscription, the queue continues and it resumes from
+ * `received`, so no record is repeated. The credit that it grants the server bounds the queue.
+ *
+ * Gaps, `caught_up` and errors pass through the same queue as records. The handler therefore learns that it has caught
+ * up only after it has processed every record before that point.
+ */
 import {
   type ClientFrame,
   type CaughtUpFrame,
@@ -15,10 +32,6 @@ import { Subscription, wirePositions } from "./subscription.ts";
 import type { RecordBatch } from "./tail-record.ts";
 import { warnOnce } from "./warnings.ts";
 
-/**
- * One record subscription. Its cursor advances after a batch is processed, so a reconnect resumes at the first
- * unprocessed record. The granted credit window bounds the queued batches.
- */
 export class RecordSubscription extends Subscription<RecordsRequest> {
   readonly afterFailure = "the cursor remains before that batch";
   /** Like `processed`, including the batches that still wait for the handler. */
@@ -29,6 +42,7 @@ export class RecordSubscription extends Subscription<RecordsRequest> {
   /** The `gen` expected in frames, or null if there has been no seek on this connection. */
   #expectedGen: number | null = null;
 
+  /** The frame that starts the subscription on a new connection, after the last processed batch. */
   subFrame(id: SubId): ClientFrame {
     const { partitions, sampleRate, isState } = this.request;
     this.#received = new Map(this.processed);
@@ -41,7 +55,10 @@ export class RecordSubscription extends Subscription<RecordsRequest> {
     return this.continuation();
   }
 
-  /** The `sub` frame that continues after the frames received so far. */
+  /**
+   * The `sub` frame that continues after the frames received so far. Once the server has stated where each topic
+   * begins, those positions replace the original `from`: a second "latest" would skip what was written in between.
+   */
   continuation(): ClientFrame {
     this.#expectedGen = null;
     this.carryOver();
@@ -113,6 +130,11 @@ export class RecordSubscription extends Subscription<RecordsRequest> {
     this.onCaughtUp(topic);
   }
 
+  /**
+   * Continues from another position. Frames from the old one may still be on their way, and would look like new ones.
+   * So each seek has a number, `gen`, which the server repeats in its frames, and frames with another number are
+   * ignored.
+   */
   seek(from: string): void {
     this.queue.restart();
     this.#gen++;
@@ -123,6 +145,7 @@ export class RecordSubscription extends Subscription<RecordsRequest> {
     this.channel.send({ t: "seek", id: this.id, from, gen: this.#gen });
   }
 
+  /** A frame has a plain value if the subscription has one topic, and otherwise an object by topic. */
   #perTopic(value: string | Record<string, string> | undefined): [string, string][] {
     if (value === undefined) return [];
     return typeof value === "string" ? [[this.request.topics[0]!, value]] : Object.entries(value);

@@ -1,7 +1,21 @@
 /**
- * The turn, one iteration of the broker's event loop (T1 to T5). It runs the queued inputs in arrival order, advances
- * the state machines' timers, submits its writes as one unit, completes parked requests, and releases the effects that
- * no longer wait for the disk.
+ * The broker's event loop (T1 to T5). Sockets, timers and the storage thread never change the broker's state directly.
+ * They queue inputs, and a *turn* runs all queued inputs without waiting for anything. So the broker needs no locks,
+ * and the simulator can replay any failure by repeating the order of the inputs.
+ *
+ * A turn changes the logs in memory, and then submits all its writes to the storage thread as one unit, which is
+ * identified by a *ticket*. A thousand produce requests that arrive together therefore cost one commit.
+ *
+ * Memory is then ahead of the disk, and a crash would undo the difference. A response that reveals it must wait:
+ *
+ * - The *outbox* holds what depends on this node's disk until its ticket is committed. A vote is an example: a node
+ *   that announced its vote, crashed and forgot it could vote twice in one epoch.
+ * - The *purgatory* holds requests that depend on other nodes or on time: an acks=all write until the followers have
+ *   it, or a fetch until there are records.
+ *
+ * For a write with acks=1, turn 1 appends the batch, submits ticket 7 and holds the response. Later turns continue with
+ * other requests. The storage thread's report that ticket 7 is committed is an input too, and its turn sends the
+ * response.
  */
 import type { LogStore, Ticket } from "@vitrine/storage/log";
 import { Outbox } from "./outbox.ts";
@@ -71,12 +85,16 @@ export class TurnLoop {
     return this.#ended;
   }
 
+  /** Queues an input for the next turn. It never runs within this call, so the caller may be a state machine. */
   enqueue(input: () => void): void {
     this.#isDataOnly = false;
     this.enqueueData(input);
   }
 
-  /** Queues an input of the write path: a produce or fetch request, a replica fetch response or a commit (T15). */
+  /**
+   * Queues an input of the write path: a produce or fetch request, a replica fetch response or a commit. A turn with
+   * only such inputs skips the quorum, the controller and retention, unless one of their deadlines has passed (T15).
+   */
   enqueueData(input: () => void): void {
     if (this.#ended) return;
     this.#inbox.push(input);
@@ -98,14 +116,20 @@ export class TurnLoop {
     });
   }
 
-  /** Runs `onStalled` for every waiting effect that has one, and cancels those effects (DH9). */
+  /**
+   * Runs `onStalled` for every waiting effect that has one, and cancels those effects (DH9). A stalled disk may never
+   * commit, and its clients should get an error and go to another leader instead of waiting for their own timeouts.
+   */
   abandonDiskWaits(): void {
     const abandoned = [...this.#abandonable];
     this.#abandonable.clear();
     for (const onStalled of abandoned) onStalled();
   }
 
-  /** Fail-stop: drops the held effects and runs no further turns (T10). */
+  /**
+   * Drops the held effects and runs no further turns (T10). After a failed commit, memory has records that the disk
+   * lacks. Any further response could acknowledge one of them, so the only safe behaviour is that of a crashed node.
+   */
   end(): void {
     this.#ended = true;
     this.#outbox.fail();
@@ -121,6 +145,7 @@ export class TurnLoop {
     if (this.#ended) return;
     try {
       this.#nowMs = this.#clock.nowMs();
+      // An input that queues another does not extend this turn, so that a turn always ends and submits its writes.
       const inputs = this.#inbox;
       const isDataOnly = this.#isDataOnly;
       this.#inbox = [];
@@ -129,6 +154,7 @@ export class TurnLoop {
       this.#body.run(isDataOnly);
       const ticket = this.#store.submitWrites({ checkpoint: this.#isCheckpointDue(), wallMs: this.#body.stampMs() });
       this.#holdFor(ticket);
+      // A parked fetch can return this turn's batches now, so that followers write them while this node commits them.
       this.purgatory.settle(this.#nowMs);
       // Replies made while settling depend on nothing newer than this turn.
       this.#holdFor(ticket);
@@ -141,6 +167,7 @@ export class TurnLoop {
     }
   }
 
+  /** The ticket of a turn is known only at its end, so the effects of `afterThisTurn` reach the outbox here. */
   #holdFor(ticket: Ticket): void {
     if (this.#afterThisTurn.length === 0) return;
     for (const effect of this.#afterThisTurn.splice(0)) this.#outbox.hold(ticket, effect);
@@ -152,6 +179,7 @@ export class TurnLoop {
     return true;
   }
 
+  /** Schedules the next turn: at once if there is work, and otherwise for the earliest deadline. */
   #wake(): void {
     // Work that was queued during this turn needs another turn.
     if (this.#inbox.length > 0 || this.#afterThisTurn.length > 0) {

@@ -1,7 +1,22 @@
 /**
- * Produce routes: POST /topics/{t}/values (bare values) and /topics/{t}/records (envelopes), for buffered and streamed
- * bodies. A buffered write is the most frequent request, so it avoids `request.engine` and `request.context`, which are
- * built on first use, and needless promises.
+ * The routes that write records: POST /topics/{t}/values takes bare values, and POST /topics/{t}/records takes
+ * envelopes, which can also have a key, headers and a partition.
+ *
+ *     curl localhost:8080/topics/orders/values -d hello
+ *
+ * A body is either buffered or streamed, and its content type decides which. A buffered body, like the one above, is
+ * read and validated as a whole, so a mistake in it writes nothing. A streamed body (NDJSON, lines or CSV) may never
+ * end, so its records are written as they arrive, and each gets its own receipt (`produce/stream.ts`).
+ *
+ * A buffered write takes these steps, of which the second is skipped for a plain write to an existing topic:
+ *
+ * 1. `produceValues` or `produceRecords` turns the body into records.
+ * 2. `prepareAndProduce` creates the topic, and encodes the records with their schema.
+ * 3. `produceAllowed` applies a page token's limits, a condition and the placement of tombstones.
+ * 4. `produceBatches` gives the records to the caller's `Producer`, and responds with their offsets.
+ *
+ * That is the most frequent request, so its path avoids `request.engine` and `request.context`, which are built on
+ * first use, and awaits a promise only if there is something to wait for.
  */
 import type { FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
@@ -112,6 +127,7 @@ export function produceRoutes(routes: RouteList, limits: HttpLimits): void {
 
 type WriteRequest = FastifyRequest<{ Params: { topic: string; partition?: number }; Querystring: ValuesQuery }>;
 
+/** The options in the query, the path and the conditional headers. It rejects those that contradict each other. */
 function optionsOf(request: WriteRequest): WriteOptions {
   const options = writeOptions(request.query, request.writerName, request.socket);
   if (options.delayMs > 0) rejectIfAttached(request.context.engine, "a job cannot be delayed");
@@ -155,6 +171,7 @@ async function produceStreamed<Piece>(
   return produceStream(context, services.producer, exchange, { ...write, source: encodeEach(source, withSchema) });
 }
 
+/** POST /values: the body is one value, unless its type or `split` divides it. */
 async function produceValues(request: WriteRequest, reply: FastifyReply, limits: HttpLimits) {
   checkQuota(request.services.engine, reply, "produce");
   const type = mediaType(request.headers["content-type"]);
@@ -181,6 +198,7 @@ async function produceValues(request: WriteRequest, reply: FastifyReply, limits:
   return await produceBuffered(request, reply, { options, records, identity });
 }
 
+/** Takes the short path if the cached metadata already has the topic and every partition that the records name. */
 function produceBuffered(request: WriteRequest, reply: FastifyReply, write: Omit<BufferedWrite, "topic">) {
   const { options, records, identity } = write;
   if (records.length === 0)
@@ -194,7 +212,13 @@ function produceBuffered(request: WriteRequest, reply: FastifyReply, write: Omit
 
 const partitionsOf = ({ records }: Pick<BufferedWrite, "records">) => records.map(({ partition }) => partition);
 
-/** Without a quorum, the creation of a topic waits as a write does for a leader, and its caller may give up. */
+/**
+ * Returns the topic, and creates it unless `auto_create=false`.
+ *
+ * Without a controller quorum, the creation waits, as a write does for a leader. The caller may disconnect meanwhile
+ * and send its record elsewhere. Writing the record when the quorum returns would then be a surprise, so it is
+ * withdrawn.
+ */
 async function topicToWrite({ context: { engine }, services, params, query }: WriteRequest, options: WriteOptions) {
   if (query.auto_create === false) await findTopic(engine, params.topic);
   const isBlocked = engine.topic(params.topic) === undefined && !engine.hasQuorum();
@@ -228,6 +252,7 @@ async function prepareAndProduce(request: WriteRequest, reply: FastifyReply, wri
   return produceAllowed(request, reply, { ...write, topic, records });
 }
 
+/** The last step before the producer, which every buffered write passes. A page token may write only its own keys. */
 function produceAllowed(request: WriteRequest, reply: FastifyReply, given: BufferedWrite) {
   const check = pageWriteCheck(request.identity, given.topic.name);
   let write =
@@ -238,6 +263,7 @@ function produceAllowed(request: WriteRequest, reply: FastifyReply, given: Buffe
   return produceBatches(request.services.producer, reply, write);
 }
 
+/** Sends the write through the conditional writer, which stores it only if its key has the expected version. */
 function conditional({ identity: caller, services }: WriteRequest, write: BufferedWrite, condition: Condition) {
   if (write.identity?.kind === "producer")
     rejectCondition("Producer-Seq applies to one partition, but a condition chooses its own", "use Idempotency-Key");
@@ -253,6 +279,11 @@ function conditional({ identity: caller, services }: WriteRequest, write: Buffer
   return { ...write, records: placeConditional(caller, write.topic, write.records, condition), send };
 }
 
+/**
+ * A tombstone deletes a key only in the partition that it is written to. After a topic has gained partitions, or if a
+ * client uses another partitioner, the key's old value may be in a partition that its hash no longer selects. The plan
+ * therefore looks up where the key is, and writes there too.
+ */
 async function produceWithTombstones(request: WriteRequest, reply: FastifyReply, write: BufferedWrite) {
   // The client counts its sequence for the partition that it expects.
   const obstacle = write.identity?.kind === "producer" ? "Producer-Seq applies to one partition" : undefined;
@@ -272,6 +303,7 @@ export async function readWholeBody({ raw, services }: FastifyRequest, limits: H
 
 type Value = Pick<NewRecord, "value" | "headers">;
 
+/** How many copies of each record the later steps make, which the request is charged for before it is parsed. */
 function listOptions({ identity, query }: WriteRequest, { delayMs, followsKeys }: WriteOptions) {
   const copies = Number(usesSchema(query)) + Number(delayMs > 0) + Number(identity.method === "page-token");
   // Following a key costs as much as the lookup of a tombstone.
@@ -311,6 +343,7 @@ function valuesOf({ headers }: FastifyRequest, type: MediaType, body: Uint8Array
 
 const IMPLICIT_TYPES = new Set(["application/json", "application/octet-stream"]);
 
+/** POST /records: the body has envelopes. The key and partition in the query apply to those that name none. */
 async function produceRecords(request: WriteRequest, reply: FastifyReply, limits: HttpLimits) {
   checkQuota(request.services.engine, reply, "produce");
   const type = mediaType(request.headers["content-type"]);

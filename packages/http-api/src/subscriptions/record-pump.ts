@@ -1,3 +1,24 @@
+/**
+ * Sends one topic's records to one subscription of a page, as JSON frames such as
+ *
+ *     {"t":"records","id":1,"p":0,"r":[{"o":41,...}],...}
+ *
+ * The records come from a `TailReader`, which hides whether they are from the buffer that all caught-up readers of the
+ * topic share, or from a consumer of its own. The reader calls `deliver` when it has an event. The pump *peeks* at the
+ * event, and *takes* only as much of it as it has sent, so whatever cannot be sent yet stays in the reader.
+ *
+ * Three limits keep a slow page from filling the server's memory, or its own:
+ *
+ * - Credit: the page grants a number of records and characters, and renews it as its handler finishes them.
+ * - The socket's buffer: nothing is sent while the network has not taken the earlier frames.
+ * - Time: while the process is busy, records wait up to 20 ms, so that several share a message.
+ *
+ * Each frame has the position at which to resume after it. The server therefore stores nothing for a page that
+ * reconnects. Records that the page will not get, other than those that its filter excludes, are reported as a `gap`.
+ *
+ * A thousand pages often wait for the same record. Frames are therefore assembled from strings, and `LastResult` gives
+ * the string that was built for one page to the next.
+ */
 import type { Position } from "@vitrine/core";
 import { formatCursor, type Problem, serdesOf, type SubGroupFrame, type SubRecordsFrame } from "@vitrine/api";
 import type { LogRecord, TailEvent, TailStart } from "@vitrine/kafka-client";
@@ -122,6 +143,7 @@ export class RecordPump implements Transport {
     this.tail.seek(start);
   }
 
+  /** Sends one message if the limits allow it. Otherwise new credit or a timer causes another call. */
   deliver(): void {
     if (this.#window.room() <= 0) return;
     const nowMs = performance.now();
@@ -190,7 +212,11 @@ export class RecordPump implements Transport {
     this.tail.notify();
   }
 
-  /** null: the records are being decoded. */
+  /**
+   * Builds the next frame from a batch, in one of three ways. Records with schemas are decoded first, which is
+   * asynchronous, so this returns null and is called again. A whole batch for a subscription without options reuses the
+   * frame of other subscriptions. Anything else is selected and encoded record by record.
+   */
   #nextFrame(event: RecordsEvent, room: number, chars: number): BuiltFrame | null {
     const decoder = this.#decoder;
     const { records } = event;

@@ -1,7 +1,20 @@
 /**
- * A handle on a cluster, bound to one caller: cached metadata, and one call that sends a Kafka request to a node. It is
- * implemented by `broker/embedded-engine` for a Vitrine node, and by `kafka-client/network-engine` for an attached
- * Apache Kafka cluster.
+ * The boundary between the services and a cluster. Everything that the HTTP API, Connect or SQL know about a cluster,
+ * and everything that they do to it, passes through this interface. That is why they also work with Apache Kafka.
+ *
+ * On a first reading, two members of `Engine` are enough:
+ *
+ * - `topic(name)` returns cached metadata at once, such as the leader of each partition. It may be outdated, and a
+ *   broker then responds with NOT_LEADER_OR_FOLLOWER.
+ * - `call(apiKey, body, { to })` sends one Kafka request to one node. It never retries, because only the caller knows
+ *   whether that is safe: a Produce request that timed out may have been stored.
+ *
+ * There are two implementations. `broker/embedded-engine` runs inside a Vitrine node, reads its metadata image, and
+ * passes requests to its own broker without encoding them. `kafka-client/network-engine` is an ordinary Kafka client.
+ * The optional members are those that only one of them can provide.
+ *
+ * An engine is bound to one caller. A route gets the engine of its request's user, so the broker authorizes each call
+ * as that user, and a route cannot forget to.
  */
 import type { Action, ActionChange, ActionType, NodeId, Offset, Uuid } from "@vitrine/core";
 import type { ApiKeyNumber, RequestOf, ResponseOf } from "@vitrine/protocol/types";

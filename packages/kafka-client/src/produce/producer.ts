@@ -1,7 +1,20 @@
 /**
- * An idempotent and optionally transactional producer. `produce` and `produceAll` choose partitions and wait for buffer
- * space. `send` and `sendEach` write to a given partition, for callers that apply backpressure themselves. Keys, values
- * and headers are not copied, so they must not change until their outcome is known.
+ * The producer that the HTTP API, Connect, Streams and SQL all use. It is idempotent, and optionally transactional.
+ *
+ *     const producer = new Producer(engine);
+ *     const { partition, offset } = await producer.produce({ topic: "orders", key, value });
+ *
+ * This file is the interface; it decides little. A call queues its records in the `Sender`, a state machine that forms
+ * batches and decides what to retry. The `SendLoop` sends those batches through the engine, one request per broker.
+ *
+ * A lost response leaves it open whether a batch was stored. Each batch therefore has a producer id and a sequence
+ * number, and is retried with the same ones. If the broker already has it, it returns the first attempt's offsets. So
+ * the records of one partition are stored once, in the order of the calls, unless a call reports a failure.
+ *
+ * There are two pairs of methods. `produce` and `produceAll` choose partitions and wait for buffer space. `send` and
+ * `sendEach` write to a given partition at once, for callers that apply backpressure themselves, as the HTTP routes do
+ * by not reading the next body. Keys, values and headers are not copied, so they must not change until their outcome is
+ * known.
  */
 import { randomInt, randomUUID } from "node:crypto";
 import { seededRandom } from "@vitrine/core";
@@ -149,8 +162,11 @@ export class Producer {
   }
 
   /**
-   * Writes the records in one batch: all at consecutive offsets, or none. With an `identity`, repeating the call writes
-   * nothing, even from another process.
+   * Writes the records in one batch: all at consecutive offsets, or none.
+   *
+   * The producer's own sequence numbers protect only its own retries. If an HTTP client repeats a request, perhaps to
+   * another process, that is a new call. An `identity`, such as an Idempotency-Key, determines the batch's producer id
+   * and sequence instead, so that the broker recognizes the repeated call too, and writes nothing.
    */
   send(delivery: Delivery, records: readonly NewRecord[], identity: WriteIdentity | null = null) {
     const rejection = this.#rejection();
@@ -261,7 +277,13 @@ export class Producer {
     this.#loop.submit(this.#transaction === null ? delivery : { ...delivery, acks: "all" }, submission);
   }
 
-  /** Queues the records once the buffer has space and their topics are known. */
+  /**
+   * Queues the records once the buffer has space and their topics are known.
+   *
+   * Calls are queued in the order in which they were made. Suppose that the first call waits for the metadata of
+   * `orders`, and the second is made just after that has arrived, but before the first has resumed. The second needs to
+   * wait for nothing, and would get the lower offset. So while any call waits, every later one waits behind it.
+   */
   #admit(records: readonly ProducerRecord[], listener: ResultListener): void {
     const rejection = this.#rejection();
     if (rejection !== null) return listener([...records.keys()], -1, { ok: false, failure: rejection });
@@ -290,11 +312,13 @@ export class Producer {
       for (const [name, topic] of topics) topics.set(name, await topic);
       await this.budget.room();
       this.#waitingCount--;
+      // The transaction may have failed during the wait, and then takes no more records.
       const failure = this.#transaction?.state.failure ?? null;
       this.#enqueue(records, failure === null ? lookup : () => failure, deadlineMs, report);
     });
   }
 
+  /** Calls that wait for the same topic share one lookup. It resolves with the failure instead of rejecting. */
   #lookUp(name: string): Promise<TopicInfo | Failure> {
     let lookup = this.#lookups.get(name);
     if (lookup === undefined) {

@@ -1,9 +1,24 @@
 /**
- * The leader side of a partition: assigns offsets, tracks followers and advances the high watermark.
+ * The leader of a partition: it assigns offsets, tracks its followers, and decides which records are committed.
  *
- * An instance lives for one leader epoch, from the metadata change that makes this node the leader. Invariants: the
- * log's durable end >= high watermark; the high watermark never decreases; at most one AlterPartition is in flight
- * (leader/isr.ts).
+ * Followers copy the log by fetching from the leader, and each fetch reports how much of it the follower has on disk.
+ * The *in-sync replicas* (ISR) are those that keep up. The *high watermark* is the offset below which all of them have
+ * every record. Consumers read only below it, and an acks=all write is acknowledged only once it is below it. Every
+ * member of the ISR can therefore become the leader without losing anything that a client has seen.
+ *
+ *     leader      0 1 2 3 4 5     on disk below 6
+ *     follower 2  0 1 2 3         on disk below 4     the high watermark is 4
+ *     follower 3  0 1 2 3 4       on disk below 5
+ *
+ * If follower 2 stops, it holds back every write. After `replica.lag.time.max.ms`, the leader asks the controller to
+ * remove it from the ISR. It must not do that on its own, because the controller would still consider follower 2
+ * eligible to lead. So while a change is in flight there are two sets: the *committed* ISR, which the controller has
+ * confirmed, and the *maximal* ISR, which has everyone who is in it before or after the change. The high watermark
+ * waits for the maximal ISR, which is safe whichever way the controller decides.
+ *
+ * An instance lives for one leader epoch, and does no I/O: it is told the time, and pushes effects to its context.
+ * Invariants: the high watermark never decreases and never passes the leader's own durable end, and at most one ISR
+ * change is in flight (`isr.ts`).
  */
 import { type BatchMetadata, type ErrorName, type NodeId, Offset, invariant } from "@vitrine/core";
 import { isBatchError, patchBatch, readBatchMetadata } from "@vitrine/protocol/batch";
@@ -72,8 +87,13 @@ export class Leader {
     this.settle(nowMs);
   }
 
+  /**
+   * Appends a producer's batch in memory. Success means only that it has offsets; `produceStatus` says when it is
+   * committed. A retried batch that the log already has is not appended again, and gets its original offsets.
+   */
   append(request: LeaderAppend): AppendResult {
     const { log } = this.#context;
+    // Rejecting it now tells the producer that nothing was stored. Once appended, the batch could only time out.
     if (request.acks === -1 && this.isr.committed.length < this.minIsr) return this.#notEnoughReplicas();
     const checked = log.producers.check(request.meta);
     if (checked.kind === "duplicate") {
@@ -92,6 +112,7 @@ export class Leader {
     return this.#write(request.bytes, request.meta, request.nowMs);
   }
 
+  /** Appends the record that commits or aborts a transaction in this partition. */
   appendMarker(marker: TransactionMarkerSpec): AppendResult {
     const { log, label } = this.#context;
     if (this.isr.committed.length < this.minIsr) return this.#notEnoughReplicas();
@@ -150,11 +171,18 @@ export class Leader {
     return { kind: "done" };
   }
 
-  /** Validates a replica's fetch and only then records its progress (KAFKA-13141). */
+  /**
+   * Validates a follower's fetch, and only then records its progress (KAFKA-13141).
+   *
+   * A former leader may return with records at offsets 4 and 5 that nobody copied, while this leader has others there.
+   * Its fetch from offset 6 looks like an acknowledgement of this leader's 4 and 5, and would commit records that it
+   * does not have. `checkFetch` compares the epoch of its last record, and tells it to truncate instead.
+   */
   onFollowerFetch(fetch: FollowerFetch, nowMs: number): FetchCheck {
     const { log } = this.#context;
     const progress = this.#followers.get(fetch.replicaId);
     if (!progress) return { kind: "error", error: "NOT_LEADER_OR_FOLLOWER" };
+    // A delayed fetch from before the follower's restart says nothing about the log that it has now.
     const known = this.#context.liveness.get(fetch.replicaId)?.epoch ?? -1;
     if (fetch.brokerEpoch >= 0 && fetch.brokerEpoch < Math.max(progress.brokerEpoch, known)) {
       return { kind: "error", error: "NOT_LEADER_OR_FOLLOWER" };
@@ -181,7 +209,10 @@ export class Leader {
     return checkFetch(log, fetch, readableEnd(log, fetch.readsCommitted));
   }
 
-  /** False until everything that earlier leaders may have acknowledged is under the high watermark. */
+  /**
+   * False until everything that earlier leaders may have acknowledged is under the high watermark. A follower learns
+   * the high watermark one fetch late, so a new leader's may be lower than the one that clients have already seen.
+   */
   get hasCommittedEpochStart(): boolean {
     return this.#context.log.highWatermark >= this.epochStartOffset;
   }
@@ -200,10 +231,12 @@ export class Leader {
     return this.#followers.get(replicaId);
   }
 
+  /** The leader's own disk has committed more of the log. */
   onCommitted(nowMs: number): void {
     this.#advanceHighWatermark(nowMs);
   }
 
+  /** Handles whichever of the three deadlines have passed: a retry, the end of a backoff, and the check for lag. */
   tick(nowMs: number): void {
     const { pending } = this.isr;
     if (pending && pending.retryAtMs !== null && nowMs >= pending.retryAtMs) {
@@ -227,6 +260,7 @@ export class Leader {
     return earliest(this.#nextIsrCheckMs, earliest(this.isr.pending?.retryAtMs ?? null, this.#expandNotBeforeMs));
   }
 
+  /** Handles the controller's response to a proposed ISR. */
   onAlterPartition(requestId: number, outcome: AlterPartitionOutcome, nowMs: number): ProposalResult {
     const before = this.isr.committed;
     const retryMs = this.#context.settings.alterPartitionRetryMs;
@@ -332,6 +366,10 @@ export class Leader {
     return progress.brokerEpoch === -1 || progress.brokerEpoch === broker.epoch;
   }
 
+  /**
+   * A member of the ISR can be elected, so it must have every committed record. The high watermark is not enough for
+   * that while it is below the start of this epoch, because the previous leader may have committed up to there.
+   */
   #canJoin(progress: ReplicaProgress, nowMs: number): boolean {
     const needed = Math.max(this.#context.log.highWatermark, this.epochStartOffset);
     // The offset alone proves nothing: a stalled replica is at the high watermark because it has held it back.
@@ -350,6 +388,7 @@ export class Leader {
     if (joining.length > 0) this.#propose([...this.isr.committed, ...joining], "expand");
   }
 
+  /** Proposes to remove the followers that have not caught up within `replica.lag.time.max.ms`. */
   #maybeShrink(nowMs: number): void {
     if (this.isr.pending) return;
     // While the leader's own disk is stalled, a smaller ISR commits nothing more and only loses possible successors.

@@ -1,4 +1,19 @@
-/** Commits write batches in one transaction per file, and retries after a lock conflict, a full disk or damage. */
+/**
+ * Where records become durable. It runs in the storage thread, which may block, and writes a *group* of the broker's
+ * turns in one SQLite transaction per file. A file has the batches of many partitions, so the cost of a commit does not
+ * grow with their number. When `commitWithRetry` returns, the thread reports the group's last ticket as committed.
+ *
+ * The broker already has these records in memory, and followers may have copied them. Skipping a group would leave a
+ * hole in the log, so there are only two outcomes: all of it is committed, or the error is thrown and the whole log
+ * directory goes offline. Three errors are worth a retry before that:
+ *
+ * - Another process, such as the `sqlite3` shell, has locked a file. The commit waits, or continues in a new file.
+ * - The disk is full. Space that was set aside for this is released, and the commit is retried for `fullRetryMs`.
+ * - A page is damaged. The files are sealed, and the group goes to new ones.
+ *
+ * SQLite commits each file separately, so an attempt can fail after some files have their part. `writer.done` lists
+ * those, and the next attempt skips them. Otherwise it would insert their batches twice.
+ */
 import { performance } from "node:perf_hooks";
 import { type LogDescriptor, type LogKey, type SizeReport, removesData, type Ticket } from "@vitrine/storage/log";
 import { releaseBallast } from "../disk/ballast.ts";
@@ -45,6 +60,7 @@ export class Committer {
     this.#post = parts.post;
   }
 
+  /** Returns the new sizes of the logs that the group has shortened. Throws if it cannot be committed. */
   commitWithRetry(group: readonly PostedWrites[], stagedSequence: number): SizeReport[] {
     const writer = this.#writer;
     writer.done.clear();
@@ -53,6 +69,7 @@ export class Committer {
     let lockWait: LockWait | null = null;
     /** Rollback-journal files that a reader may have locked. */
     let held: ShardFile[] = [];
+    /** When the files were sealed. That is done once; damage that persists is retried as a failing read. */
     let sealedMs: number | null = null;
     for (let tries = 1; ; tries++) {
       try {
@@ -68,6 +85,7 @@ export class Committer {
         if (isBusy(error)) (lockWait ??= this.#newLockWait()).pause(error);
         else if (isFull(error) && performance.now() < giveUpMs) {
           this.makeRoom();
+          // The released space usually suffices. If it has not, only someone else can free more.
           if (tries > 1) pause(FULL_RETRY_PAUSE_MS);
         } else if (isDamage(error) && sealedMs === null) {
           this.sealSuspects(
@@ -110,6 +128,7 @@ export class Committer {
     for (const file of files) retryingReads(this.#shards.options.readRetryMs, () => this.#maintenance.seal([file]));
   }
 
+  /** Writes the operations into open transactions, without committing them. */
   #apply(group: readonly PostedWrites[]): SizeReport[] {
     const resized = new Set<LogKey>();
     for (const writeBatch of group) {
@@ -151,7 +170,10 @@ export class Committer {
     this.#maintenance.schedule();
   }
 
-  /** Rolls back the open transactions and reloads the logs' state from the files. */
+  /**
+   * Rolls back the open transactions and reloads the logs' state from the files. The writer's state, such as each log's
+   * end offset, already includes the failed attempt, and the files are the only record of how far that really came.
+   */
   rollback(): void {
     const writer = this.#writer;
     for (const file of writer.open) file.rollback();
@@ -163,7 +185,11 @@ export class Committer {
     for (const key of loaded.logs.keys()) writer.relocated.add(key);
   }
 
-  /** Moves logs whose retention class the group changes to their new shards, in separate transactions before it. */
+  /**
+   * Logs with the same retention share files (a *shard*), so that expired records are removed by deleting a whole file.
+   * If the group changes a log's retention, this moves the log to its new shard, in separate transactions before the
+   * group.
+   */
   #moveShards(group: readonly PostedWrites[]): void {
     const moves = new Map<ShardFile, Map<LogState, LogDescriptor>>();
     for (const { ops } of group) {
