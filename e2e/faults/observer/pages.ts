@@ -1,4 +1,5 @@
 /** What each page of the console must say, according to the books. */
+import { VERSION } from "@vitrine/core";
 import { type Books, type GroupBook, ledBy, type Placement, type TopicBook, underReplicated } from "./books.ts";
 import {
   ageOf,
@@ -70,7 +71,7 @@ function producers({ topics, kafkaWrites }: Books): Claim {
 
 function heading({ topics, placements, internalTopics, internalPlacements, brokers }: Books): Claim[] {
   return [
-    says`Vitrine ${/[\d.]+/} , ${count(topics.length, "topic")}, ${count(placements.length, "partition")} , and
+    says`Vitrine ${VERSION} , ${count(topics.length, "topic")}, ${count(placements.length, "partition")} , and
       ${count(internalTopics.size, "internal topic")} with ${count(internalPlacements.length, "partition")}`,
     says`Bootstrap servers ${new RegExp(brokers.map(() => String.raw`127\.0\.0\.1:\d+`).join(","))}`,
   ];
