@@ -41,6 +41,31 @@ const REJECTED = [
   ],
 ] as const;
 
+/** Each with its declared type, a value, and the type and text of that value in DuckDB. */
+const TYPED = [
+  ["DECIMAL(48, 10)", "0.1", "DECIMAL(38,10) 0.1000000000"],
+  [
+    "DECIMAL(54, 16)",
+    "1234567890123456789012.1234567890123456",
+    "DECIMAL(38,16) 1234567890123456789012.1234567890123456",
+  ],
+  ["DECIMAL(60, 30)", "-123456789012.25", "DECIMAL(38,2) -123456789012.25"],
+  ["DECIMAL(20, 9)", "0.000000125", "DECIMAL(20,9) 0.000000125"],
+  ["DECIMAL(50, 0)", `1${"0".repeat(40)}.0`, "DOUBLE 1e+40"],
+  ["INT", "1", "INTEGER 1"],
+  ["BIGINT", "9007199254740993", "BIGINT 9007199254740993"],
+  ["DOUBLE", "2", "DOUBLE 2.0"],
+  ["BOOLEAN", "TRUE", "BOOLEAN true"],
+  ["STRING", "'01-02-2026'", "VARCHAR 01-02-2026"],
+  ["BYTES", "TO_BYTES('abc', 'utf8')", "BLOB abc"],
+  ["DATE", "'2026-03-01'", "DATE 2026-03-01"],
+  ["TIME", "'10:00:00.123'", "TIME 10:00:00.123"],
+  ["TIMESTAMP", "'2026-03-01T23:30:00.123'", "TIMESTAMP 2026-03-01 23:30:00.123"],
+  ["ARRAY<DECIMAL(4, 2)>", "ARRAY[0.1, NULL]", "DECIMAL(4,2)[] [0.10, NULL]"],
+  ["MAP<STRING, DECIMAL(4, 2)>", "MAP('a' := 0.1)", "MAP(VARCHAR, DECIMAL(4,2)) {a=0.10}"],
+  ["STRUCT<`it's` DECIMAL(4, 2)>", "STRUCT(`it's` := 0.1)", `STRUCT("it's" DECIMAL(4,2)) {'it\\'s': 0.10}`],
+] as const;
+
 function cellsOf(table: string): string {
   const rows = table
     .split("├")[1]!
@@ -90,6 +115,35 @@ describeWith(findPython(), "the DuckDB recipe", ({ program }) => {
     );
     await runSql(cluster, "DROP STREAM returns");
     await expect(run(counting)).rejects.toMatchObject({ stdout: "" });
+  });
+
+  test("declared columns keep their types and values, or have a warning", async () => {
+    await using cluster = await startCluster({ args: ["--brokers", "1"] });
+    const env = { ...process.env, PATH: `${dirname(program)}${delimiter}${process.env["PATH"]}`, TZ: "America/Lima" };
+    const command = [await vitrineEntry(), "sql", "--duckdb", "--json", "--url", new URL(cluster.url).origin];
+    const run = (sql: string) => promisify(execFile)(process.execPath, [...command, sql], { env });
+    await runSql(
+      cluster,
+      `CREATE STREAM typed (id INT, ${TYPED.map(([type], at) => `c${at} ${type}`).join()})
+         WITH (KAFKA_TOPIC = 'typed', VALUE_FORMAT = 'JSON', PARTITIONS = 1);`,
+    );
+    const types = "SELECT typeof(max(c0)) AS a, typeof(max(c9)) AS b FROM typed";
+    const declared = { stdout: '{"a":"DECIMAL(38,10)","b":"VARCHAR"}\n' };
+    expect(await run(types), "without rows").toMatchObject(declared);
+    await runSql(cluster, "INSERT INTO typed (id) VALUES (0)");
+    expect(await run(types), "with only NULL").toMatchObject(declared);
+
+    await runSql(cluster, `INSERT INTO typed VALUES (1, ${TYPED.map(([, value]) => value).join()})`);
+    await runSql(cluster, "INSERT INTO typed (id, c0) VALUES (2, 0.2)");
+    const items = TYPED.map((_, at) => `typeof(c${at}) || ' ' || c${at}::VARCHAR AS c${at}`);
+    const { stdout, stderr } = await run(`SELECT ${items.join()} FROM typed WHERE id = 1`);
+    expect(Object.values(JSON.parse(stdout) as object)).toEqual(TYPED.map(([, , expected]) => expected));
+    expect(stderr).toMatch(/^[^\n]*C4 is rounded to a DOUBLE, because its values need 41 digits[^\n]*\n$/);
+    const sum = await run(
+      "SELECT sum(c0) = 0.3 AS a, hour(max(c13)::TIMESTAMPTZ AT TIME ZONE 'Asia/Tokyo') b FROM typed",
+    );
+    expect(sum.stdout).toBe('{"a":true,"b":8}\n');
+    expect(sum.stderr).toContain("write x::TIMESTAMPTZ AT TIME ZONE");
   });
 
   test("ranks all records of a topic with OVER", async () => {

@@ -3,13 +3,21 @@ import { Cursor } from "../language/cursor.ts";
 import { type Token, tokenize } from "../language/lexer.ts";
 import { formatName, formatString, matchName } from "../language/names.ts";
 import { readType } from "../language/parse-type.ts";
-import { type Field, formatType, type SqlType } from "../language/types.ts";
+import { type Field, type SqlType } from "../language/types.ts";
 import { substituteVariables } from "../language/variables.ts";
+import { containsType, quoted, TypedColumn } from "./typed-column.ts";
+
+const NOT_IN_JSON = ["DECIMAL", "TIMESTAMP"] as const;
+const LOCAL_TIME_WARNING =
+  "In DuckDB, AT TIME ZONE takes a declared TIMESTAMP as local to the zone, whereas Vitrine takes it as UTC. For " +
+  "Vitrine's result, write x::TIMESTAMPTZ AT TIME ZONE zone.";
 
 export interface SourceSample {
   /** The types are as the server prints them. */
   readonly columns: readonly { readonly name: string; readonly type: string }[];
   readonly isEmpty: boolean;
+  /** False for an undeclared topic, whose types are inferred. */
+  readonly isDeclared: boolean;
 }
 
 interface ExportedSource {
@@ -17,22 +25,30 @@ interface ExportedSource {
   /** The name as it is written. */
   readonly text: string;
   readonly columns: readonly Field[];
+  /** By name, the columns whose types DuckDB does not infer. */
+  readonly typed: ReadonlyMap<string, TypedColumn>;
   readonly isEmpty: boolean;
+  readonly isDeclared: boolean;
+}
+
+export interface SourceExport {
+  readonly query: string;
+  /** The row is parsed JSON whose numbers `JSON.stringify` writes with all their digits. */
+  readonly lineOf: (names: readonly string[], row: readonly unknown[]) => string;
 }
 
 export interface DuckDbScript {
-  /** Pull queries, whose rows the script reads as NDJSON from the files `0`, `1` and so on. */
-  readonly exports: readonly string[];
-  readonly script: string;
+  /** Pull queries, whose lines the script reads from the files `0`, `1` and so on. */
+  readonly exports: readonly SourceExport[];
+  /** Call it after the exports, because the type of a wide DECIMAL depends on its values. */
+  readonly finish: () => { readonly script: string; readonly warnings: readonly string[] };
 }
 
-const quoted = (name: string) => `"${name.replaceAll('"', '""')}"`;
-
-/** `sample` runs a pull query, and resolves to null if its source does not exist. */
+/** `sample` runs a pull query of a source, and resolves to null if that does not exist. */
 export async function duckDbScript(
   sql: string,
   variables: ReadonlyMap<string, string>,
-  sample: (query: string) => Promise<SourceSample | null>,
+  sample: (query: string, source: string) => Promise<SourceSample | null>,
 ): Promise<DuckDbScript> {
   const written = tokenize(sql);
   const tokens = substituteVariables(written, variables);
@@ -42,8 +58,11 @@ export async function duckDbScript(
     const text = tokens.slice(first, end).map(textOf).join("");
     const key = name.toUpperCase();
     if (!sources.has(key)) {
-      const found = await sample(`SELECT * FROM ${text} LIMIT 1`);
-      sources.set(key, found && { name, text, columns: found.columns.map(fieldOf), isEmpty: found.isEmpty });
+      const found = await sample(`SELECT * FROM ${text} LIMIT 1`, text);
+      sources.set(
+        key,
+        found && { ...found, name, text, columns: found.columns.map(fieldOf), typed: typedColumnsOf(found) },
+      );
     }
     if (sources.get(key)) for (let at = first; at < end; at++) replaced.set(at, at === first ? quoted(name) : "");
   }
@@ -51,8 +70,12 @@ export async function duckDbScript(
   const fields = found.flatMap(({ columns }) => columns.flatMap(({ type }) => fieldsIn(type)));
   const query = joinTokens(sql, written, (index) => replaced.get(index) ?? forDuckDb(tokens, index, fields));
   return {
-    exports: found.map((source) => exportQuery(source, tokens)),
-    script: ["SET TimeZone='UTC'", ...found.map(tableStatement), query].join("; "),
+    exports: found.map((source) => exportOf(source, tokens)),
+    finish() {
+      const warnings = convertsDeclaredTime(tokens, found) ? [LOCAL_TIME_WARNING] : [];
+      const tables = found.map((source, file) => tableStatement(source, file, warnings));
+      return { script: ["SET TimeZone='UTC'", ...tables, query].join("; "), warnings };
+    },
   };
 }
 
@@ -99,29 +122,44 @@ function* namesAfterFrom(tokens: readonly Token[]) {
   }
 }
 
-/** DuckDB reads a JSON number as a double, so a DECIMAL that it can hold is exported as text. */
-const isExact = (type: SqlType) => type.kind === "DECIMAL" && type.precision <= 38;
-
-function exportQuery({ text, columns }: ExportedSource, tokens: readonly Token[]): string {
-  const item = ({ name, type }: Field) =>
-    (isExact(type) ? `CAST(${formatName(name)} AS STRING) AS ` : "") + formatName(name);
-  const items = columns.some(({ type }) => isExact(type)) ? columns.map(item) : ["*"];
-  const pseudo = ["ROWTIME", "ROWPARTITION", "ROWOFFSET"].filter((name) => tokens.some(({ value }) => value === name));
-  return `SELECT ${[...items, ...pseudo].join(", ")} FROM ${text}`;
+/** In an undeclared topic, DuckDB infers the other types, and so finds the times in text. */
+function typedColumnsOf({ columns, isDeclared, isEmpty }: SourceSample): Map<string, TypedColumn> {
+  const typed = columns.map(fieldOf).filter(({ type }) => isDeclared || isEmpty || containsType(type, NOT_IN_JSON));
+  return new Map(typed.map(({ name, type }) => [name, new TypedColumn(type, isDeclared)]));
 }
 
-/** DuckDB infers the types, and so finds the times in text. Without rows, it needs them stated. */
-function tableStatement({ name, columns, isEmpty }: ExportedSource, file: number): string {
-  const typeName = (type: SqlType) =>
-    ["ARRAY", "MAP", "STRUCT", "BYTES"].includes(type.kind)
-      ? "JSON"
-      : formatType(type).replace("TIMESTAMP", "TIMESTAMPTZ");
-  const casts = columns
-    .filter(({ type }) => isExact(type) || type.kind === "TIMESTAMP")
-    .map((column) => `${quoted(column.name)}::${typeName(column.type)} AS ${quoted(column.name)}`);
-  const stated = columns.map((column) => `${quoted(column.name)}:'${typeName(column.type)}'`);
+function exportOf({ text, typed }: ExportedSource, tokens: readonly Token[]): SourceExport {
+  const pseudo = ["ROWTIME", "ROWPARTITION", "ROWOFFSET"].filter((name) => tokens.some(({ value }) => value === name));
+  return {
+    query: `SELECT ${["*", ...pseudo].join(", ")} FROM ${text}`,
+    lineOf(names, row) {
+      const members = names.map((name, at) => {
+        const cell = typed.has(name) ? typed.get(name)!.cellOf(row[at]) : row[at];
+        return `${JSON.stringify(name)}:${JSON.stringify(cell)}`;
+      });
+      return `{${members.join()}}\n`;
+    },
+  };
+}
+
+function tableStatement({ name, columns, typed, isEmpty }: ExportedSource, file: number, warnings: string[]): string {
+  const readers = Array.from(typed, ([column, values]) => {
+    const { sql, differences } = values.reader(column);
+    warnings.push(...differences.map((text) => `In DuckDB, ${formatName(name)}.${formatName(column)} ${text}.`));
+    return `${sql} AS ${quoted(column)}`;
+  });
+  // Without rows, DuckDB cannot find the columns.
+  const stated = columns.map((column) => `${quoted(column.name)}:'JSON'`);
   const rows = `read_ndjson('${file}', ${isEmpty ? `columns={${stated.join()}}` : "sample_size=-1"})`;
-  return `CREATE TABLE ${quoted(name)} AS ${casts.length > 0 ? `SELECT * REPLACE (${casts.join()}) ` : ""}FROM ${rows}`;
+  const select = readers.length > 0 ? `SELECT * REPLACE (${readers.join()}) ` : "";
+  return `CREATE TABLE ${quoted(name)} AS ${select}FROM ${rows}`;
+}
+
+function convertsDeclaredTime(tokens: readonly Token[], sources: readonly ExportedSource[]): boolean {
+  const hasTime = ({ type }: Field) => containsType(type, ["TIMESTAMP"]);
+  const converts = ({ text }: Token, at: number) =>
+    /^(?:TIME ZONE|TIMEZONE \()$/i.test(`${text} ${tokens[at + 1]?.text}`);
+  return tokens.some(converts) && sources.some(({ isDeclared, columns }) => isDeclared && columns.some(hasTime));
 }
 
 function fieldsIn(type: SqlType): Field[] {

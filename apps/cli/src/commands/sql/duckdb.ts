@@ -9,7 +9,7 @@ import { ApiError, type ClusterApi, hasStatus } from "@vitrine/app-server/cluste
 import { CommandError, EXIT } from "@vitrine/app-server/command-error";
 import { errorCodeOf } from "@vitrine/app-server/outcome";
 import { parseWithSource } from "@vitrine/formats/json";
-import { duckDbScript, type SourceSample } from "@vitrine/sql/duckdb-script";
+import { duckDbScript, type SourceExport, type SourceSample } from "@vitrine/sql/duckdb-script";
 import { splitScript, SqlError } from "@vitrine/sql/language";
 import { warn } from "../run-command.ts";
 
@@ -44,10 +44,12 @@ interface DuckDbOptions {
 }
 
 export async function runInDuckDb(api: ClusterApi, sql: string, options: DuckDbOptions, signal: AbortSignal) {
-  const { exports, script } = await translate(api, sql, options, signal);
+  const { exports, finish } = await translate(api, sql, options, signal);
   const directory = await mkdtemp(join(tmpdir(), "vitrine-duckdb-"));
   try {
-    for (const [file, query] of exports.entries()) await exportRows(api, query, join(directory, `${file}`), signal);
+    for (const [file, source] of exports.entries()) await exportRows(api, source, join(directory, `${file}`), signal);
+    const { script, warnings } = finish();
+    for (const warning of warnings) warn(warning);
     await writeFile(join(directory, "script.sql"), script);
     const args = ["-X", "utf8", "-c", PROGRAM, options.isJson ? "json" : "table"];
     const python = spawn(PYTHON, args, { cwd: directory, stdio: ["ignore", "inherit", "inherit"], signal });
@@ -65,7 +67,10 @@ async function translate(api: ClusterApi, sql: string, { variables }: DuckDbOpti
   try {
     const { length } = splitScript(sql);
     if (length !== 1) throw new CommandError(`--duckdb runs one query, not ${length}; set variables with --define.`);
-    return await duckDbScript(sql, variables, (query) => sample(api, query, signal));
+    return await duckDbScript(sql, variables, async (query, source) => {
+      const found = await sample(api, query, signal);
+      return found && { ...found, isDeclared: await isDeclared(api, source, signal) };
+    });
   } catch (error) {
     throw error instanceof SqlError ? new CommandError(error.message) : error;
   }
@@ -82,7 +87,7 @@ async function* eventsOf(api: ClusterApi, sql: string, signal: AbortSignal) {
 }
 
 /** Null if the name is not a source, as that of a WITH clause. DuckDB reports one that is misspelled. */
-async function sample(api: ClusterApi, query: string, signal: AbortSignal): Promise<SourceSample | null> {
+async function sample(api: ClusterApi, query: string, signal: AbortSignal) {
   const found = { columns: [] as SourceSample["columns"], isEmpty: true };
   try {
     for await (const { type, data } of eventsOf(api, query, signal))
@@ -96,17 +101,28 @@ async function sample(api: ClusterApi, query: string, signal: AbortSignal): Prom
   }
 }
 
-async function exportRows(api: ClusterApi, query: string, path: string, signal: AbortSignal): Promise<void> {
+/** `source` is as it is written in the query. */
+async function isDeclared(api: ClusterApi, source: string, signal: AbortSignal): Promise<boolean> {
+  try {
+    await api.text("POST", "/sql", { json: { sql: `DESCRIBE ${source}` }, signal });
+    return true;
+  } catch (error) {
+    // A topic's name need not be a valid SQL name.
+    if (hasStatus(error, 400)) return false;
+    throw error;
+  }
+}
+
+async function exportRows(api: ClusterApi, { query, lineOf }: SourceExport, path: string, signal: AbortSignal) {
   let names: string[] = [];
   await writeFile(path, "");
   for await (const { type, data } of eventsOf(api, query, signal)) {
-    if (type === "columns") names = (JSON.parse(data) as SourceSample).columns.map(({ name }) => JSON.stringify(name));
+    if (type === "columns") names = (JSON.parse(data) as SourceSample).columns.map(({ name }) => name);
     else if (type === "notice") warn((JSON.parse(data) as { message: string }).message);
     else if (type === "rows") {
       // Numbers keep their digits, and `2.0` its type.
       const { rows } = parseWithSource(data) as { rows: unknown[][] };
-      const lines = rows.map((row) => `{${row.map((value, at) => `${names[at]}:${JSON.stringify(value)}`).join()}}\n`);
-      await appendFile(path, lines.join(""));
+      await appendFile(path, rows.map((row) => lineOf(names, row)).join(""));
     }
   }
 }
