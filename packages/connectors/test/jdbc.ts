@@ -162,6 +162,7 @@ export async function sinkTask<Defs extends SettingDefs>(
     signal: new AbortController().signal,
     log: (level, message) => void sink.logged.push(`${level}: ${message}`),
     reportConnection: () => undefined,
+    reportProblems: () => undefined,
     async report(rejected, error) {
       sink.rejected.push(rejected);
       sink.reasons.push(error.message);

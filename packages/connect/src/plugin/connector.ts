@@ -150,6 +150,8 @@ export interface SinkContext extends TaskContext {
    * letter queue, if one is configured. Otherwise the promise rejects, which fails the task.
    */
   readonly report: (record: SinkRecord, error: Error) => Promise<void>;
+  /** As for a source. */
+  readonly reportProblems: SourceContext["reportProblems"];
 }
 
 export interface SinkTask {

@@ -33,6 +33,8 @@ export interface TestedSink {
   readonly reported: readonly { readonly record: SinkRecord; readonly error: Error }[];
   /** What the task last passed to `reportConnection`. */
   readonly connectionProblem: string | null;
+  /** What the task last passed to `reportProblems`. */
+  readonly problems: readonly string[];
   stop(): Promise<void>;
 }
 
@@ -47,18 +49,23 @@ export async function startSink<Defs extends SettingDefs>(
   const next = new Map<string, TopicOffset>();
   const task = connector.task(configOf(connector.config, settings), options.own ?? {});
   let connectionProblem: string | null = null;
+  let problems: readonly string[] = [];
   await task.start?.({
     connector: connector.name,
     task: 0,
     signal: ending.signal,
     log: () => undefined,
     reportConnection: (problem) => void (connectionProblem = problem),
+    reportProblems: (lines) => void (problems = lines),
     report: async (record, error) => void reported.push({ record, error }),
   });
   return {
     reported,
     get connectionProblem() {
       return connectionProblem;
+    },
+    get problems() {
+      return problems;
     },
     async put(given) {
       const opened: TopicPartition[] = [];

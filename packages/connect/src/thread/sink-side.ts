@@ -38,7 +38,7 @@ export class SinkSide {
       thread,
       start,
       () => plugin.task(config, start.own),
-      (created, context) => created.start?.({ ...context, report }),
+      (created, context) => created.start?.({ ...context, report, reportProblems: thread.health.reportProblems }),
     );
     return new SinkSide(thread, task, pipeline);
   }

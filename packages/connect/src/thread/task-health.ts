@@ -31,7 +31,7 @@ export class TaskHealth {
     void this.#worker.call("connection", [text]);
   };
 
-  /** `SourceContext.reportProblems` */
+  /** `reportProblems` of a source's or a sink's context */
   readonly reportProblems = (problems: readonly string[]): void => {
     const lines = problems.slice(0, PROBLEMS_MAX).map((problem) => String(problem).slice(0, LISTED_LENGTH_MAX));
     const hidden = problems.length - lines.length;

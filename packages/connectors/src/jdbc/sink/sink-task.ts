@@ -12,6 +12,7 @@ import { classifyError, databaseError, openDatabase } from "../open-database.ts"
 import { MissingRows, type Waiting } from "./missing-rows.ts";
 import { MovedRows } from "./moved-rows.ts";
 import { migrationFor } from "./outdated-table.ts";
+import { QuotedKeys } from "./quoted-keys.ts";
 import { type RowChange, rowChange } from "./row-change.ts";
 import { type RowStep, rowStep } from "./row-step.ts";
 import { RowWriter, unavailableError } from "./row-writer.ts";
@@ -37,6 +38,7 @@ export class JdbcSinkTask implements SinkTask {
   readonly #options: SinkOptions;
   readonly #moved = new MovedRows();
   readonly #missing = new MissingRows();
+  readonly #quotedKeys = new QuotedKeys((problems) => this.#context!.reportProblems(problems));
   /** Written or reported before a transient error interrupted their call, which the runtime repeats. */
   readonly #finished = new WeakSet<SinkRecord>();
   /** Only a single task that applies deletes is sure to get both halves of a key change. */
@@ -61,7 +63,9 @@ export class JdbcSinkTask implements SinkTask {
       if (this.#finished.has(record)) continue;
       try {
         const change = rowChange(record, this.#options);
-        if (change !== null) planned.push({ record, change });
+        if (change === null) continue;
+        planned.push({ record, change });
+        if (this.#options.keyMode === "record_key") this.#quotedKeys.check(record, change);
       } catch (error) {
         await this.#report(record, error as Error);
       }

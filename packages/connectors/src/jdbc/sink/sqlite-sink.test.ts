@@ -324,3 +324,17 @@ test("IO145 a window header gives the key only in its own topic, and a key witho
     { K: "a", start: 60, N: 2 },
   ]);
 });
+
+test("IO145b keys are reported only while all are JSON strings that were read as text", async () => {
+  const problemsAfter = async (keys: readonly string[], schema: Schema | null = { type: "string" }) => {
+    const sink = await startSink(jdbcSink, documented("JdbcSink", { "connection.url": `sqlite:${path()}` }));
+    await sink.put(keys.map((value) => ({ key: { schema, value }, value: { value: { n: 1 } } })));
+    await sink.stop();
+    expect(sink.reported).toEqual([]);
+    return sink.problems;
+  };
+  expect(await problemsAfter(['"EU"', String.raw`"a\"b"`])).toEqual([expect.stringContaining("key.converter=")]);
+  for (const keys of [["EU"], ["12"], ['"a" or "b"'], ['"Heroes"', "Low"], ["Low", '"Heroes"']])
+    expect(await problemsAfter(keys)).toEqual([]);
+  expect(await problemsAfter(['"Heroes"'], null)).toEqual([]);
+});
