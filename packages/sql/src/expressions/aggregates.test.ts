@@ -24,6 +24,13 @@ describe("aggregates", () => {
     };
   }
 
+  test("the sum of text with a decimal comma is rejected with a cast that works", () => {
+    const cast = "CAST(REPLACE(x, ',', '.') AS DECIMAL(18, 2))";
+    expect(() => aggregate("SUM(x)", "STRING")).toThrow(cast);
+    const { add, show } = aggregate(`SUM(${cast})`, "STRING");
+    expect(show(add(["0,10", "0,2"]))).toBe("0.30");
+  });
+
   /** `call OVER array`. */
   function runAggregate(text: string): string {
     const [sql = "", values = "1, 2, 2, NULL"] = text.split(" OVER ");

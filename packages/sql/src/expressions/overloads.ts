@@ -26,6 +26,10 @@ export type Argument = { readonly kind: "value" | "unit"; readonly value: Compil
 
 type Pair = readonly [pattern: TypePattern, argument: Argument];
 
+const NUMBER_TEXT_HINT =
+  "For numbers in text, write CAST(x AS DECIMAL(18, 2)), or with a decimal comma, " +
+  "CAST(REPLACE(x, ',', '.') AS DECIMAL(18, 2))";
+
 export interface Resolved<O extends Overload<unknown>> {
   readonly overload: O;
   readonly type: SqlType;
@@ -51,7 +55,9 @@ export function resolveCall<O extends Overload<unknown>>(
   }
   const { name, overloads } = definition;
   const signatures = overloads.map(({ parameters }) => `${name}(${parameters})`).join(" or ");
-  throw new SqlError(`${name} does not accept (${args.map(describeArgument).join(", ")}); use ${signatures}`, at);
+  const given = args.map(describeArgument).join(", ");
+  const hint = given === "STRING" && (name === "SUM" || name === "AVG") ? `. ${NUMBER_TEXT_HINT}` : "";
+  throw new SqlError(`${name} does not accept (${given}); use ${signatures}${hint}`, at);
 }
 
 function describeArgument(argument: Argument): string {
