@@ -136,6 +136,7 @@ export const SLOW_UNIT_FILES: readonly string[] = [
   "packages/sql/test/notices.test.ts",
   "packages/sql/test/numbers.test.ts",
   "packages/sql/test/permissions.test.ts",
+  "packages/sql/test/preview.test.ts",
   "packages/sql/test/service.test.ts",
   "packages/sql/test/window-retention.test.ts",
   "packages/storage/src/log/memory/memory-log.test.ts",
