@@ -11,6 +11,7 @@ import { adviceFor } from "../src/planner/advice.ts";
 import { planPull } from "../src/pull/plan-pull.ts";
 import { type RawRecord, SqlTestDriver } from "../src/testing/sql-test-driver.ts";
 import { jsonWriterFor } from "../src/values/json-text.ts";
+import { DIFFERENCES } from "../src/values/differences.ts";
 import type { Row } from "../src/values/value.ts";
 import { type GeneratedCall, generatedCalls, inputsOf } from "./generated-calls.ts";
 import { rowsOf, startService } from "./service-harness.ts";
@@ -107,6 +108,38 @@ const isDifference = ({ reason }: { reason: string }) => reason === "nonstandard
 /** The value is then NULL, in the pull query too if it is so with the setting. */
 const isError = ({ reason }: { reason: string }) => reason === "error";
 
+/** Every query gives the same result for these, so comparing results cannot find a missing notice (XE41). */
+const SHARED_NOTICES = [DIFFERENCES.truncatingCast, DIFFERENCES.negativeTie];
+
+/**
+ * Over a table, a group also shrinks. Each group here has two rows, and then loses its first, so it must equal the
+ * preview of the group that has only the second.
+ */
+function* tableFaultsOf(call: GeneratedCall, preview: Results): Iterable<string> {
+  const { name, declaration, groups } = inputFor(call);
+  const table = declaration
+    .replace("CREATE STREAM", "CREATE TABLE")
+    .replace("(id INT", "(k STRING PRIMARY KEY, id INT");
+  const select = `${selectOf(call, inputFor(call))} EMIT CHANGES`;
+  for (const isStandard of [false, true])
+    // The groups alternate: one row, and then that row with the next.
+    for (let id = 1; id + 1 < groups.length; id += 2) {
+      const driver = new SqlTestDriver(table, { isStandard });
+      // Some aggregates cannot subtract.
+      if (unlessRejected(() => driver.run(`CREATE TABLE result AS ${select};`)) === null) return;
+      if (adviceFor(queryOf(select), { catalog: driver.catalog, retainsRows: false }).some(isDifference)) break;
+      for (const [at, { value }] of groups[id]!.entries()) driver.writeRaw(name, { key: Buffer.from(`${at}`), value });
+      driver.writeRaw(name, { key: Buffer.from("0") });
+      const rows = driver.read("RESULT").map(({ key, value }) => [...key!, ...(value ?? [])]);
+      const result = resultsOf(rows, driver.catalog.source("RESULT")!.columns[1]!.type, call).get(id);
+      const hasNotice = driver.notices().some((one) => isError(one) || (!isStandard && isDifference(one)));
+      if (result === preview.get(id + 1) || hasNotice) continue;
+      const records = groups[id]!.map(({ value }) => String(value)).join(" leaves ");
+      yield `over a table (setting: ${isStandard}), ${call.sql} is ${result}, not ${preview.get(id + 1)}: ${records}`;
+      break;
+    }
+}
+
 /** What is wrong with the running forms of a call, given its preview. */
 function* faultsOf(call: GeneratedCall, preview: Results): Iterable<string> {
   const { groups } = inputFor(call);
@@ -121,7 +154,13 @@ function* faultsOf(call: GeneratedCall, preview: Results): Iterable<string> {
     else if (wrong !== undefined) yield `with the setting, ${describe(wrong!, standard.results)}`;
 
     const all = running(kind, call, ids);
-    if (all === null || all.advice.some(isDifference)) continue;
+    if (all === null) continue;
+    for (const text of SHARED_NOTICES) {
+      const has = (notices: typeof all.notices) => notices.some(({ message }) => message.includes(text));
+      if (has(standard?.notices ?? []) && !has([...all.advice, ...all.notices]))
+        yield `${kind} ${call.sql} lacks the notice of its preview: ${text}`;
+    }
+    if (all.advice.some(isDifference)) continue;
     const differing = new Set(ids.filter((id) => all.results.get(id) !== preview.get(id)));
     // A difference is reported once, so each needs a query of its own.
     const hasNotice = (id: number) =>
@@ -154,7 +193,8 @@ test(`every function, cast and operator equals its preview, or has a notice (see
       await new Producer(broker.engine).produceAll(records);
     }
     const pull = await client.query(select);
-    faults.push(...faultsOf(call, resultsOf(await rowsOf(pull), pull.columns[1]!.type, call)));
+    const preview = resultsOf(await rowsOf(pull), pull.columns[1]!.type, call);
+    faults.push(...faultsOf(call, preview), ...(call.isAggregate ? tableFaultsOf(call, preview) : []));
     compared.add(call.name);
   }
   expect(faults.join("\n")).toBe("");

@@ -26,6 +26,13 @@ export const isInteger = ({ kind }: SqlType) => kind === "INTEGER" || kind === "
 
 const SPELLINGS_OF_TRUE = /^(?:t|true|y|yes|1)$/i;
 
+const dropsFraction = (from: SqlType, to: SqlType) =>
+  isInteger(to) && (from.kind === "DOUBLE" || from.kind === "DECIMAL");
+
+/** Every query truncates, and reports it (XE41). */
+const notingTruncation = (plain: Caster): Caster =>
+  noting(DIFFERENCES.truncatingCast, plain, (whole, x) => Math.abs(intendedDecimal(Number(x)) - Number(whole)) >= 0.5);
+
 /** A CAST with ksqlDB's result, which reports a value for which a pull query has another (XE39). */
 export function ksqlDbCast(operand: Compiled, { type, at, spelling }: ExpressionOf<"cast">): Compiled {
   if (spelling === "::NUMERIC" && operand.type.kind === "DOUBLE") {
@@ -33,6 +40,9 @@ export function ksqlDbCast(operand: Compiled, { type, at, spelling }: Expression
     const format = noting(message, casterFor(operand.type, type)!, (_text, x) => hasRoundingError(x));
     return deriveUnary(type, operand, format);
   }
+  // A constant must stay folded, because a stored plan may pass it where a literal is required. It gets advice instead.
+  if (dropsFraction(operand.type, type) && operand.constant === undefined)
+    return deriveUnary(type, operand, notingTruncation(casterFor(operand.type, type)!));
   if (operand.type.kind !== "STRING" || type.kind !== "BOOLEAN") return cast(operand, type, at);
   const standard = booleanParser(SPELLINGS_OF_TRUE);
   const parse = noting(
@@ -75,12 +85,7 @@ function standardCasterFor(from: SqlType, to: SqlType, plain: Caster): ((value: 
   }
   if (to.kind === "STRING" && (from.kind === "TIMESTAMP" || from === DURATION))
     return noting(from === DURATION ? DIFFERENCES.durationText : DIFFERENCES.timestampText, plain, () => true);
-  if (isInteger(to) && (from.kind === "DOUBLE" || from.kind === "DECIMAL"))
-    return noting(
-      DIFFERENCES.truncatingCast,
-      plain,
-      (whole, x) => Math.abs(intendedDecimal(Number(x)) - Number(whole)) >= 0.5,
-    );
+  if (dropsFraction(from, to)) return notingTruncation(plain);
   if (from.kind !== "DOUBLE") return null;
   if (to.kind === "STRING") return noting(DIFFERENCES.doubleText, plain, () => true);
   if (to.kind !== "DECIMAL") return null;

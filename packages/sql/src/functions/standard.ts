@@ -75,8 +75,9 @@ const rounding: Rule = (apply, { types }) => {
   });
 };
 
-const round: Rule = (apply, call) =>
-  noting(DIFFERENCES.negativeTie, rounding(apply, call), (result, x, ...scale) => {
+/** Every query reports this (XE41). */
+const notingNegativeTies = (apply: Apply): Apply =>
+  noting(DIFFERENCES.negativeTie, apply, (result, x, ...scale) => {
     // The smallest INT and BIGINT have no positive counterpart, and are not ties.
     if (!(Number(x) < 0) || Number(x) === -(2 ** 31) || Number(x) === -(2 ** 63)) return false;
     return Number(apply(typeof x === "object" ? (x as Big).neg() : -(x as number), ...scale)) !== -Number(result);
@@ -197,7 +198,7 @@ const SCALAR_RULES: Readonly<Record<string, Rule>> = {
       regexAt(1)((...args) => apply(...args.with(2, asJavaReplacement(args[2] as string))), call),
       (_result, ...args) => call.isStandard && NAMES_GROUP.test(args[2] as string),
     ),
-  ROUND: round,
+  ROUND: (apply, call) => notingNegativeTies(rounding(apply, call)),
   "CEIL FLOOR TRUNC": rounding,
   DATE_PART: datePart,
   "FORMAT_DATE FORMAT_TIME FORMAT_TIMESTAMP DATETOSTRING TIMESTAMPTOSTRING": datePattern,
@@ -263,6 +264,8 @@ export function withStandardRule<Definition extends FunctionDefinition<Overload<
     implement(call, type) {
       const plain = overload.implement(call, type);
       if (call.isStandard) return rule(plain, call);
+      // A constant must stay folded, because a stored plan may pass it where a literal is required.
+      if (aliasOf === "ROUND" && call.constants[0] === undefined) return notingNegativeTies(plain as Apply);
       if (behaviour === undefined) return plain;
       const message = differsFromPull(`${definition.name} ${behaviour}`);
       return comparing(plain as Apply, (apply) => rule(apply, call) as Apply, message);

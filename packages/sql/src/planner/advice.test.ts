@@ -45,6 +45,27 @@ test("XE32 XT6 a persistent query reports mixed epoch units, and a sum without v
   expect(driver.notices().map(({ reason }) => reason)).toEqual(["epoch_unit", "nonstandard"]);
 });
 
+test.each(["UPDATE", "DELETE"])("XT6 a sum is reported when a table's last value leaves by %s", (change) => {
+  const driver = new SqlTestDriver();
+  driver.run(`CREATE TABLE t (id INT PRIMARY KEY, g STRING, n INT) ${json("t", ", PARTITIONS=1")};
+    CREATE TABLE small AS SELECT g, COUNT(*), SUM(n) FROM t GROUP BY g HAVING NOT (SUM(n) > 1);
+    INSERT INTO t VALUES (1, 'a', 5), (2, 'a', NULL), (3, 'a', NULL), (3, 'a', 0), (1, 'a', 6);`);
+  driver.write("T", { key: [3] });
+  // A real 0, and an update of the only value, are standard.
+  driver.run("INSERT INTO t VALUES (1, 'a', 0), (1, 'a', 7);");
+  const differences = () => driver.notices().filter(({ reason }) => reason === "nonstandard");
+  expect(differences()).toEqual([]);
+  driver.restart();
+  driver.write("T", { key: [1], value: change === "UPDATE" ? ["a", null] : null });
+  expect(driver.read("SMALL").at(-1)!.value).toEqual([change === "UPDATE" ? 2 : 1, 0]);
+  expect(differences()).toMatchObject([{ message: expect.stringContaining("SUM is 0 for a group") as string }]);
+});
+
+test("XE41 the cast of a literal gets advice if standard SQL rounds it up", () => {
+  expect(advice("CAST(-2.5 AS INT) FROM s EMIT CHANGES")).toContain("dropped a fraction");
+  expect(advice("CAST(2.4 AS INT), 2.5::INT FROM s EMIT CHANGES")).toBe("");
+});
+
 /** A persistent query over a stream with the text columns T and U, and a number N. */
 function running(select: string): { driver: SqlTestDriver; insert: (t: string, u: string, n?: number) => string } {
   const driver = new SqlTestDriver();

@@ -3,7 +3,7 @@ import { SqlError } from "../language/errors.ts";
 import { comparedOperands, conjunctsOf, type Expression, findNodes, mapChildren } from "../language/expression.ts";
 import { formatExpression } from "../language/format.ts";
 import type { SqlType } from "../language/types.ts";
-import { SETTING_ADVICE } from "../values/differences.ts";
+import { DIFFERENCES, SETTING_ADVICE } from "../values/differences.ts";
 import { abbreviate } from "../values/invalid-value.ts";
 import { isAdvisedTime, withLeadingZeros } from "../values/time-text.ts";
 import { typeOf } from "./expression-checks.ts";
@@ -67,6 +67,8 @@ export function differencesFromStandard(
         `${shown(rounded)} keeps the scale of its DECIMAL, so its text has more zeros than in a pull query. To ` +
           "choose the scale, cast it first, as in CAST(x AS DECIMAL(18, 2)).",
       );
+    const rounding = literalRounding(node);
+    if (rounding !== null) messages.set(rounding, rounding);
     const whens = new Set(node.kind === "case" && node.operand === null ? node.branches.map(({ when }) => when) : []);
     mapChildren(node, (child) => {
       visit(child, whens.has(child), known);
@@ -76,6 +78,15 @@ export function differencesFromStandard(
   for (const condition of conditions) visit(condition, true, []);
   for (const value of values) visit(value, false, []);
   return [...messages.values()];
+}
+
+/** The running query reports other values (XE41), but a constant is computed before it starts. */
+function literalRounding(node: Expression): string | null {
+  const fractionOf = (operand?: Expression) => (operand?.kind === "number" ? Number(operand.text) % 1 : 0);
+  if (node.kind === "call" && node.name === "ROUND" && node.args.length === 1)
+    return fractionOf(node.args[0]) === -0.5 ? DIFFERENCES.negativeTie : null;
+  if (node.kind !== "cast" || node.hasPostfixCast || !["INTEGER", "BIGINT"].includes(node.type.kind)) return null;
+  return Math.abs(fractionOf(node.operand)) >= 0.5 ? DIFFERENCES.truncatingCast : null;
 }
 
 /** A query that does so has probably excluded its small groups. */

@@ -101,7 +101,7 @@ export function aggregateTable(context: BuildContext, step: Aggregate, input: Ro
   };
   const states = input.groupBy<Row | null, Row>(select, grouped).aggregate<GroupState>(
     initial,
-    (_key, row, state) => aggregator.add(state, row, 0),
+    (_key, row, state) => aggregator.add(state, row, 0, Infinity, true),
     // Null deletes the group.
     (_key, row, state) => aggregator.subtract(state, row)!,
     materialized,

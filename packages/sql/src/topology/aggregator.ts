@@ -8,7 +8,13 @@ import type { Row, Value } from "../values/value.ts";
 import { guarded, type OnProblem, reportError, reporterFor } from "./problems.ts";
 import { rowFunctionOf } from "./row-functions.ts";
 
-/** Stored in changelogs: the indexes of the failed calls or NULL, the row count, and then each call's state. */
+/**
+ * Stored in changelogs: the indexes of the failed calls or NULL, the row count, and then each call's state.
+ *
+ * ksqlDB's SUM has no count, so its state cannot show that a table's last value has left the group. Once a table's
+ * group has a NULL, the list of failed calls therefore starts with `-1 - count` of each call's NULL arguments: [-1, -3]
+ * means two for the second call. No call has a negative index, so earlier releases ignore these.
+ */
 export type GroupState = Value[];
 
 const FAILED = 0;
@@ -39,6 +45,11 @@ function hasFailed(state: GroupState, call: number): boolean {
   return state[FAILED] !== null && (state[FAILED] as number[]).includes(call);
 }
 
+function nullCountOf(state: GroupState, call: number): number {
+  const marks = state[FAILED] as number[] | null;
+  return marks !== null && marks[0]! < 0 ? -1 - marks[call]! : 0;
+}
+
 function rememberingLast(argsOf: (row: Row) => Row): (row: Row) => Row {
   let lastRow: Row | null = null;
   let args: Row = [];
@@ -58,7 +69,8 @@ export class Aggregator {
   readonly #args: readonly ((row: Row) => Row)[];
   readonly #onProblem: OnProblem;
   readonly #onFailure: OnProblem = (problem) => this.#onProblem({ ...problem, isAggregate: true });
-  /** The calls that give 0 without a value, until that has been reported. */
+  /** The calls that give 0 without a value. */
+  readonly #ksqlDbSums: readonly number[];
   readonly #unreportedSums: Set<number>;
 
   /** With `isHopping`, a row is added to many windows in turn, and its arguments are computed only once. */
@@ -75,9 +87,8 @@ export class Aggregator {
     );
     this.#args = isHopping ? argsOfCalls.map(rememberingLast) : argsOfCalls;
     this.#onProblem = onProblem;
-    this.#unreportedSums = new Set(
-      calls.flatMap(({ name, isStandard }, at) => (name === "SUM" && !isStandard ? at : [])),
-    );
+    this.#ksqlDbSums = calls.flatMap(({ name, isStandard }, at) => (name === "SUM" && !isStandard ? at : []));
+    this.#unreportedSums = new Set(this.#ksqlDbSums);
     this.stateTypes = [arrayType(INTEGER), BIGINT, ...this.#accumulators.map(({ stateType }) => stateType)];
   }
 
@@ -87,14 +98,15 @@ export class Aggregator {
     return state;
   }
 
-  add(state: GroupState, row: Row, position: number, followsUpTo = Infinity): GroupState {
+  /** `isRemovable` is set for the row of a table, which may be subtracted later. */
+  add(state: GroupState, row: Row, position: number, followsUpTo = Infinity, isRemovable = false): GroupState {
     const accumulators = this.#accumulators;
     (state[ROW_COUNT] as number)++;
     for (let call = 0; call < accumulators.length; call++) {
       if (hasFailed(state, call)) continue;
       const args = this.#args[call]!(row);
-      if (args[0] === null && state[ROW_COUNT] === 1 && this.#unreportedSums.delete(call))
-        this.#onProblem({ reason: "nonstandard", message: SUM_OF_NOTHING, at: null });
+      if (args[0] === null && state[ROW_COUNT] === 1) this.#reportSumOfNothing(call);
+      if (args[0] === null && isRemovable) this.#countNull(state, call, 1);
       try {
         state[STATES + call] = accumulators[call]!.add(state[STATES + call]!, args, position, followsUpTo);
       } catch (error) {
@@ -111,6 +123,7 @@ export class Aggregator {
     for (let call = 0; call < accumulators.length; call++) {
       if (hasFailed(state, call)) continue;
       const args = this.#args[call]!(row);
+      if (args[0] === null) this.#countNull(state, call, -1);
       try {
         state[STATES + call] = accumulators[call]!.subtract!(state[STATES + call]!, args);
       } catch (error) {
@@ -138,6 +151,10 @@ export class Aggregator {
 
   appendResults(state: GroupState, row: Value[]): void {
     const accumulators = this.#accumulators;
+    // `subtract` cannot check this: in an update, the group's only value leaves just before its replacement arrives.
+    if (state[FAILED] !== null)
+      for (const call of this.#unreportedSums)
+        if (nullCountOf(state, call) === state[ROW_COUNT]) this.#reportSumOfNothing(call);
     for (let call = 0; call < accumulators.length; call++)
       try {
         row.push(hasFailed(state, call) ? null : accumulators[call]!.result(state[STATES + call]!));
@@ -153,6 +170,21 @@ export class Aggregator {
     const largest = Math.max(0, ...sizes);
     if (largest > 0) this.#fail(state, sizes.indexOf(largest), error);
     return largest > 0;
+  }
+
+  #reportSumOfNothing(call: number): void {
+    if (this.#unreportedSums.delete(call))
+      this.#onProblem({ reason: "nonstandard", message: SUM_OF_NOTHING, at: null });
+  }
+
+  #countNull(state: GroupState, call: number, change: 1 | -1): void {
+    if (!this.#ksqlDbSums.includes(call)) return;
+    const counts = this.#names.map((_, at) => nullCountOf(state, at));
+    // An earlier release may have added the row without counting it.
+    counts[call] = Math.max(0, counts[call]! + change);
+    const failed = (state[FAILED] as number[] | null)?.filter((mark) => mark >= 0) ?? [];
+    const marks = counts.some((count) => count > 0) ? [...counts.map((count) => -1 - count), ...failed] : failed;
+    state[FAILED] = marks.length > 0 ? marks : null;
   }
 
   /** Continuing without the value would give a wrong result that looks right. */
