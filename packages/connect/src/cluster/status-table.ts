@@ -2,6 +2,7 @@
 import { isObject } from "@vitrine/formats/json";
 import type { TargetState } from "./connector-table.ts";
 import type { StateRecord } from "./state-record.ts";
+import type { CapturedTables } from "../plugin/connector.ts";
 
 export type UnitState = TargetState | "UNASSIGNED" | "FAILED" | "RESTARTING";
 
@@ -33,6 +34,8 @@ export interface Progress {
   readonly connectionError?: string | null;
   /** What an operator must fix although the task runs (CN65). Absent unless the task reports problems. */
   readonly problems?: readonly string[];
+  /** As a source last reported them (CN65). Null if they are too many. */
+  readonly captured?: CapturedTables | null;
   /** The last record that a sink skipped or failed on. */
   readonly lastFailedRecord?: { readonly topic: string; readonly partition: number; readonly offset: number };
 }

@@ -103,6 +103,14 @@ export interface TaskContext {
   readonly reportConnection: (problem: string | null) => void;
 }
 
+/** When a source knew its tables to have no rows. No record shows that, because a read of an empty table sends none. */
+export interface CapturedTables {
+  /** Every table that the task captures, as `schema.table`, and when a read last found it empty. */
+  readonly tables: readonly (readonly [name: string, emptyAtMs: number | null])[];
+  /** At this time, it captured no other table. */
+  readonly listedAtMs: number;
+}
+
 export interface SourceContext extends TaskContext {
   /** Returns the stored offset of each source partition, or null for a partition that has none. */
   readonly offsets: (partitions: readonly Position[]) => Promise<readonly (Position | null)[]>;
@@ -113,6 +121,8 @@ export interface SourceContext extends TaskContext {
    * replace the previous ones, and are among the cluster's problems until the task reports none.
    */
   readonly reportProblems: (problems: readonly string[]) => void;
+  /** Lets SQL find the rows that a table over the task's change events should no longer have. */
+  readonly reportTables?: (captured: CapturedTables) => void;
 }
 
 /** A source record with the topic, partition and offset at which it was written. */

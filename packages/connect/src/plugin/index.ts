@@ -7,6 +7,7 @@ export {
   type SinkContext,
   type SinkTask,
   type SourceConnector,
+  type CapturedTables,
   type SourceContext,
   type SourceOffset,
   type SourceTask,

@@ -1,7 +1,7 @@
 /** The thread side of a source task: polls, converts records, and tells the task where they were written. */
 import { taskSettings } from "../config/parse-settings.ts";
 import { offsetKey } from "../values/offset-key.ts";
-import type { SourceOffset, SourceTask } from "../plugin/connector.ts";
+import type { CapturedTables, SourceOffset, SourceTask } from "../plugin/connector.ts";
 import type { Position, SourceRecord } from "../plugin/record.ts";
 import { isRetriable, Moved } from "./call-port.ts";
 import { findPlugin } from "./load-plugins.ts";
@@ -34,11 +34,12 @@ export class SourceSide {
       void thread.worker.call("count", [{ skipped: 1, lastError: reason }]);
     };
     const reportProblems = thread.health.reportProblems;
+    const reportTables = (captured: CapturedTables) => void thread.worker.call("tables", [captured]);
     const task = await startTask(
       thread,
       start,
       () => plugin.task(config, start.own),
-      (created, context) => created.start?.({ ...context, offsets, reportSkipped, reportProblems }),
+      (created, context) => created.start?.({ ...context, offsets, reportSkipped, reportProblems, reportTables }),
     );
     return new SourceSide(thread, task, pipeline);
   }

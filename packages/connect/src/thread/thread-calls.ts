@@ -2,7 +2,7 @@
  * The calls between a worker and a connector thread, in both directions. All arguments and results are copied or
  * transferred.
  */
-import type { SettingFault, TaskConfig } from "../plugin/connector.ts";
+import type { CapturedTables, SettingFault, TaskConfig } from "../plugin/connector.ts";
 import type { ClosedPartition, Position, TopicOffset, TopicPartition } from "../plugin/record.ts";
 import type { PluginDescription } from "./describe-plugin.ts";
 import type { RawRecord, EncodedRecords } from "./record-transfer.ts";
@@ -144,6 +144,7 @@ export type WorkerCalls = {
   connection(problem: string | null): void;
   /** Everything that an operator must fix now. */
   problems(lines: readonly string[]): void;
+  tables(captured: CapturedTables): void;
   /** Resolves when the record is in the dead-letter topic, or there is none. */
   deadLetter(record: RawRecord, failure: RecordFailure): Promise<void>;
 };

@@ -58,6 +58,7 @@ export class PluginInspector {
       count: () => undefined,
       connection: () => undefined,
       problems: () => undefined,
+      tables: () => undefined,
       deadLetter: () => Promise.resolve(),
     });
     void thread.ended.then(() => {

@@ -15,6 +15,8 @@ import { isTransient } from "./transient-errors.ts";
 
 /** After a transient error that no call could retry in place. */
 const RESTART_MS = 2_000;
+/** The status is written again whenever a counter changes. This is room for about 1,500 tables. */
+const CAPTURED_LENGTH_MAX = 64_000;
 const LAST_ERROR_LENGTH_MAX = 1_000;
 
 export interface TaskRun extends UnitRun {
@@ -86,6 +88,9 @@ export function startTask(
         const isLastError = counters.lastError !== null && counters.problems?.includes(counters.lastError) === true;
         if (added.length > 0 || isLastError) counters.lastError = added[0] ?? lines[0] ?? null;
         counters.problems = lines;
+      },
+      tables(captured) {
+        counters.captured = JSON.stringify(captured).length > CAPTURED_LENGTH_MAX ? null : captured;
       },
       deadLetter: (record, failure) =>
         type === "source"

@@ -83,7 +83,7 @@ export class PostgresSourceTask implements SourceTask {
       warn: (message) => context.log("warn", message),
     };
     this.#store = new LedgerStore(sourcePartition, stored, copy);
-    this.#keeper = new LedgerKeeper(this.#rules, config, this.#store, context.reportProblems);
+    this.#keeper = new LedgerKeeper(this.#rules, config, this.#store, context.reportProblems, context.reportTables);
     this.#watch = new CatalogWatch(this.#rules, this.#records, stored, this.#keeper);
     this.#position = stored && positionOf(stored);
     const isIncomplete = stored === null || stored["snapshot"] === true;

@@ -106,7 +106,8 @@ export async function openSession(connections: Connections, plan: SessionPlan): 
       ...rules,
       isInSnapshot: (table) => rules.isInSnapshot(table) && !unreadable.has(table.oid),
     };
-    return { position, snapshot: readSnapshot(client, { rules: readable, context, publication, position }) };
+    const onEmpty = plan.watch.keeper.noteEmpty;
+    return { position, snapshot: readSnapshot(client, { rules: readable, context, publication, position, onEmpty }) };
   }
   const failoverProblem = config["slot.failover"] ? await enableFailover(client, replication, slot) : null;
   plan.watch.keeper.setServerProblems(failoverProblem === null ? [] : [failoverProblem]);

@@ -15,6 +15,13 @@ type Entry = { readonly connector: string } & (
   | (Status & { readonly task: number | null; readonly sinceMs: number })
 );
 
+interface CapturedTables {
+  /** By `schema.table`, when a read last found the table empty; 0 if none has. */
+  readonly emptyAtMs: ReadonlyMap<string, number>;
+  /** At this time, the connector captured no other table. */
+  readonly listedAtMs: number;
+}
+
 /** A source connector that has written to a topic. */
 export interface TopicWriter {
   readonly name: string;
@@ -23,6 +30,8 @@ export interface TopicWriter {
   /** As its tasks report them. They can name anything in the connector's source, so they are not for every reader. */
   readonly problems: readonly string[];
   readonly topics: readonly string[];
+  /** Null unless it reports them, as Vitrine's CDC source does. */
+  readonly captured: CapturedTables | null;
 }
 
 export class ConnectStatuses {
@@ -80,6 +89,7 @@ function writersByTopic(all: Iterable<Entry>): Map<string, TopicWriter[]> {
       halt: halted === undefined ? null : { state: haltOf(halted)!, sinceMs: halted.sinceMs },
       problems: statuses.flatMap(({ problems }) => problems),
       topics: entries.flatMap((entry) => ("topic" in entry ? entry.topic : [])),
+      captured: statuses.find(({ captured }) => captured !== null)?.captured ?? null,
     };
     for (const topic of writer.topics) writers.set(topic, [...(writers.get(topic) ?? []), writer]);
   }
@@ -116,6 +126,13 @@ function connectorOf(name: string, entries: readonly Entry[], groups: ReadonlySe
 
 const problemText = (problem: unknown) => (typeof problem === "string" ? problem.slice(0, PROBLEM_LENGTH_MAX) : "");
 
+function parseCaptured(reported: unknown): CapturedTables | null {
+  const { tables, listedAtMs } = (reported ?? {}) as Partial<Record<"tables" | "listedAtMs", unknown>>;
+  if (!Array.isArray(tables) || !tables.every(Array.isArray) || typeof listedAtMs !== "number") return null;
+  const times = tables.map(([name, atMs]: unknown[]) => [String(name), typeof atMs === "number" ? atMs : 0] as const);
+  return { emptyAtMs: new Map(times), listedAtMs };
+}
+
 function parseStatus(text: string) {
   let value: Partial<Record<"state" | "worker_id" | "trace" | "vitrine.progress", unknown>> | null;
   try {
@@ -142,6 +159,7 @@ function parseStatus(text: string) {
     retryError: state === "RUNNING" && typeof fields.get("connectionError") === "string" ? advice : null,
     problem: hasProblems ? `GET /connectors?expand=progress on worker ${worker} has the problems and fixes` : null,
     problems,
+    captured: parseCaptured(fields.get("captured")),
     counts: fields.size > 0 ? { read: count("read"), written: count("written"), skipped: count("skipped") } : null,
     hasLag: typeof fields.get("lag") === "number",
   };

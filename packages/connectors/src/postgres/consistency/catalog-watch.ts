@@ -192,6 +192,7 @@ export class CatalogWatch {
     }
     const rules = { ...this.#rules, isInSnapshot: ({ oid }: TableName) => planned.oids.has(oid) };
     const publication = this.#context.config["publication.name"];
-    watch.rows = readSnapshot(client, { rules, context: this.#context, publication, position });
+    const onEmpty = this.keeper.noteEmpty;
+    watch.rows = readSnapshot(client, { rules, context: this.#context, publication, position, onEmpty });
   }
 }

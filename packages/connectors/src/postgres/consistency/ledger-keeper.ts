@@ -1,5 +1,5 @@
 /** Holds a task's ledger: updates it from the stream, adds it to offsets, and reports the problems. No I/O. */
-import type { SourceOffset } from "@vitrine/connect/plugin";
+import type { CapturedTables, SourceOffset } from "@vitrine/connect/plugin";
 import type { CatalogFacts } from "../database/catalog-facts.ts";
 import { lsnNumber } from "../database/lsn.ts";
 import type { RowChange } from "../database/pgoutput.ts";
@@ -7,7 +7,15 @@ import { type CaptureRules, qualifiedName } from "../records/capture-rules.ts";
 import type { TableShape } from "../records/table-shape.ts";
 import type { PostgresSourceConfig } from "../settings.ts";
 import { type SentTable, sentTables } from "./description.ts";
-import { type Ledger, type Observation, type Policy, afterObservation, withAnswers, withSightings } from "./ledger.ts";
+import {
+  type Ledger,
+  type Observation,
+  type Policy,
+  afterObservation,
+  withAnswers,
+  withEmptyRead,
+  withSightings,
+} from "./ledger.ts";
 import type { LedgerStore } from "./ledger-store.ts";
 import { catalogProblems, readProblem, repairProblems } from "./problems.ts";
 import { type Sighting, enumColumns, hasLabel, layoutSightings } from "./sightings.ts";
@@ -31,6 +39,7 @@ export class LedgerKeeper {
   readonly #config: PostgresSourceConfig;
   readonly #store: LedgerStore;
   readonly #report: (problems: readonly string[]) => void;
+  readonly #reportTables: ((captured: CapturedTables) => void) | undefined;
   readonly #enums = new WeakMap<TableShape, readonly EnumColumn[]>();
   #ledger: Ledger | null = null;
   #marked: Ledger | null = null;
@@ -38,18 +47,21 @@ export class LedgerKeeper {
   #readable: ReadonlySet<number> = new Set();
   #catalogProblems: readonly string[] = [];
   #serverProblems: readonly string[] = [];
+  #reportedTables = "";
 
   constructor(
     rules: CaptureRules,
     config: PostgresSourceConfig,
     store: LedgerStore,
     report: (problems: readonly string[]) => void,
+    reportTables?: (captured: CapturedTables) => void,
   ) {
     const { "snapshot.mode": mode, "skipped.operations": skipped } = config;
     this.#rules = rules;
     this.#config = config;
     this.#store = store;
     this.#report = report;
+    this.#reportTables = reportTables;
     this.policy = {
       rereads: config["snapshot.on.column.change"] || mode === "always",
       replacesCopies: mode === "replica",
@@ -75,7 +87,13 @@ export class LedgerKeeper {
   update(ledger: Ledger): void {
     this.#ledger = ledger;
     this.#reportAll();
+    this.#listTables(ledger);
   }
+
+  /** Call when a read has found no row in the table (CP26). */
+  readonly noteEmpty = (name: string): void => {
+    if (this.#ledger !== null) this.update(withEmptyRead(this.#ledger, name, Date.now()));
+  };
 
   setFacts(facts: CatalogFacts): void {
     this.#facts = facts;
@@ -150,7 +168,21 @@ export class LedgerKeeper {
   #record({ transaction }: RowChange, sightings: readonly Sighting[]): void {
     const ledger = this.#ledger!;
     // After a lost connection, changes from before the description may be streamed again.
-    if (transaction.commitLsn >= lsnNumber(ledger.lsn)) this.#ledger = withSightings(ledger, sightings, this.policy);
+    if (transaction.commitLsn < lsnNumber(ledger.lsn)) return;
+    this.#ledger = withSightings(ledger, sightings, this.policy);
+    // Otherwise a table that is created, written and dropped between two checks would not change the list.
+    if (this.#ledger !== ledger) this.#listTables(this.#ledger);
+  }
+
+  /** A new table is in the sightings from its first change until the next check gives it an entry. */
+  #listTables({ entries, sightings }: Ledger): void {
+    const emptyAtMs = new Map<string, number | null>(sightings.map(({ table }) => [table, null]));
+    for (const entry of entries) emptyAtMs.set(entry.table.name, entry.emptyAtMs ?? null);
+    const tables = [...emptyAtMs];
+    const listed = JSON.stringify(tables);
+    if (listed === this.#reportedTables) return;
+    this.#reportedTables = listed;
+    this.#reportTables?.({ tables, listedAtMs: Date.now() });
   }
 
   #reportAll(): void {

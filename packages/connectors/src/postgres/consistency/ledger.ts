@@ -19,6 +19,8 @@ export interface Entry {
   readonly retiredColumns: readonly string[];
   readonly needsRead: boolean;
   readonly repair: Repair | null;
+  /** When a read last found no row (CP26). */
+  readonly emptyAtMs?: number;
 }
 
 export interface Ledger extends Omit<Description, "tables"> {
@@ -98,6 +100,10 @@ export function withGap(ledger: Ledger, reason: string, policy: Policy): Ledger 
 
 export function withReads(ledger: Ledger, oids: ReadonlySet<number>, needsRead: boolean): Ledger {
   return { ...ledger, entries: ledger.entries.map((one) => (oids.has(one.table.oid) ? { ...one, needsRead } : one)) };
+}
+
+export function withEmptyRead(ledger: Ledger, name: string, emptyAtMs: number): Ledger {
+  return { ...ledger, entries: ledger.entries.map((one) => (one.table.name === name ? { ...one, emptyAtMs } : one)) };
 }
 
 /** An incremental snapshot that was requested for this repair has sent every row. */

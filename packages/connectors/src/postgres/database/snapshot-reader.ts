@@ -22,6 +22,8 @@ export interface SnapshotPlan {
   readonly publication: string | null;
   /** Where streaming starts afterwards. */
   readonly position: LogPosition;
+  /** Gets the qualified name of each table that has no row, of which no record tells. */
+  readonly onEmpty?: (table: string) => void;
 }
 
 interface Piece {
@@ -109,8 +111,10 @@ async function* readPieces(client: Client, plan: SnapshotPlan): AsyncGenerator<P
     if (own !== undefined && where !== "") select = `SELECT * FROM (${own.trimEnd().replace(/;$/, "")}\n) own${where}`;
     await client.query(`DECLARE vitrine_snapshot NO SCROLL CURSOR FOR ${select}`);
     const text = `FETCH ${config["snapshot.fetch.size"]} FROM vitrine_snapshot`;
-    for (;;) {
+    for (let isFirst = true; ; isFirst = false) {
       const { rows, fields } = await client.query<(string | null)[]>({ text, rowMode: "array" });
+      // A statement of the user's own may leave rows out.
+      if (rows.length === 0 && isFirst && own === undefined) plan.onEmpty?.(qualifiedName(table));
       if (rows.length === 0) break;
       const sources = names.map((name) => fields.findIndex((field) => field.name === name));
       const missing = key.find(({ index }) => sources[index] === -1);
