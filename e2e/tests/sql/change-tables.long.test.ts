@@ -194,6 +194,50 @@ withProgram("postgres", (program) => {
     await expect.poll(isStale, POLL).toBe(false);
   });
 
+  test("XD17 CP26 an empty snapshot and a dropped table are in the results", { timeout: 300_000 }, async () => {
+    await using stack = new AsyncDisposableStack();
+    const shop = await openShop(program, stack);
+    const { cluster, database } = shop;
+    const connect = new ConnectClient(cluster.ready.connect);
+    const tables = ["emptied", "dropped", "filled"];
+    for (const table of tables) await database.query(`CREATE TABLE ${table} (id int PRIMARY KEY)`);
+    await database.query("INSERT INTO emptied VALUES (1); INSERT INTO dropped VALUES (1)");
+    await connect.create("plain", shop.configOf("plain"));
+    const expectTable = (table: string, rows: number[][], doubts: string | null) =>
+      expect.poll(() => shop.select(`SELECT * FROM plain_${table}`), POLL).toEqual({ rows, doubts });
+    for (const table of tables) {
+      // The first snapshot has found it empty, which is no reason for doubt.
+      if (table === "filled") await database.query("INSERT INTO filled VALUES (1)");
+      const declare = async () => (await post(cluster, "/sql", declaration("plain", table))).text();
+      await expect.poll(declare, POLL).toContain("Created query");
+      await expectTable(table, [[1]], null);
+    }
+
+    await database.query("DROP TABLE dropped");
+    await expectTable("dropped", [[1]], "differs_from_source");
+    await expectTable("filled", [[1]], null);
+
+    await connect.request("PUT", "/connectors/plain/stop");
+    await connect.untilStates("plain", "STOPPED ");
+    await expect
+      .poll(() => database.query("SELECT pg_drop_replication_slot('plain')").then(Boolean, String), POLL)
+      .toBe(true);
+    await database.query("DELETE FROM emptied; INSERT INTO filled VALUES (2)");
+    // The connector is STOPPED a moment before its task has ended.
+    let reset: { readonly status: number; readonly body: unknown } | undefined;
+    const resetOffsets = async () =>
+      JSON.stringify((reset = await connect.request("DELETE", "/connectors/plain/offsets")).body);
+    await expect.poll(resetOffsets, POLL).not.toContain("is still stopping");
+    expect(reset?.status, JSON.stringify(reset?.body)).toBe(200);
+    await connect.request("PUT", "/connectors/plain/resume");
+    await expectTable("emptied", [[1]], "differs_from_source");
+    await expectTable("dropped", [[1]], "differs_from_source");
+    await expectTable("filled", [[1], [2]], null);
+
+    await database.query("TRUNCATE emptied");
+    await expectTable("emptied", [], null);
+  });
+
   describeWith(javaProgram("debezium/CaptureChanges.java"), "with Debezium", ({ classPath }) => {
     test("XD1 the tables equal PostgreSQL's, also after a new snapshot", { timeout: 600_000 }, async () => {
       await using stack = new AsyncDisposableStack();

@@ -62,6 +62,18 @@ export function numberIn(members: Members, name: string): number | null {
   return Number.isFinite(value) ? value : null;
 }
 
+/** Whether the record is marked as the first row of its table's snapshot. The only row is marked as the last. */
+export function beginsSnapshot(value: Decoded | null): boolean {
+  return sourceText(value, "snapshot")?.startsWith("first") === true;
+}
+
+/** A field of the event's `source`. */
+export function sourceText(value: Decoded | null, name: string): string | null {
+  const source = value?.members?.["source"];
+  const text = isJsonObject(source) ? ownValue(source as Members, name) : null;
+  return typeof text === "string" ? text : null;
+}
+
 export function plainFields(members: Members, types: FieldTypes | null, unsent: readonly string[] = []): Fields {
   const plain = (name: string, json: unknown) => (unsent.includes(name) ? null : plainValue(json, types?.get(name)));
   return Object.fromEntries(Object.entries(members).map(([name, json]) => [name, plain(name, json)]));

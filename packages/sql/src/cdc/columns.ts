@@ -21,6 +21,7 @@ import {
   TIME,
   TIMESTAMP,
 } from "../language/types.ts";
+import type { StepOf } from "../planner/plan.ts";
 import type { Row, Value } from "../values/value.ts";
 import type { FieldTypes, Members } from "./envelope.ts";
 import { type Fields, type FieldType, isPlaceholder, type Plain, plainValue } from "./field-values.ts";
@@ -56,14 +57,33 @@ function typeOfLabel({ name, scale, dimensions }: Label, samples: readonly unkno
   return Array.from({ length: dimensions }).reduce<SqlType>(arrayType, type);
 }
 
-/** `rows` and `types` begin with the newest event, whose fields become the columns. */
-export function inferColumns(rows: readonly Members[], types: readonly FieldTypes[]): Field[] {
-  const fields = Object.keys(rows[0]!).map((name): Field => {
-    const samples = rows.map((row) => ownValue(row, name) ?? null).filter((json) => !isPlaceholder(json));
-    const labels = types.flatMap((all) => all.get(name) ?? []);
-    // A value that its type cannot hold, such as a NaN decimal, makes the field a string in that event only.
-    const label = labels.find((one) => one.name !== "string" || one.dimensions > 0) ?? labels[0];
-    return { name, type: label ? typeOfLabel(label, samples) : { ...inferJsonType(samples) } };
+/** The key's fields and the row's, of one event. */
+export interface SampledRow {
+  readonly members: Members;
+  readonly types: FieldTypes;
+}
+
+/** A value that its type cannot hold, such as a NaN decimal, makes the field a string in that event only. */
+function hidesType({ name, dimensions }: Label, json: unknown): boolean {
+  if (name !== "string" || dimensions > 0 || typeof json !== "string") return false;
+  return isPlaceholder(json) || /^(?:\{.*)?(?:NaN|-?[Ii]nfinity)(?:.*\})?$/.test(json);
+}
+
+const isFinerThanMs = (type: SqlType, value: Plain) =>
+  type.kind.startsWith("TIME") && typeof value === "string" && /\.\d{3}0*[1-9]/.test(value);
+
+/** `rows` begin with the newest event, whose fields become the columns. */
+export function inferColumns(rows: readonly SampledRow[], keyNames: readonly string[]): Field[] {
+  const fields = Object.keys(rows[0]!.members).map((name): Field => {
+    const cells = rows.map(({ members, types }) => ({ json: ownValue(members, name) ?? null, label: types.get(name) }));
+    const samples = cells.map(({ json }) => json).filter((json) => !isPlaceholder(json));
+    const typed = cells.filter(({ label }) => label !== undefined);
+    const label = (typed.find((cell) => !hidesType(cell.label!, cell.json)) ?? typed[0])?.label;
+    const type = label ? typeOfLabel(label, samples) : { ...inferJsonType(samples) };
+    // As a time, such a key would lose digits, and its event would be skipped (XD5).
+    const losesDigits =
+      keyNames.includes(name) && cells.some((cell) => isFinerThanMs(type, plainValue(cell.json, cell.label)));
+    return { name, type: losesDigits ? STRING : type };
   });
   return withoutSystemNames(withUpperCaseNames(fields));
 }
@@ -122,21 +142,31 @@ export function keyReader(columns: readonly Field[]): (fields: Fields, isTyped: 
       );
     return columns.map(({ name, type }, at) => {
       const value = ownValue(fields, names[at]!)!;
-      if (type.kind.startsWith("TIME") && typeof value === "string" && /\.\d{3}0*[1-9]/.test(value))
-        throw new ValueError(`the key ${value} is finer than a millisecond; declare ${formatName(name)} as STRING`);
+      if (isFinerThanMs(type, value))
+        throw new ValueError(
+          `the key ${value as string} is finer than a millisecond; declare ${formatName(name)} as STRING`,
+        );
       return readers[at]!(value, isTyped);
     });
   };
 }
 
-/** `columns` begin with the key's. The reader returns the others, and passes an example of each flaw to `onFlaw`. */
+/**
+ * The reader returns the columns other than the key's, and passes an example of each flaw to `onFlaw`.
+ *
+ * The newest event at the time of the statement tells which side is out of date. If an earlier row has another field,
+ * the source has dropped that column, and the table is right to omit it. If an earlier row lacks one of that event's
+ * fields, the source has added the column since. Only a later row shows that the table's columns are outdated.
+ */
 export function rowReader(
-  columns: readonly Field[],
-  { keyCount, hasAllColumns }: { readonly keyCount: number; readonly hasAllColumns: boolean },
+  { key, values: valueColumns, columnOrigin, newestEvent }: StepOf<"changes">,
   onFlaw: (flaw: Flaw, example: string) => void,
 ): (row: SourceRow) => { values: Row; flaws: Flaw[] } {
+  const [columns, keyCount] = [[...key.columns, ...valueColumns], key.columns.length];
   const [match, readers] = [matcher(columns), columns.map(({ type }) => valueReader(type))];
-  return ({ fields, unsent, isTyped }) => {
+  const inNewest = matchNames(columns, newestEvent?.fields ?? []).map((at) => at >= 0);
+  return ({ fields, unsent, isTyped, order }) => {
+    const isEarlier = newestEvent !== undefined && order.sentMs <= newestEvent.sentMs;
     const flaws = new Set<Flaw>();
     const flawed = (flaw: Flaw, example: string) => {
       flaws.add(flaw);
@@ -146,7 +176,8 @@ export function rowReader(
     const names = match(fields);
     const values = columns.slice(keyCount).map((column, index) => {
       const name = names[keyCount + index];
-      if (name === undefined) return flawed("absent", formatName(column.name));
+      if (name === undefined)
+        return flawed(isEarlier && inNewest[keyCount + index]! ? "absent" : "dropped", formatName(column.name));
       const { isKnown = true, awaits } = ownValue(unsent, name) ?? {};
       if (!isKnown || awaits !== undefined) return flawed("unknown", formatName(column.name));
       try {
@@ -156,7 +187,8 @@ export function rowReader(
       }
     });
     const all = Object.keys(fields);
-    const mayHaveMore = hasAllColumns && (all.length > names.length || names.includes(undefined));
+    const mayHaveMore =
+      columnOrigin !== "list" && !isEarlier && (all.length > names.length || names.includes(undefined));
     const extra = mayHaveMore ? all.find((name) => !names.includes(name)) : undefined;
     if (extra !== undefined) flawed("extra", extra);
     return { values, flaws: [...flaws] };

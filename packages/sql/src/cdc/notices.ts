@@ -1,34 +1,36 @@
-/** Words why a table may differ from its source (XD3, XD10, XD11, XD16). */
-import { LOST_INPUT_TOTAL } from "@vitrine/streams/embedding";
+/** Words why a table may differ from its source, each time with a fix that ends the notice (XD3, XD10, XD11, XD16). */
+import type { TopicWriter } from "@vitrine/monitoring/connect-statuses";
 import { formatName, formatString } from "../language/names.ts";
 import type { Step, StepOf } from "../planner/plan.ts";
 import type { Notice } from "../queries/query-result.ts";
-import { type Flaw, FLAWS, type Summary } from "./table-state.ts";
+import { type Flaw, FLAWS } from "./table-state.ts";
+import { readTotals, type Totals } from "./totals.ts";
 
-const NEW_SNAPSHOT = "take a new snapshot: stop the connector, reset its offsets and resume it";
+export const NEW_SNAPSHOT = "take a new snapshot: stop the connector, reset its offsets and resume it";
+const TRUNCATE_AGAIN = "If the source table is empty, set skipped.operations=none and truncate it.";
 
-/** They only grow, and are committed with the query's offsets, so every server knows them. */
-export function totalsOf({ flawed, resetMs, uncertainMs }: Summary): [name: string, total: number][] {
-  return [
-    ["cdc:reset_ms", resetMs],
-    ["cdc:uncertain_ms", uncertainMs],
-    ...FLAWS.flatMap((flaw): [string, number][] => [
-      [`cdc:${flaw}`, flawed[flaw]?.[0] ?? 0],
-      [`cdc:${flaw}_ended`, flawed[flaw]?.[1] ?? 0],
-    ]),
-  ];
-}
+/** Without CASCADE, the statement names the queries that would be lost. */
+export const createAgain = (table: string): string =>
+  `run \`DROP TABLE ${formatName(table)} DELETE TOPIC;\` and create the table again`;
 
-function flawMessage(flaw: Flaw, rows: string, { table, input }: StepOf<"changes">): string {
+function flawMessage(flaw: Flaw, rows: string, { table, input, columnOrigin }: StepOf<"changes">): string {
   switch (flaw) {
     case "unknown":
       return `A column is NULL in ${rows}, because the events have only a placeholder for its large value; ${NEW_SNAPSHOT}.`;
     case "unfit":
-      return `A column is NULL in ${rows}, because the value does not fit its type; create the table again with a column list.`;
+      return (
+        `A column is NULL in ${rows}, because the value does not fit its type; ${createAgain(table)}, with a column ` +
+        "list in which it has a type that fits, such as STRING."
+      );
     case "absent":
       return (
-        `A column is NULL in ${rows} whose last event has no such field. If it was added with a default, ` +
-        `${NEW_SNAPSHOT}. If it was dropped or renamed, create the table again.`
+        `A column is NULL in ${rows} sent before it was added or renamed, which is right only if the source has NULL ` +
+        `there too. To send those rows again, ${NEW_SNAPSHOT}.`
+      );
+    case "dropped":
+      return (
+        `A column is NULL in ${rows}, because the source has no column of that name now; ${createAgain(table)}` +
+        `${columnOrigin === "list" ? ", with the source's current columns" : ""}.`
       );
     case "extra":
       return (
@@ -38,21 +40,26 @@ function flawMessage(flaw: Flaw, rows: string, { table, input }: StepOf<"changes
   }
 }
 
-/** `examples` are those that this server has seen. */
+/** `examples` are those that this server has seen. `newTopicId` is set if the events' topic was created again. */
 export function differenceNotices(
   step: StepOf<"changes">,
-  totals: ReadonlyMap<string, number> = new Map(),
+  totals: Totals = new Map(),
   examples: ReadonlyMap<Flaw, string> = new Map(),
+  newTopicId: string | null = null,
 ): Notice[] {
-  const total = (name: string) => totals.get(`cdc:${name}`) ?? 0;
-  const losses = [...totals].flatMap(([name, atMs]) => (name.startsWith(LOST_INPUT_TOTAL) ? atMs : []));
+  const state = readTotals(totals, step.lostEventsAtMs);
+  const { topic } = step.input.source;
   const messages: string[] = [];
-  if (Math.max(step.lostEventsAtMs ?? 0, ...losses) > total("reset_ms"))
+  const lost = `so rows can be missing or outdated; ${NEW_SNAPSHOT}. ${TRUNCATE_AGAIN}`;
+  if (newTopicId !== null && !state.hasResetIn(newTopicId))
+    messages.push(`Topic ${topic} was deleted and created again, and may have had unread events, ${lost}`);
+  else if (state.hasLostEvents) messages.push(`Events of topic ${topic} were deleted before they were read, ${lost}`);
+  if (state.hasKeylessEvents)
     messages.push(
-      `Events of topic ${step.input.source.topic} were deleted before they were read, so rows can be missing or ` +
-        `outdated; ${NEW_SNAPSHOT}.`,
+      "Events without a key were skipped; give the source table its primary key again, or set the connector's " +
+        `message.key.columns, and then ${NEW_SNAPSHOT}.`,
     );
-  if (total("uncertain_ms") > total("reset_ms"))
+  if (state.isUncertain)
     messages.push(
       `The events around a key change were repeated or reordered, so a large value can be wrong; ${NEW_SNAPSHOT}.`,
     );
@@ -62,8 +69,9 @@ export function differenceNotices(
         "a column list, or after setting the converters' schemas.enable=true.",
     );
   for (const flaw of FLAWS) {
-    const count = total(flaw) - total(`${flaw}_ended`);
-    if (count <= 0) continue;
+    const count = state.rowsWith(flaw);
+    // After a rename, creating the table again adds the new column too.
+    if (count <= 0 || (flaw === "extra" && state.rowsWith("dropped") > 0)) continue;
     const example = examples.has(flaw) ? ` Example: ${examples.get(flaw)}.` : "";
     messages.push(flawMessage(flaw, `${count.toLocaleString("en-US")} row${count === 1 ? "" : "s"}`, step) + example);
   }
@@ -72,10 +80,26 @@ export function differenceNotices(
   return [{ reason: "differs_from_source", message, count: null }];
 }
 
-interface ReportingConnector {
-  readonly name: string;
-  readonly problems: readonly string[];
-  readonly topics: readonly string[];
+/** Streams' warning about one topic, up to its advice, which ends where the next topic's warning begins. */
+const MISPLACED_KEYS =
+  /(topic (\S+) has keys in the wrong partition.*? belongs in partition \d+\. ).*?(?=\. topic |\.$)/g;
+
+/**
+ * Streams advises a new topic and another partitioner, but a user is not the producer of a table with an ENVELOPE.
+ * `tables` are those that the query with this notice reads, by their topics.
+ */
+export function withMisplacedRowAdvice(notice: Notice, tables: ReadonlyMap<string, string>): Notice {
+  if (notice.reason !== "misplaced_key" || tables.size === 0) return notice;
+  const fix = (topic: string) => `run \`REBUILD ${formatName(tables.get(topic)!)};\``;
+  // After a restart, the notice no longer names the topic.
+  if (notice.count === null) {
+    const fixes = Array.from(tables.keys(), (topic) => `If partitions were added to topic ${topic}, ${fix(topic)}.`);
+    return { ...notice, message: [notice.message, ...fixes].join(" ") };
+  }
+  const message = notice.message.replaceAll(MISPLACED_KEYS, (warning, start: string, topic: string) =>
+    tables.has(topic) ? `${start}Partitions were added; to move the rows, ${fix(topic)}` : warning,
+  );
+  return { ...notice, message };
 }
 
 /** The qualified name in a topic of the form PREFIX.SCHEMA.TABLE. A transform may have routed it to any other name. */
@@ -86,7 +110,7 @@ const tableOf = (topic: string) => /^.+\.([^.]+\.[^.]+)$/.exec(topic)?.[1];
  * topic shop.public.orders, "copies of public.items lack rows" does not count. "Copies of all captured tables may have
  * wrong rows" does, although it names no table.
  */
-function mayConcern(problem: string, topic: string, { topics }: ReportingConnector): boolean {
+function mayConcern(problem: string, topic: string, { topics }: TopicWriter): boolean {
   const own = tableOf(topic);
   // A topic has an underscore for each character that Kafka does not allow in its name.
   const text = `${problem} `.replaceAll(/[^\w.-]/g, "_");
@@ -96,15 +120,47 @@ function mayConcern(problem: string, topic: string, { topics }: ReportingConnect
 }
 
 /** The problems themselves are not quoted, because a reader of this table may not be allowed to see the connector. */
-export function connectorNotices(root: Step, connectors: readonly ReportingConnector[]): Notice[] {
-  if (root.kind !== "changes") return [];
-  const { topic } = root.input.source;
-  const reporter = connectors.find((one) => one.problems.some((problem) => mayConcern(problem, topic, one)));
-  if (reporter === undefined) return [];
-  const message =
-    `Table ${formatName(root.table)} may differ from its source, because connector ${reporter.name} lists a problem, ` +
-    "such as a TRUNCATE or a migration that it did not send. `vitrine status` has the problem and its fix. Where that " +
-    "says to empty the copies, leave this table: it replaces its rows when they are sent again. If the source table " +
-    "is empty, set skipped.operations=none and truncate it again.";
-  return [{ reason: "differs_from_source", message, count: null }];
+function problemCause({ input: { source } }: StepOf<"changes">, connectors: readonly TopicWriter[]): string | null {
+  const reporter = connectors.find((one) => one.problems.some((problem) => mayConcern(problem, source.topic, one)));
+  if (reporter === undefined) return null;
+  return (
+    `connector ${reporter.name} lists a problem, such as a TRUNCATE or a migration that it did not send. ` +
+    "`vitrine status` has the problem and its fix. Where that says to empty the copies, leave this table: it " +
+    `replaces its rows when they are sent again. ${TRUNCATE_AGAIN}`
+  );
+}
+
+/**
+ * A snapshot removes the earlier rows when its own arrive, so that of an empty table removes none, and neither does
+ * DROP TABLE. The connector reports when it knew the source table to have no rows; an older row is left over (XD17).
+ */
+function leftoverCause(step: StepOf<"changes">, connectors: readonly TopicWriter[], totals: Totals): string | null {
+  const { oldestRowMs } = readTotals(totals);
+  const name = step.sourceTable ?? tableOf(step.input.source.topic) ?? "";
+  const causeIn = ({ name: connector, captured }: TopicWriter) => {
+    if (captured === null) return null;
+    const emptyAtMs = captured.emptyAtMs.get(name);
+    if (emptyAtMs !== undefined)
+      return oldestRowMs < emptyAtMs
+        ? `it has rows from before a snapshot in which connector ${connector} found ${name} empty. ${TRUNCATE_AGAIN} ` +
+            `Otherwise ${NEW_SNAPSHOT}.`
+        : null;
+    // A name that was guessed from the topic may never have been a table's.
+    if (step.sourceTable === undefined || oldestRowMs >= captured.listedAtMs) return null;
+    return (
+      `connector ${connector} no longer captures ${name}. If that was dropped or renamed, run ` +
+      `\`DROP TABLE ${formatName(step.table)} DELETE TOPIC;\`. Otherwise capture it again, and ${NEW_SNAPSHOT}.`
+    );
+  };
+  // Another connector may have taken the table over.
+  const causes = connectors.filter(({ halt }) => halt === null).map(causeIn);
+  return causes.includes(null) ? null : (causes[0] ?? null);
+}
+
+export function connectorNotices(root: Step, connectors: readonly TopicWriter[], totals: Totals = new Map()): Notice[] {
+  if (root.kind !== "changes" || connectors.length === 0) return [];
+  return [problemCause(root, connectors), leftoverCause(root, connectors, totals)].flatMap((cause) => {
+    const message = `Table ${formatName(root.table)} may differ from its source, because ${cause}`;
+    return cause === null ? [] : { reason: "differs_from_source", message, count: null };
+  });
 }

@@ -1,15 +1,15 @@
 /** The operators of a table over change events. Their names and the store's are permanent. */
 import { type Cancellable, type Processor, type Serde, serdes, Stores } from "@vitrine/streams";
-import { addOperator, raiseTotal } from "@vitrine/streams/embedding";
+import { addOperator, raiseTotal, TASK_COUNTS } from "@vitrine/streams/embedding";
 import type { StepOf } from "../planner/plan.ts";
 import type { BuildContext, Changes } from "../topology/flows.ts";
 import { storeKeySerde } from "../topology/store-serdes.ts";
 import type { Row } from "../values/value.ts";
-import { type ChangeEvent, changeEventOf, plainFields } from "./change-event.ts";
+import { beginsSnapshot, type ChangeEvent, changeEventOf, numberIn, plainFields } from "./change-event.ts";
 import { keyReader, rowReader } from "./columns.ts";
 import { type Decoded, envelopeDecoder } from "./envelope.ts";
-import { totalsOf } from "./notices.ts";
 import { type Entry, type Summary, TableState } from "./table-state.ts";
+import { firstReadTotal, KEYLESS_TOTAL, resetReadTotal, totalsOf } from "./totals.ts";
 
 const SWEEP_INTERVAL_MS = 50;
 /** Bounds how long a sweep holds the thread that all queries share. */
@@ -25,7 +25,19 @@ function jsonSerde<Type>(): Serde<Type> {
   };
 }
 
-function readEvents({ builder, registry, onProblem }: BuildContext, step: StepOf<"changes">) {
+/**
+ * Records whether the topic with this id has had a whole reset (XD18). A topic that was deleted during a snapshot has
+ * only the rest of it, so a snapshot counts if its first row is here, or it began after this partition was first read.
+ */
+function noteReset(event: ChangeEvent, value: Decoded | null, topicId: string): void {
+  const firstRead = firstReadTotal(topicId);
+  if (TASK_COUNTS.get(firstRead) === undefined) raiseTotal(firstRead, Date.now());
+  const isWhole = () => beginsSnapshot(value) || event.timestampMs > TASK_COUNTS.get(firstRead)!;
+  if (event.op === "truncate" || (event.order.snapshot !== undefined && isWhole()))
+    raiseTotal(resetReadTotal(topicId), 1);
+}
+
+function readEvents({ builder, registry, onProblem, topicIdOf }: BuildContext, step: StepOf<"changes">) {
   const serdeOf = (part: "key" | "value"): Serde<Decoded> => {
     const decode = envelopeDecoder(registry, part);
     return { serialize: () => null, deserialize: (bytes, { headers }) => decode(bytes, headers) };
@@ -56,8 +68,12 @@ function readEvents({ builder, registry, onProblem }: BuildContext, step: StepOf
         onProblem({ reason: "unreadable", message: (error as Error).message, at });
         return operator.drop("unreadable");
       }
-      if (event === null) operator.drop("null_key");
-      else operator.emit({ key: "", value: event, timestampMs, headers: [] });
+      if (event === null) {
+        if (value?.members) raiseTotal(KEYLESS_TOTAL + at.partition, numberIn(value.members, "ts_ms") ?? timestampMs);
+        return operator.drop("null_key");
+      }
+      noteReset(event, value, topicIdOf?.(source.topic) ?? "");
+      operator.emit({ key: "", value: event, timestampMs, headers: [] });
     },
   );
 }
@@ -65,13 +81,10 @@ function readEvents({ builder, registry, onProblem }: BuildContext, step: StepOf
 export function applyChangeEvents(context: BuildContext, step: StepOf<"changes">): Changes {
   const store = Stores.keyValueStore<string, Entry>(`${step.id}-rows`, { key: serdes.string(), value: jsonSerde() });
   const keys = storeKeySerde(step.key.columns.map(({ type }) => type));
-  const hasAllColumns = step.columnOrigin !== "list";
-  const columns = [...step.key.columns, ...step.values];
-  const read = rowReader(columns, { keyCount: step.key.columns.length, hasAllColumns }, (flaw, example) =>
-    context.onFlaw?.(flaw, example),
-  );
-  // Columns can only be appended.
-  const layout = `${columns.length}${hasAllColumns ? "*" : ""}`;
+  const read = rowReader(step, (flaw, example) => context.onFlaw?.(flaw, example));
+  // Columns can only be appended. The flaws of a row also depend on the newest event.
+  const columnCount = step.key.columns.length + step.values.length;
+  const layout = `${columnCount}${step.columnOrigin === "list" ? "" : "*"}@${step.newestEvent?.sentMs ?? 0}`;
 
   const supplier = (): Processor<string, ChangeEvent, Row, Row | null> => {
     let state: TableState<Row>;

@@ -4,6 +4,7 @@ import { expect, test } from "vitest";
 import type { ChangeEvent } from "./change-event.ts";
 import type { SourceRow } from "./large-values.ts";
 import { type Entries, type Entry, REMEMBERED_MS, TableState } from "./table-state.ts";
+import { readTotals, totalsOf } from "./totals.ts";
 
 const SEEDS = 1_000;
 const KEYS = 5;
@@ -151,6 +152,31 @@ test.for<Trouble>([{ addsPartitions: true }, { repeats: true }])(
     expect(exact).toBeGreaterThan(SEEDS / 2);
   },
 );
+
+test("XD17 the totals have a time before which no row was sent, and none for an empty table", () => {
+  for (let seed = 1; seed <= SEEDS / 4; seed++) {
+    const random = seededRandom(seed);
+    const { rows, stored, state } = applyAll(history(random, { addsPartitions: true }).partitions, random);
+    const sentMs = Array.from(rows.keys(), (key) => (JSON.parse(stored.get(`k${key}`)!) as SourceRow).order.sentMs);
+    const { oldestRowMs } = readTotals(new Map(totalsOf(state.summary)));
+    const bound = Math.max(Math.min(...sentMs), state.summary.reset?.sentMs ?? 0);
+    expect([oldestRowMs <= bound, oldestRowMs === Infinity], `seed ${seed}`).toEqual([true, rows.size === 0]);
+  }
+});
+
+test("XD19 if the events pass the check of REBUILD, they give the source's rows in another order too", () => {
+  let passed = 0;
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    const random = seededRandom(seed);
+    const { source, partitions } = history(random, { addsPartitions: true });
+    const live = openTable().start();
+    for (const event of partitions.flat().toSorted((a, b) => a.order.sentMs - b.order.sentMs)) live.apply(event, 1_000);
+    if (readTotals(new Map(totalsOf(live.summary))).dependsOnReadOrder) continue;
+    passed++;
+    expect(applyAll(partitions, random).rows, `seed ${seed}`).toEqual(source);
+  }
+  expect(passed).toBeGreaterThan(SEEDS / 2);
+});
 
 test("XD7 deleted keys and key changes are forgotten after a day", () => {
   const random = seededRandom(1);

@@ -2,7 +2,7 @@
 import { type ChangeEvent, type Order, precedes, type RowEvent } from "./change-event.ts";
 import { rowAfter, type SourceRow, withLateValues, withMovedValues } from "./large-values.ts";
 
-export const FLAWS = ["unknown", "unfit", "absent", "extra"] as const;
+export const FLAWS = ["unknown", "unfit", "absent", "dropped", "extra"] as const;
 export type Flaw = (typeof FLAWS)[number];
 
 /** The last event of a key. */
@@ -37,6 +37,15 @@ export interface Summary {
   /** When the latest reset began, and when values last became uncertain (XD11). */
   readonly resetMs: number;
   readonly uncertainMs: number;
+  /** When the last event was sent that had a placeholder, and the last whose key had changed its partition (XD19). */
+  readonly placeholderMs: number;
+  readonly splitMs: number;
+  readonly rowCount: number;
+  /** How often the table has got a row while it had none. */
+  readonly fills: number;
+  /** No row was sent before this time (XD17). A late event can lower it, and `loweredMs` adds up by how much. */
+  readonly oldestMs: number;
+  readonly loweredMs: number;
   readonly isSweepDue: boolean;
   readonly sweptMs: number;
   readonly layout: string;
@@ -74,7 +83,8 @@ export class TableState<Values> {
     this.#entries = entries;
     this.#output = output;
     const empty = { reset: null, resets: 0, resetMs: 0, uncertainMs: 0, isSweepDue: false, flawed: {} };
-    const stored = (entries.get(SUMMARY) as Summary | null) ?? { ...empty, sweptMs: nowMs, layout: "" };
+    const ages = { placeholderMs: 0, splitMs: 0, rowCount: 0, fills: 0, oldestMs: 0, loweredMs: 0 };
+    const stored = { ...empty, ...ages, sweptMs: nowMs, layout: "", ...(entries.get(SUMMARY) as Summary | null) };
     this.#summary = stored.layout === layout || stored.layout === "" ? stored : { ...stored, isSweepDue: true };
   }
 
@@ -91,6 +101,7 @@ export class TableState<Values> {
       this.#sweptTo = null;
       const beganMs = Math.max(resetMs, event.timestampMs);
       this.#update({ reset: order, resets: resets + 1, resetMs: beganMs, isSweepDue: true });
+      this.#setOldest(order.sentMs);
     } else if (nowMs - sweptMs > REMEMBERED_MS) this.#update({ isSweepDue: true, sweptMs: nowMs });
     if (event.op === "truncate") return;
 
@@ -99,15 +110,18 @@ export class TableState<Values> {
     const row = entry?.row ?? null;
     const isLate = entry !== null && !precedes(entry.order, order);
     if (event.op === "tombstone" && (row === null || isLate)) return;
+    if (event.op === "row" && event.unsent.length > 0) this.#noteUntilReset("placeholderMs", order);
+    if (entry?.resets === this.#summary.resets && entry.order.partition !== order.partition)
+      this.#noteUntilReset("splitMs", order);
     if (event.op === "delete" && isMove) this.#handOver(order.lsn!, isLate ? null : row, nowMs);
     if (!isLate) {
       const timestampMs = Math.max(event.timestampMs, entry?.timestampMs ?? 0);
       const next = event.op === "row" ? rowAfter(row, event) : null;
       const hasMoved = entry?.hasMoved === true || isMove;
       const snapshot = order.snapshot ?? entry?.snapshot ?? null;
-      if (event.op === "row" && this.#mayTakeOtherRow(event, entry)) this.#update({ uncertainMs: nowMs });
+      if (event.op === "row" && this.#mayTakeOtherRow(event, entry)) this.#noteUntilReset("uncertainMs", order);
       this.#store(key, { order, row: next, resets: this.#summary.resets, timestampMs, hasMoved, snapshot }, nowMs);
-    } else if (entry.hasMoved || isMove) this.#update({ uncertainMs: nowMs });
+    } else if (entry.hasMoved || isMove) this.#noteUntilReset("uncertainMs", order);
     else if (event.op === "row" && row !== null && Object.keys(row.unsent).length > 0)
       this.#store(key, { ...entry, row: withLateValues(row, event) }, nowMs);
   }
@@ -132,6 +146,29 @@ export class TableState<Values> {
     }
     this.#sweptTo = null;
     this.#update({ isSweepDue: false, sweptMs: nowMs, layout: this.#output.layout });
+  }
+
+  /**
+   * Records something that holds until a later reset. It has the event's time and not the clock's, so that a rebuild
+   * that reads the event again does not undo a snapshot that was taken since.
+   */
+  #noteUntilReset(name: "uncertainMs" | "placeholderMs" | "splitMs", { sentMs }: Order): void {
+    const atMs = Math.max(sentMs, this.#summary.resetMs + 1);
+    if (atMs > this.#summary[name]) this.#update({ [name]: atMs });
+  }
+
+  #setOldest(oldestMs: number): void {
+    this.#update({ oldestMs, loweredMs: this.#summary.loweredMs + Math.max(0, this.#summary.oldestMs - oldestMs) });
+  }
+
+  #countRow(had: boolean, row: SourceRow | null): void {
+    const { rowCount, fills, oldestMs, reset } = this.#summary;
+    if (had !== (row !== null))
+      this.#update({ rowCount: rowCount + (had ? -1 : 1), fills: fills + (rowCount === 0 ? 1 : 0) });
+    if (row === null) return;
+    // A row from before the reset is about to be swept.
+    const sentMs = Math.max(row.order.sentMs, reset?.sentMs ?? 0);
+    if (rowCount === 0 || sentMs < oldestMs) this.#setOldest(sentMs);
   }
 
   /** For an event that arrives after the reset. */
@@ -188,6 +225,7 @@ export class TableState<Values> {
       const [all, ended] = this.#summary.flawed[flaw] ?? [0, 0];
       this.#update({ flawed: { ...this.#summary.flawed, [flaw]: has ? [all + 1, ended] : [all, ended + 1] } });
     }
+    this.#countRow(Boolean(previous?.row), row);
     if (row !== null || previous?.row) this.#output.write(key, values, next.timestampMs);
   }
 

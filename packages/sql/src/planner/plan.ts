@@ -58,6 +58,10 @@ export type Step = StepOutput &
         readonly columnOrigin: "list" | "schema" | "values";
         /** Set if the topic had lost its first events when the table was created (XD11). */
         readonly lostEventsAtMs?: number;
+        /** The newest event when the statement ran, with the fields of its row (XD10). */
+        readonly newestEvent?: { readonly sentMs: number; readonly fields: readonly string[] };
+        /** The `schema.table` that the events name (XD17). */
+        readonly sourceTable?: string;
       }
     /** On a table, a row that stops matching becomes a tombstone. */
     | { readonly kind: "filter"; readonly input: Step; readonly condition: Expression }

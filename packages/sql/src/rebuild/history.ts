@@ -1,11 +1,15 @@
 /** Whether a source still has everything that a rebuild must read (XB2). */
 import { clearedOffsetOf } from "@vitrine/core";
 import type { Admin } from "@vitrine/kafka-client";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import type { CatalogState } from "../catalog/catalog-state.ts";
 import type { QueryDefinition } from "../catalog/command.ts";
 import type { SourceDefinition } from "../catalog/definitions.ts";
+import { createAgain, NEW_SNAPSHOT } from "../cdc/notices.ts";
+import { readTotals } from "../cdc/totals.ts";
 import { formatName } from "../language/names.ts";
-import { offsetsOf, rebuiltFrom, topicIdOf } from "./offsets.ts";
+import type { StepOf } from "../planner/plan.ts";
+import { offsetsOf, rebuiltFrom, topicIdOf, totalsOfQuery } from "./offsets.ts";
 
 export const USE_REMAINING_RECORDS =
   "to compute from the remaining records, create a query with another name after SET 'auto.offset.reset' = 'earliest'";
@@ -19,12 +23,39 @@ function describeTopic({ topic, kind, name }: SourceDefinition): string {
   return `topic ${topic} of ${kind.toLowerCase()} ${formatName(name)}`;
 }
 
-/** Null if the source has the topic that the query began with, or if that is unknown. */
-export function recreatedTopic(source: SourceDefinition, query: QueryDefinition, { engine }: Admin): string | null {
+/** The id of the source's topic; null if it is the one that the query began with, or if that is unknown. */
+export function newTopicIdOf(source: SourceDefinition, query: QueryDefinition, engine: Engine): string | null {
   const [, recordedId] = query.sourceTopicIds?.find(([topic]) => topic === source.topic) ?? [];
   const currentId = topicIdOf(engine, source.topic);
-  if (recordedId === undefined || currentId === "" || currentId === recordedId) return null;
-  return `${describeTopic(source)} was deleted and created again`;
+  return recordedId === undefined || currentId === "" || currentId === recordedId ? null : currentId;
+}
+
+export function recreatedTopic(source: SourceDefinition, query: QueryDefinition, { engine }: Admin): string | null {
+  return newTopicIdOf(source, query, engine) === null ? null : `${describeTopic(source)} was deleted and created again`;
+}
+
+/** Why the events would not give a table with an ENVELOPE its current rows, with the fix; null if they would. */
+export async function changeEventObstacle(
+  { table, input: { source } }: StepOf<"changes">,
+  query: QueryDefinition,
+  admin: Admin,
+  state: CatalogState,
+): Promise<string | null> {
+  if ((await lostHistory(source, admin, state)) !== null)
+    return (
+      `topic ${source.topic} has lost records to retention or deletion, so a rebuild would lose rows. To repair the ` +
+      `rows, ${NEW_SNAPSHOT}. To start from an empty topic, first ${createAgain(table)}`
+    );
+  const { hasResetIn, dependsOnReadOrder } = readTotals(await totalsOfQuery(admin, query.applicationId));
+  const fix = `${NEW_SNAPSHOT}. When the table has read it, repeat REBUILD`;
+  const newTopicId = newTopicIdOf(source, query, admin.engine);
+  if (newTopicId !== null && !hasResetIn(newTopicId))
+    return `topic ${source.topic} was deleted and created again, so a rebuild would lose the unchanged rows; ${fix}`;
+  if (!dependsOnReadOrder) return null;
+  return (
+    `topic ${source.topic} has got more partitions since the last snapshot, so a rebuild could read an update before ` +
+    `the large value that it left unchanged, and lose that value; ${fix}`
+  );
 }
 
 /** What the source has lost; null if it is complete. */

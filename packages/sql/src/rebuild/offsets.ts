@@ -1,6 +1,7 @@
 /** The offsets that a rebuild compares. */
 import { type Admin, findTopic, startPositions } from "@vitrine/kafka-client";
 import type { Engine } from "@vitrine/kafka-client/engine";
+import { committedTotals } from "@vitrine/streams/embedding";
 import type { CatalogState } from "../catalog/catalog-state.ts";
 import type { PersistentPlan } from "../planner/plan.ts";
 import { sourcesOf } from "../planner/sources.ts";
@@ -28,6 +29,11 @@ export async function committedOffsets(admin: Admin, groupId: string): Promise<O
     offsets.get(topic)![partition] = offset;
   }
   return offsets;
+}
+
+/** The totals of all tasks of a query. Of one that several tasks have, it returns any one's value. */
+export async function totalsOfQuery(admin: Admin, applicationId: string): Promise<ReadonlyMap<string, number>> {
+  return new Map((await admin.fetchOffsets(applicationId)).flatMap((offset) => committedTotals(offset).totals));
 }
 
 /** Where the results of the topic's last finished rebuild begin (XB9). Empty if it has had none. */

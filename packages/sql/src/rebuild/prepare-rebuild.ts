@@ -13,7 +13,7 @@ import { usesTransactions } from "../server/properties.ts";
 import { propertiesOf } from "../server/query-defaults.ts";
 import { type Draft, findSource, type StatementContext } from "../server/statement-context.ts";
 import { shapeOfTopic } from "../server/topics.ts";
-import { lostHistory, recreatedTopic, USE_REMAINING_RECORDS } from "./history.ts";
+import { changeEventObstacle, lostHistory, recreatedTopic, USE_REMAINING_RECORDS } from "./history.ts";
 import { sourceTopicIdsOf } from "./offsets.ts";
 import { replan } from "./replan.ts";
 import { hasPlainProducer, rewriteObstacle } from "./result-topic.ts";
@@ -123,8 +123,14 @@ async function checkHistory(
 ): Promise<void> {
   const unfinished = state.queries.values().filter(({ rebuild }) => rebuild !== undefined);
   const rewritten = new Set([...before, ...unfinished].map((query) => query.definition.plan.sink.topic));
-  for (const source of sourcesOf(definition.plan.root)) {
+  const { root } = definition.plan;
+  for (const source of sourcesOf(root)) {
     if (rewritten.has(source.topic) || plannedTopics.has(source.topic)) continue;
+    if (root.kind === "changes") {
+      const obstacle = await changeEventObstacle(root, definition, admin, state);
+      if (obstacle !== null) throw new SqlError(obstacle, at);
+      continue;
+    }
     const recreated = recreatedTopic(source, definition, admin);
     if (recreated !== null)
       throw new SqlError(

@@ -23,6 +23,7 @@ import { createApplication } from "../server/query-application.ts";
 import { withDefaults } from "../server/query-defaults.ts";
 import type { StatementContext } from "../server/statement-context.ts";
 import { shapeOfTopic } from "../server/topics.ts";
+import { totalsOfQuery } from "./offsets.ts";
 import { plannedLimits } from "./settings.ts";
 
 const ABOUT_OLD_RESULTS = ["earlier_results", "replaced_state", "at_least_once", "error"];
@@ -132,9 +133,12 @@ async function withKeysGathered(plan: PersistentPlan, old: QueryDefinition, cont
   const earlierCount = Math.min(sinkCount, ...changelogs.map(({ partitions }) => partitions.length));
   const gathered = gatheredTopics(old.plan.root);
   const counts = new Map<string, number>();
-  for (const { topic } of sourcesOf(plan.root)) {
+  for (const { name, topic } of sourcesOf(plan.root)) {
     const count = (await shapeOfTopic(context, topic))?.partitions ?? 0;
-    if (count > earlierCount || gathered.includes(topic)) counts.set(topic, count);
+    // A query that was created after the topic of such a table had grown can only tell from the keys that it has read.
+    const hasEnvelope = context.state.queryThatCreated(name)?.definition.plan.root.kind === "changes";
+    const hasMovedKeys = hasEnvelope && (await totalsOfQuery(context.admin, old.applicationId)).has("misplaced_key");
+    if (count > earlierCount || gathered.includes(topic) || hasMovedKeys) counts.set(topic, count);
   }
   for (const topic of gatheredTopics(plan.root)) counts.delete(topic);
   return { ...plan, root: gatheringKeys(plan.root, counts) };

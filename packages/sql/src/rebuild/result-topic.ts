@@ -61,7 +61,7 @@ export async function rewriteObstacle(
   );
 }
 
-function listGroups(groups: readonly string[], mayName: (group: string) => boolean): string {
+export function listGroups(groups: readonly string[], mayName: (group: string) => boolean): string {
   const hidden = groups.filter((group) => !mayName(group)).length;
   const named = groups.filter(mayName).slice(0, NAMES_SHOWN_MAX);
   return [...named, ...(hidden > 0 ? [`${hidden} that \`vitrine groups list\` shows to an administrator`] : [])].join(

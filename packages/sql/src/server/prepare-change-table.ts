@@ -4,7 +4,7 @@ import { Backoff, type LogRecord, upgradeObstacle } from "@vitrine/kafka-client"
 import { StreamsError } from "@vitrine/streams";
 import type { StoredSource } from "../catalog/catalog-state.ts";
 import type { Column, Format, SourceDefinition } from "../catalog/definitions.ts";
-import { NOT_AN_EVENT, numberIn } from "../cdc/change-event.ts";
+import { NOT_AN_EVENT, numberIn, sourceText } from "../cdc/change-event.ts";
 import { inferColumns } from "../cdc/columns.ts";
 import { type Decoded, envelopeDecoder, type Members } from "../cdc/envelope.ts";
 import { differenceNotices } from "../cdc/notices.ts";
@@ -34,6 +34,7 @@ interface SampledEvent {
   readonly key: Decoded | null;
   readonly value: Decoded;
   readonly row: Members;
+  readonly sentMs: number;
 }
 
 const FIRST_EVENT_MS = 3_000;
@@ -55,13 +56,14 @@ async function sampleEvents(topic: string, context: StatementContext, at: Positi
   await prefetchSchemas(registry, eventsDefinition(topic, true, true), records);
   const [readKey, readValue] = [envelopeDecoder(registry, "key"), envelopeDecoder(registry, "value")];
   let problem: string | null = null;
-  const eventsIn = ({ key, value: bytes, headers }: LogRecord): SampledEvent[] => {
+  const eventsIn = ({ key, value: bytes, headers, timestampMs }: LogRecord): SampledEvent[] => {
     try {
       const value = bytes && readValue(bytes, headers);
       if (!value?.members) return [];
       if (typeof value.members["op"] !== "string") problem = NOT_AN_EVENT;
       const row = value.members["after"] ?? value.members["before"];
-      return isJsonObject(row) ? [{ key: key && readKey(key, headers), value, row: row as Members }] : [];
+      const sentMs = numberIn(value.members, "ts_ms") ?? timestampMs;
+      return isJsonObject(row) ? [{ key: key && readKey(key, headers), value, row: row as Members, sentMs }] : [];
     } catch (error) {
       if (error instanceof StreamsError) throw error;
       problem = errorMessageOf(error);
@@ -71,8 +73,19 @@ async function sampleEvents(topic: string, context: StatementContext, at: Positi
   const events = records.toReversed().flatMap(eventsIn);
   if (events.length === 0 && problem !== null)
     throw new SqlError(`topic ${topic} has no change events, because ${String(problem)}; remove ENVELOPE`, at);
-  const sentMs = ({ value }: SampledEvent) => numberIn(value.members!, "ts_ms") ?? 0;
-  return events.sort((first, second) => sentMs(second) - sentMs(first));
+  const lsnOf = ({ value }: SampledEvent) => numberIn((value.members!["source"] ?? {}) as Members, "lsn") ?? 0;
+  return events.sort((first, second) => second.sentMs - first.sentMs || lsnOf(second) - lsnOf(first));
+}
+
+/** What the plan retains of the newest event. Without one, a replacement keeps what it has. */
+function factsOf([event]: readonly SampledEvent[], replaced: StepOf<"changes"> | null) {
+  let { newestEvent, sourceTable }: Partial<StepOf<"changes">> = replaced ?? {};
+  if (event !== undefined) {
+    const [schema, table] = [sourceText(event.value, "schema"), sourceText(event.value, "table")];
+    newestEvent = { sentMs: event.sentMs, fields: Object.keys({ ...event.row, ...event.key?.members }) };
+    sourceTable = schema && table ? `${schema}.${table}` : undefined;
+  }
+  return { ...(newestEvent && { newestEvent }), ...(sourceTable !== undefined && { sourceTable }) };
 }
 
 function keyNamesOf(events: readonly SampledEvent[], topic: string, at: Position): string[] {
@@ -88,10 +101,12 @@ function keyNamesOf(events: readonly SampledEvent[], topic: string, at: Position
 /** A replacement keeps the columns that it has, and appends the new ones. */
 function inferredColumns(events: readonly SampledEvent[], old: readonly Column[], at: Position): ColumnDeclaration[] {
   const keyed = events.find(({ key }) => key?.members)?.key;
-  const rows = events.map(({ row, key }) => ({ ...row, ...key?.members }));
-  const types = events.flatMap(({ key, value }) => [key?.types ?? [], value.types ?? []].flat());
-  const all = rows.length === 0 ? [] : inferColumns(rows, types);
+  const rows = events.map(({ row, key, value }) => ({
+    members: { ...row, ...key?.members },
+    types: new Map([...(value.types ?? []), ...(key?.types ?? [])]),
+  }));
   const keyNames = Object.keys(keyed?.members ?? {});
+  const all = rows.length === 0 ? [] : inferColumns(rows, keyNames);
   const matches = matchNames(all, keyNames);
   const keys = keyNames.map((_, index) => all[matches.indexOf(index)]!);
   const added = [...keys, ...all.filter((field) => !keys.includes(field))]
@@ -192,6 +207,7 @@ export async function planChangeTable(
     values: fieldsOf("value"),
     columnOrigin: isInferred ? (isUntyped ? "values" : "schema") : "list",
     ...(lostEventsAtMs !== undefined && { lostEventsAtMs }),
+    ...factsOf(events, replaced),
     input: { id: "source", kind: "source", produces: "STREAM", key: noKey, rowTypes: [], source, columns: [] },
   };
   const warnings = replaced === null ? differenceNotices(root).map(({ message }) => message) : [];

@@ -1,12 +1,13 @@
 /** Validates the statements that change the catalog without planning anything. */
 import { storableTopicId } from "@vitrine/kafka-client";
-import { CLUSTER_RESOURCE } from "@vitrine/core";
+import { CLUSTER_RESOURCE, errorMessageOf } from "@vitrine/core";
 import { RE2JS } from "re2js";
 import type { StoredQuery } from "../catalog/catalog-state.ts";
 import type { SourceDefinition } from "../catalog/definitions.ts";
 import { SqlError } from "../language/errors.ts";
 import { formatName } from "../language/names.ts";
 import type { Name, StatementOf } from "../language/statement.ts";
+import { consumersOf, listGroups } from "../rebuild/result-topic.ts";
 import {
   accessTo,
   mayChange,
@@ -60,7 +61,32 @@ export async function prepareDrop(statement: StatementOf<"drop">, context: State
   for (const source of deleted) checkDeletable(source, cascade.sources, name, context);
   const queries = cascade.queries.map(({ definition }) => definition.id);
   const deletedTopicIds = await topicIdsOf(deleted, context);
-  return { change: { kind: "drop", sources: cascade.sources, queries, deletedTopicIds }, deleted };
+  const warnings: string[] = [];
+  for (const source of deleted) warnings.push(...(await staleCopyWarnings(source, context)));
+  return { change: { kind: "drop", sources: cascade.sources, queries, deletedTopicIds }, deleted, warnings };
+}
+
+/**
+ * Deleting a topic writes no tombstones. If the table is created again, a sink overwrites the rows that still exist,
+ * and keeps the others forever.
+ */
+async function staleCopyWarnings(
+  { kind, name, topic }: SourceDefinition,
+  context: StatementContext,
+): Promise<string[]> {
+  if (kind !== "TABLE" || context.plannedTopics.has(topic)) return [];
+  const effect =
+    `get no tombstones, so a copy of table ${formatName(name)}, such as a sink's target, keeps its rows. ` +
+    "Empty each copy before you create the table again, or drop it if the columns change.";
+  try {
+    const groups = [...(await consumersOf(topic, context)).keys()];
+    const mayName = (group: string) => context.session.caller.permissions.allows("DESCRIBE", "GROUP", group);
+    return groups.length === 0
+      ? []
+      : [`The consumer groups of topic ${topic} (${listGroups(groups, mayName)}) ${effect}`];
+  } catch (error) {
+    return [`The consumer groups of topic ${topic} could not be listed (${errorMessageOf(error)}). Any ${effect}`];
+  }
 }
 
 function checkDeletable(source: SourceDefinition, dropped: readonly string[], { at }: Name, context: StatementContext) {

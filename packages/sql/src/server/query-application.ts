@@ -8,6 +8,7 @@ import type { QueryDefinition } from "../catalog/command.ts";
 import type { RegistryAccess } from "../formats/registry-access.ts";
 import { stepsOf } from "../planner/sources.ts";
 import type { UserQuotas } from "../quotas/user-quotas.ts";
+import { topicIdOf } from "../rebuild/offsets.ts";
 import { buildPersistent } from "../topology/build.ts";
 import type { BuildOptions } from "../topology/flows.ts";
 import { lateRowSettings } from "../topology/late-rows.ts";
@@ -79,7 +80,16 @@ export function createApplication(
     return topic === undefined ? Infinity : maxMessageBytesOf(topic);
   };
   return new KafkaStreams(
-    buildPersistent(plan, { registry, onProblem, joins, missingColumns, onFlaw, latestTimeMs, changelogBytesMax }),
+    buildPersistent(plan, {
+      registry,
+      onProblem,
+      joins,
+      missingColumns,
+      onFlaw,
+      latestTimeMs,
+      changelogBytesMax,
+      topicIdOf: (topic) => topicIdOf(engine, topic),
+    }),
     config,
   );
 }

@@ -2,7 +2,7 @@
 import type { QueryReport } from "@vitrine/api";
 import { principalText } from "@vitrine/core";
 import type { StoredQuery } from "../catalog/catalog-state.ts";
-import { connectorNotices } from "../cdc/notices.ts";
+import { connectorNotices, withMisplacedRowAdvice } from "../cdc/notices.ts";
 import { SqlError } from "../language/errors.ts";
 import type { Name, StatementOf } from "../language/statement.ts";
 import { includingAdvice } from "../planner/advice.ts";
@@ -44,8 +44,20 @@ export function maySeeRecords({ definition }: StoredQuery, { state, session }: S
   return missingAccess(session.caller, reads) === null;
 }
 
+/** Adds the advice that depends on the queries before this one. */
+function withSourceAdvice(
+  notices: readonly Notice[],
+  query: StoredQuery,
+  { state }: StatementContext,
+): readonly Notice[] {
+  if (notices.every(({ reason }) => reason !== "misplaced_key")) return notices;
+  const plans = query.definition.sources.flatMap((name) => state.queryThatCreated(name)?.definition.plan ?? []);
+  const tables = new Map(plans.flatMap(({ root, sink }) => (root.kind === "changes" ? [[sink.topic, sink.name]] : [])));
+  return notices.map((notice) => withMisplacedRowAdvice(notice, tables));
+}
+
 function runtimeNotices(query: StoredQuery, context: QueryContext): readonly Notice[] {
-  const notices = context.supervisor.runnerOf(query)?.notices ?? [];
+  const notices = withSourceAdvice(context.supervisor.runnerOf(query)?.notices ?? [], query, context);
   return maySeeRecords(query, context) ? notices : notices.map((notice) => ({ ...notice, message: HIDDEN }));
 }
 
@@ -136,9 +148,10 @@ export async function upstreamNotice(
   const messages: string[] = [];
   const counts = new Map<Notice["reason"], number>();
   for (const query of writers) {
+    const recent = supervisor.runnerOf(query)?.recent;
     const notices = [
-      ...connectorNotices(query.definition.plan.root, connectors.behind(query)),
-      ...(supervisor.runnerOf(query)?.recentNotices.filter(affectsResults) ?? []),
+      ...connectorNotices(query.definition.plan.root, connectors.behind(query), recent?.totals),
+      ...withSourceAdvice(recent?.notices.filter(affectsResults) ?? [], query, context),
       ...(query.definition.advice?.filter(outlastsStatement) ?? []),
     ];
     if (notices.length === 0 || !maySeeQuery(session.caller, query)) continue;

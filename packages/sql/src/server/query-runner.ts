@@ -9,6 +9,7 @@ import { withoutBlocking } from "../formats/registry-access.ts";
 import { readingForTopics } from "../formats/registry/record-schema.ts";
 import { sourcesOf, topicsOfPlan } from "../planner/sources.ts";
 import type { Notice } from "../queries/query-result.ts";
+import { newTopicIdOf } from "../rebuild/history.ts";
 import { misplacedKeyNotices, QueryNotices, withClockAdvice } from "../topology/notices.ts";
 import { accessOfPlan, missingAccess } from "./authorization.ts";
 import type { Properties } from "./properties.ts";
@@ -33,6 +34,12 @@ const ERRORS_MAX = 10;
 export type RunnerHost = ApplicationHost &
   Pick<SqlServiceOptions, "permissionsOf"> & { readonly permissionCheckIntervalMs: number };
 
+interface Recent {
+  readonly notices: readonly Notice[];
+  readonly totals: ReadonlyMap<string, number>;
+  readonly untilMs: number;
+}
+
 type Grant = "granted" | { readonly message: string; readonly isDenied: boolean };
 
 /** Streams advises a reset with its own command, and a change of the topology. REBUILD does both (XB3). */
@@ -52,7 +59,7 @@ export class QueryRunner {
   readonly #totals: QueryTotals;
   readonly #notices: QueryNotices;
   #streams: KafkaStreams | null = null;
-  #recent: { readonly notices: readonly Notice[]; readonly untilMs: number } = { notices: [], untilMs: 0 };
+  #recent: Recent | null = null;
   #isPaused: boolean;
   #error: QueryError | null = null;
   #failure: { readonly error: QueryError; readonly sinceMs: number; runningSinceMs?: number } | null = null;
@@ -101,27 +108,32 @@ export class QueryRunner {
   get notices(): readonly Notice[] {
     const { operators = [], misplacedKeys = [], tasks = [] } = this.metrics ?? {};
     const aheadMs = Math.max(...tasks.map(({ streamTimeMs }) => streamTimeMs ?? 0)) - Date.now();
-    const { sink } = this.#query.definition.plan;
+    const { definition } = this.#query;
+    const { root, sink } = definition.plan;
     const totals = this.#totals.sum(tasks);
-    const notices = this.#notices.list(operators, totals).map((notice) => withClockAdvice(notice, aheadMs, sink));
+    const newTopicId = root.kind === "changes" ? newTopicIdOf(root.input.source, definition, this.#host.engine) : null;
+    const notices = this.#notices
+      .list(operators, totals, newTopicId)
+      .map((notice) => withClockAdvice(notice, aheadMs, sink));
     return [...notices, ...misplacedKeyNotices(misplacedKeys, totals)];
   }
 
   /** Makes the notices include other servers and earlier runs. Never rejects. */
   refreshNotices(): Promise<void> {
-    return this.#totals.refresh(() => (this.#recent = { notices: [], untilMs: 0 }));
+    return this.#totals.refresh(() => (this.#recent = null));
   }
 
   /** The notices that can matter to a reader. Collecting the metrics would cost more than a lookup by key. */
-  get recentNotices(): readonly Notice[] {
+  get recent(): Recent {
     const nowMs = performance.now();
-    if (nowMs >= this.#recent.untilMs) {
+    if (this.#recent === null || nowMs >= this.#recent.untilMs) {
+      const totals = this.#totals.sum(this.metrics?.tasks ?? []);
       // A NULL foreign key is part of an exact result, and would otherwise make every later one doubtful.
-      const settled = this.#totals.sum(this.metrics?.tasks ?? []).get(SETTLED_NULL_KEYS) ?? 0;
+      const settled = totals.get(SETTLED_NULL_KEYS) ?? 0;
       const notices = this.notices.filter(({ reason, count }) => reason !== "null_key" || count! > settled);
-      this.#recent = { notices, untilMs: nowMs + NOTICES_AGE_MAX_MS };
+      this.#recent = { notices, totals, untilMs: nowMs + NOTICES_AGE_MAX_MS };
     }
-    return this.#recent.notices;
+    return this.#recent;
   }
 
   /** A paused query stays in its group, so that its offsets do not expire. */

@@ -96,6 +96,7 @@ export function buildPersistent(plan: PersistentPlan, options: BuildOptions): To
       joins: options.joins,
       missingColumns: options.missingColumns,
       onFlaw: options.onFlaw,
+      topicIdOf: options.topicIdOf,
       changelogBytesMax,
       readsTablesFirst,
       fallsBackToLatestRows: plan.fallsBackToLatestRows === true,

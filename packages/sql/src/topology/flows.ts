@@ -22,6 +22,8 @@ export interface BuildOptions {
   readonly missingColumns?: MissingColumns | undefined;
   /** Gets examples of how a table differs from its source (XD10). */
   readonly onFlaw?: ((flaw: Flaw, example: string) => void) | undefined;
+  /** Returns the id that a topic has now (XD18). */
+  readonly topicIdOf?: ((topic: string) => string) | undefined;
   /** Returns the latest timestamp that a broker now accepts for the query's records (XT16). Default: any. */
   readonly latestTimeMs?: (() => number) | undefined;
   /** Returns the `max.message.bytes` of a store's changelog (XT19). Default: Kafka's, if there is a changelog. */

@@ -234,18 +234,25 @@ export class QueryNotices {
     ];
   }
 
-  /** Adds the steps that have had input but no output. `operators` are those of the query's metrics. */
-  list(operators: readonly OperatorMetrics[], totals?: Totals): Notice[] {
+  /**
+   * Adds the steps that have had input but no output. `operators` are those of the query's metrics.
+   * `newTopicId` is set if the topic of its change events was created again.
+   */
+  list(operators: readonly OperatorMetrics[], totals?: Totals, newTopicId: string | null = null): Notice[] {
+    // A table over change events reports the events without a key itself, because a new snapshot makes up for them.
+    const hasEnvelope = this.#steps.some(({ kind }) => kind === "changes");
     const counters = new Map(operators.map((operator) => [operator.name, operator]));
     const stalls = this.#steps.flatMap((step) => stepNotice(step, counters) ?? []);
     const notices = [
       ...this.skipped(
         operators.flatMap(({ dropped }) => dropped),
         totals,
-      ),
+      ).filter(({ reason }) => !hasEnvelope || reason !== "null_key"),
       ...newerRowNotices(totals ? [{ newerRowJoins: totals.get("newer_row") ?? 0 }] : operators),
       ...stalls,
-      ...this.#steps.flatMap((step) => (step.kind === "changes" ? differenceNotices(step, totals, this.#flaws) : [])),
+      ...this.#steps.flatMap((step) =>
+        step.kind === "changes" ? differenceNotices(step, totals, this.#flaws, newTopicId) : [],
+      ),
     ];
     return [...new Map(notices.map((notice) => [notice.reason, notice])).values()];
   }
