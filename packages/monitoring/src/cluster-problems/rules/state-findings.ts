@@ -1,9 +1,19 @@
-/** What the problem list says about each state of a partition (PB12), and about a group that fails to start (PB32). */
+/**
+ * Words the problem of a consumer group that makes no progress (PB12), or that fails before its first commit (PB32).
+ *
+ * `partition-states.ts` has already judged each partition that has a lag; a `Wait` holds that state. From the most
+ * serious, the states are crash-looping, timed-out, stalled, stopped, blocked, busy and progressing. This file turns a
+ * topic's partitions into at most two findings: one for those that the cluster blocks, and one for the most serious
+ * state among the others. It names a record to skip only if a read has confirmed that record.
+ *
+ * A finding is listed once it has lasted for `pendingMs`, or at once as a symptom if one of its `causes` is listed.
+ * With a `pendingMs` of Infinity, it therefore only ever appears as a symptom.
+ */
 import { CRASH_LOOP_STARTS } from "./early-exits.ts";
 import { amount, excused, type Finding, findingKey, PROLONGED_MS } from "./finding.ts";
 import { candidatesOf, type Context, nextRecord, onTopic, progressOf } from "./group-finding.ts";
 import type { GroupProgress } from "./group-progress.ts";
-import { STATES } from "./partition-states.ts";
+import { type PartitionState, STATES } from "./partition-states.ts";
 import { isAtRisk } from "./retention-rules.ts";
 import { SHARED_ID_ADVICE } from "./shared-group-id.ts";
 import { blockedBy } from "./transaction-rules.ts";
@@ -14,57 +24,143 @@ const STALL_ADVICE = "Check that the consumer commits, and whether it hangs, ret
 const isFailingToStart = ({ isBatchJob, exits }: GroupProgress) =>
   !isBatchJob && (exits.series?.count ?? 0) >= CRASH_LOOP_STARTS;
 
-export function* stuck(context: Context, topic: string, all: readonly Wait[]): Generator<Finding> {
-  const { group, progress, subject, owner, transactions } = context;
-  const unread = all.filter(({ at }) => lagAt(at) > 0 && (at.commitMs !== null || !isFailingToStart(progress)));
-  yield* waitingForCluster(context, topic, unread);
-  const state = STATES.find((one) => one !== "blocked" && unread.some((wait) => wait.state === one));
-  if (state === undefined || state === "progressing") return;
-  const [isStopped, hasFailed] = [state === "stopped", state === "crash-looping" || state === "timed-out"];
-  const isConfirmed = unread.some((wait) => wait.state === state && hasRecord(wait));
-  const waits = unread.filter((wait) => wait.state === state && hasRecord(wait) === isConfirmed);
-  const first = waits.reduce((oldest, wait) => (wait.sinceMs < oldest.sinceMs ? wait : oldest));
-  // A single offset may be the marker that ends a transaction.
-  const isUnreadable = !isConfirmed && waits.some((wait) => wait.at.lastStable - nextOffset(wait) > 1);
-  const isOnlySymptom = (!isConfirmed && !isUnreadable) || owner?.progress === "self-reported";
-  const holds = waits.flatMap(({ at }) => transactions?.holdOf(topic, at.partition) ?? []);
-  const blocked = holds.length > 0 && !isStopped && !isConfirmed ? blockedBy(holds) : null;
-  const isUnassigned = group.mixed?.unread.some((one) => one.topic === topic) === true;
-  const isExpiring = !isStopped && waits.some((wait) => isAtRisk(wait, progress.activity, group.atMs));
-  // The failing partition is often the last to have advanced, so it may not be overdue yet.
-  const members = new Set(waits.map(({ at }) => at.member));
-  const suspects = progress.waits.filter(({ at }) => hasFailed || members.has(at.member));
-  const candidates = candidatesOf(group, suspects, hasFailed || isStopped ? [topic, ...progress.exits.topics] : []);
-  const obstacles = isConfirmed ? [] : (["transaction-blocking", "replica-damaged"] as const);
-  yield {
-    ...onTopic(subject, topic),
-    kind: isStopped ? "group-stopped" : "group-stalled",
-    severity: hasFailed || isExpiring ? "critical" : "warning",
-    title: `${subject.label} ${isStopped ? "has stopped consuming" : "is stalled on"} ${topic}`,
-    sinceMs: first.sinceMs,
-    busySinceMs: isStopped || isOnlySymptom || group.isRebalancing ? undefined : pausedSinceMs(first),
-    progress: progressOf(group, isStopped ? "stopped" : "stalled", topic, waits),
-    evidence: [
-      ...(blocked?.evidence ?? []),
-      ...abandonmentEvidence(context, topic),
-      ...(blocked || state === "crash-looping" ? [] : memberEvidence(context, first)),
-      ...waits.map(offsetEvidence),
-      ...(isUnreadable ? ["These offsets could not be read to confirm that they hold records"] : []),
-    ],
-    record: isConfirmed ? nextRecord(first) : null,
-    candidates,
-    pendingMs: isOnlySymptom || state === "busy" ? Infinity : isUnreadable || (owner && !isStopped) ? PROLONGED_MS : 0,
-    causes: [
-      ...(owner?.failures ?? []),
-      ...obstacles.map((kind) => findingKey(kind, { type: "topic", name: topic })),
-      ...(isUnassigned ? [findingKey("group-id-shared", subject.resource, String(group.membership.generation))] : []),
-    ],
-    nextStep: blocked?.nextStep ?? STALL_ADVICE,
-    ...remedy(context, first, candidates !== undefined),
-    ...(isUnassigned && { nextStep: SHARED_ID_ADVICE, record: null }),
-  };
+/** The partitions of a topic that one finding is about. */
+interface Stall {
+  readonly topic: string;
+  readonly state: PartitionState;
+  readonly waits: readonly Wait[];
+  /** The one that has waited longest. */
+  readonly first: Wait;
+  /**
+   * What is known about the offsets between the commit and the end of these partitions:
+   *
+   * - record: a read has found a record there, so the consumer certainly has work.
+   * - unreadable: several offsets wait, but no read has found a record. They may be damaged, or all be aborted.
+   * - marker: at most one readable offset waits in each. It may be the marker that ends a transaction, which a consumer
+   *   never commits past, so a healthy group can have a lag of 1 indefinitely.
+   */
+  readonly backlog: "record" | "unreadable" | "marker";
 }
 
+/** `all` has the topic's partitions in which the group's offset is below the end. */
+export function* stuck(context: Context, topic: string, all: readonly Wait[]): Generator<Finding> {
+  // A group that keeps failing before its first commit has its own finding, `failingToStart`.
+  const hasOwnFinding = ({ at }: Wait) => at.commitMs === null && isFailingToStart(context.progress);
+  const unread = all.filter((wait) => lagAt(wait.at) > 0 && !hasOwnFinding(wait));
+  yield* waitingForCluster(context, topic, unread);
+  const stall = worstStall(topic, unread);
+  if (stall !== null) yield stallFinding(context, stall);
+}
+
+/**
+ * Selects the partitions in the most serious state; null if all are progressing or blocked by the cluster. If a record
+ * is confirmed in some of them, the others are left out, so that the finding names only partitions that are surely
+ * stuck.
+ */
+function worstStall(topic: string, unread: readonly Wait[]): Stall | null {
+  const state = STATES.find((one) => one !== "blocked" && unread.some((wait) => wait.state === one));
+  if (state === undefined || state === "progressing") return null;
+  const inState = unread.filter((wait) => wait.state === state);
+  const confirmed = inState.filter(hasRecord);
+  const waits = confirmed.length > 0 ? confirmed : inState;
+  const first = waits.reduce((oldest, wait) => (wait.sinceMs < oldest.sinceMs ? wait : oldest));
+  if (confirmed.length > 0) return { topic, state, waits, first, backlog: "record" };
+  const hasSeveralOffsets = waits.some((wait) => wait.at.lastStable - nextOffset(wait) > 1);
+  return { topic, state, waits, first, backlog: hasSeveralOffsets ? "unreadable" : "marker" };
+}
+
+/** Its members have crashed or been removed from the group at this offset, as opposed to merely being slow. */
+const hasFailed = ({ state }: Stall) => state === "crash-looping" || state === "timed-out";
+
+/**
+ * The lag proves nothing by itself: it may be a marker, or belong to a sink that holds back its commits by design. The
+ * finding then appears only under a cause, such as the sink's own failure.
+ */
+const isOnlySymptom = ({ owner }: Context, { backlog }: Stall) =>
+  backlog === "marker" || owner?.progress === "self-reported";
+
+/** How long the finding must last before it is listed on its own. The state has already waited for an overdue pause. */
+function pendingMsOf(context: Context, stall: Stall): number {
+  if (isOnlySymptom(context, stall) || stall.state === "busy") return Infinity;
+  // The read may yet succeed, and show that there is nothing to consume.
+  if (stall.backlog === "unreadable") return PROLONGED_MS;
+  // A query or application commits nothing while it restores its state. One without members is not doing that.
+  if (context.owner !== undefined && stall.state !== "stopped") return PROLONGED_MS;
+  return 0;
+}
+
+/** A stall is critical if its consumers fail, or if retention is about to delete the records that it has not read. */
+function severityOf({ group, progress }: Context, stall: Stall): Finding["severity"] {
+  if (hasFailed(stall)) return "critical";
+  if (stall.state === "stopped") return "warning";
+  return stall.waits.some((wait) => isAtRisk(wait, progress.activity, group.atMs)) ? "critical" : "warning";
+}
+
+/**
+ * The partitions that may hold the record that the consumer cannot pass. A consumer that hangs in one partition stops
+ * committing in all of its own, and one that crashes takes the whole group with it. The guilty partition is often the
+ * last to have advanced, so it may not even be overdue yet.
+ */
+function suspectPartitions({ group, progress }: Context, stall: Stall): Finding["candidates"] {
+  const members = new Set(stall.waits.map(({ at }) => at.member));
+  const suspects = hasFailed(stall) ? progress.waits : progress.waits.filter(({ at }) => members.has(at.member));
+  // A consumer that has ended may have failed at the first record of a partition in which it has never committed.
+  const hasEnded = hasFailed(stall) || stall.state === "stopped";
+  return candidatesOf(group, suspects, hasEnded ? [stall.topic, ...progress.exits.topics] : []);
+}
+
+/** A read_committed consumer with no confirmed record may just be waiting behind an open transaction. */
+function blockingTransactions({ transactions }: Context, { topic, state, waits, backlog }: Stall) {
+  if (state === "stopped" || backlog === "record") return null;
+  const holds = waits.flatMap(({ at }) => transactions?.holdOf(topic, at.partition) ?? []);
+  return holds.length > 0 ? blockedBy(holds) : null;
+}
+
+function stallFinding(context: Context, stall: Stall): Finding {
+  const { group, subject, owner } = context;
+  const { topic, state, waits, first, backlog } = stall;
+  const isStopped = state === "stopped";
+  const blocking = blockingTransactions(context, stall);
+  const candidates = suspectPartitions(context, stall);
+  const obstacles = backlog === "record" ? [] : (["transaction-blocking", "replica-damaged"] as const);
+  const mayBeWorking = !isStopped && !isOnlySymptom(context, stall) && !group.isRebalancing;
+  const finding: Finding = {
+    ...onTopic(subject, topic),
+    kind: isStopped ? "group-stopped" : "group-stalled",
+    severity: severityOf(context, stall),
+    title: `${subject.label} ${isStopped ? "has stopped consuming" : "is stalled on"} ${topic}`,
+    sinceMs: first.sinceMs,
+    busySinceMs: mayBeWorking ? pausedSinceMs(first) : undefined,
+    progress: progressOf(group, isStopped ? "stopped" : "stalled", topic, waits),
+    evidence: [
+      ...(blocking?.evidence ?? []),
+      ...abandonmentEvidence(context, topic),
+      ...(blocking || state === "crash-looping" ? [] : memberEvidence(context, first)),
+      ...waits.map(offsetEvidence),
+      ...(backlog === "unreadable" ? ["These offsets could not be read to confirm that they hold records"] : []),
+    ],
+    // The console offers to skip this record, so it must be one that exists.
+    record: backlog === "record" ? nextRecord(first) : null,
+    candidates,
+    pendingMs: pendingMsOf(context, stall),
+    causes: [...(owner?.failures ?? []), ...obstacles.map((kind) => findingKey(kind, { type: "topic", name: topic }))],
+    nextStep: blocking?.nextStep ?? STALL_ADVICE,
+    ...remedy(context, first, candidates !== undefined),
+  };
+  return withSharedGroupId(context, topic, finding);
+}
+
+/**
+ * If two services with different subscriptions share a group id, some clients leave a topic's partitions unassigned. No
+ * record is at fault then, and advice to skip one would lose it for nothing.
+ */
+function withSharedGroupId({ group, subject }: Context, topic: string, finding: Finding): Finding {
+  if (group.mixed?.unread.some((one) => one.topic === topic) !== true) return finding;
+  const sharedId = findingKey("group-id-shared", subject.resource, String(group.membership.generation));
+  return { ...finding, causes: [...(finding.causes ?? []), sharedId], nextStep: SHARED_ID_ADVICE, record: null };
+}
+
+/** The partitions in which the cluster, not the consumer, is at fault. They are listed under the cluster's problem. */
 function* waitingForCluster({ group, subject }: Context, topic: string, all: readonly Wait[]): Generator<Finding> {
   const waits = all.filter(({ state }) => state === "blocked");
   const obstacle = (waits.find((wait) => wait.obstacle?.kind !== "recovery") ?? waits[0])?.obstacle;
