@@ -39,6 +39,12 @@ export class Coverage {
   isIncomplete = false;
   readonly #files = new Map<string, CoveredFile>();
   readonly #detections = new Map<string, number>();
+  readonly #testsBySource: ReadonlyMap<string, readonly string[]> | undefined;
+
+  /** With `testsBySource`, a mutant gets only the test files of its source, whichever other files are in the run. */
+  constructor(testsBySource?: ReadonlyMap<string, readonly string[]>) {
+    this.#testsBySource = testsBySource;
+  }
 
   add(file: string, { outcome, tests, durationMs }: RunResult): void {
     this.isIncomplete ||= outcome !== "passed";
@@ -65,6 +71,7 @@ export class Coverage {
   /** The tests that reach one of the probes, or all tests. Near and fast ones come first. */
   batchesFor(source: string, probes: readonly number[] | "all"): Batch[] {
     const batches = [...this.#files].flatMap(([file, { tests, setupProbes }]) => {
+      if (this.#testsBySource?.get(source)?.includes(file) === false) return [];
       const reaching =
         probes === "all" || probes.some((probe) => setupProbes.has(probe))
           ? tests

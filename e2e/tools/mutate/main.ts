@@ -6,14 +6,27 @@ import { parseArgs } from "node:util";
 import { runCommand } from "../run-command.ts";
 import { Coverage } from "./coverage.ts";
 import { judge } from "./judge.ts";
-import { keepOnly, MutantCollection, sampleOf } from "./mutants.ts";
-import { changeOf, formatChanges, formatScores, isDetected, type JudgedMutant, scoresOf } from "./report.ts";
+import { includesTypedKind, selectKinds } from "./kinds.ts";
+import { keepOnly, keyOfChange, MutantCollection, positionOf, sampleOf, shuffled } from "./mutants.ts";
+import { NearestTests } from "./nearest-tests.ts";
+import {
+  changeOf,
+  formatChanges,
+  formatScores,
+  isDetected,
+  type JudgedMutant,
+  kindScoresOf,
+  scoresOf,
+} from "./report.ts";
 import { createSandbox } from "./sandbox.ts";
-import { selectLines, selectTestFiles } from "./selection.ts";
+import { productLines, type SelectedLines, selectLines, selectTestFiles } from "./selection.ts";
 import { NO_MUTANT } from "./shared-state.ts";
 import { TestRunner } from "./test-runner.ts";
+import type { TypedEdit } from "./typed-edits.ts";
+import { TypedSources } from "./typed-sources.ts";
 
 const DEFAULT_SECONDS = 20;
+const DEFAULT_NEAREST = 6;
 const PROGRESS_INTERVAL_MS = 10_000;
 const FILE_TIMEOUT_MS = 10 * 60_000;
 
@@ -22,25 +35,43 @@ const USAGE = `pnpm mutate [PATH ...] [OPTION ...]
 Plants small bugs (mutants) in a copy of the source, one at a time, and lists those that no unit test detects.
 A PATH is a folder, a file, FILE:LINE or FILE:FIRST-LAST. Without one, the lines changed since HEAD are mutated.
 
-  --since COMMIT  only the lines that changed since COMMIT, including uncommitted changes
-  --tests PATH    the unit tests in this file or folder; can be repeated. The default is the tests of the mutated
-                  packages and of those that depend on them, and all of these run once first
-  --sample N      try only N randomly chosen mutants
-  --seed N        chooses the sample (default 1)
-  --seconds N     a mutant survives once it has passed N seconds of tests, nearest first (default ${DEFAULT_SECONDS})
-  --unreached     run no mutants; list the code that no test reaches, and conditions that always have one value
-  --workers N     test processes (default: one for each core)
-  --json          print one JSON object; progress goes to standard error
+  --since COMMIT    only the lines that changed since COMMIT, including uncommitted changes
+  --random-files N  only N randomly chosen files of the PATHs, or of packages/*/src and apps/*/src. Unless --tests
+                    is given, this implies --nearest ${DEFAULT_NEAREST}
+  --kinds A,B       only these kinds of mutants. "typed" selects sibling-property, sibling-variable, constant-index,
+                    omitted-argument and omitted-property; "syntactic" selects the others, such as method-expression
+  --tests PATH      the unit tests in this file or folder; can be repeated. The default is the tests of the mutated
+                    packages and of those that depend on them, and all of these run once first
+  --nearest N       for each source file, only the N test files of its package that are nearest to it
+  --sample N        try only N randomly chosen mutants
+  --seed N          chooses the files and the sample (default 1)
+  --seconds N       a mutant survives once it has passed N seconds of tests, nearest first (default ${DEFAULT_SECONDS})
+  --unreached       run no mutants; list the code that no test reaches, and conditions that always have one value
+  --workers N       test processes (default: one for each core)
+  --json            print one JSON object; progress goes to standard error
 
 Exit code: 0 all detected, 1 some survived, 2 invalid arguments or tests that cannot run.`;
+
+function randomFiles(lines: SelectedLines, count: number, seed: number): SelectedLines {
+  const chosen = new Set(shuffled([...lines.keys()], seed, (file) => [file]).slice(0, count));
+  return new Map([...lines].filter(([file]) => chosen.has(file)));
+}
 
 function readArguments() {
   const flag = { type: "boolean", default: false } as const;
   const text = { type: "string" } as const;
-  const numbers = { sample: text, seed: text, seconds: text, workers: text };
+  const numbers = { sample: text, seed: text, seconds: text, workers: text, nearest: text, "random-files": text };
   const { values, positionals } = parseArgs({
     allowPositionals: true,
-    options: { ...numbers, since: text, tests: { ...text, multiple: true }, unreached: flag, json: flag, help: flag },
+    options: {
+      ...numbers,
+      since: text,
+      kinds: text,
+      tests: { ...text, multiple: true },
+      unreached: flag,
+      json: flag,
+      help: flag,
+    },
   });
   if (values.help) {
     console.log(USAGE);
@@ -51,10 +82,17 @@ function readArguments() {
     if (value === undefined || /^[1-9]\d{0,9}$/.test(value)) return Number(value ?? fallback);
     throw new Error(`--${name} is '${value}'; use a positive integer`);
   };
-  const lines = selectLines(positionals, values.since);
+  const isRandom = values["random-files"] !== undefined;
+  if (isRandom && values.since !== undefined) throw new Error("--random-files and --since both choose files; use one");
+  const lines = isRandom
+    ? randomFiles(productLines(positionals), count("random-files", 0), count("seed", 1))
+    : selectLines(positionals, values.since);
+  const nearest = count("nearest", isRandom && values.tests === undefined ? DEFAULT_NEAREST : Infinity);
   return {
     ...values,
     lines,
+    nearest,
+    kinds: selectKinds(values.kinds),
     testFiles: selectTestFiles(values.tests ?? [], lines),
     sample: count("sample", Infinity),
     seed: count("seed", 1),
@@ -93,18 +131,46 @@ function interrupt(): never {
 }
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, interrupt);
 
+/** A type check takes about 50 ms, so edits are checked in the sample's order, and only until there are enough. */
+function chooseTypedEdits(root: string): TypedEdit[] {
+  if (!includesTypedKind(options.kinds)) return [];
+  const analysed = showProgress("Reading the types of files", options.lines.size);
+  const typed = new TypedSources(root, [...options.lines.keys()]);
+  const edits = [...options.lines].flatMap(([file, ranges]) => {
+    const content = readFileSync(join(root, file), "utf8");
+    const selected = typed.editsOf(file).filter(({ kind, start }) => {
+      const { line } = positionOf(content, start);
+      return options.kinds.has(kind) && ranges.some(([first, last]) => first <= line && line <= last);
+    });
+    analysed();
+    return selected;
+  });
+  const checked = showProgress("Type-checking mutants", Math.min(options.sample, edits.length));
+  const compiling: TypedEdit[] = [];
+  for (const edit of shuffled(edits, options.seed, keyOfChange)) {
+    if (compiling.length === options.sample) break;
+    if (!typed.compiles(edit)) continue;
+    compiling.push(edit);
+    checked();
+  }
+  typed.close();
+  return compiling;
+}
+
 const sandbox = createSandbox();
+const typedEdits = Map.groupBy(chooseTypedEdits(sandbox), ({ file }) => file);
 const collection = new MutantCollection();
 const sources = new Map<string, string>();
 const instrumented = showProgress("Instrumenting files", options.lines.size);
 for (const [file, ranges] of options.lines) {
   const source = await collection
-    .instrument(file, readFileSync(join(sandbox, file), "utf8"), ranges)
+    .instrument(file, readFileSync(join(sandbox, file), "utf8"), ranges, typedEdits.get(file))
     .catch((error: Error) => fail(`Cannot instrument ${file}: ${error.message}`));
   sources.set(file, source);
   instrumented();
 }
-const { mutants, messageTexts, stateSlots } = collection;
+const { messageTexts, stateSlots } = collection;
+const mutants = collection.mutants.filter(({ kind }) => options.kinds.has(kind));
 const sample = sampleOf(mutants, options.sample, options.seed);
 for (const [file, ofFile] of Map.groupBy(sample, (mutant) => mutant.file))
   writeFileSync(join(sandbox, file), keepOnly(ofFile, sources.get(file)!));
@@ -124,14 +190,22 @@ async function forEachWithRunner<Item>(
   await Promise.all(workers);
 }
 
-const coverage = new Coverage();
+function nearestTestsOfSample(): Map<string, string[]> {
+  const nearest = new NearestTests(options.testFiles);
+  const files = new Set(sample.map(({ file }) => file));
+  return new Map(Array.from(files, (file) => [file, nearest.of(file, options.nearest)]));
+}
+
+const nearestTests = options.nearest === Infinity ? undefined : nearestTestsOfSample();
+const testFiles = nearestTests === undefined ? options.testFiles : [...new Set([...nearestTests.values()].flat())];
+const coverage = new Coverage(nearestTests);
 const failedWithoutMutant: string[] = [];
 if (mutants.length > 0) {
   // Loading the configuration builds the threads' bundles, which the test processes would otherwise all do at once.
   const built = await runCommand("node", ["vitest.config.ts"], { cwd: sandbox });
   if (built.exitCode !== 0) fail(`The instrumented source does not build:\n${built.output}`);
   let passedTests = 0;
-  await forEachWithRunner("record", options.testFiles, async (runner, file) => {
+  await forEachWithRunner("record", testFiles, async (runner, file) => {
     const result = await runner.run({ file, mutantId: NO_MUTANT }, FILE_TIMEOUT_MS);
     coverage.add(file, result);
     passedTests += result.tests.length;
@@ -150,8 +224,9 @@ const isReached = (probe: number) => coverage.reached.has(probe);
 const unreached = sample.filter(({ differingProbes }) => !differingProbes.some(isReached)).map(changeOf);
 const listed = options.unreached ? unreached : survivors();
 if (options.json) {
-  const counts = { mutants: mutants.length, messageTexts, scores: scoresOf(results) };
-  console.log(JSON.stringify({ ...counts, failedWithoutMutant, results, unreached }));
+  const counts = { mutants: mutants.length, messageTexts, scores: scoresOf(results), kinds: kindScoresOf(results) };
+  const tests = { nearestTests: nearestTests && Object.fromEntries(nearestTests), failedWithoutMutant };
+  console.log(JSON.stringify({ ...counts, ...tests, results, unreached }));
 } else if (mutants.length === 0) console.log("No mutants. Select other lines with a path or --since COMMIT.");
 else {
   console.log(`${formatChanges(listed)}\n`);

@@ -1,11 +1,14 @@
 /** Stryker's instrumenter puts all mutants into a file at once, each behind a switch. */
 import { Instrumenter } from "@stryker-mutator/instrumenter";
 import { hash } from "node:crypto";
+import { kindOfMutator } from "./kinds.ts";
 import type { LineRange } from "./selection.ts";
 import { FIRST_PROBE, NO_MUTANT, PROBES_PER_PLACE, RUNTIME } from "./shared-state.ts";
+import type { TypedEdit } from "./typed-edits.ts";
 
 export interface Mutant {
   readonly id: number;
+  readonly kind: string;
   readonly file: string;
   readonly line: number;
   readonly column: number;
@@ -43,6 +46,34 @@ export function isMessageText(literal: string): boolean {
 
 const probesFrom = (first: number) => Array.from({ length: PROBES_PER_PLACE }, (_, index) => first + index);
 
+/** The line and column of an offset, both from 1. */
+export function positionOf(content: string, offset: number): { line: number; column: number } {
+  const lines = content.slice(0, offset).split("\n");
+  return { line: lines.length, column: lines.at(-1)!.length + 1 };
+}
+
+/**
+ * Stryker reprints a file, so an offset is useless afterwards. The expression of each typed edit is therefore wrapped
+ * first, as in `typedStart0(run.firstOffset, typedEnd0)`. Stryker mutates within that call as usual, and the marks
+ * then become the edit's switch.
+ */
+function markEdits(content: string, edits: readonly TypedEdit[]): string {
+  // At one offset, outer expressions open first and close last.
+  const outerFirst = [...edits.entries()].toSorted(
+    ([, a], [, b]) => b.switched.end - b.switched.start - (a.switched.end - a.switched.start),
+  );
+  const marks = [
+    ...outerFirst.toReversed().map(([at, { switched }]) => ({ offset: switched.end, text: `, typedEnd${at})` })),
+    ...outerFirst.map(([at, { switched }]) => ({ offset: switched.start, text: `typedStart${at}(` })),
+  ].toSorted((a, b) => a.offset - b.offset);
+  const pieces = marks.map(({ offset, text }, at) => content.slice(marks[at - 1]?.offset ?? 0, offset) + text);
+  return pieces.join("") + content.slice(marks.at(-1)?.offset ?? 0);
+}
+
+const START_MARK = /typedStart(\d+)\(/g;
+const END_MARK = /,\s*typedEnd\d+\)/g;
+const withoutMarks = (code: string) => code.replaceAll(START_MARK, "").replaceAll(END_MARK, "");
+
 /** Numbers the mutants and probes of all files of a run. */
 export class MutantCollection {
   readonly mutants: Mutant[] = [];
@@ -50,8 +81,14 @@ export class MutantCollection {
   stateSlots = FIRST_PROBE;
   #nextId = NO_MUTANT + 1;
 
-  /** Collects the mutants that begin within `ranges`, and returns the instrumented source. */
-  async instrument(file: string, content: string, ranges: readonly LineRange[]): Promise<string> {
+  /** Collects the mutants that begin within `ranges` and those of `edits`, and returns the instrumented source. */
+  async instrument(
+    file: string,
+    source: string,
+    ranges: readonly LineRange[],
+    edits: readonly TypedEdit[] = [],
+  ): Promise<string> {
+    const content = markEdits(source, edits);
     const startsOutsideFunctions = new Set<number>();
     // The instrumenter calls this for every node.
     const shouldIgnore = (visited: unknown) => {
@@ -84,7 +121,7 @@ export class MutantCollection {
       const line = start.line + 1;
       if (status === "Ignored" || !ranges.some(([first, last]) => first <= line && line <= last)) continue;
       const offset = lineStarts[start.line]! + start.column;
-      const original = content.slice(offset, lineStarts[end.line]! + end.column);
+      const original = withoutMarks(content.slice(offset, lineStarts[end.line]! + end.column));
       if (mutatorName === "StringLiteral" && isMessageText(original)) {
         this.messageTexts += 1;
         continue;
@@ -95,10 +132,28 @@ export class MutantCollection {
       const same = mutatorName === "ConditionalExpression" ? ["true", "false"].indexOf(replacement) : -1;
       const differingProbes = all.filter((_, index) => index !== same);
       const probes = MAY_HAVE_EFFECT.test(original) ? all : differingProbes;
-      const position = { file, line, column: start.column + 1, isOutsideFunctions: startsOutsideFunctions.has(offset) };
-      this.mutants.push({ id: firstId + Number(id), ...position, original, replacement, differingProbes, probes });
+      const column = withoutMarks(content.slice(lineStarts[start.line], offset)).length + 1;
+      const position = { file, line, column, isOutsideFunctions: startsOutsideFunctions.has(offset) };
+      const change = { kind: kindOfMutator(mutatorName), original, replacement: withoutMarks(replacement) };
+      this.mutants.push({ id: firstId + Number(id), ...position, ...change, differingProbes, probes });
     }
-    return instrumented + RUNTIME;
+    const switches = edits.map((edit, at) =>
+      this.#addTyped(source, edit, startsOutsideFunctions.has(content.indexOf(`typedStart${at}(`))),
+    );
+    return (
+      instrumented.replaceAll(END_MARK, "))").replaceAll(START_MARK, (_, at: string) => switches[Number(at)]!) + RUNTIME
+    );
+  }
+
+  /** Returns the mutant's switch, up to the original expression. */
+  #addTyped(source: string, edit: TypedEdit, isOutsideFunctions: boolean): string {
+    const { kind, file, start, end, original, replacement, switched } = edit;
+    const [id, probes] = [this.#nextId++, probesFrom(this.stateSlots)];
+    this.stateSlots += PROBES_PER_PLACE;
+    const position = { file, ...positionOf(source, start), isOutsideFunctions };
+    this.mutants.push({ id, kind, ...position, original, replacement, differingProbes: probes, probes });
+    const edited = source.slice(switched.start, start) + replacement + source.slice(end, switched.end);
+    return `(mutationProbe(${probes[0]}), mutationState()[0] === ${id} ? (${edited}) : (`;
   }
 }
 
@@ -113,14 +168,22 @@ export function keepOnly(mutants: readonly Mutant[], instrumented: string): stri
     );
 }
 
-/** A uniform sample, in source order. It does not depend on line numbers, so an edit changes little of it. */
-export function sampleOf(mutants: readonly Mutant[], size: number, seed: number): Mutant[] {
+/** A random order. It does not depend on line numbers, so an edit of the source changes little of it. */
+export function shuffled<Item>(items: readonly Item[], seed: number, keyOf: (item: Item) => readonly string[]): Item[] {
   const occurrences = new Map<string, number>();
-  const ranked = mutants.map((mutant) => {
-    const key = JSON.stringify([seed, mutant.file, mutant.original, mutant.replacement]);
+  const ranked = items.map((item) => {
+    const key = JSON.stringify([seed, ...keyOf(item)]);
     occurrences.set(key, (occurrences.get(key) ?? 0) + 1);
-    return { mutant, rank: hash("sha256", `${key}${occurrences.get(key)}`, "buffer").readUIntBE(0, 6) };
+    return { item, rank: hash("sha256", `${key}${occurrences.get(key)}`, "buffer").readUIntBE(0, 6) };
   });
-  const chosen = ranked.toSorted((a, b) => a.rank - b.rank).slice(0, size);
-  return chosen.map(({ mutant }) => mutant).toSorted((a, b) => a.id - b.id);
+  return ranked.toSorted((a, b) => a.rank - b.rank).map(({ item }) => item);
+}
+
+export const keyOfChange = ({ file, original, replacement }: Mutant | TypedEdit) => [file, original, replacement];
+
+/** A uniform sample, in the order of the IDs. */
+export function sampleOf(mutants: readonly Mutant[], size: number, seed: number): Mutant[] {
+  return shuffled(mutants, seed, keyOfChange)
+    .slice(0, size)
+    .toSorted((a, b) => a.id - b.id);
 }

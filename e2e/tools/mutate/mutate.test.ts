@@ -3,8 +3,10 @@ import { runInThisContext } from "node:vm";
 import { describe, expect, test } from "vitest";
 import { Coverage } from "./coverage.ts";
 import { judge } from "./judge.ts";
+import { KINDS, selectKinds } from "./kinds.ts";
 import { isMessageText, keepOnly, type Mutant, MutantCollection, sampleOf } from "./mutants.ts";
-import { changedLines, selectLines, selectTestFiles } from "./selection.ts";
+import { NearestTests } from "./nearest-tests.ts";
+import { changedLines, productLines, selectLines, selectTestFiles } from "./selection.ts";
 import { createState, NO_MUTANT, takeProbes } from "./shared-state.ts";
 import type { RunRequest, RunResult } from "./test-runner.ts";
 
@@ -74,7 +76,7 @@ describe("mutants", () => {
 
 const mutantAt = (id: number): Mutant => {
   const change = { file: "packages/a/src/x.ts", line: id, column: 1, original: "a", replacement: "b" };
-  return { id, ...change, isOutsideFunctions: false, probes: [id], differingProbes: [id] };
+  return { id, kind: "sibling-variable", ...change, isOutsideFunctions: false, probes: [id], differingProbes: [id] };
 };
 
 describe("selection", () => {
@@ -83,6 +85,34 @@ describe("selection", () => {
     expect(sampleOf(mutants, 3, 7)).toEqual(sampleOf(mutants, 3, 7));
     const chosen = Array.from({ length: 300 }, (_, seed) => sampleOf(mutants, 3, seed)).flat();
     for (const mutant of mutants) expect(Math.abs(chosen.filter((it) => it === mutant).length - 90)).toBeLessThan(30);
+  });
+
+  test("kinds are selected by name or by group", () => {
+    expect([...selectKinds("constant-index,regex")]).toEqual(["constant-index", "regex"]);
+    expect([...selectKinds("typed,syntactic")]).toEqual(KINDS);
+    expect(() => selectKinds("typed,sibling")).toThrow("unknown kind 'sibling'");
+  });
+
+  test("random files are drawn from the product's sources", () => {
+    const files = [...productLines([]).keys()];
+    expect(files).toEqual(expect.arrayContaining(["packages/raft/src/election.ts", "apps/console/src/main.tsx"]));
+    expect(files.filter((file) => !file.includes("/src/") || file.endsWith(".test.ts"))).toEqual([]);
+  });
+
+  test("the nearest tests are those of the package that are named like a source or import it", () => {
+    const imports = new Map([
+      ["packages/a/test/unrelated.test.ts", ""],
+      ["packages/a/test/join.test.ts", "../src/index.ts"],
+      ["packages/a/test/share-locks.test.ts", "../src/index.ts"],
+      ["packages/a/test/direct.test.ts", "../src/share/delays.ts"],
+      ["packages/a/src/share/delays.test.ts", "./delays.ts"],
+      ["packages/b/src/share/delays.test.ts", ""],
+      ["packages/a/src/index.ts", "./share/delays.ts"],
+    ]);
+    const tests = [...imports.keys()].filter((file) => file.endsWith(".test.ts"));
+    const nearest = new NearestTests(tests, (file) => `import {\n  x,\n} from "${imports.get(file) ?? ""}";`);
+    expect(nearest.of("packages/a/src/share/delays.ts", 9)).toEqual(tests.slice(1, 5).toReversed());
+    expect(nearest.of("packages/a/src/share/delays.ts", 1)).toEqual([tests[4]]);
   });
 
   test("a diff selects added and changed lines, and no deleted ones", () => {

@@ -70,6 +70,12 @@ export function selectLines(targets: readonly string[], since: string | undefine
   return lines;
 }
 
+/** The product's source files below `targets`, or all of them. */
+export function productLines(targets: readonly string[]): SelectedLines {
+  const lines = selectLines(targets.length > 0 ? targets : ["apps", "packages"], undefined);
+  return new Map([...lines].filter(([path]) => /^(?:apps|packages)\/[^/]+\/src\//.test(path)));
+}
+
 /** A package's own name, followed by the names of its dependencies. */
 function packageNames(folder: string): string[] {
   const path = join(ROOT, folder, "package.json");
