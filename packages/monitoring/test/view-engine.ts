@@ -112,6 +112,13 @@ export class ViewEngine implements Engine {
     this.changed();
   }
 
+  /** Changes the cluster's default, which changes no topic's own settings. */
+  setDefaultMinIsr(minInsyncReplicas: number): void {
+    for (const [name, topic] of this.#topics)
+      if (!topic.config.has("min.insync.replicas")) this.#topics.set(name, { ...topic, minInsyncReplicas });
+    this.changed();
+  }
+
   setPartition(
     name: string,
     partition: number,

@@ -1,4 +1,4 @@
-import { Uuid } from "@vitrine/core";
+import { randomBelow, seededRandom, Uuid } from "@vitrine/core";
 import type { LogKey } from "@vitrine/storage/log";
 import { expect, test } from "vitest";
 import { Disk } from "../test/disk.ts";
@@ -76,4 +76,28 @@ test("P16 a rejected recovery proposal is retried after a backoff, without busy-
   for (const { state } of partitions)
     expect(state.role === "leader" && state.isr.pending).toMatchObject({ change: "recover", attempts: 1 });
   expect(timers.tick(againMs)).toBe(0);
+});
+
+test("P14 each partition is called at its current deadline, however that has moved", () => {
+  const random = seededRandom(1);
+  const timers = new PartitionTimers();
+  const deadlineAfter = (nowMs: number) => (randomBelow(random, 4) === 0 ? null : nowMs + 1 + randomBelow(random, 20));
+  const calls: [id: number, atMs: number][] = [];
+  const partitions = Array.from({ length: 6 }, (_, id) => ({
+    id,
+    nextDeadlineMs: null as number | null,
+    tick(nowMs: number) {
+      calls.push([id, nowMs]);
+      this.nextDeadlineMs = deadlineAfter(nowMs);
+    },
+  }));
+  for (let nowMs = 0; nowMs < 1_000; nowMs += randomBelow(random, 5)) {
+    const due = partitions.filter(({ nextDeadlineMs }) => nextDeadlineMs !== null && nextDeadlineMs <= nowMs);
+    timers.tick(nowMs);
+    expect(calls.splice(0).toSorted(([a], [b]) => a - b)).toEqual(due.map(({ id }) => [id, nowMs]));
+
+    const moved = partitions[randomBelow(random, partitions.length)]!;
+    moved.nextDeadlineMs = deadlineAfter(nowMs);
+    if (moved.nextDeadlineMs !== null) timers.wake(moved, moved.nextDeadlineMs);
+  }
 });

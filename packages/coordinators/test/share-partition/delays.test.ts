@@ -1,3 +1,4 @@
+import { randomBelow, seededRandom } from "@vitrine/core";
 import { expect, it } from "vitest";
 import { OVERDUE_MS_MAX } from "../../src/share-partition/index.ts";
 import { Harness } from "./harness.ts";
@@ -37,13 +38,32 @@ it("SP6 a delayed record that is deleted becomes a dead letter", () => {
   expect(h.status()).toMatchObject({ archiving: 1, totals: { failed: 1, lost: 1 } });
 });
 
-it("SP74 a preview finds the retained offset, and neither fails an overdue record nor waits for it", () => {
-  const h = new Harness([3]);
-  h.settle(h.receive(1)[0], release(500));
-  expect(h.partition.previewRetainedOffset(3, h.now)).toBe(0);
-  h.pass(500 + OVERDUE_MS_MAX);
-  expect(h.partition.previewRetainedOffset(3, h.now)).toBe(3);
-  expect(h.status()).toMatchObject({ waiting: 3, totals: { failed: 0 } });
+it("SP72 SP73 SP74 retention stops at the first delayed record, and only its preview passes an overdue one", () => {
+  const random = seededRandom(1);
+  for (let round = 0; round < 60; round++) {
+    const h = new Harness(
+      Array.from({ length: 5 }, () => 2 + randomBelow(random, 4)),
+      { hasDeadLetterTopic: true },
+    );
+    const delays = h.log
+      .filter(() => randomBelow(random, 2) === 0)
+      .map((batch) => ({ ...batch, availableAtMs: h.now.wallMs + 1 + randomBelow(random, 1_000) }));
+    for (const delay of delays) h.partition.delayUnread(delay, h.now);
+    h.pass(randomBelow(random, 2) * OVERDUE_MS_MAX + randomBelow(random, 1_000));
+
+    const expiredOffset = randomBelow(random, h.endOffset + 1);
+    const expired = delays.filter(({ firstOffset }) => firstOffset < expiredOffset);
+    const overdue = expired.filter(({ availableAtMs }) => availableAtMs + OVERDUE_MS_MAX <= h.now.wallMs);
+    const firstOf = (held: typeof delays) => held[0]?.firstOffset ?? expiredOffset;
+    const statusBefore = h.status();
+    expect(h.partition.previewRetainedOffset(expiredOffset, h.now)).toBe(
+      firstOf(expired.filter((delay) => !overdue.includes(delay))),
+    );
+    expect(h.status()).toEqual(statusBefore);
+    // A record that fails now is retained once more, so that it can be copied to the dead letter topic.
+    expect(h.partition.retainedOffset(expiredOffset, h.now)).toBe(firstOf(expired));
+    expect(h.partition.archivingOffset).toBe(overdue[0]?.firstOffset ?? Infinity);
+  }
 });
 
 it.for(["lease", "session"])("SP5 compacted records are lost, delayed or not, and markers are not: %s", (type) => {

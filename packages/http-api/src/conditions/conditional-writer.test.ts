@@ -1,12 +1,13 @@
-import { errorCode } from "@vitrine/core";
+import { errorCode, randomBelow, seededRandom } from "@vitrine/core";
 import { KeyStates, Producer, sleep } from "@vitrine/kafka-client";
-import { ApiKey, LATEST_KEYS_MAX } from "@vitrine/protocol";
+import { ApiKey, LATEST_KEYS_MAX, partitionOfKey } from "@vitrine/protocol";
 import { expect, test, vi } from "vitest";
 import { groupBroker } from "../../test/group-broker.ts";
 import { finish } from "../../test/stopped-clock.ts";
 import { range, recordOf } from "../../test/write-fixtures.ts";
 import { CleanupPolicy } from "../tombstones/cleanup-policy.ts";
-import { ConditionalWriter } from "./conditional-writer.ts";
+import { ConditionalWriter, isConditionFailure } from "./conditional-writer.ts";
+import type { Condition } from "./write-condition.ts";
 
 async function setUp(outageMs = 0) {
   const { engine } = await groupBroker();
@@ -32,6 +33,48 @@ async function setUp(outageMs = 0) {
     });
   return { create, spy, call };
 }
+
+test("a batch is stored if each condition names the latest version of its own key, in any partition (GW5, GW6)", async () => {
+  const { engine, create } = await groupBroker();
+  const endOffsets = [2, 11, 23];
+  await create("keys", endOffsets);
+  const producer = new Producer(engine);
+  const writer = new ConditionalWriter(engine, new CleanupPolicy(engine), producer);
+  const topic = engine.topic("keys")!;
+  const deliveryTo = (partition: number) => ({ topic, partition, acks: "all", timeoutMs: 2_000 }) as const;
+  const random = seededRandom(1);
+  let timestampMs = Date.now();
+
+  /** Writes the key to these partitions, and returns each condition that has been true, the current one last. */
+  async function writeHistory(key: string, partitions: readonly number[]): Promise<Condition[]> {
+    const conditions: Condition[] = ["no-value"];
+    for (const partition of partitions) {
+      await finish(producer.send(deliveryTo(partition), [{ ...recordOf("old", key), timestampMs: ++timestampMs }]));
+      conditions.push({ topicId: topic.topicId, partition, offset: endOffsets[partition]!++, leaderEpoch: 0 });
+    }
+    return conditions;
+  }
+
+  for (let round = 0; round < 15; round++) {
+    const partition = randomBelow(random, 3);
+    const candidates = range(40).map((index) => `${round}-${index}`);
+    const keys = candidates.filter((key) => partitionOfKey(Buffer.from(key), 3) === partition).slice(0, 3);
+    // In about half of the rounds, one key is changed after its version was read.
+    const outdatedKey = keys[randomBelow(random, 6)];
+    const writes = [];
+    for (const key of keys) {
+      const histories = [[], [partition], [randomBelow(random, 3), partition]];
+      const conditions = await writeHistory(key, histories[randomBelow(random, 3)]!);
+      if (key === outdatedKey) await writeHistory(key, [randomBelow(random, 3)]);
+      writes.push({ record: { ...recordOf("new", key), timestampMs: Date.now() }, condition: conditions.at(-1)! });
+    }
+    const send = producer.send.bind(producer);
+    const outcomes = await finish(writer.write({ delivery: deliveryTo(partition), writes, isIdempotent: false, send }));
+    if (outdatedKey !== undefined) expect(outcomes.map(isConditionFailure)).toEqual([true]);
+    else
+      expect(outcomes).toMatchObject(keys.map(() => ({ ok: true, partition, firstOffset: endOffsets[partition]!++ })));
+  }
+});
 
 test("concurrent callers share one check and one Produce request (GW5)", async () => {
   const { create, spy } = await setUp();

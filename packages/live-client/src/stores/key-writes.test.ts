@@ -1,9 +1,12 @@
+import { randomBelow, seededRandom } from "@vitrine/core";
 import { ref } from "@vue/reactivity";
 import { expect, test, vi } from "vitest";
 import { ModelPage, ModelTopic } from "../../test/model-topic.ts";
 import { around, outcomeOf, problem, scriptNetwork, tick } from "../../test/scripted-network.ts";
 import type { LatestStoreOptions } from "../browser.ts";
 import { DEFERRED } from "../client-activity.ts";
+import { KeyWrites } from "./key-writes.ts";
+import type { Origin } from "./write-model.ts";
 
 scriptNetwork();
 
@@ -393,4 +396,39 @@ test.each([
   if (times === 2) Object.assign(topic.log.at(-1)!, { timestampMs: 99 });
   await page.roundTrip();
   expect([outcome, page.shown("x")]).toStrictEqual([expected, times === 2 ? 1 : 2]);
+});
+
+test("a delete resolves once the store has passed its tombstone in every partition that had the key (PW4)", () => {
+  const random = seededRandom(1);
+  for (let round = 0; round < 30; round++) {
+    const appliedOffsets = [100, 200, 300, 400];
+    const origin: Origin = {
+      condition: "current",
+      endedBy: null,
+      hasSchema: false,
+      stateOf: () => undefined,
+      recordsOf: () => [],
+      hasPassed: (_key, { partition, offset }) => appliedOffsets[partition]! >= offset,
+    };
+    const ranges = [3, 0, 2].slice(randomBelow(random, 3)).map((partition) => {
+      const firstOffset = appliedOffsets[partition]! + 1;
+      return { partition, firstOffset, lastOffset: firstOffset + randomBelow(random, 3) };
+    });
+    const writes = new KeyWrites<Origin>("k", vi.fn(), (store) => store);
+    const outcome = { resolve: vi.fn(), reject: vi.fn() };
+    const call = { kind: "delete", json: undefined } as const;
+    const attempt = writes.add({ call, origin, startMs: 0, userNumber: 0, losses: 0, sharersMax: 1, ...outcome })!;
+    writes.onResponse(attempt, { type: "receipt", ranges }, 0, 0);
+
+    let missingRecords = ranges.flatMap(({ partition, firstOffset, lastOffset }) =>
+      Array.from({ length: lastOffset - firstOffset + 1 }, () => partition),
+    );
+    for (writes.step(0); missingRecords.length > 0; writes.step(0)) {
+      expect(outcome.resolve).not.toHaveBeenCalled();
+      const next = randomBelow(random, missingRecords.length);
+      appliedOffsets[missingRecords[next]!]! += 1;
+      missingRecords = missingRecords.toSpliced(next, 1);
+    }
+    expect(outcome.resolve).toHaveBeenCalledOnce();
+  }
 });

@@ -1,3 +1,4 @@
+import { randomBelow, seededRandom } from "@vitrine/core";
 import { describe, expect, test } from "vitest";
 import { serdes, StreamsBuilder, type TableOptions, TopologyTestDriver } from "../index.ts";
 
@@ -33,18 +34,30 @@ describe.each<TableOptions>([{}, { caching: false }, { historyRetentionMs: 1000 
     expect(count()).toBe(2);
   });
 
-  test("SD9: a restored table expires the same rows, and a deleted row does not expire again", () => {
-    const { driver, input, put, deletions } = start();
-    put("a", 0);
-    put("b", 1);
-    put("a", 50);
-    put("gone", 2);
-    input.pipeInput("gone", null, 3);
-    driver.restart();
-    put("c", 140);
-    expect(deletions()).toEqual(["gone@3", "b@140"]);
-    put("c", 150);
-    expect(deletions()).toEqual(["a@150"]);
+  test("SD7, SD9: rows expire like those of a map, with late updates, deletions and restarts", () => {
+    const random = seededRandom(1);
+    const { driver, input, deletions } = start();
+    const isVersioned = options.historyRetentionMs !== undefined;
+    const rows = new Map<string, { timestampMs: number; isDeleted: boolean }>();
+    let streamTimeMs = 1_000;
+    for (let step = 0; step < 200; step++) {
+      if (randomBelow(random, 4) === 0) driver.restart();
+      // A key gets three records in a row, and then usually time to expire.
+      const key = "abcdef"[Math.floor(step / 3) % 6]!;
+      const timestampMs = streamTimeMs - 90 + randomBelow(random, 140);
+      const isDeleted = randomBelow(random, 3) === 0;
+      input.pipeInput(key, isDeleted ? null : step, timestampMs);
+
+      streamTimeMs = step === 0 ? timestampMs : Math.max(streamTimeMs, timestampMs);
+      const expired = [...rows].filter(([, row]) => !row.isDeleted && row.timestampMs + 100 <= streamTimeMs);
+      for (const [expiredKey] of expired) rows.set(expiredKey, { timestampMs: streamTimeMs, isDeleted: true });
+      // In a versioned table, a late record only adds to the row's history.
+      if (!isVersioned || timestampMs >= (rows.get(key)?.timestampMs ?? 0)) rows.set(key, { timestampMs, isDeleted });
+
+      // The record's own key is left out, because the cache merges its expiry with its update.
+      const ofOtherKeys = (all: string[]) => all.filter((deletion) => !deletion.startsWith(key)).toSorted();
+      expect(ofOtherKeys(deletions())).toEqual(ofOtherKeys(expired.map(([name]) => `${name}@${streamTimeMs}`)));
+    }
   });
 
   test("ST8: rows expire while the input is idle", () => {

@@ -171,3 +171,19 @@ test("IO105 null is rejected as an item, and for a scalar that cannot be absent"
   const emptying = open({ ...EMPTYING, "use.latest.version": "true" });
   expect((await emptying.toConnect(topic, await emptying.fromConnect(topic, data))).value).toEqual({ v: 0 });
 });
+
+test("a struct is written as the message of its name, or else as the schema's first message", async () => {
+  const names = ["Order", "Payment", "Refund"];
+  const messages = names.map((name, index) => `message ${name} { int32 v = ${index + 1}; }`);
+  const schema = `syntax = "proto3"; ${messages.join(" ")}`;
+  await server.registry.call("POST", "/subjects/several-value/versions", { schemaType: "PROTOBUF", schema });
+  const converter = open({ "use.latest.version": "true" });
+  for (const [index, name] of [...names, "Unknown"].entries()) {
+    const data = row({ type: "int32" }, 10 + index);
+    const bytes = await converter.fromConnect("several", { ...data, schema: { ...data.schema, name } });
+    expect(await converter.toConnect("several", bytes)).toMatchObject({
+      schema: { name: names[index] ?? "Order" },
+      value: data.value,
+    });
+  }
+});
