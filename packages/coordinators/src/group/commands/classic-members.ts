@@ -2,6 +2,10 @@
  * Serves classic-protocol members of a consumer group. Their JoinGroup, SyncGroup, Heartbeat and LeaveGroup requests
  * are handled as if a group leader had computed the target assignment. The member epoch serves as their generation.
  * They reconcile by rejoining when a heartbeat returns REBALANCE_IN_PROGRESS.
+ *
+ * Unlike in a classic group, a join waits for no other member, and no member becomes the leader. It is validated before
+ * anything is written, so a rejected join leaves the group as it was. An admitted member gets its response once the
+ * records are committed (GC81), and then fetches its partitions with SyncGroup.
  */
 import { errorCode, type ErrorName, sameItems } from "@vitrine/core";
 import {
@@ -10,6 +14,7 @@ import {
   newLeaveGroupResponse,
   newSyncGroupResponse,
   type ConsumerGroupMemberMetadataValue,
+  type JoinGroupResponse,
   type LeaveGroupResponseMemberResponse,
 } from "@vitrine/protocol/types";
 import type { ConsumerGroup } from "../consumer-group/consumer-group.ts";
@@ -47,73 +52,133 @@ import type { Draft } from "../shard.ts";
 
 const CONSUMER = "consumer";
 
-export function joinConsumerGroup(draft: Draft, group: ConsumerGroup, command: Command<"joinGroup">): void {
-  const { token, request, client } = command;
-  const { groupId, groupInstanceId, sessionTimeoutMs } = request;
-  const memberId = request.memberId || group.newMemberId(draft.shard.random);
-  const reject = (error: ErrorName, id = request.memberId) => draft.respond(token, joinError(error, id));
-  const { settings } = draft.shard;
-  if (sessionTimeoutMs < settings.minSessionTimeoutMs || sessionTimeoutMs > settings.maxSessionTimeoutMs)
-    return reject("INVALID_SESSION_TIMEOUT");
-  if (settings.migrationPolicy === "disabled") return reject("INCONSISTENT_GROUP_PROTOCOL");
-  const holder = group.staticMember(groupInstanceId);
-  if (!holder && !group.members.has(memberId) && group.members.size >= settings.consumerMaxSize)
-    return reject("GROUP_MAX_SIZE_REACHED", "");
-  const subscription = readEmbeddedSubscription(request.protocols[0]?.metadata ?? new Uint8Array(0));
-  const isKnown = ({ name }: { readonly name: string }) => group.classicProtocols.of(name) === group.classicMemberCount;
-  if (request.protocolType !== CONSUMER || !subscription || !request.protocols.some(isKnown))
-    return reject("INCONSISTENT_GROUP_PROTOCOL");
-  if (request.memberId === "" && groupInstanceId === null && client.apiVersion >= 4)
-    return reject("MEMBER_ID_REQUIRED", memberId);
-  if (groupInstanceId !== null && request.memberId !== "" && holder?.memberId !== memberId)
-    return reject(holder ? "FENCED_INSTANCE_ID" : "UNKNOWN_MEMBER_ID");
-  if (draft.context.writeError !== null) return reject(coordinatorErrorOf(draft.context.writeError));
+/** A JoinGroup request that has passed validation. */
+interface Join {
+  /** The request's member id, or a new one if it has none. */
+  readonly memberId: string;
+  /** The member that has the request's instance id: the sender, or its predecessor if the sender has restarted. */
+  readonly instanceOwner: ConsumerMember | undefined;
+  readonly subscription: EmbeddedSubscription;
+}
 
-  let before = holder ?? group.members.get(memberId) ?? newConsumerMember(memberId);
-  const isNew = before.memberId !== memberId || !group.members.has(memberId);
-  const replacesConsumer = holder !== undefined && classicMetadata(holder) === null;
-  if (holder && holder.memberId !== memberId) {
-    before = { ...holder, memberId, epoch: 0, previousEpoch: 0 };
-    replaceMember(draft, group, holder, before);
-  }
-  const metadata = updatedMetadata(before, command, subscription);
-  if (!sameMetadata(before.metadata, metadata))
-    append(draft, groupId, [memberRecord(groupId, { ...before, metadata })]);
-  if (isNew) {
-    const { clientId, clientHost } = client;
-    const reason = "joined with the classic protocol";
-    draft.emit({ type: "memberJoined", groupId, memberId, groupInstanceId, clientId, clientHost, reason });
-  }
-  const hasNewSubscription =
-    !sameItems(before.metadata.subscribedTopicNames, metadata.subscribedTopicNames) || regexOf(before) !== null;
+export function joinConsumerGroup(draft: Draft, group: ConsumerGroup, command: Command<"joinGroup">): void {
+  const { token, request } = command;
+  const join = validateJoin(draft, group, command);
+  if ("errorCode" in join) return draft.respond(token, join);
+  const { memberId, instanceOwner, subscription } = join;
+
+  const { hasNewSubscription } = writeMember(draft, group, command, join);
   refreshRegexes(draft, group);
   refreshEpoch(draft, group, hasNewSubscription);
-  const isDowngrade = replacesConsumer && mayDowngrade(draft, [...group.members.values()]);
-  if (!isDowngrade) refreshTarget(draft, group);
-  const after = advanceMember(draft, group, memberId, {
-    hasNewSubscription,
-    owned: ownedOf(draft, subscription),
-  });
+
+  // A static member that restarts with the classic protocol may have been the last to use the consumer protocol. The
+  // group is then downgraded (GC82). It needs no new target assignment, because its leader will compute one.
+  const replacesConsumerMember = instanceOwner !== undefined && classicMetadata(instanceOwner) === null;
+  const shouldDowngrade = replacesConsumerMember && mayDowngrade(draft, [...group.members.values()]);
+  if (!shouldDowngrade) refreshTarget(draft, group);
+  const member = advanceMember(draft, group, memberId, { hasNewSubscription, owned: ownedOf(draft, subscription) });
+
+  const classicGroup = shouldDowngrade ? downgrade(draft, group) : null;
   const response = newJoinGroupResponse({
     memberId,
-    generationId: after.epoch,
+    generationId: classicGroup ? classicGroup.generation : member.epoch,
     protocolType: CONSUMER,
     protocolName: request.protocols[0]!.name,
   });
-  const classic = isDowngrade ? downgrade(draft, group) : null;
-  if (classic) {
-    response.generationId = classic.generation;
+  if (classicGroup) {
     // Only a client that knows it is the leader watches for topic changes. Unlike Kafka, rebalance so that one does.
-    prepareRebalance(draft, classic, "the group was downgraded to a classic group and needs a leader");
+    prepareRebalance(draft, classicGroup, "the group was downgraded to a classic group and needs a leader");
   } else {
-    cancelTimeouts(draft, groupId, memberId, "join", "rebalance");
-    scheduleTimeout(draft, groupId, after, "session");
-    scheduleTimeout(draft, groupId, after, "sync");
+    awaitSync(draft, group, member);
     emitStateChange(draft, group, `member ${memberId} joined`);
   }
   draft.afterWrites((later, error) =>
     later.respond(token, error ? joinError(coordinatorErrorOf(error), memberId) : response),
   );
+}
+
+/** Returns the error response of the first check that fails. It does not change the group. */
+function validateJoin(
+  draft: Draft,
+  group: ConsumerGroup,
+  { request, client }: Command<"joinGroup">,
+): Join | JoinGroupResponse {
+  const { settings, random } = draft.shard;
+  const { groupInstanceId, sessionTimeoutMs } = request;
+  const hasMemberId = request.memberId !== "";
+  const isStatic = groupInstanceId !== null;
+  const memberId = hasMemberId ? request.memberId : group.newMemberId(random);
+  const instanceOwner = group.staticMember(groupInstanceId);
+  const reject = (error: ErrorName) => joinError(error, request.memberId);
+
+  if (sessionTimeoutMs < settings.minSessionTimeoutMs || sessionTimeoutMs > settings.maxSessionTimeoutMs)
+    return reject("INVALID_SESSION_TIMEOUT");
+  if (settings.migrationPolicy === "disabled") return reject("INCONSISTENT_GROUP_PROTOCOL");
+
+  const addsMember = !instanceOwner && !group.members.has(memberId);
+  if (addsMember && group.members.size >= settings.consumerMaxSize) return joinError("GROUP_MAX_SIZE_REACHED", "");
+
+  // The classic members must have a protocol in common, or the group could not be downgraded later.
+  const sharesProtocol = request.protocols.some(
+    ({ name }) => group.classicProtocols.of(name) === group.classicMemberCount,
+  );
+  const subscription = readEmbeddedSubscription(request.protocols[0]?.metadata ?? new Uint8Array(0));
+  if (request.protocolType !== CONSUMER || !subscription || !sharesProtocol)
+    return reject("INCONSISTENT_GROUP_PROTOCOL");
+
+  // From version 4, a dynamic member first obtains an id, and joins again with it, so that retries after a lost
+  // response do not each add a member (KIP-394). The id is not stored, so an unknown id is admitted as a new member.
+  if (!isStatic && !hasMemberId && client.apiVersion >= 4) return joinError("MEMBER_ID_REQUIRED", memberId);
+
+  // A static member without a member id is starting, and takes the instance id over. One with a member id must still
+  // own the instance id. Otherwise two processes with the same instance id would keep taking it from each other.
+  if (isStatic && hasMemberId) {
+    if (!instanceOwner) return reject("UNKNOWN_MEMBER_ID");
+    if (instanceOwner.memberId !== memberId) return reject("FENCED_INSTANCE_ID");
+  }
+
+  if (draft.context.writeError !== null) return reject(coordinatorErrorOf(draft.context.writeError));
+  return { memberId, instanceOwner, subscription };
+}
+
+/** Adds the member, or updates it. A rejoin that changes nothing writes nothing. */
+function writeMember(
+  draft: Draft,
+  group: ConsumerGroup,
+  command: Command<"joinGroup">,
+  { memberId, instanceOwner, subscription }: Join,
+): { readonly hasNewSubscription: boolean } {
+  const { groupId, groupInstanceId } = command.request;
+  const existing = group.members.get(memberId);
+  let before = existing ?? newConsumerMember(memberId);
+  if (instanceOwner && !existing) {
+    // A restarted static member inherits its predecessor's subscription and partitions under the new member id, so the
+    // restart alone causes no rebalance.
+    before = { ...instanceOwner, memberId, epoch: 0, previousEpoch: 0 };
+    replaceMember(draft, group, instanceOwner, before);
+  }
+
+  const metadata = updatedMetadata(before, command, subscription);
+  if (!sameMetadata(before.metadata, metadata))
+    append(draft, groupId, [memberRecord(groupId, { ...before, metadata })]);
+  if (!existing) {
+    const { clientId, clientHost } = command.client;
+    const reason = "joined with the classic protocol";
+    draft.emit({ type: "memberJoined", groupId, memberId, groupInstanceId, clientId, clientHost, reason });
+  }
+
+  // A member that used the consumer protocol until now may have had a regular expression, which this join has cleared.
+  // Unless that counts as a change, the member could keep the partitions of topics that only the expression matched.
+  const hadRegex = regexOf(before) !== null;
+  const hasSameNames = sameItems(before.metadata.subscribedTopicNames, metadata.subscribedTopicNames);
+  return { hasNewSubscription: hadRegex || !hasSameNames };
+}
+
+/** The member has joined in time. It is now removed unless it sends SyncGroup in time, and keeps its session alive. */
+function awaitSync(draft: Draft, { groupId }: ConsumerGroup, member: ConsumerMember): void {
+  cancelTimeouts(draft, groupId, member.memberId, "join", "rebalance");
+  scheduleTimeout(draft, groupId, member, "session");
+  scheduleTimeout(draft, groupId, member, "sync");
 }
 
 function updatedMetadata(
