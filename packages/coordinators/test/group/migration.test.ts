@@ -166,6 +166,16 @@ describe("a classic member of a consumer group (GC82)", () => {
     expect(group.line).toBe(error === "NONE" ? "Assigning 4 (1)" : "Reconciling 3 (2)");
   });
 
+  test("loses the topics of the regular expression that it had with the consumer protocol", () => {
+    const group = new ConsumerTest({ t: 2, u: 1 }, { migrationPolicy: "upgrade" });
+    group.consumer("modern", { subscribedTopicNames: ["u"], subscribedTopicRegex: "t", instanceId: "m" }).beat();
+    const targetTopics = () =>
+      group.describeConsumers().members[0]!.targetAssignment.topicPartitions.map(({ topicName }) => topicName);
+    expect(targetTopics().toSorted()).toEqual(["t", "u"]);
+    group.join("", { groupInstanceId: "m", ...reading(["u"]) });
+    expect(targetTopics()).toEqual(["u"]);
+  });
+
   test("gets a retriable error if the partition is unwritable or the commit times out", () => {
     const { group, id } = mixed();
     group.writeError = "NOT_ENOUGH_REPLICAS";

@@ -220,6 +220,18 @@ describe("dead letters", () => {
   });
 });
 
+it("SP30 a stored lease can be settled while a new leader's end offset is still below it", () => {
+  const h = new Harness([3]);
+  const jobs = h.receive(2);
+  h.write();
+  h.changeLeader();
+  h.endOffset = 1;
+  expect([h.settle(jobs[1], accept).status, h.settle({ ...jobs[1]!, offset: 2 }, accept).status]).toEqual([
+    "ok",
+    "stale",
+  ]);
+});
+
 it("SP52 a new state is written at once, and a loaded one is not", () => {
   const h = new Harness([]);
   h.write();

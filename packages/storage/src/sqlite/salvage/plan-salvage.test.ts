@@ -115,6 +115,11 @@ test.each<[string, string, Scenario]>([
   ["a decreasing epoch", `${OLD} 4-5 incomplete elsewhere`, { write: all(diverge(4), append(5)) }],
   ["fewer batches than the log", `${OLD} 4-7@4 7-7 same elsewhere`, { write: append(4), known: TAIL }],
   ["a truncation", "0-2@1 2-3@2 3-4", { write: diverge(3) }],
+  [
+    "a truncation that no batch reveals",
+    `${OLD} 4-4 same elsewhere`,
+    { write: (local) => local.commit({ type: "truncate", key, offset: Offset(3), logStartOffset: Offset(0) }) },
+  ],
   ["a truncation and no row", "0-1@1 1-3", { write: diverge(1, 2), damage: NO_ROW }],
   ["a later log start", "3-4@2 4-4", { write: startAt(3) }],
   ["only deleted batches", "2-4@2 4-4 same", { write: replace(0, 2, 1), known: startAt(2) }],
