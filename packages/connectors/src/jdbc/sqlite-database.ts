@@ -72,8 +72,11 @@ class SqliteDatabase implements Database {
     const references = `SELECT 1 FROM sqlite_schema s, pragma_foreign_key_list(s.name) k
       WHERE s.type = 'table' AND k."table" = ? COLLATE NOCASE`;
     const isReferenced = (await this.query(references, [name])).length > 0;
-    // Rows are written one by one in any case.
-    return { sqlName: qualified([name]), columns, isOrderSensitive: true, isReferenced };
+    const constraints = `SELECT 1 FROM pragma_index_list(?) WHERE "unique" AND origin <> 'pk'
+      UNION ALL SELECT 1 FROM pragma_foreign_key_list(?)
+      UNION ALL SELECT 1 FROM sqlite_schema WHERE type = 'trigger' AND tbl_name = ? COLLATE NOCASE`;
+    const isOrderSensitive = isReferenced || (await this.query(constraints, [name, name, name])).length > 0;
+    return { sqlName: qualified([name]), columns, isOrderSensitive, isReferenced };
   }
 
   async tables(): Promise<readonly ListedTable[]> {

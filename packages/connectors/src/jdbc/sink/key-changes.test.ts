@@ -79,6 +79,11 @@ test("a delete that follows its create leaves no values for a later key change (
   expect(results.join()).not.toContain("wrong");
 });
 
+test("a create whose old key's partition is ahead leaves that key's later row (IO46)", async () => {
+  const results = await outcomes({ hasLsn: true, maxTasks: 2, lags: true, retries: true }, [91, 97]);
+  expect(results.join()).not.toContain("wrong");
+});
+
 test.each([
   { hasLsn: true, maxTasks: 2 },
   { hasLsn: false, maxTasks: 1 },

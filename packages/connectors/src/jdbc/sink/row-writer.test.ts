@@ -23,9 +23,9 @@ const server = usePostgres();
 const TABLE = "CREATE TABLE t (id int PRIMARY KEY, n int, large text)";
 const KEPT = { large: UNAVAILABLE };
 
-async function start(created: Promise<TestDatabase>, settings: Settings = {}) {
+async function start(created: Promise<TestDatabase>, settings: Settings = {}, maxTasks = 1) {
   const db = await created;
-  const sink = await sinkTask(jdbcSink, db.url, { ...UPSERT, ...settings });
+  const sink = await sinkTask(jdbcSink, db.url, { ...UPSERT, ...settings }, maxTasks);
   // With the reasons of rejections, so that each comparison also shows that there were none.
   const rows = async (table = "t") => [...(await db.rows(`SELECT * FROM ${table} ORDER BY 1`)), ...sink.reasons];
   return { db, sink, rows };
@@ -157,6 +157,31 @@ describe.each(bothDialects(server))("$dialect", ({ create }) => {
     await sink.put(deleted, created, event("d", 2), event("c", 1, { large: "b" }), deleted);
     await sink.put(created);
     expect(await rows()).toEqual(["2|null|b"]);
+  });
+
+  test("a create that is not paired with its delete leaves a later row with the old key (IO46)", async () => {
+    const { sink, rows } = await start(create(TABLE), {}, 2);
+    await sink.put(movedTo(1, 2, { lsn: 8 }), event("c", 1, { n: 5, large: "later" }, { lsn: 9 }));
+    await sink.put(movedFrom(1, 2, { n: 6, ...KEPT }, { lsn: 8 }));
+    expect(await rows()).toEqual(["1|5|later", "2|6|later"]);
+  });
+
+  test("a delete leaves no values for a later key change if its create came in an earlier call (IO46)", async () => {
+    const { sink, rows } = await start(create(`${TABLE}; INSERT INTO t VALUES (1, 1, 'a')`));
+    const [deleted, created] = [movedTo(1, 2), movedFrom(1, 2, KEPT)];
+    for (const one of [created, deleted, event("d", 2), event("c", 1, { large: "b" }), created, deleted])
+      await sink.put(one);
+    expect(await rows()).toEqual(["2|null|b"]);
+  });
+
+  test.each([
+    ["a unique column", "n int UNIQUE", "true"],
+    ["deletes that are not applied", "n int", "false"],
+  ])("an early create moves the old row if a copy would conflict with %s (IO46)", async (_, column, deletes) => {
+    const setup = `CREATE TABLE t (id int PRIMARY KEY, ${column}, large text); INSERT INTO t VALUES (1, 7, 'a')`;
+    const { sink, rows } = await start(create(setup), { "delete.enabled": deletes }, 2);
+    await sink.put(movedFrom(1, 2, { n: 7, ...KEPT }, { lsn: 8 }));
+    expect(await rows()).toEqual(["2|7|a"]);
   });
 
   test("a deleted row's values outlast a call that is rolled back", async () => {

@@ -8,6 +8,7 @@ import type { TargetColumn } from "./table-shapes.ts";
 export class RowWriter {
   readonly #database: Database;
   readonly #skipsDuplicates: boolean;
+  readonly #appliesDeletes: boolean;
   readonly #moved: MovedRows;
   /** Key changes that this transaction has completed. The same one may happen again, with other values. */
   readonly #completedMoves = new Set<string>();
@@ -19,6 +20,7 @@ export class RowWriter {
   constructor(database: Database, options: SinkOptions, moved: MovedRows, warn: (message: string) => void) {
     this.#database = database;
     this.#skipsDuplicates = options.keyMode === "kafka";
+    this.#appliesDeletes = options.deletes === "apply";
     this.#moved = moved;
     this.#warn = warn;
   }
@@ -86,8 +88,29 @@ export class RowWriter {
     // An upsert would violate the NOT NULL of a kept column even if the row exists.
     if (await this.#update(step, keyOf(step))) return true;
     // The two halves of a key change are in different partitions, and this one arrived first.
-    if (otherKey === null || !(await this.#update(step, otherKey))) return false;
+    if (otherKey === null) return false;
+    // A second row with the same values could violate a unique constraint, and without deletes it would stay. Without a
+    // log position, the values that its delete then saves would be taken by the next key change between the same keys.
+    const mustMove = step.table.isOrderSensitive || !this.#appliesDeletes || step.lsn === null;
+    if (!(await (mustMove ? this.#update(step, otherKey) : this.#copyFrom(step, otherKey)))) return false;
     this.#warnOfOrder(step);
+    return true;
+  }
+
+  /**
+   * Creates the new row with the old row's values, and leaves the old row to its delete. false: there is no old row.
+   *
+   * The old key's partition may be ahead instead of behind. If the source changed the key 1 to 2 and then inserted
+   * another row 1, the table may have that new row by now. Moving it to the key 2 would lose it, since no later record
+   * writes it again.
+   */
+  async #copyFrom(create: RowStep, oldKey: SqlRow): Promise<boolean> {
+    const { table, columns, keyCount, values, kept } = create;
+    const condition = equalities(this.#database, columns.slice(0, keyCount), 0).join(" AND ");
+    const select = `SELECT ${nameList(kept)} FROM ${table.sqlName} WHERE ${condition}`;
+    const [old] = await this.#database.query(select, oldKey);
+    if (old === undefined) return false;
+    await this.#writeBatch([{ ...create, columns: [...columns, ...kept], values: [...values, ...old] }]);
     return true;
   }
 
