@@ -1,7 +1,7 @@
 /** Rows that the first half of a key change deleted, for the second half to take its unavailable values from. */
 import type { SqlValue } from "../database.ts";
 
-type Row = ReadonlyMap<string, SqlValue>;
+export type Row = ReadonlyMap<string, SqlValue>;
 
 const SIZE_MAX_BYTES = 64 * 1024 * 1024;
 const VALUE_OVERHEAD_BYTES = 64;

@@ -193,6 +193,15 @@ describe.each(bothDialects(server))("$dialect", ({ create }) => {
     expect(await rows()).toEqual(["2|a", expect.stringMatching(/check/i)]);
   });
 
+  test("a deleted row's values outlast a rolled back call that repeats its key change", async () => {
+    const { sink, rows } = await start(
+      create("CREATE TABLE t (id int PRIMARY KEY CHECK (id > 0), large text); INSERT INTO t VALUES (1, 'a')"),
+    );
+    await sink.put(movedTo(1, 2));
+    await sink.put(movedFrom(1, 2, KEPT), event("c", 1, { large: "b" }), movedTo(1, 2), event("c", -1));
+    expect(await rows()).toEqual(["2|a", expect.stringMatching(/check/i)]);
+  });
+
   test("a deleted row supplies no value for a column that it did not have", async () => {
     const settings = { "auto.evolve": "true" };
     const { sink, rows } = await start(create(`${TABLE}; INSERT INTO t VALUES (1, 1, 'a')`), settings);

@@ -1,6 +1,6 @@
 /** Applies changes in order, in one transaction (IO40), and keeps the values that a change does not carry (IO46). */
 import type { Database, SqlRow, SqlValue } from "../database.ts";
-import type { MovedRows } from "./moved-rows.ts";
+import type { MovedRows, Row } from "./moved-rows.ts";
 import { type RowStep, equalities, keyOf, nameList, rowId, statementFor } from "./row-step.ts";
 import { RecordError, type SinkOptions } from "./sink-options.ts";
 import type { TargetColumn } from "./table-shapes.ts";
@@ -14,6 +14,8 @@ export class RowWriter {
   readonly #completedMoves = new Set<string>();
   /** Those of them whose create came first. Their delete must not leave values for a later key change. */
   readonly #earlyCreates = new Set<string>();
+  /** Saved rows that this transaction has replaced. After a rollback, their creates are written again and need them. */
+  readonly #replacedRows = new Map<string, Row>();
   readonly #warn: (message: string) => void;
   readonly #warnedTables = new Set<string>();
 
@@ -46,8 +48,11 @@ export class RowWriter {
       }
       await this.#database.execute("COMMIT");
     } catch (error) {
+      for (const [id, row] of this.#replacedRows) this.#moved.set(id, row);
       await this.#database.execute("ROLLBACK").catch(() => undefined);
       throw error;
+    } finally {
+      this.#replacedRows.clear();
     }
     for (const id of this.#completedMoves) this.#moved.delete(id);
     return missing;
@@ -147,6 +152,8 @@ export class RowWriter {
     const [row] = await this.#database.query(select, oldKey);
     if (row === undefined) return;
     const values = new Map(table.columns.map(({ name }, index) => [name, row[index]!]));
+    const replaced = this.#moved.get(id);
+    if (replaced !== undefined && !this.#replacedRows.has(id)) this.#replacedRows.set(id, replaced);
     this.#moved.set(id, values);
     if (!followsCreate) this.#completedMoves.delete(id);
     await this.#writeBatch([step]);
