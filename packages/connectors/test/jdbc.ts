@@ -153,6 +153,7 @@ export async function sinkTask<Defs extends SettingDefs>(
     rejected: [] as SinkRecord[],
     reasons: [] as string[],
     logged: [] as string[],
+    problems: [] as readonly string[],
     onReport: async (): Promise<void> => undefined,
     put: async (...records: SinkRecord[]) => task.put(records),
   };
@@ -162,7 +163,7 @@ export async function sinkTask<Defs extends SettingDefs>(
     signal: new AbortController().signal,
     log: (level, message) => void sink.logged.push(`${level}: ${message}`),
     reportConnection: () => undefined,
-    reportProblems: () => undefined,
+    reportProblems: (problems) => void (sink.problems = problems),
     async report(rejected, error) {
       sink.rejected.push(rejected);
       sink.reasons.push(error.message);

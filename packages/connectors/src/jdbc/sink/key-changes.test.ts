@@ -59,10 +59,14 @@ async function outcomes(delivery: Delivery, seeds: readonly number[]): Promise<s
     while (arrived.length > 0)
       await sink.put(...arrived.splice(0, 1 + pick(12)), ...(delivery.retries && pick(3) === 0 ? [invalid()] : []));
     await sink.task.close!([0, 1, 2].map((partition) => ({ topic: "t", partition, deleted: true })));
-    await sink.task.stop!();
-    const isExact = String(await db.rows("SELECT * FROM t ORDER BY 1")) === String(expected);
-    const isReported = sink.logged.length > 0 || sink.rejected.some(({ partition }) => partition !== 9);
+    const rows = () => db.rows("SELECT * FROM t ORDER BY 1");
+    const isExact = String(await rows()) === String(expected);
+    const isReported = sink.problems.length > 0 || sink.rejected.some(({ partition }) => partition !== 9);
     results.push(`${isExact ? "exact" : "wrong"}, ${isReported ? "reported" : "silent"}`);
+    // The fix that the problem names: a snapshot.
+    await sink.put(...expected.map((row) => row.split("|")).map(([id, large]) => event("r", +id!, { large: large! })));
+    expect([await rows(), sink.problems], `seed ${seed}`).toEqual([expected, []]);
+    await sink.task.stop!();
   }
   return results;
 }
@@ -87,6 +91,8 @@ test("a create whose old key's partition is ahead leaves that key's later row (I
 test.each([
   { hasLsn: true, maxTasks: 2 },
   { hasLsn: false, maxTasks: 1 },
-])("stale values of unpaired key changes are reported: %o (IO46)", async (delivery) => {
-  expect(await outcomes({ ...delivery, lags: true, retries: true }, FIRST_SEEDS)).not.toContain("wrong, silent");
+])("stale values of unpaired key changes are reported: %o (IO46a)", async (delivery) => {
+  // Without log positions, these take the saved row of another key change while no row has the old key.
+  const seeds = [...FIRST_SEEDS, 74, 104, 122, 154, 176];
+  expect(await outcomes({ ...delivery, lags: true, retries: true }, seeds)).not.toContain("wrong, silent");
 });

@@ -8,10 +8,14 @@ const JSON_STRING = /^"(?:[^"\\]|\\.)*"$/;
 export class QuotedKeys {
   /** By topic. Null once a key had no quotes: quotes in other keys are then part of their text. */
   readonly #problems = new Map<string, string | null>();
-  readonly #report: (problems: readonly string[]) => void;
+  readonly #onChange: () => void;
 
-  constructor(report: (problems: readonly string[]) => void) {
-    this.#report = report;
+  constructor(onChange: () => void) {
+    this.#onChange = onChange;
+  }
+
+  get problems(): string[] {
+    return [...this.#problems.values()].filter((line) => line !== null);
   }
 
   check({ key, original: { topic } }: SinkRecord, { keyText, keys: [column], table }: RowChange): void {
@@ -21,7 +25,7 @@ export class QuotedKeys {
     const isQuoted = JSON_STRING.test(keyText);
     if (isQuoted && known !== undefined) return;
     this.#problems.set(topic, isQuoted ? problemOf(topic, table, column.name) : null);
-    if (isQuoted || known !== undefined) this.#report([...this.#problems.values()].filter((line) => line !== null));
+    if (isQuoted || known !== undefined) this.#onChange();
   }
 }
 

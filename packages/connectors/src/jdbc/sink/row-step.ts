@@ -61,10 +61,18 @@ const isCleared = (column: TargetColumn) => column.isNullable && !column.hasDefa
 
 export const keyOf = ({ values, keyCount }: RowStep) => values.slice(0, keyCount);
 
+export const keyText = (value: SqlValue) =>
+  value instanceof Uint8Array ? Buffer.from(value).toString("hex") : String(value);
+
 /** Identifies a row among those of all tables. */
 export function rowId(table: TargetTable, key: SqlRow): string {
-  const text = (value: SqlValue) => (value instanceof Uint8Array ? Buffer.from(value).toString("hex") : String(value));
-  return JSON.stringify([table.sqlName, ...key.map(text)]);
+  return JSON.stringify([table.sqlName, ...key.map(keyText)]);
+}
+
+/** The same for both halves of a key change. The log position distinguishes it from others between the same keys. */
+export function moveId(step: RowStep): string {
+  const keys = step.type === "delete" ? [...keyOf(step), ...step.otherKey!] : [...step.otherKey!, ...keyOf(step)];
+  return rowId(step.table, [...keys, step.lsn]);
 }
 
 export const nameList = (columns: readonly TargetColumn[]) => columns.map(({ name }) => quoted(name)).join(", ");

@@ -1,9 +1,19 @@
 /** Applies changes in order, in one transaction (IO40), and keeps the values that a change does not carry (IO46). */
 import type { Database, SqlRow, SqlValue } from "../database.ts";
 import type { MovedRows, Row } from "./moved-rows.ts";
-import { type RowStep, equalities, keyOf, nameList, rowId, statementFor } from "./row-step.ts";
+import { type RowStep, equalities, keyOf, moveId, nameList, rowId, statementFor } from "./row-step.ts";
 import { RecordError, type SinkOptions } from "./sink-options.ts";
 import type { TargetColumn } from "./table-shapes.ts";
+
+/**
+ * - `missing`: not applied, because its values are unavailable and no row has them.
+ * - `renamed`: a key change's delete gave its row the new key instead.
+ * - `saved`: a key change's delete saved its row for the create.
+ * - `restored`: a key change's create took the values of a saved row.
+ * - `unpaired`: a key change's create took values that may be older or newer than those that its delete would supply.
+ * - `displaced`: as `unpaired`, and it took the row from the old key, ahead of the delete.
+ */
+export type Outcome = "written" | "missing" | "renamed" | "saved" | "restored" | "unpaired" | "displaced";
 
 export class RowWriter {
   readonly #database: Database;
@@ -16,20 +26,17 @@ export class RowWriter {
   readonly #earlyCreates = new Set<string>();
   /** Saved rows that this transaction has replaced. After a rollback, their creates are written again and need them. */
   readonly #replacedRows = new Map<string, Row>();
-  readonly #warn: (message: string) => void;
-  readonly #warnedTables = new Set<string>();
 
-  constructor(database: Database, options: SinkOptions, moved: MovedRows, warn: (message: string) => void) {
+  constructor(database: Database, options: SinkOptions, moved: MovedRows) {
     this.#database = database;
     this.#skipsDuplicates = options.keyMode === "kafka";
     this.#appliesDeletes = options.deletes === "apply";
     this.#moved = moved;
-    this.#warn = warn;
   }
 
-  /** Returns the steps that were not applied, because their values are unavailable and no row has them. */
-  async write(steps: readonly RowStep[]): Promise<ReadonlySet<RowStep>> {
-    const missing = new Set<RowStep>();
+  /** Returns the outcome of each step. */
+  async write(steps: readonly RowStep[]): Promise<readonly Outcome[]> {
+    const outcomes = steps.map((): Outcome => "written");
     this.#completedMoves.clear();
     this.#earlyCreates.clear();
     await this.#database.begin();
@@ -39,7 +46,7 @@ export class RowWriter {
         if (isBatchable(step)) {
           while (to < steps.length && isBatchable(steps[to]!) && haveSameStatement(step, steps[to]!)) to += 1;
           await this.#writeBatch(steps.slice(from, to));
-        } else if (!(await this.#writeOne(step))) missing.add(step);
+        } else outcomes[from] = await this.#writeOne(step);
         for (const one of steps.slice(from, to)) {
           if (one.otherKey === null || one.type === "delete") continue;
           if (this.#deletedRow(one) === undefined) this.#earlyCreates.add(moveId(one));
@@ -55,7 +62,7 @@ export class RowWriter {
       this.#replacedRows.clear();
     }
     for (const id of this.#completedMoves) this.#moved.delete(id);
-    return missing;
+    return outcomes;
   }
 
   async #writeBatch(steps: readonly RowStep[]): Promise<void> {
@@ -67,39 +74,38 @@ export class RowWriter {
       await database.executeRows(statement, rows);
   }
 
-  /** Returns false if the record lacks values and no existing row can supply them. */
-  async #writeOne(step: RowStep): Promise<boolean> {
+  async #writeOne(step: RowStep): Promise<Outcome> {
     const { type, table, kept, otherKey } = step;
     if (type === "truncate") await this.#database.execute(`DELETE FROM ${table.sqlName}`);
-    else if (type === "delete") await this.#deleteOldKey(step, otherKey!);
+    else if (type === "delete") return this.#deleteOldKey(step, otherKey!);
     else if (type === "update") await this.#update(step, keyOf(step));
     else if (kept.length === 0) await this.#writeBatch([step]);
     else return this.#writeIncomplete(step);
-    return true;
+    return "written";
   }
 
   /** Takes the values that the record lacks from the row that a key change deleted, or leaves them in the table. */
-  async #writeIncomplete(step: RowStep): Promise<boolean> {
+  async #writeIncomplete(step: RowStep): Promise<Outcome> {
     const { type, kept, otherKey } = step;
     const old = otherKey === null ? undefined : this.#deletedRow(step);
     if (old && kept.every(({ name }) => old.has(name))) {
       // Without a log position, `old` may be from an earlier key change, and this one's delete still to come.
-      if (step.lsn === null && (await this.#exists(step, otherKey!))) this.#warnOfOrder(step);
+      const mayBeUnpaired = step.lsn === null && (await this.#exists(step, otherKey!));
       const values = [...step.values, ...kept.map(({ name }) => old.get(name)!)];
       await this.#writeBatch([{ ...step, columns: [...step.columns, ...kept], values }]);
-      return true;
+      return mayBeUnpaired ? "unpaired" : "restored";
     }
     if (type === "insert") throw unavailableError(step);
     // An upsert would violate the NOT NULL of a kept column even if the row exists.
-    if (await this.#update(step, keyOf(step))) return true;
+    if (await this.#update(step, keyOf(step))) return "written";
     // The two halves of a key change are in different partitions, and this one arrived first.
-    if (otherKey === null) return false;
+    if (otherKey === null) return "missing";
     // A second row with the same values could violate a unique constraint, and without deletes it would stay. Without a
     // log position, the values that its delete then saves would be taken by the next key change between the same keys.
     const mustMove = step.table.isOrderSensitive || !this.#appliesDeletes || step.lsn === null;
-    if (!(await (mustMove ? this.#update(step, otherKey) : this.#copyFrom(step, otherKey)))) return false;
-    this.#warnOfOrder(step);
-    return true;
+    if (!mustMove) return (await this.#copyFrom(step, otherKey)) ? "unpaired" : "missing";
+    if (!(await this.#update(step, otherKey))) return "missing";
+    return this.#appliesDeletes ? "displaced" : "unpaired";
   }
 
   /**
@@ -123,22 +129,13 @@ export class RowWriter {
     return this.#completedMoves.has(moveId(create)) ? undefined : this.#moved.get(moveId(create));
   }
 
-  #warnOfOrder({ table, kept }: RowStep): void {
-    if (this.#warnedTables.has(table.sqlName)) return;
-    this.#warnedTables.add(table.sqlName);
-    this.#warn(
-      `the table ${table.sqlName} may have stale values in ${nameList(kept)}: a key change's create could not be ` +
-        "paired with its delete; set REPLICA IDENTITY FULL on the source table, and copy it again with a snapshot",
-    );
-  }
-
   async #exists({ table, columns, keyCount }: RowStep, key: SqlRow): Promise<boolean> {
     const condition = equalities(this.#database, columns.slice(0, keyCount), 0).join(" AND ");
     return (await this.#database.query(`SELECT 1 FROM ${table.sqlName} WHERE ${condition}`, key)).length > 0;
   }
 
   /** The first half of a key change. */
-  async #deleteOldKey(step: RowStep, newKey: SqlRow): Promise<void> {
+  async #deleteOldKey(step: RowStep, newKey: SqlRow): Promise<Outcome> {
     const { table, values: oldKey } = step;
     const condition = equalities(this.#database, step.columns, 0).join(" AND ");
     const id = moveId(step);
@@ -146,17 +143,18 @@ export class RowWriter {
     // Deleting a referenced row would fail, or cascade.
     if (table.isReferenced && !(await this.#exists(step, newKey))) {
       await this.#update({ ...step, values: newKey }, oldKey);
-      return;
+      return "renamed";
     }
     const select = `SELECT ${nameList(table.columns)} FROM ${table.sqlName} WHERE ${condition}`;
     const [row] = await this.#database.query(select, oldKey);
-    if (row === undefined) return;
+    if (row === undefined) return "written";
     const values = new Map(table.columns.map(({ name }, index) => [name, row[index]!]));
     const replaced = this.#moved.get(id);
     if (replaced !== undefined && !this.#replacedRows.has(id)) this.#replacedRows.set(id, replaced);
     this.#moved.set(id, values);
     if (!followsCreate) this.#completedMoves.delete(id);
     await this.#writeBatch([step]);
+    return followsCreate ? "written" : "saved";
   }
 
   /** Gives the row with `key` the values of the step, including its key. false: there is no such row. */
@@ -171,12 +169,6 @@ export class RowWriter {
     const assignments = equalities(this.#database, set, 0).join(", ");
     return (await this.#database.execute(`UPDATE ${table.sqlName} SET ${assignments} WHERE ${condition}`, bound)) > 0;
   }
-}
-
-/** The same for both halves of a key change. The log position distinguishes it from others between the same keys. */
-function moveId(step: RowStep): string {
-  const keys = step.type === "delete" ? [...keyOf(step), ...step.otherKey!] : [...step.otherKey!, ...keyOf(step)];
-  return rowId(step.table, [...keys, step.lsn]);
 }
 
 function isBatchable({ type, kept, otherKey, columns }: RowStep): boolean {

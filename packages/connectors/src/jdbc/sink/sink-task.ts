@@ -18,6 +18,7 @@ import { type RowStep, rowStep } from "./row-step.ts";
 import { RowWriter, unavailableError } from "./row-writer.ts";
 import { RecordError, type SinkOptions } from "./sink-options.ts";
 import { type Planned, inSourceOrder, isKeyChange, partitionId, splitAtUnpaired } from "./source-order.ts";
+import { StaleRows } from "./stale-rows.ts";
 import { MissingColumnError, TableShapes } from "./table-shapes.ts";
 
 interface Target {
@@ -38,7 +39,8 @@ export class JdbcSinkTask implements SinkTask {
   readonly #options: SinkOptions;
   readonly #moved = new MovedRows();
   readonly #missing = new MissingRows();
-  readonly #quotedKeys = new QuotedKeys((problems) => this.#context!.reportProblems(problems));
+  readonly #stale = new StaleRows();
+  readonly #quotedKeys = new QuotedKeys(() => this.#listProblems());
   /** Written or reported before a transient error interrupted their call, which the runtime repeats. */
   readonly #finished = new WeakSet<SinkRecord>();
   /** Only a single task that applies deletes is sure to get both halves of a key change. */
@@ -78,6 +80,7 @@ export class JdbcSinkTask implements SinkTask {
   async commit(offsets: readonly TopicOffset[]): Promise<readonly TopicOffset[]> {
     if (performance.now() - this.#heldSinceMs >= HOLD_MAX_MS) await this.#writeReady([], true);
     await this.#reject(this.#missing.overdue());
+    if (this.#stale.tableCount > 0) this.#listProblems();
     // Within a partition, the waiting records precede the held ones.
     const unfinished = [...this.#missing.waiting, ...this.#held];
     return offsets.map((next) => {
@@ -164,8 +167,14 @@ export class JdbcSinkTask implements SinkTask {
         steps.push(rowStep(change, record.topic, table, this.#options));
         records.push(record);
       }
-      const missing = await writer.write(steps);
-      for (const [index, step] of steps.entries()) this.#missing.track(records[index]!, step, missing.has(step));
+      const outcomes = await writer.write(steps);
+      const staleTableCount = this.#stale.tableCount;
+      for (const [index, step] of steps.entries()) {
+        this.#missing.track(records[index]!, step, outcomes[index] === "missing");
+        this.#stale.track(step, outcomes[index]!);
+      }
+      // Each changed line is logged, so the row counts are only updated at each commit.
+      if (this.#stale.tableCount !== staleTableCount) this.#listProblems();
       return null;
     } catch (error) {
       if (error instanceof RecordError || classifyError(address, error) === "record") return error as Error;
@@ -179,8 +188,13 @@ export class JdbcSinkTask implements SinkTask {
     return {
       database,
       shapes: new TableShapes(database, this.#options),
-      writer: new RowWriter(database, this.#options, this.#moved, (message) => this.#context!.log("warn", message)),
+      writer: new RowWriter(database, this.#options, this.#moved),
     };
+  }
+
+  /** A report replaces the previous one, so it has the problems of every kind. */
+  #listProblems(): void {
+    this.#context!.reportProblems([...this.#quotedKeys.problems, ...this.#stale.problems]);
   }
 
   async #report(record: SinkRecord, error: Error): Promise<void> {
