@@ -1,4 +1,11 @@
-/** Converts a record to a row change: a row to write or delete, with its values decoded. */
+/**
+ * Converts a record to a row change: a row to write or delete, or a table to truncate. It needs no database.
+ *
+ * - Values are decoded wherever a schema or a header gives their type, so the date 19797 becomes 2024-03-15 (IO44).
+ * - Each field is in at most one of `keys`, `others` and `unavailable`. The placeholder for an unchanged large value is
+ *   never in `others`, so it cannot overwrite that value (IO46).
+ * - A record that lacks what the settings require throws a `RecordError`, so the task rejects only that record.
+ */
 import type { ConnectValue, Schema, SchemaAndValue, SinkRecord } from "@vitrine/connect/plugin";
 import { exactDigits, isMembers, jsonOf, parseJson } from "@vitrine/connect/plugin";
 import { WINDOW_HEADER, ownValue } from "@vitrine/core";
@@ -53,44 +60,104 @@ const KAFKA_TYPES = ["string", "int32", "int64"].map((label) => fieldType(label)
 const DIGITS: FieldType = { kind: "decimal", isArray: false, isEncoded: false, decode: (value) => value };
 const NONE: readonly Cell[] = [];
 
+/** What a record's schema and headers say about its row. */
+interface RowFormat {
+  readonly origin: RowChange["origin"];
+  /** From the schema, or else from a database source's type header. */
+  readonly types: FieldTypes | null;
+  /** The date and time columns, if SQL wrote the row. */
+  readonly times: FieldTypes | null;
+  readonly window: Window | null;
+}
+
 /** null: the record changes no row. Throws if the record lacks what the settings require. */
 export function rowChange(record: SinkRecord, options: SinkOptions): RowChange | null {
-  const { schema, value } = record.value;
-  const envelope = isEnvelope(record.value) ? (value as Members) : null;
-  const op = envelope === null ? (value === null ? "d" : "c") : envelope["op"];
-  const type = op === "d" ? "delete" : op === "t" ? "truncate" : "write";
-  if (type === "write" && op !== "c" && op !== "u" && op !== "r") return null;
-  if ((type === "truncate" && !options.truncates) || (type === "delete" && options.deletes === "skip")) return null;
-  if (type === "delete" && options.deletes === "reject")
-    throw new RecordError(
-      `the record has no value; with delete.enabled=true and ${options.names.keyMode}=record_key it deletes its row`,
-    );
+  const envelope = isEnvelope(record.value) ? (record.value.value as Members) : null;
+  const type = changeTypeOf(record, envelope, options);
+  if (type === null) return null;
   const source = envelope?.["source"] ?? null;
   const table = tableOf(record, source, options);
   if (table === null) return null;
+
+  const format = formatOf(record, envelope);
+  const cells = type === "write" ? rowCells(record, envelope, format) : NONE;
+  const keys = type === "truncate" ? NONE : keysOf(record, cells, format, options);
+  const { others, unavailable } = nonKeyCells(record.topic, cells, keys, options);
+  const otherKey = options.keyMode === "record_key" ? otherKeyOf(record, type, keys) : null;
+  return {
+    type,
+    table,
+    keys: keys.map(decoded),
+    keyText: typeof record.key.value === "string" ? record.key.value : null,
+    others,
+    unavailable,
+    otherKey,
+    origin: format.origin,
+    lsn: isMembers(source) && typeof source["lsn"] === "number" ? source["lsn"] : null,
+  };
+}
+
+/** null: the record is skipped. */
+function changeTypeOf(record: SinkRecord, envelope: Members | null, options: SinkOptions): RowChange["type"] | null {
+  // Outside an envelope, a tombstone is a delete and any other value is a create.
+  const plainOperation = record.value.value === null ? "d" : "c";
+  switch (envelope === null ? plainOperation : envelope["op"]) {
+    // A create, an update, or a row that a snapshot has read.
+    case "c":
+    case "u":
+    case "r":
+      return "write";
+    case "t":
+      return options.truncates ? "truncate" : null;
+    case "d":
+      if (options.deletes === "reject")
+        throw new RecordError(
+          `the record has no value; with delete.enabled=true and ${options.names.keyMode}=record_key it deletes its row`,
+        );
+      return options.deletes === "apply" ? "delete" : null;
+    default:
+      // Such as `m`, a logical decoding message, which belongs to no table.
+      return null;
+  }
+}
+
+function formatOf(record: SinkRecord, envelope: Members | null): RowFormat {
+  const { schema } = record.value;
   const rowSchema = schema && envelope !== null ? rowSchemaOf(schema) : schema;
   const window = record.headers.length === 0 ? null : windowOf(record);
-  // A type header on a windowed row is that of the query's input.
-  const types = window !== null && !rowSchema ? null : typesOf(record, "value", rowSchema);
-  const times = envelope === null ? sqlTimesOf(record.headers, record.original.topic) : null;
-  const own =
-    type === "write" ? valueCells(record, envelope === null ? value : (envelope["after"] ?? null), types, times) : NONE;
-  const cells = window !== null && type === "write" ? withWindow(own, window) : own;
-  const origin = envelope === null ? (types === null ? "json" : "typed") : "envelope";
-  const keys =
-    type === "truncate"
-      ? NONE
-      : ((window && windowKey(record, window, options)) ?? keysOf(record, cells, origin, options, times));
+  // A query passes on the headers of its input, so the type header of a windowed row describes other fields. If the
+  // input had a decimal `total` and the result has a count of that name, the count would be decoded as base64 text.
+  // Only a schema, or the types in the window header, describe the result.
+  const hasInheritedTypes = window !== null && !rowSchema;
+  const types = hasInheritedTypes ? null : typesOf(record, "value", rowSchema);
+  if (envelope !== null) return { origin: "envelope", types, times: null, window };
+  const times = sqlTimesOf(record.headers, record.original.topic);
+  return { origin: types === null ? "json" : "typed", types, times, window };
+}
+
+/** The fields of the row to write, not yet decoded. */
+function rowCells(record: SinkRecord, envelope: Members | null, { types, times, window }: RowFormat): readonly Cell[] {
+  const row = envelope === null ? record.value.value : (envelope["after"] ?? null);
+  const cells = valueCells(record, row, types, times);
+  return window === null ? cells : withWindow(cells, window);
+}
+
+/** Divides the fields that the settings select. A key column takes its value from `keys`, even if the row differs. */
+function nonKeyCells(
+  topic: string,
+  cells: readonly Cell[],
+  keys: readonly Cell[],
+  options: SinkOptions,
+): Pick<RowChange, "others" | "unavailable"> {
   const others: Cell[] = [];
   const unavailable: Cell[] = [];
-  for (const cell of cells)
-    if (options.isWanted(record.topic, cell.name) && !keys.some(({ name }) => name === cell.name))
-      if (options.isUnavailable(cell.value)) unavailable.push(cell);
-      else others.push(decoded(cell));
-  const lsn = isMembers(source) && typeof source["lsn"] === "number" ? source["lsn"] : null;
-  const otherKey = options.keyMode === "record_key" ? otherKeyOf(record, type, keys) : null;
-  const keyText = typeof record.key.value === "string" ? record.key.value : null;
-  return { type, table, keys: keys.map(decoded), keyText, others, unavailable, otherKey, origin, lsn };
+  for (const cell of cells) {
+    if (!options.isWanted(topic, cell.name) || keys.some(({ name }) => name === cell.name)) continue;
+    // Tested before decoding, which would turn the placeholder of a decimal into an ordinary number.
+    if (options.isUnavailable(cell.value)) unavailable.push(cell);
+    else others.push(decoded(cell));
+  }
+  return { others, unavailable };
 }
 
 /** The kind of column that the cell needs; null: it has neither a type nor a value. */
@@ -219,8 +286,8 @@ function withWindow(cells: readonly Cell[], { key, types }: Window): readonly Ce
 
 /** null: the settings or a transform choose another key. */
 function windowKey(record: SinkRecord, { key }: Window, options: SinkOptions): readonly Cell[] | null {
-  const { keyMode, keyFields, names } = options;
-  if (keyMode !== "record_key" || isMembers(record.key.value)) return null;
+  const { keyFields, names } = options;
+  if (isMembers(record.key.value)) return null;
   const isBound = (field: string) => field === "WINDOWSTART" || field === "WINDOWEND";
   if (keyFields.length === 0 || keyFields.some(isBound)) return chosen(key, "key", options);
   // Any other single name is a column for the key's bytes.
@@ -241,13 +308,8 @@ function decoded(cell: Cell): Cell {
   }
 }
 
-function keysOf(
-  record: SinkRecord,
-  cells: readonly Cell[],
-  origin: RowChange["origin"],
-  options: SinkOptions,
-  times: FieldTypes | null,
-): readonly Cell[] {
+/** The key columns, not yet decoded. */
+function keysOf(record: SinkRecord, cells: readonly Cell[], format: RowFormat, options: SinkOptions): readonly Cell[] {
   const { keyMode, keyFields } = options;
   switch (keyMode) {
     case "none":
@@ -257,8 +319,10 @@ function keysOf(
       const names = keyFields.length === KAFKA_COLUMNS.length ? keyFields : KAFKA_COLUMNS;
       return [topic, partition, offset].map((value, at) => ({ name: names[at]!, type: KAFKA_TYPES[at]!, value }));
     }
-    case "record_key":
-      return recordKey(record, origin, options, times);
+    case "record_key": {
+      const windowed = format.window === null ? null : windowKey(record, format.window, options);
+      return windowed ?? recordKey(record, format, options);
+    }
     case "record_value":
       return chosen(cells, "value", options);
     case "record_header": {
@@ -275,12 +339,7 @@ const plainCell = (name: string, { schema, value }: SchemaAndValue): Cell => ({
   value,
 });
 
-function recordKey(
-  record: SinkRecord,
-  origin: RowChange["origin"],
-  options: SinkOptions,
-  times: FieldTypes | null,
-): readonly Cell[] {
+function recordKey(record: SinkRecord, { origin, times }: RowFormat, options: SinkOptions): readonly Cell[] {
   const { keyFields, names } = options;
   const { schema, value } = record.key;
   if (value === null)
