@@ -59,6 +59,9 @@ const KAFKA_TYPES = ["string", "int32", "int64"].map((label) => fieldType(label)
 /** A decimal that is text already, such as a JSON number that a double would round. */
 const DIGITS: FieldType = { kind: "decimal", isArray: false, isEncoded: false, decode: (value) => value };
 const NONE: readonly Cell[] = [];
+/** The name that headers give to a key without fields. */
+const UNNAMED_KEY = "";
+const INTEGER_TEXT = /^-?\d+$/;
 
 /** What a record's schema and headers say about its row. */
 interface RowFormat {
@@ -339,35 +342,68 @@ const plainCell = (name: string, { schema, value }: SchemaAndValue): Cell => ({
   value,
 });
 
+/** A key with fields gives a column for each chosen field. Any other key is one column, which the settings name. */
 function recordKey(record: SinkRecord, { origin, times }: RowFormat, options: SinkOptions): readonly Cell[] {
   const { keyFields, names } = options;
   const { schema, value } = record.key;
   if (value === null)
     throw new RecordError(`the record has no key, and ${names.keyMode}=record_key takes the row's key from it`);
   const types = typesOf(record, "key", schema);
-  if (isMembers(value)) return chosen(cellsOf(value, types, times), "key", options);
-  // StringConverter, the default for keys, writes a struct as JSON.
-  const object = objectIn(value);
-  const isConverted = object !== null && Object.keys(object).join() === "schema,payload";
-  if (origin === "envelope" && (isConverted || (typeof value === "string" && value.startsWith("Struct{"))))
-    throw new RecordError(
-      `the key ${excerpt(value)} cannot be read as fields; set key.converter to JsonConverter in both connectors`,
-    );
-  if (object !== null && !isConverted && keyFields.every((field) => Object.hasOwn(object, field)))
-    return chosen(cellsOf(object, types, times), "key", options);
+  const fields = isMembers(value) ? value : fieldsInTextKey(value, origin, keyFields);
+  if (fields !== null) return chosen(cellsOf(fields, types, times), "key", options);
   if (keyFields.length !== 1)
     throw new RecordError(`the record's key is a single value; name its column in ${names.keyFields}`);
-  // A transform may have made a key of the field with that name.
-  const [name, row] = [keyFields[0]!, record.value.value];
-  const time = times?.get(name) ?? (isMembers(row) && Object.hasOwn(row, name) ? undefined : times?.get(""));
-  if (time !== undefined && typeof value !== "object" && /^-?\d+$/.test(String(value)))
-    return [asSqlTime({ name, type: null, value: BigInt(value) }, time)];
-  const type = types?.get("");
-  if (type === undefined || (type.kind === "bytes" && schema)) return [plainCell(keyFields[0]!, record.key)];
-  // StringConverter writes bytes unchanged, a decimal as its digits, and Debezium's dates and times as their numbers.
-  if (type.kind === "decimal" && schema?.type === "string") return [{ name: keyFields[0]!, type: DIGITS, value }];
-  const isCount = typeof value === "string" && /^(?:date|time|timestamp)$/.test(type.kind) && /^-?\d+$/.test(value);
-  return [{ name: keyFields[0]!, type, value: isCount ? BigInt(value) : value }];
+  const column = keyFields[0]!;
+  return [sqlTimeKey(record, column, times) ?? singleKey(record.key, column, types?.get(UNNAMED_KEY))];
+}
+
+/**
+ * StringConverter, the default for keys, reads a JSON key as text. Returns the fields of that text, or null if the key
+ * counts as a single value: it is not a JSON object, is wrapped with its schema, or lacks one of `keyFields`.
+ */
+function fieldsInTextKey(key: ConnectValue, origin: RowChange["origin"], keyFields: readonly string[]): Members | null {
+  const object = objectIn(key);
+  // From JsonConverter with schemas, and from Apache Kafka's StringConverter.
+  const isWrapped = object !== null && Object.keys(object).join() === "schema,payload";
+  const isJavaStruct = typeof key === "string" && key.startsWith("Struct{");
+  if (isWrapped || isJavaStruct) {
+    // Any text can be the key of a plain record. The key of a change event stands for the source's key columns, and
+    // storing it whole would put `Struct{id=1}` where the source has 1.
+    if (origin !== "envelope") return null;
+    throw new RecordError(
+      `the key ${excerpt(key)} cannot be read as fields; set key.converter to JsonConverter in both connectors`,
+    );
+  }
+  return object !== null && keyFields.every((field) => Object.hasOwn(object, field)) ? object : null;
+}
+
+/** A single key that SQL has written as the number of a date or time (IO145a). null: it is another kind of key. */
+function sqlTimeKey(record: SinkRecord, column: string, times: FieldTypes | null): Cell | null {
+  const key = record.key.value;
+  const row = record.value.value;
+  // If the row has a field with the column's name, a transform may have made the key from that field. The type of the
+  // key that SQL wrote then says nothing about it, and would turn an ordinary number into a date.
+  const mayBeFromField = isMembers(row) && Object.hasOwn(row, column);
+  const type = times?.get(column) ?? (mayBeFromField ? undefined : times?.get(UNNAMED_KEY));
+  if (type === undefined || typeof key === "object" || !INTEGER_TEXT.test(String(key))) return null;
+  return asSqlTime({ name: column, type: null, value: BigInt(key) }, type);
+}
+
+/**
+ * A single key, with the `type` that the source's header gives it. That type expects the form that JsonConverter
+ * writes, such as base64 for bytes and decimals. StringConverter writes other forms, and its keys have a schema.
+ */
+function singleKey(key: SchemaAndValue, column: string, type: FieldType | undefined): Cell {
+  const { schema, value } = key;
+  if (type === undefined) return plainCell(column, key);
+  // With a schema, the key has the bytes themselves. Decoding them as base64 would give another key.
+  if (type.kind === "bytes" && schema) return plainCell(column, key);
+  // The text has the digits. Decoded as base64, 12.50 would be rejected and 1250 would become another number.
+  if (type.kind === "decimal" && schema?.type === "string") return { name: column, type: DIGITS, value };
+  // Debezium's dates and times are counts, such as of days, which arrive here as text.
+  const isTime = type.kind === "date" || type.kind === "time" || type.kind === "timestamp";
+  const isCount = isTime && typeof value === "string" && INTEGER_TEXT.test(value);
+  return { name: column, type, value: isCount ? BigInt(value) : value };
 }
 
 export function objectIn(value: ConnectValue): Members | null {
