@@ -78,6 +78,9 @@ export function rebuildImage(
       draft.setPartition(topicId, partition, {
         ...old,
         ...(elrEnabled(image) ? { isr: [], elr: eligible, lastKnownElr: eligible } : { isr: eligible }),
+        // The image has no field for "this replica was in sync", so several entries mean that the first one was
+        // (`inSyncSurvivorOf`). Otherwise the election after the comparison would count as unclean, and report a
+        // possible loss although no committed record is missing.
         ...(isCompared && { elr: [], lastKnownElr: isInSync ? [brokerId, ...brokers] : eligible }),
         leader: NO_LEADER,
         leaderEpoch: advanced(Math.max(old.leaderEpoch, ...survivors.map(({ latestEpoch }) => latestEpoch))),

@@ -83,7 +83,11 @@ export class Follower {
     const earlier = isEmpty ? { cleanedTo: Infinity, settledTo: before } : this.#context.copy;
     const copy = earlier && purged ? { ...earlier, cleanedTo: Math.min(earlier.cleanedTo, purged.cleanedTo) } : null;
     this.#context.copy = copy;
+    // Compaction on the leader has removed tombstones that this log has not reached. Suppose that it has a key's value
+    // at offset 3, and the tombstone at offset 8 is gone: by continuing, it would keep the deleted key permanently. So
+    // it starts again, unless all that it has was copied from leaders that had already compacted that far.
     if (purged && before < purged.upTo && !this.#isFreshCopy) {
+      // Starting again discards this log, which may be the only intact copy of what is damaged on the leader.
       if (purged.isLeaderDamaged) return RETRY_CORRUPT;
       const outdated = { type: "outdated", logEndOffset: before, purgedTo: purged.upTo } as const;
       if (copy === null || purged.upTo > copy.cleanedTo || copy.settledTo <= log.logStartOffset)

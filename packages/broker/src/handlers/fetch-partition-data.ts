@@ -53,6 +53,9 @@ export function partitionDataOf(slot: Slot, format: ResponseFormat, image: Metad
     const range = log?.damaged.find(({ upTo }) => upTo > slot.spec.fetchOffset);
     if (range) data.unknownTags = [numbersTag(DAMAGED_RANGE_TAG, [range.from, range.upTo])];
   }
+  // A follower that is behind the purged offset may have missed tombstones, and must copy the log again. One that is
+  // copying also needs the compacted offset with every response. It remembers the lowest, so that it can continue
+  // under a new leader that has purged no further than that, instead of discarding its copy (F23).
   if (slot.replica && log && !failed && slot.spec.fetchOffset < Math.max(log.purgedTo, log.cleanedTo))
     data.unknownTags = [numbersTag(PURGED_TO_TAG, [log.purgedTo, log.damaged.length > 0 ? 1 : 0, log.cleanedTo])];
   return data;

@@ -102,6 +102,8 @@ export class WaitingFetch {
     const isAllowed = servesShareGroups(parts.image()) && access?.allows("READ", "GROUP", groupId) !== false;
     if (!isAllowed || this.#options.session?.isSuperseded() || acquisition.slots.length === 0) return this.#finish();
     acquisition.open();
+    // A throttled response is empty. Records that were acquired for it would stay locked until their locks expire, and
+    // use up a delivery that nobody saw. So the quota is checked first, with a charge of zero bytes.
     if (this.#charge(0) > 0) return this.#finish();
     const isLate = nowMs >= this.#maxWaitAtMs;
     const isLast = isEvicted || (this.#loadAtMs !== null && nowMs >= this.#loadAtMs);

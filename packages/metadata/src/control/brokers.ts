@@ -54,6 +54,9 @@ export function registerBroker(
     const start = startOf(control, draft, request, report, cleanShutdown);
     // An earlier controller received the logs, so the broker must send them again.
     if (start === null) return registrationReply("NOT_CONTROLLER", -1);
+    // A directory that was restored from a snapshot looks intact to its own process. Only its peers' logs show that
+    // it is behind, so it waits for their reports; otherwise it could lead with a log that lacks committed records.
+    // A broker without an intact directory loses its eligibility below, and has nothing to prove.
     const returning = cleanShutdown ? new ReturningBroker(control, draft, request.brokerId, start) : null;
     const awaitedPeers = returning?.awaitedPeers() ?? [];
     if (awaitedPeers.length > 0) return registrationReply("REPLICA_NOT_AVAILABLE", -1, { awaitedPeers });
@@ -95,6 +98,8 @@ export function registerBroker(
   control.sessions.begin(request.brokerId, draft.at.nowMs);
   forgetReports(control, request.brokerId);
   if (!resumes) {
+    // A lossy broker leaves the ELR as well as the ISR, even if it is a partition's only replica: its log is no longer
+    // known to have the committed records, so electing it must count as unclean.
     const leaving = new Set([request.brokerId]);
     updatePartitions(control, draft, { leaving, ...(cleanShutdown ? {} : { lossy: leaving }) });
   }

@@ -37,7 +37,11 @@ export interface Summary {
   /** When the latest reset began, and when values last became uncertain (XD11). */
   readonly resetMs: number;
   readonly uncertainMs: number;
-  /** When the last event was sent that had a placeholder, and the last whose key had changed its partition (XD19). */
+  /**
+   * When the last event was sent that had a placeholder, and the last whose key had changed its partition. REBUILD is
+   * rejected if both have happened since the last reset (XD19). It would read the partitions in another order than the
+   * events arrived in, and could then miss the value behind a placeholder.
+   */
   readonly placeholderMs: number;
   readonly splitMs: number;
   readonly rowCount: number;

@@ -142,6 +142,9 @@ export class UpstreamProgress {
     if (boundMs !== writer.boundMs) Object.assign(writer, { boundMs, changedInRound: round.number });
     // Its watermark cannot pass what its own writers hold, however much it has seen.
     const seenMs = Math.min(metadata?.get(SEEN_KEY) ?? -1, inputHoldMs);
+    // Consuming the input is not the same as having written its results: a final window or an unmatched join row waits
+    // for the writer's own watermark. If the writer counted as idle before that, its readers' time could be raised past
+    // those results, which would then be dropped as late. So a round is passed only once the watermark is there.
     writer.settled.add(seenMs, { ...NO_MARK, passed });
     ({ passed } = writer.settled.at(watermarkMs));
     const ownHoldMs = metadata?.get(holdKey(sink.name)) ?? Infinity;
