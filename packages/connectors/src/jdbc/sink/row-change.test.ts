@@ -185,6 +185,15 @@ describe("keys", () => {
     expect([textOf(keys), keyText]).toEqual([cells, typeof key === "string" ? key : null]);
   });
 
+  test.each<[string, ConnectValue, string]>([
+    ["=Date", { n: 7 }, 'id:date="1970-01-03"'],
+    ["=Date", { id: 2 }, 'id="2"'],
+    ["=Timestamp&id=Date", { id: 2 }, 'id:date="1970-01-03"'],
+  ])("with SQL's times %s and the row %j, a single key is read as %s (IO145a)", (times, row, key) => {
+    const given = record("2", row, { headers: { "__vitrine.times": `t?${times}` } });
+    expect(textOf(changeOf(given, { keyFields: ["id"] }).keys)).toBe(key);
+  });
+
   test.each([5, "a"])("a change event may have the single key %j", (key) => {
     expect(changeOf(record(key, CREATE), { keyFields: ["id"] }).keys).toMatchObject([{ value: key }]);
   });

@@ -37,6 +37,12 @@ test.each(["", "CREATE TABLE child (id int REFERENCES t)"])("a row stays listed 
   expect(await listed()).toMatch(/^1 row .* in "b", such as id="5"/);
 });
 
+test("a referenced row is listed under its new key even if the create goes to another task", async () => {
+  const { sink, listed } = await afterEarlyCreates("CREATE TABLE child (id int REFERENCES t)");
+  await sink.put(event("d", 2), movedTo(4, 5, { lsn: 13 }));
+  expect(await listed()).toMatch(/^1 row .* id="5"/);
+});
+
 test("a row that was moved ahead of its delete is listed under both keys", async () => {
   const { sink, listed } = await afterEarlyCreates();
   await sink.put(event("t", null), event("c", 6, { a: "a6", b: "b6" }), movedFrom(6, 7, KEPT));
