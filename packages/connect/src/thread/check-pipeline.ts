@@ -12,11 +12,11 @@ import type { PartUse, PipelineCheck, PipelineConfig } from "./thread-calls.ts";
 export async function checkPipeline(pipeline: PipelineConfig): Promise<PipelineCheck> {
   const errors: SettingFault[] = [];
   const uses: string[] = [];
-  for (const of of ["key", "value", "header"] as const) {
-    const { within, plugin, settings } = pipeline[of];
+  for (const part of ["key", "value", "header"] as const) {
+    const { within, plugin, settings } = pipeline[part];
     const converter = await findPlugin(plugin, "converter");
     const tracked = new TrackedSettings(settings);
-    errors.push(...thrownBy(() => converter.create(tracked, of), within, within));
+    errors.push(...thrownBy(() => converter.create(tracked, part), within, within));
     uses.push(...Array.from(tracked.accessed, (name) => `${within}.${name}`));
   }
   const steps = pipeline.transforms.flatMap(({ predicate, ...transform }) => {
