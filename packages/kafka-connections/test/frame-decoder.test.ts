@@ -99,6 +99,33 @@ describe("decoding frames", () => {
     },
   );
 
+  test.each([1, 5, 70_000])("each large frame is admitted by its size and API key, after %i bytes first", (cut) => {
+    const frames = [
+      { sizeBytes: 200_000, key: 3 },
+      { sizeBytes: 1_500_000, key: 0x0102 },
+    ];
+    const [admitted, allocated] = [[] as typeof frames, [] as typeof frames];
+    const decoder = new FrameDecoder(
+      (sizeBytes, key) => {
+        allocated.push({ sizeBytes, key });
+        return new Uint8Array(sizeBytes);
+      },
+      (sizeBytes, key) => admitted.push({ sizeBytes, key }) > 0,
+    );
+    for (const { sizeBytes, key } of frames) {
+      const body = Buffer.alloc(sizeBytes, "vitrine");
+      body.writeInt16BE(key);
+      const stream = framed(body);
+      const results = [stream.subarray(0, cut), stream.subarray(cut, 100_000), stream.subarray(100_000)].map((part) => {
+        decoder.push(part);
+        return decoder.next(2_000_000);
+      });
+      expect(results.map((frame) => frame && body.equals(frame))).toEqual([null, null, true]);
+    }
+    expect(admitted).toEqual(frames);
+    expect(allocated).toEqual(expect.arrayContaining(frames));
+  });
+
   test("a frame that completes while it waits for admission is returned", () => {
     const decoder = new FrameDecoder(undefined, () => false);
     const frame = framed(Buffer.alloc(200_000, 7));

@@ -60,6 +60,18 @@ test.each([errorOf("SQLITE_CORRUPT"), new CorruptData(), "unknown"])("%s may nee
   expect(describeOpenFailure("/data", error)).toContain("move the directory");
 });
 
+test.each([
+  ["EACCES", "x"],
+  ["EIO", "x"],
+  ["SQLITE_READONLY", "SQLITE_READONLY: x"],
+  ["SQLITE_IOERR_WRITE", "SQLITE_IOERR_WRITE: x"],
+  ["SQLITE_BUSY", "SQLITE_BUSY: x"],
+  ["SQLITE_CORRUPT", "SQLITE_CORRUPT: x"],
+])("a failure to open after %s names the directory and the cause", (code, cause) => {
+  const error = Object.assign(errorOf(code), { message: "x" });
+  expect(describeOpenFailure("/data", error)).toContain(`/data cannot be opened (${cause}).`);
+});
+
 test("disallowed code generation is blamed on Node's flag, not on the disk", () => {
   expect(describeOpenFailure("d", new EvalError("x"))).toBe(
     "d cannot be opened (x). Start Node without --disallow-code-generation-from-strings.",
