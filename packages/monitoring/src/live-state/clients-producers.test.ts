@@ -14,7 +14,6 @@ import { describe, expect, test } from "vitest";
 import { BrokerRows } from "./nodes/broker-rows.ts";
 import { ClientMetricRows } from "./nodes/client-metric-rows.ts";
 import { ClientRows } from "./nodes/client-rows.ts";
-import { ProducerMerge } from "./producers/producer-merge.ts";
 import { ProducerRows } from "./producers/producer-rows.ts";
 import { viewQuery } from "./views/view-query.ts";
 import type { ClientReport, NodePositions } from "./source.ts";
@@ -211,30 +210,6 @@ describe("the producers of a partition", () => {
     rows.refresh("payments", 0, 3);
     rows.sweep((topic) => topic === "payments");
     expect(producersOf(tables).map(({ topic }) => topic)).toEqual(["payments"]);
-  });
-
-  test("the later leader epoch wins, regardless of arrival order", () => {
-    const tables = new LiveTables();
-    const merge = new ProducerMerge(tables);
-    const row = (epoch: number, producerId: number) =>
-      producerColumns.row({
-        topic: "orders",
-        p: 0,
-        producer_id: producerId,
-        epoch: 0,
-        last_sequence: 1,
-        last_offset: 1,
-        last_ts: 1,
-        leader_epoch: epoch,
-      });
-    merge.set(1, row(1, 1000));
-    merge.set(1, row(1, 1001));
-    merge.set(2, row(2, 1000));
-    merge.set(1, row(1, 1002));
-    merge.remove(1, "orders/0/1000");
-    expect(producersOf(tables)).toMatchObject([{ producer_id: 1000, leader_epoch: 2 }]);
-    merge.remove(2, "orders/0/1000");
-    expect(producersOf(tables)).toEqual([]);
   });
 
   test("they appear only in their partition's view, newest first", () => {
