@@ -18,6 +18,8 @@ import { checksInThisThread } from "../src/log/arriving-batches.ts";
 
 /** The one-way network latency. */
 const HOP_MS = 0.2;
+/** The brokers' monotonic clocks at the start. On a clock at 0, a time could pass for a duration. */
+const MONOTONIC_START_MS = 3_600_000;
 
 interface Timer {
   readonly atMs: number;
@@ -243,7 +245,7 @@ export class SmallCluster {
         properties: this.#properties,
       },
       clock: {
-        nowMs: () => this.nowMs,
+        nowMs: () => MONOTONIC_START_MS + this.nowMs,
         wallMs: () => 1_700_000_000_000 + Math.floor(this.nowMs) + this.wallErrorMs + (this.clockErrorsMs.get(id) ?? 0),
         originMs: this.#clockOriginMs,
       },
@@ -258,7 +260,8 @@ export class SmallCluster {
         soon: (run) => this.#at(0.01, run, id),
         wakeAt: (deadlineMs, run) => {
           const mine = ++wakeUp;
-          if (deadlineMs !== null) this.#at(Math.max(0, deadlineMs - this.nowMs), () => mine === wakeUp && run(), id);
+          if (deadlineMs === null) return;
+          this.#at(Math.max(0, deadlineMs - MONOTONIC_START_MS - this.nowMs), () => mine === wakeUp && run(), id);
         },
       },
       network: {

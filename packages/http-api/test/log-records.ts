@@ -19,8 +19,8 @@ const bytesOf = (data: Data) => (typeof data === "string" ? Buffer.from(data) : 
 
 export function logRecord({
   offset = 0,
-  timestampMs = 1,
-  leaderEpoch = 0,
+  timestampMs = 9,
+  leaderEpoch = 4,
   key = null,
   value = "1",
   headers = {},

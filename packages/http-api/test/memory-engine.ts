@@ -113,7 +113,7 @@ export class MemoryEngine implements SharedEngine, MemoryState {
   }
 
   metadataPosition() {
-    return { offset: this.#offset as ReturnType<Engine["metadataPosition"]>["offset"], epoch: 1 };
+    return { offset: this.#offset as ReturnType<Engine["metadataPosition"]>["offset"], epoch: 6 };
   }
 
   actions(): readonly Action[] {
@@ -145,7 +145,7 @@ export class MemoryEngine implements SharedEngine, MemoryState {
   }
 
   ages(): ReadonlyMap<number, number> {
-    return new Map([1, 2, 3].map((id) => [id, 5]));
+    return new Map([1, 2, 3].map((id) => [id, 50 + id]));
   }
 
   async call<Body>(apiKey: number, body: unknown, options: CallOptions): Promise<CallResult<Body>> {
@@ -209,7 +209,7 @@ export class MemoryEngine implements SharedEngine, MemoryState {
       const replicas = [1, 2, 3].map((_, i) => ((partition + i) % 3) + 1);
       topic.partitions = [
         ...topic.partitions,
-        { partition, leader: replicas[0]!, leaderEpoch: 0, partitionEpoch: 0, replicas, isr: replicas, elr: [] },
+        { partition, leader: replicas[0]!, leaderEpoch: 0, partitionEpoch: 20, replicas, isr: replicas, elr: [] },
       ];
       topic.logs.push({ start: 0, end: 0, batches: [] });
     }

@@ -195,9 +195,9 @@ export function outcomeOf(promise: Promise<unknown>): { value?: unknown; error?:
   return outcome;
 }
 
-/** Each record has its offset as its value and timestamp, and a key such as `k7`. */
+/** The record at offset 7 has the key `k7`, the value 7 and the timestamp 5007. */
 export function recordsFrame(id: number, offsets: readonly number[], fields: { p?: number } & Frame = {}) {
   const { p = 0 } = fields;
-  const r = offsets.map((o) => ({ o, ts: o, k: `k${o}`, v: o }));
+  const r = offsets.map((o) => ({ o, ts: 5_000 + o, k: `k${o}`, v: o }));
   return { t: "records", id, p, r, next: `${p}:${offsets.at(-1)! + 1}`, hw: 100, lag: 9, ...fields };
 }

@@ -78,10 +78,10 @@ test("M144 only discards without acknowledged records expire", () => {
   const { cluster, a, b, report, recorded } = setUp();
   report(a);
   report(a, { acknowledged: 0 }, 1);
-  cluster.wallMs = HARMLESS_RETAINED_MS - 1;
+  cluster.wallMs += HARMLESS_RETAINED_MS - 1;
   report(b, { acknowledged: 0 });
   expect(recorded()).toHaveLength(3);
-  cluster.wallMs = HARMLESS_RETAINED_MS;
+  cluster.wallMs += 1;
   report(b, { acknowledged: 1 }, 1);
   expect(recorded().map(({ acknowledged }) => acknowledged)).toEqual([5, 0, 1]);
   expect(cluster.image.discards.size).toBe(3);

@@ -52,10 +52,11 @@ export class TestCluster {
   readonly log: MetadataRecord[] = [];
   readonly events: ControllerEvent[] = [];
   nowMs = 1_000;
-  epoch = 1;
+  wallMs = 1_700_000_000_000;
+  /** It differs from every broker id, and from the leader epochs that a test reaches. */
+  epoch = 41;
   controller: Controller;
   /** The image of a node that replays the log. */
-  wallMs = 0;
   follower: MetadataImage = emptyImage(CLUSTER_ID);
 
   constructor(settings: Partial<ControllerSettings> = {}) {

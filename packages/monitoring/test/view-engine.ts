@@ -50,7 +50,7 @@ export class ViewEngine implements Engine {
   }
 
   metadataPosition() {
-    return { offset: Offset(this.#offset), epoch: 1 };
+    return { offset: Offset(this.#offset), epoch: 6 };
   }
 
   actions(): readonly Action[] {
@@ -87,7 +87,7 @@ export class ViewEngine implements Engine {
   create(name: string, partitions: number): void {
     const rows = Array.from({ length: partitions }, (_, partition): PartitionInfo => {
       const replicas = [0, 1, 2].map((i) => ((partition + i) % 3) + 1);
-      return { partition, leader: replicas[0]!, leaderEpoch: 0, partitionEpoch: 0, replicas, isr: replicas, elr: [] };
+      return { partition, leader: replicas[0]!, leaderEpoch: 0, partitionEpoch: 20, replicas, isr: replicas, elr: [] };
     });
     this.#topics.set(name, {
       topicId: randomUuid(this.#random),
@@ -167,16 +167,16 @@ function broker(id: number): BrokerInfo {
 
 /** The metrics of a nearly idle broker. */
 export const nodeReport = {
-  pid: 1,
-  upSinceMs: 1,
-  rss: 1,
-  cpuPercent: 1,
-  connections: 0,
-  diskUsed: 1,
-  diskFree: 1,
+  pid: 4_321,
+  upSinceMs: 17,
+  rss: 90_000_000,
+  cpuPercent: 2,
+  connections: 5,
+  diskUsed: 30_000_000,
+  diskFree: 80_000_000_000,
   uncommittedBytes: 0,
   durability: "fsync",
-  commitMs: 1,
+  commitMs: 3,
   writeStages: new Map(),
   recordsOut: 0,
   bytesOut: 0,
@@ -192,7 +192,7 @@ export function positionsOf(topic: string, partition: number, end: number, epoch
     lastStableOffset: Math.max(0, end - 1),
     replicas: [1, 2, 3].map((node) => ({ node, logEnd: end - (node - 1), durableEnd: end - node })),
     sizeBytes: end * 100,
-    bytesIn: end * 100,
+    bytesIn: end * 130,
     recordsIn: end,
   };
 }

@@ -56,7 +56,7 @@ test("a key's newest retained record wins, then the lowest partition, and all ar
           one.value === null
             ? ""
             : readRecord(
-                { ...logRecord(one), version: `${one.partition}.${one.offset}.0.abcdef` },
+                { ...logRecord(one), version: `${one.partition}.${one.offset}.4.abcdef` },
                 one.partition,
                 "auto",
               ),

@@ -26,14 +26,14 @@ test.each([
     },
   ],
 ])("%j keeps its bytes", (spec, fields) => {
-  expect(JSON.parse(envelopeLine(logRecord(spec), null))).toEqual({ timestamp: 1, ...fields });
+  expect(JSON.parse(envelopeLine(logRecord(spec), null))).toEqual({ timestamp: 9, ...fields });
 });
 
 test.each(["null", " 1", "1 ", "[\n1]", "[\r1]", "", "text"])(
   "the value %j would change as JSON, so it is text",
   (value) => {
     expect(JSON.parse(envelopeLine(logRecord({ value }), 0))).toEqual({
-      timestamp: 1,
+      timestamp: 9,
       partition: 0,
       value_text: value,
     });
@@ -42,5 +42,5 @@ test.each(["null", " 1", "1 ", "[\n1]", "[\r1]", "", "text"])(
 
 test("a decoded key replaces the stored one, on the same line", () => {
   const record = { ...logRecord({ key: BINARY }), decodedKey: { json: "[\r\n1]" } };
-  expect(envelopeLine(record, null)).toBe('{"timestamp":1,"key":[  1],"value":1}\n');
+  expect(envelopeLine(record, null)).toBe('{"timestamp":9,"key":[  1],"value":1}\n');
 });

@@ -94,6 +94,6 @@ test.each([
   [{ decodedKey: { json: "2", window: { start: 3 } } }, { key_json: 2, key_window: { start: 3 } }],
   [{ value: Buffer.from("1\n") }, { text: "1\n" }],
 ])("decoding results and inexact JSON have fields of their own (%#)", (given, fields) => {
-  const plain = { partition: 4, offset: 0, timestamp: 1, key: null, headers: [], value: 1, encoding: "json" };
+  const plain = { partition: 4, offset: 0, timestamp: 9, key: null, headers: [], value: 1, encoding: "json" };
   expect(JSON.parse(readRecord({ ...logRecord(), ...given }, 4, "auto"))).toEqual({ ...plain, ...fields });
 });

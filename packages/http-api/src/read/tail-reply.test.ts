@@ -20,7 +20,7 @@ const JSON_VALUES = { ...NDJSON, path: "values" } as const;
 const LINES = { path: "values", type: "text/plain" } as const;
 const CONNECTED = ": connected\nretry: 2000\n\n";
 const CAUGHT_UP = "event: caught_up\ndata: {}\n\n";
-const FIELDS = ['"o":0,"ts":1,"k":null,"v":1', '"o":1,"ts":1,"k":null,"v":"x","enc":"text"'];
+const FIELDS = ['"o":0,"ts":9,"k":null,"v":1', '"o":1,"ts":9,"k":null,"v":"x","enc":"text"'];
 
 /** A response whose writes are flushed only when the test says so. */
 class RawResponse extends EventEmitter {

@@ -6,7 +6,7 @@ import { TOPIC } from "../../test/transactional-engine.ts";
 import type { SessionHost } from "./session.ts";
 
 const SUB = { t: "sub", id: 1, topics: [TOPIC], from: "earliest" };
-const wire = (o: number) => ({ o, ts: 1, k: null, v: 1 });
+const wire = (o: number) => ({ o, ts: 9, k: null, v: 1 });
 const RECORD_CHARS = JSON.stringify(wire(0)).length;
 const credit = (amounts: object) => ({ t: "credit", id: 1, ...amounts });
 

@@ -12,5 +12,5 @@ test.each([
   [Buffer.alloc(9, 0x80), 2, "auto", { v: "", enc: "text", size: 9 }],
   [null, 0, "auto", { v: null, tomb: true }],
 ] as const)("a preview ends at a character boundary, at most four bytes early (%#)", (value, bytes, format, fields) => {
-  expect(JSON.parse(wireRecord(logRecord({ value }), bytes, { format }))).toEqual({ o: 0, ts: 1, k: null, ...fields });
+  expect(JSON.parse(wireRecord(logRecord({ value }), bytes, { format }))).toEqual({ o: 0, ts: 9, k: null, ...fields });
 });

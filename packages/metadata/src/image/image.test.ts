@@ -179,11 +179,14 @@ test("M5 a metadata transaction becomes visible as a whole, or never", () => {
 test("M6 loading a snapshot replaces the image and returns the delta", () => {
   const cluster = some();
   const loader = new MetadataLoader(emptyImage(CLUSTER_ID));
-  const { delta } = loader.loadSnapshot(snapshotRecords(cluster.image), { offset: cluster.image.offset, epoch: 1 });
+  const { delta } = loader.loadSnapshot(snapshotRecords(cluster.image), {
+    offset: cluster.image.offset,
+    epoch: cluster.epoch,
+  });
   expect(loader.image).toEqual(cluster.image);
   expect(delta.topicsCreated.map((topic) => topic.name)).toEqual([T, "u"]);
-  loader.skipTo({ offset: Offset(cluster.image.offset + 1), epoch: 2 });
-  expect(loader.image).toEqual({ ...cluster.image, offset: cluster.image.offset + 1, epoch: 2 });
+  loader.skipTo({ offset: Offset(cluster.image.offset + 1), epoch: 42 });
+  expect(loader.image).toEqual({ ...cluster.image, offset: cluster.image.offset + 1, epoch: 42 });
 });
 
 test("M6 a snapshot keeps racks, endpoints, features, fences and eligible leaders", () => {

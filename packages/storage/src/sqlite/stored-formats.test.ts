@@ -156,7 +156,9 @@ test("a directory of format 4 opens with its packed segments, producers and epoc
   const { producers, epochs, purgedTo } = store.store.logs.get(descriptor().key)!;
   const offsets = [...Array(18).keys()];
   expect(await store.offsets(descriptor())).toEqual(offsets);
-  const retries = offsets.map((n) => makeBatch({ baseOffset: 18, producerId: 2 ** 52 + n * 2 ** 33 }).meta);
+  const retries = offsets.map(
+    (n) => makeBatch({ baseOffset: 18, producerId: 2 ** 52 + n * 2 ** 33, producerEpoch: 0 }).meta,
+  );
   expect(retries.map((meta) => producers.check(meta))).toMatchObject(offsets.map((baseOffset) => ({ baseOffset })));
   expect([epochs.entries.map(({ epoch }) => epoch), purgedTo, store.logger]).toEqual([offsets, 4, []]);
 });

@@ -14,6 +14,7 @@ export interface BatchOptions {
   /** Default 0. */
   readonly epoch?: number;
   readonly payload?: string;
+  /** Of the last record. Each record is one millisecond later than the one before. */
   readonly timestampMs?: number;
   readonly producerId?: number;
   readonly producerEpoch?: number;
@@ -58,7 +59,7 @@ function metaOf(options: BatchOptions, sizeBytes: number): BatchMetadata {
     sizeBytes,
     crc: 0,
     attributes: (isControl ? 0x20 : 0) | (isTransactional ? 0x10 : 0),
-    baseTimestampMs: options.timestampMs ?? 1000,
+    baseTimestampMs: (options.timestampMs ?? 1000) - (records - 1),
     maxTimestampMs: options.timestampMs ?? 1000,
     producerId: options.producerId ?? -1,
     producerEpoch: options.producerEpoch ?? (options.producerId === undefined ? -1 : 0),

@@ -9,12 +9,16 @@ export interface BatchSpec {
   /** The total size, including the header. */
   readonly sizeBytes?: number;
   readonly epoch?: number;
+  /** Of the last record. Each record is one millisecond later than the one before. */
   readonly timestampMs?: number;
   readonly producerId?: number;
+  readonly producerEpoch?: number;
   readonly baseSequence?: number;
 }
 
 const HEADER_BYTES = 61;
+/** It differs from the default leader epoch and base sequence. */
+const PRODUCER_EPOCH = 6;
 /** The payload generator repeats after this many bytes, so the rest is copied. */
 const PERIOD_BYTES = 65_536;
 
@@ -39,10 +43,10 @@ export function makeBatch(spec: BatchSpec): Batch {
   bytes.writeInt32BE(epoch, 12);
   bytes[16] = 2;
   bytes.writeInt32BE(records - 1, 23);
-  bytes.writeBigInt64BE(BigInt(timestampMs), 27);
+  bytes.writeBigInt64BE(BigInt(timestampMs - (records - 1)), 27);
   bytes.writeBigInt64BE(BigInt(timestampMs), 35);
   bytes.writeBigInt64BE(BigInt(producerId), 43);
-  bytes.writeInt16BE(producerId < 0 ? -1 : 0, 51);
+  bytes.writeInt16BE(producerId < 0 ? -1 : (spec.producerEpoch ?? PRODUCER_EPOCH), 51);
   bytes.writeInt32BE(producerId < 0 ? -1 : (spec.baseSequence ?? 0), 53);
   bytes.writeInt32BE(records, 57);
   bytes.writeUInt32BE(crc32c(bytes.subarray(21)), 17);

@@ -23,7 +23,8 @@ import { descriptor, freshDir, removeDir } from "./open-store.ts";
 
 export { aborted, numbers, range } from "../log/offsets.ts";
 
-export const LOG = descriptor();
+/** Its partition differs from its row id, its file number and its first offset. */
+export const LOG = descriptor(17);
 export const KIB = 1024;
 export const MIB = 1024 * KIB;
 
@@ -151,7 +152,11 @@ export function batchWithKeys(
   { valueBytes = 0, ...options }: Parameters<typeof buildBatch>[1] & { readonly valueBytes?: number } = {},
 ): Batch {
   const value = Buffer.alloc(valueBytes);
-  const records = keys.map((key) => ({ key: key === null ? null : Buffer.from(key), value, timestampMs: 1000 }));
+  const records = keys.map((key, at) => ({
+    key: key === null ? null : Buffer.from(key),
+    value,
+    timestampMs: 1000 + baseOffset + at,
+  }));
   return batchOf(buildBatch(records, { baseOffset, leaderEpoch: 0, ...options }));
 }
 

@@ -35,7 +35,7 @@ test("a running node is captured only once it has paused, and is then resumed", 
   confirm();
   await captured;
   expect([dataFile(3), CLEAN_SHUTDOWN_FILE].map((name) => held().includes(name))).toEqual([true, false]);
-  expect([await node.isCurrent(), await node.logEnds()]).toEqual([true, [[`orders-0 ${LOG.topicId}`, 6]]]);
+  expect([await node.isCurrent(), await node.logEnds()]).toEqual([true, [[`orders-17 ${LOG.topicId}`, 6]]]);
   await node.resume();
   await node.release();
   expect([request(), held()]).toEqual([null, []]);

@@ -46,7 +46,7 @@ const blockFiles = (local: LocalStorage) =>
 
 /** Gives each of these logs a batch in as many sealed files. */
 function withHistory(local: LocalStorage, logCount: number, fileCount: number): LocalStorage {
-  const logs = numbers(0, logCount).map((partition) => descriptor(partition));
+  const logs = numbers(0, logCount).map((at) => descriptor(LOG.partition + at));
   local.commit(...logs.map((log): LogOp => ({ type: "create", descriptor: log })));
   for (const batch of batchesAt(numbers(0, fileCount)))
     local.commit(...logs.map((log): LogOp => ({ type: "append", key: log.key, batch }))).rotate();

@@ -121,7 +121,7 @@ test.each<[string, LogOp[], (number | null)[]]>([
   ["is created and written", [create, { type: "append", key: NEW.key, batch: makeBatch({ baseOffset: 0 }) }], [7, 1]],
   ["is created and led", [create, { type: "epochs", key: NEW.key, entries: epochsOf([1, 0]) }], [7, 0]],
   ["is created in another shard", [{ type: "create", descriptor: descriptor(1, "compact") }], [7, 0]],
-  ["moves to another shard", [{ type: "create", descriptor: descriptor(0, "compact") }], [7, 2]],
+  ["moves to another shard", [{ type: "create", descriptor: descriptor(LOG.partition, "compact") }], [7, 2]],
   ["gets a leader epoch", [{ type: "epochs", key, entries: epochsOf([0, 0]) }], [4, 2]],
   ["is removed", [{ type: "remove", key }], [null, 2]],
   ["is restarted at its end", [{ type: "restart", key, offset: Offset(4) }], [4, 2]],

@@ -145,7 +145,7 @@ test.each([
 ])(
   "of a log in two shards, the later state counts, also at a start (recreated: %s, old shard rotated: %i)",
   (isRecreated, rotations) => {
-    const moved = descriptor(0, "compact");
+    const moved = descriptor(LOG.partition, "compact");
     const local = threeFiles().commit({ type: "create", descriptor: descriptor(1, "compact") });
     if (rotations > 0) local.rotate();
     const name = basename(local.activeFile().path);

@@ -228,7 +228,7 @@ test("producers, epochs and offsets follow their log to a new file and to anothe
   const local = new LocalStorage().append(batchesAt([30])).commit(...SIDE_OPS);
   local.commit({ type: "producers", key, changed: [plain, { ...plain, producerId: 3 }], removed: [] });
   local.commit({ type: "producers", key, changed: [], removed: [3] });
-  local.rotate().commit({ type: "create", descriptor: descriptor(0, "other") });
+  local.rotate().commit({ type: "create", descriptor: descriptor(LOG.partition, "other") });
   expect(describeDirectory(local.opened).logs).toMatchObject([
     { epochs: epochs(9), producers: [PRODUCER, plain], producerBlocks: [block(1)], purgedTo: 1, arrivals: [] },
   ]);
@@ -288,7 +288,7 @@ test("a removal is reported once, unless the log is created again, and later ope
 test("a log stays in its file if it is renamed, or its retention class changes back within a commit", () => {
   const renamed = { ...LOG, topicName: "renamed" };
   const local = new LocalStorage().commit(
-    { type: "create", descriptor: descriptor(0, "other") },
+    { type: "create", descriptor: descriptor(LOG.partition, "other") },
     { type: "create", descriptor: renamed },
   );
   expect(loadStates(local.shards).logs.get(key)).toMatchObject({ descriptor: renamed, fileNo: 1, generation: 1 });
