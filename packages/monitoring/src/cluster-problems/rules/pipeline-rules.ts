@@ -271,7 +271,8 @@ function* connectorFindings(
       title: `${label} needs action`,
       evidence: problems.flatMap((problem) => quoted(upperFirst(problem), topics)),
       nextStep:
-        "Apply the fix that the evidence names. Only users who may see the connector's errors see the evidence.",
+        "Apply the fix that the evidence names; Connect's GET /connectors?expand=progress has all of it. " +
+        "Only users who may see the connector's errors see the evidence.",
     };
   if (state === "FAILED" || failed.length > 0)
     yield {
@@ -286,7 +287,7 @@ function* connectorFindings(
         ...failed.flatMap(({ id, error }) => quoted(error, topics, `Task ${id}: `)),
         ...(failed.length > 0 ? [`${failed.length} of ${amount(tasks.length, "task")} failed`] : []),
       ],
-      nextStep: "Fix the cause of the error, then restart the connector.",
+      nextStep: "Fix the cause of the error, which the connector's status has in full, then restart the connector.",
     };
   else if (isPaused(connector)) return;
   else if (retrying.length > 0)
