@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { tlsFetch } from "@vitrine/security/authentication";
 import { waitFor } from "../../fixtures/cluster/cluster.ts";
 import { type Started, startProgram } from "../../fixtures/cluster/command-line.ts";
+import { bundlePort } from "../../fixtures/system/free-ports.ts";
 
 export const VOTERS: readonly number[] = [1, 2, 3];
 export const PLENTY_BYTES = 8e9;
@@ -35,8 +36,8 @@ export class Hosts {
   readonly members = new Set<number>();
   /** The hosts that were ready, and to which nothing has been done since. None of their processes may exit. */
   readonly serving = new Set<number>();
-  /** The gateways' port. It is below those that other tests bind on all addresses. */
-  readonly port = randomInt(2_000, 2_500);
+  /** The gateways' port. */
+  readonly port = bundlePort();
   readonly #subnet = `127.${randomInt(1, 255)}.${randomInt(255)}`;
   readonly entry: string;
   readonly #running = new Map<number, Started>();

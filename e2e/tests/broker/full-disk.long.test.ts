@@ -25,6 +25,7 @@ import { describeWith } from "../../fixtures/system/prerequisite.ts";
 import { expectProblem } from "../../fixtures/http/problems.ts";
 import { createTopic, json, produce, valuesOf } from "../../fixtures/cluster/topics.ts";
 import { findAnomalies, readAll, WriteLoad } from "../../fixtures/workloads/write-load.ts";
+import { bundlePort } from "../../fixtures/system/free-ports.ts";
 
 const MEBIBYTE = 1024 * 1024;
 /** Fits three brokers' ballast files, with a few hundred MB above the 512 MB free-space limit. */
@@ -232,7 +233,7 @@ describeWith(mountDisk(), "one broker's disk", ({ dir }) => {
   }, 300_000);
 
   test("a host starts with 0 bytes free, and serves reads", async () => {
-    const [name, port] = [`127.${randomInt(1, 255)}.${randomInt(255)}.1`, randomInt(2_000, 2_500)];
+    const [name, port] = [`127.${randomInt(1, 255)}.${randomInt(255)}.1`, bundlePort()];
     const bundle = join(dir, "bundle");
     expect(await run(["bundle", "--host", name, "--port", `${port}`, "--out", bundle])).toMatchObject({ code: 0 });
     const secret = (file: string) => readFileSync(join(bundle, "operator/security", file), "utf8");

@@ -8,6 +8,7 @@ import { tlsFetch } from "@vitrine/security/authentication";
 import { afterAll, expect, test } from "vitest";
 import { waitFor } from "../../fixtures/cluster/cluster.ts";
 import { codeBlocks, commandLine, type Started } from "../../fixtures/cluster/command-line.ts";
+import { bundlePort } from "../../fixtures/system/free-ports.ts";
 
 const PARTITIONS = [0, 1, 2];
 const SLOWLY = { everyMs: 500, timeoutMs: 120_000 };
@@ -17,7 +18,7 @@ const { run, start, shell } = await commandLine(() => ({ cwd: dir }));
 const subnet = `127.${randomInt(1, 255)}.${randomInt(255)}`;
 const hosts = [1, 2, 3].map((id) => `${subnet}.${id}`);
 const [first, , third] = hosts as [string, string, string];
-const port = randomInt(2_000, 2_500);
+const port = bundlePort();
 const brokers = new Map<string, Started>();
 
 function install(host: string): void {

@@ -13,6 +13,7 @@ import { commandLine, type Started, startProgram } from "../../fixtures/cluster/
 import { earlierRelease } from "../../fixtures/cluster/earlier-release.ts";
 import { vitrineEntry } from "../../fixtures/cluster/vitrine-entry.ts";
 import { describeWith } from "../../fixtures/system/prerequisite.ts";
+import { bundlePort } from "../../fixtures/system/free-ports.ts";
 
 const TIMEOUT = { timeout: 300_000 };
 const SLOWLY = { everyMs: 250, timeoutMs: 120_000 };
@@ -26,7 +27,7 @@ const [A, B, C, ADDED, BALANCER] = [1, 2, 3, 4, 100].map((last) => `${SUBNET}.${
   string,
   string,
 ];
-const PORT = randomInt(2_000, 2_500);
+const PORT = bundlePort();
 /** The gateway, Schema Registry and the broker. */
 const PORTS = [PORT, PORT + 1, PORT + 12];
 const running = new Map<string, Started>();

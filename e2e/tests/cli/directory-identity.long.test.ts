@@ -8,6 +8,7 @@ import { startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
 import { codeBlocks, commandLine, type Started } from "../../fixtures/cluster/command-line.ts";
 import { createTopic, produce, valuesOf } from "../../fixtures/cluster/topics.ts";
 import { tlsFetch } from "@vitrine/security/authentication";
+import { bundlePort } from "../../fixtures/system/free-ports.ts";
 
 const { run, start } = await commandLine(() => ({}));
 
@@ -84,10 +85,9 @@ test("ND4 a secured directory without cluster.json starts again with the file fr
 test("ND2 ND6 hosts reject each other's data, and wait if all have lost theirs", async ({ skip }) => {
   skip(process.platform !== "linux", "needs several loopback addresses");
   const out = temporary();
-  // The addresses are this test's own, and the ports are below those that other tests bind on all addresses.
   const subnet = `127.${randomInt(1, 255)}.${randomInt(255)}`;
   const names = [1, 2, 3].map((id) => `${subnet}.${id}`);
-  const port = String(randomInt(2_000, 2_500));
+  const port = String(bundlePort());
   await run(["bundle", ...names.flatMap((name) => ["--host", name]), "--port", port, "--out", out]);
   const dataOf = (at: number) => join(out, names[at]!, "data");
   let hosts: Started[] = [];

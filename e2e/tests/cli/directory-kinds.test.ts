@@ -20,6 +20,7 @@ import { INCOMPLETE_BACKUP } from "../../../apps/server/src/data-directory/clust
 import { waitFor } from "../../fixtures/cluster/cluster.ts";
 import { commandLine } from "../../fixtures/cluster/command-line.ts";
 import { jsonLines } from "../../fixtures/cluster/rolling-hosts.ts";
+import { bundlePort } from "../../fixtures/system/free-ports.ts";
 
 const TIMEOUT = { timeout: 180_000 };
 const root = mkdtempSync(join(tmpdir(), "vitrine-kinds-"));
@@ -27,7 +28,7 @@ const root = mkdtempSync(join(tmpdir(), "vitrine-kinds-"));
 const { run, start } = await commandLine(() => ({ cwd: root, env: { INVOCATION_ID: "" } }));
 // The address is this test's own, and the ports are below those that other tests bind on all addresses.
 const HOST = `127.${randomInt(1, 255)}.${randomInt(255)}.1`;
-const PORT = String(randomInt(2_000, 2_500));
+const PORT = String(bundlePort());
 const made = (name: string) => join(root, "made", name);
 
 /** Returns the exit code and the output. A host that becomes ready counts as 0, and keeps running. */

@@ -7,6 +7,7 @@ import { tlsFetch } from "@vitrine/security/authentication";
 import { afterAll, beforeEach, expect, test } from "vitest";
 import { waitFor } from "../../fixtures/cluster/cluster.ts";
 import { commandLine, type Started, startProgram } from "../../fixtures/cluster/command-line.ts";
+import { bundlePort } from "../../fixtures/system/free-ports.ts";
 
 const PARTITIONS = [0, 1, 2, 3];
 const BALLAST_RECORDS = 8;
@@ -22,7 +23,7 @@ const env = { VITRINE_SET_BROKER_SESSION_TIMEOUT_MS: "20000" };
 const { run, start } = await commandLine(() => ({ cwd: dir, env }));
 // The addresses are this test's own, and the ports are below those that other tests bind on all addresses.
 const subnet = `127.${randomInt(1, 255)}.${randomInt(255)}`;
-const port = randomInt(2_000, 2_500);
+const port = bundlePort();
 const hostOf = (id: number) => `${subnet}.${id}`;
 const url = `https://${hostOf(1)}:${port + 12}`;
 const nodes = new Map<number, Started>();

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { tlsFetch } from "@vitrine/security/authentication";
 import { afterAll, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { commandLine, type Started } from "../../fixtures/cluster/command-line.ts";
+import { bundlePort } from "../../fixtures/system/free-ports.ts";
 
 vi.setConfig({ testTimeout: 400_000 });
 const POLL = { timeout: 90_000, interval: 500 };
@@ -16,7 +17,7 @@ const dir = mkdtempSync(join(tmpdir(), "vitrine history-"));
 const cli = await commandLine(() => ({ cwd: dir, env: { VITRINE_SET_VITRINE_QUORUM_ESTABLISHED: "true" } }));
 const subnet = `127.${randomInt(1, 255)}.${randomInt(255)}`;
 const host = (id: number) => `${subnet}.${id}`;
-const port = randomInt(2_000, 2_500);
+const port = bundlePort();
 const nodes = new Map<number, Started>();
 let written = "";
 

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { issueCertificate } from "@vitrine/security/certificates/issue";
 import { expect, onTestFinished, test } from "vitest";
 import { commandLine } from "../../fixtures/cluster/command-line.ts";
+import { bundlePort } from "../../fixtures/system/free-ports.ts";
 
 const SLOWLY = { timeout: 60_000, interval: 250 };
 
@@ -18,7 +19,7 @@ test("LR5 status, restart and host report expired files", { timeout: 300_000 }, 
     rmSync(root, { recursive: true, force: true, maxRetries: 20 });
   }, 60_000);
   const host = `127.${randomInt(1, 255)}.${randomInt(255)}.1`;
-  await run(["bundle", "--host", host, "--port", String(randomInt(2_000, 2_500)), "--out", "BUNDLE"]);
+  await run(["bundle", "--host", host, "--port", String(bundlePort()), "--out", "BUNDLE"]);
   cpSync(join(root, "BUNDLE", host), join(root, "host"), { recursive: true });
   const read = (name: string) => readFileSync(join(root, "BUNDLE/operator/security", name), "utf8");
   const authority = { certificate: read("cluster-ca.pem"), key: read("cluster-ca.key") };

@@ -9,6 +9,7 @@ import { startProgram } from "../../fixtures/cluster/command-line.ts";
 import { earlierRelease } from "../../fixtures/cluster/earlier-release.ts";
 import { vitrineEntry } from "../../fixtures/cluster/vitrine-entry.ts";
 import { describeWith } from "../../fixtures/system/prerequisite.ts";
+import { bundlePort } from "../../fixtures/system/free-ports.ts";
 
 const current = await vitrineEntry();
 const prerequisite =
@@ -48,7 +49,7 @@ describeWith(prerequisite, "a stray cluster of 0.5.0", ({ entry: earlier }) => {
       rmSync(root, { recursive: true, force: true, maxRetries: 20 });
     });
     const inHost = (...args: string[]) => [...args, "--data-dir", host];
-    await succeed(earlier, ["bundle", "--host", name, "--port", String(randomInt(2_000, 2_500)), "--out", root]);
+    await succeed(earlier, ["bundle", "--host", name, "--port", String(bundlePort()), "--out", root]);
     await succeed(earlier, ["host", host]);
     await succeed(earlier, inHost("produce", "of-host"), "record of host\n");
     await succeed(earlier, inHost("down"));
