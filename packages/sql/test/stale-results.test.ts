@@ -210,4 +210,8 @@ test("XD16 a table over change events follows the state and the problems of its 
   await status("status-task-shop-0", "FAILED", { read: 1 });
   await until(() => expect(seen.at(-1)).toBe("caught-up {}"));
   expect((await marksOf(client, "items")).stale?.sinceMs).toBe(sinceMs);
+
+  // A worker that shuts down leaves this state, until one has started the task again.
+  await status("status-task-successor-0", "UNASSIGNED");
+  await until(() => expect(seen.at(-1)).toMatch(/^stale .*successor, which sends the changes, waits for a Connect/));
 });

@@ -25,8 +25,11 @@ interface CapturedTables {
 /** A source connector that has written to a topic. */
 export interface TopicWriter {
   readonly name: string;
-  /** Why the connector or one of its tasks sends nothing now. Null if all run, or are between two workers. */
-  readonly halt: { readonly state: "FAILED" | "PAUSED" | "STOPPED" | "RETRYING"; readonly sinceMs: number } | null;
+  /** Why the connector or one of its tasks sends nothing now. Null if all run. */
+  readonly halt: {
+    readonly state: Exclude<ConnectorRunState, "RUNNING"> | "RETRYING";
+    readonly sinceMs: number;
+  } | null;
   /** As its tasks report them. They can name anything in the connector's source, so they are not for every reader. */
   readonly problems: readonly string[];
   readonly topics: readonly string[];
@@ -73,7 +76,7 @@ export class ConnectStatuses {
 }
 
 function haltOf({ state, retryError }: Status): NonNullable<TopicWriter["halt"]>["state"] | null {
-  if (state === "FAILED" || state === "PAUSED" || state === "STOPPED") return state;
+  if (state !== "RUNNING") return state;
   return retryError === null ? null : "RETRYING";
 }
 

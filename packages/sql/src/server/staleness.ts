@@ -73,6 +73,8 @@ const HALTS = {
   RETRYING: "cannot reach its database; `vitrine status` has the error",
   PAUSED: "is paused",
   STOPPED: "is stopped",
+  UNASSIGNED: "waits for a Connect worker to start it",
+  RESTARTING: "is restarting",
 };
 
 /** One running connector suffices, because a stopped one may have been replaced by it. */
