@@ -2,6 +2,7 @@
 import { type GroupRun, type Membership, ownValue } from "@vitrine/core";
 import type { PartitionLag } from "@vitrine/api";
 import type { Admin, GroupDescription } from "@vitrine/kafka-client";
+import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import type { KnownRuns } from "./known-runs.ts";
 
 type MemberDescription = GroupDescription["members"][number];
@@ -54,13 +55,9 @@ export async function fetchPositions(
     const info = admin.engine.topic(topic);
     if (info === undefined) continue;
     const clients = new Map(ofTopic.flatMap((row) => ownersOf(group, row).map((one) => [row.partition, one] as const)));
-    const startsOf = (of: readonly Membership[]) =>
-      admin.fetchStarts(info, { clients, withinMs: performance.now() - assignedMs, memberships: of });
-    const hasEarlierRun = memberships.some(({ untilMs }) => untilMs !== undefined);
-    const asOneRun = hasEarlierRun
-      ? await startsOf(memberships.map(({ clientId, host, sinceMs }) => ({ clientId, host, sinceMs })))
-      : [];
-    for (const { partition, offsets, groupStart } of await startsOf(memberships)) {
+    const starts = await admin.fetchStarts(info, { clients, withinMs: performance.now() - assignedMs, memberships });
+    const asOneRun = await startsAsOneRun(admin, info, clients, memberships);
+    for (const { partition, offsets, groupStart } of starts) {
       const [at, owner] = [{ topic, partition }, clients.get(partition)!];
       const twins = others.filter((other) => mayFetchAs(other, owner, at));
       const twin = twins[0]?.group;
@@ -80,6 +77,23 @@ export async function fetchPositions(
     }
   }
   return positions;
+}
+
+/**
+ * Where the group would have begun if its earlier runs had never ended; the difference is what it has skipped.
+ *
+ * It must find every owner that the first query has found. So it comes second, and accepts a fetch of any age: with the
+ * same limit, a fetch just after the assignment could count in one query and not in the other, and hide the skip.
+ */
+async function startsAsOneRun(
+  admin: Admin,
+  topic: TopicInfo,
+  clients: ReadonlyMap<number, MemberDescription>,
+  memberships: readonly Membership[],
+) {
+  if (memberships.every(({ untilMs }) => untilMs === undefined)) return [];
+  const unended = memberships.map(({ clientId, host, sinceMs }) => ({ clientId, host, sinceMs }));
+  return admin.fetchStarts(topic, { clients, withinMs: Number.MAX_SAFE_INTEGER, memberships: unended });
 }
 
 async function otherGroups(admin: Admin, { group }: GroupDescription): Promise<GroupDescription[]> {
