@@ -1,5 +1,6 @@
 import { crc32 } from "node:zlib";
 import { startSource, type TestedSource } from "@vitrine/connect/testing";
+import { randomBelow, seededRandom } from "@vitrine/core";
 import { expect, test } from "vitest";
 import { startListServer } from "../../test/list-server.ts";
 import { httpSource } from "./http-source.ts";
@@ -129,3 +130,60 @@ test("IO30 a body is decoded by its charset or rejected", async () => {
   await expect((await start(server.url)).next(1)).rejects.toThrow("is not valid utf-8");
   expect(await ids(await start(`${server.url}/?charset=iso-8859-1`), 1)).toEqual(["é"]);
 });
+
+test.each(["asc", "desc"])(
+  "a growing %s list is written once and in order, across pages and restarts",
+  async (order) => {
+    const random = seededRandom(order.length);
+    const list: { id: string; sequence: number; owner: string; at: number; data: { total: number } }[] = [];
+    // The server ignores the offset parameters, so the task itself has to skip the old items.
+    await using server = await startListServer(({ url }) => {
+      const from = Number(url.searchParams.get("cursor") ?? 0);
+      const items = (order === "asc" ? list : list.toReversed()).slice(from, from + 6);
+      const headers = from + 6 < list.length ? { link: `<?cursor=${from + 6}>; rel=next` } : {};
+      return { headers, ...json({ items }) };
+    });
+    const settings = {
+      "kafka.topic": "orders",
+      "http.request.params": "since=${offset.sequence}&id=${offset.id}",
+      "http.offset.initial": "sequence=7, id=none",
+      "http.response.list.pointer": "/items",
+      "http.response.list.order.direction": order,
+      "http.response.record.pointer": "/data",
+      "http.response.record.key.pointer": "/owner",
+      "http.response.record.timestamp.pointer": "/at",
+      "http.response.record.offset.pointer": "sequence=/sequence, id=/id",
+    };
+    let source = await start(server.url, settings);
+    for (let round = 0; round < 6; round++) {
+      const previous = list.at(-1);
+      const added = Array.from({ length: 2 + randomBelow(random, 3) }, (_, index) => {
+        const number = list.length + index;
+        const at = 1_700_000_000_000 + randomBelow(random, 1_000_000);
+        return {
+          id: `id-${number}`,
+          sequence: 100 + 3 * number,
+          owner: `owner-${number}`,
+          at,
+          data: { total: -1 - number },
+        };
+      });
+      list.push(...added);
+      server.requests.length = 0;
+      const records = await source.next(added.length);
+
+      expect(
+        records.map(({ topic, key, value, timestampMs }) => [topic, key!.value, value.value, timestampMs]),
+      ).toEqual(added.map(({ owner, data, at }) => ["orders", owner, data, at]));
+      expect(server.requests[0]!.url.searchParams.get("id")).toBe(previous?.id ?? "none");
+      // If the task stops within a batch, it must read the whole batch again, so only the last record moves the offset.
+      const offsets = records.map(({ sourceOffset }) => [sourceOffset["mark"], sourceOffset["values"]]);
+      const offsetOf = (item: typeof previous) => (item ? [item.sequence, { id: item.id }] : [null, undefined]);
+      expect(offsets).toEqual([...added.slice(1).map(() => offsetOf(previous)), offsetOf(added.at(-1))]);
+      if (round % 2 === 0) continue;
+      await source.stop();
+      source = await start(server.url, settings, source.offsets);
+    }
+    await source.stop();
+  },
+);
