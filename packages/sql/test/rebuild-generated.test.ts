@@ -104,15 +104,27 @@ test(`XB6 a finished rebuild has exactly the new result, seed ${seed}`, { timeou
   await change();
   for (const [select, lines] of expectedOf(0)) await untilLines(client, select, lines);
 
-  for (const grown of [["orders", "clicks"], ["users"]]) {
+  const results = ["captured_orders", ...queries.flatMap(([name]) => [name, `${name}_counts`])];
+  for (const [round, grown] of [["orders", "clicks"], ["users"]].entries()) {
     for (const topic of grown) await admin.createPartitions(topic, 3 + randomBelow(random, 2));
+    for (const table of results.filter(() => randomBelow(random, 3) > 0))
+      await admin.createPartitions(table.toUpperCase(), 3 + 2 * round + randomBelow(random, 2));
     await change();
     const least = 3 + randomBelow(random, 6);
     await client.run("REBUILD captured_orders");
     for (const [name, [select]] of queries) await client.run(`REBUILD ${name} AS SELECT ${select(least)}`);
     await untilRebuilt(client);
     for (const [select, lines] of expectedOf(least)) expect(await linesOf(client, select), select).toEqual(lines);
+    // A new query reads a result topic that still has the records of the former partitions.
+    const [name] = queries[randomBelow(random, queries.length)]!;
+    await client.run(`CREATE TABLE later AS SELECT v, COUNT(*) AS n FROM ${name} GROUP BY v`);
     await change();
-    for (const [select, lines] of expectedOf(least)) await untilLines(client, select, lines);
+    for (const [select, lines] of expectedOf(least)) {
+      await untilLines(client, select, lines);
+      if (select.endsWith(`${name}_counts`)) await untilLines(client, "SELECT * FROM later", lines);
+    }
+    const notices = (await client.queries()).flatMap((query) => query.notices);
+    expect(notices.filter(({ reason }) => reason === "misplaced_key" || reason === "error")).toEqual([]);
+    await client.run("DROP TABLE later DELETE TOPIC");
   }
 });

@@ -22,6 +22,8 @@ export interface QueryDefinition {
   readonly latestTopics: readonly string[];
   /** The ids that the source topics had when it was created or rebuilt (XB2). Earlier releases do not record them. */
   readonly sourceTopicIds?: readonly (readonly [topic: string, id: string])[];
+  /** What each source topic had when the query first read it (XB3). Release 0.5.0 does not record it. */
+  readonly sourcePartitionCounts?: readonly (readonly [topic: string, count: number])[];
   /** The session's overrides, and the defaults that were chosen for this query (XC22). */
   readonly properties: PropertyList;
   /** The names of those defaults. Earlier releases apply them as overrides. */
@@ -121,6 +123,7 @@ const isSource = shape({
   valueFormat: isFormat,
 });
 /** The steps are not checked: a plan that cannot be built fails only its own query. */
+const isTopicCount = (pair: unknown) => Array.isArray(pair) && isString(pair[0]) && Number.isSafeInteger(pair[1]);
 const isQuery = shape({
   id: isString,
   // It names a directory, and the prefix of the topics that are deleted with the query.
@@ -134,6 +137,7 @@ const isQuery = shape({
   createsSink: isBoolean,
   latestTopics: isStrings,
   sourceTopicIds: (ids) => ids === undefined || listOf(isStrings)(ids),
+  sourcePartitionCounts: (counts) => counts === undefined || listOf(isTopicCount)(counts),
   properties: listOf(isStrings),
   defaulted: (names) => names === undefined || isStrings(names),
   advice: (advice) => advice === undefined || listOf(shape({ reason: isString, message: isString }))(advice),

@@ -5,7 +5,7 @@ import { awaitRegistryStart, type RegistryAccess } from "../formats/registry-acc
 import type { Query } from "../language/statement.ts";
 import type { QueryResult } from "../queries/query-result.ts";
 import { queryError } from "../transient/query-error.ts";
-import { partitionsOf } from "../transient/topic-reader.ts";
+import { partitionsOf, type ResultStartOf } from "../transient/topic-reader.ts";
 import { PULL_MEMORY_BYTES } from "../views/limits.ts";
 import type { TableView } from "../views/table-view.ts";
 import type { TableViews } from "../views/table-views.ts";
@@ -18,6 +18,7 @@ interface PullHost {
   readonly engine: Engine;
   readonly registry: RegistryAccess;
   readonly views: TableViews;
+  readonly resultStartOf?: ResultStartOf;
   /** The memory limit of each query. */
   readonly memoryBytes?: number;
 }
@@ -42,7 +43,7 @@ export class PullQueries {
 
   /** Resolves once the tables' copies are current, and the topics' end offsets and the result's types are fixed. */
   async start(query: Query, catalog: Catalog, request: PullRequest): Promise<QueryResult> {
-    const { engine, registry, views, memoryBytes = PULL_MEMORY_BYTES } = { ...this.#host, ...request };
+    const { engine, registry, views, resultStartOf, memoryBytes = PULL_MEMORY_BYTES } = { ...this.#host, ...request };
     const { id, signal, inferred = new Set<string>() } = request;
     const plan = request.plan ?? planPull(query, catalog);
     const { scanned, copied } = plan;
@@ -60,7 +61,12 @@ export class PullQueries {
           acquired.map(async (view) => [view.source.name, { view, store: await view.current(signal) }] as const),
         ),
         Promise.all(
-          scanned.map(async ({ topic }) => [topic, await partitionsOf(engine, { topic, from: "earliest" })] as const),
+          scanned.map(async ({ topic }) => {
+            // A stream on the same topic has all of its records.
+            const isTable = scanned.every((source) => source.topic !== topic || source.kind === "TABLE");
+            const starts = isTable ? resultStartOf?.(topic) : undefined;
+            return [topic, await partitionsOf(engine, { topic, from: "earliest", starts })] as const;
+          }),
         ),
         awaitRegistryStart(registry, scanned),
       ]);

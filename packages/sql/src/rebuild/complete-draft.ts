@@ -1,9 +1,11 @@
-/** The checks and defaults of a rebuild that contact the cluster, which the check of a script omits. */
+/** The checks and defaults around a rebuild that contact the cluster, which the check of a script omits. */
 import { KafkaError, upgradeObstacle } from "@vitrine/kafka-client";
 import { SqlError } from "../language/errors.ts";
+import { sourcesOf } from "../planner/sources.ts";
 import { withDecodingVersion } from "../server/decoding-version.ts";
 import { withDefaultGuarantee } from "../server/default-guarantee.ts";
 import type { Draft, StatementContext } from "../server/statement-context.ts";
+import { offsetsOf, rebuiltFrom } from "./offsets.ts";
 import { withSettingsOf } from "./settings.ts";
 import { tombstoneProducer } from "./tombstone-producer.ts";
 
@@ -26,6 +28,24 @@ export async function completingRebuild(draft: Draft, context: StatementContext)
     queries.push(single.change.kind === "query" ? { ...rebuilt, definition: single.change.query } : rebuilt);
   }
   return { ...draft, change: { ...change, rebuild: { ...change.rebuild, queries } }, warnings };
+}
+
+/** A new query reads a rebuilt table from its result start, after the rows of keys that have moved (XB9). */
+export async function startingAtRebuiltResults(draft: Draft, { host, state }: StatementContext): Promise<Draft> {
+  const { change } = draft;
+  if (change.kind !== "query" || state.queries.has(change.query.id)) return draft;
+  const startOffsets = new Map<string, readonly number[]>();
+  for (const { kind, topic } of sourcesOf(change.query.plan.root)) {
+    const starts = kind === "TABLE" ? rebuiltFrom(host.engine, state, topic) : [];
+    if (starts.length === 0) continue;
+    // An offset that retention has passed would be reported as lost input.
+    const firsts = await offsetsOf(host.engine, topic, "earliest");
+    startOffsets.set(
+      topic,
+      firsts.map((first, partition) => Math.max(first, starts[partition] ?? 0)),
+    );
+  }
+  return { ...draft, startOffsets };
 }
 
 async function requireTransactions({ host }: StatementContext): Promise<void> {

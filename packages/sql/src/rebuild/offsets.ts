@@ -3,6 +3,7 @@ import { type Admin, findTopic, startPositions } from "@vitrine/kafka-client";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { committedTotals } from "@vitrine/streams/embedding";
 import type { CatalogState } from "../catalog/catalog-state.ts";
+import type { QueryDefinition } from "../catalog/command.ts";
 import type { PersistentPlan } from "../planner/plan.ts";
 import { sourcesOf } from "../planner/sources.ts";
 import type { Offsets } from "./order.ts";
@@ -37,7 +38,11 @@ export async function totalsOfQuery(admin: Admin, applicationId: string): Promis
 }
 
 /** Where the results of the topic's last finished rebuild begin (XB9). Empty if it has had none. */
-export function rebuiltFrom(engine: Engine, { resultStarts }: CatalogState, topic: string): readonly number[] {
+export function rebuiltFrom(
+  engine: Engine,
+  { resultStarts }: Pick<CatalogState, "resultStarts">,
+  topic: string,
+): readonly number[] {
   const start = resultStarts.get(topic);
   return start !== undefined && start.topicId === topicIdOf(engine, topic) ? start.offsets : [];
 }
@@ -46,6 +51,16 @@ export function sourceTopicIdsOf(engine: Engine, { root }: PersistentPlan): [top
   return [...new Map(sourcesOf(root).map(({ topic }) => [topic, topicIdOf(engine, topic)]))].filter(
     ([, id]) => id !== "",
   );
+}
+
+/** The counts that `earlier` has recorded stay, because old records remain in their partitions (XB3). */
+export function firstPartitionCounts(engine: Engine, { root }: PersistentPlan, earlier?: QueryDefinition) {
+  const counts = new Map(earlier?.sourcePartitionCounts);
+  for (const { topic } of sourcesOf(root)) {
+    const count = engine.topic(topic)?.partitions.length ?? 0;
+    if (count > 0 && !counts.has(topic)) counts.set(topic, count);
+  }
+  return [...counts];
 }
 
 /** Empty for a broker without topic ids, because a substitute differs between servers. */

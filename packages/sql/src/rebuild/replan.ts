@@ -23,7 +23,6 @@ import { createApplication } from "../server/query-application.ts";
 import { withDefaults } from "../server/query-defaults.ts";
 import type { StatementContext } from "../server/statement-context.ts";
 import { shapeOfTopic } from "../server/topics.ts";
-import { totalsOfQuery } from "./offsets.ts";
 import { plannedLimits } from "./settings.ts";
 
 const ABOUT_OLD_RESULTS = ["earlier_results", "replaced_state", "at_least_once", "error"];
@@ -121,8 +120,9 @@ function checkStillReadable({ root }: PersistentPlan, at: Position, { state }: S
 }
 
 /**
- * Kafka does not record that a topic has grown. It shows in the query's changelogs and in its result topic, which have
- * the source's earlier partition count. If they are smaller for another reason, the plan only repartitions needlessly.
+ * Kafka does not record that a topic has grown, so the query records the first count that it sees. For a query of
+ * 0.5.0, growth shows only in its changelogs and its result topic, which have the source's earlier partition count. If
+ * they are smaller for another reason, the plan only repartitions needlessly.
  */
 async function withKeysGathered(plan: PersistentPlan, old: QueryDefinition, context: StatementContext) {
   const { engine } = context.host;
@@ -132,13 +132,12 @@ async function withKeysGathered(plan: PersistentPlan, old: QueryDefinition, cont
   const sinkCount = (await shapeOfTopic(context, plan.sink.topic))?.partitions ?? Infinity;
   const earlierCount = Math.min(sinkCount, ...changelogs.map(({ partitions }) => partitions.length));
   const gathered = gatheredTopics(old.plan.root);
+  const firstCounts = new Map(old.sourcePartitionCounts);
   const counts = new Map<string, number>();
-  for (const { name, topic } of sourcesOf(plan.root)) {
+  for (const { topic } of sourcesOf(plan.root)) {
     const count = (await shapeOfTopic(context, topic))?.partitions ?? 0;
-    // A query that was created after the topic of such a table had grown can only tell from the keys that it has read.
-    const hasEnvelope = context.state.queryThatCreated(name)?.definition.plan.root.kind === "changes";
-    const hasMovedKeys = hasEnvelope && (await totalsOfQuery(context.admin, old.applicationId)).has("misplaced_key");
-    if (count > earlierCount || gathered.includes(topic) || hasMovedKeys) counts.set(topic, count);
+    if (count > Math.min(earlierCount, firstCounts.get(topic) ?? Infinity) || gathered.includes(topic))
+      counts.set(topic, count);
   }
   for (const topic of gatheredTopics(plan.root)) counts.delete(topic);
   return { ...plan, root: gatheringKeys(plan.root, counts) };

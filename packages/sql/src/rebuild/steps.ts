@@ -4,6 +4,7 @@ import { graphOf } from "@vitrine/streams/embedding";
 import type { CatalogState, StoredQuery } from "../catalog/catalog-state.ts";
 import type { QueryDefinition, RebuildStep } from "../catalog/command.ts";
 import { remainingOffsets } from "./order.ts";
+import { formatName } from "../language/names.ts";
 import { sourcesOf, topicsOfPlan } from "../planner/sources.ts";
 import type { Notice } from "../queries/query-result.ts";
 import { type ApplicationHost, newApplicationId } from "../server/query-application.ts";
@@ -11,6 +12,7 @@ import { awaitStopped, type RestartParts } from "../server/restarts.ts";
 import type { Draft } from "../server/statement-context.ts";
 import { buildPersistent } from "../topology/build.ts";
 import { counted } from "../topology/notices.ts";
+import { layoutKeySerde } from "../topology/source-rows.ts";
 import { ObsoleteRows } from "../views/obsolete-rows.ts";
 import { lostHistory, recreatedTopic, USE_REMAINING_RECORDS } from "./history.ts";
 import { committedOffsets, offsetsOf, offsetsOfAll, rebuiltFrom, topicIdOf } from "./offsets.ts";
@@ -82,12 +84,11 @@ async function checkBeforeStart(admin: Admin, context: StepContext): Promise<voi
   if (obstacle !== null) throw new Error(obstacle);
 }
 
-/** A source may lose records before the query has read them, or after, and its offsets do not show which (XB2). */
-async function noteLostHistory(admin: Admin, context: StepContext): Promise<void> {
+/** Leaves a notice until the next rebuild, unless `cause` is null. */
+async function noteIncomplete(cause: string | null, context: StepContext): Promise<void> {
   const isNoted = ({ advice = [] }: QueryDefinition) => advice.some(({ message }) => message.startsWith(INCOMPLETE));
-  const loss = await lossOfSources(admin, context);
-  if (loss === null) return;
-  const notice: Notice = { reason: "error", message: `${INCOMPLETE}: ${loss}.`, count: null };
+  if (cause === null) return;
+  const notice: Notice = { reason: "error", message: `${INCOMPLETE}: ${cause}.`, count: null };
   await write(
     context.query.sql,
     ({ definition }) =>
@@ -95,6 +96,81 @@ async function noteLostHistory(admin: Admin, context: StepContext): Promise<void
         ? null
         : { change: { kind: "query", query: { ...definition, advice: [...(definition.advice ?? []), notice] } } },
     context,
+  );
+}
+
+function copyOfResults(starts: readonly number[] | null, { host, query }: StepContext): ObsoleteRows {
+  const { sink } = query.definition.plan;
+  const keys = layoutKeySerde(sink, host.registry);
+  return new ObsoleteRows(host.engine, sink.topic, starts, (key) => keys.partitionKey?.(key) ?? key);
+}
+
+/** Returns the end offsets. The partition count is refreshed, because it decides where a key belongs. */
+async function readToEnd(copy: ObsoleteRows, { host: { engine }, query, signal }: StepContext): Promise<number[]> {
+  const { topic } = query.definition.plan.sink;
+  await new Admin(engine).reloadMetadata([topic]);
+  const ends = await offsetsOf(engine, topic, "latest");
+  await copy.read(ends, signal);
+  return ends;
+}
+
+/** Runs `work` once the other servers are fenced, and `copy` has all that they have written (XB8). */
+async function writeFenced(
+  copy: ObsoleteRows,
+  context: StepContext,
+  work: (commit: (records: readonly ProducerRecord[]) => Promise<void>) => Promise<void>,
+): Promise<void> {
+  const { host, query, signal } = context;
+  const admin = new Admin(host.engine);
+  const producer = tombstoneProducer(host, query.definition.id);
+  try {
+    await producer.initTransactions();
+    await context.confirm();
+    await readToEnd(copy, context);
+    await work(async (records) => {
+      signal.throwIfAborted();
+      producer.beginTransaction();
+      await Promise.all(records.map((record) => producer.produce(record)));
+      if (await hasMembers(admin, query.definition.applicationId)) {
+        await producer.abortTransaction();
+        throw new Error("a server still runs the query");
+      }
+      await producer.commitTransaction();
+    });
+  } finally {
+    producer.cancel();
+  }
+}
+
+/**
+ * Deletes the rows whose keys belong in an added partition, and returns the end offsets after their tombstones (XB19).
+ *
+ * Say key 33 has moved from partition 0 to 3. If its tombstone in 0 followed the result start, a join could read it
+ * after the new row in 3, and lose the row. Before the result start, no query that begins there ever reads it.
+ */
+async function deleteMisplaced(context: StepContext): Promise<number[]> {
+  const { host, query, report } = context;
+  const { kind, topic } = query.definition.plan.sink;
+  const before = await offsetsOf(host.engine, topic, "latest");
+  if (kind === "STREAM" || before.length === 1) return before;
+  report("looking for rows that belong in other partitions");
+  using copy = copyOfResults(null, context);
+  for (;;) {
+    const ends = await readToEnd(copy, context);
+    if (!copy.hasMisplaced()) return ends;
+    await writeFenced(copy, context, async (commit) => {
+      for (const tombstones of copy.misplacedTombstones()) await commit(tombstones);
+    });
+  }
+}
+
+/** Why the new results are not all in the partitions of their keys; null if they are (XB20). */
+function misplacement(copy: ObsoleteRows, { query }: StepContext): string | null {
+  const { name, topic } = query.definition.plan.sink;
+  if (!copy.hasMisplaced()) return null;
+  return (
+    `topic ${topic} has got more partitions meanwhile, or has a producer with another partitioner, so its readers ` +
+    `can miss rows; run \`REBUILD ${formatName(name)};\` again`
   );
 }
 
@@ -108,7 +184,7 @@ export async function start(context: StepContext): Promise<void> {
   context.report("waiting for the previous computation to stop on every server");
   await awaitStopped(context);
   await checkBeforeStart(admin, context);
-  const ends = await offsetsOf(engine, topic, "latest");
+  const ends = await deleteMisplaced(context);
   // Otherwise another server may have started the query, and `ends` would include new results.
   await context.confirm();
   if (plan.sink.kind === "STREAM")
@@ -160,11 +236,13 @@ export async function compute(starts: readonly number[], context: StepContext): 
   while (!(await hasMembers(admin, applicationId)) && !signal.aborted) await sleep(POLL_MS, signal);
   // Each round moves the effects of those records through at least one more internal topic.
   for (let round = 0; round < internal.length; round++) await catchUp(internal, () => undefined);
-  await noteLostHistory(admin, context);
+  // A source may lose records before the query has read them, or after, and its offsets do not show which (XB2).
+  await noteIncomplete(await lossOfSources(admin, context), context);
   if (plan.sink.kind === "STREAM") return writeStep("finished", context);
   report("looking for obsolete rows");
-  using obsolete = new ObsoleteRows(engine, plan.sink.topic, starts);
-  await obsolete.read(await offsetsOf(engine, plan.sink.topic, "latest"), signal);
+  using obsolete = copyOfResults(starts, context);
+  await readToEnd(obsolete, context);
+  await noteIncomplete(misplacement(obsolete, context), context);
   const isClean = obsolete.count() === 0 && obsolete.formerEnds().size === 0;
   await writeStep(isClean ? "finished" : "caughtUp", context);
 }
@@ -195,47 +273,30 @@ async function awaitConsumers(ends: ReadonlyMap<number, number>, admin: Admin, c
 /** Writes the tombstones while no server runs the query (XB7, XB8). */
 export async function deleteObsolete(starts: readonly number[], context: StepContext): Promise<void> {
   const { host, query, signal, report } = context;
-  const { engine } = host;
-  const admin = new Admin(engine);
+  const admin = new Admin(host.engine);
   const { id, applicationId, plan } = query.definition;
   const { topic } = plan.sink;
   report("waiting for every server to suspend the query, to delete obsolete rows");
   const obstacle = await timestampObstacle(topic, admin);
   if (obstacle !== null) throw new Error(`${obstacle}, and then REBUILD ${id} to restore the rejected results`);
-  using obsolete = new ObsoleteRows(engine, topic, starts);
-  const readToEnd = async () => obsolete.read(await offsetsOf(engine, topic, "latest"), signal);
+  using obsolete = copyOfResults(starts, context);
   while ((await hasMembers(admin, applicationId)) && !signal.aborted) await sleep(POLL_MS, signal);
   // The long read precedes the fence, so that a server that is fenced has lost little.
-  await readToEnd();
-  const producer = tombstoneProducer(host, id);
-  const commit = async (records: readonly ProducerRecord[]) => {
-    signal.throwIfAborted();
-    producer.beginTransaction();
-    await Promise.all(records.map((record) => producer.produce(record)));
-    if (await hasMembers(admin, applicationId)) {
-      await producer.abortTransaction();
-      throw new Error("a server still runs the query");
-    }
-    await producer.commitTransaction();
-  };
-  try {
-    await producer.initTransactions();
-    await context.confirm();
-    await readToEnd();
+  await readToEnd(obsolete, context);
+  await writeFenced(obsolete, context, async (commit) => {
     let remaining = obsolete.count();
     for (const tombstones of obsolete.tombstones()) {
       report(`deleting ${counted(remaining, "obsolete row")}`);
       await commit(tombstones);
       remaining -= tombstones.length;
     }
-    if (obsolete.formerEnds().size > 0) {
-      await readToEnd();
-      await awaitConsumers(obsolete.formerEnds(), admin, context);
-      report("writing the rows that are now in other partitions");
-      for (const rows of obsolete.movedRows()) await commit(rows);
-    }
-  } finally {
-    producer.cancel();
-  }
+    await readToEnd(obsolete, context);
+    if (obsolete.formerEnds().size === 0) return;
+    await awaitConsumers(obsolete.formerEnds(), admin, context);
+    report("writing the rows that are now in other partitions");
+    for (const rows of obsolete.movedRows()) await commit(rows);
+    await readToEnd(obsolete, context);
+  });
+  await noteIncomplete(misplacement(obsolete, context), context);
   await writeStep("finished", context);
 }

@@ -8,7 +8,7 @@ import type { CommandRecord } from "../catalog/catalog-state.ts";
 import { type Change, type Command, COMMAND_VERSION } from "../catalog/command.ts";
 import { deleteSubjects, registerSchemas, type RegistryAccess } from "../formats/registry-access.ts";
 import { SqlError } from "../language/errors.ts";
-import { completingRebuild } from "../rebuild/complete-draft.ts";
+import { completingRebuild, startingAtRebuiltResults } from "../rebuild/complete-draft.ts";
 import { withReplacedStateAdvice } from "../rebuild/replaced-state.ts";
 import { auditedChanges } from "./audit.ts";
 import { subjectsOf } from "./authorization.ts";
@@ -34,6 +34,7 @@ const REVISIONS = [
   withEarlierResultsAdvice,
   withReplacedStateAdvice,
   completingRebuild,
+  startingAtRebuiltResults,
 ];
 
 export function commandOf(change: Change, sql: string, { state, session }: StatementContext): Command {

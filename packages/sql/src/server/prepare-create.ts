@@ -15,7 +15,7 @@ import { sourcesOf, topicsOfPlan } from "../planner/sources.ts";
 import { checkReplacement } from "../planner/upgrade.ts";
 import { planWidestSink } from "../planner/wide-sinks.ts";
 import { preferringWideSums } from "../planner/wide-sums.ts";
-import { sourceTopicIdsOf } from "../rebuild/offsets.ts";
+import { firstPartitionCounts, sourceTopicIdsOf } from "../rebuild/offsets.ts";
 import { accessTo, isCreator, requireAccess, requireOwnership, requireWriter, subjectsOf } from "./authorization.ts";
 import { withLateTopic } from "./late-topic.ts";
 import { SOURCES_MAX } from "./limits.ts";
@@ -220,6 +220,7 @@ export function defineQuery(
     createsSink,
     latestTopics: startsAtEnd ? [...new Set(streams.map(({ topic }) => topic))] : [],
     sourceTopicIds: replaced?.definition.sourceTopicIds ?? sourceTopicIdsOf(host.engine, plan),
+    sourcePartitionCounts: firstPartitionCounts(host.engine, plan, replaced?.definition),
     properties: [...session.properties],
     ...(advice.length > 0 && { advice }),
   };

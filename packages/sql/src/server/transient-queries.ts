@@ -13,8 +13,10 @@ import { adviceFor, includingAdvice } from "../planner/advice.ts";
 import { isStateful } from "../planner/sources.ts";
 import { PullQueries } from "../pull/pull-queries.ts";
 import type { Notice, QueryEvent, QueryResult } from "../queries/query-result.ts";
+import { rebuiltFrom } from "../rebuild/offsets.ts";
 import { JOIN_KEY_ADVICE } from "../topology/join-matches.ts";
 import { type RestartableResult, runRestartable } from "../transient/restartable.ts";
+import type { ResultStartOf } from "../transient/topic-reader.ts";
 import { TableViews } from "../views/table-views.ts";
 import { accessTo } from "./authorization.ts";
 import { normalName } from "./inserts.ts";
@@ -40,7 +42,7 @@ interface TransientHost {
 export class TransientQueries {
   readonly views: TableViews;
   readonly #pulls: PullQueries;
-  readonly #host: TransientHost;
+  readonly #host: TransientHost & { readonly resultStartOf: ResultStartOf };
   readonly #reads: OpenReads;
   readonly #statefulPushes = new Set<RestartableResult>();
   #resultStarts: CatalogState["resultStarts"] = new Map();
@@ -50,9 +52,10 @@ export class TransientQueries {
   #sources: readonly SourceDefinition[] = [];
 
   constructor(host: TransientHost, reads: OpenReads) {
-    this.views = new TableViews(host);
-    this.#pulls = new PullQueries({ ...host, views: this.views });
-    this.#host = host;
+    const resultStartOf = (topic: string) => rebuiltFrom(host.engine, { resultStarts: this.#resultStarts }, topic);
+    this.#host = { ...host, resultStartOf };
+    this.views = new TableViews(this.#host);
+    this.#pulls = new PullQueries({ ...this.#host, views: this.views });
     this.#reads = reads;
   }
 

@@ -18,7 +18,7 @@ import { PENDING_ROWS_MAX, STATE_BYTES_MAX } from "./limits.ts";
 import { queryError } from "./query-error.ts";
 import { resultRowsOf } from "./result-rows.ts";
 import { newStatePath } from "./state-files.ts";
-import { TopicReader } from "./topic-reader.ts";
+import { type ResultStartOf, TopicReader } from "./topic-reader.ts";
 
 /** How long the query runs before the event loop gets a turn. */
 const SLICE_MS = 5;
@@ -50,6 +50,7 @@ export interface TransientOptions {
   readonly idleTimeoutMs?: number | null | undefined;
   readonly maxTimestampAheadMs?: number;
   readonly upstream?: Upstream;
+  readonly resultStartOf?: ResultStartOf;
   /** Used by only one process. */
   readonly stateDir: string;
 }
@@ -62,6 +63,7 @@ export async function runTransient(plan: TransientPlan, options: TransientOption
     topic,
     // A join or an aggregate needs all of a table's rows, whatever `auto.offset.reset` is (XT10).
     from: kind === "TABLE" && isStateful ? "earliest" : options.from,
+    starts: kind === "TABLE" ? options.resultStartOf?.(topic) : undefined,
   }));
   await awaitRegistryStart(options.registry, sources);
   const reader = await TopicReader.open(options.engine, requests);

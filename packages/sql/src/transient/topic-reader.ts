@@ -21,7 +21,12 @@ const POLL_BYTES_MAX = 1 << 20;
 export interface TopicRequest {
   readonly topic: string;
   readonly from: "earliest" | "latest";
+  /** By partition. Earlier records count as deleted. */
+  readonly starts?: readonly number[] | undefined;
 }
+
+/** By partition, where the results of the last rebuild of a table's topic begin (XB9). Empty if it has had none. */
+export type ResultStartOf = (topic: string) => readonly number[];
 
 export interface InputPartition {
   readonly topic: string;
@@ -60,14 +65,18 @@ export async function offsetsAtTime(
   return startPositions(engine, { ...(await offsetQuery(engine, topic)), start: { from: "timestamp", timestampMs } });
 }
 
-export async function partitionsOf(engine: Engine, { topic: name, from }: TopicRequest): Promise<InputPartition[]> {
+export async function partitionsOf(
+  engine: Engine,
+  { topic: name, from, starts }: TopicRequest,
+): Promise<InputPartition[]> {
   const query = await offsetQuery(engine, name);
   const [firsts, ends] = await Promise.all([
     startPositions(engine, { ...query, start: { from: "earliest" } }),
     startPositions(engine, { ...query, start: { from: "latest" } }),
   ]);
   return query.partitions.map((partition) => {
-    const [firstOffset, endOffset] = [firsts.get(partition)!.offset, ends.get(partition)!.offset];
+    const endOffset = ends.get(partition)!.offset;
+    const firstOffset = Math.max(firsts.get(partition)!.offset, Math.min(starts?.[partition] ?? 0, endOffset));
     const position = from === "earliest" ? firstOffset : endOffset;
     return { topic: name, partition, firstOffset, endOffset, position, logEnd: endOffset, isPaused: false };
   });

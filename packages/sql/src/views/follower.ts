@@ -28,6 +28,8 @@ export interface FollowerOptions {
   readonly path: string;
   /** A file or cursor of another generation is invalid (XC9). */
   readonly generation: () => number;
+  /** By partition, where the results of the last rebuild begin (XB9). */
+  readonly resultStart?: () => readonly number[];
   /** After a commit, and when the store is opened or closed. */
   readonly onChange: () => void;
   /** The follower retries afterwards. */
@@ -165,7 +167,7 @@ export class Follower {
   }
 
   #open(topic: TopicInfo, starts: readonly Position[]): ViewStore {
-    const { source, path } = this.#options;
+    const { source, path, resultStart } = this.#options;
     if (this.#topicId !== topic.topicId && this.#store !== null) this.discard();
     // Without a topic id, nothing shows that a file or cursor belongs to this topic.
     const parts = [VIEW_FORMAT_VERSION, source, storableTopicId(topic) ?? randomUUID()];
@@ -183,7 +185,7 @@ export class Follower {
       skipped: [],
     };
     if (this.#store === null) {
-      this.#store = new ViewStore(path, source, initial);
+      this.#store = new ViewStore(path, source, initial, resultStart);
       this.#completeAtMs = this.#store.state.completeAtMs;
     }
     const { state } = this.#store;
@@ -192,7 +194,7 @@ export class Follower {
     const mayMissWindows = state.expiredBeforeMs !== (state.knownExpiredBeforeMs ?? null);
     if (state !== initial && (state.identity !== identity || mayMissWindows || mayMissTombstones)) {
       this.discard();
-      this.#store = new ViewStore(path, source, initial);
+      this.#store = new ViewStore(path, source, initial, resultStart);
       this.#completeAtMs = initial.completeAtMs;
     }
     this.#topicId = topic.topicId;

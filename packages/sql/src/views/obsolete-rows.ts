@@ -1,4 +1,4 @@
-/** A temporary copy of a table's topic, which finds the rows that a rebuild has not written again (XB7, XB18). */
+/** A temporary copy of a table's topic, which finds the rows that a rebuild has not written again (XB7, XB18, XB19). */
 import type { Engine } from "@vitrine/kafka-client/engine";
 import type { ProducerRecord } from "@vitrine/kafka-client";
 import { partitionOfKey } from "@vitrine/protocol";
@@ -18,11 +18,11 @@ const PUT = `
   ON CONFLICT (key, part) DO UPDATE SET offs = @offs, isNew = @isNew, isLive = @isLive, timestampMs = @timestampMs,
     newestMs = MAX(newestMs, @timestampMs), headers = @headers, value = @value`;
 const OBSOLETE = "SELECT rowid AS id, * FROM latest WHERE isLive AND NOT isNew";
-/** Pairs each new row with its key's records in other partitions that a reader could prefer to it. */
+const MISPLACED = "SELECT rowid AS id, * FROM latest WHERE (isLive OR isNew) AND part <> partitionOfKey(key)";
+/** Pairs each new row with its key's records in other partitions, which a reader could apply after it. */
 const MOVED_FROM = `
   FROM latest AS moved JOIN latest AS former ON former.key = moved.key AND former.part <> moved.part
-  WHERE moved.isNew AND moved.isLive AND moved.part = partitionOfKey(moved.key)
-    AND (former.isNew OR former.isLive OR former.newestMs >= moved.timestampMs)`;
+  WHERE moved.isNew AND moved.isLive AND moved.part = partitionOfKey(moved.key)`;
 const MOVED = `
   SELECT moved.rowid AS id, moved.key, moved.part, moved.headers, moved.value,
     MAX(moved.timestampMs, MAX(former.newestMs) + 1) AS timestampMs ${MOVED_FROM}`;
@@ -41,16 +41,16 @@ export class ObsoleteRows implements Disposable {
   readonly #database = new Database("");
   readonly #engine: Engine;
   readonly #topic: string;
-  readonly #starts: readonly number[];
+  readonly #starts: readonly number[] | null;
   readonly #positions: number[] = [];
 
-  /** The new computation has written the records from `starts` on. */
-  constructor(engine: Engine, topic: string, starts: readonly number[]) {
+  /** The new computation has written the records from `starts` on, or with null none. `hashedPart` omits a window. */
+  constructor(engine: Engine, topic: string, starts: readonly number[] | null, hashedPart = (key: Uint8Array) => key) {
     this.#engine = engine;
     this.#topic = topic;
     this.#starts = starts;
     this.#database.exec(SCHEMA);
-    this.#database.function("partitionOfKey", (key: Buffer) => partitionOfKey(key, this.#positions.length));
+    this.#database.function("partitionOfKey", (key: Buffer) => partitionOfKey(hashedPart(key), this.#positions.length));
   }
 
   /** Continues to these offsets. It waits for open transactions, whose rows may yet be committed. */
@@ -70,7 +70,7 @@ export class ObsoleteRows implements Disposable {
             if (reset !== null) throw new Error(`topic ${this.#topic} lost records while it was being read`);
             for (const { key, value, offset, timestampMs, headers } of records) {
               if (key === null) continue;
-              const isNew = offset >= (this.#starts[partition] ?? 0);
+              const isNew = this.#starts !== null && offset >= (this.#starts[partition] ?? 0);
               put.run({
                 key: Buffer.from(key, "latin1"),
                 part: partition,
@@ -101,6 +101,16 @@ export class ObsoleteRows implements Disposable {
    */
   tombstones(): Generator<ProducerRecord[]> {
     return this.#pages(`${OBSOLETE} AND rowid > ? ORDER BY rowid`);
+  }
+
+  /** Whether a row, or a new tombstone, is in another partition than the one that its key belongs in now. */
+  hasMisplaced(): boolean {
+    return this.#database.prepare(`${MISPLACED} LIMIT 1`).get() !== undefined;
+  }
+
+  /** Those of `tombstones` whose keys belong in another partition now. */
+  misplacedTombstones(): Generator<ProducerRecord[]> {
+    return this.#pages(`${MISPLACED} AND NOT isNew AND rowid > ? ORDER BY rowid`);
   }
 
   /** For each partition that a row has moved from, the offset after the last record of such a row. */

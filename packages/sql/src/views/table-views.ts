@@ -9,6 +9,7 @@ import type { SourceDefinition } from "../catalog/definitions.ts";
 import type { RegistryAccess } from "../formats/registry-access.ts";
 import { readingForTopics } from "../formats/registry/record-schema.ts";
 import { SqlError } from "../language/errors.ts";
+import type { ResultStartOf } from "../transient/topic-reader.ts";
 import { ChangeFeed, type ChangeEvent } from "./changes/change-feed.ts";
 import { VIEW_FILE_UNUSED_MS, VIEW_IDLE_MS, VIEWS_OPEN_MAX } from "./limits.ts";
 import { TableView } from "./table-view.ts";
@@ -23,6 +24,7 @@ interface TableViewsOptions {
   /** The files go into its folder `views`, which no other server may use. */
   readonly stateDir: string;
   readonly creatorOf?: (table: string) => Principal | undefined;
+  readonly resultStartOf?: ResultStartOf;
 }
 
 export class TableViews {
@@ -120,7 +122,7 @@ export class TableViews {
       if (oldest === undefined) throw new SqlError(`${limit}; retry later`, undefined, "tooManyRequests");
       this.#close(oldest.source.name);
     }
-    const { engine, creatorOf } = this.#options;
+    const { engine, creatorOf, resultStartOf } = this.#options;
     const registry = readingForTopics(this.#options.registry, [source.topic], creatorOf?.(source.name));
     const view = new TableView({
       engine,
@@ -128,6 +130,7 @@ export class TableViews {
       source,
       path: this.#pathOf(source.name),
       generation: () => this.#generation,
+      resultStart: () => resultStartOf?.(source.topic) ?? [],
     });
     this.#views.set(source.name, view);
     return view;

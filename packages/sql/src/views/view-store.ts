@@ -90,8 +90,8 @@ export class ViewStore {
   readonly #expiresWithTopic: boolean;
   #state: ViewState;
 
-  /** `initial` applies if the file is new. */
-  constructor(path: string, source: SourceDefinition, initial: ViewState) {
+  /** `initial` applies if the file is new. `resultStart` returns where the results of the last rebuild begin (XB9). */
+  constructor(path: string, source: SourceDefinition, initial: ViewState, resultStart = (): readonly number[] => []) {
     this.layout = rowLayoutOf(source);
     this.#serde = internalSerde(this.layout.types);
     this.#keyOf = rowKeyFor(this.layout.types, this.layout.identity);
@@ -100,6 +100,9 @@ export class ViewStore {
     this.#database = new Database(path, { timeout: 0 });
     try {
       this.#database.exec(SCHEMA);
+      this.#database.function("isSinceRebuild", (partition: number, offset: number) =>
+        Number(offset >= (resultStart()[partition] ?? 0)),
+      );
       this.#statements = prepareStatements(this.#database);
       const stored = this.#statements.loadState.get();
       this.#state = stored === undefined ? initial : (JSON.parse(stored) as ViewState);
@@ -232,11 +235,13 @@ function prepareStatements(database: Database.Database) {
     loadState: database.prepare<[], string>("SELECT json FROM state").pluck(),
     saveState: database.prepare<[string]>("INSERT OR REPLACE INTO state VALUES (1, ?)"),
     // Partitions are read in any order, so a key that moved to another partition is decided by its timestamps.
+    // A record from before the last rebuild always loses, because results have the times of their events.
     put: database.prepare<[string, number, number, number, number | null, number | null, string]>(
       `INSERT INTO rows VALUES (?, ?, ?, ?, ?, ?, ?) ON CONFLICT (key) DO UPDATE
        SET part = excluded.part, offs = excluded.offs, timestamp_ms = excluded.timestamp_ms,
          tombstone = excluded.tombstone, row = excluded.row
-       WHERE excluded.part = part OR (excluded.timestamp_ms, excluded.part) > (timestamp_ms, part)`,
+       WHERE excluded.part = part OR (isSinceRebuild(excluded.part, excluded.offs), excluded.timestamp_ms, excluded.part)
+         > (isSinceRebuild(part, offs), timestamp_ms, part)`,
     ),
     newestBefore: database
       .prepare<[number | null], number>(
