@@ -20,6 +20,7 @@ interface EventOptions {
   readonly source?: object;
   readonly partition?: number;
   readonly hasKey?: boolean;
+  readonly keyFields?: readonly string[];
 }
 
 /** A SQL service, and the events that a connector would send it. */
@@ -30,7 +31,7 @@ async function startShop() {
   let [lsn, clockMs] = [0, 0];
   const nextMs = () => until(() => (expect(Date.now()).toBeGreaterThan(clockMs), (clockMs = Date.now())));
   const send = async (op: string, row: Fields | null, options: EventOptions = {}) => {
-    const { types: named = {}, partition = 0, hasKey = row !== null } = options;
+    const { types: named = {}, partition = 0, hasKey = row !== null, keyFields = ["id"] } = options;
     const timestampMs = await nextMs();
     const typeOf = (name: string) => named[name] ?? (typeof row![name] === "string" ? "string" : "int32");
     const header = (key: string, names: readonly string[]) => ({
@@ -39,9 +40,9 @@ async function startShop() {
     });
     const source = { schema: "public", table: "t", lsn: ++lsn, ts_ms: timestampMs, ...options.source };
     const record = {
-      key: hasKey ? Buffer.from(JSON.stringify({ id: row!.id })) : null,
+      key: hasKey ? Buffer.from(JSON.stringify(row, [...keyFields])) : null,
       value: Buffer.from(JSON.stringify({ op, after: op === "d" ? null : row, source, ts_ms: timestampMs })),
-      headers: row === null ? [] : [header(TYPE_HEADERS.key, ["id"]), header(TYPE_HEADERS.value, Object.keys(row))],
+      headers: row === null ? [] : [header(TYPE_HEADERS.key, keyFields), header(TYPE_HEADERS.value, Object.keys(row))],
       timestampMs,
     };
     const topic = await admin.ensureTopic({ name: TOPIC, partitions: 1, replicationFactor: 1, configs: {} });
@@ -234,6 +235,28 @@ test("XD11 events without a key are a doubt until a snapshot with keys", async (
   expect(await shop.untilNotice("its primary key again")).not.toContain("COALESCE");
   await shop.snapshot([row(1), row(2)]);
   await shop.untilExact(["1 10", "2 20"]);
+});
+
+test("XD22 after the primary key has changed, the notices lead to an exact table", async () => {
+  const shop = await startShop();
+  const { client } = shop;
+  const newKey = { keyFields: ["id", "n"] };
+  await shop.snapshot([row(1), row(2)]);
+  await client.run(CREATE);
+  await shop.untilExact(["1 10", "2 20"]);
+  await shop.send("c", row(1, { n: 11 }), newKey);
+  const outdated = await shop.untilNotice("whose key is not (ID)");
+  expect(outdated).not.toContain("unreadable");
+  await shop.follow(outdated);
+  await client.run(CREATE);
+  const incomplete = await shop.untilNotice("whose key is not (ID, N)");
+  expect(incomplete).toContain(NEW_SNAPSHOT);
+  expect(incomplete).not.toContain("DROP");
+  await shop.snapshot([row(1), row(1, { n: 11 }), row(2)], newKey);
+  await shop.untilExact(["1 10", "1 11", "2 20"]);
+  await client.run("REBUILD t");
+  await untilRebuilt(client);
+  await shop.untilExact(["1 10", "1 11", "2 20"]);
 });
 
 test("XD19 a rebuild that could lose a large value is rejected until a new snapshot", async () => {

@@ -131,13 +131,16 @@ function matcher(columns: readonly Field[]): (fields: Fields) => readonly (strin
   };
 }
 
+/** The event is from before or after a change of the source's primary key (XD22). */
+export class OtherKeyError extends ValueError {}
+
 /** The reader throws a `ValueError` if two keys of the source could become one (XD5). */
 export function keyReader(columns: readonly Field[]): (fields: Fields, isTyped: boolean) => Row {
   const [match, readers] = [matcher(columns), columns.map(({ type }) => valueReader(type))];
   return (fields, isTyped) => {
     const names = match(fields);
     if (names.includes(undefined) || Object.keys(fields).length > names.length)
-      throw new ValueError(
+      throw new OtherKeyError(
         `the key has the fields (${Object.keys(fields).join(", ")}), which are not the table's primary key`,
       );
     return columns.map(({ name, type }, at) => {

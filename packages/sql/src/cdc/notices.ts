@@ -40,6 +40,15 @@ function flawMessage(flaw: Flaw, rows: string, { table, input, columnOrigin }: S
   }
 }
 
+/** If the statement saw a later event that was not skipped, the table already has the source's new key. */
+function otherKeyMessage({ table, key, newestEvent, columnOrigin }: StepOf<"changes">, skippedMs: number): string {
+  const start = `Events were skipped whose key is not (${key.columns.map(({ name }) => formatName(name)).join(", ")})`;
+  if (skippedMs < (newestEvent?.sentMs ?? 0))
+    return `${start}, because they precede a change of the source's primary key; ${NEW_SNAPSHOT}.`;
+  const declared = columnOrigin === "list" ? " with the source's primary key" : "";
+  return `${start}, as after a change of the source's primary key; ${createAgain(table)}${declared}, and then ${NEW_SNAPSHOT}.`;
+}
+
 /** `examples` are those that this server has seen. `newTopicId` is set if the events' topic was created again. */
 export function differenceNotices(
   step: StepOf<"changes">,
@@ -59,6 +68,7 @@ export function differenceNotices(
       "Events without a key were skipped; give the source table its primary key again, or set the connector's " +
         `message.key.columns, and then ${NEW_SNAPSHOT}.`,
     );
+  if (state.otherKeyMs !== null) messages.push(otherKeyMessage(step, state.otherKeyMs));
   if (state.isUncertain)
     messages.push(
       `The events around a key change were repeated or reordered, so a large value can be wrong; ${NEW_SNAPSHOT}.`,

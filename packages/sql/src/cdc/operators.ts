@@ -6,10 +6,10 @@ import type { BuildContext, Changes } from "../topology/flows.ts";
 import { storeKeySerde } from "../topology/store-serdes.ts";
 import type { Row } from "../values/value.ts";
 import { beginsSnapshot, type ChangeEvent, changeEventOf, numberIn, plainFields } from "./change-event.ts";
-import { keyReader, rowReader } from "./columns.ts";
+import { keyReader, OtherKeyError, rowReader } from "./columns.ts";
 import { type Decoded, envelopeDecoder } from "./envelope.ts";
 import { type Entry, type Summary, TableState } from "./table-state.ts";
-import { firstReadTotal, KEYLESS_TOTAL, resetReadTotal, totalsOf } from "./totals.ts";
+import { firstReadTotal, KEYLESS_TOTAL, OTHER_KEY_TOTAL, resetReadTotal, totalsOf } from "./totals.ts";
 
 const SWEEP_INTERVAL_MS = 50;
 /** Bounds how long a sweep holds the thread that all queries share. */
@@ -61,15 +61,18 @@ function readEvents({ builder, registry, onProblem, topicIdOf }: BuildContext, s
         const row = readKey(plainFields(key.members, key.types), Boolean(key.types ?? value?.types));
         return row.includes(null) ? null : keys.toBinaryString!(row);
       };
+      const sentMs = () => numberIn(value?.members ?? {}, "ts_ms") ?? timestampMs;
       let event: ChangeEvent | null;
       try {
         event = changeEventOf({ value, headers, timestampMs, partition: at.partition }, keyOf);
       } catch (error) {
-        onProblem({ reason: "unreadable", message: (error as Error).message, at });
+        // A count of problems would never end, but a new snapshot makes up for these events.
+        if (error instanceof OtherKeyError) raiseTotal(OTHER_KEY_TOTAL + at.partition, sentMs());
+        else onProblem({ reason: "unreadable", message: (error as Error).message, at });
         return operator.drop("unreadable");
       }
       if (event === null) {
-        if (value?.members) raiseTotal(KEYLESS_TOTAL + at.partition, numberIn(value.members, "ts_ms") ?? timestampMs);
+        if (value?.members) raiseTotal(KEYLESS_TOTAL + at.partition, sentMs());
         return operator.drop("null_key");
       }
       noteReset(event, value, topicIdOf?.(source.topic) ?? "");

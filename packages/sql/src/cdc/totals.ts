@@ -9,6 +9,8 @@ export type Totals = ReadonlyMap<string, number>;
 
 /** Followed by a partition, when its last event without a key was sent. */
 export const KEYLESS_TOTAL = "cdc:keyless_ms:";
+/** Followed by a partition, when its last event was sent whose key has other fields than the table's. */
+export const OTHER_KEY_TOTAL = "cdc:other_key_ms:";
 export const firstReadTotal = (topicId: string): string => `cdc:first_read_ms:${topicId}`;
 export const resetReadTotal = (topicId: string): string => `cdc:reset_read:${topicId}`;
 
@@ -40,6 +42,8 @@ export function readTotals(totals: Totals, lostEventsAtMs = 0) {
   return {
     hasLostEvents: isSinceReset(Math.max(lostEventsAtMs, latest(LOST_INPUT_TOTAL))),
     hasKeylessEvents: isSinceReset(latest(KEYLESS_TOTAL)),
+    /** When the last event with another key was sent; null if there is none since the last reset (XD22). */
+    otherKeyMs: isSinceReset(latest(OTHER_KEY_TOTAL)) ? latest(OTHER_KEY_TOTAL) : null,
     isUncertain: isSinceReset(total("uncertain_ms")),
     /** A large value may be in another partition than the update that needs it (XD19). */
     dependsOnReadOrder: isSinceReset(total("split_ms")) && isSinceReset(total("placeholder_ms")),
