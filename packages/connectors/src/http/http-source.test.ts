@@ -187,3 +187,22 @@ test.each(["asc", "desc"])(
     await source.stop();
   },
 );
+
+test.each(["http.request.params", "http.request.body"])("an ETag is not sent once %s has changed", async (setting) => {
+  let id = 0;
+  await using server = await startListServer(() => ({ headers: { etag: '"same"' }, ...json([{ id: ++id }]) }));
+  const source = await start(server.url, { "http.request.method": "POST", [setting]: "after=${offset}" });
+  expect(await ids(source, 2)).toEqual([1, 2]);
+  expect(server.requests.map(({ headers }) => headers["if-none-match"])).toEqual([undefined, undefined]);
+  await source.stop();
+});
+
+test.each([
+  ["http.response.record.pointer", "/data", "an item has nothing at /data (http.response.record.pointer)"],
+  ["http.response.record.timestamp.pointer", "/at", /^x{100} \(http.response.record.timestamp.pointer\) is not a time/],
+])("an item that does not fit %s fails the task", async (setting, pointer, message) => {
+  await using server = await startListServer(() => json([{ id: 1, at: "x".repeat(150) }]));
+  const source = await start(server.url, { [setting]: pointer });
+  await expect(source.next(1)).rejects.toThrow(message);
+  await source.stop();
+});

@@ -73,7 +73,9 @@ test.each<{ body: FaultBody; defaults: object; rule: object; text: string }>([
       group: "billing",
       transactionalId: "transfer",
     },
-    text: "Any request of group billing with transactional id transfer over the Kafka protocol: only count, for 50% of requests",
+    text:
+      "Any request of group billing with transactional id transfer " +
+      "over the Kafka protocol: only count, for 50% of requests",
   },
   {
     body: { outage: "refuse", broker: 2 },
