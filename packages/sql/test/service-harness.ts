@@ -2,10 +2,11 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
 import { ANONYMOUS } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { UNRESTRICTED } from "@vitrine/security";
-import { onTestFinished, vi } from "vitest";
+import { onTestFinished } from "vitest";
 import { SqlError } from "../src/language/errors.ts";
 import { splitScript } from "../src/language/parse.ts";
 import type { QueryResult } from "../src/queries/query-result.ts";
@@ -20,12 +21,35 @@ export const ANYONE: Caller = { principal: ANONYMOUS, permissions: UNRESTRICTED 
 export const stream = (name: string, more = "") =>
   `CREATE STREAM ${name} (k STRING KEY, v INT) WITH (KAFKA_TOPIC='${name}', VALUE_FORMAT='JSON', PARTITIONS=1${more});`;
 
-export function until<Result>(check: () => Result | Promise<Result>): Promise<Result> {
-  return vi.waitFor(check, { timeout: 50_000, interval: 5 });
+const UNTIL_TIMEOUT_MS = 50_000;
+
+/**
+ * Repeats the check until it no longer throws. Most checks run a query, which takes CPU from the work that the test
+ * waits for. So the pause grows with the wait: from 5 ms to 50 ms after half a second.
+ */
+export async function until<Result>(check: () => Result | Promise<Result>): Promise<Result> {
+  const startMs = performance.now();
+  for (;;) {
+    try {
+      return await check();
+    } catch (error) {
+      const waitedMs = performance.now() - startMs;
+      if (waitedMs > UNTIL_TIMEOUT_MS) throw error;
+      await setTimeout(Math.min(50, Math.max(5, waitedMs / 10)));
+    }
+  }
 }
 
-/** The service is closed, and its directory deleted, when the test ends. */
-export function startService(engine: Engine, serviceId: string, options: Partial<SqlServiceOptions> = {}) {
+/**
+ * The service is closed, and its directory deleted, when the test ends. A concurrent test passes the `onTestFinished`
+ * of its context, because the global one may belong to another test.
+ */
+export function startService(
+  engine: Engine,
+  serviceId: string,
+  options: Partial<SqlServiceOptions> = {},
+  whenFinished = onTestFinished,
+) {
   const stateDir = options.stateDir ?? mkdtempSync(join(tmpdir(), "vitrine-sql-"));
   const service = openSqlService({
     engine,
@@ -36,7 +60,7 @@ export function startService(engine: Engine, serviceId: string, options: Partial
     permissionsOf: () => Promise.resolve(UNRESTRICTED),
     ...options,
   });
-  onTestFinished(async () => {
+  whenFinished(async () => {
     await service.close();
     rmSync(stateDir, { recursive: true, force: true });
   });

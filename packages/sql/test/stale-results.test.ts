@@ -31,9 +31,9 @@ async function noticesOf(client: Client, sql: string): Promise<Notice[]> {
 }
 
 /** Collects the events of a subscription other than its columns and rows. */
-async function subscribe({ service }: ReturnType<typeof startService>, table: string) {
+async function subscribe({ service }: ReturnType<typeof startService>, table: string, whenFinished = onTestFinished) {
   const closing = new AbortController();
-  onTestFinished(() => closing.abort());
+  whenFinished(() => closing.abort());
   const session = { caller: ANYONE, properties: new Map(), variables: new Map(), signal: closing.signal };
   const { events } = await service.subscribe(table, null, session);
   const seen: string[] = [];
@@ -44,8 +44,9 @@ async function subscribe({ service }: ReturnType<typeof startService>, table: st
   return seen;
 }
 
-test("XC40 a table after a failed query is stale for every reader, until the query runs again", async () => {
-  const server = startService(cluster.engine, "failing", { permissionCheckIntervalMs: 50 });
+// This test and the next mostly wait for the periodic checks of a server. They share no topic.
+test.concurrent("XC40 a table after a failed query is stale for every reader, until the query runs again", async (context) => {
+  const server = startService(cluster.engine, "failing", { permissionCheckIntervalMs: 50 }, context.onTestFinished);
   const { client } = server;
   await client.run(`${EARLIEST} CREATE STREAM sales (shop STRING KEY, n INT) ${on("sales")}
     CREATE STREAM returns (shop STRING KEY, n INT) ${on("returns")}
@@ -54,11 +55,11 @@ test("XC40 a table after a failed query is stale for every reader, until the que
     CREATE TABLE returned AS SELECT shop, SUM(n) AS total FROM returns GROUP BY shop;
     INSERT INTO sales VALUES ('north', 5);`);
   await until(async () => expect(await client.rows("SELECT total FROM by_shop")).toEqual([[5]]));
-  const early = await subscribe(server, "by_shop");
+  const early = await subscribe(server, "by_shop", context.onTestFinished);
   const push = (await client.query("SELECT * FROM by_shop WHERE total < 0 EMIT CHANGES")).events[
     Symbol.asyncIterator
   ]();
-  onTestFinished(() => void push.return?.());
+  context.onTestFinished(() => void push.return?.());
   await until(() => expect(early).toEqual(["caught-up {}"]));
   expect((await marksOf(client, "by_shop")).stale).toBeUndefined();
 
@@ -70,7 +71,7 @@ test("XC40 a table after a failed query is stale for every reader, until the que
   const { sinceMs } = (await marksOf(client, "by_shop")).stale!;
   expect(sinceMs).toBeGreaterThanOrEqual(beforeMs);
   expect((await marksOf(client, "returned")).stale).toBeUndefined();
-  const late = await subscribe(server, "by_shop");
+  const late = await subscribe(server, "by_shop", context.onTestFinished);
   for (const seen of [early, late])
     await until(() =>
       expect(seen.slice(0, 2)).toEqual(["caught-up {}", expect.stringMatching(`^stale .*"since":${sinceMs}`)]),
@@ -80,6 +81,57 @@ test("XC40 a table after a failed query is stale for every reader, until the que
   await admin.ensureTopic({ name: "sales", partitions: 2, replicationFactor: 1, configs: {} });
   await until(async () => expect((await marksOf(client, "by_shop")).stale).toBeUndefined());
   for (const seen of [early, late]) await until(() => expect(seen.at(-1)).toBe("caught-up {}"));
+});
+
+test.concurrent("XD16 a table over change events follows the state and the problems of its own connector", async (context) => {
+  const server = startService(cluster.engine, "connectors", {}, context.onTestFinished);
+  const { client } = server;
+  const status = (key: string, state: string, progress = {}) =>
+    cluster.write("connect-status", [{ key, value: { state, worker_id: "w:1", "vitrine.progress": progress } }]);
+  const uses = (connector: string, table: string) =>
+    cluster.write("connect-status", [{ key: `status-topic-shop.public.${table}:connector-${connector}`, value: {} }]);
+  for (const table of ["orders", "items"]) {
+    await cluster.write(`shop.public.${table}`, [{ key: '{"id":1}', value: { op: "c", after: { id: 1, n: 2 } } }]);
+    await client.run(`CREATE TABLE ${table} (id INT PRIMARY KEY, n INT)
+      WITH (KAFKA_TOPIC = 'shop.public.${table}', ENVELOPE = 'DEBEZIUM')`);
+    await uses("shop", table);
+  }
+  await client.run(`${EARLIEST} CREATE TABLE by_n AS SELECT n, COUNT(*) AS c FROM orders GROUP BY n`);
+  const expectDoubts = (expected: readonly boolean[]) =>
+    until(async () => {
+      const marks = await Promise.all(["by_n", "items"].map((table) => marksOf(client, table)));
+      expect(marks.map(({ upstream }) => upstream?.summary === "differs_from_source")).toEqual(expected);
+    });
+
+  await status("status-task-shop-0", "RUNNING", { problems: ["copies of public.orders may have wrong rows"] });
+  await expectDoubts([true, false]);
+  await status("status-task-shop-0", "RUNNING", { problems: ["copies of all captured tables may have wrong rows"] });
+  await expectDoubts([true, true]);
+  await status("status-task-shop-0", "RUNNING", { problems: ["the table public.logs is not captured"] });
+  await expectDoubts([false, false]);
+
+  // A running sink on the same topic must not hide that the source has failed.
+  await uses("archive", "orders");
+  await status("status-task-archive-0", "RUNNING");
+  await new Admin(cluster.engine).alterOffsets("connect-archive", [
+    { topic: "shop.public.orders", partition: 0, offset: 0, leaderEpoch: -1, metadata: "" },
+  ]);
+  const seen = await subscribe(server, "by_n", context.onTestFinished);
+  const beforeMs = Date.now();
+  await status("status-task-shop-0", "FAILED");
+  await until(() => expect(seen.at(-1)).toMatch(/^stale .*Connector shop, which sends the changes, has failed/));
+  const { sinceMs } = (await marksOf(client, "by_n")).stale!;
+  expect(sinceMs).toBeGreaterThanOrEqual(beforeMs);
+
+  await uses("successor", "orders");
+  await status("status-task-successor-0", "RUNNING");
+  await status("status-task-shop-0", "FAILED", { read: 1 });
+  await until(() => expect(seen.at(-1)).toBe("caught-up {}"));
+  expect((await marksOf(client, "items")).stale?.sinceMs).toBe(sinceMs);
+
+  // A worker that shuts down leaves this state, until one has started the task again.
+  await status("status-task-successor-0", "UNASSIGNED");
+  await until(() => expect(seen.at(-1)).toMatch(/^stale .*successor, which sends the changes, waits for a Connect/));
 });
 
 test("XC40 every server knows since when a query is paused or terminated", async () => {
@@ -163,55 +215,4 @@ test("XC41 NULL keys make a result doubtful only while it lacks a row", async ()
   await until(async () => expect(await client.rows("SELECT * FROM regions")).toEqual([["north", 2]]));
   await until(async () => expect(await summary()).toBeUndefined());
   expect((await client.queries()).map(({ notices }) => notices[0]?.count)).toEqual([2, 1]);
-});
-
-test("XD16 a table over change events follows the state and the problems of its own connector", async () => {
-  const server = startService(cluster.engine, "connectors");
-  const { client } = server;
-  const status = (key: string, state: string, progress = {}) =>
-    cluster.write("connect-status", [{ key, value: { state, worker_id: "w:1", "vitrine.progress": progress } }]);
-  const uses = (connector: string, table: string) =>
-    cluster.write("connect-status", [{ key: `status-topic-shop.public.${table}:connector-${connector}`, value: {} }]);
-  for (const table of ["orders", "items"]) {
-    await cluster.write(`shop.public.${table}`, [{ key: '{"id":1}', value: { op: "c", after: { id: 1, n: 2 } } }]);
-    await client.run(`CREATE TABLE ${table} (id INT PRIMARY KEY, n INT)
-      WITH (KAFKA_TOPIC = 'shop.public.${table}', ENVELOPE = 'DEBEZIUM')`);
-    await uses("shop", table);
-  }
-  await client.run(`${EARLIEST} CREATE TABLE by_n AS SELECT n, COUNT(*) AS c FROM orders GROUP BY n`);
-  const expectDoubts = (expected: readonly boolean[]) =>
-    until(async () => {
-      const marks = await Promise.all(["by_n", "items"].map((table) => marksOf(client, table)));
-      expect(marks.map(({ upstream }) => upstream?.summary === "differs_from_source")).toEqual(expected);
-    });
-
-  await status("status-task-shop-0", "RUNNING", { problems: ["copies of public.orders may have wrong rows"] });
-  await expectDoubts([true, false]);
-  await status("status-task-shop-0", "RUNNING", { problems: ["copies of all captured tables may have wrong rows"] });
-  await expectDoubts([true, true]);
-  await status("status-task-shop-0", "RUNNING", { problems: ["the table public.logs is not captured"] });
-  await expectDoubts([false, false]);
-
-  // A running sink on the same topic must not hide that the source has failed.
-  await uses("archive", "orders");
-  await status("status-task-archive-0", "RUNNING");
-  await new Admin(cluster.engine).alterOffsets("connect-archive", [
-    { topic: "shop.public.orders", partition: 0, offset: 0, leaderEpoch: -1, metadata: "" },
-  ]);
-  const seen = await subscribe(server, "by_n");
-  const beforeMs = Date.now();
-  await status("status-task-shop-0", "FAILED");
-  await until(() => expect(seen.at(-1)).toMatch(/^stale .*Connector shop, which sends the changes, has failed/));
-  const { sinceMs } = (await marksOf(client, "by_n")).stale!;
-  expect(sinceMs).toBeGreaterThanOrEqual(beforeMs);
-
-  await uses("successor", "orders");
-  await status("status-task-successor-0", "RUNNING");
-  await status("status-task-shop-0", "FAILED", { read: 1 });
-  await until(() => expect(seen.at(-1)).toBe("caught-up {}"));
-  expect((await marksOf(client, "items")).stale?.sinceMs).toBe(sinceMs);
-
-  // A worker that shuts down leaves this state, until one has started the task again.
-  await status("status-task-successor-0", "UNASSIGNED");
-  await until(() => expect(seen.at(-1)).toMatch(/^stale .*successor, which sends the changes, waits for a Connect/));
 });
