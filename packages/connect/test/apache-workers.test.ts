@@ -6,7 +6,7 @@ import { ApiKey, type JoinGroupResponse, newJoinGroupRequest, newSyncGroupReques
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { connectorReports } from "../src/index.ts";
 import { create, startWorker, statusOf, type TestWorker, until, untilTasks, valuesOf } from "./harness.ts";
-import { type OneBroker, startBroker } from "./one-broker.ts";
+import { BROKER_ID, type OneBroker, startBroker } from "./one-broker.ts";
 
 const NAMED = { "config.storage.topic": "connect-configs" };
 /** Such workers write no session key. */
@@ -71,7 +71,9 @@ async function joinAsApacheWorker(
   );
   expect(errorCode).toBe(0);
   const sync = newSyncGroupRequest({ groupId, memberId, generationId, groupInstanceId: "java" });
-  expect(await cluster.engine.call(ApiKey.SyncGroup, sync, { to: { node: 1 }, timeoutMs: 5_000 })).toMatchObject({
+  expect(
+    await cluster.engine.call(ApiKey.SyncGroup, sync, { to: { node: BROKER_ID }, timeoutMs: 5_000 }),
+  ).toMatchObject({
     body: { errorCode: 0 },
   });
 }

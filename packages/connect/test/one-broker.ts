@@ -5,6 +5,7 @@ import type { SharedEngine } from "@vitrine/kafka-client/engine";
 import { embeddedEngine } from "@vitrine/broker/embedded-engine";
 import { type Listener, listen } from "@vitrine/broker/listener";
 import { Admin, Producer } from "@vitrine/kafka-client";
+import { recordFormat, ApiKey, newDescribeClusterRequest } from "@vitrine/protocol";
 import { type DurableState, MemoryLogStore } from "@vitrine/storage/log";
 
 const ALONE: PeerNetwork = {
@@ -13,7 +14,9 @@ const ALONE: PeerNetwork = {
   probe: () => undefined,
   onPeerEvent: () => undefined,
 };
-import { recordFormat, ApiKey, newDescribeClusterRequest } from "@vitrine/protocol";
+
+/** It differs from the broker count, and from the partitions and epochs that most tests reach. */
+export const BROKER_ID = 7;
 
 export interface OneBroker {
   readonly broker: Broker;
@@ -69,10 +72,10 @@ async function start(
   });
   const broker = new Broker({
     config: {
-      nodeId: 1,
+      nodeId: BROKER_ID,
       clusterId: "ConnectClusterOfTests0",
       roles: { broker: true, controller: true },
-      voters: [{ nodeId: 1, ...at }],
+      voters: [{ nodeId: BROKER_ID, ...at }],
       advertised: { clients: [{ name: "CLIENT", ...at }], peer: at, http: null },
       rack: null,
       ephemeral,

@@ -59,7 +59,7 @@ function authorized<Body>(body: Body): Body {
 const minutes = new MetricHistory({ file: null });
 const live = new LiveCluster({ engine, version: "1", run: "r", minutes });
 live.setFeed(
-  new BrokerPositionFeed(live, 1, {
+  new BrokerPositionFeed(live, broker.config.nodeId, {
     partitions: () => broker.observer.partitions(),
     drainDirty: () => broker.observer.drainDirty(),
     producers: (topic, partition, limit) => broker.observer.producers(topic, partition, limit),

@@ -57,7 +57,7 @@ describe("joining", () => {
       generation: 1,
       protocol: "roundrobin",
       assignment: { t: [0, 1] },
-      served_by: "broker 1",
+      served_by: "broker 7",
       records: "/v1/groups/g/members/a/records",
     });
   });
@@ -309,14 +309,14 @@ describe("the members of a process", () => {
   test("a generated name identifies the process, and a missing member's problem says where it is", async () => {
     const { session, sessions, engine, members } = await startMember();
     const unnamed = sessions.join("h", { topics: ["t"] });
-    expect([unnamed.created, unnamed.session.names.member]).toEqual([true, expect.stringMatching(/^broker1-\w{10}$/)]);
+    expect([unnamed.created, unnamed.session.names.member]).toEqual([true, expect.stringMatching(/^broker7-\w{10}$/)]);
     const elsewhere = new MemberSessions(engine, () => () => {});
     const detailOf = async (member: string, host = elsewhere) => (await rejectionOf(host.find("g", member)))!.detail;
-    expect(await detailOf("broker12-0123456789")).toContain("broker 12");
+    expect(await detailOf("broker72-0123456789")).toContain("broker 72");
     expect(await detailOf("gateway-0123456789")).toContain("the gateway");
     expect(await detailOf("a")).toContain(`client ${(await members())[0]!.clientId}`);
-    for (const name of ["b", "broker1-0123456789", "my-broker2-0123456789", "broker2-0123456789a"])
-      expect(await detailOf(name)).toMatch(/broker 1 .*restarted/);
+    for (const name of ["b", "broker7-0123456789", "my-broker2-0123456789", "broker2-0123456789a"])
+      expect(await detailOf(name)).toMatch(/broker 7 .*restarted/);
     await finish(session.leave("its own reason"));
     expect(await detailOf("a", sessions)).toContain("its own reason");
   });

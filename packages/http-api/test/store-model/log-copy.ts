@@ -5,6 +5,7 @@
 import { formatVersion, SENDER_HEADER } from "@vitrine/api";
 import { fetchFromLeader, findTopic, type LogRecord } from "@vitrine/kafka-client";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
+import { BROKER_ID } from "../../../connect/test/one-broker.ts";
 import type { Books, Tick, Trail, Value } from "./books.ts";
 
 export interface CopiedRecord {
@@ -82,7 +83,7 @@ export class LogCopy {
 
   async #request(isolation: "committed" | "uncommitted", waitMs: number) {
     const positions = new Map(this.ends.map((offset, partition) => [partition, { offset, epoch: -1 }]));
-    const plan = { topic: this.topic, positions, leader: 1, waitMs, bytes: 1 << 20, isolation };
+    const plan = { topic: this.topic, positions, leader: BROKER_ID, waitMs, bytes: 1 << 20, isolation };
     const outcome = await fetchFromLeader(this.#engine, plan);
     if (!outcome.ok) throw new Error(`the log cannot be fetched: ${outcome.reason}`);
     return outcome;

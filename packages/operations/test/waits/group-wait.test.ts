@@ -2,7 +2,7 @@
 import { Admin } from "@vitrine/kafka-client";
 import * as protocol from "@vitrine/protocol/types";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { type OneBroker, startBroker } from "../../../connect/test/one-broker.ts";
+import { BROKER_ID, type OneBroker, startBroker } from "../../../connect/test/one-broker.ts";
 import { GroupTimes, GroupWait, KnownRuns, whyNoMember } from "../../src/index.ts";
 import { resembles, unnoticedTopics } from "../../src/waits/group-topics.ts";
 import { Connection, ScriptedService, type ServiceOptions, whilePolling } from "./scripted-service.ts";
@@ -43,7 +43,7 @@ async function scene(options: Partial<ServiceOptions> = {}) {
       node = await node.restart();
       service.reconnect(member);
       if (forgetsEarlierWaits) runs = new KnownRuns();
-      await vi.waitUntil(() => node.engine.topic("orders.eu")?.partitions[0]?.leader === 1, UNTIL);
+      await vi.waitUntil(() => node.engine.topic("orders.eu")?.partitions[0]?.leader === BROKER_ID, UNTIL);
     },
   };
 }
