@@ -3,6 +3,7 @@ import { compileAggregate } from "../expressions/compile.ts";
 import type { Accumulator } from "../functions/definition.ts";
 import { arrayType, BIGINT, INTEGER, type SqlType } from "../language/types.ts";
 import type { FunctionCall } from "../planner/plan.ts";
+import { differsFromPull } from "../values/differences.ts";
 import { evaluateReporting } from "../values/reporting.ts";
 import type { Row, Value } from "../values/value.ts";
 import { guarded, type OnProblem, reportError, reporterFor } from "./problems.ts";
@@ -25,6 +26,12 @@ const SUM_OF_NOTHING =
   "In push and persistent queries, as in ksqlDB, SUM is 0 for a group that has only NULL, which has happened in " +
   "this query; in standard SQL and pull queries it is NULL. Write SUM(COALESCE(x, 0)) for 0, or " +
   "CASE WHEN COUNT(x) > 0 THEN SUM(x) END for NULL.";
+
+/** By aggregate function, the notice about a group without values. */
+const OF_NOTHING = new Map([
+  ["SUM", SUM_OF_NOTHING],
+  ["AVG", differsFromPull("AVG is 0 instead of NULL for a group that has only NULL")],
+]);
 
 const ORDERING_AGGREGATES = new Set(["MIN", "MAX", "MIN_BY", "MAX_BY", "TOPK", "TOPKDISTINCT"]);
 
@@ -87,7 +94,7 @@ export class Aggregator {
     );
     this.#args = isHopping ? argsOfCalls.map(rememberingLast) : argsOfCalls;
     this.#onProblem = onProblem;
-    this.#ksqlDbSums = calls.flatMap(({ name, isStandard }, at) => (name === "SUM" && !isStandard ? at : []));
+    this.#ksqlDbSums = calls.flatMap(({ name, isStandard }, at) => (OF_NOTHING.has(name) && !isStandard ? at : []));
     this.#unreportedSums = new Set(this.#ksqlDbSums);
     this.stateTypes = [arrayType(INTEGER), BIGINT, ...this.#accumulators.map(({ stateType }) => stateType)];
   }
@@ -174,7 +181,7 @@ export class Aggregator {
 
   #reportSumOfNothing(call: number): void {
     if (this.#unreportedSums.delete(call))
-      this.#onProblem({ reason: "nonstandard", message: SUM_OF_NOTHING, at: null });
+      this.#onProblem({ reason: "nonstandard", message: OF_NOTHING.get(this.#names[call]!)!, at: null });
   }
 
   #countNull(state: GroupState, call: number, change: 1 | -1): void {

@@ -1,5 +1,6 @@
 /** Compiles the steps that handle one row at a time. None of the results throws for a bad value (XT3). */
 import { compileExpression, compileTableFunction } from "../expressions/compile.ts";
+import { notingNegatedNulls } from "../expressions/negated-nulls.ts";
 import type { Expression } from "../language/expression.ts";
 import { formatName } from "../language/names.ts";
 import type { StepOf } from "../planner/plan.ts";
@@ -23,7 +24,8 @@ export function conditionOf(
   { condition }: StepOf<"filter">,
   onProblem: OnProblem,
 ): (key: unknown, row: Row) => boolean {
-  const evaluate = guarded(compileExpression(condition).evaluate, onProblem, "a condition was treated as FALSE");
+  const noted = notingNegatedNulls(condition, compileExpression(condition).evaluate, (result) => result === true);
+  const evaluate = guarded(noted, onProblem, "a condition was treated as FALSE");
   return (_key, row) => evaluate(row) === true;
 }
 
@@ -39,7 +41,11 @@ export function projectionOf(
   const evaluators = step.expressions.map((expression, index) => {
     const { evaluate } = compileExpression(expression, step.rowTypes[index]);
     if (expression.kind === "slot" && expression.type.kind === step.rowTypes[index]!.kind) return evaluate;
-    return guarded(evaluate, onProblem, effects[index]!);
+    return guarded(
+      notingNegatedNulls(expression, evaluate, (result) => result !== null),
+      onProblem,
+      effects[index]!,
+    );
   });
   // A table's other projections also run for lookups, which produce no output.
   const isOutput = step.produces === "STREAM" || names.length > 0;
