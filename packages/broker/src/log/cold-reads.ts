@@ -167,5 +167,6 @@ export class ColdReads {
 function canServe(known: ReadSpec, requested: ReadSpec): boolean {
   if (requested.isForRepair || requested.isUnshared || (requested.includesAborted && !known.includesAborted))
     return false;
+  if (known.joinsBatches && !requested.joinsBatches) return false;
   return known.from === requested.from && known.upTo <= requested.upTo && known.maxBytes <= requested.maxBytes;
 }

@@ -75,6 +75,11 @@ export interface ReadSpec {
   readonly isForRepair?: boolean;
   /** Like a read for a repair, it is not shared with an earlier one. */
   readonly isUnshared?: boolean;
+  /**
+   * For a caller that only forwards the bytes. Neighbouring batches outside transactions may then be returned as one
+   * `Batch`. Its offsets, size and record count are those of all of them, and its other metadata is that of the first.
+   */
+  readonly joinsBatches?: boolean;
   /** If set, the batches are valid only until it is released; their memory may then be reused (L100). */
   readonly holds?: MemoryHolds | undefined;
 }

@@ -5,6 +5,7 @@ import { isIntact, verifiedRow } from "../damage/row-checksums.ts";
 import { CorruptData, isDamage, unlessDamaged } from "../disk/disk-errors.ts";
 import type { AbortedRow, PartitionRow } from "../files/statements.ts";
 import type { Damage, Extent } from "../transfer/messages.ts";
+import { type BatchRange, readRange } from "./batch-range.ts";
 import { findRowDamage } from "./find-damage.ts";
 import { type BatchRow, type EntryRow, floorOf, type RangeParameters, type ReadFile } from "./read-statements.ts";
 
@@ -47,6 +48,19 @@ export class ExtentReader {
   /** Yields verified batches in order, and throws DamagedRange at the first damage. */
   batches(from: number, upTo: number): Generator<BatchRow> {
     return this.#scan((file) => file.batches, from, upTo);
+  }
+
+  /**
+   * The batches from the one at `baseOffset` on, which `batches` has just yielded, as one buffer of at most `maxBytes`.
+   * It never throws DamagedRange. After null, continue with `batches`, which returns the same data or locates the
+   * damage.
+   */
+  range(baseOffset: number, upTo: number, maxBytes: number): BatchRange | null {
+    return unlessDamaged(() => {
+      const until = Math.min(upTo, this.endOffset, this.#trustedUntil(), NO_END);
+      const isLegitimateGap = (from: number, to: number) => this.#addsUp(from, to);
+      return readRange(this.#file, { partitionId: this.#id, from: baseOffset, until, maxBytes, isLegitimateGap });
+    });
   }
 
   /** Like `batches`, without reading their bytes. */

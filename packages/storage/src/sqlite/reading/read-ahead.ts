@@ -154,11 +154,12 @@ export class ReadAhead {
 }
 
 /** The log may have grown since the prediction. */
-function canServe(predicted: ReadSpec, { from, upTo, maxBytes, includesAborted }: ReadSpec): boolean {
+function canServe(predicted: ReadSpec, { from, upTo, maxBytes, includesAborted, joinsBatches }: ReadSpec): boolean {
   return (
     predicted.from === from &&
     predicted.upTo <= upTo &&
     predicted.maxBytes === maxBytes &&
-    predicted.includesAborted === includesAborted
+    predicted.includesAborted === includesAborted &&
+    predicted.joinsBatches === joinsBatches
   );
 }

@@ -14,7 +14,7 @@ import type {
   ReadSpec,
   SurveySpec,
 } from "@vitrine/storage/log";
-import { batchOf } from "../writing/batch-header.ts";
+import { batchesIn, batchOf } from "../writing/batch-header.ts";
 import type {
   CheckRequest,
   Damage,
@@ -149,7 +149,7 @@ export class ReadPool {
   }
 
   read(id: number, key: LogKey, spec: ReadSpec): void {
-    const { from, maxBytes, includesAborted = false, isForRepair = false, holds } = spec;
+    const { from, maxBytes, includesAborted = false, isForRepair = false, joinsBatches = false, holds } = spec;
     const transfers = holds !== undefined;
     const plan = (): FileRequest | DiskReport => {
       const layout = this.#layouts.get(key);
@@ -176,6 +176,7 @@ export class ReadPool {
         includesAborted,
         isForRepair,
         transfers,
+        joinsBatches,
       };
     };
     this.#dispatch(id, key, plan, holds);
@@ -354,7 +355,8 @@ export class ReadPool {
       case "batches": {
         if ("memory" in message) this.#garbage.record(message.memory.byteLength);
         const views = "memory" in message ? fromSharedMemory(message) : fromTransferred(message, pending.holds);
-        const batches = views.map(batchOf);
+        const joinsBatches = pending.request.type === "read" && pending.request.joinsBatches === true;
+        const batches = views.flatMap((piece) => batchesIn(piece, joinsBatches));
         const { aborted } = message;
         if (pending.request.type === "read") this.#listener({ type: "read", id, batches, ...(aborted && { aborted }) });
         else this.#listener({ type: "found", id, batch: batches[0] ?? null });

@@ -20,6 +20,17 @@ export interface BatchRow extends EntryRow {
   readonly bytes: Buffer;
 }
 
+/** Several consecutive rows as one. */
+export interface RangeRow {
+  /** The concatenated batches of the rows that agree with their index entries; null if none does. */
+  readonly bytes: Buffer | null;
+  /** The number of index entries, and the sum of their base and last offsets. */
+  readonly batches: number;
+  readonly offset_sum: number;
+  /** The sum of the rows' leader epochs. */
+  readonly epoch_sum: number;
+}
+
 /** Partition id, lowest base offset, and the offsets [from, until). */
 export type RangeParameters = [number, number, number, number];
 
@@ -32,6 +43,10 @@ export interface ReadFile {
   readonly batches: Statement<RangeParameters, BatchRow>;
   /** The same without their bytes. */
   readonly entries: Statement<RangeParameters, EntryRow>;
+  /** The batches of a partition whose base offsets are between two offsets, both inclusive. */
+  readonly range: Statement<[number, number, number], RangeRow>;
+  /** The index's totals for a partition's first batches with base offsets in [from, until). Last comes their number. */
+  readonly span: Statement<RangeParameters, { batches: number; bytes: number; last_base_offset: number }>;
   readonly byTimestamp: Statement<[...RangeParameters, number], IndexRow>;
   readonly firstEntry: Statement<RangeParameters, IndexRow>;
   readonly lastEntry: Statement<RangeParameters, IndexRow>;
@@ -75,6 +90,24 @@ export function prepareReads(db: Database): ReadFile {
     batches: db.prepare(checked("t.leader_epoch, t.bytes")),
     get entries() {
       return (lazy.entries ??= db.prepare(checked("t.leader_epoch")));
+    },
+    get range() {
+      const isSame = ["id", "partition_id", ...meta.split(", ")].map((name) => `t.${name} = i.${name}`).join(" AND ");
+      return (lazy.range ??= db.prepare(
+        `SELECT CAST(group_concat(t.bytes, '') AS BLOB) AS bytes, count(*) AS batches,
+           total(i.base_offset + i.last_offset) AS offset_sum, total(t.leader_epoch) AS epoch_sum
+         FROM batches AS i LEFT JOIN batches AS t NOT INDEXED
+           ON ${isSame} AND typeof(t.leader_epoch) = 'integer'
+           AND typeof(t.bytes) = 'blob' AND length(t.bytes) = i.size_bytes
+         WHERE i.partition_id = +? AND i.base_offset >= +? AND i.base_offset <= +?`,
+      ));
+    },
+    get span() {
+      return (lazy.span ??= db.prepare(
+        `SELECT count(*) AS batches, total(size_bytes) AS bytes, max(base_offset) AS last_base_offset FROM (
+           SELECT base_offset, size_bytes FROM batches
+           WHERE partition_id = +? AND base_offset >= +? AND base_offset < +? ORDER BY base_offset LIMIT +?)`,
+      ));
     },
     get byTimestamp() {
       return (lazy.byTimestamp ??= db.prepare(

@@ -1,22 +1,17 @@
 /** Entry point of a reader thread, which reads batches that are no longer in memory. */
 import { parentPort } from "node:worker_threads";
-import { batchOf } from "../writing/batch-header.ts";
 import { unlessDamaged } from "../disk/disk-errors.ts";
 import { serveRequests } from "./file-requests.ts";
 import type { CheckRequest, FindRequest, FromReader, ReadRequest } from "../transfer/messages.ts";
 import { checkRange } from "../damage/check-range.ts";
-import { DamagedRange, type FileExtent } from "./extent-reader.ts";
+import { readBatches } from "./read-batches.ts";
 import { ReadFiles } from "./read-files.ts";
-import { type BatchRow, floorOf } from "./read-statements.ts";
+import { floorOf } from "./read-statements.ts";
 import { findSizeRetentionOffset, findTimeRetentionOffset } from "./retention-search.ts";
 import { inSharedMemory } from "../transfer/shared-batches.ts";
 import { ShortLivedGarbage } from "../transfer/shared-garbage.ts";
 import { toTransferred } from "../transfer/transferred-batches.ts";
 
-/** Below this size, reading a batch that does not fit costs less than looking up its size first. */
-const SIZE_LOOKUP_MIN_BYTES = 32 * 1024;
-/** A read continues past its byte limit through at most this many leading empty batches (L9). */
-const EMPTY_BATCHES_MAX = 1_000;
 /** The scrub reopens files, because an open connection hides that its file was deleted or replaced. */
 const REOPEN_INTERVAL_MS = 10_000;
 
@@ -34,12 +29,10 @@ serveRequests(parentPort!, files, (request) => {
 });
 
 function readResponse(request: ReadRequest): FromReader {
-  const batches = readBatches(request);
-  const result = request.transfers ? transferredResponse(request.id, batches) : batchesResponse(request.id, batches);
-  const last = batches.at(-1);
-  if (!request.includesAborted || !last) return result;
-  const upTo = batchOf(last).meta.lastOffset + 1;
-  const range = [request.partitionId, request.extents, request.from, upTo] as const;
+  const { pieces, nextOffset } = readBatches(files, request);
+  const result = request.transfers ? transferredResponse(request.id, pieces) : batchesResponse(request.id, pieces);
+  if (!request.includesAborted || pieces.length === 0) return result;
+  const range = [request.partitionId, request.extents, request.from, nextOffset] as const;
   return { ...result, aborted: request.isForRepair ? files.abortedByMarker(...range) : files.aborted(...range) };
 }
 
@@ -54,41 +47,6 @@ function transferredResponse(id: number, batches: readonly Buffer[]): FromReader
   // Batches that were copied into one buffer become garbage in this thread.
   if (transferred.buffers.length < batches.length) garbage.record(transferred.buffers[0]!.byteLength);
   return { type: "batches", id, ...transferred };
-}
-
-function readBatches(request: ReadRequest): Buffer[] {
-  const found: Buffer[] = [];
-  let isLimited = false;
-  let bytes = 0;
-  const { partitionId, extents, from, upTo } = request;
-  try {
-    for (const [row, extent] of files.batches(partitionId, extents, from, upTo)) {
-      bytes += row.size_bytes;
-      if (isLimited && bytes > request.maxBytes) return found;
-      found.push(row.bytes);
-      // kafkajs never gets past a response that has only empty batches, such as the one after an accepted loss.
-      isLimited ||= batchOf(row.bytes).meta.recordCount > 0 || found.length >= EMPTY_BATCHES_MAX;
-      if (!isLimited) continue;
-      const leftBytes = request.maxBytes - bytes;
-      if (leftBytes <= 0) return found;
-      const mayBeLast = row.size_bytes >= SIZE_LOOKUP_MIN_BYTES && row.size_bytes > leftBytes;
-      if (mayBeLast && nextSizeBytes(request, extent, row) > leftBytes) return found;
-    }
-  } catch (error) {
-    // The batches before the damage are served, and the next read reports it.
-    if (found.length === 0 || !(error instanceof DamagedRange)) throw error;
-  }
-  return found;
-}
-
-/** The size of the following batch in the same file, from the index alone; 0 if there is none. */
-function nextSizeBytes({ partitionId, upTo }: ReadRequest, extent: FileExtent, row: BatchRow): number {
-  const from = row.last_offset + 1;
-  const until = Math.min(upTo, extent.untilOffset);
-  return (
-    unlessDamaged(() => files.open(extent.path, extent.isSealed).firstEntry.get(partitionId, from, from, until))
-      ?.size_bytes ?? 0
-  );
 }
 
 function findTimestamp(request: FindRequest): Buffer[] {

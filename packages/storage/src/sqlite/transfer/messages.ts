@@ -229,6 +229,8 @@ export interface ReadRequest extends LogQuery {
   readonly isForRepair: boolean;
   /** Whether the batches will be released explicitly, and can therefore be transferred instead of copied. */
   readonly transfers: boolean;
+  /** As in `ReadSpec`. It applies when the result reaches the broker's thread. */
+  readonly joinsBatches?: boolean;
 }
 
 /** A step of the scrub. */
@@ -318,7 +320,7 @@ export interface BatchesInMemory {
   readonly ends: readonly number[];
 }
 
-/** Batches in buffers that are transferred with the message: one buffer for each batch, or one for all. */
+/** Pieces of one or more batches, in transferred buffers: each piece at the start of its own, or all in one. */
 export interface TransferredBatches {
   readonly buffers: readonly ArrayBuffer[];
   readonly sizes: readonly number[];

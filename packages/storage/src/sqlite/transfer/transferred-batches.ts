@@ -27,12 +27,16 @@ export function fromTransferred({ buffers, sizes }: TransferredBatches, holds: M
     registerMemory(buffer, () => void buffer.transfer(0));
     holdMemory(buffer, holds);
   }
-  if (buffers.length === sizes.length) return buffers.map((buffer) => new Uint8Array(buffer));
+  if (buffers.length === sizes.length) return buffers.map((buffer, at) => new Uint8Array(buffer, 0, sizes[at]));
   let end = 0;
   return sizes.map((size) => new Uint8Array(buffers[0]!, (end += size) - size, size));
 }
 
-/** null if the buffer also holds other data. */
-function ownBufferOf({ buffer, length }: Buffer): ArrayBuffer | null {
-  return buffer instanceof ArrayBuffer && buffer.byteLength === length ? buffer : null;
+/**
+ * Null if the buffer also holds other data, as Node's pool of small Buffers does. A range that was cut to the read's
+ * limit leaves the end of its buffer unused.
+ */
+function ownBufferOf({ buffer, byteOffset, length }: Buffer): ArrayBuffer | null {
+  const isOwn = buffer.byteLength === length || (byteOffset === 0 && length > Buffer.poolSize);
+  return buffer instanceof ArrayBuffer && isOwn ? buffer : null;
 }

@@ -1,4 +1,5 @@
 import { Offset } from "@vitrine/core";
+import { BATCH_AT, BATCH_PREFIX_BYTES } from "@vitrine/protocol/batch";
 import type { Batch } from "@vitrine/storage/log";
 
 /** Positions and flags in the v2 record batch header. */
@@ -30,4 +31,33 @@ export function batchOf(stored: Uint8Array): Batch {
       isTransactional: (attributes & TRANSACTIONAL) !== 0,
     },
   };
+}
+
+/** The base offset of the batch at this position, without the cost of a BigInt. */
+export function baseOffsetAt(bytes: Buffer, at: number): number {
+  return bytes.readInt32BE(at) * 2 ** 32 + bytes.readUInt32BE(at + 4);
+}
+
+/**
+ * Splits verified bytes into their batches. With `joinsBatches`, neighbours outside transactions stay together as one
+ * (see `ReadSpec.joinsBatches`), so that a megabyte of single records becomes one object instead of thousands.
+ */
+export function batchesIn(piece: Uint8Array, joinsBatches: boolean): Batch[] {
+  const bytes = Buffer.from(piece.buffer, piece.byteOffset, piece.byteLength);
+  const endOf = (at: number) => at + BATCH_PREFIX_BYTES + bytes.readInt32BE(at + BATCH_AT.batchLength);
+  const isPlain = (at: number) => (bytes.readInt16BE(at + BATCH_AT.attributes) & (TRANSACTIONAL | CONTROL)) === 0;
+  const batches: Batch[] = [];
+  for (let start = 0; start < bytes.length;) {
+    let [last, end, recordCount] = [start, endOf(start), bytes.readInt32BE(start + BATCH_AT.recordCount)];
+    if (joinsBatches && isPlain(start))
+      for (; end < bytes.length && isPlain(end); end = endOf(last)) {
+        last = end;
+        recordCount += bytes.readInt32BE(last + BATCH_AT.recordCount);
+      }
+    const batch = batchOf(end - start === piece.length ? piece : piece.subarray(start, end));
+    const lastOffset = Offset(baseOffsetAt(bytes, last) + bytes.readInt32BE(last + BATCH_AT.lastOffsetDelta));
+    batches.push(last === start ? batch : { ...batch, meta: { ...batch.meta, lastOffset, recordCount } });
+    start = end;
+  }
+  return batches;
 }
