@@ -45,6 +45,8 @@ export class FetchReader {
   readonly #echoId: number | null;
   /** Whether the last read reached a size limit or left readable records behind (B50). */
   #isFull = false;
+  /** The number of slots that are `reading`. */
+  #pendingReads = 0;
 
   constructor(parts: BrokerParts, options: FetchOptions) {
     const { apiVersion } = options.request;
@@ -219,7 +221,7 @@ export class FetchReader {
     if (slot.reading) return null;
     const { log } = slot.partition!;
     const from = this.#startOf(slot);
-    const spec = { from, upTo, maxBytes, includesAborted: this.readsCommitted, holds: this.holds };
+    const spec = { from, upTo, maxBytes, includesAborted: this.readsCommitted, joinsBatches: true, holds: this.holds };
     const read = log.readTail(spec);
     switch (read.kind) {
       case "batches":
@@ -229,19 +231,22 @@ export class FetchReader {
         return null;
       case "cold":
         slot.reading = true;
+        this.#pendingReads += 1;
         this.#parts.runtime.readCold(log, spec, (result) => {
           slot.reading = false;
+          this.#pendingReads -= 1;
           if (result.ok) slot.cold = result;
           else if (this.#startOf(slot) === from) slot.error = readErrorFor(slot.partition!, result.error);
-          this.#parts.runtime.touch(slot.key);
+          // The response waits for all reads, unless one fails. Each wake-up visits every partition of the fetch, so
+          // waking it after each of 100 reads would cost 10,000 visits.
+          if (!result.ok || this.#pendingReads === 0) this.#parts.runtime.touch(slot.key);
         });
         return null;
     }
   }
 
   isReading(): boolean {
-    for (const slot of this.slots.values()) if (slot.reading) return true;
-    return false;
+    return this.#pendingReads > 0;
   }
 
   #isHighWatermarkDue(): boolean {
