@@ -28,8 +28,11 @@ export interface ReaderHost {
   makeRoom(): void;
 }
 
-/** A response is decoded in one piece, while other requests wait. */
-const FETCH_BYTES = 64 * 1024;
+/**
+ * A response is decoded in one piece while other requests wait, so it should be small. But each costs a round trip, and
+ * the broker reads ahead only for responses of at least 256 KiB.
+ */
+const FETCH_BYTES = 384 * 1024;
 const UNENCODED_BYTES_MAX = 8 * 1024 * 1024;
 const KEYS_PER_TURN = 250;
 const STALL_MS = 10_000;

@@ -15,6 +15,9 @@ export const PARTITION_BYTES_MIN = 64 * 1024;
 /** For a range whose records are known. A response always includes the first batch, whatever its size. */
 const FETCH_BYTES_PER_OFFSET = 100;
 
+/** What the log stores beside a record's key and value, if the record has a batch header to itself. */
+const FRAMING_BYTES_MAX = 80;
+
 export interface Scan {
   readonly window: SearchWindow;
   readonly range: OffsetRange;
@@ -97,7 +100,8 @@ export class ScanReader {
           bytes: FETCH_BYTES,
           partitionBytes: hasRanges
             ? Math.max(...group.map(fetchBytesOf))
-            : Math.max(PARTITION_BYTES_MIN, Math.floor(FETCH_BYTES / group.length)),
+            : Math.max(PARTITION_BYTES_MIN, Math.floor(Math.min(FETCH_BYTES / group.length, windowBytesOf(group)))),
+          recordsMax: Math.max(...group.map(({ next, range }) => range.until - next.offset)),
           isolation: this.#plan.isolation,
           readBatch: hasRanges ? this.#plan.readMatches : undefined,
           signal,
@@ -195,6 +199,16 @@ export class ScanReader {
 function fetchBytesOf({ next, range }: Scan): number {
   if (next.offset > range.from) return PARTITION_BYTES_MIN;
   return Math.min(PARTITION_BYTES_MIN, (range.until - range.from) * FETCH_BYTES_PER_OFFSET);
+}
+
+/**
+ * About how much the longest of these windows still has. A fetch cannot name an end offset, and a newest-first search
+ * has already scanned what follows its window. With a fixed size, it would read most of the log twice.
+ */
+function windowBytesOf(scans: readonly Scan[]): number {
+  const bytesOf = ({ window, next, range }: Scan) =>
+    (range.until - next.offset) * ((window.bytesPerOffset ?? Infinity) + FRAMING_BYTES_MAX);
+  return Math.max(...scans.map(bytesOf));
 }
 
 export function isOpen({ next, range }: Scan): boolean {

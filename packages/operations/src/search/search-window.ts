@@ -36,6 +36,7 @@ export class SearchWindow {
   #indexed = 0;
   #readOffsets = 0;
   #matches = 0;
+  #bytesPerOffset: number | null = null;
 
   constructor(partition: number, range: OffsetRange, order: SearchOrder) {
     this.partition = partition;
@@ -59,6 +60,11 @@ export class SearchWindow {
   /** The number of offsets that a key index covered. */
   get indexed(): number {
     return this.#indexed;
+  }
+
+  /** The size of the keys and values per offset in the last scanned range; null before the first. */
+  get bytesPerOffset(): number | null {
+    return this.#bytesPerOffset;
   }
 
   get hasMatches(): boolean {
@@ -139,6 +145,7 @@ export class SearchWindow {
     this.#left = this.#remainingAfter(taken, this.#left);
     this.#readOffsets += taken.until - taken.from;
     this.#matches += matches;
+    this.#bytesPerOffset = bytes / Math.max(1, until - from);
     const bySize = (until - from) / Math.max(bytes / WINDOW_BYTES, fill);
     const wanted = cutAt === null ? Math.min(bySize, this.#records * 4) : (taken.until - taken.from) / 2;
     this.#records = Math.round(Math.min(RECORDS_MAX, Math.max(RECORDS_MIN, wanted)));
