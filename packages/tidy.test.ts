@@ -34,7 +34,7 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
     kafka-client/group-member live-client monitoring monitoring/live-state operations protocol protocol/batch
     protocol/types queues security security/authentication`,
   "packages/http-server": "api core security security/authentication security/certificates",
-  "packages/kafka-client": "core kafka-client/engine kafka-client/group-member protocol protocol/types",
+  "packages/kafka-client": "core kafka-client/engine kafka-client/group-member protocol protocol/batch protocol/types",
   "packages/kafka-client/src/engine": "core protocol/types",
   "packages/kafka-client/src/group-member": "core protocol protocol/types",
   "packages/kafka-client/src/network-engine": `core kafka-client/engine kafka-connections protocol protocol/types
@@ -67,7 +67,8 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
     streams/shared-serdes`,
   "packages/storage/src/log": "core",
   // The cleaner thread reads records.
-  "packages/storage/src/sqlite": "core protocol protocol/copy-into protocol/crc32c protocol/find-time storage/log",
+  "packages/storage/src/sqlite": `core protocol protocol/batch protocol/copy-into protocol/crc32c protocol/find-time
+    storage/log`,
   "packages/streams": `api core formats/codecs formats/json formats/registry-client kafka-client kafka-client/engine
     kafka-client/group-member kafka-client/network-engine protocol`,
 };

@@ -44,21 +44,20 @@ export interface BatchError {
 export function readBatchMetadata(bytes: Uint8Array, at = 0): BatchMetadata | BatchError {
   const left = bytes.length - at;
   if (left < BATCH_PREFIX_BYTES) return truncated(left);
-  const view = new DataView(bytes.buffer, bytes.byteOffset + at, left);
   // The magic byte has the same position in all formats, so check it first.
-  if (left > BATCH_AT.magic && view.getInt8(BATCH_AT.magic) !== 2)
-    return { reason: "magic", message: unknownFormat(view.getInt8(BATCH_AT.magic)) };
-  const sizeBytes = BATCH_PREFIX_BYTES + view.getInt32(BATCH_AT.batchLength);
+  if (left > BATCH_AT.magic && bytes[at + BATCH_AT.magic] !== 2)
+    return { reason: "magic", message: unknownFormat((bytes[at + BATCH_AT.magic]! << 24) >> 24) };
+  const sizeBytes = BATCH_PREFIX_BYTES + int32(bytes, at + BATCH_AT.batchLength);
   if (sizeBytes < BATCH_HEADER_BYTES)
     return { reason: "length", message: `the batch length of ${sizeBytes} bytes is smaller than a batch header` };
   if (left < sizeBytes) return truncated(left, sizeBytes);
-  const attributes = view.getInt16(BATCH_AT.attributes);
-  const baseOffset = int64(view, BATCH_AT.baseOffset);
-  const lastOffsetDelta = view.getInt32(BATCH_AT.lastOffsetDelta);
-  const baseTimestampMs = int64(view, BATCH_AT.baseTimestamp);
-  const maxTimestampMs = int64(view, BATCH_AT.maxTimestamp);
-  const producerId = int64(view, BATCH_AT.producerId);
-  const recordCount = view.getInt32(BATCH_AT.recordCount);
+  const attributes = int16(bytes, at + BATCH_AT.attributes);
+  const baseOffset = int64(bytes, at + BATCH_AT.baseOffset);
+  const lastOffsetDelta = int32(bytes, at + BATCH_AT.lastOffsetDelta);
+  const baseTimestampMs = int64(bytes, at + BATCH_AT.baseTimestamp);
+  const maxTimestampMs = int64(bytes, at + BATCH_AT.maxTimestamp);
+  const producerId = int64(bytes, at + BATCH_AT.producerId);
+  const recordCount = int32(bytes, at + BATCH_AT.recordCount);
   const lastOffset = baseOffset + lastOffsetDelta;
   if (baseOffset < 0 || lastOffsetDelta < 0 || recordCount < 0 || !Number.isSafeInteger(lastOffset))
     return {
@@ -66,25 +65,19 @@ export function readBatchMetadata(bytes: Uint8Array, at = 0): BatchMetadata | Ba
       message: `invalid batch header: ${recordCount} records from offset ${baseOffset} to ${lastOffset}`,
     };
   if (!Number.isSafeInteger(producerId)) return { reason: "number", message: "the batch's producer id exceeds 2^53" };
-  if (!Number.isSafeInteger(baseTimestampMs) || !Number.isSafeInteger(maxTimestampMs))
-    return {
-      reason: "time",
-      message:
-        `the batch's timestamps (${view.getBigInt64(BATCH_AT.baseTimestamp)} to ` +
-        `${view.getBigInt64(BATCH_AT.maxTimestamp)}) look like nanoseconds: use milliseconds since 1970`,
-    };
+  if (!Number.isSafeInteger(baseTimestampMs) || !Number.isSafeInteger(maxTimestampMs)) return inNanoseconds(bytes, at);
   return {
     baseOffset: Offset(baseOffset),
     lastOffset: Offset(lastOffset),
-    leaderEpoch: view.getInt32(BATCH_AT.leaderEpoch),
+    leaderEpoch: int32(bytes, at + BATCH_AT.leaderEpoch),
     sizeBytes,
-    crc: view.getUint32(BATCH_AT.crc),
+    crc: int32(bytes, at + BATCH_AT.crc) >>> 0,
     attributes,
     baseTimestampMs,
     maxTimestampMs,
     producerId,
-    producerEpoch: view.getInt16(BATCH_AT.producerEpoch),
-    baseSequence: view.getInt32(BATCH_AT.baseSequence),
+    producerEpoch: int16(bytes, at + BATCH_AT.producerEpoch),
+    baseSequence: int32(bytes, at + BATCH_AT.baseSequence),
     recordCount,
     isControl: (attributes & ATTRIBUTE.control) !== 0,
     isTransactional: (attributes & ATTRIBUTE.transactional) !== 0,
@@ -134,6 +127,26 @@ function truncated(left: number, totalBytes?: number): BatchError {
   return { reason: "truncated", message: `the batch is truncated after ${left}${of} bytes` };
 }
 
-function int64(view: DataView, at: number): number {
-  return view.getInt32(at) * 0x1_0000_0000 + view.getUint32(at + 4);
+function inNanoseconds(bytes: Uint8Array, at: number): BatchError {
+  const view = new DataView(bytes.buffer, bytes.byteOffset + at, BATCH_HEADER_BYTES);
+  return {
+    reason: "time",
+    message:
+      `the batch's timestamps (${view.getBigInt64(BATCH_AT.baseTimestamp)} to ` +
+      `${view.getBigInt64(BATCH_AT.maxTimestamp)}) look like nanoseconds: use milliseconds since 1970`,
+  };
+}
+
+// A log of single records has a header for each, and creating a DataView takes longer than reading all its fields.
+function int16(bytes: Uint8Array, at: number): number {
+  return ((bytes[at]! << 24) >> 16) | bytes[at + 1]!;
+}
+
+function int32(bytes: Uint8Array, at: number): number {
+  return (bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!;
+}
+
+/** It is rounded beyond 2^53. */
+function int64(bytes: Uint8Array, at: number): number {
+  return int32(bytes, at) * 0x1_0000_0000 + (int32(bytes, at + 4) >>> 0);
 }

@@ -3,7 +3,8 @@
  * transactions.
  */
 import type { ErrorName, Position } from "@vitrine/core";
-import { compressionOf, ProtocolError, readControlBatch, readRecords, splitBatches } from "@vitrine/protocol";
+import { compressionOf, ProtocolError, readControlBatch, readRecords } from "@vitrine/protocol";
+import { isBatchError, readBatchMetadata } from "@vitrine/protocol/batch";
 import type { BatchError, BatchSlice, Compression, StoredRecord } from "@vitrine/protocol";
 import type { FetchResponseAbortedTransaction } from "@vitrine/protocol/types";
 
@@ -37,15 +38,21 @@ export function decodeRecords(
   recordsMax = Number.POSITIVE_INFINITY,
   readBatch: ReadBatch = readRecords,
 ): Decoded {
-  const { batches, error } = splitBatches(bytes);
-  if (error !== null && batches.length === 0) throw new ProtocolError(error.message, ERROR_NAMES[error.reason]);
+  const { buffer, byteOffset } = bytes;
   const filter = new AbortedFilter(aborted);
   const records: StoredRecord[] = [];
   let next = from;
   let compression: Compression = "none";
-  for (const batch of batches) {
-    if (records.length >= recordsMax) break;
-    const { meta } = batch;
+  // One batch at a time. A list of thousands of single-record batches would outlive several garbage collections.
+  for (let at = 0; at < bytes.length && records.length < recordsMax;) {
+    const meta = readBatchMetadata(bytes, at);
+    if (isBatchError(meta)) {
+      // A response that has reached its size limit may end inside a batch.
+      if (at > 0 || meta.reason === "truncated") break;
+      throw new ProtocolError(meta.message, ERROR_NAMES[meta.reason]);
+    }
+    const batch = { bytes: new Uint8Array(buffer, byteOffset + at, meta.sizeBytes), meta };
+    at += meta.sizeBytes;
     const before = records.length;
     try {
       if (!filter.hides(batch) && meta.lastOffset >= from.offset)
