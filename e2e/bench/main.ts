@@ -21,6 +21,7 @@ import { partitions } from "./partitions.ts";
 import { produceHttp } from "./produce-http.ts";
 import { clear } from "./clear.ts";
 import { pytest } from "./pytest.ts";
+import { replay } from "./replay.ts";
 import { type Bench, type BenchResult, PEERS } from "./result.ts";
 import { rollingUpgrade } from "./rolling-upgrade.ts";
 import { startUp } from "./start-up.ts";
@@ -46,6 +47,7 @@ const BENCHES: readonly Bench[] = [
   conditionalWrites,
   subscribers,
   keyHistory,
+  replay,
   produceHttp,
   failover,
   rollingUpgrade,
@@ -56,7 +58,7 @@ const BENCHES: readonly Bench[] = [
   aged,
   streams,
 ];
-const WITH_PEER: readonly Bench[] = [kafkaReplicated, steadyLoad];
+const WITH_PEER: readonly Bench[] = [kafkaReplicated, steadyLoad, replay];
 const WARM_UP_SECONDS = 900;
 const SHAPES = [...new Set(BENCHES.flatMap((bench) => bench.shapes ?? []))];
 const USAGE = `pnpm bench [name ...] [--json] [--write] [--repeat N] [--only SHAPE,...] [--scale F]
