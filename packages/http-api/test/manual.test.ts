@@ -107,3 +107,13 @@ test("a picture has an image for each theme, and one with any other markup stays
     '<img src="/kafka/docs/log-dark.png" alt="A &#60;log&#62;" class="dark">',
   ]);
 });
+
+test("a former anchor is an invisible link target, and one with any other markup stays text", async () => {
+  const { docsDir, get, results } = await serveManual();
+  const anchors = '<a id="fsync"></a>\n<a id="flushing"></a>';
+  writeFileSync(join(docsDir, "topics.md"), `# Topics\n\n${anchors}\n\n## Disk\n\n<a id="x" onclick="x()"></a>\n`);
+  const html = await get("/docs/topics");
+  expect(html).toContain(`${anchors}\n<h2 id="disk">`);
+  expect(html).not.toContain('<a id="x"');
+  expect(await results("flushing")).toEqual([]);
+});

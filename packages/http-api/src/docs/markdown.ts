@@ -1,6 +1,6 @@
 /**
- * Renders a manual page. Raw HTML is shown as text, except for a picture with two themes, and links lead only to other
- * pages or to http(s) URLs.
+ * Renders a manual page. Raw HTML is shown as text, except for a picture with two themes and for former anchors, and
+ * links lead only to other pages or to http(s) URLs.
  */
 import { Marked } from "marked";
 import { escapeHtml, inlineCodeHtml } from "./html.ts";
@@ -25,6 +25,7 @@ export function renderMarkdown(markdown: string): RenderedPage {
     gfm: true,
     renderer: {
       html: ({ text }) => themedPicture(text) ?? escapeHtml(text),
+      paragraph: ({ text }) => (FORMER_ANCHORS.test(text) ? `${text}\n` : false),
       heading({ tokens, depth }) {
         const html = this.parser.parseInline(tokens);
         return `<h${depth} id="${uniqueAnchor(plainText(html), used)}">${html}</h${depth}>\n`;
@@ -52,6 +53,9 @@ export function renderMarkdown(markdown: string): RenderedPage {
   );
   return { html, sections };
 }
+
+/** A paragraph of `<a id="old-heading"></a>` lines keeps links to renamed or moved sections working, also on GitHub. */
+const FORMER_ANCHORS = /^(?:<a id="[\w-]+"><\/a>\s*)+$/;
 
 /** The markup with which GitHub selects an image by theme. */
 const THEMED_PICTURE = new RegExp(
