@@ -33,7 +33,8 @@ export interface ReaderHost {
  * the broker reads ahead only for responses of at least 256 KiB.
  */
 const FETCH_BYTES = 384 * 1024;
-const UNENCODED_BYTES_MAX = 8 * 1024 * 1024;
+/** Bounds both the responses that a table retains, and the records that it has not yet encoded. */
+const HELD_BYTES_MAX = 8 * 1024 * 1024;
 const KEYS_PER_TURN = 250;
 const STALL_MS = 10_000;
 
@@ -104,7 +105,7 @@ export class LatestReader {
     const { topic, keys } = this.#query;
     const { closing, limits } = this.#host;
     const stalled = AbortSignal.timeout(limits.roundMs + STALL_MS);
-    for (let unencodedBytes = 0; !this.#isTooLarge; await takeTurn()) {
+    for (let heldBytes = 0; !this.#isTooLarge; await takeTurn()) {
       const event = closing.aborted ? null : await tail.next(stalled);
       if (event === null) rejectLoading(`a leader of ${topic.name} did not respond, or the server is stopping`);
       if (event.type === "error") fail(event.failure);
@@ -125,10 +126,14 @@ export class LatestReader {
       if (left === 0) return;
       if (performance.now() - this.#roundStartMs >= limits.roundMs)
         rejectLoading(`${left} offsets of ${topic.name} remain to be read`);
-      for (const record of event.records) unencodedBytes += heldBytesOf(record);
-      if (unencodedBytes < UNENCODED_BYTES_MAX) continue;
-      unencodedBytes = 0;
-      await this.#encode();
+      for (const record of event.records) heldBytes += heldBytesOf(record);
+      if (heldBytes < HELD_BYTES_MAX) continue;
+      heldBytes = 0;
+      // A record keeps its whole response in memory until it is encoded or copied. Encoding costs several times as
+      // much, and is wasted if the key is written again. So it waits while the log repeats a small set of keys.
+      const roomBytes = Math.min(HELD_BYTES_MAX, limits.tableBytes - this.sizeBytes);
+      if (this.#table.addedBytes() < roomBytes) await inTurns(this.#table.detach());
+      else await this.#encode();
     }
   }
 

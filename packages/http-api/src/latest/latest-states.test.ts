@@ -134,6 +134,14 @@ test("a table that is too large is released, and not read again for a minute, bu
   expect([await resumesAt(59_999), await resumesAt(1)]).toEqual([undefined, 0]);
 });
 
+test("a log that repeats its keys for more than 8 MiB gives their last records, in order (LV1 LV7)", async () => {
+  const { engine, read } = start();
+  const value = Buffer.alloc(3 * 2 ** 20);
+  for (const key of "bbb") append(engine, [{ key, value }]);
+  append(engine, [{ key: "a", value: null }, { key: "d" }, { key: "b" }]);
+  expect(await read()).toBe("bcd9");
+});
+
 test("a round notices after 8 MiB that its table is too large (LV5)", async () => {
   const { engine, read } = start({ tableBytes: 1 });
   const large = { value: Buffer.alloc(4 * 2 ** 20) };

@@ -1,5 +1,6 @@
 import { seededRandom } from "@vitrine/core";
 import type { LogRecord } from "@vitrine/kafka-client";
+import { heldBytesOf } from "@vitrine/operations";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { logRecord, positionsAt } from "../../test/log-records.ts";
@@ -20,10 +21,32 @@ test("LV7: keys are in the order of a Map that has followed the partition", () =
     table.add(0, [{ offset, timestampMs: offset, key: Buffer.from(key), value, headers: [] } as unknown as LogRecord]);
     if (value === null) followed.delete(key);
     else followed.add(key);
+    if (random.nextUint32() % 5 === 0) finish(table.detach());
     if (random.nextUint32() % 15 > 0) continue;
     finish(table.encode());
     expect(finish(table.snapshot(new Map())).map((record) => record.key)).toEqual([...followed]);
   }
+});
+
+test("detached records no longer depend on their response, and replaced ones are not counted", () => {
+  const response = Buffer.from("a1b2a3c4");
+  const records = [0, 1, 2, 3].map((offset) => ({
+    ...logRecord({ offset, key: null, value: null }),
+    key: response.subarray(2 * offset, 2 * offset + 1),
+    value: response.subarray(2 * offset + 1, 2 * offset + 2),
+  }));
+  const table = new LatestTable(FORM);
+  table.add(4, records.slice(0, 3));
+  table.add(7, records.slice(3));
+  expect(table.addedBytes()).toBe(3 * heldBytesOf(records[0]!));
+  finish(table.detach());
+  response.fill("0");
+  finish(table.encode());
+  expect(finish(table.snapshot(new Map())).map(({ json }) => JSON.parse(json))).toMatchObject([
+    { partition: 4, key: "a", value: 3 },
+    { partition: 4, key: "b", value: 2 },
+    { partition: 7, key: "c", value: 4 },
+  ]);
 });
 
 test("a key's newest retained record wins, then the lowest partition, and all are counted (LV1)", async () => {

@@ -65,6 +65,22 @@ export class LatestTable {
     }
   }
 
+  /** The size of the added records that no later one has replaced. */
+  addedBytes(): number {
+    let bytes = 0;
+    for (const added of this.#added.values()) for (const record of added.values()) bytes += heldBytesOf(record);
+    return bytes;
+  }
+
+  /** Copies the added records out of their fetch responses, so that those can be freed. */
+  *detach(): Generator<void, void> {
+    for (const added of this.#added.values())
+      for (const [key, record] of added) {
+        added.set(key, detached(record));
+        yield;
+      }
+  }
+
   /** Releases the added records. */
   *encode(): Generator<void, void> {
     for (const [partition, added] of this.#added)
