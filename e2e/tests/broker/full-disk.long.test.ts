@@ -28,7 +28,7 @@ import { findAnomalies, readAll, WriteLoad } from "../../fixtures/workloads/writ
 import { bundlePort } from "../../fixtures/system/free-ports.ts";
 
 const MEBIBYTE = 1024 * 1024;
-/** Fits three brokers' ballast files, with a few hundred MB above the 512 MB free-space limit. */
+/** Fits three brokers' ballast files, with a few hundred MB above the 512 MiB free-space limit. */
 const DISK_MEBIBYTES = 1_200;
 
 /** Mounts a tmpfs, which requires root. Otherwise returns the reason to skip. */
@@ -105,7 +105,7 @@ describeWith(mountDisk(), "a disk of its own", ({ dir }) => {
     rmSync(dir, { recursive: true });
   });
 
-  test("below 512 MB free, writes get 507 with a message and reads continue; writes resume when space is freed", async () => {
+  test("below 512 MiB free, writes get 507 with a message and reads continue; writes resume when space is freed", async () => {
     expect((await write("before")).status).toBe(201);
     fill(dir, 300 * MEBIBYTE);
     const rejected = await waitFor(
@@ -118,7 +118,7 @@ describeWith(mountDisk(), "a disk of its own", ({ dir }) => {
     await expectProblem(rejected, {
       status: 507,
       kafka: [56, "KAFKA_STORAGE_ERROR"],
-      detail: /nearly full \(\d+ MB free\): writes are rejected until 640 MB are free/,
+      detail: /nearly full \(\d+ MiB free\): writes are rejected until 640 MiB are free/,
       sideEffects: "none",
     });
     const stored = await valuesOf(cluster!, "full");

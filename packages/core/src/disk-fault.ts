@@ -27,7 +27,7 @@ export function diskTimingsOf(properties: ReadonlyMap<string, string>): DiskTimi
 /** Reassignments leave this much free: the space at which a broker accepts writes again (DH13). */
 export const MOVE_RESERVE_BYTES = 640 * 2 ** 20;
 
-/** In the binary megabytes in which the free-space limits are documented. */
+/** In MiB, like the free-space limits. "MB" always means 1,000,000 bytes. */
 export function diskSpaceText(bytes: number): string {
-  return `${Math.floor(bytes / 2 ** 20)} MB`;
+  return `${Math.floor(bytes / 2 ** 20)} MiB`;
 }

@@ -32,7 +32,7 @@ export function checkDiskSpace({ path }: { readonly path: string }, ephemeral: b
 /** The warning never suggests deleting Vitrine's files, since they all contain records. */
 export function lowDiskSpaceWarning(path: string, freeBytes: number, ephemeral: boolean): string {
   const free = `Only ${diskSpaceText(freeBytes)} are free on the disk that holds ${path}`;
-  const until = `writes are rejected until ${FREE_MEBIBYTES_TO_RESUME} MB are free, but reads still work`;
+  const until = `writes are rejected until ${FREE_MEBIBYTES_TO_RESUME} MiB are free, but reads still work`;
   const remedy = ephemeral
     ? "free some space, or set TMPDIR to a directory on another disk"
     : "free some space without deleting files in that directory";

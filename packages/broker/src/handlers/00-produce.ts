@@ -379,7 +379,7 @@ function targetOf(
       error: "KAFKA_STORAGE_ERROR",
       message:
         `the disk of this broker is nearly full (${diskSpaceText(health.freeBytes)} free): writes ` +
-        `are rejected until ${FREE_MEBIBYTES_TO_RESUME} MB are free; reads still work`,
+        `are rejected until ${FREE_MEBIBYTES_TO_RESUME} MiB are free; reads still work`,
     };
   return partition;
 }

@@ -16,7 +16,7 @@ export interface SqliteDiskOptions {
   readonly hasPeers?: boolean;
   /** This process's id, which later starts return among `earlierIncarnations`. Offline tools pass none. */
   readonly incarnationId?: Uuid | null;
-  /** The scrub's rate limit; 0 disables it. Default 8 MB, or 0 if the data is ephemeral. */
+  /** The scrub's rate limit; 0 disables it. Default 8 MiB, or 0 if the data is ephemeral. */
   readonly scrubBytesPerSecond?: number;
   /** The share of the time that the scrub may work, including its waits for the disk and the CPU. Default 0.0025. */
   readonly scrubTimeShare?: number;
@@ -24,15 +24,15 @@ export interface SqliteDiskOptions {
   readonly scrubDelayMs?: number;
   /** From the end of one pass to the next. Default 6 hours. */
   readonly scrubIntervalMs?: number;
-  /** The size at which a data file is rotated. Default 256 MB. */
+  /** The size at which a data file is rotated. Default 256 MiB. */
   readonly segmentBytes?: number;
   /** The age at which a non-empty data file is rotated. Default 6 hours. */
   readonly segmentMs?: number;
   /** The segment rows that all logs together may have before older ones are packed. Default 2048. */
   readonly segmentRowsMax?: number;
-  /** Below this much free space, the disk is nearly full and produce requests are rejected. Default 512 MB. */
+  /** Below this much free space, the disk is nearly full and produce requests are rejected. Default 512 MiB. */
   readonly freeBytesMin?: number;
-  /** Size of the file that is deleted when the disk is full, so that cleanup has space. 0 = none. Default 64 MB. */
+  /** Size of the file that is deleted when the disk is full, so that cleanup has space. 0 = none. Default 64 MiB. */
   readonly ballastBytes?: number;
   /** Whether the keys of sealed files are indexed in the background. Default true. */
   readonly indexesKeys?: boolean;
@@ -45,7 +45,7 @@ export interface SqliteDiskOptions {
   readonly indexIntervalMs?: number;
   /** Threads for cold reads. Default 1. */
   readonly readers?: number;
-  /** A transaction includes further write batches until it reaches this size. Default 4 MB. */
+  /** A transaction includes further write batches until it reaches this size. Default 4 MiB. */
   readonly transactionBytesMax?: number;
   /**
    * The number of 4 KB WAL pages that triggers the checkpoint thread. At ten times as many, the commit itself

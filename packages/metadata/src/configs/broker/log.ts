@@ -104,7 +104,7 @@ export const LOG: readonly ConfigDef[] = [
   int(
     "log.cleaner.io.buffer.size",
     524_288,
-    "Size of the log cleaner's I/O buffer, in bytes. Vitrine always uses 1 MB.",
+    "Size of the log cleaner's I/O buffer, in bytes. Vitrine always uses 1 MiB.",
     {
       min: 0,
       dynamic: true,
