@@ -7,6 +7,7 @@ import { type Listener, listen } from "@vitrine/broker/listener";
 import { Admin, Producer } from "@vitrine/kafka-client";
 import { recordFormat, ApiKey, newDescribeClusterRequest } from "@vitrine/protocol";
 import { type DurableState, MemoryLogStore } from "@vitrine/storage/log";
+import { scramKeys } from "../../security/src/authentication/passwords.ts";
 
 const ALONE: PeerNetwork = {
   setEndpoints: () => undefined,
@@ -17,6 +18,13 @@ const ALONE: PeerNetwork = {
 
 /** It differs from the broker count, and from the partitions and epochs that most tests reach. */
 export const BROKER_ID = 7;
+
+/** Settings that save the time to create and load 50 partitions of each coordinator's topic. */
+export const FEW_COORDINATORS = {
+  "offsets.topic.num.partitions": "2",
+  "transaction.state.log.num.partitions": "2",
+  "share.coordinator.state.topic.num.partitions": "2",
+};
 
 export interface OneBroker {
   readonly broker: Broker;
@@ -45,7 +53,9 @@ export function startEphemeralBroker(settings: Readonly<Record<string, string>> 
 }
 
 /** For code that opens its own connection. */
-export async function startListeningBroker(): Promise<Pick<OneBroker, "write" | "stop"> & { listener: Listener }> {
+export async function startListeningBroker(
+  settings: Readonly<Record<string, string>> = {},
+): Promise<Pick<OneBroker, "engine" | "write" | "stop"> & { listener: Listener }> {
   const listener: Listener = await listen({
     listener: "client",
     name: "CLIENT",
@@ -53,7 +63,7 @@ export async function startListeningBroker(): Promise<Pick<OneBroker, "write" | 
     port: 0,
     handler: { submit: (...request) => one.broker.submit(...request) },
   });
-  const one = await start({}, seededRandom(5), undefined, listener.port);
+  const one = await start(settings, seededRandom(5), undefined, listener.port);
   return { ...one, listener, stop: () => listener.close().then(() => one.stop()) };
 }
 
@@ -93,6 +103,7 @@ async function start(
     store,
     random,
     compileTopicRegex: (regex) => ({ ok: true, matches: (name) => new RegExp(`^(?:${regex})$`).test(name) }),
+    scramKeys,
     logger: () => undefined,
     onFatal(reason) {
       throw new Error(reason);
