@@ -1,0 +1,85 @@
+/** Seeded searches on a real broker, compared with filtering and sorting a list of the records. */
+import { type FilteredRecord, parseRecordFilter } from "@vitrine/api";
+import { afterAll, expect, test } from "vitest";
+import { startBroker } from "../../../connect/test/one-broker.ts";
+import { createUnevenLogs, type ModelRecord, seededDraws } from "../../../connect/test/uneven-logs.ts";
+import { type SearchPlan, UNFILTERED } from "./search-plan.ts";
+import { TopicSearch } from "./topic-search.ts";
+
+const node = await startBroker();
+afterAll(() => node.stop());
+const logs = await createUnevenLogs(node.engine, seededDraws(1), { orders: 4 });
+const all = logs.flatMap(({ records }) => records).toSorted((a, b) => a.timestampMs - b.timestampMs);
+
+async function search(plan: SearchPlan) {
+  const running = new TopicSearch(node.engine, plan);
+  const found: string[] = [];
+  while (!running.isDone && !running.isFull) {
+    const step = await running.step(new AbortController().signal);
+    if (step.kind === "failed") throw new Error(`partition ${step.partition}: ${step.error}`);
+    found.push(...step.records.map(({ partition, record }) => `${partition}@${record.offset}`));
+  }
+  return { found, progress: running.progress, positions: running.positions() };
+}
+
+function filterOf(text: string): (record: FilteredRecord) => boolean {
+  const parsed = parseRecordFilter(text);
+  if (!parsed.ok) throw new Error(parsed.detail);
+  return parsed.matches;
+}
+
+test("a search finds the model's records in order, and a limited one resumes without a gap or a repeat", async () => {
+  const draws = seededDraws(2);
+  for (let round = 0; round < 40; round++) {
+    const ranges = new Map(
+      draws.some(logs).map(({ partition, start, end }) => {
+        return [partition, { from: start + draws.between(0, 3), until: end - draws.between(0, 3) }];
+      }),
+    );
+    const { key, header, offset, partition } = draws.pick(all);
+    const [filter, matches] = draws.pick<[string, (record: ModelRecord) => boolean]>([
+      ["", () => true],
+      [`key != "${key}"`, (record) => record.key !== key],
+      [`headers.trace != "${header}"`, (record) => record.header !== header],
+      ["value.turn > 30", (record) => (JSON.parse(record.value) as { turn: number }).turn > 30],
+      [`offset > ${offset} or partition = ${partition}`, (one) => one.offset > offset || one.partition === partition],
+    ]);
+    const order = round % 2 === 0 ? "oldest" : "newest";
+    const isLatestByKey = round % 6 === 1;
+    const [fromMs, untilMs] = [all[draws.between(0, 12)]!.timestampMs, all.at(-draws.between(1, 12))!.timestampMs];
+    const inRange = all.filter((record) => {
+      const { from = 0, until = 0 } = ranges.get(record.partition) ?? {};
+      const isInTime = record.timestampMs >= fromMs && record.timestampMs < untilMs;
+      return isInTime && record.offset >= from && record.offset < until;
+    });
+    const expected = (order === "oldest" ? inRange : inRange.toReversed())
+      .filter((record) => !isLatestByKey || record === inRange.findLast((other) => other.key === record.key))
+      .filter(matches)
+      .map((record) => `${record.partition}@${record.offset}`);
+    const topic = node.engine.topic("orders")!;
+    const terms = { topic, ranges, order, isLatestByKey, fromMs, untilMs, matches: filterOf(filter) } as const;
+    const plan = { ...UNFILTERED, ...terms, isolation: "committed", limit: Infinity } as const;
+
+    const whole = await search(plan);
+    expect(whole.found, `round ${round}`).toEqual(expected);
+    const total = [...ranges.values()].reduce((sum, { from, until }) => sum + until - from, 0);
+    expect(whole.progress).toEqual({ looked: total, total, found: expected.length, skipped: 0, indexed: 0 });
+    if (isLatestByKey) continue;
+    const limit = draws.between(1, 7);
+    const first = await search({ ...plan, limit });
+    const left = Array.from(ranges, ([at, range]) => {
+      const position = first.positions.get(at)!.offset;
+      return [at, order === "oldest" ? { ...range, from: position } : { ...range, until: position }] as const;
+    });
+    const rest = await search({ ...plan, ranges: new Map(left), isResumed: true });
+    expect([first.found, rest.found], `round ${round}`).toEqual([expected.slice(0, limit), expected.slice(limit)]);
+  }
+});
+
+test("offsets below the log start are counted as deleted", async () => {
+  const ranges = new Map(logs.map(({ partition, end }) => [partition, { from: 1, until: end }]));
+  const terms = { topic: node.engine.topic("orders")!, ranges, isolation: "committed", limit: Infinity } as const;
+  const deleted = logs.reduce((sum, { start }) => sum + start - 1, 0);
+  for (const order of ["oldest", "newest"] as const)
+    expect((await search({ ...UNFILTERED, ...terms, order })).progress).toMatchObject({ found: all.length, deleted });
+});
