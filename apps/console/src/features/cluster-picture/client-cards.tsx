@@ -1,10 +1,10 @@
-import { groupColumns } from "@vitrine/api";
+import { groupColumns, type Row, topicColumns } from "@vitrine/api";
 import { Link } from "@tanstack/react-router";
 import { useIsRestricted } from "../../access/use-access.ts";
 import { useIsAttached } from "../../clusters/use-clusters.ts";
 import { useWriteUnit } from "../../clusters/write-unit.tsx";
 import { formatCompact, formatInteger, formatRate } from "../../format/numbers.ts";
-import { useRow } from "../../live/selectors.ts";
+import { useRow, useRows } from "../../live/selectors.ts";
 import { useOfflineNodes } from "../../nodes/offline-nodes.ts";
 import { ResourceLink } from "../../shell/resource-link.tsx";
 import { classNames } from "../../ui/class-names.ts";
@@ -13,6 +13,7 @@ import { toneIcons, toneText } from "../../ui/status.tsx";
 import { KINDS, cardNameOf, nameOf, problemOf, STATUSES } from "../flow/flow-labels.tsx";
 import { useFlow } from "../flow/use-flow.ts";
 import { healthLabel } from "../groups/group-state.tsx";
+import { isHidden } from "../topics/hidden-topics.ts";
 import type { Client, ClientColumn } from "./selection.ts";
 import { UNNAMED_PRODUCERS } from "./use-picture.ts";
 
@@ -73,9 +74,16 @@ function useNoClientsText(side: Side): string {
   const missing = useFlow({}).last?.data.missing ?? [];
   // Only its leader knows who uses a partition, and a new one learns that with their next request.
   const hasOfflineNodes = useOfflineNodes().size > 0;
+  // The graph is polled and the rates are live, so writes can resume before the graph has their producer.
+  const hasWrites = useRows("topics").some(isWritten) && side === "producers";
   if (isRestricted) return `No ${side} that you can access`;
   if (isAttached) return side === "producers" ? "No writes at the moment" : "No consumer groups";
-  return hasOfflineNodes || missing.some(({ kind }) => kind !== "topic") ? `No known ${side}` : `No ${side}`;
+  const mayHaveMore = hasOfflineNodes || hasWrites || missing.some(({ kind }) => kind !== "topic");
+  return mayHaveMore ? `No known ${side}` : `No ${side}`;
+}
+
+function isWritten(topic: Row): boolean {
+  return (topicColumns.get(topic, "in_msgs") ?? 0) > 0 && !isHidden(topicColumns.get(topic, "name"));
 }
 
 const EDGES = {
