@@ -22,7 +22,7 @@ test("with min.insync.replicas=3 and a broker down, the page explains rejected w
   await page.getByTestId("nav-overview").click();
   await expect(page.getByTestId("verdict")).toHaveAttribute("data-level", "critical");
   await expect(page.getByTestId("verdict-text")).toContainText(
-    /Writes with acks=all are rejected on 1 partition: .*min\.insync\.replicas.*because broker \d has been down/,
+    /Writes with acks=all are rejected on 1 partition: .*min\.insync\.replicas.*because broker \d is down/,
   );
 
   await ui.open("/topics/strict?tab=produce");
