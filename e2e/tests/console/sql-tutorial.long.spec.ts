@@ -2,6 +2,7 @@
 import { execFile, spawn } from "node:child_process";
 import { promisify } from "node:util";
 import { expect, test } from "@playwright/test";
+import { TYPE_HEADERS } from "@vitrine/core";
 import { startCluster } from "../../fixtures/cluster/cluster.ts";
 import { startFileServer } from "../../fixtures/connect/file-server.ts";
 import { codeBlocks } from "../../fixtures/manual/manual-blocks.ts";
@@ -52,6 +53,11 @@ test("the SQL tutorial runs as printed", async ({ page }) => {
       await expect(page.getByRole("listitem")).toHaveText(["ada: 4235", "linus: 899.9", "grace: 250"], WAIT);
   }
 
+  // A table that follows a database takes its columns from a change event.
+  const event = { op: "c", after: { id: 1 }, source: { lsn: 1 }, ts_ms: 1 };
+  const headers = { [TYPE_HEADERS.key]: "id=int32", [TYPE_HEADERS.value]: "id=int32" };
+  const body = JSON.stringify({ key: { id: 1 }, value: event, headers });
+  await cluster.json("/topics/shop.public.orders/records", { method: "POST", body });
   const examples = ["sql-reference.md", "sql-operations.md"].flatMap(codeBlocks).filter((b) => b.language === "sql");
   const checked = await cluster.fetch("/sql/check", { method: "POST", body: examples.map((b) => b.code).join("") });
   expect(await checked.json()).toEqual({ errors: [] });
