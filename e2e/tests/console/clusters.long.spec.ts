@@ -51,6 +51,8 @@ test.describe("one console over two clusters", () => {
       await expect(page.getByTestId("create-topic").first()).toBeDisabled();
       await page.goto(`${page.url().split("?")[0]}/viewed?tab=produce`);
       await expect(page.getByTestId("produce-send")).toBeDisabled();
+      // The topic's data flow loads later, and would move the button away from the pointer.
+      await expect(page.getByTestId("flow-show")).toBeVisible();
       await page.getByTestId("produce-send").hover();
       await expect(page.getByRole("tooltip")).toContainText("--read-only");
       await page.getByTestId("flow-show").click();
