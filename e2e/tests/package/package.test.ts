@@ -140,6 +140,10 @@ test.each([TARBALL, GIT_URL, PNPM])(
   },
 );
 
+test("The browser client works as printed", async () => {
+  await followPage(projects.get(TARBALL)!, codeBlocks("browser-client.md"));
+});
+
 describe.each([TARBALL, GIT_URL])("installed from %s", (source) => {
   const user = () => projects.get(source)!;
 
@@ -165,9 +169,10 @@ describe.each([TARBALL, GIT_URL])("installed from %s", (source) => {
   });
 
   test("Your own page and Examples start as printed", async () => {
-    const [installation, start, ...rest] = codeBlocks("your-own-page.md");
-    expect(installation).toEqual(codeBlocks("getting-started.md")[0]);
-    const { gateway } = await followPage(user(), [start!, ...rest.filter(({ code }) => code.startsWith("curl"))]);
+    const [start, ...rest] = codeBlocks("your-own-page.md");
+    // The writes with curl, the command that reads them, and its output.
+    const curlAt = rest.findIndex(({ code }) => code.startsWith("curl"));
+    const { gateway } = await followPage(user(), [start!, ...rest.slice(curlAt, curlAt + 3)]);
     const origin = "http://localhost:5173";
     for (const [path, text] of [
       ["/client.js", "connect"],
