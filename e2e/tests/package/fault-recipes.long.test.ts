@@ -2,9 +2,11 @@
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { stripVTControlCharacters } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { vitrineEntry } from "../../fixtures/cluster/vitrine-entry.ts";
-import { codeBlocks, printedCommands } from "../../fixtures/manual/manual-blocks.ts";
+import { codeBlocks, printedCommands, printedOutput } from "../../fixtures/manual/manual-blocks.ts";
+import { writeExample } from "../../fixtures/manual/testing-example.ts";
 import { ROOT, runCommand } from "../../tools/run-command.ts";
 
 const project = mkdtempSync(join(tmpdir(), "vitrine-recipes-"));
@@ -46,8 +48,21 @@ test("exec passes the token that the HTTP example needs", async () => {
 });
 
 test("the outage fails the second write only", async () => {
-  const output = await outputOf("sh", ["-c", printedCommands("outages.md", "faults outage")]);
-  expect(output).toMatch(/"first_offset":0.*"status":503.*"first_offset":1/s);
+  const output = await outputOf("sh", ["-c", `exec 2>&1; ${printedCommands("outages.md", "faults outage")}`]);
+  expect(output).toBe(printedOutput("outages.md", "faults outage"));
+});
+
+test.each([
+  ["testing.md", "orders.test.ts"],
+  ["testing.md", "billing.test.js"],
+  ["outages.md", "outage.test.js"],
+])("%s shows the results of %s", { timeout: 300_000 }, async (page, file) => {
+  writeExample(file, project);
+  const command = printedCommands(page, `vitest run ${file}`).replace("npx ", "");
+  const results = (text: string) => stripVTControlCharacters(text).match(/✓ .*(?= \d+ms$)|\d+ passed.*/gm);
+  const printed = results(printedOutput(page, `vitest run ${file}`));
+  expect(printed).not.toBeNull();
+  expect(results(await outputOf("sh", ["-c", command]))).toEqual(printed);
 });
 
 test("the README's outage test passes", async () => {

@@ -55,8 +55,8 @@ describeWith(installed("python3"), "the wheel", () => {
     await run("command -v node", 1);
   });
 
-  test("runs the outage test that opens the testing page", async () => {
-    const { code } = codeBlocks("testing.md")[0]!;
+  test("runs the outage test of the testing page", async () => {
+    const { code } = codeBlocks("testing.md").find(({ language }) => language === "python")!;
     expect(code.trim().split("\n").length).toBeLessThan(15);
     user.write("test_outage.py", code);
     expect(await run("pytest test_outage.py")).toContain("1 passed");
@@ -126,7 +126,7 @@ describe("the archive", () => {
     mkdirSync(join(user.dir, "go"));
     for (const file of ["vitrine_test.go", "orders_test.go"]) writeExample(file, join(user.dir, "go"));
     Object.assign(user.env, GO_BUILD_ENV);
-    expect(await run(`cd go\n${printedCommands("testing.md", "go get")}`)).toMatch(/^ok\s+orders/m);
+    expect(await run(`cd go\n${printedCommands("go-and-java.md", "go get")}`)).toMatch(/^ok\s+orders/m);
     user.write(
       "go/broken_test.go",
       `package orders

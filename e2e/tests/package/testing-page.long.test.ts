@@ -43,7 +43,8 @@ async function expectKept(output: string): Promise<void> {
 
 test.each(["module", "commonjs"])("the Playwright examples pass and are typed in a %s project", async (type) => {
   user.write("package.json", JSON.stringify({ type }));
-  const run = printedCommands("testing.md", "playwright test").trim().split("\n").at(-1);
+  // Without the file's name, the command also runs the examples of the testing reference.
+  const run = printedCommands("testing.md", "playwright test").trim().split("\n").at(-1)!.replace("orders.spec.ts", "");
   expect((await user.run(`${run} --config ${BROWSER_CONFIG}`)).stdout).toMatch(/using 2 workers.*4 passed/s);
   const flags = "--ignoreConfig --noEmit --strict --module node16 --target esnext --lib esnext,dom --types node";
   const compiled = await runCommand("tsc", [...flags.split(" "), ...TYPED_EXAMPLES], { cwd: user.dir });
