@@ -14,7 +14,7 @@ import {
   withinLog,
 } from "../../../../packages/connect/test/uneven-logs.ts";
 import { commandRunner, words } from "../../test/command-runner.ts";
-import { defineDataCommands } from "./data.ts";
+import { defineDataCommands } from "../definitions/data.ts";
 
 const UNTIL = { timeout: 30_000, interval: 2 };
 const TOKEN = "token-of-the-tests";

@@ -5,10 +5,10 @@ import { Admin } from "@vitrine/kafka-client";
 import { sharedCluster } from "@vitrine/kafka-client/engine";
 import { LoginLimiter } from "@vitrine/security";
 import { afterAll, expect, test, vi } from "vitest";
-import { FEW_COORDINATORS, startBroker } from "../../../../packages/connect/test/one-broker.ts";
-import { nodeAccounts } from "../../../server/src/node/security/node-accounts.ts";
-import { commandRunner } from "../../test/command-runner.ts";
-import { defineSecurityCommands } from "./security.ts";
+import { FEW_COORDINATORS, startBroker } from "../../../../../packages/connect/test/one-broker.ts";
+import { nodeAccounts } from "../../../../server/src/node/security/node-accounts.ts";
+import { commandRunner } from "../../../test/command-runner.ts";
+import { defineSecurityCommands } from "../../definitions/security.ts";
 
 const DAY_MS = 86_400_000;
 const node = await startBroker({
