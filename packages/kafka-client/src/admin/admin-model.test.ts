@@ -1,9 +1,12 @@
 /** Seeded changes of several resources on a real broker. After each, `Admin` must read what a model has. */
 import { type Acl, aclKey, partitionKey } from "@vitrine/core";
-import { afterAll, expect, test } from "vitest";
+import { hashOfKey } from "@vitrine/protocol";
+import { afterAll, expect, onTestFinished, test, vi } from "vitest";
 import { BROKER_ID, FEW_COORDINATORS, startBroker } from "../../../connect/test/one-broker.ts";
 import { commitInside, createUnevenLogs, offsetRows, seededDraws } from "../../../connect/test/uneven-logs.ts";
+import { Consumer } from "../consumer/consumer.ts";
 import { byTopic } from "../groups/fetch-offsets.ts";
+import { Producer } from "../produce/producer.ts";
 import { EARLIEST, LATEST } from "../read/list-offsets.ts";
 import { Admin } from "./admin.ts";
 import type { ConfigResource } from "./configs.ts";
@@ -41,6 +44,94 @@ test("offsets, epochs and sizes belong to the partitions that were requested", a
     "orders-2",
     "payments-1",
   ]);
+});
+
+test("a key's ranges contain its records", async () => {
+  const topic = node.engine.topic("orders")!;
+  const { partition, start, end, records } = logs[2]!;
+  const { key } = records[3]!;
+  const hash = hashOfKey(Buffer.from(key));
+  const [location] = await admin.locateKey(topic, [{ partition, hash, from: start + 1, upTo: end, order: "oldest" }]);
+  expect(location).toMatchObject({ partition, error: "NONE", ranges: { reached: end } });
+  for (const { offset } of records.slice(1).filter((record) => record.key === key))
+    expect(location!.ranges!.spans.some(({ from, upTo }) => offset >= from && offset < upTo)).toBe(true);
+});
+
+test("topics are grown, emptied and deleted by name or id, and a validation changes none", async () => {
+  const own = await createUnevenLogs(node.engine, seededDraws(5), { first: 2, second: 3 });
+  const spec = { name: "third", partitions: 4, replicationFactor: 1, configs: {} };
+  await admin.createTopic(spec, { validateOnly: true });
+  await admin.createPartitions("first", 9, { validateOnly: true });
+  await admin.createPartitions("second", 5);
+  await expect(admin.createPartitions("second", 4)).rejects.toMatchObject({ failure: { error: "INVALID_PARTITIONS" } });
+  const counts = () => ["first", "second", "third"].map((name) => node.engine.topic(name)?.partitions.length);
+  expect(counts()).toEqual([2, 5, undefined]);
+  expect([await admin.createTopic(spec), await admin.createTopic(spec)]).toEqual([true, false]);
+
+  const cuts = [own[4]!, own[1]!, own[2]!].map((log, at) => ({ ...log, offset: log.start + at + 1 }));
+  await admin.deleteRecordsOfAll(cuts);
+  const query = { node: BROKER_ID, partitions: own, timestamp: EARLIEST, isolation: "committed", timeoutMs } as const;
+  const starts = await admin.listLeaderOffsets(query);
+  expect(own.map(({ topic, partition }) => starts.get(partitionKey(topic, partition))!.offset)).toEqual(
+    own.map((log) => cuts.find(({ end }) => end === log.end)?.offset ?? log.start),
+  );
+  await admin.deleteTopicsById([node.engine.topic("second")!.topicId]);
+  expect([await admin.deleteTopic("third"), await admin.deleteTopic("third")]).toEqual([true, false]);
+  expect(counts()).toEqual([2, undefined, undefined]);
+});
+
+test("transactions are listed by state and producer, and an abort affects only its own partition", async () => {
+  const own = await createUnevenLogs(node.engine, seededDraws(6), { ledger: 3 });
+  for (const [at, transactionalId] of ["idle", "narrow", "wide"].entries()) {
+    const producer = new Producer(node.engine, { transactionalId, transactionTimeoutMs: 61_000 + at });
+    await producer.initTransactions();
+    producer.beginTransaction();
+    await producer.produceAll(own.slice(3 - at).map(({ topic, partition }) => ({ topic, partition, value: "a" })));
+  }
+  const { transactions: open } = await admin.listTransactions({ states: ["Ongoing"] });
+  const [narrow, wide] = (await admin.describeTransactions(open)).toSorted((a, b) => a.timeoutMs - b.timeoutMs);
+  expect([open.length, narrow, wide]).toMatchObject([
+    2,
+    { transactionalId: "narrow", timeoutMs: 61_001, coordinator: BROKER_ID, partitions: { ledger: [2] } },
+    { transactionalId: "wide", timeoutMs: 61_002, coordinator: BROKER_ID, partitions: { ledger: [1, 2] } },
+  ]);
+  expect((await admin.listTransactions({ producerIds: [wide!.producerId] })).transactions).toMatchObject([
+    { transactionalId: "wide" },
+  ]);
+  const openIn = async (partition: number) =>
+    (await admin.describeProducers(own, timeoutMs, "open")).get(partitionKey("ledger", partition))!.producers;
+  const [first, second] = (await openIn(2)).toSorted((a, b) => a.currentTxnStartOffset - b.currentTxnStartOffset);
+  expect([first, second]).toMatchObject([
+    { producerId: narrow!.producerId, currentTxnStartOffset: own[2]!.end },
+    { producerId: wide!.producerId, currentTxnStartOffset: own[2]!.end + 1 },
+  ]);
+  await admin.abortTransaction(own[2]!, second!);
+  expect([await openIn(0), await openIn(1), await openIn(2)]).toMatchObject([
+    [],
+    [{ producerId: wide!.producerId }],
+    [{ producerId: narrow!.producerId }],
+  ]);
+  await admin.fenceProducer("narrow", narrow!.timeoutMs);
+  expect(await openIn(2)).toEqual([]);
+  expect((await admin.describeTransaction("narrow")).producerEpoch).toBeGreaterThan(narrow!.producerEpoch);
+});
+
+test.each(["classic", "consumer"] as const)("a %s group with a member is described, and not changed", async (type) => {
+  const group = `active-${type}`;
+  const consumer = new Consumer(node.engine, { groupId: group, groupProtocol: type });
+  onTestFinished(async () => {
+    await consumer.close();
+    await vi.waitFor(() => admin.deleteGroup(group), { timeout: timeoutMs, interval: 2 });
+  });
+  consumer.subscribe(["payments"]);
+  await vi.waitUntil(() => consumer.assignment().length === 2, { timeout: timeoutMs, interval: 2 });
+  const listed = (await admin.listGroups([type])).groups.filter((row) => row.group === group);
+  const { memberId } = consumer.groupMetadata();
+  const members = [{ memberId, instanceId: null, topics: ["payments"], assigned: { payments: [0, 1] } }];
+  expect(await admin.describeGroups(listed)).toMatchObject([{ group, type, members }]);
+  const rejection = { failure: { error: "NON_EMPTY_GROUP", group } };
+  await expect(commitInside(admin, seededDraws(7), group, logs)).rejects.toMatchObject(rejection);
+  await expect(admin.deleteGroup(group)).rejects.toMatchObject(rejection);
 });
 
 test("committed offsets change only in the named group and partitions", async () => {

@@ -1,5 +1,6 @@
 /** Seeded searches on a real broker, compared with filtering and sorting a list of the records. */
 import { type FilteredRecord, parseRecordFilter } from "@vitrine/api";
+import { hashOfKey } from "@vitrine/protocol";
 import { afterAll, expect, test } from "vitest";
 import { startBroker } from "../../../connect/test/one-broker.ts";
 import { createUnevenLogs, type ModelRecord, seededDraws } from "../../../connect/test/uneven-logs.ts";
@@ -73,6 +74,47 @@ test("a search finds the model's records in order, and a limited one resumes wit
     });
     const rest = await search({ ...plan, ranges: new Map(left), isResumed: true });
     expect([first.found, rest.found], `round ${round}`).toEqual([expected.slice(0, limit), expected.slice(limit)]);
+  }
+});
+
+test("a search by keys, or within selected offsets, finds only those records", async () => {
+  const draws = seededDraws(3);
+  const ranges = new Map(logs.map(({ partition, start, end }) => [partition, { from: start + 1, until: end - 1 }]));
+  const inRange = all.filter(
+    ({ partition, offset }) => offset > logs[partition]!.start && offset < logs[partition]!.end - 1,
+  );
+  for (let round = 0; round < 12; round++) {
+    const keys = draws.shuffle(new Set(all.map(({ key }) => key))).slice(0, 1 + (round % 3));
+    const byKeys = {
+      keyHashes: keys.map((key) => hashOfKey(Buffer.from(key))),
+      matches: filterOf(keys.map((key) => `key = "${key}"`).join(" or ")),
+    };
+    const selectedOffsets = new Map(
+      logs.map(({ partition, start, end }) => {
+        const gap = draws.between(start + 2, end - 4);
+        return [
+          partition,
+          [
+            { from: start, upTo: gap },
+            { from: gap + 2, upTo: end - 1 },
+          ],
+        ];
+      }),
+    );
+    const isSelected = ({ partition, offset }: ModelRecord) =>
+      selectedOffsets.get(partition)!.some(({ from, upTo }) => offset >= from && offset < upTo);
+    const order = round % 2 === 0 ? "oldest" : "newest";
+    const terms = { topic: node.engine.topic("orders")!, ranges, order, isolation: "committed", limit: 1_000 } as const;
+    for (const [restriction, isMatch] of [
+      [byKeys, ({ key }: ModelRecord) => keys.includes(key)],
+      [{ selectedOffsets }, isSelected],
+      // With room for one match at a time, each batch is read again for every window.
+      [{ heldBytesMax: 1 }, () => true],
+    ] as const) {
+      const expected = inRange.filter(isMatch).map(({ partition, offset }) => `${partition}@${offset}`);
+      const { found } = await search({ ...UNFILTERED, ...terms, ...restriction });
+      expect(found, `round ${round}`).toEqual(order === "oldest" ? expected : expected.toReversed());
+    }
   }
 });
 
