@@ -3,10 +3,10 @@ import { ANONYMOUS } from "@vitrine/core";
 import { Admin } from "@vitrine/kafka-client";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { ApiKey, type JoinGroupResponse, newJoinGroupRequest, newSyncGroupRequest } from "@vitrine/protocol/types";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { connectorReports } from "../src/index.ts";
 import { create, startWorker, statusOf, type TestWorker, until, untilTasks, valuesOf } from "./harness.ts";
-import { BROKER_ID, type OneBroker, startBroker } from "./one-broker.ts";
+import { BROKER_ID, FEW_COORDINATORS, type OneBroker, startBroker } from "./one-broker.ts";
 
 const NAMED = { "config.storage.topic": "connect-configs" };
 /** Such workers write no session key. */
@@ -17,7 +17,7 @@ let cluster: OneBroker;
 let workers: TestWorker[];
 
 beforeEach(async () => {
-  cluster = await startBroker();
+  cluster = await startBroker(FEW_COORDINATORS);
   workers = [];
 });
 
@@ -78,12 +78,17 @@ async function joinAsApacheWorker(
   });
 }
 
-/** The broker fails ListGroups, like a coordinator that is down. */
+/** The broker fails ListGroups, like a coordinator that is down. Each failure moves the clock by a second. */
 function withoutGroupList(engine: Engine): Engine {
-  const call = (...args: Parameters<Engine["call"]>) =>
-    args[0] === ApiKey.ListGroups
-      ? engine.call(args[0], args[1], { ...args[2], to: { node: 9 } })
-      : engine.call(...args);
+  const realNowMs = performance.now.bind(performance);
+  let skippedMs = 0;
+  const clock = vi.spyOn(performance, "now").mockImplementation(() => realNowMs() + skippedMs);
+  onTestFinished(() => clock.mockRestore());
+  const call = (...args: Parameters<Engine["call"]>) => {
+    if (args[0] !== ApiKey.ListGroups) return engine.call(...args);
+    skippedMs += 1_000;
+    return engine.call(args[0], args[1], { ...args[2], to: { node: 9 } });
+  };
   return new Proxy(engine, {
     get(target, name) {
       const member: unknown = name === "call" ? call : Reflect.get(target, name);
@@ -184,7 +189,7 @@ test.each([
   if (!standsBy) expect(worker.state.apacheWorkers.hasSessionKey).toBe(false);
 });
 
-test("CN16 workers may still run if the groups cannot be listed", { timeout: 60_000 }, async () => {
+test("CN16 workers may still run if the groups cannot be listed", async () => {
   await (await startCounting(NAMED)).worker.close();
   await writeSessionKey();
   await writeStatus("own");

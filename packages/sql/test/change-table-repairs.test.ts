@@ -2,9 +2,12 @@
 import { TYPE_HEADERS } from "@vitrine/core";
 import { Producer } from "@vitrine/kafka-client";
 import { expect, test, vi } from "vitest";
+import { skipWaits } from "../../connect/test/skipped-waits.ts";
 import { totalsOfQuery } from "../src/rebuild/offsets.ts";
 import { linesOf, startCluster, untilLines, untilRebuilt } from "./rebuild-harness.ts";
 import { until } from "./service-harness.ts";
+
+skipWaits();
 
 vi.setConfig({ testTimeout: 60_000 });
 

@@ -4,12 +4,15 @@ import { randomBelow, seededRandom } from "@vitrine/core";
 import { Admin } from "@vitrine/kafka-client";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { type OneBroker, startBroker } from "../../connect/test/one-broker.ts";
+import { skipWaits } from "../../connect/test/skipped-waits.ts";
 import type { Command } from "../src/catalog/command.ts";
 import { sendResult } from "../src/rest/result-encoding.ts";
 import { ndjsonEncoding, sseEncoding } from "../src/rest/sql-encodings.ts";
 import { Properties, streamsSettingsOf } from "../src/server/properties.ts";
 import { propertiesOf } from "../src/server/query-defaults.ts";
 import { type Client, startService, until } from "./service-harness.ts";
+
+skipWaits();
 
 vi.setConfig({ testTimeout: 60_000 });
 

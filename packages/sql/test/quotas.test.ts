@@ -3,7 +3,10 @@ import { ApiKey, newAlterClientQuotasRequest } from "@vitrine/protocol";
 import { UNRESTRICTED } from "@vitrine/security";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { type OneBroker, startBroker } from "../../connect/test/one-broker.ts";
+import { skipWaits } from "../../connect/test/skipped-waits.ts";
 import { Client, startService, until } from "./service-harness.ts";
+
+skipWaits();
 
 vi.setConfig({ testTimeout: 60_000 });
 

@@ -2,7 +2,10 @@
 import { randomBelow, seededRandom } from "@vitrine/core";
 import { Producer } from "@vitrine/kafka-client";
 import { expect, test } from "vitest";
+import { skipWaits } from "../../connect/test/skipped-waits.ts";
 import { linesOf, startCluster, untilLines, untilRebuilt } from "./rebuild-harness.ts";
+
+skipWaits();
 
 const seed = Number(process.env["VITRINE_TEST_SEED"] ?? 1);
 const KEY_COUNT = 15;

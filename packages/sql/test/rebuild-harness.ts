@@ -2,7 +2,7 @@
 import { Admin } from "@vitrine/kafka-client";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { expect, onTestFinished } from "vitest";
-import { startEphemeralBroker } from "../../connect/test/one-broker.ts";
+import { FEW_COORDINATORS, startEphemeralBroker } from "../../connect/test/one-broker.ts";
 import type { SqlServiceOptions } from "../src/server/service.ts";
 import { partitionsOf, TopicReader } from "../src/transient/topic-reader.ts";
 import { type Client, startService, until } from "./service-harness.ts";
@@ -11,7 +11,7 @@ export const ACCOUNTS = `CREATE TABLE accounts (id STRING PRIMARY KEY, region ST
   WITH (KAFKA_TOPIC = 'accounts', VALUE_FORMAT = 'JSON', PARTITIONS = 2);`;
 
 export async function startCluster(options: Partial<SqlServiceOptions> = {}, brokerSettings = {}) {
-  const cluster = await startEphemeralBroker(brokerSettings);
+  const cluster = await startEphemeralBroker({ ...FEW_COORDINATORS, ...brokerSettings });
   onTestFinished(() => cluster.stop());
   const { engine } = cluster;
   return { cluster, engine, admin: new Admin(engine), ...startService(engine, "rebuild", options) };

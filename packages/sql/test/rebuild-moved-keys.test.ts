@@ -2,8 +2,11 @@
 import { Producer } from "@vitrine/kafka-client";
 import { partitionOfKey } from "@vitrine/protocol";
 import { expect, test, vi } from "vitest";
+import { skipWaits } from "../../connect/test/skipped-waits.ts";
 import { linesOf, progressOf, startCluster, untilLines, untilRebuilt } from "./rebuild-harness.ts";
 import { type Client, until } from "./service-harness.ts";
+
+skipWaits();
 
 vi.setConfig({ testTimeout: 60_000 });
 

@@ -2,8 +2,11 @@
 import { Producer } from "@vitrine/kafka-client";
 import { UNRESTRICTED } from "@vitrine/security";
 import { describe, expect, test } from "vitest";
+import { skipWaits } from "../../connect/test/skipped-waits.ts";
 import { ACCOUNTS, linesOf, progressOf, recordsOf, startCluster, untilLines, untilRebuilt } from "./rebuild-harness.ts";
 import { Client, ANYONE, stream, until } from "./service-harness.ts";
+
+skipWaits();
 
 const COUNTS = "SELECT k, COUNT(*) AS n FROM clicks GROUP BY k";
 const BEFORE_MAX = "message.timestamp.before.max.ms";

@@ -2,8 +2,11 @@ import { Producer } from "@vitrine/kafka-client";
 import { UNRESTRICTED } from "@vitrine/security";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { startBroker } from "../../connect/test/one-broker.ts";
+import { skipWaits } from "../../connect/test/skipped-waits.ts";
 import { ACCOUNTS, linesOf, progressOf, recordsOf, startCluster, untilLines, untilRebuilt } from "./rebuild-harness.ts";
 import { Client, startService, stream, until } from "./service-harness.ts";
+
+skipWaits();
 
 const totals = (least: number, more = "") =>
   `SELECT region, COUNT(*) AS n, SUM(balance) AS total${more} FROM accounts WHERE balance >= ${least} GROUP BY region`;

@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout } from "node:timers/promises";
 import { ANONYMOUS } from "@vitrine/core";
+import { sleep } from "@vitrine/kafka-client";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { UNRESTRICTED } from "@vitrine/security";
 import { onTestFinished } from "vitest";
@@ -35,7 +35,7 @@ export async function until<Result>(check: () => Result | Promise<Result>): Prom
     } catch (error) {
       const waitedMs = performance.now() - startMs;
       if (waitedMs > UNTIL_TIMEOUT_MS) throw error;
-      await setTimeout(Math.min(50, Math.max(5, waitedMs / 10)));
+      await sleep(Math.min(50, Math.max(5, waitedMs / 10)));
     }
   }
 }

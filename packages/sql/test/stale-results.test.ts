@@ -3,9 +3,12 @@ import { randomBelow, seededRandom } from "@vitrine/core";
 import { Admin } from "@vitrine/kafka-client";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { type OneBroker, startBroker } from "../../connect/test/one-broker.ts";
+import { skipWaits } from "../../connect/test/skipped-waits.ts";
 import type { Notice } from "../src/queries/query-result.ts";
 import { MissingColumns } from "../src/topology/missing-columns.ts";
 import { ANYONE, type Client, startService, until } from "./service-harness.ts";
+
+skipWaits();
 
 vi.setConfig({ testTimeout: 60_000 });
 

@@ -6,6 +6,7 @@ import {
   newDescribeGroupsResponse,
 } from "@vitrine/protocol";
 import { afterEach, expect, test, vi } from "vitest";
+import { skipWaits } from "../../../connect/test/skipped-waits.ts";
 import { RequestMemory } from "../../src/listener/request-memory.ts";
 import { Inbox, Opened } from "./support.ts";
 
@@ -81,7 +82,8 @@ test("a request waits for at most 30 s", async () => {
   await opened.expectLogged(/left no memory within 30 s/);
 });
 
-test("the charge of a request that never gets a response ends after its connection", { timeout: 20_000 }, async () => {
+test("the charge of a request that never gets a response ends after its connection", async () => {
+  skipWaits();
   const { describe, handler, sizes } = await setUp();
   const { client } = await describe(25_000);
   await handler.count(1);

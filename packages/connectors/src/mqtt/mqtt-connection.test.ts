@@ -1,7 +1,10 @@
 import { getEventListeners } from "node:events";
 import { expect, test } from "vitest";
+import { skipWaits } from "../../../connect/test/skipped-waits.ts";
 import { startBroker } from "../../test/mqtt-broker.ts";
 import { MqttConnection } from "./mqtt-connection.ts";
+
+skipWaits();
 
 test("IO70 the connection does not time out while its messages wait to be written", async () => {
   let pings = 0;

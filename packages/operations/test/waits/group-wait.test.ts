@@ -3,9 +3,12 @@ import { Admin } from "@vitrine/kafka-client";
 import * as protocol from "@vitrine/protocol/types";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { BROKER_ID, type OneBroker, startBroker } from "../../../connect/test/one-broker.ts";
+import { skipWaits } from "../../../connect/test/skipped-waits.ts";
 import { GroupTimes, GroupWait, KnownRuns, whyNoMember } from "../../src/index.ts";
 import { resembles, unnoticedTopics } from "../../src/waits/group-topics.ts";
 import { Connection, ScriptedService, type ServiceOptions, whilePolling } from "./scripted-service.ts";
+
+skipWaits();
 
 const UNTIL = { timeout: 30_000, interval: 5 };
 
