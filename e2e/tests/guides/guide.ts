@@ -68,7 +68,12 @@ export class Guide {
   block(text: string, language = "sh"): string {
     const found = codeBlocks(`${this.#name}.md`).filter((one) => one.language === language && one.code.includes(text));
     if (found.length !== 1) throw new Error(`${this.#name}.md has ${found.length} ${language} blocks with ${text}`);
-    return replaced(found[0]!.code.replace(UP_LINE, ""), this.#replace);
+    return this.localized(found[0]!.code);
+  }
+
+  /** A block's code with this cluster's addresses, and without the line that started the cluster. */
+  localized(code: string): string {
+    return replaced(code.replace(UP_LINE, ""), this.#replace);
   }
 
   /** Runs the shell block that contains `text`, and expects the exit code. */
