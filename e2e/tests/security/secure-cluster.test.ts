@@ -51,6 +51,28 @@ test("only the owner can read the files with secrets", () => {
   for (const file of [...files, "cluster.lock", "cluster.json"]) expect(modeOf(file), file).toBe(0o600);
 });
 
+// It precedes the first accepted request to a service.
+test("health checks and rejected requests create no topic, and the first accepted request starts Connect", async () => {
+  const { gateway, schema_registry: registry, connect, ksql } = cluster.ready;
+  const topics = () => kafkaLogin({ mechanism: "scram-sha-256", ...cluster.security });
+  const before = await topics();
+  expect(before).not.toContain("connect-configs");
+  for (const url of [`${connect}/health`, `${ksql}/healthcheck`])
+    expect((await waitFor(() => fetch(url), { what: url })).status, url).toBe(200);
+  const connectors = [`${connect}/connectors`, `${gateway}/services/connect/connectors`];
+  for (const url of [...connectors, `${registry}/subjects`, `${ksql}/info`]) {
+    expect((await waitFor(() => fetch(url), { what: url })).status, url).toBe(401);
+    const foreign = { method: "POST", headers: { origin: "https://other.example" } };
+    expect((await cluster.fetch(url, foreign)).status, url).toBe(403);
+  }
+  for (const url of connectors)
+    expect((await cluster.as(DECLARED.name, DECLARED.password).fetch(url)).status, url).toBe(403);
+  expect(await topics()).toBe(before);
+
+  expect(await cluster.json("/services/connect/connectors")).toEqual([]);
+  expect(await topics()).toContain("connect-configs");
+});
+
 test("every HTTP port uses TLS and requires credentials", async () => {
   const { gateway, brokers, schema_registry: registry, connect } = cluster.ready;
   const urls = [`${gateway}/topics`, `${brokers[0]!.http}/topics`, `${registry}/subjects`, `${connect}/connectors`];

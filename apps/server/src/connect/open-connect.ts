@@ -21,6 +21,8 @@ export interface ConnectStart {
   readonly settings: ReadonlyMap<string, string>;
   readonly onWork?: (hasWork: boolean) => void;
   readonly setReporter?: (report: () => ServiceWork) => void;
+  /** Receives the function that starts the worker. Without it, the worker starts at once. */
+  readonly deferWork?: (begin: () => Promise<void>) => void;
 }
 
 /** Rejects if the cluster is unreachable or a setting is invalid. Closing the returned server stops the worker. */
@@ -41,6 +43,7 @@ export async function openConnect(start: ConnectStart): Promise<HttpInstance> {
     modules: [CONNECTORS_MODULE.href, CONVERTERS_MODULE.href],
     log,
     masksSecrets: start.security !== undefined,
+    deferWork: start.deferWork,
     ...(start.onWork === undefined ? {} : { onWork: start.onWork }),
   });
   const server = createConnectServer({

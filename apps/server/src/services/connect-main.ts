@@ -5,7 +5,7 @@ import { readWorkerProperties } from "../properties-file.ts";
 import { runService } from "./run-service.ts";
 import { openServiceAccess } from "./service-access.ts";
 
-runService(async (start, onWork, setReporter) => {
+runService(async (start, onWork, setReporter, deferWork) => {
   const { bootstrap, options, port, access } = start;
   const schemaRegistry = start.services.schema_registry ?? null;
   const { client, security, node } = await openServiceAccess("Kafka Connect", start);
@@ -23,5 +23,6 @@ runService(async (start, onWork, setReporter) => {
     security,
     onWork,
     setReporter,
+    deferWork,
   });
 });

@@ -42,7 +42,9 @@ export interface RelayedClient {
 }
 
 export type ToService =
-  | { readonly type: "start"; readonly start: ServiceStart }
+  | { readonly type: "start"; readonly start: ServiceStart; readonly title: string }
+  /** Begin the deferred work without waiting for a request. */
+  | { readonly type: "resume" }
   /** Sent with the socket. The service acknowledges it with `taken`. */
   | { readonly type: "connection"; readonly id: number; readonly relayed: RelayedClient | undefined }
   | { readonly type: "report" }
@@ -51,7 +53,10 @@ export type ToService =
   | { readonly type: "stop"; readonly withinMs: number };
 
 export type FromService =
-  | { readonly type: "ready" }
+  /** It accepts connections. A dormant service has not begun its deferred work. */
+  | { readonly type: "ready"; readonly isDormant: boolean }
+  /** A dormant service is beginning its work. `ready` or `failed` follows. */
+  | { readonly type: "beginning" }
   | { readonly type: "disconnected" }
   | { readonly type: "taken"; readonly id: number }
   /** The response to `report`; null if it failed. */

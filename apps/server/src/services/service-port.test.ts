@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { Agent, request } from "node:http";
 import { connect as connectHttp2 } from "node:http2";
+import { connect as connectTcp } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text as textOf } from "node:stream/consumers";
@@ -198,4 +199,59 @@ test("a report starts no process, and a crash is reported only if the service ha
   await untilState("stopped");
   await port.stopProcess();
   expect(await port.report()).toEqual({ state: "idle", reason: null });
+});
+
+async function openDeferring() {
+  const dir = mkdtempSync(join(tmpdir(), "vitrine-service-"));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const opened = await openPort("deferring", join(dir, "out"));
+  const untilState = (state: string) =>
+    expect.poll(() => opened.port.report(), { timeout: 30_000 }).toMatchObject({ state });
+  return { ...opened, untilState, log: () => readFileSync(join(dir, "out"), "utf8") };
+}
+
+test("deferred work begins once, before the first accepted request", async () => {
+  const { port, url, log } = await openDeferring();
+  await once(connectTcp(Number(new URL(url).port), "127.0.0.1").end(), "close");
+  const others = await Promise.all([
+    call(url, "", { host: "evil.example.org" }),
+    call(url, "", { origin: "http://evil.example.org" }),
+    call(`${url}/health`),
+    fetch(`${url}/unknown`),
+  ]);
+  expect(others.map(({ status }) => status)).toEqual([421, 403, 200, 404]);
+  expect([log(), port.isIdle]).toEqual(["", true]);
+  const rejections = expect.arrayContaining([expect.anything()]);
+  expect(await port.report()).toEqual({ state: "idle", reason: null, errors: rejections });
+
+  await Promise.all([call(`${url}/a`), call(`${url}/a`)]);
+  expect([log(), port.isIdle]).toEqual(["work\n/a\n/a\n", false]);
+});
+
+test("deferred work is resumed without a request, also after a crash, but not after a stop", async () => {
+  const { port, url, log, untilState } = await openDeferring();
+  await call(`${url}/health`);
+  await port.startProcess();
+  await untilState("running");
+  expect(log()).toBe("work\n");
+  process.kill(port.pid!, "SIGKILL");
+  await untilState("stopped");
+  // This connection starts the next process before the restart is due.
+  await call(`${url}/health`);
+  expect(log()).toBe("work\nwork\n");
+  await port.stopProcess();
+  await call(`${url}/health`);
+  expect(log()).toBe("work\nwork\n");
+});
+
+test("deferred work that fails is a failed start", async () => {
+  const { port, url } = await openPort("declining", "/dev/null");
+  const first = pidIn(await call(`${url}/health`));
+  const { status, text } = await call(url, "something");
+  expect(status).toBe(503);
+  expect(JSON.parse(text)).toEqual({ error_code: 503, message: "Echo: failed to start: the work is not ours" });
+  await expect
+    .poll(() => port.report(), { timeout: 30_000 })
+    .toMatchObject({ state: "stopped", reason: "its process failed to start with exit code 1" });
+  expect(pidIn(await call(`${url}/health`))).not.toBe(first);
 });

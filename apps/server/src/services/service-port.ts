@@ -1,6 +1,7 @@
 /**
  * The port of a service that starts on demand. The port is open from the start; the first connection starts the
- * service's process and is passed to it. If the process dies, the next connection starts a new one.
+ * service's process and is passed to it. If the process dies, the next connection starts a new one. A connection alone
+ * leaves the service dormant: its work begins with an accepted request, or with `startProcess`.
  */
 import { createServer, type Server, type Socket } from "node:net";
 import type { ServiceReport, ServiceWork } from "@vitrine/api";
@@ -28,6 +29,8 @@ export class ServicePort {
   #closed = false;
   #port = 0;
   #hasWork = false;
+  /** The work was not stopped on purpose, so any new process resumes it, even one that a connection starts. */
+  #mustResume = false;
   #hasDeclined = false;
   #backoffMs = RESTART_BACKOFF_MS;
   #work: ServiceWork = {};
@@ -59,14 +62,16 @@ export class ServicePort {
 
   /** Whether the service is not running, is not due to restart, and has not left its work to other software. */
   get isIdle(): boolean {
-    return this.#process?.ended !== false && !this.#hasWork && !this.#hasDeclined;
+    const isAtRest = this.#process?.ended !== false || this.#process.phase === "dormant";
+    return isAtRest && !this.#hasWork && !this.#hasDeclined;
   }
 
   /** It never starts the service. */
   async report(): Promise<Omit<ServiceReport, "name" | "title">> {
     const process = this.#process;
-    const latest = process?.wasReady === true && !process.ended ? await process.report() : null;
-    if (latest !== null && process === this.#process && process?.ended === false) {
+    const latest = process?.ended === false && process.phase !== "starting" ? await process.report() : null;
+    const phase = process === this.#process && process?.ended === false ? process.phase : null;
+    if (latest !== null && phase === "running") {
       this.#outage = null;
       this.#work = { ...this.#work, ...latest.work };
       return latest.overdueMs < UNREACHABLE_AFTER_MS
@@ -75,6 +80,8 @@ export class ServicePort {
     }
     if (this.#outage !== null && performance.now() < this.#outage.untilMs)
       return { ...this.#work, state: "stopped", reason: this.#outage.reason };
+    // It counts the requests that it has rejected.
+    if (phase === "dormant" && !this.#mustResume) return { ...latest?.work, state: "idle", reason: null };
     if (this.#process?.ended === false) return { state: "starting", reason: null };
     return { state: "idle", reason: null };
   }
@@ -82,10 +89,10 @@ export class ServicePort {
   /** Starts the process without waiting for a connection, so that it resumes its background work. */
   async startProcess(): Promise<void> {
     const module = await import("./service-process.ts");
-    this.#hasWork = true;
+    this.#hasWork = this.#mustResume = true;
     if (this.#closed) return;
     try {
-      this.#running(module);
+      this.#running(module).resume();
     } catch {
       this.#outage = {
         reason: checkInstallation() ? REPLACED_BRIEFLY : "its process cannot be started",
@@ -114,6 +121,7 @@ export class ServicePort {
   async stopProcess(): Promise<void> {
     const process = this.#process;
     this.#process = null;
+    this.#mustResume = false;
     this.#outage = null;
     this.#work = {};
     await process?.stop();
@@ -137,7 +145,8 @@ export class ServicePort {
     }
   }
 
-  #noteExit({ wasReady, exitStatus }: ServiceProcess, hasWork: boolean | null): void {
+  #noteExit({ phase, exitStatus }: ServiceProcess, hasWork: boolean | null): void {
+    const wasReady = phase !== "starting";
     const reason = `its process ${wasReady ? "ended" : "failed to start"} with ${exitStatus}`;
     if (this.#hasWork) this.#outage = { reason, untilMs: Infinity };
     // A worker that leaves the work to Apache Kafka's workers reports that it has none, and exits.
@@ -149,11 +158,14 @@ export class ServicePort {
   #running(module: ProcessModule): ServiceProcess {
     if (this.#process?.ended === false) return this.#process;
     const process = new module.ServiceProcess(this.#plan, this.#port);
+    // A process that has just ended may not have been accounted for yet.
+    if (this.#process?.hasWork ?? this.#mustResume) process.resume();
     this.#process = process;
     void process.exited().then((hasWork) => {
       // A process that failed to start, for example because the brokers are down, leaves the earlier value unchanged.
       this.#hasWork = hasWork ?? this.#hasWork;
-      this.#hasDeclined = !process.wasReady && hasWork === false;
+      if (process.phase !== "dormant") this.#hasDeclined = process.phase === "starting" && hasWork === false;
+      if (this.#process === process) this.#mustResume = this.#hasWork;
       this.#backoffMs = hasWork === null ? Math.min(2 * this.#backoffMs, RESTART_BACKOFF_MAX_MS) : RESTART_BACKOFF_MS;
       if (this.#process === process && !this.#closed) this.#noteExit(process, hasWork);
       for (const socket of process.reclaimSockets()) this.#pass(socket, module);

@@ -11,6 +11,7 @@ import { heapFlags } from "../supervisor/heap-flags.ts";
 import { rotateOutput } from "../supervisor/output-rotation.ts";
 import { StartupWatch } from "../supervisor/startup-watch.ts";
 import { acceptTls, relay } from "./early-tls.ts";
+import { failedStartReason, unavailableBody } from "./failed-start.ts";
 import type { FromService, RelayedClient, ServiceStart, ToService } from "./service-messages.ts";
 
 /** Connections that may wait for the process to start. Further ones get a 503 response. */
@@ -25,30 +26,30 @@ const EXIT_WITHIN_MS = 1_000;
 const FINAL_OUTPUT_MS = 2_000;
 /** A busy service responds later, and its previous report is used meanwhile. */
 const REPORT_WAIT_MS = 500;
-const NO_BROKER_HINT =
-  ". It starts on first use, and needs Kafka for that: retry when Kafka is back, or use it once before an outage";
 
 /** Shared by all runs, because a socket that one run did not take goes to the next. */
 const RELAYED = new WeakMap<Socket, RelayedClient>();
+
+/** A dormant process accepts connections, but has not begun its work. It is starting again while it begins that. */
+export type ServicePhase = "starting" | "dormant" | "running";
 
 export class ServiceProcess {
   readonly #plan: ServicePlan;
   readonly #child: ChildProcess;
   readonly #exited: Promise<void>;
-  readonly #startup: StartupWatch;
-  /** Connections that wait for the process; null once it is ready. */
+  #startup: StartupWatch;
+  /** Connections that wait for the process; null while it is ready. */
   #waiting: Socket[] | null = [];
   #handshakes = 0;
   #ended = false;
   #isStopping = false;
-  /** null until the process has reported it. */
   #hasWork: boolean | null = null;
   /** Sockets that were sent but not acknowledged. They are unread, so after a crash the next process can serve them. */
   readonly #unacknowledged = new Map<number, Socket>();
   #connections = 0;
   readonly #onDisconnected: (() => void)[] = [];
   #failure: string | null = null;
-  #wasReady = false;
+  #phase: ServicePhase = "starting";
   #work: ServiceWork | null = null;
   /** When the first report since the last successful one was requested. */
   #reportDueMs: number | null = null;
@@ -91,20 +92,27 @@ export class ServiceProcess {
       this.#failure = error.message;
       if (child.pid === undefined) end();
     });
-    this.#startup = new StartupWatch({ pids: () => [this.pid], stallMs: START_STALL_MS });
-    void this.#startup.expired.then((reason) => {
-      this.#failure = `the process ${reason}`;
-      child.kill("SIGKILL");
-    });
-    this.#send({ type: "start", start: { ...plan.start, port } });
+    this.#startup = this.#watchStartup();
+    this.#send({ type: "start", start: { ...plan.start, port }, title: plan.title });
   }
 
   get pid(): number | null {
     return this.#child.pid ?? null;
   }
 
-  get wasReady(): boolean {
-    return this.#wasReady;
+  /** After the exit, its last phase. */
+  get phase(): ServicePhase {
+    return this.#phase;
+  }
+
+  /** null until the process has reported it. */
+  get hasWork(): boolean | null {
+    return this.#hasWork;
+  }
+
+  /** Makes the service begin its work without a request, unless it has begun. */
+  resume(): void {
+    this.#send({ type: "resume" });
   }
 
   /** Unlike the failure's message, it names no files or settings. */
@@ -178,6 +186,15 @@ export class ServiceProcess {
     clearTimeout(timer);
   }
 
+  #watchStartup(): StartupWatch {
+    const startup = new StartupWatch({ pids: () => [this.pid], stallMs: START_STALL_MS });
+    void startup.expired.then((reason) => {
+      this.#failure = `the process ${reason}`;
+      this.#child.kill("SIGKILL");
+    });
+    return startup;
+  }
+
   async #takeDecrypted(connection: Socket): Promise<void> {
     const { tls, nodeTls, supportsHttp2 } = this.#plan;
     const { remoteAddress } = connection;
@@ -197,6 +214,16 @@ export class ServiceProcess {
     if (message.type === "disconnected") return this.#onDisconnected.shift()?.();
     if (message.type === "failed") {
       this.#failure = message.message;
+      // It may still be responding to its own clients, but the next connection needs a new process.
+      this.#ended = true;
+      return;
+    }
+    if (message.type === "beginning") {
+      this.#phase = "starting";
+      // An exit may be noticed before the last messages.
+      if (this.#ended) return;
+      this.#waiting ??= [];
+      this.#startup = this.#watchStartup();
       return;
     }
     if (message.type === "taken") {
@@ -215,7 +242,7 @@ export class ServiceProcess {
       this.#onReport = null;
       return;
     }
-    this.#wasReady = true;
+    this.#phase = message.isDormant ? "dormant" : "running";
     this.#startup.stop();
     const waiting = this.#waiting ?? [];
     this.#waiting = null;
@@ -236,18 +263,15 @@ export class ServiceProcess {
   #end(): void {
     this.#ended = true;
     this.#startup.stop();
-    // The caller is not authenticated, and the reason may name files and settings.
-    const isSecured = this.#plan.start.security !== undefined;
-    const hint = this.#failure?.startsWith("no broker is reachable") ? NO_BROKER_HINT : "";
-    const reason = `${isSecured ? "see its log" : this.#failure}${hint}`;
-    for (const socket of this.#waiting ?? []) void rejectConnection(this.#plan, socket, `failed to start: ${reason}`);
+    const reason = failedStartReason(this.#failure, this.#plan.start.security !== undefined);
+    for (const socket of this.#waiting ?? []) void rejectConnection(this.#plan, socket, reason);
     this.#waiting = [];
   }
 }
 
 const isEncrypted = ({ tls }: ServicePlan, socket: Socket) => tls !== undefined && !RELAYED.has(socket);
 
-/** Responds with 503, in the error format of Confluent's REST APIs. */
+/** Responds with 503. */
 export async function rejectConnection(plan: ServicePlan, connection: Socket, reason: string): Promise<void> {
   const { tls, nodeTls } = plan;
   setTimeout(() => connection.destroy(), FINAL_OUTPUT_MS).unref();
@@ -255,7 +279,7 @@ export async function rejectConnection(plan: ServicePlan, connection: Socket, re
     ? await acceptTls(connection, tls!.options, nodeTls?.options)
     : connection;
   if (socket === null) return;
-  const body = `${JSON.stringify({ error_code: 503, message: `${plan.title}: ${reason}` })}\n`;
+  const body = unavailableBody(plan.title, reason);
   if (RELAYED.get(socket)?.alpnProtocol === "h2") {
     const { performServerHandshake } = await import("node:http2");
     if (socket.destroyed) return;

@@ -5,7 +5,7 @@ import { SQL_RESOURCES } from "../sql/sql-properties.ts";
 import { runService } from "./run-service.ts";
 import { openServiceAccess } from "./service-access.ts";
 
-runService(async (start, onWork, setReporter) => {
+runService(async (start, onWork, setReporter, deferWork) => {
   const { bootstrap, access, readOnly = false, options, services } = start;
   requireReservation(start.security?.["vitrine.admin.resources"]);
   const { client, security, cluster } = await openServiceAccess("SQL", start);
@@ -25,6 +25,7 @@ runService(async (start, onWork, setReporter) => {
     cluster,
     onWork,
     setReporter,
+    deferWork,
   });
 });
 

@@ -32,6 +32,8 @@ export interface SqlStart {
   readonly cluster: SecuredCluster | undefined;
   readonly onWork?: (hasWork: boolean) => void;
   readonly setReporter?: (report: () => ServiceWork) => void;
+  /** Receives the function that resumes the stored queries. Without it, they resume at once. */
+  readonly deferWork?: (begin: () => Promise<void>) => void;
 }
 
 /** Rejects if the cluster is unreachable or a setting is invalid. Closing the returned server stops the queries. */
@@ -61,6 +63,7 @@ export async function openSql(start: SqlStart): Promise<HttpInstance> {
     appliesUserQuotas: security !== undefined,
     isEphemeral: start.isEphemeral,
     onWork,
+    deferWork: start.deferWork,
     log: logProblems,
   });
   ignoreInGit(stateDir, [`/service-${service.serviceId}/`], (message) => logProblems("warn", message));

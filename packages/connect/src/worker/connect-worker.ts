@@ -43,21 +43,30 @@ export interface ConnectWorkerOptions {
   readonly masksSecrets?: boolean;
   /** Called when the first connector is created or the last one is deleted. */
   readonly onWork?: (hasWork: boolean) => void;
+  /**
+   * Receives the function that starts the worker, which until then creates no topic and joins no group. Call it once,
+   * before any operation on connectors. Without this option, the worker starts at once.
+   */
+  readonly deferWork?: ((begin: () => Promise<void>) => void) | undefined;
 }
 
 const WRITE_MS = 30_000;
 const PROGRESS_EVERY_MS = 2_000;
 
-/** Resolves once the internal topics are read. The worker then joins its group in the background. */
+/** The start resolves once the internal topics are read. The worker then joins its group in the background. */
 export async function openConnectWorker(options: ConnectWorkerOptions): Promise<ConnectWorker> {
   const worker = new ConnectWorker(options);
-  try {
-    await worker.begin();
-    return worker;
-  } catch (error) {
-    await worker.close();
-    throw error;
-  }
+  const begin = async () => {
+    try {
+      await worker.begin();
+    } catch (error) {
+      await worker.close();
+      throw error;
+    }
+  };
+  if (options.deferWork === undefined) await begin();
+  else options.deferWork(begin);
+  return worker;
 }
 
 export class ConnectWorker {
@@ -88,6 +97,7 @@ export class ConnectWorker {
   /** Null during a standby, so that Apache Kafka's workers can have the group even if its id is the same. */
   #slots: WorkerSlots | null = null;
   #isStandingBy = false;
+  #hasBegun = false;
   #isClosed = false;
   /** Set while a standby leaves the group. The next member has the same static id, so it must wait. */
   #leaving: Promise<void> | null = null;
@@ -153,6 +163,11 @@ export class ConnectWorker {
     return this.#state;
   }
 
+  /** Whether its start is still deferred. */
+  get isDormant(): boolean {
+    return !this.#hasBegun;
+  }
+
   /** Whether the worker has received an assignment. */
   get isMember(): boolean {
     return this.#slots?.isMember === true;
@@ -160,11 +175,12 @@ export class ConnectWorker {
 
   /** Why this worker runs no connectors, with the fix; null if nothing prevents it. */
   get obstacle(): string | null {
-    if (this.state.apacheWorkers.arePresent) return standbyReason(this.config);
+    if (this.#state?.apacheWorkers.arePresent) return standbyReason(this.config);
     return this.#slots?.isGroupTaken === true ? groupConflictReason(this.config["group.id"]) : null;
   }
 
   async begin(): Promise<void> {
+    this.#hasBegun = true;
     const warn = (message: string) => this.log("warn", message);
     await this.catalog.refresh();
     this.#state = await openWorkerState({

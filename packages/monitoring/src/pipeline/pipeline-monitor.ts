@@ -42,7 +42,7 @@ export class PipelineMonitor implements PipelineSource {
   }
 
   errorsOf(service: ServiceReport["name"]): NonNullable<ServiceReport["errors"]> {
-    return this.#reader?.runningServices().find(({ name }) => name === service)?.errors ?? [];
+    return this.#reader?.respondingServices().find(({ name }) => name === service)?.errors ?? [];
   }
 
   async #readOnce(engine: Engine): Promise<PipelineSnapshot> {

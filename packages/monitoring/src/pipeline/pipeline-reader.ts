@@ -76,9 +76,11 @@ export class PipelineReader {
     ]);
   }
 
-  runningServices(): ServiceReport[] {
+  /** An idle service may have a process too, which has only rejected requests so far. */
+  respondingServices(): ServiceReport[] {
     const { items } = this.#services.at(performance.now());
-    return items.flatMap(({ value, isStale }) => value.filter(({ state }) => !isStale && state === "running"));
+    const reports = items.flatMap(({ value, isStale }) => (isStale ? [] : value));
+    return reports.filter(({ state }) => state === "running" || state === "idle");
   }
 
   /** `nowMs` is as in `PolledItems.at`. */

@@ -33,6 +33,8 @@ export interface SqlServiceOptions {
   readonly permissionCheckIntervalMs?: number | undefined;
   /** Whether persistent queries exist. Called once the command topic has been read, and after each change. */
   readonly onWork?: ((hasWork: boolean) => void) | undefined;
+  /** Receives the function that starts to follow the command topic, and so runs the queries. Default: call it. */
+  readonly deferWork?: ((begin: () => Promise<void>) => void) | undefined;
   readonly log?: ((level: LogLevel, message: string) => void) | undefined;
 }
 

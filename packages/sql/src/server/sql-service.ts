@@ -109,7 +109,9 @@ class Service implements SqlService {
     this.#reads = new OpenReads(permissionCheckIntervalMs);
     const creatorOf = (source: string) => this.#commands.state.sources.get(source)?.creator;
     this.#transient = new TransientQueries({ engine, registry, stateDir, creatorOf }, this.#reads);
-    void this.#commands.follow();
+    const begin = async () => void this.#commands.follow();
+    if (options.deferWork === undefined) void begin();
+    else options.deferWork(begin);
   }
 
   health(): ServiceHealth {
