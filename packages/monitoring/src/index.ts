@@ -1,4 +1,5 @@
 /** The problem list, the state of pipelines, and the data flow graph. */
+export { asAdvice } from "./cluster-problems/rules/advice.ts";
 export { ProblemMonitor } from "./cluster-problems/problem-monitor.ts";
 export { isDismissible, type LostRecords } from "./cluster-problems/rules/finding.ts";
 export { dataLossOf } from "./cluster-problems/rules/loss-rules.ts";

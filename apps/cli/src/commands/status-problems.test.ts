@@ -3,10 +3,7 @@ import { shellWord } from "@vitrine/core";
 import { expect, test } from "vitest";
 import { healthLines } from "./status-problems.ts";
 
-test.each([
-  ...["billing", "it's $mine"].map((group) => `groups reset ${shellWord(group)} --topic a.b:1,3 --to 0`),
-  "topics describe a.b",
-])("the suggested command %s is completed", (command) => {
+function printed(fields: Pick<ClusterProblem, "evidence" | "next_step" | "commands">): string {
   const problem: ClusterProblem = {
     id: "1",
     kind: "data-loss",
@@ -14,13 +11,45 @@ test.each([
     resource: { type: "topic", name: "a.b" },
     since: 0,
     title: "",
-    evidence: [`run vitrine ${command}`],
-    next_step: "",
     symptoms: [],
     symptoms_omitted: 0,
+    ...fields,
   };
   const lines = healthLines({ status: "warning", problems: [problem], omitted: 0 }, (text) => `v ${text} --url u`);
-  expect(lines.join("\n")).toContain(`run \`v ${command} --url u\``);
+  return lines
+    .slice(2)
+    .map((line) => line.trim())
+    .join("\n");
+}
+
+test.each([
+  ...["billing", "it's $mine"].map((group) => `groups reset ${shellWord(group)} --topic a.b:1,3 --to 0`),
+  "topics describe a.b",
+])("the suggested command %s is completed, and a name that equals it is not", (args) => {
+  const name = `Group vitrine ${args}`;
+  const evidence = [name, `${name}: run vitrine ${args}`];
+  const commands = [{ args, evidence: 1, start: `${name}: run `.length }];
+  expect(printed({ evidence, next_step: name, commands })).toBe(
+    `${name}\n${name}: run \`v ${args} --url u\`\nNext step: ${name}`,
+  );
+});
+
+test("all commands of a next step are completed, and so is one that the evidence cuts off", () => {
+  const commands = [
+    { args: "long one", evidence: 0, start: 4 },
+    { args: "a", start: 0 },
+    { args: "b", start: 13 },
+  ];
+  expect(printed({ evidence: ["run vitrine lo…"], next_step: "vitrine a or vitrine b.", commands })).toBe(
+    "run `v long one --url u`\nNext step: `v a --url u` or `v b --url u`.",
+  );
+});
+
+test("a command from a gateway that marks none has a warning with the cluster's address", () => {
+  const warning = /\nWarning: .*another cluster.* `v COMMAND --url u`\.$/;
+  expect(printed({ evidence: [], next_step: "Run vitrine brokers remove 3." })).toMatch(warning);
+  expect(printed({ evidence: ["run vitrine groups reset g"], next_step: "" })).toMatch(warning);
+  expect(printed({ evidence: [], next_step: "Start it." })).toBe("Next step: Start it.");
 });
 
 test("each folded stop keeps its first evidence", () => {

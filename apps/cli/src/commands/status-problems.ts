@@ -1,5 +1,5 @@
 /** The problem list and the releases in `vitrine status`. */
-import { type ClusterReleases, type ProblemList, problemRows } from "@vitrine/api";
+import { type ClusterReleases, type ProblemList, problemRows, type ProblemSymptom } from "@vitrine/api";
 import { counted, errorMessageOf, releaseLines } from "@vitrine/core";
 import { fetchFor } from "./credentials.ts";
 import { type ClusterOptions, locateCluster } from "./locate-cluster.ts";
@@ -64,31 +64,47 @@ async function readHealth(send: typeof fetch, url: string): Promise<Health> {
   }
 }
 
-const NEXT_COMMAND =
-  /vitrine (topics accept-loss \S+ --partition \w+|faults remove \d+|brokers \w+(?: \d+)?(?: --[a-z-]+)*)/g;
-const RESET_COMMAND = /vitrine (groups reset (?:[\w.:@=,/+-]+|'[^']*'(?:\\''[^']*')*) --topic [\w.:,-]+ --to \d+)$/;
-const DESCRIBE_COMMAND = /vitrine (topics describe [\w.-]+)$/;
+type CommandLine = (command: string) => string;
+
+/** A line of the problem's evidence, or without `evidence` its next step, with each of its commands completed. */
+function completed(problem: ProblemSymptom, commandLine: CommandLine, evidence?: number): string {
+  let text = evidence === undefined ? problem.next_step : problem.evidence[evidence]!;
+  const commands = (problem.commands ?? []).filter((command) => command.evidence === evidence);
+  for (const { args, start } of commands.toSorted((a, b) => b.start - a.start))
+    text = `${text.slice(0, start)}\`${commandLine(args)}\`${text.slice(start + `vitrine ${args}`.length)}`;
+  return text;
+}
+
+/** Gateways up to release 0.5.0 do not mark their commands, and a name that a client chose could pass for one. */
+function unmarkedWarning({ commands, evidence, next_step }: ProblemSymptom, commandLine: CommandLine): string[] {
+  if (commands !== undefined || ![...evidence, next_step].some((text) => text.includes("vitrine "))) return [];
+  return [
+    "Warning: this gateway's release omits the cluster's address from commands, so they may reach another cluster. " +
+      `Run \`vitrine COMMAND\` as \`${commandLine("COMMAND")}\`.`,
+  ];
+}
 
 /** `commandLine` completes a suggested command, so that it cannot reach another cluster when it is pasted. */
 export function healthLines(
   { problems, omitted, error }: Health,
-  commandLine: (command: string) => string,
+  commandLine: CommandLine,
   ifNone = "No problems.",
 ): string[] {
   if (error !== undefined) return [`Problems are unknown: ${error}`];
   if (problems.length === 0) return [ifNone];
   const more = (count: number) => (count > 0 ? [`and ${count} more`] : []);
-  const quoted = (_match: string, command: string) => `\`${commandLine(command)}\``;
   const rows = problemRows(problems);
   const lines = rows.flatMap((problem) => [
     `${problem.severity.padEnd(11)}${problem.title} (since ${new Date(problem.since).toISOString()})`,
     ...[
-      ...problem.evidence.map((line) => line.replace(RESET_COMMAND, quoted).replace(DESCRIBE_COMMAND, quoted)),
-      ...problem.symptoms.map(({ title, evidence }) =>
-        problem.foldedIds ? [title, ...evidence.slice(0, 1)].join(": ") : `Symptom: ${title}`,
-      ),
+      ...problem.evidence.map((_line, at) => completed(problem, commandLine, at)),
+      ...problem.symptoms.map((symptom) => {
+        if (!problem.foldedIds) return `Symptom: ${symptom.title}`;
+        return symptom.evidence.length > 0 ? `${symptom.title}: ${completed(symptom, commandLine, 0)}` : symptom.title;
+      }),
       ...more(problem.symptoms_omitted),
-      `Next step: ${problem.next_step.replace(NEXT_COMMAND, quoted)}`,
+      `Next step: ${completed(problem, commandLine)}`,
+      ...unmarkedWarning(problem, commandLine),
       ...(problem.dismissible
         ? [`To dismiss: ${commandLine(`dismiss ${problem.foldedIds?.join(" ") ?? problem.id}`)}`]
         : []),

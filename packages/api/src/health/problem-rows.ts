@@ -21,6 +21,7 @@ export function problemRows(problems: readonly ClusterProblem[]): readonly Probl
         : `Group ${first.resource.name} has stopped consuming ${stops.length} topics`,
     evidence: [],
     next_step: "Start the consumers, or dismiss all. Later stops of a dismissed group are not reported.",
+    commands: [],
     symptoms: stops,
     foldedIds,
   };

@@ -82,6 +82,13 @@ export const ProblemResource = Type.Object({
 });
 export type ProblemResource = Static<typeof ProblemResource>;
 
+export const ProblemCommand = Type.Object({
+  args: Type.String({ description: "what follows `vitrine`; add the cluster's address" }),
+  evidence: Type.Optional(Type.Integer({ description: "the index of its line; absent in next_step" })),
+  start: Type.Integer({ description: "the UTF-16 index of `vitrine` in that text" }),
+});
+export type ProblemCommand = Static<typeof ProblemCommand>;
+
 export const ProblemSymptom = Type.Object({
   id: Type.String({ description: "stable while the problem lasts" }),
   kind: ProblemKind,
@@ -91,6 +98,7 @@ export const ProblemSymptom = Type.Object({
   title: Type.String({ description: "one line that names the resource" }),
   evidence: Type.Array(Type.String()),
   next_step: Type.String(),
+  commands: Type.Optional(Type.Array(ProblemCommand)),
   record: Type.Optional(
     Type.Object(
       { topic: Type.String(), partition: PartitionSchema, offset: OffsetSchema },

@@ -1,7 +1,7 @@
 /** Serves the problem list, and dismisses the problems that report a past loss. */
 import { ProblemList } from "@vitrine/api";
 import { CLUSTER_RESOURCE } from "@vitrine/core";
-import { isDismissible, type ProblemMonitor } from "@vitrine/monitoring";
+import { asAdvice, isDismissible, type ProblemMonitor } from "@vitrine/monitoring";
 import { rejectRequest } from "@vitrine/operations";
 import type { FastifyRequest } from "fastify";
 import Type from "typebox";
@@ -64,7 +64,7 @@ export function problemRoutes(
           detail: finding.losses
             ? "a loss cannot be dismissed while it keeps a partition offline"
             : `a problem of the kind ${finding.kind} clears only when it is repaired`,
-          hint: finding.nextStep,
+          hint: asAdvice(finding.nextStep).text,
         });
       if (topics.length > 0) await dismissLosses(request, topics);
       const discardedIn = new Set(finding.discardedIn);

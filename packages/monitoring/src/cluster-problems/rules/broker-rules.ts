@@ -3,6 +3,7 @@ import { durationText, type ProblemResource } from "@vitrine/api";
 import { describeDiskFault, describeHostFault, diskSpaceText, isFit, releaseLines, upperFirst } from "@vitrine/core";
 import type { Outage } from "@vitrine/kafka-client/engine";
 import type { Releases } from "@vitrine/kafka-client";
+import { advice, command } from "./advice.ts";
 import { broker, type BrokerFacts, hasExited, type NodeFacts, unfitKey } from "./broker-facts.ts";
 import {
   amount,
@@ -126,17 +127,19 @@ function* nodeFindings(node: NodeFacts, all: readonly NodeFacts[], nowMs: number
       pendingMs: SUSTAINED_MS,
       causes: [unfitKey(node.id), NO_QUORUM],
     };
-  if (node.isDrained && !node.roles.includes("controller"))
+  if (node.isDrained && !node.roles.includes("controller")) {
+    const [remove, keep] = [command(`brokers remove ${node.id}`), command(`brokers drain ${node.id} --cancel`)];
     yield {
       kind: "broker-drained",
       resource,
       severity: "warning",
       title: `Broker ${node.id} is drained, but still registered`,
       evidence: ["It has no replicas and gets no new ones. Its removal may have been interrupted"],
-      nextStep: `Finish with vitrine brokers remove ${node.id}, or keep it with vitrine brokers drain ${node.id} --cancel.`,
+      nextStep: advice`Finish with ${remove}, or keep it with ${keep}.`,
       audience: clusterViewers,
       pendingMs: BRIEF_MS,
     };
+  }
   if (hasExited(node)) return;
   yield* diskFindings(node);
   yield* fitnessFindings(node);

@@ -1,7 +1,8 @@
 /** Records that a former leader had acknowledged with acks=0 or acks=1, and then truncated (PB92, PB93). */
 import { describeSpans, durationText, type ProblemResource } from "@vitrine/api";
 import type { DiscardInfo, TopicDiscards } from "@vitrine/kafka-client/engine";
-import { amount, CLUSTER, type Finding, findingKey, topicViewers } from "./finding.ts";
+import { advice, command } from "./advice.ts";
+import { amount, CLUSTER, type Evidence, type Finding, findingKey, topicViewers } from "./finding.ts";
 
 const RANGES_PER_LINE = 8;
 
@@ -41,7 +42,7 @@ function sharedFinding(resource: ProblemResource, affected: readonly TopicDiscar
     severity: "warning",
     sinceMs: earliestMs(affected.map(({ discards }) => newestOf(discards))),
     title: `Several topics lost records written with acks=0 or acks=1 (discarded by ${leaders})`,
-    evidence: [EXPLANATION, "To list all ranges of a topic, run vitrine topics describe TOPIC"],
+    evidence: [EXPLANATION, advice`To list all ranges of a topic, run ${command("topics describe TOPIC")}`],
     nextStep: `${REMEDY}, which dismisses it for all its topics.`,
     audience: (viewer) => affected.filter(({ topic }) => viewer.canSee("topic", topic)).length > 1,
     discardedIn: affected.map(({ topicId }) => topicId),
@@ -55,9 +56,9 @@ function topicFinding({ topicId, topic, discards }: TopicDiscards, causes: strin
   const lines = Map.groupBy(discards, ({ brokerId, cause, mergedCount }) =>
     mergedCount === undefined ? `${brokerId}/${cause}` : "merged",
   );
-  const evidence = [EXPLANATION, ...lines.values().map((line) => evidenceLine(line, nowMs))];
+  const evidence: Evidence[] = [EXPLANATION, ...lines.values().map((line) => evidenceLine(line, nowMs))];
   if (lines.values().some((line) => line.length > RANGES_PER_LINE))
-    evidence.push(`To list all ${amount(discards.length, "range")}, run vitrine topics describe ${topic}`);
+    evidence.push(advice`To list all ${amount(discards.length, "range")}, run ${command(`topics describe ${topic}`)}`);
   return {
     kind: "writes-discarded",
     resource,

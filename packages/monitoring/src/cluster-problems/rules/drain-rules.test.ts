@@ -1,5 +1,6 @@
 import type { PartitionInfo } from "@vitrine/kafka-client/engine";
 import { expect, test } from "vitest";
+import { asAdvice } from "./advice.ts";
 import { drainFindings } from "./drain-rules.ts";
 
 const LOWERED = { replicas: [1, 2], intendedReplication: 3 };
@@ -22,5 +23,5 @@ test.each<[string[], Partial<PartitionInfo>, RegExp]>([
     ...(state.includes("cordoned") && { cordoned: true as const }),
   }));
   const findings = [...drainFindings(brokers, [{ name: "t", partitions: [partition as PartitionInfo] }], brokers)];
-  expect(findings.map(({ nextStep }) => nextStep).join()).toMatch(advice);
+  expect(findings.map(({ nextStep }) => asAdvice(nextStep).text).join()).toMatch(advice);
 });

@@ -2,6 +2,7 @@
 import { isLowered, replicationFactorOf } from "@vitrine/api";
 import { MOVE_RESERVE_BYTES } from "@vitrine/core";
 import type { BrokerInfo, TopicInfo } from "@vitrine/kafka-client/engine";
+import { type Advice, advice, command, joined } from "./advice.ts";
 import { broker } from "./broker-facts.ts";
 import { amount, CLUSTER, clusterViewers, type Finding, SUSTAINED_MS, topicViewers } from "./finding.ts";
 
@@ -9,14 +10,16 @@ type Brokers = readonly Pick<BrokerInfo, "id" | "fenced" | "cordoned">[];
 type Topics = readonly Pick<TopicInfo, "name" | "partitions">[];
 type Disks = readonly { readonly id: number; readonly disk_free: number | null }[];
 
-const BALANCE = "vitrine brokers balance --execute";
+const BALANCE = command("brokers balance --execute");
+const ACCEPT = command("brokers balance --execute --accept-replication");
+
+const cancelDrain = (id: number) => command(`brokers drain ${id} --cancel`);
 
 export function* drainFindings(brokers: Brokers, topics: Topics, disks: Disks): Generator<Finding> {
   const [open, closed] = [brokers.filter((one) => !one.cordoned), brokers.filter((one) => one.cordoned)];
   for (const { id } of closed) {
     const held = topics.flatMap(({ partitions }) => partitions.filter(({ replicas }) => replicas.includes(id)));
     if (held.length === 0 || held.some(({ removing }) => removing?.includes(id))) continue;
-    const drain = `vitrine brokers drain ${id}`;
     const flag = held.some((one) => replicationFactorOf(one) > open.length) ? " --fewer-replicas" : "";
     yield {
       kind: "drain-stalled",
@@ -24,7 +27,7 @@ export function* drainFindings(brokers: Brokers, topics: Topics, disks: Disks): 
       severity: "warning",
       title: `The drain of broker ${id} is unfinished`,
       evidence: ["It is cordoned and still has replicas, but none is moving"],
-      nextStep: `Undo it with ${drain} --cancel, or finish it with ${drain}${flag}.`,
+      nextStep: advice`Undo it with ${cancelDrain(id)}, or finish it with ${command(`brokers drain ${id}${flag}`)}.`,
       audience: clusterViewers,
       pendingMs: SUSTAINED_MS,
     };
@@ -42,20 +45,21 @@ export function* drainFindings(brokers: Brokers, topics: Topics, disks: Disks): 
   const isFull = (id: number) => (disks.find((one) => one.id === id)?.disk_free ?? Infinity) < MOVE_RESERVE_BYTES;
   const effortOf = ({ id, fenced }: Brokers[number]) => Number(fenced || isFull(id));
   const easiestFirst = [...open, ...closed].toSorted((a, b) => effortOf(a) - effortOf(b));
-  const steps = needed > brokers.length ? [`add ${amount(needed - brokers.length, "broker")}`] : [];
+  const steps: (string | Advice)[] =
+    needed > brokers.length ? [`add ${amount(needed - brokers.length, "broker")}`] : [];
   for (const { id, fenced, cordoned } of easiestFirst.slice(0, needed)) {
     if (fenced) steps.push(`start broker ${id}`);
     if (isFull(id)) steps.push(`free disk space on broker ${id}`);
-    if (cordoned) steps.push(`run vitrine brokers drain ${id} --cancel`);
+    if (cordoned) steps.push(advice`run ${cancelDrain(id)}`);
   }
-  const restore = [...steps, `run ${BALANCE}`].join(", then ");
+  const restore = joined([...steps, advice`run ${BALANCE}`], ", then ");
   yield {
     kind: "replication-lowered",
     resource: CLUSTER,
     severity: "warning",
     title: "Replication was lowered for a drain",
     evidence,
-    nextStep: `To restore it, ${restore}. To keep fewer replicas instead, run ${BALANCE} --accept-replication.`,
+    nextStep: advice`To restore it, ${restore}. To keep fewer replicas instead, run ${ACCEPT}.`,
     audience: (viewer) => viewer.seesCluster || evidence.some(({ audience }) => audience(viewer)),
   };
 }

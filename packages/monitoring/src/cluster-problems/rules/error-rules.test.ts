@@ -61,7 +61,7 @@ test("PB3: the problem needs its resource, and the client's name needs the clust
   });
   expect([audience(viewerOf("orders")), audience(viewerOf("stock"))]).toEqual([true, false]);
   expect(JSON.stringify(evidence)).toContain("till");
-  const shown = evidence.filter((line) => typeof line === "string" || line.audience(viewerOf("orders")));
+  const shown = evidence.filter((line) => typeof line === "string" || line.audience!(viewerOf("orders")));
   expect(JSON.stringify([title, shown])).not.toContain("till");
 });
 

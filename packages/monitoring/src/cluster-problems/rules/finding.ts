@@ -10,11 +10,12 @@ import type {
 } from "@vitrine/api";
 import type { Uuid } from "@vitrine/core";
 import type { Visibility } from "@vitrine/kafka-client/engine";
+import type { Advice } from "./advice.ts";
 
 export type Audience = (viewer: Visibility) => boolean;
 
-/** A plain string is shown to every viewer of its finding. */
-export type Evidence = string | { readonly text: string; readonly audience: Audience };
+/** A line without an audience is shown to every viewer of its finding. */
+export type Evidence = string | (Partial<Advice> & { readonly text: string; readonly audience?: Audience });
 
 export interface LostRecords {
   readonly group: string;
@@ -46,7 +47,7 @@ export interface Finding {
    */
   readonly continuedTitle?: string;
   readonly evidence: readonly Evidence[];
-  readonly nextStep: string;
+  readonly nextStep: string | Advice;
   readonly audience: Audience;
   readonly record?: RecordLocation | null;
   /** The partitions that may hold the failing record, if there are several. */

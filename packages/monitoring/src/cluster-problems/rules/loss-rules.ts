@@ -2,6 +2,7 @@
 import { type DataLoss, describeLostOffsets, durationText, type ProblemResource } from "@vitrine/api";
 import { shellWord, upperFirst } from "@vitrine/core";
 import type { LossInfo, TopicLosses } from "@vitrine/kafka-client/engine";
+import { type Advice, advice, command, joined } from "./advice.ts";
 import { amount, CLUSTER, type Evidence, type Finding, findingKey, topicViewers } from "./finding.ts";
 
 type Commits = ReadonlyMap<string, ReadonlyMap<number, { readonly offset: number }>>;
@@ -63,10 +64,11 @@ function* resetAdvice(losses: readonly DataLoss[], groups: Groups): Generator<Ev
     const passed = lowest.filter(([partition, offset]) => (commits.get(topic)?.get(partition)?.offset ?? 0) > offset);
     for (const [offset, rows] of Map.groupBy(passed, ([, first]) => first))
       yield {
-        text:
-          `Group ${id} may miss new records at reused offsets. A reset can repeat records. ` +
-          "Unless it was reset after the loss, stop it and run " +
-          `vitrine groups reset ${shellWord(id)} --topic ${topic}:${rows.map(([at]) => at).join()} --to ${offset}`,
+        ...joined([
+          `Group ${id} may miss new records at reused offsets. A reset can repeat records. `,
+          "Unless it was reset after the loss, stop it and run ",
+          command(`groups reset ${shellWord(id)} --topic ${topic}:${rows.map(([at]) => at).join()} --to ${offset}`),
+        ]),
         audience: (viewer) => viewer.canSee("group", id) && viewer.canSee("topic", topic),
       };
   }
@@ -108,7 +110,7 @@ function eventFinding(latest: readonly DataLoss[], losses: readonly DataLoss[], 
     title: `Several topics ${isOffline ? "are offline" : "may be missing records"}: ${event}`,
     evidence,
     nextStep: isOffline
-      ? restoreStep(first.broker, "TOPIC --partition N for each partition")
+      ? restoreStep(first.broker, advice`${acceptLoss("TOPIC", "N")} for each partition`)
       : `${REPAIR}. Then dismiss this problem, which dismisses the losses of all its topics.`,
     audience: (viewer) => latest.filter(({ topic }) => viewer.canSee("topic", topic)).length > 1,
     losses,
@@ -142,7 +144,7 @@ function topicFinding(losses: readonly DataLoss[], causes: string[], resets: Evi
     ],
     nextStep:
       state === "offline"
-        ? restoreStep(worst.broker, `${topic} --partition ${worst.partition}`)
+        ? restoreStep(worst.broker, acceptLoss(topic, worst.partition))
         : `${REPAIRS.get(topic) ?? REPAIR}. Then dismiss this problem.`,
     audience: topicViewers(topic),
     causes,
@@ -176,11 +178,15 @@ function causeText({ cause, broker }: DataLoss): string {
   }
 }
 
-function restoreStep(broker: number, target: string): string {
-  return (
-    `Put a good copy of the file back and restart broker ${broker}, whose log names the file. ` +
-    `To continue without its records, run vitrine topics accept-loss ${target}.`
-  );
+function restoreStep(broker: number, giveUp: Advice): Advice {
+  return joined([
+    `Put a good copy of the file back and restart broker ${broker}, whose log names the file. `,
+    advice`To continue without its records, run ${giveUp}.`,
+  ]);
+}
+
+export function acceptLoss(topic: string, partition: number | string): Advice {
+  return command(`topics accept-loss ${topic} --partition ${partition}`);
 }
 
 const rangeText = (loss: DataLoss) => `${describeLostOffsets(loss)} of partition ${loss.partition}`;

@@ -1,5 +1,6 @@
 /** Reassignments that make no progress (PB71). */
 import { countedWithInternal, diskSpaceText, MOVE_RESERVE_BYTES } from "@vitrine/core";
+import { advice, command } from "./advice.ts";
 import { clusterViewers, type Finding } from "./finding.ts";
 import { broker, faultsOf, type NodeFacts } from "./broker-facts.ts";
 
@@ -28,7 +29,7 @@ export class MoveRules {
           severity: "warning",
           title: `The reassignment to broker ${id} is paused for lack of disk space`,
           evidence: [`Copies wait while less than ${diskSpaceText(MOVE_RESERVE_BYTES)} are free`],
-          nextStep: `Free space on broker ${id}, or cancel all moves with vitrine brokers balance --cancel.`,
+          nextStep: advice`Free space on broker ${id}, or cancel all moves with ${command("brokers balance --cancel")}.`,
           audience: clusterViewers,
         };
       else if (this.#samples.get(id)?.isStalled)

@@ -9,6 +9,7 @@ import type {
 } from "@vitrine/api";
 import { isInFuture, compareText } from "@vitrine/core";
 import type { Visibility } from "@vitrine/kafka-client/engine";
+import { type Advice, asAdvice } from "./advice.ts";
 import {
   type Audience,
   BRIEF_MS,
@@ -187,8 +188,8 @@ function predates({ raisedMs, sinceMs }: Entry, cause: Entry): boolean {
   return Math.min(raisedMs, sinceMs + PROLONGED_MS) < cause.sinceMs - DETECTION_MS;
 }
 
-function isShown({ audience }: { readonly audience: Audience }, viewer: Visibility | undefined): boolean {
-  return viewer === undefined || audience(viewer);
+function isShown({ audience }: { readonly audience?: Audience }, viewer: Visibility | undefined): boolean {
+  return viewer === undefined || audience === undefined || audience(viewer);
 }
 
 function announcement(change: ProblemEvent["change"], id: string, finding: Finding): Announcement {
@@ -201,12 +202,18 @@ function shown({ id, sinceMs, finding }: Entry, viewer: Visibility | undefined, 
   const isContinued = (finding.sinceMs ?? sinceMs) - sinceMs >= BRIEF_MS;
   const title = (isContinued ? finding.continuedTitle : undefined) ?? finding.title;
   const candidates = finding.candidates?.filter(({ topic }) => viewer?.canSee("topic", topic) !== false);
-  const lines = finding.evidence.flatMap((line) =>
-    typeof line === "string" ? line : isShown(line, viewer) ? line.text : [],
+  const lines = finding.evidence.flatMap((line): Advice | [] =>
+    typeof line === "string" ? asAdvice(line) : isShown(line, viewer) ? { commands: [], ...line } : [],
   );
-  const evidence = lines
-    .slice(0, EVIDENCE_MAX)
-    .map((line) => (line.length > EVIDENCE_CHARS_MAX ? `${line.slice(0, EVIDENCE_CHARS_MAX)}…` : line));
+  const listed = lines.slice(0, EVIDENCE_MAX);
+  const evidence = listed.map(({ text }) =>
+    text.length > EVIDENCE_CHARS_MAX ? `${text.slice(0, EVIDENCE_CHARS_MAX)}…` : text,
+  );
+  const nextStep = asAdvice(finding.nextStep);
+  // A command that is cut off in the text is complete here.
+  const commands = listed.flatMap((line, at) =>
+    line.commands.flatMap((one) => (one.start < EVIDENCE_CHARS_MAX ? { ...one, evidence: at } : [])),
+  );
   if (lines.length > EVIDENCE_MAX) evidence.push(`and ${lines.length - EVIDENCE_MAX} more`);
   const losses = finding.losses?.filter(({ topic }) => viewer?.canSee("topic", topic) !== false);
   return {
@@ -217,7 +224,8 @@ function shown({ id, sinceMs, finding }: Entry, viewer: Visibility | undefined, 
     since: sinceMs,
     title,
     evidence,
-    next_step: finding.nextStep,
+    next_step: nextStep.text,
+    commands: [...commands, ...nextStep.commands],
     ...(record && viewer?.canSee("topic", record.topic) !== false && { record }),
     ...(record && candidates && { candidates }),
     ...(losses && { losses: losses.slice(0, lossesMax), losses_omitted: Math.max(0, losses.length - lossesMax) }),

@@ -2,8 +2,10 @@
 import type { ReplicaDamage } from "@vitrine/api";
 import { partitionKey } from "@vitrine/core";
 import type { PartitionInfo } from "@vitrine/kafka-client/engine";
+import { advice } from "./advice.ts";
 import { broker, type BrokerFacts, faultsOf, hasExited, unfitKey } from "./broker-facts.ts";
 import { amount, BRIEF_MS, type Finding, findingKey, SUSTAINED_MS, topicViewers } from "./finding.ts";
+import { acceptLoss } from "./loss-rules.ts";
 
 export function* replicaFindings(facts: BrokerFacts): Generator<Finding> {
   yield* availabilityFindings(facts);
@@ -117,8 +119,7 @@ function damageFinding(name: string, replicas: readonly ReplicaDamage[]): Findin
     title: `Topic ${name} has damaged records${lost ? " without a good copy" : ""}`,
     evidence: replicas.map((at) => `${amount(at.offsets, "offset")} of ${name}-${at.partition} on broker ${at.broker}`),
     nextStep: lost
-      ? "Start any stopped replica, restore the data file, or run " +
-        `vitrine topics accept-loss ${name} --partition ${lost.partition}.`
+      ? advice`Start any stopped replica, restore the data file, or run ${acceptLoss(name, lost.partition)}.`
       : "Check the broker's disk. The records are being copied from another replica.",
     audience: topicViewers(name),
   };
