@@ -189,6 +189,18 @@ test("M133 an added broker that returns empty loses only what no other has, and 
   expect([state("shared"), state("remote"), cluster.broker(1).image.losses.size]).toEqual([["a", 3], ["", 3], 1]);
 });
 
+test("M133 a comparison without an in-sync replica within reach is listed as a possible loss", () => {
+  const { cluster, admin, kill, write, rebuilt, start, state } = setUp(1, { added: [4, 5] });
+  admin.createTopic("remote", [[4, 5, 2]]);
+  write("a", "remote");
+  kill(1, 2, 3, 4, 5);
+  start({ 1: rebuilt(1, "recover"), 2: "empty", 3: "empty", 4: "own", 5: "own" });
+  expect(state("remote")).toEqual(["a", 3]);
+  expect([...cluster.broker(1).image.losses.values()]).toMatchObject([
+    { losses: [{ cause: "unclean-election", isCertain: false }] },
+  ]);
+});
+
 test("M133 without the added broker, an unclean election chooses the surviving replica", () => {
   const { cluster, admin, pass, kill, write, rebuilt, start, state } = setUp(1);
   admin.createTopic("shared", [[4, 2, 1]]);

@@ -31,6 +31,17 @@ export interface PartitionLoss {
   readonly kind: "no-replica" | "out-of-sync";
 }
 
+/** It has replicas on `brokers`, which are out of reach. */
+interface AwaitedPartition {
+  readonly topic: string;
+  readonly partition: PartitionIndex;
+  readonly brokers: readonly NodeId[];
+  /** A replica within reach was in sync. */
+  readonly isInSync: boolean;
+  /** Its election will be recorded as a possible loss, even if those brokers return intact (M133). */
+  readonly isElectionUnclean: boolean;
+}
+
 /** `logEndOf` returns null if that replica has not survived. */
 export function rebuildImage(
   image: MetadataImage,
@@ -44,7 +55,8 @@ export function rebuildImage(
     epoch + Math.floor(Math.min(EPOCH_GAP + ageSeconds * EPOCHS_PER_SECOND, (EPOCH_MAX - epoch) / 2));
   const draft = new ImageDraft(image);
   const losses: PartitionLoss[] = [];
-  const awaited: { topic: string; partition: PartitionIndex; brokers: NodeId[]; isInSync: boolean }[] = [];
+  const awaited: AwaitedPartition[] = [];
+  let hasAllReplicas = true;
   for (const broker of image.brokers.values()) draft.setBroker({ ...broker, fenced: true });
   for (const { id: topicId, name: topic, partitions } of image.topicsById.values()) {
     for (const [partition, old] of partitions) {
@@ -52,6 +64,7 @@ export function rebuildImage(
         const end = logEndOf(id, topicId, partition);
         return end === null ? [] : [{ ...end, id }];
       });
+      hasAllReplicas &&= survivors.length === old.replicas.length;
       const [best] = mostCompleteFirst(survivors);
       const wasInSync = (id: NodeId) => old.isr.includes(id) || old.elr.includes(id) || id === inSyncSurvivorOf(old);
       const isInSync = survivors.some(({ id }) => wasInSync(id));
@@ -64,7 +77,7 @@ export function rebuildImage(
           : old.replicas.length > 1 && old.replicas.some((id) => remote.includes(id));
       const isCompared = hasRivals && elrEnabled(image);
       if (brokers.length > 0 && (isCompared || (!isInSync && wasInSync(brokerId))))
-        awaited.push({ topic, partition, brokers, isInSync });
+        awaited.push({ topic, partition, brokers, isInSync, isElectionUnclean: isCompared && !isInSync });
       else if (!isInSync) {
         losses.push({ topic, partition, kind: best ? "out-of-sync" : "no-replica" });
         const loss = { cause: "rebuild", brokerId, fromOffset: best?.logEndOffset ?? 0, toOffset: null } as const;
@@ -90,5 +103,5 @@ export function rebuildImage(
   }
   draft.setNextProducerId(image.nextProducerId + idGap);
   const position = { offset: Offset(image.offset + idGap), epoch: advanced(image.epoch) };
-  return { image: draft.finish(position), losses, awaited };
+  return { image: draft.finish(position), losses, awaited, hasAllReplicas };
 }

@@ -13,7 +13,7 @@ export type LossCause =
   | "set-aside"
   /** An operator accepted the loss of damaged offsets, on this leader. */
   | "accepted"
-  /** The cluster was rebuilt from this broker's replica, which was not in sync. */
+  /** The cluster was rebuilt without an in-sync replica. This broker's replica, which may be new, became the leader. */
   | "rebuild";
 
 export interface RecordLoss {

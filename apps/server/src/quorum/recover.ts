@@ -9,7 +9,7 @@
  * - It is rejected if a majority of the voters is found to have the cluster's data, here or running (QV13, QV16).
  * - It neither accepts the loss of a file nor applies a step without confirmation: `--yes`, or an answer at a terminal.
  *   A dry run does neither, even with `--yes`.
- * - It prints what will be lost before the first step. If it is interrupted, it can be run again (QV12).
+ * - It prints what may be lost before the first step. If it is interrupted, it can be run again (QV12).
  *
  * This file has the order of the checks and the dialogue. `plans.ts` and `rejoin.ts` choose the steps.
  */
@@ -62,8 +62,8 @@ const NODE_STEPS =
   "otherwise with empty ones. Do not put back a directory that you moved away. " +
   "The cluster serves once every voter runs.";
 const CLIENT_STEPS =
-  "Lost offsets are reused, so consumers can skip new records. Stop the clients now. Once the cluster serves, reset " +
-  "the groups that its status lists, with the commands shown there, and start the clients again.";
+  "Stop the clients now, and start them again once the cluster serves, so that they discard their old epochs. If its " +
+  "status lists groups, reset those first with the commands shown there, or they can skip records at reused offsets.";
 
 export async function recover(given: string, options: RecoverOptions): Promise<void> {
   const output = byteProgress(options.json ?? false);
@@ -144,7 +144,7 @@ async function rebuild(recovery: Recovery): Promise<void> {
   output.print({ event: "plan", ...report.json }, report.text, process.stdout);
   if (options.dryRun) return;
   if (!(await isConfirmed(options)))
-    return output.fail("The cluster was not rebuilt. To accept these losses, run the command again with --yes.");
+    return output.fail("The cluster was not rebuilt. To rebuild it, run the command again with --yes.");
 
   for (const step of plan.steps) await applyStep(step);
   const next = config ? NODE_STEPS : `Start it with: ${commandFor("up", path)}`;

@@ -6,13 +6,14 @@ import type { Rebuild } from "./plans.ts";
 const LISTED_MAX = 20;
 
 const CONSEQUENCES = new Map([
-  ["__consumer_offsets", "Groups and queues may deliver records again, or lose their offsets."],
-  ["__transaction_state", "Transactions may be incomplete or hang, and a fenced producer may be accepted again."],
-  ["_schemas", "The ids of lost schemas may be assigned to other schemas; import the lost ones first."],
+  ["__consumer_offsets", "groups and queues may deliver records again, or lose their offsets"],
+  ["__transaction_state", "transactions may be incomplete or hang, and a fenced producer may be accepted again"],
+  ["_schemas", "the ids of lost schemas may be assigned to other schemas; import the lost ones first"],
 ]);
 
-/** `damage` has the findings of the checksum verification. */
-export function recoveryReport({ source, losses, awaited, steps }: Rebuild, damage: string[], silentVoters: number[]) {
+/** `damage` has the findings of the checksum verification. Each warning names the condition that it depends on. */
+export function recoveryReport(plan: Rebuild, damage: string[], silentVoters: number[]) {
+  const { source, losses, awaited, hasAllReplicas, steps } = plan;
   const { image } = source.metadata;
   const ofKind = (wanted: PartitionLoss["kind"]) =>
     losses.flatMap(({ kind, ...partition }) => (kind === wanted ? [partition] : []));
@@ -32,6 +33,7 @@ export function recoveryReport({ source, losses, awaited, steps }: Rebuild, dama
   const lines = [
     `The metadata of node ${source.id} ends at offset ${image.offset}${time}.`,
     `At that point, ${inSync} of ${counted(json.partitions, "partition")} had an in-sync replica here.`,
+    ...(inSync === json.partitions && damage.length === 0 ? ["No loss of records is known."] : []),
     ...section(
       "These voters did not respond, and are presumed lost. If they are only stopped and have current data, start " +
         "them instead: no rebuild is needed. After a rebuild, one that starts with its directory keeps its logs:",
@@ -45,16 +47,38 @@ export function recoveryReport({ source, losses, awaited, steps }: Rebuild, dama
       ),
     ),
     ...section(
-      'Lost, because no replica is here (status reports "Possibly lost", because their end offsets are unknown). ' +
-        "These partitions restart empty, at offset 0:",
+      'Status will report these as "Possibly lost", because no replica here was in sync. They lose nothing if a ' +
+        "broker that was in sync when the cluster stopped starts with its log directory:",
+      byTopic(awaited.filter(({ isElectionUnclean }) => isElectionUnclean)),
+    ),
+    ...section(
+      'No replica of these partitions is here, so any records that they had are lost. Status will report "Possibly ' +
+        'lost", even for one that was empty; check whether your clients wrote to it. They restart empty, at offset 0:',
       byTopic(json.without_replica),
     ),
-    ...section("Recent records may be lost, because the replica here was out of sync:", byTopic(json.out_of_sync)),
+    ...section(
+      "The replica here was not in sync, as happens when its broker stops before the others. These partitions lose " +
+        "records only if some were written that it had not copied. Status will list the offset at which each ends; " +
+        "compare the last records with what your producers sent:",
+      byTopic(json.out_of_sync),
+    ),
+    ...section(
+      "If these internal topics have lost records:",
+      [...CONSEQUENCES].flatMap(([name, text]) =>
+        losses.some(({ topic }) => topic === name) ? `${name}: ${text}.` : [],
+      ),
+    ),
     ...section("Damaged:", damage),
-    ...section("May also be lost:", [
-      "If the cluster ran on without this node: all later records, and changes to topics, users, passwords and ACLs.",
-      "The last records that were produced with acks=0 or acks=1.",
-      ...[...CONSEQUENCES].flatMap(([name, text]) => (losses.some(({ topic }) => topic === name) ? [text] : [])),
+    ...section("The directories here cannot show these losses, so status will not list them:", [
+      "If the cluster ran on while a surviving node was stopped or cut off, its later records and its changes to " +
+        "topics, users, passwords and ACLs may be lost. Check the logs of the nodes or clients for activity after that.",
+      // With every replica here, the leader's log is among them.
+      ...(hasAllReplicas
+        ? []
+        : [
+            "If producers used acks=0 or acks=1, their last records may have reached only a lost node. Check their " +
+              "acks setting; acks=all is not affected.",
+          ]),
     ]),
     ...section(
       "Renamed, because they belong to another history. Their records are no longer served:",

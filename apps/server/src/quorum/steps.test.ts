@@ -3,9 +3,10 @@ import { existsSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { StoredMetadata } from "@vitrine/broker";
-import { Offset } from "@vitrine/core";
+import { Offset, partitionKey } from "@vitrine/core";
 import { emptyImage } from "@vitrine/metadata";
 import { expect, onTestFinished, test } from "vitest";
+import { TestCluster } from "../../../../packages/metadata/test/test-cluster.ts";
 import { openDataDirectory } from "../data-directory/data-directory.ts";
 import type { Outcome } from "../outcome.ts";
 import { addVoters } from "./add-voters.ts";
@@ -104,6 +105,40 @@ test("the preview names the voters that are presumed lost", () => {
     /presumed lost.*no rebuild is needed.*\n {2}Node 2\n {2}Node 3\n/,
   );
   expect(recoveryReport(plan, [], []).text).not.toContain("presumed lost");
+});
+
+/** The preview for one partition whose logs are on `survivors`. Brokers 4 and 5 do not vote. */
+function previewOf(replicas: number[], isr: number[], survivors: number[], { isOneNode = false } = {}): string {
+  const cluster = TestCluster.of(5);
+  cluster.createWith("t", [replicas], { "min.insync.replicas": "1" });
+  if (isr.length < replicas.length) cluster.alterPartition("t", isr);
+  const { image } = cluster;
+  const end = { latestEpoch: 0, logEndOffset: Offset(7), highWatermark: Offset(7) };
+  const logs = new Map([[partitionKey(image.topicsByName.get("t")!.id, 0), end]]);
+  const nodes = survivors.map((id) => ({ ...stopped(id, { ...stored(9), image }), logs }));
+  return recoveryReport(valueOf(planRebuild(nodes, IDS, 3, { isOneNode })), [], []).text;
+}
+
+test("QV19 the preview of an in-sync survivor knows of no loss, and names only what it cannot see", () => {
+  const text = previewOf([1, 2, 3], [1, 2, 3], [3]);
+  expect(text).toContain("No loss of records is known.");
+  expect(text).not.toContain("t: 0");
+  expect(text).toMatch(/\n {2}If the cluster ran on .* Check .*\n {2}If producers used acks=0 or acks=1.* Check /);
+});
+
+test("QV19 the preview does not warn of acks=1 if every replica has survived", () => {
+  expect(previewOf([3, 4, 5], [3, 4, 5], [3, 4, 5])).not.toContain("acks");
+  expect(previewOf([3, 4, 5], [3, 4, 5], [3, 4])).toContain("acks=1");
+});
+
+test.each([
+  ["is out of sync", [1, 2, 3], [1, 2], /only if some were written.* compare .*:\n {2}t: 0\n/],
+  ["has no replica", [1, 2], [1, 2], /any records that they had.* check whether .*:\n {2}t: 0\n/],
+  ["awaits two brokers", [4, 5, 1], [4, 5, 1], /"Possibly lost".* lose nothing if .*:\n {2}t: 0\n/],
+])("QV19 the preview of a survivor that %s has the loss's condition", (_name, replicas, isr, condition) => {
+  const text = previewOf(replicas, isr, [3], { isOneNode: true });
+  expect(text).toMatch(condition);
+  expect(text).not.toContain("No loss");
 });
 
 test("QV13 a surviving majority is not rebuilt", () => {

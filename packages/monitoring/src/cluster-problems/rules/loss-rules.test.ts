@@ -115,3 +115,17 @@ test("PB3, PB22: visible groups past a reused offset get a command that only rew
       String.raw`vitrine groups reset 'it'\''s' --topic a:0 --to 5`,
     ]);
 });
+
+test("PB22: possible losses have their condition and its check, unless there is a known loss too", () => {
+  const rebuild = { cause: "rebuild", fromOffset: 0 } as const;
+  const check = expect.stringMatching(
+    /^The offsets of a possible loss.* If none are missing, only dismiss this problem/,
+  );
+  const [problem] = listOf([
+    topic("a", rebuild),
+    topic("b", { cause: "sole-replica" }, { ...rebuild, partition: 1, timeMs: TIME_MS + 1 }),
+  ]).problems;
+  expect([problem, ...problem!.symptoms]).toMatchObject(Array.from({ length: 3 }, () => ({ next_step: check })));
+  const [mixed] = listOf([topic("a", rebuild, { cause: "diverged", state: "certain" })]).problems;
+  expect(mixed!.next_step).toMatch(/^Reset consumers/);
+});

@@ -32,6 +32,14 @@ const REPAIRS: ReadonlyMap<string, string> = new Map([
 const REPAIR =
   "Reset consumers that had read lost offsets, or they can skip new records. Restart producers that fail with an " +
   "out-of-order sequence number, and produce any missing records again";
+const CHECK =
+  "The offsets of a possible loss may never have been written: an unused partition has lost nothing. " +
+  "Compare the last records with what your clients wrote. If none are missing, only dismiss this problem. Otherwise: ";
+
+/** The condition that the repair depends on. A rebuild's loss becomes `sole-replica` when that broker starts empty. */
+function checkOf(losses: readonly DataLoss[]): string {
+  return losses.every(({ state, last_offset }) => state === "possible" && last_offset === null) ? CHECK : "";
+}
 
 export function dataLossOf(topic: string, loss: LossInfo): DataLoss {
   const { partition, fromOffset, toOffset, state, cause, brokerId, timeMs } = loss;
@@ -95,12 +103,12 @@ function eventOf({ cause, broker, state }: DataLoss) {
   return { resource, part, key: findingKey("data-loss", resource, part) };
 }
 
-/** Its title and severity do not depend on the topics, because a viewer may see only some of them. */
+/** Its title, severity and next step do not depend on the topics, because a viewer may see only some of them. */
 function eventFinding(latest: readonly DataLoss[], losses: readonly DataLoss[], evidence: Evidence[]): Finding {
   const first = latest[0]!;
   const { resource, part } = eventOf(first);
   const isOffline = first.state === "offline";
-  const event = first.cause === "rebuild" ? "the cluster was rebuilt from incomplete replicas" : causeText(first);
+  const event = first.cause === "rebuild" ? "the cluster was rebuilt without their in-sync replicas" : causeText(first);
   return {
     kind: "data-loss",
     resource,
@@ -111,7 +119,7 @@ function eventFinding(latest: readonly DataLoss[], losses: readonly DataLoss[], 
     evidence,
     nextStep: isOffline
       ? restoreStep(first.broker, advice`${acceptLoss("TOPIC", "N")} for each partition`)
-      : `${REPAIR}. Then dismiss this problem, which dismisses the losses of all its topics.`,
+      : `${first.cause === "diverged" ? "" : CHECK}${REPAIR}. Then dismiss this problem, which dismisses the losses of all its topics.`,
     audience: (viewer) => latest.filter(({ topic }) => viewer.canSee("topic", topic)).length > 1,
     losses,
   };
@@ -145,7 +153,7 @@ function topicFinding(losses: readonly DataLoss[], causes: string[], resets: Evi
     nextStep:
       state === "offline"
         ? restoreStep(worst.broker, acceptLoss(topic, worst.partition))
-        : `${REPAIRS.get(topic) ?? REPAIR}. Then dismiss this problem.`,
+        : `${checkOf(losses)}${REPAIRS.get(topic) ?? REPAIR}. Then dismiss this problem.`,
     audience: topicViewers(topic),
     causes,
     losses,
@@ -174,7 +182,7 @@ function causeText({ cause, broker }: DataLoss): string {
     case "accepted":
       return `an operator gave up damaged offsets on broker ${broker}`;
     case "rebuild":
-      return `the cluster was rebuilt from the replica on broker ${broker}, which was not in sync`;
+      return `the cluster was rebuilt without an in-sync replica, and broker ${broker} became the leader`;
   }
 }
 
