@@ -71,7 +71,7 @@ export function recoveryReport(plan: Rebuild, damage: string[], silentVoters: nu
     ...section("Damaged:", damage),
     ...section("The directories here cannot show these losses, so status will not list them:", [
       "If the cluster ran on while a surviving node was stopped or cut off, its later records and its changes to " +
-        "topics, users, passwords and ACLs may be lost. Check the logs of the nodes or clients for activity after that.",
+        "topics, users, passwords and ACLs may be lost. Check the node or client logs for later activity.",
       // With every replica here, the leader's log is among them.
       ...(hasAllReplicas
         ? []

@@ -9,6 +9,7 @@ export type Copy = Readonly<Record<"node" | "lag", number> & { isInternal?: bool
 
 /** Outlasts the pauses of a throttled replica. */
 const WINDOW_MS = 60_000;
+const CANCEL = command("brokers balance --cancel");
 
 export class MoveRules {
   readonly #samples = new Map<number, { atMs: number; count: number; lag: number; isStalled: boolean }>();
@@ -29,7 +30,7 @@ export class MoveRules {
           severity: "warning",
           title: `The reassignment to broker ${id} is paused for lack of disk space`,
           evidence: [`Copies wait while less than ${diskSpaceText(MOVE_RESERVE_BYTES)} are free`],
-          nextStep: advice`Free space on broker ${id}, or cancel all moves with ${command("brokers balance --cancel")}.`,
+          nextStep: advice`Free space on broker ${id}, or cancel all moves with ${CANCEL}.`,
           audience: clusterViewers,
         };
       else if (this.#samples.get(id)?.isStalled)
