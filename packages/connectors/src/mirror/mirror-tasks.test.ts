@@ -1,0 +1,134 @@
+/** Mirrors uneven logs between two real brokers, with a restart, and then moves two groups to the copy. */
+import { parseSettings } from "@vitrine/connect";
+import type { Position, SourceContext, SourceRecord, SourceTask } from "@vitrine/connect/plugin";
+import { startSource } from "@vitrine/connect/testing";
+import { Admin, Consumer, Producer } from "@vitrine/kafka-client";
+import { expect, onTestFinished, test } from "vitest";
+import { FEW_COORDINATORS, startListeningBroker } from "../../../connect/test/one-broker.ts";
+import { skipWaits } from "../../../connect/test/skipped-waits.ts";
+import { commitInside, createUnevenLogs, seededDraws } from "../../../connect/test/uneven-logs.ts";
+import { mirrorCheckpoint } from "./mirror-checkpoint.ts";
+import { writeCheckpoint } from "./mirror-records.ts";
+import { mirrorSource } from "./mirror-source.ts";
+
+skipWaits();
+
+const SYNCS_TOPIC = "mm2-offset-syncs.east.internal";
+const text = (bytes: unknown) => Buffer.from(bytes as Uint8Array).toString();
+const keyOf = ({ topic, partition }: Position) => JSON.stringify([topic, partition]);
+
+test("IO90 IO91 each record is copied once to its partition, and groups continue at the same record", async () => {
+  const [east, west] = [await startListeningBroker(FEW_COORDINATORS), await startListeningBroker(FEW_COORDINATORS)];
+  for (const node of [east, west]) onTestFinished(() => node.stop());
+  const draws = seededDraws(1);
+  const all = await createUnevenLogs(east.engine, draws, { orders: 3, payments: 2, ignored: 1 });
+  const logs = all.filter(({ topic }) => topic !== "ignored");
+  const [source, target] = [new Admin(east.engine), new Admin(west.engine)];
+  await source.alterTopicConfigs("orders", [["unclean.leader.election.enable", "true"]]);
+  for (const name of ["east.payments", SYNCS_TOPIC])
+    await target.ensureTopic({ name, partitions: 1, replicationFactor: 1, configs: { "retention.ms": "-1" } });
+  const settings = {
+    "source.cluster.alias": "east",
+    "target.cluster.alias": "west",
+    "source.cluster.bootstrap.servers": `127.0.0.1:${east.listener.port}`,
+    "target.cluster.bootstrap.servers": `127.0.0.1:${west.listener.port}`,
+    "topics.exclude": "ignored",
+  };
+  const parsed = parseSettings(mirrorSource.config, new Map(Object.entries({ ...settings, "offset.lag.max": "0" })));
+  const config = parsed.config as Parameters<typeof mirrorSource.task>[0];
+  const stored = new Map<string, Position>();
+  const context = {
+    connector: "mirror",
+    signal: new AbortController().signal,
+    offsets: async (partitions: readonly Position[]) => partitions.map((at) => stored.get(keyOf(at)) ?? null),
+    planAgainAfter: () => {},
+    reportConnection: () => {},
+    log: () => {},
+  };
+  const plan = await mirrorSource.plan!(config, 2, context as never);
+  expect(plan).toEqual([{ partitions: "orders:0,orders:2,payments:1" }, { partitions: "orders:1,payments:0" }]);
+  expect(Object.fromEntries(west.engine.topic("east.orders")!.config)).toEqual({ "retention.ms": "-1" });
+
+  const producer = new Producer(west.engine);
+  /** Writes records as the worker would, and stores their source offsets. */
+  const write = async (task: SourceTask, records: readonly SourceRecord[]) => {
+    const { partitions, offsets, failures } = await producer.produceAll(
+      records.map(({ topic, partition, key, value, headers = [], timestampMs }) => ({
+        topic,
+        partition: partition!,
+        key: key!.value as Uint8Array,
+        value: value!.value as Uint8Array,
+        headers: headers.map((header) => ({ key: header.key, value: header.value as Uint8Array })),
+        timestampMs: timestampMs ?? Date.now(),
+      })),
+    );
+    expect(failures).toEqual(new Map());
+    for (const { sourcePartition, sourceOffset } of records) stored.set(keyOf(sourcePartition), sourceOffset);
+    await task.written!(
+      records.map((record, at) => ({ record, topic: record.topic, partition: partitions[at]!, offset: offsets[at]! })),
+    );
+  };
+  for (const own of plan) {
+    const share = logs.filter(({ topic, partition }) => own["partitions"]!.includes(`${topic}:${partition}`));
+    // The first run ends after it has written a part of its first poll.
+    const interrupted = mirrorSource.task(config, own);
+    await interrupted.start!(context as unknown as SourceContext);
+    await write(interrupted, (await interrupted.poll(context.signal))!.slice(0, 1));
+    await interrupted.stop!();
+    const task = mirrorSource.task(config, own);
+    await task.start!(context as unknown as SourceContext);
+    // With `offset.lag.max=0`, each copy is followed by an offset sync.
+    for (let left = 2 * (share.flatMap(({ records }) => records).length - 1); left > 0;) {
+      const records = (await task.poll(context.signal))!;
+      await write(task, records);
+      left -= records.length;
+    }
+    await task.stop!();
+  }
+
+  const consumer = new Consumer(west.engine, { fetchMaxWaitMs: 5 });
+  onTestFinished(() => consumer.close());
+  for (const { topic, partition, start, records } of logs) {
+    consumer.assign([{ topic: `east.${topic}`, partition }]);
+    const copies = [];
+    while (!consumer.isCaughtUp()) copies.push(...(await consumer.poll({ timeoutMs: 30_000 })));
+    expect(
+      copies
+        .flatMap((batch) => batch.records)
+        .map(({ offset, timestampMs, key, value, headers }) => {
+          const content = { key: text(key), value: text(value), header: text(headers[0]!.value) };
+          return { topic, partition, offset: offset + start, timestampMs, ...content };
+        }),
+    ).toEqual(records);
+  }
+
+  const groups = new Map<string, Awaited<ReturnType<typeof commitInside>>>();
+  for (const group of ["audit", "billing", "excluded"])
+    groups.set(group, await commitInside(source, draws, group, all));
+  groups.delete("excluded");
+  // This group has already read one partition of the copy to its end, and must not be moved back.
+  const ahead = { topic: "east.orders", partition: 1, offset: logs[1]!.records.length };
+  await target.alterOffsets("billing", [{ ...ahead, leaderEpoch: -1, metadata: "" }]);
+  const checkpoints = await startSource(mirrorCheckpoint, {
+    ...settings,
+    "groups.exclude": "excluded",
+    "sync.group.offsets.enabled": "true",
+  });
+  onTestFinished(() => checkpoints.stop());
+  const emitted = await checkpoints.next(1);
+  const expected = [...groups].flatMap(([group, committed]) =>
+    logs.map((log) => {
+      const [topic, upstream] = [`east.${log.topic}`, committed.get(log)!];
+      return { group, topic, partition: log.partition, upstream, downstream: upstream - log.start, metadata: "" };
+    }),
+  );
+  expect(new Set(emitted.map(({ key, value }) => ({ key: key!.value, value: value!.value })))).toEqual(
+    new Set(expected.map(writeCheckpoint)),
+  );
+  for (const group of groups.keys()) {
+    const rows = expected
+      .filter((row) => row.group === group)
+      .map(({ topic, partition, downstream }) => ({ topic, partition, offset: downstream }));
+    expect(await target.fetchOffsets(group)).toMatchObject(group === "billing" ? rows.with(1, ahead) : rows);
+  }
+});
