@@ -108,6 +108,7 @@ function eventFinding(latest: readonly DataLoss[], losses: readonly DataLoss[], 
   const first = latest[0]!;
   const { resource, part } = eventOf(first);
   const isOffline = first.state === "offline";
+  const check = first.cause === "diverged" ? "" : CHECK;
   const event = first.cause === "rebuild" ? "the cluster was rebuilt without their in-sync replicas" : causeText(first);
   return {
     kind: "data-loss",
@@ -119,7 +120,7 @@ function eventFinding(latest: readonly DataLoss[], losses: readonly DataLoss[], 
     evidence,
     nextStep: isOffline
       ? restoreStep(first.broker, advice`${acceptLoss("TOPIC", "N")} for each partition`)
-      : `${first.cause === "diverged" ? "" : CHECK}${REPAIR}. Then dismiss this problem, which dismisses the losses of all its topics.`,
+      : `${check}${REPAIR}. Then dismiss this problem, which dismisses the losses of all its topics.`,
     audience: (viewer) => latest.filter(({ topic }) => viewer.canSee("topic", topic)).length > 1,
     losses,
   };
