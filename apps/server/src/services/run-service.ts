@@ -21,7 +21,8 @@ const FINAL_OUTPUT_MS = 2_000;
  *
  * Anyone can cause `open` by connecting to the port, so it must not change the cluster. It passes whatever does to
  * `deferWork`, which runs that before the first request that the server's guard accepts, or when the parent resumes
- * the service. Public routes and unknown paths are served without it. If it rejects, the start has failed.
+ * the service. Unknown paths, and the public routes of a secured cluster, are served without it. If it rejects, the
+ * start has failed.
  */
 export function runService(
   open: (
@@ -75,7 +76,9 @@ export function runService(
   /** Added after the guard's hook, so it sees only the requests that the guard has accepted. */
   const beginAtFirstRequest = (server: HttpInstance, title: string, isSecured: boolean) =>
     server.addHook("onRequest", (request, reply, done) => {
-      if (deferred === null || request.is404 || request.routeOptions.config.permission === "public") return done();
+      // Without security, a health check is an accepted request like any other, and scripts use it to start a service.
+      const mayBeAnonymous = isSecured && request.routeOptions.config.permission === "public";
+      if (deferred === null || request.is404 || mayBeAnonymous) return done();
       (beginning ??= beginWork(deferred))
         .then((failure) => {
           // A handler would wait for the `close` event of a connection that has closed in the meantime.

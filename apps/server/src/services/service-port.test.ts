@@ -216,10 +216,9 @@ test("deferred work begins once, before the first accepted request", async () =>
   const others = await Promise.all([
     call(url, "", { host: "evil.example.org" }),
     call(url, "", { origin: "http://evil.example.org" }),
-    call(`${url}/health`),
     fetch(`${url}/unknown`),
   ]);
-  expect(others.map(({ status }) => status)).toEqual([421, 403, 200, 404]);
+  expect(others.map(({ status }) => status)).toEqual([421, 403, 404]);
   expect([log(), port.isIdle]).toEqual(["", true]);
   const rejections = expect.arrayContaining([expect.anything()]);
   expect(await port.report()).toEqual({ state: "idle", reason: null, errors: rejections });
@@ -228,30 +227,38 @@ test("deferred work begins once, before the first accepted request", async () =>
   expect([log(), port.isIdle]).toEqual(["work\n/a\n/a\n", false]);
 });
 
+test("without security, a health check begins the deferred work", async () => {
+  const { url, log } = await openDeferring();
+  await call(`${url}/health`);
+  expect(log()).toBe("work\n");
+});
+
 test("deferred work is resumed without a request, also after a crash, but not after a stop", async () => {
   const { port, url, log, untilState } = await openDeferring();
-  await call(`${url}/health`);
+  await fetch(`${url}/unknown`);
   await port.startProcess();
   await untilState("running");
   expect(log()).toBe("work\n");
   process.kill(port.pid!, "SIGKILL");
   await untilState("stopped");
   // This connection starts the next process before the restart is due.
-  await call(`${url}/health`);
+  await fetch(`${url}/unknown`);
   expect(log()).toBe("work\nwork\n");
   await port.stopProcess();
-  await call(`${url}/health`);
+  await fetch(`${url}/unknown`);
   expect(log()).toBe("work\nwork\n");
 });
 
 test("deferred work that fails is a failed start", async () => {
   const { port, url } = await openPort("declining", "/dev/null");
-  const first = pidIn(await call(`${url}/health`));
+  await fetch(`${url}/unknown`);
+  const first = port.pid;
   const { status, text } = await call(url, "something");
   expect(status).toBe(503);
   expect(JSON.parse(text)).toEqual({ error_code: 503, message: "Echo: failed to start: the work is not ours" });
   await expect
     .poll(() => port.report(), { timeout: 30_000 })
     .toMatchObject({ state: "stopped", reason: "its process failed to start with exit code 1" });
-  expect(pidIn(await call(`${url}/health`))).not.toBe(first);
+  expect((await fetch(`${url}/unknown`)).status).toBe(404);
+  expect([null, first]).not.toContain(port.pid);
 });
