@@ -33,6 +33,7 @@ export class ServicePort {
   #mustResume = false;
   #hasDeclined = false;
   #backoffMs = RESTART_BACKOFF_MS;
+  #restartTimer: NodeJS.Timeout | undefined;
   #work: ServiceWork = {};
   /** Why the last process ended, unless it was stopped or its exit affects nothing. */
   #outage: { readonly reason: string; readonly untilMs: number } | null = null;
@@ -98,7 +99,7 @@ export class ServicePort {
         reason: checkInstallation() ? REPLACED_BRIEFLY : "its process cannot be started",
         untilMs: Infinity,
       };
-      setTimeout(() => whenInstalled(this.#plan.title, () => void this.startProcess()), this.#backoffMs).unref();
+      this.#restartLater(() => whenInstalled(this.#plan.title, () => void this.startProcess()));
     }
   }
 
@@ -120,11 +121,18 @@ export class ServicePort {
   /** Stops the process without restarting it. The port stays open. */
   async stopProcess(): Promise<void> {
     const process = this.#process;
+    // Otherwise a restart that is still due from a crash would run the service during the reset that stops it.
+    clearTimeout(this.#restartTimer);
     this.#process = null;
     this.#mustResume = false;
     this.#outage = null;
     this.#work = {};
     await process?.stop();
+  }
+
+  #restartLater(restart: () => void): void {
+    clearTimeout(this.#restartTimer);
+    this.#restartTimer = setTimeout(restart, this.#backoffMs).unref();
   }
 
   async #take(socket: Socket): Promise<void> {
@@ -169,8 +177,7 @@ export class ServicePort {
       this.#backoffMs = hasWork === null ? Math.min(2 * this.#backoffMs, RESTART_BACKOFF_MAX_MS) : RESTART_BACKOFF_MS;
       if (this.#process === process && !this.#closed) this.#noteExit(process, hasWork);
       for (const socket of process.reclaimSockets()) this.#pass(socket, module);
-      if (this.#hasWork && this.#process === process)
-        setTimeout(() => void this.startProcess(), this.#backoffMs).unref();
+      if (this.#hasWork && this.#process === process) this.#restartLater(() => void this.startProcess());
     });
     return process;
   }
