@@ -159,7 +159,7 @@ describe.each([TARBALL, GIT_URL])("installed from %s", (source) => {
     const others = codeBlocks("compatibility.md");
     if (source === GIT_URL) blocks.splice(clientAt(blocks), 2, ...others.slice(clientAt(others)).slice(0, 2));
     const page = await followPage(user(), blocks);
-    expect(page.outputOf("from curl")).toMatch(/"value":"from curl"/);
+    expect(page.outputOf("offset=earliest")).toMatch(/"value":"from curl"/);
     expect(page.outputOf("groups describe")).toContain("billing");
     expect(page.outputOf("vitrine open")).toContain(`${page.gateway}/?ticket=`);
     const partitions = page.outputOf("/kill").matchAll(/^\d +(\S+) +\d+ +\S+ +(\S+) +\d+ +\d+$/gm);
