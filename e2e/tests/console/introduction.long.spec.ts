@@ -102,7 +102,9 @@ test("Concepts: each idea can be seen in the partition view", async ({ ui }) => 
 
   await page.getByTestId("nav-brokers").click();
   await follow(page, "Quorum");
-  await expect(page.getByRole("main")).toContainText(/active controller/i);
+  const voters = page.getByRole("table", { name: "Voters and observers" });
+  await expect(voters.getByRole("cell", { name: "voter", exact: true })).toHaveCount(3);
+  await expect(voters.getByRole("cell", { name: "leader", exact: true })).toHaveCount(1);
 });
 
 test("The console: a record is found, a group's lag falls, and a kill is previewed", async ({ ui }) => {
