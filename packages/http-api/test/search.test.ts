@@ -291,3 +291,21 @@ test("a CSV download prevents formula injection in spreadsheets", async () => {
   ].map((rest, at) => `0,${at},1970-01-01T00:00:0${at}.000Z,${rest}\r\n`);
   expect(text).toBe(`partition,offset,time,key,value,headers\r\n${cells.join("")}`);
 });
+
+test("a lookup fails if damage may hide the key's newest record, and otherwise warns of it", async () => {
+  const { engine, send } = await serve();
+  await send("PUT", "/topics/stock", { partitions: 2 });
+  const write = (partition: number, key: string, value: number) =>
+    send("POST", `/topics/stock/partitions/${partition}/records`, { key, value });
+  for (const [value, key] of ["a", "b", "a"].entries()) await write(1, key, value);
+  await write(0, "c", 7);
+  engine.damaged.set("stock-1", 2);
+  const lookUp = (query: string) => send("GET", `/topics/stock/records?${query}`);
+
+  for (const key of ["a", "b", "absent"])
+    expect((await lookUp(`key=${key}&limit=1`)).json, key).toMatchObject({ kafka_error: "CORRUPT_MESSAGE" });
+  const warning = expect.stringContaining("unreadable batches were skipped");
+  expect((await lookUp("key=c")).json).toMatchObject({ records: [{ value: 7 }], warning });
+  expect((await lookUp("key=a&order=oldest")).json).toMatchObject({ records: [{ value: 0 }], warning });
+  expect((await lookUp("order=newest")).json).toMatchObject({ records: { length: 3 }, warning });
+});

@@ -158,7 +158,7 @@ export const ReadReply = Type.Object({
   up_to_date: Type.Boolean(),
   unavailable: Type.Optional(Type.Array(UnavailablePartition)),
   search: Type.Optional(SearchProgress),
-  warning: Type.Optional(Type.String({ description: "a read from `end` would not select all of these keys" })),
+  warning: Type.Optional(Type.String({ description: "batches were skipped, or keys have other forms" })),
   key_ids: Type.Optional(
     Type.Array(Type.String(), { description: "with `end`: the token's key limits, as in the `subbed` frame" }),
   ),

@@ -31,6 +31,7 @@ const INCOMPATIBLE_PARAMETERS = ["offset", "until", "wait", "follow", "clamp", "
 const LOOSE_MATCH =
   "some of these keys are stored in another form, such as with quotes, which tails, forward reads and /latest do not " +
   "match; to get the same records from all of them, pass the key as it is stored, and add key_match=stored";
+const SKIPPED_DAMAGE = "records may be missing, because unreadable batches were skipped; see `vitrine status`";
 
 export const RecordsQuery = querySchema({
   ...ReadQuery.properties,
@@ -98,6 +99,10 @@ export async function recordsOfKey(
     for (const { record } of step.records) bytes += record.value?.length ?? 0;
   }
   throwIfRevoked(reply);
+  if (query.key !== undefined && isNewest && query.cursor === undefined) {
+    const damaged = partitionHidingNewest(search, found[0]);
+    if (damaged !== undefined) fail(unreadable(engine, topic.name, damaged, "CORRUPT_MESSAGE"));
+  }
   const format = (query.value_format ?? "auto") as ValueFormat;
   const versioned = found.map((one) => ({ ...one, record: withVersion(one.record, topic.topicId, one.partition) }));
   const shown = await inFormatEach(context, topic.name, format, versioned, serdesOf(query));
@@ -111,8 +116,9 @@ export async function recordsOfKey(
   const records = shown.map(({ record, partition: of }) => readRecord(record, of, format)).join(",");
   const keyLimit = query.key === undefined && keyLimitOf(context, "READ", topic.name);
   const isLoose = query.key !== undefined && found.some(({ record }) => !Buffer.from(query.key!).equals(record.key!));
+  const warnings = [...(isLoose ? [LOOSE_MATCH] : []), ...(search.progress.skipped > 0 ? [SKIPPED_DAMAGE] : [])];
   const rest = {
-    ...(isLoose && { warning: LOOSE_MATCH }),
+    ...(warnings.length > 0 && { warning: warnings.join("; ") }),
     next,
     ...(keyLimit && { key_ids: keyIdsOf(keyLimit) }),
     ...(isNewest && { end: endCursorOf(plan) }),
@@ -124,4 +130,16 @@ export async function recordsOfKey(
   return reply
     .type("application/json; charset=utf-8")
     .send(`{"records":[${records}],${JSON.stringify(rest).slice(1)}\n`);
+}
+
+/**
+ * Programs take a lookup's first record as the key's current value, and no record as its absence. Both are unknown if
+ * a later batch was unreadable. Damage before that record, or in a partition other than the key's, only shortens the
+ * history.
+ */
+function partitionHidingNewest(search: TopicSearch, newest: FoundRecord | undefined): number | undefined {
+  for (const [partition, skippedOffset] of search.lastSkippedOffsets)
+    if (newest === undefined || (partition === newest.partition && skippedOffset > newest.record.offset))
+      return partition;
+  return undefined;
 }

@@ -28,6 +28,8 @@ export interface Scan {
   next: Position;
   bytes: number;
   skipped: number;
+  /** The last of the `skipped` offsets. */
+  lastSkippedOffset?: number;
   /** How many offsets of `range` were below the log start, and whether a match of this scan precedes them. */
   deleted: { readonly count: number; readonly logStart: number; readonly followsMatch: boolean } | null;
   readonly decoded: DecodedMatches;
@@ -155,6 +157,7 @@ export class ScanReader {
     if (isBatchError(chunk.error)) {
       const offset = Math.min(chunk.damaged?.upTo ?? Infinity, end.offset);
       scan.skipped += offset - scan.next.offset;
+      scan.lastSkippedOffset = offset - 1;
       scan.next = { offset, epoch: -1 };
       return null;
     }

@@ -55,6 +55,7 @@ export class TopicSearch {
   readonly #merge: TimeMerge;
   #found = 0;
   #skipped = 0;
+  readonly #lastSkippedOffsets = new Map<number, number>();
   #undecoded = 0;
   #deleted = 0;
   #hasHole = false;
@@ -112,6 +113,11 @@ export class TopicSearch {
       ...(this.#undecoded > 0 && { undecoded: this.#undecoded }),
       ...(this.#deleted > 0 && { deleted: this.#deleted }),
     };
+  }
+
+  /** By partition, the highest offset that was skipped because its batch is unreadable. */
+  get lastSkippedOffsets(): ReadonlyMap<number, number> {
+    return this.#lastSkippedOffsets;
   }
 
   /** The size in memory of the records that were decoded only to be rejected by `allows` or the time range. */
@@ -211,6 +217,10 @@ export class TopicSearch {
       window.take(range, { bytes, fill: foundBytes / (shareBytes * WINDOW_FILL), matches: found.length, cutAt });
       this.#countDeleted(scan, hadMatches);
       this.#skipped += skipped;
+      if (scan.lastSkippedOffset !== undefined) {
+        const earlier = this.#lastSkippedOffsets.get(partition) ?? -1;
+        this.#lastSkippedOffsets.set(partition, Math.max(earlier, scan.lastSkippedOffset));
+      }
       // Offsets beyond `cutAt` are read again.
       const isTaken = (offset: number) =>
         cutAt === null || (this.#plan.order === "newest" ? offset >= cutAt : offset < cutAt);
