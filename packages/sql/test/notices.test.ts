@@ -3,6 +3,7 @@ import { Admin, Producer } from "@vitrine/kafka-client";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { type OneBroker, startBroker } from "../../connect/test/one-broker.ts";
 import type { Notice } from "../src/queries/query-result.ts";
+import { SqlError } from "../src/language/errors.ts";
 import { withDuckDbCommand } from "../src/rest/duckdb-command.ts";
 import { type Client, startService, until } from "./service-harness.ts";
 
@@ -214,4 +215,6 @@ test("DuckDB is offered for missing features, but not for a type error or with a
   for (const list of [...typeErrors, "-d", "CASE WHEN n > 1 THEN n ELSE d END", "n LIKE 'a'"])
     expect.soft(await rejectionOf(list)).not.toContain("DuckDB");
   expect(await rejectionOf("n", " WHERE n")).not.toContain("DuckDB");
+  const damage = new SqlError("plain-0 is damaged from offset 3 to 4");
+  expect(withDuckDbCommand(damage, "SELECT n FROM plain", { ...client.session, clusterOptions: "" })).toBe(damage);
 });

@@ -9,6 +9,8 @@ import type { Session } from "../server/caller.ts";
 const QUERY_CHARS_MAX = 20_000;
 /** DuckDB would reject these too. */
 const MISTAKE = /does not exist|is ambiguous|is not closed|is not defined|has no field|^unexpected \w+; did you mean/;
+/** DuckDB works on an export, which would fail at the same batch. */
+const DAMAGE = / is damaged/;
 /** These name a fix, such as a CAST, that needs no other database. */
 const TYPE_ERRORS = [
   /^cannot (?:apply|cast|compare) |^the type |may be a year/,
@@ -19,7 +21,7 @@ const UNPRINTABLE = "there is no command for DuckDB, because a name in the query
 
 export function withDuckDbCommand(error: unknown, sql: string, { clusterOptions, variables }: Session): unknown {
   if (!(error instanceof SqlError) || error.code !== "badStatement") return error;
-  if ([MISTAKE, ...TYPE_ERRORS].some((pattern) => pattern.test(error.reason))) return error;
+  if ([MISTAKE, DAMAGE, ...TYPE_ERRORS].some((pattern) => pattern.test(error.reason))) return error;
   const reason = error.reason.replace(`; ${DUCKDB_ADVICE}`, "");
   if (sql.length > QUERY_CHARS_MAX || clusterOptions === undefined) return new SqlError(reason, error.at);
   try {

@@ -3,7 +3,7 @@ import { addAbortListener } from "node:events";
 import { errorMessageOf, principalText } from "@vitrine/core";
 import { Admin, sleep } from "@vitrine/kafka-client";
 import type { KafkaStreams, StreamsMetrics } from "@vitrine/streams";
-import { MOVED_KEYS_ADVICE, resetAdvice, SETTLED_NULL_KEYS } from "@vitrine/streams/embedding";
+import { COPARTITION_ADVICE, MOVED_KEYS_ADVICE, resetAdvice, SETTLED_NULL_KEYS } from "@vitrine/streams/embedding";
 import type { StoredQuery } from "../catalog/catalog-state.ts";
 import { withoutBlocking } from "../formats/registry-access.ts";
 import { readingForTopics } from "../formats/registry/record-schema.ts";
@@ -44,8 +44,9 @@ type Grant = "granted" | { readonly message: string; readonly isDenied: boolean 
 
 /** Streams advises a reset with its own command, and a change of the topology. REBUILD does both (XB3). */
 function withSqlAdvice(message: string, { id, applicationId, createsSink }: StoredQuery["definition"]): string {
-  if (!createsSink) return message.replace(resetAdvice(applicationId), "terminate the query and create it again");
-  return message.replace(resetAdvice(applicationId), `run REBUILD ${id}`).replace(`. ${MOVED_KEYS_ADVICE}`, "");
+  const fix = createsSink ? `run REBUILD ${id}` : "terminate the query and create it again";
+  const advised = message.replace(resetAdvice(applicationId), fix).replace(COPARTITION_ADVICE, fix);
+  return createsSink ? advised.replace(`. ${MOVED_KEYS_ADVICE}`, "") : advised;
 }
 
 export class QueryRunner {

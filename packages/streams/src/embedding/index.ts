@@ -2,6 +2,7 @@
 export type { InputQueue } from "../core/input-queue.ts";
 export type { InputRecord } from "../core/task-host.ts";
 export { withKeyValue } from "../dsl/stateless.ts";
+export { COPARTITION_ADVICE } from "../group/assignment/task-layout.ts";
 export { MOVED_KEYS_ADVICE, resetAdvice, withoutDeadLetters } from "../group/internal-topics.ts";
 export { addOperator, asTableChanges, fallBackToLatestRow, joinOuter, readingTableFirst } from "./operators.ts";
 export { SingleTask } from "./single-task.ts";

@@ -84,10 +84,13 @@ function copartitionedSets({ copartitionGroups }: TopologyPlan): Map<string, Rea
   return sets;
 }
 
+export const COPARTITION_ADVICE =
+  "use topics with equal partition counts, or call repartition() on a stream before the join";
+
 function notCopartitioned(topics: readonly string[], counts: ReadonlyMap<string, number>): TopologyError {
   const listed = topics.map((topic) => `${topic} has ${counts.get(topic)}`).join(", ");
   return new TopologyError(
     `topics that are joined or cogrouped must be co-partitioned, but their partition counts differ: ${listed}; ` +
-      "use topics with equal partition counts, or call repartition() on a stream before the join",
+      COPARTITION_ADVICE,
   );
 }
