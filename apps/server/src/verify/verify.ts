@@ -48,7 +48,7 @@ export async function verify(
     if (acceptLoss)
       lines.push("That covers only the remaining data. After the start, `vitrine status` lists what may be lost.");
     if (count > 0 && hasPeers)
-      lines.push("A running cluster repairs everything of which another node has a good copy.");
+      lines.push("A running cluster repairs damage from another node's good copy when a read or its scrub finds it.");
     if (!hasPeers && verifiers.some(({ needsDecision }) => needsDecision))
       lines.push(
         `Without peers, this node does not start. Restore the files, or run: ${commandFor("verify --accept-loss", path)}`,
