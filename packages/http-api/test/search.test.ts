@@ -1,4 +1,6 @@
-import { expect, test } from "vitest";
+import { ApiKey, type FetchResponse } from "@vitrine/protocol/types";
+import { expect, test, vi } from "vitest";
+import { interceptCalls } from "./engine-calls.ts";
 import { serve } from "./harness.ts";
 
 interface Line {
@@ -308,4 +310,22 @@ test("a lookup fails if damage may hide the key's newest record, and otherwise w
   expect((await lookUp("key=c")).json).toMatchObject({ records: [{ value: 7 }], warning });
   expect((await lookUp("key=a&order=oldest")).json).toMatchObject({ records: [{ value: 0 }], warning });
   expect((await lookUp("order=newest")).json).toMatchObject({ records: { length: 3 }, warning });
+});
+
+test("a search repeats a fetch for which the broker gave up waiting for its disk", async () => {
+  const { search, engine } = await orders();
+  const now = performance.now.bind(performance);
+  let waitedMs = 0;
+  vi.spyOn(performance, "now").mockImplementation(() => now() + waitedMs);
+  const restore = interceptCalls(engine, ApiKey.Fetch, async (send) => {
+    restore();
+    const outcome = await send();
+    if (!outcome.ok) throw new Error(outcome.reason);
+    waitedMs += 1_500;
+    for (const { partitions } of (outcome.body as FetchResponse).responses)
+      for (const partition of partitions) Object.assign(partition, { records: null });
+    return outcome;
+  });
+  expect((await search("filter=alice")).found).toEqual([542, 442, 342, 242, 142, 42]);
+  expect(waitedMs).toBe(1_500);
 });

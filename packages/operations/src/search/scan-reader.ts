@@ -15,6 +15,8 @@ export const PARTITION_BYTES_MIN = 64 * 1024;
 /** For a range whose records are known. A response always includes the first batch, whatever its size. */
 const FETCH_BYTES_PER_OFFSET = 100;
 
+/** A broker waits several seconds for its disk. A response that comes sooner than this has not given up on it. */
+const EMPTY_RESPONSE_MS_MAX = 500;
 /** What the log stores beside a record's key and value, if the record has a batch header to itself. */
 const FRAMING_BYTES_MAX = 80;
 
@@ -94,28 +96,30 @@ export class ScanReader {
         const first = group[0]!.window.partition;
         if (leader === -1) return { partition: first, error: "LEADER_NOT_AVAILABLE" as const };
         const hasRanges = group.every(({ window }) => window.hasRanges);
+        const startMs = performance.now();
         const outcome = await fetchFromLeader(this.#engine, {
           topic,
           leader,
           positions: new Map(group.map(({ window, next }) => [window.partition, next])),
           waitMs: 0,
           bytes: FETCH_BYTES,
-          partitionBytes: hasRanges
-            ? Math.max(...group.map(fetchBytesOf))
-            : Math.max(PARTITION_BYTES_MIN, Math.floor(Math.min(FETCH_BYTES / group.length, windowBytesOf(group)))),
+          partitionBytes: hasRanges ? Math.max(...group.map(fetchBytesOf)) : partitionBytesOf(group),
           recordsMax: Math.max(...group.map(({ next, range }) => range.until - next.offset)),
           isolation: this.#plan.isolation,
           readBatch: hasRanges ? this.#plan.readMatches : undefined,
           signal,
         });
         if (!outcome.ok) return { partition: first, error: outcome.reason };
+        const wasSlow = performance.now() - startMs >= EMPTY_RESPONSE_MS_MAX;
         const chunks = new Map(outcome.chunks.map((chunk) => [chunk.partition, chunk]));
         for (const scan of group) await this.#decode(scan, chunks.get(scan.window.partition)?.records ?? []);
-        // A successful response that advances no partition has waited for the disk, so no records remain.
+        // A successful response that advances no partition means that no records remain, as in a compacted gap. But a
+        // broker also responds like that when it has given up waiting for its disk, which only the delay shows.
         const isAllRead = group.every(({ window, next }) => {
           const chunk = chunks.get(window.partition);
           return chunk?.error === "NONE" && chunk.next.offset <= next.offset;
         });
+        if (isAllRead && wasSlow) return { partition: first, error: "REQUEST_TIMED_OUT" as const };
         const failures = group.flatMap((scan) => {
           const { partition } = scan.window;
           const error = this.#take(scan, chunks.get(partition), isAllRead);
@@ -205,13 +209,15 @@ function fetchBytesOf({ next, range }: Scan): number {
 }
 
 /**
- * About how much the longest of these windows still has. A fetch cannot name an end offset, and a newest-first search
- * has already scanned what follows its window. With a fixed size, it would read most of the log twice.
+ * A fetch cannot name an end offset, and a newest-first search has already scanned what follows its window. With a
+ * fixed size, it would read most of the log twice, so a single window asks for about what it still has. Several share
+ * the response equally: only the first may exceed its limit, so one below the size of a batch would starve the rest.
  */
-function windowBytesOf(scans: readonly Scan[]): number {
-  const bytesOf = ({ window, next, range }: Scan) =>
-    (range.until - next.offset) * ((window.bytesPerOffset ?? Infinity) + FRAMING_BYTES_MAX);
-  return Math.max(...scans.map(bytesOf));
+function partitionBytesOf(scans: readonly Scan[]): number {
+  const { window, next, range } = scans[0]!;
+  const windowBytes = (range.until - next.offset) * ((window.bytesPerOffset ?? Infinity) + FRAMING_BYTES_MAX);
+  const bytes = scans.length === 1 ? Math.min(FETCH_BYTES, windowBytes) : FETCH_BYTES / scans.length;
+  return Math.max(PARTITION_BYTES_MIN, Math.floor(bytes));
 }
 
 export function isOpen({ next, range }: Scan): boolean {
