@@ -79,8 +79,12 @@ export function runService(
       // Without security, a health check is an accepted request like any other, and scripts use it to start a service.
       const mayBeAnonymous = isSecured && request.routeOptions.config.permission === "public";
       if (deferred === null || request.is404 || mayBeAnonymous) return done();
+      // Replaying the service's topics can take longer than a connection may be idle.
+      const idleMs = request.raw.httpVersionMajor === 1 ? request.socket.timeout : undefined;
+      if (idleMs !== undefined) request.socket.setTimeout(0);
       (beginning ??= beginWork(deferred))
         .then((failure) => {
+          if (idleMs !== undefined) request.socket.setTimeout(idleMs);
           // A handler would wait for the `close` event of a connection that has closed in the meantime.
           if (request.socket.destroyed) return void reply.hijack();
           if (failure === null) return done();

@@ -246,7 +246,7 @@ test("deferred work is resumed without a request, also after a crash, but not af
   expect(log()).toBe("work\nwork\n");
   await port.stopProcess();
   await fetch(`${url}/unknown`);
-  expect(log()).toBe("work\nwork\n");
+  expect([log(), port.isIdle]).toEqual(["work\nwork\n", true]);
 });
 
 test("deferred work that fails is a failed start", async () => {

@@ -26,6 +26,7 @@ export class ServicePort {
   readonly #server = createServer({ pauseOnConnect: true });
   readonly #injected = new PortOutage(this.#server, (socket) => void this.#take(socket));
   #process: ServiceProcess | null = null;
+  #stoppedProcess: ServiceProcess | null = null;
   #closed = false;
   #port = 0;
   #hasWork = false;
@@ -123,8 +124,9 @@ export class ServicePort {
     const process = this.#process;
     // Otherwise a restart that is still due from a crash would run the service during the reset that stops it.
     clearTimeout(this.#restartTimer);
+    this.#stoppedProcess = process ?? this.#stoppedProcess;
     this.#process = null;
-    this.#mustResume = false;
+    this.#hasWork = this.#mustResume = false;
     this.#outage = null;
     this.#work = {};
     await process?.stop();
@@ -171,7 +173,8 @@ export class ServicePort {
     this.#process = process;
     void process.exited().then((hasWork) => {
       // A process that failed to start, for example because the brokers are down, leaves the earlier value unchanged.
-      this.#hasWork = hasWork ?? this.#hasWork;
+      // The work of one that a reset has stopped is gone.
+      if (process !== this.#stoppedProcess) this.#hasWork = hasWork ?? this.#hasWork;
       if (process.phase !== "dormant") this.#hasDeclined = process.phase === "starting" && hasWork === false;
       if (this.#process === process) this.#mustResume = this.#hasWork;
       this.#backoffMs = hasWork === null ? Math.min(2 * this.#backoffMs, RESTART_BACKOFF_MAX_MS) : RESTART_BACKOFF_MS;
