@@ -88,7 +88,8 @@ export class MutantCollection {
     ranges: readonly LineRange[],
     edits: readonly TypedEdit[] = [],
   ): Promise<string> {
-    const content = markEdits(source, edits);
+    // The instrumenter rejects `!` inside an optional chain, as in `rows?.[0]!.key`. A space keeps all positions.
+    const content = markEdits(source, edits).replaceAll(/(?<=\?\.[^\s;!]*[\w)\]])!(?=[.[])/g, " ");
     const startsOutsideFunctions = new Set<number>();
     // The instrumenter calls this for every node.
     const shouldIgnore = (visited: unknown) => {

@@ -178,3 +178,9 @@ describe("a verdict", () => {
     expect(await verdictOf(3, (_, loadedWith) => loadedWith === 3)).toMatchObject({ status: "detected" });
   });
 });
+
+test("a non-null assertion inside an optional chain can be instrumented", async () => {
+  const collection = new MutantCollection();
+  await collection.instrument("a.ts", "export const first = (rows?: string[]) => rows?.[0]!.length === 1;", [[1, 1]]);
+  expect(collection.mutants.map(({ line }) => line)).toContain(1);
+});
