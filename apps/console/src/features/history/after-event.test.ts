@@ -28,6 +28,22 @@ test.each([
   expect(pointAfter(given, history)).toEqual({ at, showsEffect: true });
 });
 
+test("the kill of a controller that is not fenced leads to the election that replaces it", () => {
+  const elections = [
+    step(11, 60_100, { ...elected, from: 3, controller: 2 }),
+    step(13, 60_200, { ...elected, from: 2, controller: 1 }),
+    step(17, 60_300, { ...elected, from: 1, controller: 4 }),
+  ];
+  const afterKill = (node: number) =>
+    pointAfter(event({ ...process("down"), node }), { data: elections, quorum_losses: [] });
+  expect([1, 2, 3, 4].map(afterKill)).toEqual([
+    { at: "17", showsEffect: true },
+    { at: "13", showsEffect: true },
+    { at: "11", showsEffect: true },
+    { at: "10", showsEffect: false },
+  ]);
+});
+
 test("a loss of the quorum, and the kill that caused it, lead into the loss and not to the recovery", () => {
   const lost = { data: [step(15, 70_000, broker(2, "fenced"))], quorum_losses: [{ at: 10, from: 60_010, to: 70_000 }] };
   for (const e of [process("down"), { ...elected, controller: -1, has_quorum: false }])
