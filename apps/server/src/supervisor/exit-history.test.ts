@@ -77,6 +77,21 @@ test("exits are counted across restarts, except old ones and those of a shutdown
   expect(open().recent()).toMatchObject([{ count: 2, firstMs }]);
 });
 
+test("each process has its own count and cause, also among processes of one type (UE1)", () => {
+  const other = { type: "broker", id: "2", name: "broker 2" } as const;
+  const sql = { type: "service", id: "sql", name: "SQL" } as const;
+  const crashed = diagnoseExit(null, null, "SIGSEGV");
+  const firstMs = Date.now() - 1_000;
+  const history = open();
+  for (const [at, exited] of [BROKER, other, sql, BROKER, other, BROKER].entries())
+    history.record(exited, exited === other ? crashed : KILLED, firstMs + at);
+  expect(open().recent()).toMatchObject([
+    { process: sql, cause: "killed", count: 1, firstMs: firstMs + 2, lastMs: firstMs + 2 },
+    { process: other, cause: "signal", count: 2, firstMs: firstMs + 1, lastMs: firstMs + 4 },
+    { process: BROKER, cause: "killed", count: 3, firstMs, lastMs: firstMs + 5 },
+  ]);
+});
+
 test("a damaged file is reported, and does not prevent a start", () => {
   mkdirSync(join(dataDir, "logs"));
   writeFileSync(join(dataDir, "logs", EXITS_FILE), '{"exits":[1]}');
