@@ -30,3 +30,21 @@ test("a minority neither stops a serving majority nor starts a history beside it
     expect(decide(voters.indexOf(odd), () => true, false)).toBe("stop");
   }
 });
+
+test.each([
+  ["continue", ["first", "second", "third", "intact"]],
+  ["continue", ["first", "first", "second", "second"]],
+  ["continue", ["first", "second", "empty", "intact"]],
+  ["stop", ["first", "first", "first", "second"]],
+  ["stop", ["first", "second", "second", "empty"]],
+  ["stop", ["first", "empty", "empty", "intact"]],
+] as const)(
+  "only the voters of one unused history and empty ones form a majority: %s with %j (DG34)",
+  (type, names) => {
+    const intact = { generation: 1, createdMs: 1, endOffset: 10 };
+    const rebuilt = (createdMs: number): History => ({ generation: 2, createdMs, cause: "recover", isUnused: true });
+    const histories = { intact, empty: null, first: rebuilt(2), second: rebuilt(3), third: rebuilt(4) };
+    const peers = new Map(names.map((name, id) => [id, histories[name]]));
+    expect(decideLineage({ own: intact, peers, voterCount: 5, isVoter: true }).type).toBe(type);
+  },
+);
