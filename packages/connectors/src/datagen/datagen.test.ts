@@ -40,6 +40,27 @@ test.each(QUICKSTARTS)("$name: values fit their schema", async ({ name, keyField
   await source.stop();
 });
 
+test.each([
+  ["shoe_orders", "product_id", "shoes", "id"],
+  ["shoe_orders", "customer_id", "shoe_customers", "id"],
+  ["shoe_clickstream", "product_id", "shoes", "id"],
+  ["shoe_clickstream", "user_id", "shoe_customers", "id"],
+  ["transactions", "card_id", "credit_cards", "card_id"],
+  ["transactions", "store_id", "stores", "store_id"],
+])("every %s.%s can be joined with %s.%s", async (from, reference, to, key) => {
+  const count = 300;
+  const valuesOf = async (quickstart: string, field: string) => {
+    const settings = documented("DatagenConnector", { ...fast, quickstart, iterations: String(count) });
+    const source = await startSource(datagenSource, settings);
+    const records = await source.next(count);
+    await source.stop();
+    return new Set(records.map(({ value }) => ownValue(value.value as Record<string, ConnectValue>, field)));
+  };
+  const references = await valuesOf(from, reference);
+  expect(references.size).toBeGreaterThan(1);
+  expect([...references.difference(await valuesOf(to, key))]).toEqual([]);
+});
+
 function fits(value: unknown, schema: Schema): void {
   if (schema.type === "struct") {
     expect(Object.keys(value as object)).toEqual(schema.fields!.map(({ field }) => field));
