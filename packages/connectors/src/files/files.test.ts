@@ -6,6 +6,7 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { describeSinkContract, describeSourceContract } from "../connector.contract.ts";
 import { documented } from "../../test/documented.ts";
 import { AppendedFile } from "./appended-file.ts";
+import { findWithRotated } from "./found-files.ts";
 import { fileSink, fileSource } from "./index.ts";
 
 let directory = "";
@@ -143,6 +144,26 @@ test("IO12 files rotated while the source was stopped are read first, and older 
   const again = await startSource(fileSource, { ...quick, file: path("app.log") }, { offsets: source.offsets });
   expect(await values(again, 3)).toEqual(["2", "3", "4"]);
   await again.stop();
+});
+
+test.each([
+  [[], ["app.log"]],
+  [["app.log.3"], ["app.log.3", "app.log.2", "app.log.1", "app.log"]],
+  [
+    ["app.log.3", "app.log.2"],
+    ["app.log.2", "app.log.1", "app.log"],
+  ],
+  [
+    ["app.log.3", "app.log.1"],
+    ["app.log.1", "app.log"],
+  ],
+])("IO12 reading starts at the newest of the known copies %j", async (known, expected) => {
+  for (const [at, name] of ["app.log.3", "app.log.2", "app.log.1", "app.log"].entries()) {
+    writeFileSync(path(name), "line\n");
+    utimesSync(path(name), at + 1, at + 1);
+  }
+  const found = await findWithRotated(path("app.log"), async (file) => known.map(path).includes(file.path));
+  expect(found.map((file) => file.path)).toEqual(expected.map(path));
 });
 
 test("file paths are normalized, and a directory is rejected", async () => {
