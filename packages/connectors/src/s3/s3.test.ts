@@ -123,6 +123,19 @@ async function run(settings: Record<string, string>, records: readonly TestRecor
   return sink.reported.map(({ error }) => error.message);
 }
 
+test.each([
+  [{ "format.class": "JsonFormat" }, ".json"],
+  [{ "format.class": "ByteArrayFormat" }, ".bin"],
+  [{ "format.class": "ByteArrayFormat", "format.bytearray.extension": ".csv" }, ".csv"],
+])("with %j, names end in %s, followed by .gz if the object is compressed", async (format, extension) => {
+  await run(format, [row("x", 0)]);
+  await run({ ...format, "s3.compression.type": "gzip" }, [row("y", 1)]);
+  expect([...server.objects.keys()]).toEqual([
+    `topics/orders/partition=0/orders+0+0000000000${extension}`,
+    `topics/orders/partition=0/orders+0+0000000001${extension}.gz`,
+  ]);
+});
+
 const ofTopic = (topicId: string, ...values: ConnectValue[]) =>
   values.map((value, offset) => ({ ...row(value, offset), topicId }));
 
