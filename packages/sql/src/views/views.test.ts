@@ -221,6 +221,30 @@ describe("subscriptions", () => {
     await second.close();
   });
 
+  test("XV13 a cursor that is behind a restarted copy resumes without a reset", async () => {
+    await create("resumed");
+    await write("resumed", [
+      ["a", { v: 1 }, 0],
+      ["b", { v: 2 }, 1],
+      ["c", { v: 3 }, 1],
+    ]);
+    const before = open("resumes");
+    const first = reader("RESUMED", before);
+    await first.until("caught-up");
+    await first.close();
+    await write("resumed", [
+      ["a", null, 0],
+      ["b", { v: 4 }, 1],
+    ]);
+    expect(await rowsOf("SELECT * FROM resumed", before)).toBe("b,4 c,3");
+    before.close();
+    const second = reader("RESUMED", open("resumes"), first.cursor);
+    await second.until("caught-up");
+    expect(second.events).not.toContain("reset");
+    expect(second.received.toSorted()).toEqual(["a,null", "b,4"]);
+    await second.close();
+  });
+
   test("XV13 a cursor expires when compaction may have removed a later tombstone", async () => {
     const configs = { "cleanup.policy": "compact", "delete.retention.ms": "3600000" };
     await admin.ensureTopic({ name: "compacted", partitions: 2, replicationFactor: 1, configs });
