@@ -306,6 +306,10 @@ test("a lookup fails if damage may hide the key's newest record, and otherwise w
 
   for (const key of ["a", "b", "absent"])
     expect((await lookUp(`key=${key}&limit=1`)).json, key).toMatchObject({ kafka_error: "CORRUPT_MESSAGE" });
+  const byKey = await send("GET", "/topics/stock/search?latest_by_key=1", undefined, STREAMED);
+  expect(JSON.parse(byKey.text)).toMatchObject({
+    search: { state: "failed", problem: { kafka_error: "CORRUPT_MESSAGE" } },
+  });
   const warning = expect.stringContaining("unreadable batches were skipped");
   expect((await lookUp("key=c")).json).toMatchObject({ records: [{ value: 7 }], warning });
   expect((await lookUp("key=a&order=oldest")).json).toMatchObject({ records: [{ value: 0 }], warning });

@@ -100,8 +100,8 @@ export async function recordsOfKey(
   }
   throwIfRevoked(reply);
   if (query.key !== undefined && isNewest && query.cursor === undefined) {
-    const damaged = partitionHidingNewest(search, found[0]);
-    if (damaged !== undefined) fail(unreadable(engine, topic.name, damaged, "CORRUPT_MESSAGE"));
+    const hiding = search.lastSkipped.find((skipped) => mayHideNewest(skipped, found[0]));
+    if (hiding) fail(unreadable(engine, topic.name, hiding.partition, hiding.error, -1, hiding.damaged));
   }
   const format = (query.value_format ?? "auto") as ValueFormat;
   const versioned = found.map((one) => ({ ...one, record: withVersion(one.record, topic.topicId, one.partition) }));
@@ -137,9 +137,6 @@ export async function recordsOfKey(
  * a later batch was unreadable. Damage before that record, or in a partition other than the key's, only shortens the
  * history.
  */
-function partitionHidingNewest(search: TopicSearch, newest: FoundRecord | undefined): number | undefined {
-  for (const [partition, skippedOffset] of search.lastSkippedOffsets)
-    if (newest === undefined || (partition === newest.partition && skippedOffset > newest.record.offset))
-      return partition;
-  return undefined;
+function mayHideNewest(skipped: { partition: number; offset: number }, newest: FoundRecord | undefined): boolean {
+  return newest === undefined || (skipped.partition === newest.partition && skipped.offset > newest.record.offset);
 }

@@ -195,7 +195,7 @@ async function stream(
             topic: topic.name,
             retriable: false,
           })
-        : problemOf(unreadable(context.engine, topic.name, step.partition, step.error));
+        : problemOf(unreadable(context.engine, topic.name, step.partition, step.error, -1, step.damaged));
       out.write(progressLine("failed", { problem: JSON.parse(problemText(problem)) as object }));
       return out.end();
     }

@@ -8,6 +8,8 @@ import type { SearchOrder, SearchWindow } from "./search-window.ts";
 export interface PartitionFailure {
   readonly partition: number;
   readonly error: ErrorName | CallFailure;
+  /** Set if no replica has a good copy of these offsets. */
+  readonly damaged?: { readonly from: number; readonly upTo: number } | undefined;
 }
 
 /** Passes the ranges to the windows. Returns the first failure. */

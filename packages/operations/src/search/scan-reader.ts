@@ -20,6 +20,10 @@ const EMPTY_RESPONSE_MS_MAX = 500;
 /** What the log stores beside a record's key and value, if the record has a batch header to itself. */
 const FRAMING_BYTES_MAX = 80;
 
+export interface SkippedOffset extends PartitionFailure {
+  readonly offset: number;
+}
+
 export interface Scan {
   readonly window: SearchWindow;
   readonly range: OffsetRange;
@@ -30,8 +34,8 @@ export interface Scan {
   next: Position;
   bytes: number;
   skipped: number;
-  /** The last of the `skipped` offsets. */
-  lastSkippedOffset?: number;
+  /** The last of the `skipped` offsets, and why it cannot be read. */
+  lastSkipped?: SkippedOffset;
   /** How many offsets of `range` were below the log start, and whether a match of this scan precedes them. */
   deleted: { readonly count: number; readonly logStart: number; readonly followsMatch: boolean } | null;
   readonly decoded: DecodedMatches;
@@ -161,7 +165,12 @@ export class ScanReader {
     if (isBatchError(chunk.error)) {
       const offset = Math.min(chunk.damaged?.upTo ?? Infinity, end.offset);
       scan.skipped += offset - scan.next.offset;
-      scan.lastSkippedOffset = offset - 1;
+      scan.lastSkipped = {
+        partition: scan.window.partition,
+        offset: offset - 1,
+        error: chunk.error,
+        damaged: chunk.damaged,
+      };
       scan.next = { offset, epoch: -1 };
       return null;
     }

@@ -7,7 +7,7 @@ import { Backoff, type LogRecord } from "@vitrine/kafka-client";
 import { DecodedMatches } from "./decoded-matches.ts";
 import { fetchKeyRanges, type PartitionFailure } from "./key-ranges.ts";
 import { NewestKeys } from "./newest-keys.ts";
-import { isOpen, PARTITION_BYTES_MIN, type Scan, ScanReader } from "./scan-reader.ts";
+import { isOpen, PARTITION_BYTES_MIN, type Scan, ScanReader, type SkippedOffset } from "./scan-reader.ts";
 import type { SearchPlan } from "./search-plan.ts";
 import { SearchWindow } from "./search-window.ts";
 import { type FoundRecord, TimeMerge } from "./time-merge.ts";
@@ -55,7 +55,7 @@ export class TopicSearch {
   readonly #merge: TimeMerge;
   #found = 0;
   #skipped = 0;
-  readonly #lastSkippedOffsets = new Map<number, number>();
+  readonly #lastSkipped = new Map<number, SkippedOffset>();
   #undecoded = 0;
   #deleted = 0;
   #hasHole = false;
@@ -115,9 +115,9 @@ export class TopicSearch {
     };
   }
 
-  /** By partition, the highest offset that was skipped because its batch is unreadable. */
-  get lastSkippedOffsets(): ReadonlyMap<number, number> {
-    return this.#lastSkippedOffsets;
+  /** Of each partition, the highest offset that was skipped because its batch is unreadable. */
+  get lastSkipped(): readonly SkippedOffset[] {
+    return [...this.#lastSkipped.values()];
   }
 
   /** The size in memory of the records that were decoded only to be rejected by `allows` or the time range. */
@@ -171,6 +171,9 @@ export class TopicSearch {
       if (!(await backoff.wait())) return { kind: "failed", ...failure };
     }
     if (signal.aborted) return { kind: "found", records: [] };
+    // A skipped batch may have the newest record of any key, whose older one would then pass for it.
+    const hiding = this.#newestKeys && scans.find(({ lastSkipped }) => lastSkipped)?.lastSkipped;
+    if (hiding) return { kind: "failed", ...hiding };
     for (const ofPartition of Map.groupBy(scans, ({ window }) => window).values()) this.#hold(ofPartition);
     // A search that cannot remember more keys ends here, so it waits for no partition.
     const unfinished = this.#newestKeys?.isFull === true ? [] : this.#windows.filter((window) => !window.isDone);
@@ -217,10 +220,8 @@ export class TopicSearch {
       window.take(range, { bytes, fill: foundBytes / (shareBytes * WINDOW_FILL), matches: found.length, cutAt });
       this.#countDeleted(scan, hadMatches);
       this.#skipped += skipped;
-      if (scan.lastSkippedOffset !== undefined) {
-        const earlier = this.#lastSkippedOffsets.get(partition) ?? -1;
-        this.#lastSkippedOffsets.set(partition, Math.max(earlier, scan.lastSkippedOffset));
-      }
+      if (scan.lastSkipped && scan.lastSkipped.offset > (this.#lastSkipped.get(partition)?.offset ?? -1))
+        this.#lastSkipped.set(partition, scan.lastSkipped);
       // Offsets beyond `cutAt` are read again.
       const isTaken = (offset: number) =>
         cutAt === null || (this.#plan.order === "newest" ? offset >= cutAt : offset < cutAt);
