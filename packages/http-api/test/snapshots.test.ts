@@ -140,7 +140,8 @@ test("history() reads since a time, and latest() rejects that option", async () 
 /** A topic that takes several fetches, and a server's tables with these limits. */
 async function longLog(limits: ConstructorParameters<typeof LatestStates>[1]) {
   const name = await site.newTopic();
-  const records = Array.from({ length: 100 }, (_, at) => ({ key: `k${at}`, value: "x".repeat(700) }));
+  // Two of these batches exceed the size of a snapshot's fetch.
+  const records = Array.from({ length: 100 }, (_, at) => ({ key: `k${at}`, value: "x".repeat(2_100) }));
   for (let batch = 0; batch < 4; batch++) await site.write(name, records);
   const { signal } = new AbortController();
   const states = new LatestStates(signal, limits);
