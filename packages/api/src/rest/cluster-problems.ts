@@ -78,14 +78,17 @@ export const ProblemResource = Type.Object({
     "streams",
     "queue",
   ]),
-  name: Type.String({ description: "the resource's name or id; empty for the cluster" }),
+  name: Type.String({ description: "or its id; empty for the cluster" }),
 });
 export type ProblemResource = Static<typeof ProblemResource>;
 
 export const ProblemCommand = Type.Object({
-  args: Type.String({ description: "what follows `vitrine`; add the cluster's address" }),
-  evidence: Type.Optional(Type.Integer({ description: "the index of its line; absent in next_step" })),
-  start: Type.Integer({ description: "the UTF-16 index of `vitrine` in that text" }),
+  /** What follows `vitrine`, without the cluster's address. */
+  args: Type.String(),
+  /** The index of its line; absent in `next_step`. */
+  evidence: Type.Optional(Type.Integer()),
+  /** The UTF-16 index of `vitrine` in that text. */
+  start: Type.Integer(),
 });
 export type ProblemCommand = Static<typeof ProblemCommand>;
 
@@ -94,15 +97,15 @@ export const ProblemSymptom = Type.Object({
   kind: ProblemKind,
   severity: ProblemSeverity,
   resource: ProblemResource,
-  since: Type.Integer({ description: "when it began, or else when this server first observed it; ms since 1970" }),
-  title: Type.String({ description: "one line that names the resource" }),
+  since: Type.Integer({ description: "when it began or was first observed; ms since 1970" }),
+  title: Type.String(),
   evidence: Type.Array(Type.String()),
   next_step: Type.String(),
   commands: Type.Optional(Type.Array(ProblemCommand)),
   record: Type.Optional(
     Type.Object(
       { topic: Type.String(), partition: PartitionSchema, offset: OffsetSchema },
-      { description: "the record that failed, or at which processing stopped" },
+      { description: "where processing failed or stopped" },
     ),
   ),
   candidates: Type.Optional(

@@ -139,7 +139,7 @@ export const SearchProgress = Type.Object({
   looked: Type.Integer(),
   total: Type.Integer({ description: "number of offsets to search" }),
   found: Type.Integer(),
-  skipped: Type.Integer({ description: "offsets skipped because a batch is unreadable" }),
+  skipped: Type.Integer({ description: "offsets in unreadable batches" }),
   indexed: Type.Integer({ description: "offsets covered by a key index lookup" }),
   undecoded: Type.Optional(
     Type.Integer({ description: "records whose fields the filter could not check because decoding timed out" }),
