@@ -140,10 +140,6 @@ test.each([TARBALL, GIT_URL, PNPM])(
   },
 );
 
-test("The browser client works as printed", async () => {
-  await followPage(projects.get(TARBALL)!, codeBlocks("browser-client.md"));
-});
-
 describe.each([TARBALL, GIT_URL])("installed from %s", (source) => {
   const user = () => projects.get(source)!;
 
@@ -281,6 +277,11 @@ describe.each([TARBALL, GIT_URL])("installed from %s", (source) => {
     const run = await user().run("node --no-experimental-require-module old.cjs");
     expect(run.stdout).toContain("function function 200");
   });
+});
+
+// It follows the measurement of the size, because its cluster writes its compile cache into the installation.
+test("The browser client works as printed", async () => {
+  await followPage(projects.get(TARBALL)!, codeBlocks("browser-client.md"));
 });
 
 test("the build has LF line endings although git is set to convert them, and lists the bundled packages", () => {
