@@ -1,5 +1,6 @@
 /** The lessons of the partition view, performed only with its own controls, and checked through the HTTP API. */
 import type { Locator } from "@playwright/test";
+import type { ReplicaLogsReply } from "@vitrine/api";
 import { axeViolations } from "../../fixtures/browser/axe.ts";
 import { type Console, expect, test, untilIsr } from "../../fixtures/browser/browser-cluster.ts";
 import { createTopic, describeTopic } from "../../fixtures/cluster/topics.ts";
@@ -17,6 +18,24 @@ async function confirm({ page }: Console): Promise<void> {
 }
 
 const numberOf = async (element: Locator, name: string) => Number(await element.getAttribute(`data-${name}`));
+
+/**
+ * How many of the former leader's diverged records the new leader has too. The producer resends a batch that is in
+ * flight when it learns of the election, so that write can be in both logs, although it is acknowledged only once. Its
+ * copies have the same timestamp and key.
+ */
+async function countResent({ cluster }: Console, topic: string, formerLeader: number): Promise<number> {
+  const { leader, replicas } = (await cluster.json<ReplicaLogsReply>(`/topics/${topic}/replica-logs`)).partitions[0]!;
+  const logOf = (broker: number) => replicas.find((replica) => replica.broker === broker)!;
+  const forkOffset = logOf(formerLeader).diverges_at ?? Infinity;
+  const writesAfterFork = (broker: number) =>
+    (logOf(broker).outline?.batches ?? [])
+      .flatMap(({ records }) => records ?? [])
+      .filter(({ offset }) => offset >= forkOffset)
+      .map(({ timestamp, key }) => `${timestamp} ${key}`);
+  const surviving = new Set(writesAfterFork(leader));
+  return writesAfterFork(formerLeader).filter((write) => surviving.has(write)).length;
+}
 
 test("writes with acks=1 to an isolated leader are seen to diverge and to be discarded", async ({ ui }) => {
   const { page, cluster } = ui;
@@ -44,9 +63,11 @@ test("writes with acks=1 to an isolated leader are seen to diverge and to be dis
   const readable = async () =>
     (await cluster.json<{ records: unknown[] }>("/topics/clicks/records?offset=earliest&limit=1000")).records.length;
   const diverged = async () => (await numberOf(row, "log-end")) - (await numberOf(row, "diverges-at"));
-  await expect.poll(async () => (await readable()) + (await diverged())).toBe(acknowledged);
+  const resent = () => countResent(ui, "clicks", leader);
+  await expect.poll(async () => (await readable()) + (await diverged()) - (await resent())).toBe(acknowledged);
   const lost = await diverged();
-  expect(lost).toBeGreaterThan(0);
+  const surviving = acknowledged - lost + (await resent());
+  expect(surviving).toBeLessThan(acknowledged);
   await expect(row).toContainText(`${lost} records only here`);
   await page.emulateMedia({ reducedMotion: "reduce" });
   expect(await axeViolations(page, (axe) => axe.include("[data-testid=log]"))).toEqual([]);
@@ -55,7 +76,7 @@ test("writes with acks=1 to an isolated leader are seen to diverge and to be dis
   await confirm(ui);
   await expect(page.getByTestId(`log-0-discarded-${leader}`)).toContainText(`Lost ${lost} records`);
   await expect(row).toHaveAttribute("data-role", "in-sync");
-  await expect(row).toHaveAttribute("data-log-end", String(acknowledged - lost));
+  await expect(row).toHaveAttribute("data-log-end", String(surviving));
 });
 
 test("practice consumers share the partitions, a slow one lags, and their group ends with the page", async ({ ui }) => {
