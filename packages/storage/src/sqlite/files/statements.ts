@@ -80,6 +80,8 @@ export interface Queries {
 
 /** The storage thread's prepared writes to an active file. */
 export interface Statements extends Format3Statements {
+  /** Takes `BATCHES_PER_INSERT` lists, each with the values of `insertBatch`. */
+  readonly insertBatches: Statement<unknown[]>;
   readonly saveBlock: Statement<Value[]>;
   /** Parameters: the partition id, and a JSON array with the kind and id of each block to keep, concatenated. */
   readonly removeOtherBlocks: Statement<[number, string]>;
@@ -126,9 +128,24 @@ interface Format3Statements {
 export const SELECT_ABORTED = `SELECT * FROM aborted_transactions
   WHERE partition_id = +? AND last_offset >= +? AND last_offset < +? ORDER BY last_offset`;
 
+/** Larger groups save little more. */
+export const BATCHES_PER_INSERT = 16;
+const BATCH_COLUMNS =
+  "(partition_id, base_offset, last_offset, leader_epoch, max_timestamp_ms, record_count, size_bytes, crc, bytes)";
+const BATCH_VALUES = "(?, ?, ?, ?, ?, ?, ?, ?, ?)";
+
 export function prepareStatements(db: Database): Statements {
+  let insertBatches: Statements["insertBatches"] | undefined;
   return {
     ...prepareFormat3Statements(db),
+    // Prepared on demand, because most files never need it. Without OR FAIL, SQLite would keep a journal with which to
+    // undo only this statement, although any error rolls back the whole transaction.
+    get insertBatches() {
+      return (insertBatches ??= db.prepare(
+        `INSERT OR FAIL INTO batches ${BATCH_COLUMNS}
+         VALUES ${Array.from({ length: BATCHES_PER_INSERT }, () => BATCH_VALUES).join(", ")}`,
+      ));
+    },
     saveBlock: db.prepare("INSERT OR REPLACE INTO blocks (partition_id, kind, id, bytes) VALUES (?, ?, ?, ?)"),
     removeOtherBlocks: db.prepare(
       "DELETE FROM blocks WHERE partition_id = ? AND kind || id NOT IN (SELECT value FROM json_each(?))",
@@ -152,10 +169,7 @@ export function prepareStatements(db: Database): Statements {
 
 export function prepareFormat3Statements(db: Database): Format3Statements {
   return {
-    insertBatch: db.prepare(
-      `INSERT INTO batches (partition_id, base_offset, last_offset, leader_epoch, max_timestamp_ms, record_count, size_bytes, crc, bytes)
-       VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)`,
-    ),
+    insertBatch: db.prepare(`INSERT INTO batches ${BATCH_COLUMNS} VALUES ${BATCH_VALUES}`),
     savePartition: prepareSave(db, "partitions"),
     updatePartition: db.prepare(
       `UPDATE partitions SET log_start = ?, log_end = ?, high_watermark = ?, max_timestamp_ms = ?, tail_from = ?, tail_bytes = ?,

@@ -13,8 +13,8 @@ import {
   type PostedOp,
   ROW,
   ROW_COLUMNS,
-  type SharedBytes,
 } from "../transfer/messages.ts";
+import { BatchInserts, bytesOf } from "./batch-inserts.ts";
 import { saveProducer } from "./producer-rows.ts";
 import { addSurvivors, putAborted, type Survivor, abortedOf, removeRange } from "./replace-batches.ts";
 import type { ShardFile } from "../files/shard-file.ts";
@@ -53,9 +53,12 @@ export class OpWriter {
   /** Applies one operation of a write batch. `slabs` are those of its message. */
   apply(op: PostedOp, { keys, rows }: Pick<PostedWrites, "keys" | "rows">, slabs: readonly Buffer[]): void {
     switch (op.type) {
-      case "rows":
-        for (let row = op.from; row < op.until; row++) this.#row(keys, rows, row * ROW_COLUMNS, slabs);
+      case "rows": {
+        const inserts = new BatchInserts(rows, slabs);
+        for (let row = op.from; row < op.until; row++) this.#row(keys, rows, row * ROW_COLUMNS, inserts);
+        inserts.finish();
         return;
+      }
       case "create":
         this.#create(op.descriptor);
         return;
@@ -106,9 +109,11 @@ export class OpWriter {
             return;
           }
           removeRange(this.#shards, file, log, op);
+          const inserts = new BatchInserts(rows, slabs);
           const survivors: Survivor[] = [];
           for (let row = op.fromRow; row < op.untilRow; row++)
-            survivors.push(insertBatch(file, log, rows, row * ROW_COLUMNS, slabs));
+            survivors.push(inserts.add(file, log.id, row * ROW_COLUMNS));
+          inserts.finish();
           addSurvivors(file, log, op, survivors, putAborted(file, log, aborted, survivors));
           this.#segmentsChanged(log);
         });
@@ -212,7 +217,7 @@ export class OpWriter {
     if (this.#touch(file)) removeRows(file, id);
   }
 
-  #row(keys: readonly string[], rows: Float64Array, at: number, slabs: readonly Buffer[]): void {
+  #row(keys: readonly string[], rows: Float64Array, at: number, inserts: BatchInserts): void {
     const key = keys[rows[at + ROW.key]!]!;
     const log = this.logs.get(key);
     // Operations may still be queued for a log that was removed in the same turn.
@@ -227,7 +232,7 @@ export class OpWriter {
       return;
     }
     invariant(offset >= log.logEnd, `a batch of ${key} at offset ${offset} is below the log end offset ${log.logEnd}`);
-    const { lastOffset, maxTimestampMs } = insertBatch(file, log, rows, at, slabs);
+    const { lastOffset, maxTimestampMs } = inserts.add(file, log.id, at);
     log.logEnd = lastOffset + 1;
     log.tailBytes += length;
     if (maxTimestampMs > log.tailMaxTimestampMs) log.tailMaxTimestampMs = maxTimestampMs;
@@ -405,36 +410,4 @@ function insertSegments(statements: ShardFile["statements"], log: LogState): voi
       fileCommits,
     );
   }
-}
-
-/** Inserts the batch that a posted row describes into the active file. */
-function insertBatch(
-  file: ShardFile,
-  log: LogState,
-  rows: Float64Array,
-  at: number,
-  slabs: readonly Buffer[],
-): Survivor {
-  const sizeBytes = rows[at + ROW.length]!;
-  const lastOffset = rows[at + ROW.lastOffset]!;
-  const maxTimestampMs = rows[at + ROW.maxTimestampMs]!;
-  file.statements.insertBatch.run(
-    log.id,
-    rows[at + ROW.offset]!,
-    lastOffset,
-    rows[at + ROW.leaderEpoch]!,
-    maxTimestampMs,
-    rows[at + ROW.recordCount]!,
-    sizeBytes,
-    rows[at + ROW.crc]!,
-    bytesOf({ slab: rows[at + ROW.slab]!, at: rows[at + ROW.at]!, length: sizeBytes }, slabs),
-  );
-  file.recordBatch(sizeBytes);
-  return { lastOffset, sizeBytes, maxTimestampMs, isEmpty: rows[at + ROW.recordCount] === 0 };
-}
-
-function bytesOf(range: SharedBytes, slabs: readonly Buffer[]): Buffer {
-  const slab = slabs[range.slab];
-  invariant(slab, "the message must include the slab that it refers to");
-  return slab.subarray(range.at, range.at + range.length);
 }
