@@ -16,7 +16,7 @@ export class Reader {
   readonly view: DataView;
   /** Created when the first string is read. */
   #text: Buffer | null = null;
-  readonly end: number;
+  end: number;
   at: number;
   /**
    * The remaining budget of array elements and unknown tags. An object takes far more memory than the two bytes that
@@ -27,6 +27,12 @@ export class Reader {
   constructor(bytes: Uint8Array, start = 0, end = bytes.length) {
     this.source = bytes;
     this.view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+    this.at = start;
+    this.end = end;
+  }
+
+  /** Continues with another part of the source. */
+  moveTo(start: number, end: number): void {
     this.at = start;
     this.end = end;
   }

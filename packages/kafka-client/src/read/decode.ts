@@ -2,10 +2,10 @@
  * Decodes a Fetch response into records. Skips records below the requested offset, control batches and aborted
  * transactions.
  */
-import type { ErrorName, Position } from "@vitrine/core";
-import { compressionOf, ProtocolError, readControlBatch, readRecords } from "@vitrine/protocol";
+import type { BatchMetadata, ErrorName, Position } from "@vitrine/core";
+import { batchRangeReader, compressionOf, ProtocolError, readControlBatch, readRecords } from "@vitrine/protocol";
 import { isBatchError, readBatchMetadata } from "@vitrine/protocol/batch";
-import type { BatchError, BatchSlice, Compression, StoredRecord } from "@vitrine/protocol";
+import type { BatchError, Compression, StoredRecord } from "@vitrine/protocol";
 import type { FetchResponseAbortedTransaction } from "@vitrine/protocol/types";
 
 export type ReadBatch<Bytes = Uint8Array> = (batch: Uint8Array) => StoredRecord<Bytes>[];
@@ -38,7 +38,7 @@ export function decodeRecords(
   recordsMax = Number.POSITIVE_INFINITY,
   readBatch: ReadBatch = readRecords,
 ): Decoded {
-  const { buffer, byteOffset } = bytes;
+  const appendRecords = batchRangeReader(bytes, from.offset, readBatch);
   const filter = new AbortedFilter(aborted);
   const records: StoredRecord[] = [];
   let next = from;
@@ -51,17 +51,16 @@ export function decodeRecords(
       if (at > 0 || meta.reason === "truncated") break;
       throw new ProtocolError(meta.message, ERROR_NAMES[meta.reason]);
     }
-    const batch = { bytes: new Uint8Array(buffer, byteOffset + at, meta.sizeBytes), meta };
-    at += meta.sizeBytes;
     const before = records.length;
     try {
-      if (!filter.hides(batch) && meta.lastOffset >= from.offset)
-        for (const record of readBatch(batch.bytes)) if (record.offset >= from.offset) records.push(record);
+      const isHidden = filter.hides(meta, bytes, at);
+      if (!isHidden && meta.lastOffset >= from.offset) appendRecords(at, meta, records);
     } catch (failure) {
       if (!(failure instanceof ProtocolError) || next === from) throw failure;
       records.length = before;
       break;
     }
+    at += meta.sizeBytes;
     if (records.length > before && compression === "none") compression = compressionOf(meta.attributes) ?? "none";
     if (meta.lastOffset >= from.offset) next = { offset: meta.lastOffset + 1, epoch: meta.leaderEpoch };
   }
@@ -77,11 +76,12 @@ export class AbortedFilter {
     this.#pending = aborted.toSorted((a, b) => a.firstOffset - b.firstOffset);
   }
 
-  hides({ bytes, meta }: BatchSlice): boolean {
+  /** The batch starts at byte `at`. Batches must be given in order. */
+  hides(meta: BatchMetadata, bytes: Uint8Array, at = 0): boolean {
     while (this.#pending.length > 0 && this.#pending[0]!.firstOffset <= meta.lastOffset)
       this.#open.add(this.#pending.shift()!.producerId);
     if (meta.isControl) {
-      if (this.#open.has(meta.producerId) && readControlBatch(bytes)[0]?.type === "ABORT")
+      if (this.#open.has(meta.producerId) && readControlBatch(bytes.subarray(at))[0]?.type === "ABORT")
         this.#open.delete(meta.producerId);
       return true;
     }

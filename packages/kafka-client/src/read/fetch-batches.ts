@@ -46,7 +46,10 @@ export async function fetchBatches(
   const filter = new AbortedFilter(row.abortedTransactions ?? []);
   return {
     ok: true,
-    batches: batches.map((batch) => ({ ...batch, isAborted: filter.hides(batch) && !batch.meta.isControl })),
+    batches: batches.map((batch) => ({
+      ...batch,
+      isAborted: filter.hides(batch.meta, batch.bytes) && !batch.meta.isControl,
+    })),
   };
 }
 

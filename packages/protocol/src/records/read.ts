@@ -60,6 +60,46 @@ export function readRecordsOfKeys(batch: Uint8Array, hashes: readonly number[]):
 
 type ReadBytes<Bytes> = (reader: Reader) => Bytes | null;
 
+/** Appends the records of the batch that starts at byte `at`, and whose header the caller has read. */
+export type AppendRecords<Bytes> = (at: number, meta: BatchMetadata, records: StoredRecord<Bytes>[]) => void;
+
+/** The functions that read every record of a batch, and how each of them reads a key or value. */
+const BYTES_READERS = new Map<unknown, ReadBytes<unknown>>([
+  [readRecords, nullableBytes],
+  [readBinaryStringRecords, nullableBinaryString],
+]);
+
+/**
+ * Reads consecutive batches, such as those of a Fetch response, with the same results as `readBatch` has for each.
+ * Records below `fromOffset` are left out, because a fetch may start inside a batch.
+ *
+ * Opening a batch takes two views, a reader, a second copy of its header and a list. If it has only one record, that
+ * is four times the work of reading the record. So the uncompressed batches share one reader, unless `readBatch` is the
+ * caller's own function, which must see each batch.
+ */
+export function batchRangeReader<Bytes>(
+  bytes: Uint8Array,
+  fromOffset: number,
+  readBatch: (batch: Uint8Array) => StoredRecord<Bytes>[],
+): AppendRecords<Bytes> {
+  const readBytes = BYTES_READERS.get(readBatch) as ReadBytes<Bytes> | undefined;
+  const reader = new Reader(bytes);
+  return (at, meta, records) => {
+    if (readBytes === undefined || compressionOf(meta.attributes) !== "none") {
+      const batch = new Uint8Array(bytes.buffer, bytes.byteOffset + at, meta.sizeBytes);
+      for (const record of readBatch(batch)) if (record.offset >= fromOffset) records.push(record);
+      return;
+    }
+    reader.moveTo(at + BATCH_HEADER_BYTES, at + meta.sizeBytes);
+    const stampMs = logAppendTimeOf(meta);
+    for (let count = 0; count < meta.recordCount; count++) {
+      const record = readRecord(reader, meta, stampMs, readBytes);
+      if (record.offset >= fromOffset) records.push(record);
+    }
+    checkEnd(reader);
+  };
+}
+
 function readAll<Bytes>(batch: Uint8Array, maxBytes: number, readBytes: ReadBytes<Bytes>): StoredRecord<Bytes>[] {
   const { reader, meta, stampMs } = openBatch(batch, maxBytes);
   const records: StoredRecord<Bytes>[] = [];
@@ -75,8 +115,12 @@ export function openBatch(batch: Uint8Array, maxBytes = MAX_DECOMPRESSED_BYTES) 
   if (compression === null)
     throw new ProtocolError(`unknown compression type ${meta.attributes & 7}`, "UNSUPPORTED_COMPRESSION_TYPE");
   const payload = decompress(compression, batch.subarray(BATCH_HEADER_BYTES, meta.sizeBytes), maxBytes);
-  const stampMs = meta.attributes & ATTRIBUTE.logAppendTime ? meta.maxTimestampMs : null;
-  return { reader: new Reader(payload), payload, meta, stampMs };
+  return { reader: new Reader(payload), payload, meta, stampMs: logAppendTimeOf(meta) };
+}
+
+/** The timestamp of all the batch's records, if the broker has set it. */
+function logAppendTimeOf({ attributes, maxTimestampMs }: BatchMetadata): number | null {
+  return attributes & ATTRIBUTE.logAppendTime ? maxTimestampMs : null;
 }
 
 export function checkEnd(reader: Reader): void {
