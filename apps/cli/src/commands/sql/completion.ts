@@ -37,6 +37,8 @@ export function complete(text: string, catalog: Catalog): [string[], string] {
   const bare = (name: string) => name.replace(/^[`']/, "").toUpperCase();
   const matches = candidates(statement, catalog)
     .filter((name) => bare(name).startsWith(bare(typed)) && printable(name) === name)
+    // A backtick begins a name, which a function's parenthesis is not part of.
+    .filter((name) => !typed.startsWith("`") || !name.endsWith("("))
     .map((name) => inTypedCase(name, typed));
   return [[...new Set(matches)].toSorted(), typed];
 }
