@@ -6,6 +6,7 @@ import { resolve } from "node:path";
 import { readHostName, readOriginRule, readPathPrefix } from "@vitrine/api";
 import { isLoopback } from "@vitrine/core";
 import type { HttpApiOptions } from "@vitrine/http-api";
+import { bracketed } from "./bracketed-host.ts";
 import { INSTALLATION } from "./installation.ts";
 import { replacementMessage } from "./replaced-installation.ts";
 import { type Outcome, failure } from "./outcome.ts";
@@ -94,7 +95,11 @@ export function parseHttpAccessOptions(raw: RawServerOptions): Outcome<HttpAcces
 /** The Host and Origin check. With a non-loopback host and no `--allowed-host`, any Host header is accepted. */
 export function accessOf({ host, httpAccess: { allowedHosts, allowedHostsFile, allowedOrigins } }: ServerOptions) {
   const acceptsAll = !isLoopback(host) && allowedHosts.length === 0;
-  return { allowedHosts: acceptsAll ? ["*"] : [host, ...allowedHosts], allowedHostsFile, allowedOrigins };
+  return {
+    allowedHosts: acceptsAll ? ["*"] : [host, ...allowedHosts].map(bracketed),
+    allowedHostsFile,
+    allowedOrigins,
+  };
 }
 
 /** The HTTP settings of every gateway: the gateway process, a single-process cluster and each attached cluster. */

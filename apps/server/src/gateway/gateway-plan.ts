@@ -3,6 +3,7 @@ import { dirname } from "node:path";
 import { isLoopback } from "@vitrine/core";
 import type { KafkaAddress } from "@vitrine/kafka-client/network-engine";
 import { parseServers } from "@vitrine/kafka-client/network-engine/client-properties";
+import { bracketed } from "../bracketed-host.ts";
 import { recognizeDirectory } from "../data-directory/directory-kind.ts";
 import { hostPort, reachable } from "../layout/layout.ts";
 import { failure, type Outcome } from "../outcome.ts";
@@ -63,7 +64,7 @@ export function planGateway(raw: RawGatewayOptions): Outcome<GatewayLaunch> {
         "add --insecure to allow this.",
     );
   }
-  const allowedHost = [...defaults.allowedHost, ...(raw.allowedHost ?? [])];
+  const allowedHost = [...defaults.allowedHost.map(bracketed), ...(raw.allowedHost ?? [])];
   const options = parseServerOptions({ ...raw, allowedHost }, host, parsedPort.value);
   if (!options.ok) return options;
   const bootstrap = config.value.bootstrap === undefined ? undefined : parseServers(config.value.bootstrap);

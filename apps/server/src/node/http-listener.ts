@@ -8,6 +8,7 @@ import { BrokerPositionFeed, MetricHistory, LiveCluster, type NodePositions } fr
 import { createHttpServer, type HealthCheck, type HttpApiOptions, listenHttp, liveEndpoints } from "@vitrine/http-api";
 import type { SchemaValues } from "@vitrine/schema-registry/on-demand";
 import type { openSqliteLogStore } from "@vitrine/storage/sqlite";
+import { bracketed } from "../bracketed-host.ts";
 import { INSTALLATION } from "../installation.ts";
 import { replacementMessage } from "../replaced-installation.ts";
 import { HostSnapshots } from "../backup/host-snapshots.ts";
@@ -161,7 +162,7 @@ function brokerRoutes(
     guard: {
       clusterId,
       token: null,
-      allowedHosts: [host || "0.0.0.0", advertised.http?.host ?? host, ...allowedHosts],
+      allowedHosts: [host || "0.0.0.0", advertised.http?.host ?? host, ...allowedHosts].map(bracketed),
       allowedHostsFile: hostDir && securityFiles(hostDir).allowedHosts,
       allowedOrigins,
     },
