@@ -167,3 +167,77 @@ test("a failed script names its statement and position, and has the results befo
   ]);
   await send("/ksql", { ksql: "ASSERT TOPIC written WITH (PARTITIONS = 1) TIMEOUT 1 MILLISECOND;" }, "*/*", 417);
 });
+
+test("the server describes itself, and the tasks of each query", async () => {
+  const ids = { kafkaClusterId: engine.clusterId, ksqlServiceId: "routes", serverStatus: "RUNNING" };
+  expect(parsed(await send("/info"))).toMatchObject({ KsqlServerInfo: ids });
+  expect(parsed(await send("/sql/v1/metadata/id"))).toMatchObject({
+    scope: { clusters: { "kafka-cluster": engine.clusterId, "ksql-cluster": "routes" } },
+  });
+  expect(parsed(await send("/healthcheck"))).toMatchObject({ isHealthy: true });
+  const activePartitions = logs.map(({ topic, partition }) => ({ topic, partition }));
+  const tasks = { activeStores: [expect.any(String)], activePartitions, standByStores: [], standByPartitions: [] };
+  await until(async () =>
+    expect(parsed(await send("/clusterStatus"))).toMatchObject({
+      clusterStatus: { "localhost:80": { activeStandbyPerQuery: { [queryId]: tasks } } },
+    }),
+  );
+  expect(parsed(await send("/sql/clear/state"))).toEqual({ service_id: "routes", holders: [`query ${queryId}`] });
+  expect(parsed(await send("/sql/ownership?user=ANONYMOUS"))).toEqual({ queries: [queryId] });
+  expect(parsed(await send("/sql/ownership?user=ann"))).toEqual({ queries: [] });
+});
+
+test("an undeclared topic can be printed, and the suggested statement declares its columns", async () => {
+  await node.write("2nd-hand", [
+    { key: "ann", value: { item: "lamp", price: 5 } },
+    { key: "bob", value: { item: "desk", price: 6.5 } },
+    { key: "cy", value: { item: "rug", price: 7 } },
+  ]);
+  const printed = await send("/query", { ksql: "PRINT '2nd-hand' FROM BEGINNING INTERVAL 2 LIMIT 2;" });
+  expect(printed.match(/key: \w+/g)).toEqual(["key: ann", "key: cy"]);
+  const { columns, create_statement } = JSON.parse(await send("/sql/topics/2nd-hand/columns")) as Record<
+    string,
+    string
+  >;
+  expect(columns).toEqual([
+    { name: "ROWKEY", type: "STRING", is_key: true },
+    { name: "ITEM", type: "STRING", is_key: false },
+    { name: "PRICE", type: "DOUBLE", is_key: false },
+  ]);
+  expect(
+    parsedLines(await send("/sql", `${create_statement} SELECT * FROM _2nd_hand WHERE price = 6.5`)),
+  ).toMatchObject([{ commandId: "stream/_2ND_HAND/create" }, { ROWKEY: "bob", ITEM: "desk", PRICE: 6.5 }]);
+});
+
+test("session statements and listings have ksqlDB's shapes", async () => {
+  const script = `DEFINE a = '1'; DEFINE b = '2'; UNDEFINE A; SHOW VARIABLES; SET 'max.task.idle.ms' = '9';
+    SHOW PROPERTIES; CREATE TYPE point AS STRUCT<x INT>; SHOW TYPES; DROP TYPE IF EXISTS typo;
+    DESCRIBE FUNCTION reduce;`;
+  const [variables, properties, , types, warning, reduce] = await ksql(script);
+  expect(variables).toMatchObject({ variables: [{ name: "b", value: "2" }] });
+  expect(properties).toMatchObject({
+    overwrittenProperties: ["ksql.streams.max.task.idle.ms"],
+    properties: expect.arrayContaining([
+      { name: "ksql.streams.max.task.idle.ms", scope: "KSQL", value: "9", editable: true, level: "QUERY" },
+      { name: "ksql.service.id", scope: "KSQL", value: "routes", editable: false, level: "SERVER" },
+    ]),
+  });
+  expect(types).toMatchObject({ types: { POINT: { fields: [{ name: "X", schema: { type: "INTEGER" } }] } } });
+  expect(warning).toMatchObject({ "@type": "warning_entity", message: "type TYPO does not exist" });
+  const signatures = reduce!["functions"] as { arguments: unknown[] }[];
+  expect(signatures.map((signature) => signature.arguments.length)).toEqual([3, 3]);
+});
+
+test.each([
+  ["/sql", "SELECT 1 FROM sales; SHOW TABLES;", "*/*", 400, { detail: expect.stringContaining("only the last") }],
+  ["/sql?format=xml", "SHOW TABLES;", "*/*", 400, { detail: expect.stringContaining('not "xml"') }],
+  ["/sql", { sql: "SHOW TABLES;", variabels: {} }, "*/*", 400, { detail: expect.stringContaining('"variables"?') }],
+  ["/sql", "SHOW TABLES;", "image/png", 406, { status: 406 }],
+  ["/sql/tables/total/changes", undefined, "*/*", 404, { detail: expect.stringContaining("did you mean TOTALS?") }],
+  ["/ksql", { ksql: "SELECT 1 FROM sales;" }, "*/*", 400, { error_code: 40002 }],
+  ["/sql/ksql", undefined, "*/*", 405, { error_code: 40500 }],
+  ["/query", { ksql: "SHOW TABLES;" }, "*/*", 400, { "@type": "statement_error", statementText: "SHOW TABLES;" }],
+  ["/close-query", { queryId: "typo" }, "*/*", 400, { message: "query typo is not open on this server" }],
+])("%s rejects %j", async (url, body, accept, status, expected) => {
+  expect(parsed(await send(url, body, accept, status))).toMatchObject(expected);
+});
