@@ -10,12 +10,13 @@ export interface TestBroker extends AsyncDisposable {
 export async function startBroker(
   onPacket: (packet: Packet, send: (response: Packet) => void) => void,
   closed: () => void = () => undefined,
+  { sessionPresent = false } = {},
 ): Promise<TestBroker> {
-  const server = createServer((socket: Socket) => {
+  const server = createServer({ noDelay: true }, (socket: Socket) => {
     const send = (packet: Packet) => void socket.write(generate(packet));
     const reader = parser({ protocolVersion: 4 });
     reader.on("packet", (packet) => {
-      if (packet.cmd === "connect") send({ cmd: "connack", returnCode: 0, sessionPresent: false });
+      if (packet.cmd === "connect") send({ cmd: "connack", returnCode: 0, sessionPresent });
       onPacket(packet, send);
     });
     socket.on("data", (chunk) => void reader.parse(chunk));
