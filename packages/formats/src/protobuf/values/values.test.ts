@@ -63,3 +63,15 @@ test("SR56 a value that is too deep to decode is not encoded", () => {
   expect(schema.decode(schema.encode(nested(100)) as Uint8Array)).toHaveProperty("value");
   expect(schema.encode(nested(101))).toEqual(new InvalidValue("messages are nested more than 100 deep"));
 });
+
+/** From the Protobuf language guide's JSON mapping: 0, 3, 6 or 9 fraction digits, and times in UTC. */
+test.each<readonly [given: object, hex: string, printed: object | null]>([
+  [{ at: "1970-01-01T01:00:02.5+01:00" }, "5a0808021080cab5ee01", { at: "1970-01-01T00:00:02.500Z" }],
+  [{ at: "1970-01-01T00:00:03.000007Z" }, "5a05080310d836", null],
+  [{ took: "2.000000003s" }, "620408021003", null],
+  [{ took: "-0.000000001s" }, "620b10ffffffffffffffffff01", null],
+  [{ value: { a: [true, "b", null] } }, "72182a160a140a0161120f320d0a0220010a031a01620a020800", null],
+])("SR56 %j is %s", (given, hex, printed) => {
+  expect(Buffer.from(schema.encode(given) as Uint8Array).toString("hex")).toBe(`00${hex}`);
+  expect(decode(`00${hex}`)).toMatchObject({ value: printed ?? given });
+});
