@@ -3,7 +3,7 @@
  * backends: the one for Apache Kafka gets the same broker, behind an engine that hides its support for queues.
  */
 import type { Acknowledgement } from "@vitrine/api";
-import { Admin } from "@vitrine/kafka-client";
+import { Admin, Producer } from "@vitrine/kafka-client";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { openKafkaEngine } from "@vitrine/kafka-client/network-engine";
 import { ApiKey } from "@vitrine/protocol/types";
@@ -257,4 +257,62 @@ test("QU2, QU4: a change applies the given settings to one queue", async () => {
   expect((await queues.describe(refunds.name)).settings).toEqual(before);
   await queues.put(admin, "late", { topic: "orders", from: "latest" });
   expect(await queues.describe("late")).toMatchObject({ lag: 0, settings: { dead_letter_topic: "late.dead" } });
+});
+
+const optionsFor = (worker: string, max: number, waitMs = 30_000) => {
+  return { max, waitMs, lockMs: null, worker, signal: new AbortController().signal };
+};
+
+test.each(["native", "kafka"] as const)("QU9, QU14: %s: waits, and repeated acknowledgements", async (backend) => {
+  const { queues, engine, admin } = await start(backend, seededDraws(5));
+  await queues.put(admin, "new", { topic: "orders", from: "latest", backoff_ms: 0 });
+  const producer = new Producer(engine);
+  const receipts: string[] = [];
+  for (const partition of [2, 0, 1]) {
+    const waiting = queues.receive("new", optionsFor("worker-a", 5));
+    expect(await queues.receive("new", optionsFor("worker-b", 5, 0))).toEqual([]);
+    const { offset } = await producer.produce({ topic: "orders", partition, key: null, value: "job" });
+    const jobs = await waiting;
+    expect(jobs).toMatchObject([{ topic: "orders", partition, record: { offset }, deliveryCount: 1 }]);
+    receipts.push(jobs[0]!.receipt);
+  }
+  const acknowledge = async (queue: string, ...actions: Acknowledgement["action"][]) => {
+    const results = await queues.acknowledge(
+      queue,
+      actions.map((action, at) => ({ receipt: receipts[at]!, action })),
+    );
+    return results.map(({ problem }) => problem?.type.replace(/.*[/#:]/, "") ?? "ok");
+  };
+  expect(await acknowledge("other", "accept")).toEqual(["invalid-receipt"]);
+  expect(await acknowledge("new", "accept", "reject", "extend")).toEqual(["ok", "ok", "ok"]);
+  expect(await acknowledge("new", "accept", "reject")).toEqual(["ok", "ok"]);
+  expect(await acknowledge("new", "extend", "extend")).toEqual(["job-completed", "job-completed"]);
+  await queues.purge(admin, "new");
+  expect((await acknowledge("new", "accept", "reject", "accept"))[2]).toBe("stale-receipt");
+});
+
+test("QD9: one delayed job runs now, and the others stay delayed", async () => {
+  const { queues, mail } = await start("native", seededDraws(6));
+  await mail.receive(5);
+  const [running, ...delayed] = mail.inState("in_flight");
+  await mail.acknowledge(delayed, ["delay"]);
+  await queues.runNow(mail.name, delayed[1]!);
+  delayed[1]!.state = "waiting";
+  await mail.checkFigures();
+  await expect(queues.runNow(mail.name, running!)).rejects.toThrow(
+    `offset ${running!.offset} of orders-${running!.partition} is already in flight`,
+  );
+  await expect(queues.runNow(mail.name, { ...running!, topic: "payments" })).rejects.toMatchObject({
+    problem: { status: 404 },
+  });
+});
+
+test("QU3, QW2: a receive creates the queue of a topic, but not again after its deletion", async () => {
+  const { queues, admin } = await start("native", seededDraws(7));
+  const receive = (queue: string) => queues.receive(queue, optionsFor("worker-a", 1));
+  await expect(receive("typo")).rejects.toThrow("there is no topic of that name");
+  expect(await receive("orders")).toMatchObject([{ topic: "orders" }]);
+  await queues.delete(admin, "orders");
+  await expect(receive("orders")).rejects.toThrow("was deleted, and a receive does not create it again");
+  expect(await receive("payments")).toMatchObject([{ topic: "payments" }]);
 });
