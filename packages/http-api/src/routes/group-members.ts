@@ -33,7 +33,7 @@ import { checkQuota } from "../access/quota.ts";
 import { COMPRESSIBLE } from "../http/compression.ts";
 import { addRoute } from "./add-route.ts";
 import { GroupParams, offsetsOf } from "./groups.ts";
-import { bodies, optionalBody, replies } from "./schemas.ts";
+import { bodies, ByMediaType, optionalBody, replies } from "./schemas.ts";
 import { explainShareGroups } from "../groups/share-groups.ts";
 import type { RouteList } from "./route-list.ts";
 
@@ -47,6 +47,7 @@ const JoinQuery = querySchema({
 const { limit, max_bytes, wait, value_format, isolation, accept, availability } = ReadQuery.properties;
 const PollQuery = querySchema({ limit, max_bytes, wait, value_format, isolation, accept, availability });
 
+const PollReply = new ByMediaType({ "application/json": MemberRecordsReply, "application/x-ndjson": Type.String() });
 const JOIN_WAIT_MS = 10_000;
 const RecordTypes = ["application/json", "application/x-ndjson"] as const;
 
@@ -112,7 +113,7 @@ export function groupMemberRoutes(routes: RouteList, context: HttpContext, gate:
     summary: "Poll for the next records of the member's partitions; also keeps the member alive",
     params: MemberParams,
     querystring: PollQuery,
-    response: replies({ 200: MemberRecordsReply }, [404, 406, 409, 422, 429, 502, 503]),
+    response: replies({ 200: PollReply }, [404, 406, 409, 422, 429, 502, 503]),
     // A poll advances the member's position, so a HEAD request would lose records.
     options: { ...COMPRESSIBLE, exposeHeadRoute: false, preHandler },
     async handler(request, reply) {
