@@ -11,6 +11,7 @@ import {
   type BrokerConfig,
   type BrokerOptions,
   type PeerEvent,
+  type PeerNetwork,
   type PeerResult,
   type RequestContext,
 } from "@vitrine/broker";
@@ -29,6 +30,7 @@ interface Timer {
 interface Node {
   readonly broker: Broker;
   readonly store: MemoryLogStore;
+  readonly network: PeerNetwork;
   peerListener: (event: PeerEvent) => void;
   alive: boolean;
   frozen?: boolean;
@@ -115,6 +117,11 @@ export class SmallCluster {
     );
     for (const { nodeId } of this.#voters) this.#start(nodeId, { broker: true, controller: true });
     this.until(() => [...this.nodes.values()].every(({ broker }) => broker.isReady), "every node to be ready");
+  }
+
+  /** The time on a correct wall clock. */
+  get wallMs(): number {
+    return 1_700_000_000_000 + Math.floor(this.nowMs);
   }
 
   broker(id: NodeId): Broker {
@@ -227,6 +234,25 @@ export class SmallCluster {
     });
     // Only real directories record them.
     if (disk && "earlierIncarnations" in disk) Object.assign(store, { earlierIncarnations: disk.earlierIncarnations });
+    const network: PeerNetwork = {
+      setEndpoints() {},
+      onPeerEvent: (listener) => this.#at(0, () => (this.nodes.get(id)!.peerListener = listener), id),
+      probe: (to) =>
+        this.#at(
+          HOP_MS,
+          () => {
+            const node = this.nodes.get(to);
+            if (!node?.frozen)
+              this.nodes.get(id)!.peerListener({ type: node?.alive ? "connected" : "refused", nodeId: to });
+          },
+          id,
+        ),
+      request: (to, _connectionKind, request, timeoutMs, onResult) =>
+        this.#request(id, to, request, timeoutMs, (result) => {
+          // A response must not wake a process that has been replaced, which would then run beside its successor.
+          if (this.nodes.get(id)!.store === store) onResult(result);
+        }),
+    };
     let wakeUp = 0;
     const broker = new Broker({
       config: {
@@ -246,7 +272,7 @@ export class SmallCluster {
       },
       clock: {
         nowMs: () => MONOTONIC_START_MS + this.nowMs,
-        wallMs: () => 1_700_000_000_000 + Math.floor(this.nowMs) + this.wallErrorMs + (this.clockErrorsMs.get(id) ?? 0),
+        wallMs: () => this.wallMs + this.wallErrorMs + (this.clockErrorsMs.get(id) ?? 0),
         originMs: this.#clockOriginMs,
       },
       random,
@@ -264,32 +290,14 @@ export class SmallCluster {
           this.#at(Math.max(0, deadlineMs - MONOTONIC_START_MS - this.nowMs), () => mine === wakeUp && run(), id);
         },
       },
-      network: {
-        setEndpoints() {},
-        onPeerEvent: (listener) => this.#at(0, () => (this.nodes.get(id)!.peerListener = listener), id),
-        probe: (to) =>
-          this.#at(
-            HOP_MS,
-            () => {
-              const node = this.nodes.get(to);
-              if (!node?.frozen)
-                this.nodes.get(id)!.peerListener({ type: node?.alive ? "connected" : "refused", nodeId: to });
-            },
-            id,
-          ),
-        request: (to, _connectionKind, request, timeoutMs, onResult) =>
-          this.#request(id, to, request, timeoutMs, (result) => {
-            // A response must not wake a process that has been replaced, which would then run beside its successor.
-            if (this.nodes.get(id)!.store === store) onResult(result);
-          }),
-      },
+      network,
       logger: (level, message) => void this.logger.push(`${this.nowMs.toFixed(2)} [${id}] ${level} ${message}`),
       onFatal: (reason) => {
         this.fatalErrors.set(id, reason);
         throw new Error(`node ${id}: ${reason}`);
       },
     });
-    this.nodes.set(id, { broker, store, peerListener: () => {}, alive: true });
+    this.nodes.set(id, { broker, store, network, peerListener: () => {}, alive: true });
     broker.start();
   }
 
