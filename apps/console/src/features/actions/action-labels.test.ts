@@ -24,6 +24,7 @@ test("an entry's summary names its resources and changes", () => {
   ).toBe("orders: 7 offsets in 2 partitions");
   const many = ["a", "b", "c", "d", "e"].map((name) => change(name, "partitions", "1", null));
   expect(summarize("delete-topics", many, 4)).toBe("a, b, c and 6 more");
+  expect(summarize("delete-topics", many.slice(0, 2), 1)).toBe("a, b and 1 more");
   expect(summarize("alter-fault-rules", [change("2", "rule", "Fetch: delay by 1 s", null)])).toBe(
     "Rule 2 removed: Fetch: delay by 1 s",
   );

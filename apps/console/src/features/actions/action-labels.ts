@@ -61,7 +61,7 @@ export function actionSummary({ action, changes, more }: Pick<ActionRow, "action
   if (changes.length === 1 && more === 0) return `${resourceName(first)}: ${changeSummary(first)}`;
   if (others === 0) return `${resourceName(first)}: ${changes.map(({ field }) => field).join(", ")}`;
   const shown = names.slice(0, 3).join(", ");
-  return others < 3 && more === 0 ? shown : `${shown} and ${formatInteger(names.length - 3 + more)} more`;
+  return others < 3 && more === 0 ? shown : `${shown} and ${formatInteger(names.slice(3).length + more)} more`;
 }
 
 /** `retention.ms 604800000 → 60000`. */
