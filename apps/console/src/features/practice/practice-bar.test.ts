@@ -1,0 +1,117 @@
+import type { TopicFields } from "@vitrine/api";
+import { createElement as h } from "react";
+import { expect, test } from "vitest";
+import { alice, ATTACHED, partition, topic, topicView } from "../../../test/fixtures.ts";
+import { failure, type Setup, show } from "../../../test/page.ts";
+import { ndjson } from "../../../test/records.ts";
+import { PracticeBar } from "./practice-bar.tsx";
+import { usePractice } from "./use-practice.ts";
+
+const PRODUCE = "POST /topics/orders/records";
+const receipt = { offsets: [{ partition: 2, first_offset: 41 }] };
+const Bar = ({ shown }: { shown: TopicFields }) =>
+  h(PracticeBar, { topic: shown, practice: usePractice("orders"), aside: null });
+
+async function showBar(setup: Setup, fields: Partial<TopicFields> = {}) {
+  const shown = topic("orders", 1, { topic_id: crypto.randomUUID(), partitions: 3, records: 0, ...fields });
+  const page = await show(h(Bar, { shown }), setup);
+  const hw = 110 + shown.records!;
+  await page.subscribe({
+    "topic:orders": topicView(
+      "orders",
+      [0, 1, 2].map((p) => partition(p, { log_start: 110, hw, lso: hw })),
+    ),
+  });
+  return page;
+}
+
+test("a topic with records is written only after a confirmation, which is needed once", async () => {
+  const page = await showBar({ http: { ...ATTACHED, [PRODUCE]: receipt } }, { records: 9, cleanup: "compact" });
+  await page.click("practice-write");
+  expect(page.text("practice-confirm")).toContain("including 31 consumer groups. The topic is compacted");
+  expect(page.writes).toEqual([]);
+  await page.click("practice-confirm-write");
+  await page.click("practice-write");
+  expect(page.writes).toEqual([
+    [`${PRODUCE}?acks=all&timeout=10s&auto_create=0`, { key: "alice", value: { practice: 1 } }],
+    [`${PRODUCE}?acks=all&timeout=10s&auto_create=0`, { key: "frank", value: { practice: 2 } }],
+  ]);
+});
+
+test("a typed key follows its earlier records once, and then keeps that partition", async () => {
+  const page = await showBar({ http: { ...ATTACHED, [PRODUCE]: receipt } });
+  for (const key of ["k1", "k1", "k2", "bob"]) {
+    await page.fill("practice-key", key);
+    await page.click("practice-write");
+  }
+  expect(page.writes.map(([request]) => request.split("auto_create=0")[1])).toEqual([
+    "&follow_keys=1",
+    "&partition=2",
+    "&follow_keys=1",
+    "",
+  ]);
+});
+
+test.each([
+  [41, ["stored by the leader 2.00 ms", "copied by broker 3 5.00 ms", "acknowledged (acks=all) 7.00 ms"]],
+  [40, ["acknowledged (acks=all) 0.00 ms"]],
+])("the receipt of offset 41 shows a trace of offset %i only if it is the same record", async (offset, steps) => {
+  const trace = () =>
+    ndjson([
+      { trace: { state: "waiting", offset } },
+      { stage: "sent", broker: 3, ms: 1 },
+      { stage: "answered", ms: 7 },
+      { stage: "stored", broker: 3, ms: 5 },
+      { stage: "stored", broker: 1, ms: 2 },
+    ]);
+  const traces = Object.fromEntries([0, 1, 2].map((p) => [`GET /topics/orders/partitions/${p}/trace`, trace]));
+  const produce = () => {
+    const traced = page.requests.findLast(([request]) => request.includes("/trace"))![0];
+    return { offsets: [{ partition: Number(traced.split("/")[4]), first_offset: 41 }] };
+  };
+  const page = await showBar({ http: { ...traces, [PRODUCE]: produce } });
+  await page.click("practice-write");
+  expect(page.text("practice-receipt")).toMatch(/^The key alice selects partition 0\. At offset 41:/);
+  expect(page.texts("practice-step")).toEqual(steps);
+});
+
+test("a flow pauses while three writes wait, ends at a rejection, and stops with its page", async () => {
+  const held = Promise.withResolvers<object>();
+  const page = await showBar({ http: { [PRODUCE]: held.promise } });
+  await page.click("practice-flow");
+  await page.pass(2_000);
+  expect([page.writes.length, page.text("practice-counts")]).toEqual([3, "0 acknowledged, 3 waiting."]);
+  await page.run(() => held.resolve(receipt));
+  page.respond({ [PRODUCE]: failure(404, "No such topic.") });
+  await page.pass(200);
+  expect([page.text("practice-counts"), page.text("practice-flow")]).toEqual([
+    "3 acknowledged, 1 failed.",
+    "Start flow",
+  ]);
+  await page.click("practice-flow");
+  await page.update(null);
+  await page.pass(2_000);
+  expect(page.writes).toHaveLength(4);
+});
+
+test("compaction runs after a confirmation, and only on a compacted topic", async () => {
+  const http = { "POST /topics/orders/compact": { records_removed: 12, bytes_removed: 345, notes: ["A note."] } };
+  const page = await showBar({ http }, { cleanup: "compact,delete" });
+  await page.click("practice-compact");
+  expect(page.writes).toEqual([]);
+  await page.click("practice-compact-confirm");
+  expect(page.text("practice-compacted")).toMatch(/^Compaction removed 12 records and freed 345 B\..* A note\.$/);
+  const plain = await showBar({ http });
+  await plain.click("practice-compact");
+  expect([plain.has("practice-compact-confirm"), plain.has("practice-compact-enable")]).toEqual([false, true]);
+});
+
+test("each control requires its own permission", async () => {
+  const page = await showBar({ user: alice("READ TOPIC orders") });
+  expect(["write", "flow", "compact", "add-consumer"].map((name) => page.disabledReason(`practice-${name}`))).toEqual([
+    "Requires WRITE on topic orders.",
+    "Requires WRITE on topic orders.",
+    "Requires DELETE on topic orders.",
+    expect.stringMatching(/^Requires READ on group console-practice-/),
+  ]);
+});
