@@ -14,7 +14,8 @@ const columns: readonly SortableColumn<ClientRow>[] = [
   { id: "remote", value: get("remote"), text: true },
   { id: "broker", value: get("broker") },
   { id: "connections", value: get("connections") },
-  { id: "since", value: get("since") },
+  // The column shows how long it has been connected, so an earlier start is the larger value.
+  { id: "since", value: (row) => -row.since },
   { id: "last", value: get("last_request") },
   { id: "requests", value: get("request_rate") },
   { id: "in", value: get("in_bytes") },
