@@ -39,7 +39,8 @@ export async function commandRunner(define: (program: Command) => void, api: Htt
   };
 }
 
-async function captured(action: () => Promise<unknown>) {
+/** What an action writes, and the exit code that it sets. */
+export async function captured(action: () => Promise<unknown>) {
   const written = { stdout: "", stderr: "" };
   const writes = (["stdout", "stderr"] as const).map((name) =>
     vi.spyOn(process[name], "write").mockImplementation((data, done?: unknown) => {

@@ -72,3 +72,8 @@ test("an added broker gets its share in a balance, and loses it again when it is
   expect(counts().toSorted((a, b) => a - b)).toEqual([0, 2, 3, 3]);
   expect(control.rows().map(({ id }) => id)).toEqual([1, 2, 3]);
 });
+
+test("a console link signs in the holder of the token", async () => {
+  const link = JSON.parse((await run("open --json")).lines[0]!) as unknown;
+  expect(link).toMatchObject({ url: expect.stringMatching(/^http:.*ticket=./), signs_in: true });
+});
