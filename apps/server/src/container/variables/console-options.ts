@@ -1,6 +1,7 @@
 /** CV8: the options that `VITRINE_CONSOLE` stands for. */
 import { readHostName } from "@vitrine/api";
 import { isLoopback } from "@vitrine/core";
+import { bracketed } from "../../bracketed-host.ts";
 import { environmentSettings } from "../../node/config.ts";
 import { securesAnything } from "../../secure/secure-settings.ts";
 import type { RawUpOptions } from "../../up/up-options.ts";
@@ -17,7 +18,7 @@ export function consoleOptions(translation: Translation, raw: RawUpOptions): Raw
     );
   }
   // An empty list would accept every Host header, and so DNS rebinding.
-  const names = ["localhost", hostname, raw.advertisedHost ?? "", ...translation.advertisedHosts()];
+  const names = ["localhost", hostname, bracketed(raw.advertisedHost ?? ""), ...translation.advertisedHosts()];
   const allowedHost = [...new Set([...(raw.allowedHost ?? []), ...names.flatMap((name) => readHostName(name) ?? [])])];
   const host = raw.host === undefined || isLoopback(raw.host) ? "0.0.0.0" : raw.host;
   return { host, allowedHost, ...(!isSecured && { insecure: true }) };

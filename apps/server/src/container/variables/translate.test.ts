@@ -218,6 +218,8 @@ test("CV8 VITRINE_CONSOLE opens HTTP for the container's names", () => {
   const opened = { host: "0.0.0.0", allowedHost: ["localhost", "c0ffee", "kafka"] };
   expect(start(env, { raw: { host: "127.0.0.1" } }).options).toEqual({ ...opened, insecure: true });
   expect(start(env, { isSecured: true }).options).toEqual(opened);
+  const onIpv6 = start(env, { raw: { advertisedHost: "2001:db8::1" } });
+  expect(onIpv6.options.allowedHost).toEqual(["localhost", "c0ffee", "[2001:db8::1]", "kafka"]);
   expect(start({ ...env, VITRINE_CONSOLE: "false" }).options).toEqual({});
 });
 
