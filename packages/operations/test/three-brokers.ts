@@ -12,6 +12,9 @@ import type { ProcessControl } from "../src/cluster/process-control.ts";
 
 export type ThreeBrokers = ReturnType<typeof threeBrokers>;
 
+/** The gateway's own requests are a node's, which no ACL limits. */
+export const WITH_AUTHORIZER = { "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer" };
+
 const STATE_AFTER = {
   kill: "exited",
   stop: "exited",
