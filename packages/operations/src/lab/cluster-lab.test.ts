@@ -104,7 +104,7 @@ test("acks: only acks=all loses nothing with its leader, and only idempotence pr
   ]);
 });
 
-test("min-insync: only acks=all with min.insync.replicas=3 is rejected, and acks=1 is unreadable meanwhile", async () => {
+test("min-insync: only acks=all with min.insync.replicas=3 is rejected, and acks=1 is unreadable", async () => {
   const { counts, seen } = await startLab().run("min-insync");
   expect(counts.map(({ refused, lost }) => [refused, lost])).toEqual([
     [undefined, 0],
@@ -183,7 +183,7 @@ test("slow-consumer: only the member with long polls is evicted, and its records
   expect(seen.slice(1)).toEqual([expect.stringContaining(`${repeated} records`), expect.stringContaining("stayed")]);
 });
 
-test("rebalance-storm: the classic protocol revokes all 12 partitions each time, KIP-848 only the 4 that move", async () => {
+test("rebalance-storm: the classic protocol revokes all 12 partitions, KIP-848 only the 4 that move", async () => {
   const [classic, consumer] = (await startLab(20).run("rebalance-storm")).counts;
   // Three members each leave and join.
   expect([classic!.taken_away, consumer!.taken_away]).toEqual([6 * 12, 6 * 4]);
