@@ -86,7 +86,7 @@ test("XD1 XD6 XD9 each event changes its own row, at the time of its commit", ()
 });
 
 test("XD10 a flaw names its column, and whether the source added or dropped that", () => {
-  const newestEvent = { sentMs: 1_500, fields: ["id", "a", "b"] };
+  const newestEvent = { sentMs: 1_500, fields: ["id", "b"] };
   const { send, flaws } = start("id INT PRIMARY KEY, a INT, b STRING", { newestEvent });
   const rows = [{ a: 1, old: 0 }, { b: "x" }, { a: "one", b: "y", c: 3 }, { a: 4, b: PLACEHOLDER }];
   expect(rows.map((row, id) => send("u", { id }, row, "id=int32")[0]![1])).toEqual([
