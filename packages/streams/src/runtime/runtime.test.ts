@@ -5,6 +5,8 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { StateDirectory } from "../state/state-directory.ts";
 import { CommitCycle } from "./commit-cycle.ts";
 import { checkProgressSize, decodeProgress, encodeProgress } from "./commit-metadata.ts";
+import { eventTimeOf, stampedForBroker } from "./changelog-time.ts";
+import { Log } from "./log.ts";
 import { connectionOf, settingsOf } from "./settings.ts";
 
 test.each([
@@ -106,3 +108,45 @@ test("instances lock different slots, and a slot keeps its process id", () => {
   second.close();
   third.close();
 });
+
+test("each kind of warning has ten lines in ten seconds, and the next line counts the omitted ones", () => {
+  const clock = vi.spyOn(performance, "now").mockReturnValue(0);
+  onTestFinished(() => clock.mockRestore());
+  const lines: string[] = [];
+  const log = new Log({ applicationId: "app", bootstrapServers: "a:1", logger: (_level, line) => lines.push(line) });
+  for (let count = 0; count < 13; count++) log.warnThrottled("retry", "retry");
+  log.warnDropped("join", "no_join_match", null);
+  log.warnDropped("count", "late", { topic: "in", partition: 2, offset: 7 });
+  for (const nowMs of [9_999, 10_000, 10_001]) {
+    clock.mockReturnValue(nowMs);
+    log.warnThrottled("retry", `at ${nowMs}`);
+  }
+  expect(lines.slice(9)).toEqual([
+    "retry",
+    expect.stringContaining("operator count dropped a record because it is late (topic in, partition 2, offset 7)"),
+    "at 10000 (4 earlier warnings of this kind were omitted)",
+    "at 10001",
+  ]);
+});
+
+test.each([
+  ["window", -13, true],
+  ["window", -11, false],
+  ["key-value", -13, false],
+  ["key-value", 0.4, false],
+  ["key-value", 0.6, true],
+] as const)(
+  "SM11: the changelog record of a %s store, %f hours ahead, gets the clock's time: %s",
+  (kind, hours, isStamped) => {
+    const nowMs = 1_700_000_000_000;
+    const record = {
+      key: "k",
+      value: "v",
+      timestampMs: nowMs + hours * 3_600_000,
+      headers: [{ key: "own", value: null }],
+    };
+    const sent = stampedForBroker(record, kind, nowMs);
+    expect([sent.timestampMs, sent.headers[0]]).toEqual([isStamped ? nowMs : record.timestampMs, record.headers[0]]);
+    expect(eventTimeOf(sent)).toBe(record.timestampMs);
+  },
+);
