@@ -137,6 +137,8 @@ test("an operator's markers end only the named producer's transaction in the nam
     NOT_LEADER,
     [stateOf(first, 5, 8), stateOf(second, 2, -1)],
   ]);
+  const committed = cluster.client.fetch("users", { partition: 1 }, { to: 2, isolationLevel: 1 });
+  expect(committed).toMatchObject({ lastStableOffset: 6 + 1 + 1, abortedTransactions: [] });
   expect(cluster.audited("abort-transaction").toSorted()).toEqual([
     `orders, transaction of producer ${second.producerId} in partition 2: open > aborted`,
     `users, transaction of producer ${second.producerId} in partition 1: open > committed`,
