@@ -1,4 +1,6 @@
 /** A gateway in front of three real brokers. All of them run in the test's thread, under virtual time. */
+import { once } from "node:events";
+import { type IncomingMessage, request as httpRequest } from "node:http";
 import type { ProcessRow } from "@vitrine/api";
 import { sharedCluster } from "@vitrine/kafka-client/engine";
 import { LiveCluster } from "@vitrine/monitoring/live-state";
@@ -28,13 +30,15 @@ export type Gateway = Awaited<ReturnType<typeof startGateway>>;
 /** Compiling the document costs more than most tests. */
 let description: Description | undefined;
 
+/** With the `nodeId` of a broker, the server is that broker's own instead. */
 export async function startGateway(
   cluster = new SmallCluster(QUICK_COORDINATORS),
   optionsOf: (cluster: SmallCluster) => Partial<HttpApiOptions> = () => ({}),
+  nodeId = GATEWAY_ID,
 ) {
   stopClock();
-  cluster.addObserver(GATEWAY_ID);
-  const { broker, network } = cluster.nodes.get(GATEWAY_ID)!;
+  if (nodeId === GATEWAY_ID) cluster.addObserver(nodeId);
+  const { broker, network } = cluster.nodes.get(nodeId)!;
   cluster.until(() => broker.hasCaughtUp && broker.hasQuorum(), "the gateway to catch up");
   vi.setSystemTime(cluster.wallMs);
   const engine = embeddedEngine({ broker, peers: network, nowMs: () => performance.now() });
@@ -43,14 +47,15 @@ export async function startGateway(
   live.start({ ticks: false });
   const app = await createHttpServer({
     cluster: shared,
-    role: "gateway",
+    role: nodeId === GATEWAY_ID ? "gateway" : "broker",
     guard: { clusterId: engine.clusterId, token: TOKEN },
     processControl: processesOf(cluster),
     faults: broker.faults,
     live: liveEndpoints(live),
     ...optionsOf(cluster),
   });
-  // This also loads every route, so that virtual time does not run during an import.
+  // Virtual time must not run during an import. The document loads every route.
+  await import("typebox/compile");
   description ??= new Description((await app.inject({ url: "/openapi.json", headers: WITH_HOST })).json<OpenApi>());
 
   const step = async (ms: number) => {
@@ -63,11 +68,12 @@ export async function startGateway(
   const finish = async <Result>(work: Promise<Result>): Promise<Result> => {
     const state = { isDone: false };
     void Promise.allSettled([work]).then(() => (state.isDone = true));
-    for (let steps = 0; !state.isDone; steps++) await step(steps < 200 ? 1 : 10);
+    for (let steps = 0; !state.isDone; steps++) await step(steps < 50 ? 1 : steps < 100 ? 10 : 50);
     return work;
   };
   onTestFinished(() => {
     live.stop();
+    app.server.closeAllConnections();
     return finish(app.close());
   });
 
@@ -89,7 +95,17 @@ export async function startGateway(
     if (status >= 300) throw new Error(`${method} ${url}: ${text}`);
     return json;
   };
+  let listening: Promise<string> | undefined;
+  const listen = async () => new URL(await (listening ??= app.listen({ port: 0, host: "127.0.0.1" })));
+  /** A streamed response, which needs a socket. */
+  const open = async (method: Method, url: string, headers: Headers = {}) => {
+    const request = httpRequest(new URL(url, await listen()), { method, headers, agent: false }).end();
+    const [response] = (await finish(once(request, "response"))) as [IncomingMessage];
+    return response;
+  };
   return {
+    listen,
+    open,
     cluster,
     app,
     engine,

@@ -9,6 +9,7 @@ const REQUESTS = {
   writeOrders1: ["POST", "/topics/orders/partitions/1/values", { value: 1 }],
   writeUsers: ["POST", "/topics/users/records", { value: 1 }],
   readOrders0: ["GET", "/topics/orders/records?partitions=0"],
+  readOneOfOrders0: ["GET", "/topics/orders/partitions/0/records/0"],
   readOrders1: ["GET", "/topics/orders/partitions/1/records/0"],
   readUsers: ["GET", "/topics/users/records"],
   commitAudit: ["PUT", "/groups/audit/offsets", { users: { 0: 1 } }],

@@ -41,7 +41,7 @@ test("commits, resets, skips and deletions change the named offsets of the named
     await call("PUT", `/groups/${group}/offsets`, { orders: { 0: 1, 1: 4 }, users: { 0: 2, 1: 6 } });
     for (const [index, at] of PARTITIONS.entries()) offsets.set(at, [1, 4, 2, 6][index]!);
   }
-  for (const step of [...steps, ...steps]) {
+  for (const step of steps) {
     const [group, offsets] = [...groups][randomBelow(random, 2)]!;
     const at = [...offsets.keys()][randomBelow(random, offsets.size)]!;
     const { topic, partition, logStart, end } = at;

@@ -1,6 +1,4 @@
 /** The routes that describe logs and transactions, on real brokers, compared with what the test wrote. */
-import { once } from "node:events";
-import { type IncomingMessage, request } from "node:http";
 import { text } from "node:stream/consumers";
 import type { BatchesReply, PartitionProducerList, Problem, TopicDetail, TransactionList } from "@vitrine/api";
 import { expect, test } from "vitest";
@@ -121,7 +119,7 @@ test("batches, single records and contents distinguish committed, open and abort
 });
 
 test("a compaction and a deletion remove records from the named partition, or from all", async () => {
-  const { app, call, createTopic, finish, get, status } = await startGateway();
+  const { call, createTopic, finish, get, open, status } = await startGateway();
   await createTopic("prices", [4, 6, 5]);
   expect(await status("POST", "/topics/prices/compact")).toBe(409);
   await call("PATCH", "/topics/prices/config", { "cleanup.policy": "compact,delete" });
@@ -135,11 +133,7 @@ test("a compaction and a deletion remove records from the named partition, or fr
     complete: true,
     partitions: [{ partition: 1, records_removed: 2 }],
   });
-  // A streamed reply needs a socket.
-  const base = await app.listen({ port: 0, host: "127.0.0.1" });
-  const options = { method: "POST", headers: { accept: "text/event-stream" }, agent: false };
-  const responded = once(request(`${base}/topics/prices/compact`, options).end(), "response");
-  const events = await finish(responded.then(([response]) => text(response as IncomingMessage)));
+  const events = await finish(text(await open("POST", "/topics/prices/compact", { accept: "text/event-stream" })));
   expect(JSON.parse(/event: result\ndata: (.*)\n\n$/.exec(events)![1]!)).toMatchObject({
     records_removed: 1 + 3,
     partitions: [1, 0, 3].map((removed, partition) => ({ partition, records_removed: removed })),
