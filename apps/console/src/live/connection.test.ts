@@ -2,10 +2,10 @@ import { partitionColumns } from "@vitrine/api";
 import { LiveSocket } from "@vitrine/live-client";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { partition } from "../../test/fixtures.ts";
-import { failure, show } from "../../test/page.ts";
+import { failure, show, showHook } from "../../test/page.ts";
 import { http, liveHttp } from "../rest/http.ts";
 import { connection } from "./connection.ts";
-import { isPointInTime, pointInTimeStore } from "./point-in-time.ts";
+import { isPointInTime, pointInTimeStore, useIsChanged } from "./point-in-time.ts";
 import { forgetView, liveStore, viewState } from "./store.ts";
 
 const VIEW = "topic:orders";
@@ -123,4 +123,16 @@ test("at an earlier time, pages read metadata as it was, and cannot write", asyn
 test("`at` is an offset, a date or a relative time, but not the event id of an older link", () => {
   const times = ["70", "2026-06-15", "2026-06-15T12:00:00.5+02:00", "-1.5h", "-300"];
   expect([...times, "now", "5m", "70-3", "a1:70", "", undefined].filter(isPointInTime)).toEqual(times);
+});
+
+test("a row is marked as changed only in its own view, and only at an earlier time", async () => {
+  const { page, result } = await showHook(() => [
+    useIsChanged("a", "1"),
+    useIsChanged("a", "2"),
+    useIsChanged("b", "1"),
+  ]);
+  await page.run(() => pointInTimeStore.setState({ changes: new Map([["a", new Set(["1"])]]) }));
+  expect(result()).toEqual([false, false, false]);
+  await page.run(() => pointInTimeStore.setState({ pointInTime: { at: "7", offset: 7, ts: 1, error: null } }));
+  expect(result()).toEqual([true, false, false]);
 });

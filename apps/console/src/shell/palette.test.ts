@@ -24,7 +24,7 @@ test("each command and resource opens its own page", async () => {
     orders: "/topics/orders",
     billing: "/groups/billing",
     "broker 2": "/brokers/2",
-    "drain broker 1": "/reassignments?goal=empty&broker=1",
+    "drain broker 2": "/reassignments?goal=empty&broker=2",
     "publish orders": "/topics/orders?tab=produce",
     "tail orders": "/topics/orders?tab=messages",
     "upload orders": "/topics/orders?import=1",

@@ -13,9 +13,9 @@ const connector = `/services/connect/connectors/${names.connector}`;
 const resources = (sourceTopic: string, resultTopic: string, config: object): Record<string, unknown> => ({
   [source]: { config },
   [result]: { config },
-  [queue]: { topics: [resultTopic] },
+  [queue]: { topics: [names.resultTopic, resultTopic] },
   [group]: {},
-  [`${group}/lag`]: { partitions: [{ topic: resultTopic }] },
+  [`${group}/lag`]: { partitions: [{ topic: names.resultTopic }, { topic: resultTopic }] },
   [`${connector}/config`]: { "kafka.topic": sourceTopic },
   "/sql/catalog": {
     sources: [

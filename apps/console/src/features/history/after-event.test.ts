@@ -54,3 +54,8 @@ test("an event that left no trace in the metadata does not claim to show its eff
   const unchanged = { data: data.slice(0, 1), quorum_losses: [] };
   expect(pointAfter(event(process("frozen")), unchanged)).toEqual({ at: "10", showsEffect: false });
 });
+
+test("an election leads to the step of its own controller, not to an earlier election", () => {
+  const elections = [step(11, 60_100, { ...elected, controller: 3 }), step(13, 60_200, elected)];
+  expect(pointAfter(event(elected), { data: elections, quorum_losses: [] })?.at).toBe("13");
+});

@@ -44,6 +44,7 @@ test("a CSV file is previewed by line, and sent with the chosen key and the topi
     "5 | 3 | Bern",
   ]);
   expect(page.has("import-key-schema")).toBe(false);
+  expect(page.has("Protobuf message")).toBe(false);
   await page.fill("Key field", "id");
   await start();
   const query = Object.fromEntries(new URLSearchParams(page.writes[0]![0].split("?")[1]));

@@ -1,7 +1,8 @@
 import type { TopicFields } from "@vitrine/api";
+import * as client from "@vitrine/live-client";
 import { createElement as h } from "react";
-import { expect, test } from "vitest";
-import { alice, ATTACHED, partition, topic, topicView } from "../../../test/fixtures.ts";
+import { expect, test, vi } from "vitest";
+import { acl, alice, ATTACHED, partition, topic, topicView } from "../../../test/fixtures.ts";
 import { failure, type Setup, show } from "../../../test/page.ts";
 import { ndjson } from "../../../test/records.ts";
 import { PracticeBar } from "./practice-bar.tsx";
@@ -107,11 +108,40 @@ test("compaction runs after a confirmation, and only on a compacted topic", asyn
 });
 
 test("each control requires its own permission", async () => {
-  const page = await showBar({ user: alice("READ TOPIC orders") });
+  const acls = [acl("READ TOPIC orders"), acl("READ GROUP console-", { pattern_type: "PREFIXED" })];
+  const page = await showBar({ user: { ...alice(), acls } });
   expect(["write", "flow", "compact", "add-consumer"].map((name) => page.disabledReason(`practice-${name}`))).toEqual([
     "Requires WRITE on topic orders.",
     "Requires WRITE on topic orders.",
     "Requires DELETE on topic orders.",
-    expect.stringMatching(/^Requires READ on group console-practice-/),
+    expect.stringMatching(/^Requires DELETE on group console-practice-/),
   ]);
+});
+
+test("each consumer has its own partitions and speed, and leaves when it fails or the page closes", async () => {
+  const page = await showBar({});
+  const members: Parameters<typeof client.joinGroup>[2][] = [];
+  const left: number[] = [];
+  vi.spyOn(client.LiveSocket.prototype, "start").mockImplementation(() => undefined as never);
+  vi.spyOn(client, "joinGroup").mockImplementation((_socket, _request, handlers) => {
+    const number = members.push(handlers);
+    return { close: () => left.push(number) } as never;
+  });
+  for (let added = 0; added < 3; added++) await page.click("practice-add-consumer");
+  await page.run(() => {
+    for (const [at, orders] of [[2, 0], [], [1]].entries())
+      members[at]!.assigned?.({ memberId: `m${at}`, partitions: { orders } } as never);
+    members[2]!.revoked?.({} as never, "rebalance" as never);
+  });
+  await page.click(page.all("practice-slow")[1]!);
+  expect(page.texts(/^practice-consumer-/)).toEqual([
+    "Consumer 1 partitions 0, 2 Slow",
+    "Consumer 2 idle: more consumers than partitions Slow",
+    "Consumer 3 rebalancing Slow",
+  ]);
+  expect(page.all("practice-slow").map(({ props }) => props["aria-pressed"])).toEqual([false, true, false]);
+  await page.run(() => members[1]!.failed?.({ status: 403, title: "Denied", detail: "No access." } as never));
+  expect([left, page.text()]).toEqual([[2], expect.stringContaining("Consumer 2 stopped.")]);
+  await page.update(null);
+  expect(left).toEqual([2, 1, 3]);
 });

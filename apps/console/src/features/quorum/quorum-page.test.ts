@@ -3,6 +3,7 @@ import { createElement as h } from "react";
 import { expect, test } from "vitest";
 import { clusterView } from "../../../test/fixtures.ts";
 import { show } from "../../../test/page.ts";
+import { memberName } from "./member-name.ts";
 import { QuorumPage } from "./quorum-page.tsx";
 
 const member = (node: number, role: QuorumFields["role"], leo: number, fetchAgeMs: number | null) =>
@@ -82,4 +83,11 @@ test.each([
   const cluster = clusterView(undefined, { quorum: { epoch: 17, voters: [1, 2, 3], ...quorum } });
   const page = await show(h(QuorumPage), { views: { cluster, quorum: { rows: rows.slice(0, 2) } } });
   expect(page.figures()).toMatchObject({ Quorum: state, Leader: leader, "Metadata log end": "–" });
+});
+
+test("only an observer that is not among the known nodes is the gateway", () => {
+  const names = (nodes: string[]) =>
+    [true, false].flatMap((voter) => [1, 9].map((node) => memberName({ node, voter }, nodes)));
+  expect(names(["1"])).toEqual(["node 1", "node 9", "node 1", "gateway"]);
+  expect(names([])).not.toContain("gateway");
 });

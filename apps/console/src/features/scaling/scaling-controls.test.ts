@@ -94,3 +94,16 @@ test("Keep ends the drain, and a broker can be added only where the gateway cont
   await page.push({ cluster: clusterView(undefined, { process_control: false }) });
   expect(page.text()).toBe("");
 });
+
+test("a removal warns of the broker's credentials only where the gateway cannot erase its files", async () => {
+  const page = await showControls({ "PUT /brokers/4/drain": plan });
+  await page.click("Remove");
+  expect(page.text()).not.toContain("Removal revokes nothing");
+  await page.push({
+    cluster: clusterView(
+      [1, 2, 3, 4].map((id) => node(id)),
+      { process_control: false },
+    ),
+  });
+  expect(page.text()).toContain("Removal revokes nothing");
+});

@@ -113,4 +113,5 @@ test("a partition's drawer aborts a known transaction by its id, and a hanging o
   const user = alice("READ TOPIC orders", "WRITE TRANSACTIONAL_ID pay");
   const restricted = await show(h(TransactionsPage), { url: "/?held=orders/3", views, http, user });
   expect([701, 709].map((id) => restricted.disabledReason(`holder-${id}-abort`) === null)).toEqual([true, false]);
+  expect(restricted.disabledReason("transaction-pay-abort")).toBeNull();
 });

@@ -239,3 +239,9 @@ test("records are deleted within the bounds of the chosen partition, or from all
     "DELETE /topics/orders/records",
   ]);
 });
+
+test.each(["", "q=key+%3D"])("Enter does not search for an empty or incomplete condition (%s)", async (query) => {
+  const { page } = await showTab(query);
+  await page.fire(page.find("tail-filter"), "onSubmit");
+  expect(page.url).not.toContain("find=");
+});

@@ -32,6 +32,7 @@ test("emptying counts and changes only the topics that allow it, and reports eac
     ["no leader.", "emptied"],
     "1 of 2 topics done, 1 failed",
   ]);
+  expect(["many-topics-loss", "many-topics-typed"].filter((id) => page.has(id))).toEqual([]);
   await page.click("many-topics-close");
   expect([page.writes.flat(), done]).toEqual([["DELETE /topics/a/records", "DELETE /topics/c/records"], ["c"]]);
 });
