@@ -316,3 +316,31 @@ test("QU3, QW2: a receive creates the queue of a topic, but not again after its 
   await expect(receive("orders")).rejects.toThrow("was deleted, and a receive does not create it again");
   expect(await receive("payments")).toMatchObject([{ topic: "payments" }]);
 });
+
+test("QD4, QD7: a job whose record is gone needs a copy, and a dead letter of another topic is skipped", async () => {
+  const { queues, engine, admin, mail } = await start("native", seededDraws(8));
+  await mail.receive(4);
+  await mail.acknowledge(mail.inState("in_flight"), ["reject"]);
+  await mail.checkFigures();
+  const letters = await mail.checkDead();
+  const gone = letters.map(({ job }) => job).toSorted((a, b) => a.offset - b.offset)[0]!;
+  await admin.deleteRecords(gone, gone.offset + 1);
+  const headers = Object.entries({ group: mail.name, topic: "payments", partition: "0", offset: "9" }).map(
+    ([name, value]) => ({ key: `__dlq.errors.${name}`, value: Buffer.from(value) }),
+  );
+  const { offset } = await new Producer(engine).produce({ topic: "failed", key: null, value: "foreign", headers });
+  const returning = { engine, target: (await queues.deadLetterTarget(mail.name))!, inPlace: await queues.jobControl() };
+  expect(await redriveDeadJobs(returning, 10)).toEqual({
+    redriven: letters.length - 1,
+    remaining: 1,
+    needs_copy: 1,
+    skipped: [{ partition: 0, offset, reason: `payments is not a topic of queue ${mail.name}` }],
+  });
+  const { at } = letters.find(({ job }) => job === gone)!;
+  await expect(retryDeadJob(returning, at)).rejects.toThrow(`offset ${gone.offset} of orders-${gone.partition}`);
+  expect(await redriveDeadJobs({ ...returning, inPlace: null }, 10)).toEqual({
+    redriven: 1,
+    remaining: 0,
+    skipped: [],
+  });
+});
