@@ -8,6 +8,7 @@ import { FEW_COORDINATORS, startListeningBroker } from "../../../connect/test/on
 import { skipWaits } from "../../../connect/test/skipped-waits.ts";
 import { commitInside, createUnevenLogs, seededDraws } from "../../../connect/test/uneven-logs.ts";
 import { mirrorCheckpoint } from "./mirror-checkpoint.ts";
+import { mirrorHeartbeat } from "./mirror-heartbeat.ts";
 import { writeCheckpoint } from "./mirror-records.ts";
 import { mirrorSource } from "./mirror-source.ts";
 
@@ -131,4 +132,19 @@ test("IO90 IO91 each record is copied once to its partition, and groups continue
       .map(({ topic, partition, downstream }) => ({ topic, partition, offset: downstream }));
     expect(await target.fetchOffsets(group)).toMatchObject(group === "billing" ? rows.with(1, ahead) : rows);
   }
+});
+
+test("IO91 a heartbeat names the source and then the target, and has its own time", async () => {
+  const source = await startSource(mirrorHeartbeat, {
+    "source.cluster.alias": "east",
+    "target.cluster.alias": "north",
+  });
+  const [{ topic, key, value, timestampMs, sourcePartition }] = (await source.next(1)) as [SourceRecord];
+  await source.stop();
+  expect([topic, text(key!.value), sourcePartition]).toEqual([
+    "heartbeats",
+    "\0\x04east\0\x05north",
+    { sourceClusterAlias: "east", targetClusterAlias: "north" },
+  ]);
+  expect(Number((value!.value as Buffer).readBigInt64BE(2))).toBe(timestampMs);
 });
