@@ -64,6 +64,7 @@ export async function runChecks(
     const isOk = exitCode === 0;
     if (echo) console.log(`${isOk ? "ok  " : "FAIL"} ${name} (${seconds.toFixed(1)} s)`);
     if (echo && !isOk) console.log(output.trimEnd());
+    if (echo && !isOk && program === "oxfmt") console.log("To correct the formatting, run: pnpm format");
     results.push(isOk ? { name, status: "passed" } : { name, status: "failed", detail: output.slice(-4000) });
   }
   return results;
