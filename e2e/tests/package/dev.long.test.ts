@@ -37,7 +37,7 @@ test("a debugger stops a broker at a line of its source, and sees its threads' s
   expect(await (await fetch(`${gateway}/client.js`)).text()).toContain("export");
 
   process.kill(Number(/broker 1: (\d+)/.exec(output)![1]), "SIGUSR1");
-  const inspectorUrl = () => /ws:\/\/\S+/.exec(readFileSync(join(dir, "logs/broker-1.out"), "utf8"))?.[0];
+  const inspectorUrl = () => /^\[broker-1] .*(ws:\/\/\S+)\n/m.exec(output)?.[1];
   await expect.poll(inspectorUrl, POLL).toBeDefined();
   const socket = stack.adopt(new WebSocket(inspectorUrl()!), (one) => one.close());
   await once(socket, "open");

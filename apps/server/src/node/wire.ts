@@ -248,7 +248,8 @@ async function openStore(
     ignoreInGit(config.dataDir, patterns, (message) => logger.write("warn", message));
     return { ok: true, store };
   } catch (error) {
-    logger.write("error", "the log directory cannot be opened", { error: String(error) });
+    const stack = error instanceof Error ? error.stack : undefined;
+    logger.write("error", "the log directory cannot be opened", { error: String(error), stack });
     logger.flush();
     return {
       ok: false,
