@@ -2,7 +2,12 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { captured } from "../../../cli/test/command-runner.ts";
+import { temporaryDirectory } from "../../test/temporary-directory.ts";
+import { readAdminFile } from "../node/security/admin-file.ts";
 import { writeBundle } from "./bundle.ts";
+import { resetPassword } from "./reset-password.ts";
+import { securityFiles } from "./security-files.ts";
 
 test("an added host has the first host's settings and its own identity, and the others do not change", async () => {
   const out = mkdtempSync(join(tmpdir(), "vitrine-bundle-"));
@@ -64,4 +69,26 @@ test("names are added and removed without a change to other settings, and a reje
   expect(namesOf("b.test").removed).toEqual([]);
   rmSync(join(out, "operator/security/cluster-ca.pem"));
   await expect(writeBundle({ out, allowedHost: ["new.test"] })).rejects.toThrow("needs the CA");
+});
+
+test("a password reset rewrites the files of its own directory only, and redirects from the bundle's", async () => {
+  const root = temporaryDirectory({ password: "the new password\n" });
+  const out = join(root, "bundle");
+  await writeBundle({ out, host: ["a.test", "b.test"] });
+  const reset = (dir: string) =>
+    captured(() => resetPassword({ dataDir: join(out, dir), passwordFile: join(root, "password") }));
+  const changed = () =>
+    ["operator", "a.test", "b.test"].filter(
+      (dir) => readAdminFile(securityFiles(join(out, dir)).admin).password === "the new password",
+    );
+  expect([(await reset("")).exitCode, (await reset("a.test/data")).exitCode, changed()]).toEqual([1, 1, []]);
+  expect([(await reset("b.test")).stdout, changed()]).toEqual([
+    expect.stringContaining("a stopped one when it starts"),
+    ["b.test"],
+  ]);
+  expect([(await reset("operator")).stdout, changed()]).toEqual([
+    expect.stringContaining("copy that file"),
+    ["operator", "b.test"],
+  ]);
+  expect(readFileSync(securityFiles(join(out, "operator")).curlConfig, "utf8")).toContain("admin:the new password");
 });
