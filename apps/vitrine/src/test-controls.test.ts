@@ -59,6 +59,7 @@ test("a wait for a group checks the named topics, and catching up needs every re
 
 test("a fault rule counts its own hits, which remain readable after its removal", async () => {
   const rule = await injectFault(send, { request: "Produce", topic: "orders", countOnly: true, skip: 1, times: 2 });
+  await expect(rule.waitForHits(undefined, { timeoutMs: 0 })).rejects.toThrow("has 0 of 2 hits after 0 ms");
   // The test's own requests bypass the rules.
   for (const partition of [0, 3, 1])
     await (

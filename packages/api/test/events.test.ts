@@ -56,6 +56,7 @@ test.each<[object, RegExp]>([
   [{ ...EVENTS.process, state: "down", reason: "killed" }, /^Node 2 is down: killed$/],
   [EVENTS.group, /^Member m left group billing, 3 members now: why$/],
   [{ ...GROUP, change: "coordinator" }, /^Broker 2 .* of group billing: why$/],
+  [{ ...GROUP, change: "state", state: "CompletingRebalance" }, /generation 6 with 3 members and /],
   [{ ...GROUP, change: "state", state: "Stable" }, /generation 6 with 3 members$/],
   [{ ...GROUP, change: "state", state: "Reconciling" }, /epoch 6 with 3 members$/],
   [EVENTS.repair, /^Broker 2 repaired offsets 10 to 12, 20 and 5 more of orders-7$/],

@@ -62,6 +62,13 @@ test("a compaction reports the superseded records of the selected partitions, on
   expect((await run("topics compact orders")).lines[0]).toMatch(/^Compacted orders: removed 5 records and/);
 });
 
+test("a drain lowers a replication factor only with --fewer-replicas", async () => {
+  await admin.ensureTopic({ name: "wide", partitions: 1, replicationFactor: 3, configs: {} });
+  expect((await run("brokers drain 2 --dry-run --force", { exitCode: 1 })).stderr).toContain("pass --fewer-replicas");
+  await run("brokers drain 2 --dry-run --fewer-replicas");
+  await run("topics delete wide");
+});
+
 test("an added broker gets its share in a balance, and loses it again when it is removed", async () => {
   const counts = () => [1, 2, 3, 4].map((id) => replicas().filter((list) => list.includes(id)).length);
   expect((await run("brokers add")).lines[0]).toMatch(/^Broker 4 has joined.*brokers balance --execute --url/);

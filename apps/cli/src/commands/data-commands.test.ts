@@ -20,7 +20,7 @@ const UNTIL = { timeout: 30_000, interval: 2 };
 const TOKEN = "token-of-the-tests";
 const node = await startBroker(FEW_COORDINATORS);
 const { engine } = node;
-const { run, close } = await commandRunner(
+const { run, url, close } = await commandRunner(
   defineDataCommands,
   { cluster: sharedCluster(engine), role: "gateway", guard: { clusterId: engine.clusterId, token: TOKEN } },
   ["--token", TOKEN],
@@ -194,4 +194,37 @@ test("produce applies its options to each line, and names the line at which it s
     "partition=2 offset=1 key=k2 header.a=1 header.b=2 value=<null>",
     'partition=2 offset=2 key=k5 value={"n":5,"id":"k5"}',
   ]);
+});
+
+test("a queue's description has each partition's backlog, and the settings that were altered", async () => {
+  await (await fetch(`${url}/v1/queues/mail`, { method: "PUT", body: '{"topic":"payments"}' })).text();
+  await run("groups alter mail --set max_deliveries=7 --set paused=true --set dead_letter_topic=123");
+  const { rows } = await run("groups describe mail");
+  const payments = logs.filter(({ topic }) => topic === "payments");
+  expect(rows.filter(([first]) => first === "payments")).toEqual(
+    payments.map(({ partition, start, end }) =>
+      words("payments", partition, start, end - start, end - start, 0, 0, 0, 0, 0),
+    ),
+  );
+  const total = payments.reduce((sum, { records }) => sum + records.length, 0);
+  expect(rows).toEqual(
+    expect.arrayContaining([
+      ["STATE", "Empty", "(paused)"],
+      words("TOTAL-LAG", total),
+      words("max_deliveries", 7),
+      words("dead_letter_topic", 123),
+    ]),
+  );
+});
+
+test("a wait prints the matching records, and fails if there are too few", async () => {
+  const { key } = logs[0]!.records[0]!;
+  const values = logs[0]!.records.filter((record) => record.key === key).map(({ value }) => value);
+  const command = `topics wait orders --filter key="${key}" --timeout 0 --count`;
+  expect((await run(`${command} ${values.length}`)).lines).toEqual(values);
+  expect((await run(`${command} ${values.length + 1}`, { exitCode: 1 })).stderr).toContain("timed out after 0 ms");
+  await commitInside(admin, seededDraws(3), "waiting", logs);
+  await run("groups reset waiting --to latest --topic orders");
+  await run("groups wait waiting --until caught-up --topic orders --timeout 10s");
+  await run("groups wait waiting --until caught-up --topic payments --timeout 0", { exitCode: 1 });
 });

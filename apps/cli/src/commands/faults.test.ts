@@ -43,7 +43,7 @@ test.each([
   ["add --topic other --disconnect after --share 25% --seed 9", { disconnect: "after", share: 0.25, seed: 9 }],
   ["add --topic other --count-only --share 0.5", { count_only: true, share: 0.5 }],
   ["outage --broker 2 --for 90s", { outage: "refuse", broker: 2, expires_in_ms: 90_000 }],
-  ["outage --hang --via kafka", { outage: "hang", via: "kafka" }],
+  ["outage --hang --via kafka --schema-registry", { outage: "hang", via: "kafka", schema_registry: true }],
 ])("faults %s", async (options, rule) => {
   expect((await add(options)).rule).toMatchObject(rule);
 });

@@ -1,4 +1,4 @@
-/** Runs the commands for Streams applications, queues and waits against a real broker. */
+/** Runs the commands for Streams applications against a real broker. */
 import { Admin } from "@vitrine/kafka-client";
 import { sharedCluster } from "@vitrine/kafka-client/engine";
 import { afterAll, expect, test } from "vitest";
@@ -16,7 +16,7 @@ import { defineDataCommands } from "../definitions/data.ts";
 const TOKEN = "token-of-the-tests";
 const node = await startListeningBroker(FEW_COORDINATORS);
 const { engine } = node;
-const { run, url, close } = await commandRunner(
+const { run, close } = await commandRunner(
   defineDataCommands,
   { cluster: sharedCluster(engine), role: "gateway", guard: { clusterId: engine.clusterId, token: TOKEN } },
   ["--token", TOKEN],
@@ -63,37 +63,4 @@ test("a reset rewinds the selected inputs and deletes internal topics, but not i
     expect((await run(`streams reset app ${options}${mode}`)).rows).toEqual(expected);
   await expect.poll(() => internal.filter((name) => engine.topic(name)), { interval: 2 }).toEqual([internal[1]]);
   await run("streams reset app --to yesterday", { exitCode: 1 });
-});
-
-test("a queue's description has each partition's backlog, and the settings that were altered", async () => {
-  await (await fetch(`${url}/v1/queues/mail`, { method: "PUT", body: '{"topic":"payments"}' })).text();
-  await run("groups alter mail --set max_deliveries=7 --set paused=true --set dead_letter_topic=123");
-  const { rows } = await run("groups describe mail");
-  const payments = logs.filter(({ topic }) => topic === "payments");
-  expect(rows.filter(([first]) => first === "payments")).toEqual(
-    payments.map(({ partition, start, end }) =>
-      words("payments", partition, start, end - start, end - start, 0, 0, 0, 0, 0),
-    ),
-  );
-  const total = payments.reduce((sum, { records }) => sum + records.length, 0);
-  expect(rows).toEqual(
-    expect.arrayContaining([
-      ["STATE", "Empty", "(paused)"],
-      words("TOTAL-LAG", total),
-      words("max_deliveries", 7),
-      words("dead_letter_topic", 123),
-    ]),
-  );
-});
-
-test("a wait prints the matching records, and fails if there are too few", async () => {
-  const { key } = logs[0]!.records[0]!;
-  const values = logs[0]!.records.filter((record) => record.key === key).map(({ value }) => value);
-  const command = `topics wait orders --filter key="${key}" --timeout 0 --count`;
-  expect((await run(`${command} ${values.length}`)).lines).toEqual(values);
-  expect((await run(`${command} ${values.length + 1}`, { exitCode: 1 })).stderr).toContain("timed out after 0 ms");
-  await commitInside(admin, seededDraws(3), "billing", logs);
-  await run("groups reset billing --to latest --topic orders");
-  await run("groups wait billing --until caught-up --topic orders");
-  await run("groups wait billing --until caught-up --topic payments --timeout 0", { exitCode: 1 });
 });

@@ -49,6 +49,16 @@ test("each flag reaches its own option", () => {
   expect(() => parse({ connectConfig, readOnly: true })).toThrow("cannot be combined with --read-only");
 });
 
+test("a secured gateway keeps its certificates in --tls-dir", () => {
+  const commandConfig = [
+    join(temporaryDirectory({ client: "security.protocol=SASL_SSL\nsasl.mechanism=SCRAM-SHA-512" }), "client"),
+  ];
+  expect(parse({ secure: true, commandConfig, tlsDir: "tls" }).secure).toEqual({
+    directory: resolve("tls"),
+    ownCertificate: null,
+  });
+});
+
 test("only a public address without --allowed-host accepts any host name", () => {
   const hostsOf = (raw: Partial<RawAttachOptions>) => accessOf(parse({ insecure: true, ...raw })).allowedHosts;
   expect([{}, { host: "0.0.0.0" }, { host: "2001:db8::1", allowedHost: ["a.test"] }].map(hostsOf)).toEqual([

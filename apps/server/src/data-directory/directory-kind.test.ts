@@ -40,6 +40,9 @@ const tree = () =>
     "unfinished/cluster.json": { incompleteBackup: true },
     "member/cluster.json": { member: {} },
     "project/bundle.json": {},
+    // Before the host's certificates were copied, and with a gateway.json that leaves the cluster's ID to a flag.
+    "bare-host/broker.json": { "cluster.id": "other" },
+    "bare-host/gateway.json": {},
   });
 
 test("each directory has its kind, and `up` names the command that starts it instead", () => {
@@ -59,6 +62,7 @@ test("each directory has its kind, and `up` names the command that starts it ins
     ["bundle/b/data", "node", false, `host ${join(root, "bundle/b")}\``],
     ["backup", "bundle-backup", true, `cp -a ${join(root, "backup")} bundle`],
     ["backup/c", "host", true, `cp -a ${join(root, "backup")} bundle`],
+    ["bare-host", "host", false, `host ${join(root, "bare-host")}\``],
     ["stray", "host", true, `host ${join(root, "stray")}\``],
   ] as const;
   for (const [name, kind, reachesHosts, advice] of cases) {

@@ -28,6 +28,7 @@ const CATALOG: Catalog = {
 test.each([
   ["sel", ["select"]],
   ["SHOW TOPICS; SHOW TA", ["TABLES"]],
+  ["SHOW TOPICS; SHOW TYPES; TER", ["TERMINATE"]],
   ["SELECT * FROM zo", ["zones", "zoo"]],
   ["SELECT Z", ["ZAP(", "ZEBRA", "ZIP", "ZTYPE", "`zulu`"]],
   ["SELECT * FROM zones WHERE Z", ["ZAP(", "ZIP", "ZONES", "ZTYPE"]],
