@@ -42,3 +42,20 @@ test("each view has its own rows, now and in the past, and events continue from 
   for (const query of ["limit=0", "limit=1&limit=2", "follow=maybe", "unknown=1"])
     expect(await status("GET", `/cluster/events?${query}`), query).toBe(422);
 });
+
+test("a stream of several views names each snapshot's view", async () => {
+  const { createTopic, finish, open } = await startGateway();
+  await createTopic("orders", [0, 0]);
+  await createTopic("users", [0, 0, 0]);
+  const response = await open("GET", "/live?view=topic:users&view=topic:orders", { accept: "text/event-stream" });
+  const readSnapshots = async () => {
+    let text = "";
+    for await (const chunk of response) {
+      const found = [...(text += String(chunk)).matchAll(/^event: snap\n(?:id: .*\n)?data: (.*)\n\n/gm)];
+      if (found.length === 2) return found.map(([, data]) => JSON.parse(data!) as Snapshot);
+    }
+    return [];
+  };
+  const snapshots = await finish(readSnapshots());
+  expect(snapshots.map(({ view, rows }) => `${view} ${rows.length}`)).toEqual(["topic:users 3", "topic:orders 2"]);
+});
