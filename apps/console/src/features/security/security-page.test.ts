@@ -177,6 +177,8 @@ test("a token is revoked by its id, and created with its days and scope", async 
     operation,
   }));
   expect(page.writes).toEqual([["DELETE /tokens/t2"], ["POST /tokens", { name: "ci", expires_in_days: 7, scope }]]);
+  await page.poll({ "GET /tokens": failure(400, "down") });
+  await page.pass(10_000);
   expect(page.text("token-secret")).toBe("the-secret");
 });
 
