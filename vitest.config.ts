@@ -42,13 +42,9 @@ export default defineConfig({
       { name: "transformed", include: TRANSFORMED_FILES },
     ].map((test) => ({ extends: true, test })),
     exclude: ["**/node_modules/**", "**/dist/**"],
-    setupFiles: [
-      "e2e/tools/runner/no-source-maps.ts",
-      "e2e/tools/runner/property-seed.ts",
-      "e2e/tools/runner/unit-setup.ts",
-    ],
+    runner: "./e2e/tools/runner/unit-runner.ts",
     pool: "threads",
-    // Reloading the modules for each file takes longer than the tests. `unit-setup.ts` cleans up between files.
+    // Reloading the modules for each file takes longer than the tests. `unit-runner.ts` cleans up between files.
     isolate: false,
     maxWorkers: "100%",
     // These limits detect hangs, and leave room for a busy machine.
