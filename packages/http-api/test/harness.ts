@@ -31,8 +31,15 @@ export interface TestResponse {
   readonly json: Record<string, never> & { [name: string]: unknown };
 }
 
-/** Servers with default options have the same document. Generating and compiling it costs more than most tests. */
-let defaultDescription: Promise<Description> | undefined;
+/** By `shapeOf` the options. Generating and compiling a document costs more than most tests. */
+const descriptions = new Map<string, Promise<Description>>();
+
+/** The routes depend on which options and members of options are set, and on the values of the primitive ones. */
+function shapeOf(value: unknown, depth = 2): unknown {
+  if (typeof value === "function") return "function";
+  if (typeof value !== "object" || value === null) return value;
+  return depth === 0 ? "object" : Object.entries(value).map(([name, member]) => [name, shapeOf(member, depth - 1)]);
+}
 
 export async function serve({
   engine = new MemoryEngine(),
@@ -50,15 +57,15 @@ export async function serve({
   });
   let base: Promise<string> | null = null;
   let description: Description | null = null;
+  const shape = JSON.stringify(shapeOf(options));
   const send: Harness["send"] = async (method, url, body, headers = {}) => {
     const isObject = typeof body === "object" && !Buffer.isBuffer(body);
     const payload = isObject ? JSON.stringify(body) : body;
     const all = { ...(isObject ? { "content-type": "application/json" } : {}), ...headers };
     if (!/ndjson|json-seq|csv/.test(headers["content-type"] ?? "") && !url.includes("split=")) {
       const given = payload === undefined ? {} : { payload };
-      description ??= await (Object.keys(options).length === 0
-        ? (defaultDescription ??= descriptionOf(app))
-        : descriptionOf(app));
+      if (!descriptions.has(shape)) descriptions.set(shape, descriptionOf(app));
+      description ??= await descriptions.get(shape)!;
       const response = await app.inject({
         method: method as "GET",
         url,
