@@ -1,5 +1,5 @@
 /** SQL services on an in-process broker. */
-import { mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ANONYMOUS } from "@vitrine/core";
@@ -21,6 +21,8 @@ export const ANYONE: Caller = { principal: ANONYMOUS, permissions: UNRESTRICTED 
 export const stream = (name: string, more = "") =>
   `CREATE STREAM ${name} (k STRING KEY, v INT) WITH (KAFKA_TOPIC='${name}', VALUE_FORMAT='JSON', PARTITIONS=1${more});`;
 
+/** Each task syncs its state file when it creates and closes it. In memory, that takes no time. */
+const TEMP = existsSync("/dev/shm") ? "/dev/shm" : tmpdir();
 const UNTIL_TIMEOUT_MS = 50_000;
 
 /**
@@ -50,7 +52,7 @@ export function startService(
   options: Partial<SqlServiceOptions> = {},
   whenFinished = onTestFinished,
 ) {
-  const stateDir = options.stateDir ?? mkdtempSync(join(tmpdir(), "vitrine-sql-"));
+  const stateDir = options.stateDir ?? mkdtempSync(join(TEMP, "vitrine-sql-"));
   const service = openSqlService({
     engine,
     serviceId,
