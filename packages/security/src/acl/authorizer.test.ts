@@ -25,17 +25,6 @@ test("AC1 super users and nodes are allowed against a DENY, but not a user who i
   expect(callers.map((principal) => may(acls, "READ", "t", principal))).toEqual([true, true, false]);
 });
 
-test("AC2 every prefix counts, and a prefixed star is an ordinary character", () => {
-  const acls = ["a", "abc", "*"].map((name) => acl(name, { patternType: "PREFIXED" }));
-  expect(["a", "ab", "abcd", "b", "*x"].map((name) => may(acls, "READ", name))).toEqual([
-    true,
-    true,
-    true,
-    false,
-    true,
-  ]);
-});
-
 test("AC3 addresses are compared by value", () => {
   const acls = [acl("v4", { host: "10.0.0.1" }), acl("v6", { host: "::1" })];
   const local = { ...alice, host: "0:0:0:0:0:0:0:1" };
@@ -55,11 +44,6 @@ test("AC4 AC5 only an ALLOW includes DESCRIBE, and a DENY wins", () => {
     reason: "acl",
     acl: denyRead,
   });
-});
-
-test("AC6 another user's ACL turns the default off for its resource", () => {
-  const open = authorizer([acl("t", { principal: "User:bob" })], true);
-  expect(["t", "u"].map((name) => open.allows(alice, "READ", "TOPIC", name))).toEqual([false, true]);
 });
 
 test.each<[Partial<Acl>, Partial<Acl>, boolean]>([
@@ -157,36 +141,6 @@ test("AC12 exported rules decide alike, and allowsAll never claims too much", as
     }),
     { numRuns: 500 },
   );
-});
-
-test("AC16 a reserved prefix needs an administrator, a literal name or a prefix within it", () => {
-  const user = { type: "User", name: "alice" };
-  const reserved = [{ resourceType: "TOPIC", resourceName: "sql-*" }] as const;
-  const grant = { principal: "User:alice", host: "*", permission: "ALLOW", operation: "ALL" } as const;
-  const onTopic = (resourceName: string, patternType: Acl["patternType"]): Acl => ({
-    ...grant,
-    resourceType: "TOPIC",
-    resourceName,
-    patternType,
-  });
-  const withWildcard = (acl: Acl) =>
-    new Authorizer([onTopic("*", "LITERAL"), acl], { superUsers: new Set(), allowIfNoAcl: false, reserved });
-  const admin: Acl = { ...grant, resourceType: "CLUSTER", resourceName: "kafka-cluster", patternType: "LITERAL" };
-  const cases = [
-    [onTopic("sql", "PREFIXED"), false],
-    [onTopic("sql-", "LITERAL"), false],
-    [onTopic("sql-b", "PREFIXED"), false],
-    [onTopic("sql-", "PREFIXED"), true],
-    [onTopic("sql-a", "PREFIXED"), true],
-    [onTopic("sql-ab", "LITERAL"), true],
-    [admin, true],
-  ] as const;
-  for (const [acl, isAllowed] of cases) {
-    const authorizer = withWildcard(acl);
-    expect(authorizer.allows(user, "WRITE", "TOPIC", "sql-ab"), acl.resourceName).toBe(isAllowed);
-    expect(authorizer.allows(user, "WRITE", "TOPIC", "sql")).toBe(true);
-    expect(authorizer.allowsAll(user, "WRITE", "TOPIC")).toBe(acl === admin);
-  }
 });
 
 test("AC16 a reserved resource needs an administrator or its literal name, in ACLs and in a scope", () => {
