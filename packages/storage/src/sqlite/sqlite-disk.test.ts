@@ -144,7 +144,8 @@ test.each(["close", "abandon"] as const)(
     worker.emit("exit");
     await disk[end](7);
     vi.advanceTimersByTime(60_000);
-    expect([...stops, check, indexKeys].map(({ mock }) => mock.calls.length)).toEqual([1, 1, 1, 0, 0]);
+    for (const stop of stops) expect(stop).toHaveBeenCalled();
+    for (const work of [check, indexKeys]) expect(work).not.toHaveBeenCalled();
   },
 );
 

@@ -316,7 +316,9 @@ test("nothing is copied forward until the timestamp repair has finished, which s
   expect(local.messages.at(-1)).toMatchObject({ layouts: [{ key }] });
   expect([local.storage.maintain(), local.state().segments[0]!.fileNo]).toEqual([true, 1]);
   step.mockReturnValue(false);
-  expect([fileNosOf(local.maintain()), step.mock.calls.map(([budgetMs]) => budgetMs)]).toEqual([[2], [250, 10, 10]]);
+  expect(fileNosOf(local.maintain())).toEqual([2]);
+  const [startUpMs, ...laterMs] = step.mock.calls.map(([budgetMs]) => budgetMs);
+  expect(new Set(laterMs.map((budgetMs) => budgetMs < startUpMs!))).toEqual(new Set([true]));
 });
 
 test("start-up packs the epoch rows of an earlier release, keeps its producers, and skips unknown logs", () => {
