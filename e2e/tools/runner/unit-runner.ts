@@ -5,7 +5,7 @@
 import "./no-source-maps.ts";
 import "./property-seed.ts";
 import { pathToFileURL } from "node:url";
-import { afterAll, TestRunner } from "vitest";
+import { afterAll, chai, TestRunner } from "vitest";
 import { useBundledThreads } from "./bundled-threads.ts";
 import { useDirectResolution } from "./direct-resolution.ts";
 import { beginFile } from "./file-cleanup.ts";
@@ -13,6 +13,8 @@ import { beginFile } from "./file-cleanup.ts";
 const importedPaths = new Set<string>();
 
 useBundledThreads();
+// The proxy doubles the cost of an assertion, only to report a misspelled matcher. The type check does that too.
+chai.config.useProxy = false;
 
 export default class UnitRunner extends TestRunner {
   override importFile(path: string, source: "collect" | "setup"): unknown {
