@@ -2,6 +2,7 @@
 import { checkoutBuild } from "@vitrine/app-vitrine/checkout-build";
 import { ALL_CHECKS, runChecks } from "../check.ts";
 import { runCommand } from "../run-command.ts";
+import buildConsole from "./build-console.ts";
 import { BUILD_DIR_VARIABLE } from "./bundled-threads.ts";
 import { runWithResults } from "./results-file.ts";
 import { simulate } from "./simulation.ts";
@@ -63,8 +64,13 @@ export async function runSuites({ tiers, files, simulates, echo }: Selection): P
     filesOf("check").length > 0 ? report("check", () => runChecks(echo, ALL_CHECKS, { niceness: 19 })) : [];
   const needsPrograms = isLong ? filesOf("processes").length > 0 : files.includes(CLIENTS_FILE);
   const prepared = needsPrograms ? preparePrograms(isLong ? "long" : "full", echo) : [];
+  // After a failure, each suite's global setup builds it again and reports the error.
+  const needsConsole = filesOf("browser").length + filesOf("processes").length > 0;
+  const consoleBuilt = needsConsole ? buildConsole().catch(() => undefined) : undefined;
 
-  const results = [...(await runFiles("unit")), ...(await runFiles("browser"))];
+  const results = [...(await runFiles("unit"))];
+  await consoleBuilt;
+  results.push(...(await runFiles("browser")));
   const failures = await prepared;
   results.push(...(failures.length > 0 ? failures : await runFiles("processes")));
   return [...results, ...(await simulated), ...(await checked)];
