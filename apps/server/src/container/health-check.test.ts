@@ -10,7 +10,7 @@ import type { Progress } from "../up/progress.ts";
 import { healthCheck } from "./health-check.ts";
 import { withReadyLines } from "./ready-lines.ts";
 
-test("CM12 a container is healthy when its broker and its gateway are ready, and in sync if that is asked", async () => {
+test("CM12 a container is healthy when its broker and gateway are ready, and in sync on request", async () => {
   let failing = "";
   const server = createServer((request, response) =>
     response.writeHead(request.url === failing ? 503 : 200).end("why"),
