@@ -115,6 +115,7 @@ export const SLOW_UNIT_FILES: readonly string[] = [
   "packages/metadata/src/model.test.ts",
   "packages/monitoring/src/cluster-problems/dormant-groups.test.ts",
   "packages/monitoring/src/cluster-problems/slow-consumers.test.ts",
+  "packages/operations/src/lab/cluster-lab.test.ts",
   "packages/operations/src/move/move-model.test.ts",
   "packages/operations/test/waits/wait-model.test.ts",
   "packages/protocol/test/fuzz.test.ts",
