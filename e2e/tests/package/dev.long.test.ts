@@ -72,4 +72,7 @@ test("a debugger stops a broker at a line of its source, and sees its threads' s
     return pausedLines;
   };
   await expect.poll(writeAndLook, POLL).toEqual([lineNumber]);
+
+  process.kill(Number(/broker 2: (\d+)/.exec(output)![1]), "SIGKILL");
+  await expect.poll(() => output, POLL).toMatch(/^broker.2 .*SIGKILL/m);
 }, 240_000);

@@ -1,8 +1,9 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { dirname, join } from "node:path";
+import { createInterface } from "node:readline";
 import { INSTALLATION } from "../../../server/src/installation.ts";
-import { type ReadyEvent, untilReady } from "../../../server/src/up/up-events.ts";
+import { parseUpEvent, type ReadyEvent, untilReady } from "../../../server/src/up/up-events.ts";
 import { buildForPages } from "../build-for-pages.ts";
 import { ROOT } from "../root.ts";
 
@@ -67,6 +68,12 @@ export class DevCluster {
     if (child !== this.#current) return;
     if (!ready.ok) return this.#listener.onFailure(ready.message);
     this.#listener.onReady(ready.value);
+    // A process that is killed writes nothing itself.
+    createInterface({ input: child.stdout! }).on("line", (line) => {
+      const event = parseUpEvent(line);
+      if (event?.event === "process" && child === this.#current)
+        this.#listener.onWarning(`${event.name} ${event.what}`);
+    });
     child.once("exit", (code, signal) => {
       if (child === this.#current) this.#listener.onFailure(`The cluster exited (${signal ?? `code ${code}`}).`);
     });

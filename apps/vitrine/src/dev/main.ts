@@ -46,8 +46,8 @@ const cluster = new DevCluster(args, {
     if (ready.dataDir !== dataDir) errors = new ErrorFollower((dataDir = ready.dataDir));
     print(`Ready. Press Ctrl-C to stop.
   Console    ${consoleServer.url}  (hot reload, signed in)
-  HTTP       ${ready.gateway}  (the gateway; each broker also serves the API)
-  Brokers    ${ready.brokers.map(({ http }) => http).join(", ")}
+  HTTP       ${ready.gateway}
+  Brokers    ${ready.brokers.map(({ http }) => http).join(", ")}  (the same API, in each broker's process)
   Kafka      ${ready.brokers.map(({ kafka }) => kafka).join(",")}
   Processes  ${ready.brokers.map(({ id, pid }) => `broker ${id}: ${pid}`).join(", ")}  (kill -USR1 PID to debug one)
   Token      ${ready.token}`);
