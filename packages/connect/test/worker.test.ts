@@ -59,7 +59,7 @@ test("CN33 a source can be paused during an outage, and resumes afterwards", asy
   const away = testFile();
   writeFileSync(away.path, "");
   await create(one, "away", { "connector.class": "Counting", topic: "away", upTo: "200", away: away.path });
-  await until(() => statusOf(one, "away").tasks[0]?.progress?.retries);
+  await untilProgress(() => (statusOf(one, "away").tasks[0]?.progress?.retries ?? 0) > 0);
   await one.connectors.setTarget("away", "PAUSED");
   await until(() => away.lines().includes("nobody waits any more"));
   away.remove();
