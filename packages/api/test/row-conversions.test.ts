@@ -8,7 +8,7 @@ import type { ClusterProblem } from "../src/rest/cluster-problems.ts";
 import { aclOfRow, aclRow } from "../src/rest/security.ts";
 import { isRecentTombstone } from "../src/split-keys.ts";
 import { resourceOfError } from "../src/views/client-rows.ts";
-import { reorderRow, sameRow } from "../src/views/columns.ts";
+import { type Cell, columns, reorderRow, sameRow } from "../src/views/columns.ts";
 import { compactionColumns, compactionKey, compactionOf, topicOfCompaction } from "../src/views/compaction.ts";
 
 test("a topic's compaction is the sum of its leaders' reports, and dates from the latest run", () => {
@@ -101,3 +101,13 @@ test("a lab's table has the counters of any client, and a broker's own share omi
 test("LV9 a tombstone is recent for Kafka's default delivery.timeout.ms", () => {
   expect([120_499, 120_500].map((nowMs) => isRecentTombstone({ timestampMs: 500 }, nowMs))).toEqual([true, false]);
 });
+
+test.each<[Cell]>([[null], [0], [""], [false], [[]], ["new"]])(
+  "a patch sets only its cell to %j, in a copy",
+  (cell) => {
+    const view = columns<{ a: Cell; b: Cell; c: Cell }>()(["a", "b", "c"]);
+    const row = view.row({ a: 1, b: "old", c: true });
+    expect(view.patch(row, { b: cell })).toEqual([1, cell, true]);
+    expect(row).toEqual([1, "old", true]);
+  },
+);

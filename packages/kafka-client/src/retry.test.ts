@@ -27,6 +27,19 @@ test("only retriable errors are retried", async () => {
   expect(attempt).toHaveBeenCalledTimes(2);
 });
 
+test.each([
+  [new Error("busy"), TRANSIENT],
+  [TRANSIENT, new Error("broken")],
+  [new KafkaError(failureOf("INVALID_CONFIG", "bad value")), TRANSIENT],
+])("the caller's predicate replaces the default: %s is retried, and %s is not", async (retried, fatal) => {
+  const attempt = vi.fn<() => Promise<void>>().mockRejectedValueOnce(retried).mockRejectedValueOnce(fatal);
+  const isRetriable = (error: unknown) => error === retried;
+  const result = retry(attempt, { timeoutMs: Infinity, isRetriable }).catch((error: unknown) => error);
+  await vi.runAllTimersAsync();
+  expect(await result).toBe(fatal);
+  expect(attempt).toHaveBeenCalledTimes(2);
+});
+
 test("a metadata change or the signal ends a delay, and leaves no listener or timer", async () => {
   const listeners = new Set<() => void>();
   const wakeOn = { onMetadata: (listener: () => void) => (listeners.add(listener), () => listeners.delete(listener)) };

@@ -196,6 +196,16 @@ describe("keys and internal rows", () => {
     expect(bytes).toEqual(hex("fffffffe 0000000000000002 0000000000000001"));
   });
 
+  test.each([[[70_000, 150_000]], [[10, 66_000, 5, 140_000, 430_000]], [[40_000, 40_000, 40_000, 40_000, 40_000]]])(
+    "XF11: the internal format preserves a row that outgrows its buffer repeatedly, with strings of %j bytes",
+    (sizes) => {
+      const row = sizes.map((size, at) => String(at).repeat(size));
+      const serde = internalSerde(row.map(() => ({ kind: "NULL" })));
+      const read = serde.deserialize(serde.serialize(row, context)!, context)!;
+      expect(read.map((value, at) => value === row[at])).toEqual(row.map(() => true));
+    },
+  );
+
   test("XF11: the internal format preserves every value, and its bytes are permanent", () => {
     const serdeOf = (row: Row) => internalSerde(row.map(() => ({ kind: "NULL" })));
     for (const row of [...FLAT_ROWS, NESTED_ROW, [-0, "\ud800", "ÿ", "€".repeat(50_000), null, 2 ** 31]]) {

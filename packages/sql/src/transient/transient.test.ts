@@ -237,3 +237,13 @@ test("PRINT honours FROM BEGINNING, INTERVAL and LIMIT", async () => {
     [1, 3].map((n) => `rowtime: 1970/01/01 00:00:00.001 Z, key: k, value: {"n":${n}}, partition: 0`),
   );
 });
+
+test("PRINT shows the partition of each record", async () => {
+  await create("STREAM", "printed_partitions", [], 3);
+  for (const n of [0, 1, 2]) await write("printed_partitions", [["k", { n }]], n);
+  const statement = parse("PRINT printed_partitions FROM BEGINNING LIMIT 3;") as StatementOf<"print">;
+  const lines = await reading(await runPrint(statement, { id: "p", engine: broker.engine, registry: null })).rows();
+  expect(lines.slice(2).toSorted()).toEqual(
+    [0, 1, 2].map((n) => `rowtime: 1970/01/01 00:00:00.001 Z, key: k, value: {"n":${n}}, partition: ${n}`),
+  );
+});

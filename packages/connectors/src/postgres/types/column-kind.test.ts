@@ -181,6 +181,8 @@ test.each<[string, string, unknown]>([
   ["float8", "'1.25e+30'::double precision", 1.25e30],
   ["float8", "'1e30'::double precision", 1e30],
   ["numeric(5,2)", "1.25", hex("7d")],
+  ["text enum", "'rock ''n'' roll'::text", "rock 'n' roll"],
+  ["text varchar", "''''''''::text", "'''"],
   ["text varchar bpchar xml enum", "'it''s'::character varying(8)", "it's"],
   ["text", "md5('a'::text)", ""],
   ["json jsonb", "f()", "{}"],

@@ -61,6 +61,18 @@ test("IO98 a value that Connect's types cannot hold is rejected, and the error n
   expect((await big.read(unknown, { "ignore.unknown.fields": "true" })).value).toEqual({ v: 1 });
 });
 
+test.each([
+  ["FieldMask", "field_mask", "user.displayName,photo", "user.displayName,photo"],
+  ["Duration", "duration", "3s", "3s"],
+  ["Value", "struct", "text", '"text"'],
+])("IO98 a google.protobuf.%s from %s with the JSON %j is the string %s", async (type, file, json, text) => {
+  const name = `google.protobuf.${type}`;
+  const { read, write } = await register(`${name} v = 1`, [`google/protobuf/${file}`]);
+  const data = row({ type: "string", name, optional: true }, text);
+  expect(await read({ v: json })).toEqual(data);
+  expect(await write(data)).toMatchObject({ value: { v: json } });
+});
+
 test("IO98 a decimal is rescaled to the scale of its field, unless digits would be lost", async () => {
   const { read } = await register(
     'confluent.type.Decimal v = 1 [(confluent.field_meta) = { params: { key: "scale" value: "2" } }]',
