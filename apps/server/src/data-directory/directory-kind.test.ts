@@ -6,6 +6,7 @@ import { expect, test } from "vitest";
 import { temporaryDirectory } from "../../test/temporary-directory.ts";
 import { ignoreInGit } from "../node/git-ignore.ts";
 import { findRecoveryTarget } from "../quorum/recovery-target.ts";
+import { processIdentity } from "../supervisor/process-identity.ts";
 import { findNodes } from "../verify/find-nodes.ts";
 import { createAtomically, readIfExists, removeFile, writeAtomically } from "./atomic-file.ts";
 import { newClusterFile, storedClusterFile } from "./cluster-file.ts";
@@ -123,6 +124,24 @@ test("DK5 a stray cluster moves to a new subdirectory, and the host's own files 
   const moved = [".gitignore", "broker-1", "broker-3", "cluster.json", "last-run.json"];
   expect(readdirSync(join(root, "stray-cluster-2")).toSorted()).toEqual(moved);
   expect(setStrayClusterAside(root)).toBeNull();
+});
+
+const RUNNING = { pid: process.ppid, identity: processIdentity(process.ppid) };
+const EXITED = { pid: process.ppid, identity: "an earlier process with this pid" };
+const CALLER = { pid: process.pid, identity: processIdentity(process.pid) };
+
+test.each([
+  ["its supervisor runs", RUNNING, [EXITED], false],
+  ["only its first node runs", EXITED, [RUNNING, EXITED], false],
+  ["only its last node runs", EXITED, [EXITED, EXITED, RUNNING], false],
+  ["the caller holds its lock and a node runs", CALLER, [RUNNING], false],
+  ["the caller holds its lock and no node runs", CALLER, [EXITED], true],
+  ["all have exited", EXITED, [EXITED, EXITED], true],
+])("DK5 a stray cluster moves only if no other process uses it: %s", (_, supervisor, processes, moves) => {
+  const root = temporaryDirectory({ ...HOST, ...UP, "cluster.lock": { ...supervisor, processes } });
+  const notice = strayNotice(recognizeDirectory(root));
+  expect(setStrayClusterAside(root)).toEqual(moves ? expect.stringContaining("It was moved") : notice);
+  expect(readdirSync(root).includes("broker-1")).toBe(!moves);
 });
 
 test("git ignores the cluster's files and none of the user's", () => {
