@@ -35,6 +35,24 @@ test("every member request needs a group id", () => {
   expect(new Set(errors)).toEqual(new Set(["INVALID_GROUP_ID"]));
 });
 
+test.each([
+  [[], "a b c d"],
+  [["Empty"], "a c"],
+  [[" completingrebalance "], "b d"],
+  [["Stable", "EMPTY"], "a c"],
+  [["Stable"], ""],
+])("ListGroups with the state filter %j lists every matching group", (statesFilter, expected) => {
+  const group = new TestGroup();
+  for (const groupId of ["a", "b", "c", "d"]) {
+    Object.assign(group, { groupId });
+    const { memberId } = group.newMember();
+    if (groupId === "a" || groupId === "c") group.leave({ memberId });
+  }
+  group.pass(3_000);
+  const listed = group.call<"listGroups">({ type: "listGroups", statesFilter, typesFilter: [] });
+  expect(listed.map(({ groupId }) => groupId).join(" ")).toBe(expected);
+});
+
 test("a group reports its life as events, and leaves no timer behind", () => {
   const group = new TestGroup();
   const { memberId } = group.newMember({ reason: "r".repeat(256) });
