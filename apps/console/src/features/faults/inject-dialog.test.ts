@@ -86,6 +86,39 @@ test("rules in force come first, then the newest of the others, each with its ow
   expect(page.writes.flat()).toEqual(["DELETE /faults/4", "DELETE /faults"]);
 });
 
+test.each([
+  [3, "3 2 1"],
+  [10, "10 9 8 7 6 5 4 3 2 1"],
+  [11, "11 10 9 8 7 6 5 4 3 2"],
+  [20, "20 19 18 17 16 15 14 13 12 11"],
+])("a rule with %i hits lists at most the newest ten, newest first", async (hits, expected) => {
+  const fault: Fault = {
+    id: 1,
+    rule: {},
+    description: "rule",
+    state: "active",
+    created_ms: ago(90),
+    expires_ms: ago(-41),
+    holds_until_ms: null,
+    selected: hits,
+    hits,
+    last_hits: Array.from({ length: hits }, (_, at) => ({
+      time_ms: ago(60 - at),
+      request: "Fetch",
+      via: "kafka",
+      broker: 1,
+      client_id: `app-${at + 1}`,
+      topic: "t",
+      partitions: [0],
+      group: null,
+    })),
+    warnings: [],
+  };
+  const Rules = () => h(FaultRulesPanel, { faults: useFaults()! });
+  const page = await show(h(Rules), { views, http: { "GET /faults": { faults: [fault] } } });
+  expect(page.text("fault-rule-1")?.match(/(?<=client app-)\d+/g)).toEqual(expected.split(" "));
+});
+
 test("an outage starts as chosen, and ending it removes all of its rules and no others", async () => {
   const page = await show(h(OutageButton), { views });
   await page.click("outage-start");
