@@ -28,7 +28,7 @@ const ACLS = [
 ].map(row);
 
 /** The caller is the super user, unless the header `user` names another. */
-async function start() {
+async function start({ ephemeral = false } = {}) {
   const gateway = await startGateway(new SecuredCluster(), (cluster) => {
     const { access } = cluster.broker(GATEWAY_ID);
     const security: ApiSecurity = {
@@ -43,7 +43,7 @@ async function start() {
         return { principal, permissions, method: "password", expiresMs: null, isValid: () => true };
       },
     };
-    return { security };
+    return { security, ephemeral };
   });
   expect(await gateway.call("POST", "/acls", { acls: ACLS })).toEqual({ acls: ACLS });
   const acls = async (query = "") => new Set((await gateway.get<AclList>(`/acls?${query}`)).data);
@@ -110,4 +110,19 @@ test("a role replaces the previous one and keeps other ACLs, and a deletion remo
   expect(await status("DELETE", "/users/alice")).toBe(204);
   expect(await status("GET", "/users/alice")).toBe(404);
   expect(await users()).toEqual(["bob null", "carol viewer"]);
+});
+
+test.each([
+  ["alice", ["admin", "alice"]],
+  ["bob", ["admin", "bob"]],
+  ["admin", ["admin"]],
+])("a reset by %s leaves only the ACLs of the caller and the super user", async (user, kept) => {
+  const { acls, call, status } = await start({ ephemeral: true });
+  const administrators = ["admin", "alice", "bob"].map((name) =>
+    row(`${name} ALLOW ALL CLUSTER LITERAL kafka-cluster *`),
+  );
+  await call("POST", "/acls", { acls: administrators });
+  expect(await status("POST", "/reset", undefined, { user })).toBe(204);
+  const expected = [...ACLS, ...administrators].filter((acl) => kept.some((name) => acl.principal === `User:${name}`));
+  expect(await acls()).toEqual(new Set(expected));
 });
