@@ -22,6 +22,8 @@ const TIMER_COUNTING_FILES = [
 /** These files need a module's own timer or clock to be fake, so they cannot share that module with other files. */
 const ISOLATED_FILES = [
   ...TIMER_COUNTING_FILES,
+  // All watches share one timer, and a server that an earlier file started may still have a real one.
+  "apps/server/src/installation-watch.test.ts",
   // It shrinks the process's memory account for bodies, in which an earlier file's unfinished request would count.
   "packages/http-api/test/long-lists.test.ts",
   "packages/http-api/src/access/access-watch.test.ts",
