@@ -43,7 +43,7 @@ export class Replica {
       leader,
       leaderEpoch,
       partitionEpoch: leaderEpoch,
-      replicas: [1, 2, 3],
+      replicas: [1, 2, 3, 4],
       isr: [leader],
       elr: [],
       leaderRecoveryState: 0,

@@ -1,3 +1,4 @@
+import { randomBelow, seededRandom } from "@vitrine/core";
 import { expect, test } from "vitest";
 import { hasValidCrc } from "../../test/test-batch.ts";
 import { manyRecords, planned, records, Replica, requested, response, session, waiting } from "../../test/test-plan.ts";
@@ -333,4 +334,33 @@ test("a replica under repair is not fetched, and only a new leader epoch cancels
   expect(requestsAfterSync()).toBe(0);
   replica.follow(partition, 2, 2);
   expect(requestsAfterSync()).toBe(1);
+});
+
+test("F14 each leader has its own backoff, and the next deadline is the earliest of them", () => {
+  const random = seededRandom(1);
+  const replica = new Replica();
+  const plans = new FetchPlans(settings);
+  // `dueMs` is Infinity while a request is in flight.
+  const leaders = [[4, 1], [0], [3, 5, 2]].map((indexes, at) => {
+    for (const index of indexes) plans.sync(replica.partition(index, 2 + at));
+    return { leader: 2 + at, indexes, requestId: 0, backoffMs: 10, dueMs: 0 };
+  });
+  for (let nowMs = 0; nowMs < 5_000; nowMs += randomBelow(random, 30)) {
+    const due = leaders.filter(({ dueMs }) => dueMs <= nowMs);
+    for (const state of due) Object.assign(state, { requestId: state.requestId + 1, dueMs: Infinity });
+    expect(plans.next(nowMs)).toMatchObject(
+      due.map(({ leader, requestId, indexes }) => ({
+        leader,
+        requestId,
+        partitions: indexes.map((partitionIndex) => ({ partitionIndex })),
+      })),
+    );
+    const failed = leaders[randomBelow(random, leaders.length)]!;
+    plans.onFailure(failed, nowMs);
+    if (failed.dueMs === Infinity) {
+      failed.backoffMs = Math.min(2 * failed.backoffMs, settings.replicaFetchBackoffMs);
+      failed.dueMs = nowMs + failed.backoffMs;
+    }
+    expect(plans.nextDeadlineMs).toBe(Math.min(...leaders.map(({ dueMs }) => dueMs)));
+  }
 });
