@@ -1,6 +1,7 @@
+import { randomBelow, seededRandom } from "@vitrine/core";
 import type { BrokerInfo, Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { expect, test } from "vitest";
-import { listAtCoordinators, unavailableCoordinators } from "./coordinators.ts";
+import { describeAtCoordinators, listAtCoordinators, unavailableCoordinators } from "./coordinators.ts";
 
 /** Broker 3 is down. */
 const engineWith = (leaders: readonly number[]) => ({
@@ -34,4 +35,17 @@ test("a first listing during an outage is not reported as complete", async () =>
     loadTopics: async () => false,
   } as unknown as Engine;
   expect((await listAtCoordinators(engine, "t", async () => [])).unavailable).toEqual([1]);
+});
+
+test("each listed entry is described once, by its own coordinator, in requests of at most 200", async () => {
+  const random = seededRandom(1);
+  const coordinators = [5, 9, 9, 9, 2, 2];
+  const entries = Array.from({ length: 900 }, (_, id) => ({ id, coordinator: coordinators[randomBelow(random, 6)]! }));
+  const sizes: number[] = [];
+  const described = await describeAtCoordinators(entries, async (node, batch) => {
+    sizes.push(batch.length);
+    return batch.map(({ id }) => ({ id, coordinator: node }));
+  });
+  expect(described.toSorted((a, b) => a.id - b.id)).toEqual(entries);
+  expect(Math.max(...sizes)).toBe(200);
 });
