@@ -110,18 +110,21 @@ describe("requests and responses", () => {
     expect(handler.seen[0]!.request).toMatchObject({ apiKey: 0, apiVersion: 9, body: { acks: 0 } });
   });
 
-  test("a handler's close takes effect after the earlier responses are sent", async () => {
+  test("a handler's close takes effect after the earlier responses are sent, and drops the later ones", async () => {
     const handler = new Inbox();
     const { port } = await opened.listen({ handler });
     const client = await opened.client(port);
-    const first = client.request(ApiKey.DescribeCluster, 0, clusterRequest);
-    const second = client.request(ApiKey.DescribeCluster, 0, clusterRequest);
-    const rejected = second.catch((error: Error) => error.message);
-    const seen = await handler.count(2);
-    seen[1]!.reply("close");
-    seen[0]!.reply(cluster("first"));
-    expect(await first).toMatchObject({ clusterId: "first" });
-    expect(await rejected).toContain("closed");
+    const replies = [cluster("a"), cluster("b"), "close", cluster("d")] as const;
+    const outcomes = replies.map(() =>
+      client.request(ApiKey.DescribeCluster, 0, clusterRequest).then(
+        ({ clusterId }) => clusterId,
+        (error: Error) => error.message,
+      ),
+    );
+    const seen = await handler.count(replies.length);
+    for (const index of [2, 3, 1, 0]) seen[index]!.reply(replies[index]!);
+    const closed: unknown = expect.stringContaining("closed");
+    expect(await Promise.all(outcomes)).toEqual(["a", "b", closed, closed]);
   });
 
   test("the handler learns where a request comes from", async () => {
