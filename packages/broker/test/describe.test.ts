@@ -54,9 +54,9 @@ function callEveryVersion<K extends ApiKeyNumber>(
 }
 
 describe("B33 OffsetForLeaderEpoch", () => {
-  const send = (to: number, leaderEpoch: number, { currentLeaderEpoch = -1, topic = "t", partition = 0 } = {}) => {
-    const partitions = [{ partition, currentLeaderEpoch, leaderEpoch }];
-    const body = newOffsetForLeaderEpochRequest({ topics: [{ topic, partitions }] });
+  const send = (to: number, leaderEpoch: number) => {
+    const partitions = [{ partition: 0, currentLeaderEpoch: -1, leaderEpoch }];
+    const body = newOffsetForLeaderEpochRequest({ topics: [{ topic: "t", partitions }] });
     const responses = callEveryVersion(to, ApiKey.OffsetForLeaderEpoch, [2, 4], body);
     const { errorCode, ...response } = responses.at(-1)!.topics[0]!.partitions[0]!;
     return { ...response, error: nameOf(errorCode) };
@@ -73,21 +73,6 @@ describe("B33 OffsetForLeaderEpoch", () => {
     expect(send(leader, 0)).toMatchObject({ error: "NONE", leaderEpoch: 0, endOffset: 2 });
     expect(send(leader, 1)).toMatchObject({ error: "NONE", leaderEpoch: 1, endOffset: client.logOf("t").logEndOffset });
     expect(send(leader, 9)).toMatchObject({ error: "NONE", leaderEpoch: -1, endOffset: -1 });
-  });
-
-  test("B33 a stale or future leader epoch, a follower and an unknown partition each return their own error", () => {
-    client.createTopic("t");
-    const leader = client.leaderOf("t");
-    cluster.kill(leader);
-    cluster.until(() => ![leader, -1].includes(client.leaderOf("t")), "another leader");
-    const now = client.leaderOf("t");
-    const follower = [1, 2, 3].find((id) => id !== now && id !== leader)!;
-    cluster.until(() => send(now, 1, { currentLeaderEpoch: 1 }).error === "NONE", "the leader");
-    expect(send(now, 0, { currentLeaderEpoch: 0 }).error).toBe("FENCED_LEADER_EPOCH");
-    expect(send(now, 0, { currentLeaderEpoch: 2 }).error).toBe("UNKNOWN_LEADER_EPOCH");
-    expect(send(follower, 0).error).toBe("NOT_LEADER_OR_FOLLOWER");
-    expect(send(now, 0, { partition: 5 }).error).toBe("UNKNOWN_TOPIC_OR_PARTITION");
-    expect(send(now, 0, { topic: "nobody" }).error).toBe("UNKNOWN_TOPIC_OR_PARTITION");
   });
 });
 

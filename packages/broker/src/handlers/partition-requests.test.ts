@@ -241,8 +241,13 @@ test("after a broker's failure, all descriptions agree on leaders, epochs, repli
       { topic: "users", partitions: [{ partition: 1, currentLeaderEpoch: 1, leaderEpoch: 1 }] },
       {
         topic: "orders",
-        partitions: [2, 1, 9].map((partition) => ({ partition, currentLeaderEpoch: -1, leaderEpoch: 0 })),
+        partitions: [
+          ...[2, 1, 9].map((partition) => ({ partition, currentLeaderEpoch: -1, leaderEpoch: 0 })),
+          ...[0, 2].map((currentLeaderEpoch) => ({ partition: 2, currentLeaderEpoch, leaderEpoch: 0 })),
+          { partition: 2, currentLeaderEpoch: 1, leaderEpoch: 1 },
+        ],
       },
+      { topic: "missing", partitions: [{ partition: 0, currentLeaderEpoch: -1, leaderEpoch: 0 }] },
     ],
   });
   expect(client.call(3, ApiKey.OffsetForLeaderEpoch, 4, epochs).topics).toEqual([
@@ -253,8 +258,12 @@ test("after a broker's failure, all descriptions agree on leaders, epochs, repli
         { partition: 2, errorCode: 0, leaderEpoch: 0, endOffset: 8 },
         { partition: 1, errorCode: NOT_LEADER, leaderEpoch: -1, endOffset: -1 },
         { partition: 9, errorCode: UNKNOWN, leaderEpoch: -1, endOffset: -1 },
+        { partition: 2, errorCode: errorCode("FENCED_LEADER_EPOCH"), leaderEpoch: -1, endOffset: -1 },
+        { partition: 2, errorCode: errorCode("UNKNOWN_LEADER_EPOCH"), leaderEpoch: -1, endOffset: -1 },
+        { partition: 2, errorCode: 0, leaderEpoch: 1, endOffset: 8 + 2 },
       ],
     },
+    { topic: "missing", partitions: [{ partition: 0, errorCode: UNKNOWN, leaderEpoch: -1, endOffset: -1 }] },
   ]);
 });
 
