@@ -1,4 +1,4 @@
-import { errorCode, type ErrorName } from "@vitrine/core";
+import { errorCode, type ErrorName, randomBelow, seededRandom } from "@vitrine/core";
 import { readBatchMetadata } from "@vitrine/protocol/batch";
 import {
   CONDITIONS_TAG,
@@ -116,8 +116,36 @@ test("PR12 small batches linger together, and only while many calls are in progr
   harness.submit(6);
   expect(harness.poll(2, 1)).toEqual([]);
   expect(harness.poll(1, 1).map(partitionsOf)).toEqual([[3, 6]]);
-  harness.submit(1, 1, { size: 20_000 });
-  expect(harness.poll(0, 16)).toHaveLength(1);
+});
+
+test("PR12 whatever their order, new batches linger unless one is full, and those with an identity never do", () => {
+  const random = seededRandom(1);
+  const kinds = ["small", "small", "small", "full", "identified", "retrying"] as const;
+  const sent = (requests: readonly SenderRequest[]) => new Set(requests.flatMap(partitionsOf));
+  for (let round = 0; round < 60; round++) {
+    const queues = Array.from({ length: 5 }, () => kinds[randomBelow(random, kinds.length)]!);
+    const partitionsWith = (...wanted: (typeof kinds)[number][]) =>
+      new Set(queues.keys().filter((partition) => wanted.includes(queues[partition]!)));
+    const harness = new Harness(queues.length + 1);
+    // This batch stays in flight, so the others are a small share of the pending bytes.
+    harness.submit(queues.length, 1, { size: 200_000 });
+    harness.poll();
+    const retried = new Map<number, SenderRequest>();
+    for (const partition of partitionsWith("retrying")) {
+      harness.submit(partition);
+      retried.set(partition, harness.poll()[0]!);
+    }
+    for (const [partition, kind] of queues.entries()) {
+      if (kind === "retrying") harness.respond(retried.get(partition)!, () => "NOT_ENOUGH_REPLICAS");
+      else if (kind === "identified") harness.submit(partition, 1, { identity: identity(0), isAtomic: true });
+      else harness.submit(partition, 1, { size: kind === "full" ? 20_000 : 4 });
+    }
+    expect([sent(harness.poll(0, 16)), sent(harness.poll(3, 16))], queues.join()).toEqual(
+      queues.includes("full")
+        ? [partitionsWith("identified", "small", "full"), new Set()]
+        : [partitionsWith("identified"), partitionsWith("small")],
+    );
+  }
 });
 
 test("PR12 lingering ends when most of the usual writers are back", () => {
