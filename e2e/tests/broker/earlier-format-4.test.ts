@@ -1,4 +1,4 @@
-/** Data of 0.4.0 and 0.5.0 (log format 4): two brokers after a shutdown or a kill, written by `stored-release.ts`. */
+/** Data of 0.4.0 to 0.6.0 (log format 4): two brokers after a shutdown or a kill, written by `stored-release.ts`. */
 import Database from "better-sqlite3";
 import { expect, test } from "vitest";
 import type { RunningCluster } from "../../fixtures/cluster/cluster.ts";
@@ -45,6 +45,12 @@ test("packed producers and epochs, arrival times and a windowed query of 0.4.0, 
 
 test("the same and packed segments of 0.4.0, killed", () =>
   withStoredCluster("2027-01-01-killed", "2027-01-01T22:24:19Z", async (cluster) => {
+    await checkStoredState(cluster);
+    await checkArchive(cluster);
+  }));
+
+test("the same of 0.6.0, killed", () =>
+  withStoredCluster("2027-01-05-killed", "2027-01-05T15:15:36Z", async (cluster) => {
     await checkStoredState(cluster);
     await checkArchive(cluster);
   }));
