@@ -4,10 +4,24 @@ import type { ClusterReleases, ReadReply } from "@vitrine/api";
 import { UNREPORTED_RELEASE, VERSION } from "@vitrine/core";
 import { expect, test } from "vitest";
 import { waitFor } from "../../fixtures/cluster/cluster.ts";
+import type { Release } from "../../fixtures/cluster/earlier-release.ts";
 import { jsonLines, RollingHosts, SLOWLY, upgradePrerequisites } from "../../fixtures/cluster/rolling-hosts.ts";
 import { describeWith } from "../../fixtures/system/prerequisite.ts";
 import type { Sale } from "../../fixtures/workloads/sales-pipeline.ts";
 
+/** A release from which the cluster is upgraded. */
+interface Origin {
+  readonly release: Release;
+  /** What an upgraded gateway calls it. */
+  readonly reported: string;
+  readonly hasConditionalWrites: boolean;
+}
+
+const ORIGINS: readonly Origin[] = [
+  { release: "0.5.0", reported: "0.5.0", hasConditionalWrites: true },
+  { release: "0.4.0", reported: "0.4.0", hasConditionalWrites: false },
+  { release: "0.3.0", reported: UNREPORTED_RELEASE, hasConditionalWrites: false },
+];
 const BROKERS = [1, 2, 3];
 const SLOW_POLL = { interval: SLOWLY.everyMs, timeout: SLOWLY.timeoutMs };
 const SHOPS = [0, 1, 2];
@@ -64,8 +78,8 @@ function writeConditionally(cluster: RollingHosts, key: string): Promise<number[
   });
 }
 
-async function checkReleases(cluster: RollingHosts, reported: string, upgraded: number): Promise<void> {
-  const releases = BROKERS.map((id) => (id <= upgraded ? VERSION : reported));
+async function checkReleases(cluster: RollingHosts, origin: Origin, upgraded: number): Promise<void> {
+  const releases = BROKERS.map((id) => (id <= upgraded ? VERSION : origin.reported));
   await expect.poll(() => brokerReleases(cluster), SLOW_POLL).toEqual([upgraded < BROKERS.length, ...releases]);
   for (const id of BROKERS) {
     // A controller of 0.3.0 returns the preferred leaders only every five minutes.
@@ -73,15 +87,17 @@ async function checkReleases(cluster: RollingHosts, reported: string, upgraded: 
     await cluster.untilLeadersReturn(`led-by-${id}`);
   }
   const key = `after-${upgraded}`;
-  expect(await writeConditionally(cluster, key)).toEqual(BROKERS.map((id) => (id <= upgraded ? 201 : 501)));
-  expect(await writeConditionally(cluster, key)).toEqual(BROKERS.map((id) => (id <= upgraded ? 412 : 501)));
+  const checksConditions = (id: number) => id <= upgraded || origin.hasConditionalWrites;
+  expect(await writeConditionally(cluster, key)).toEqual(BROKERS.map((id) => (checksConditions(id) ? 201 : 501)));
+  expect(await writeConditionally(cluster, key)).toEqual(BROKERS.map((id) => (checksConditions(id) ? 412 : 501)));
   for (const id of BROKERS) {
     const { records } = await cluster.json<ReadReply>("GET", `/topics/led-by-${id}/records`);
-    expect(records, `the writes that broker ${id} accepted`).toHaveLength(Math.max(0, upgraded - id + 1));
+    const accepted = origin.hasConditionalWrites ? upgraded : Math.max(0, upgraded - id + 1);
+    expect(records, `the writes that broker ${id} accepted`).toHaveLength(accepted);
   }
 }
 
-async function upgradeUnderLoad(earlier: string, reported: string, python: string): Promise<void> {
+async function upgradeUnderLoad(earlier: string, origin: Origin, python: string): Promise<void> {
   await using cluster = new RollingHosts();
   await cluster.open(earlier);
   const pipeline = await startPipeline(cluster);
@@ -112,7 +128,7 @@ async function upgradeUnderLoad(earlier: string, reported: string, python: strin
     await untilProgress(`without ${host}`);
     await cluster.start(host);
     expect(await cluster.json("GET", "/cluster")).toMatchObject({ brokers_active: 3, under_replicated: 0 });
-    await checkReleases(cluster, reported, index + 1);
+    await checkReleases(cluster, origin, index + 1);
   }
   await cluster.untilLeadersReturn("sales");
   await untilProgress("after the upgrade");
@@ -152,12 +168,13 @@ async function upgradeUnderLoad(earlier: string, reported: string, python: strin
   });
 }
 
-for (const [release, reported] of [
-  ["0.4.0", "0.4.0"],
-  ["0.3.0", UNREPORTED_RELEASE],
-] as const)
-  describeWith(upgradePrerequisites(release), `a rolling upgrade from ${release}`, ({ earlier, python }) => {
-    test("every client continues, and keeps its delivery guarantee", { timeout: 900_000 }, () =>
-      upgradeUnderLoad(earlier, reported, python),
-    );
-  });
+for (const origin of ORIGINS)
+  describeWith(
+    upgradePrerequisites(origin.release),
+    `a rolling upgrade from ${origin.release}`,
+    ({ earlier, python }) => {
+      test("every client continues, and keeps its delivery guarantee", { timeout: 900_000 }, () =>
+        upgradeUnderLoad(earlier, origin, python),
+      );
+    },
+  );
