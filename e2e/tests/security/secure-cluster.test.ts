@@ -52,13 +52,11 @@ test("only the owner can read the files with secrets", () => {
 });
 
 // It precedes the first accepted request to a service.
-test("health checks and rejected requests create no topic, and the first accepted request starts Connect", async () => {
+test("rejected requests create no topic, and a health check without credentials starts Connect", async () => {
   const { gateway, schema_registry: registry, connect, ksql } = cluster.ready;
   const topics = () => kafkaLogin({ mechanism: "scram-sha-256", ...cluster.security });
   const before = await topics();
   expect(before).not.toContain("connect-configs");
-  for (const url of [`${connect}/health`, `${ksql}/healthcheck`])
-    expect((await waitFor(() => fetch(url), { what: url })).status, url).toBe(200);
   const connectors = [`${connect}/connectors`, `${gateway}/services/connect/connectors`];
   for (const url of [...connectors, `${registry}/subjects`, `${ksql}/info`]) {
     expect((await waitFor(() => fetch(url), { what: url })).status, url).toBe(401);
@@ -69,8 +67,10 @@ test("health checks and rejected requests create no topic, and the first accepte
     expect((await cluster.as(DECLARED.name, DECLARED.password).fetch(url)).status, url).toBe(403);
   expect(await topics()).toBe(before);
 
-  expect(await cluster.json("/services/connect/connectors")).toEqual([]);
+  for (const url of [`${connect}/health`, `${ksql}/healthcheck`])
+    await waitFor(async () => (await fetch(url)).status === 200, { what: url });
   expect(await topics()).toContain("connect-configs");
+  expect(await cluster.json("/services/connect/connectors")).toEqual([]);
 });
 
 test("every HTTP port uses TLS and requires credentials", async () => {

@@ -21,8 +21,7 @@ const FINAL_OUTPUT_MS = 2_000;
  *
  * Anyone can cause `open` by connecting to the port, so it must not change the cluster. It passes whatever does to
  * `deferWork`, which runs that before the first request that the server's guard accepts, or when the parent resumes
- * the service. Unknown paths, and the public routes of a secured cluster, are served without it. If it rejects, the
- * start has failed.
+ * the service. Unknown paths are served without it. If it rejects, the start has failed.
  */
 export function runService(
   open: (
@@ -76,9 +75,8 @@ export function runService(
   /** Added after the guard's hook, so it sees only the requests that the guard has accepted. */
   const beginAtFirstRequest = (server: HttpInstance, title: string, isSecured: boolean) =>
     server.addHook("onRequest", (request, reply, done) => {
-      // Without security, a health check is an accepted request like any other, and scripts use it to start a service.
-      const mayBeAnonymous = isSecured && request.routeOptions.config.permission === "public";
-      if (deferred === null || request.is404 || mayBeAnonymous) return done();
+      // A health check counts, although it needs no credentials: scripts poll it to learn that the work has begun.
+      if (deferred === null || request.is404) return done();
       // Replaying the service's topics can take longer than a connection may be idle.
       const idleMs = request.raw.httpVersionMajor === 1 ? request.socket.timeout : undefined;
       if (idleMs !== undefined) request.socket.setTimeout(0);

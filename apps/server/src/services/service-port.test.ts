@@ -227,7 +227,7 @@ test("deferred work begins once, before the first accepted request", async () =>
   expect([log(), port.isIdle]).toEqual(["work\n/a\n/a\n", false]);
 });
 
-test("without security, a health check begins the deferred work", async () => {
+test("a health check begins the deferred work", async () => {
   const { url, log } = await openDeferring();
   await call(`${url}/health`);
   expect(log()).toBe("work\n");

@@ -50,7 +50,6 @@ export const connectRoutes: FastifyPluginCallback<ConnectRoutesOptions> = (app, 
   });
   app.get("/", () => ({ version: VERSION, commit: "vitrine", kafka_cluster_id: worker.engine.clusterId }));
   app.get("/health", { config: { permission: "public" } }, (_request, reply) => {
-    if (worker.isDormant) return { status: "healthy", message: "this worker starts at its first other request" };
     if (worker.isMember) return { status: "healthy", message: "this worker has received its assignment" };
     reply.code(503);
     return { status: "starting", message: worker.obstacle ?? "this worker is joining the worker group" };

@@ -97,7 +97,6 @@ export class ConnectWorker {
   /** Null during a standby, so that Apache Kafka's workers can have the group even if its id is the same. */
   #slots: WorkerSlots | null = null;
   #isStandingBy = false;
-  #hasBegun = false;
   #isClosed = false;
   /** Set while a standby leaves the group. The next member has the same static id, so it must wait. */
   #leaving: Promise<void> | null = null;
@@ -163,11 +162,6 @@ export class ConnectWorker {
     return this.#state;
   }
 
-  /** Whether its start is still deferred. */
-  get isDormant(): boolean {
-    return !this.#hasBegun;
-  }
-
   /** Whether the worker has received an assignment. */
   get isMember(): boolean {
     return this.#slots?.isMember === true;
@@ -180,7 +174,6 @@ export class ConnectWorker {
   }
 
   async begin(): Promise<void> {
-    this.#hasBegun = true;
     const warn = (message: string) => this.log("warn", message);
     await this.catalog.refresh();
     this.#state = await openWorkerState({
