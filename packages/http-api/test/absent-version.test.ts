@@ -87,11 +87,9 @@ test("a caller who may not read a key learns nothing from a tag", async () => {
   expect((await read("key=mine", '"absent"')).status).toBe(304);
 });
 
-test("a topic's settings get 304 until they change, and are not cached", async () => {
+test("a topic's settings never get 304, because their tag does not cover inherited values", async () => {
   const path = `/topics/${await site.newTopic()}/config`;
   const { headers } = await get(path);
-  const conditional = () => get(path, { "if-none-match": headers.get("etag")! });
-  expect([headers.get("cache-control"), (await conditional()).status]).toEqual(["no-store", 304]);
-  await site.admin("PATCH", path, { "retention.ms": "1000000" });
-  expect((await conditional()).status).toBe(200);
+  expect([headers.get("etag"), headers.get("cache-control")]).toEqual([expect.any(String), "no-store"]);
+  expect((await get(path, { "if-none-match": headers.get("etag")! })).status).toBe(200);
 });

@@ -13,7 +13,6 @@ import { alterTopicConfig, configEntries, rejectRequest, withSideEffects, wouldD
 import { onCluster, onTopic } from "../access/permissions.ts";
 import { readJson } from "../body/read-json.ts";
 import { readFlow } from "./read-flow.ts";
-import { isNotModified } from "../http/etag.ts";
 import { checkIfMatch, IfMatchHeaders, tagOf } from "../http/if-match.ts";
 import type { HttpContext } from "../options.ts";
 import { AtQuery, contextAt, topicAt } from "../past/cluster-at.ts";
@@ -46,14 +45,13 @@ export function configRoutes(routes: RouteList, context: HttpContext): void {
     summary: "List a topic's settings with value, source and description",
     params: TopicParams,
     querystring: TopicConfigQuery,
-    response: replies({ 200: ConfigList, 304: Type.Null() }, [404, 410, 422, 503, 504]),
+    response: replies({ 200: ConfigList }, [404, 410, 422, 503, 504]),
     async handler(request, reply) {
       const atContext = contextAt(request.context, request.query.at);
       const topic = await topicAt(atContext, request.params.topic, request.query.at);
       const rows = await configEntries(new Admin(atContext.engine), { type: "topic", name: topic.name });
-      // The tag does not cover inherited values, so a cache that revalidated would keep showing an old default.
-      reply.headers({ etag: configTag(topic), "cache-control": "no-store" });
-      if (isNotModified(request, reply)) return reply.code(304).send();
+      // The tag is for If-Match. It does not cover inherited values, so a 304 could hide a changed default.
+      reply.header("etag", configTag(topic));
       return sendConfigs(request, reply, rows);
     },
   });
