@@ -47,6 +47,9 @@ const SELECTIVE = [
   '["A1","A2"]',
   '{"keys":[]}',
   '{"key":null}',
+];
+/** These may ask for less too. Only a route that deletes data assumes that they do. */
+const UNKNOWN = [
   '{"confirm":false}',
   '{"older_than":"7d"}',
   '{"filter":{"key":"A1"}}',
@@ -55,7 +58,13 @@ const SELECTIVE = [
   '{"key":"A1"}\n{"key":"A2"}',
 ];
 const EMPTY = ["", "{}", " { }\r\n", "null", "[]", " \n", '""', '"{}"', "'{}'", "undefined", "\uFEFF{}", "--x--\r\n"];
-const HARMLESS = ['{"dry_run":false}', "dry_run=0", '{"force":true,"partition":null}', '{"confirm":true,"reason":"x"}'];
+const HARMLESS = [
+  '{"requestedBy":"ci","request_id":"r-1"}',
+  '{"dry_run":false}',
+  "dry_run=0",
+  '{"force":true,"partition":null}',
+  '{"confirm":true,"reason":"x"}',
+];
 
 /** These read or forward a body that they do not declare, or remove nothing. */
 const SKIPPED = /^POST \/(tickets|brokers|.*\/leader|sql\/\*|.*\/:receipt\/\w+)$|^DELETE \/session$|^\w+ \/services\//;
@@ -72,9 +81,10 @@ test("every route that can change something declares a body, or is guarded (HS15
   expect(guarded.map(({ url }) => url)).toEqual(expect.arrayContaining(["/clear", "/reset", "/brokers/:id/:verb"]));
 });
 
-test.each(guarded)("$method $url rejects a selective body and an unknown parameter (HS15)", async ({ method, url }) => {
+test.each(guarded)("$method $url rejects a selective body and an unknown parameter (HS15)", async (route) => {
+  const { method, url, config } = route;
   const path = url.replaceAll(/:\w+/g, "0");
-  for (const [at, body] of SELECTIVE.entries()) {
+  for (const [at, body] of [...SELECTIVE, ...(config.deletesNoData ? [] : UNKNOWN)].entries()) {
     const type = [FORM, "application/json", "text/plain", "application/octet-stream"][at % 4];
     expect(await send(method, (at % 2 ? "/v1" : "") + path, body, type), body).toMatchObject({
       status: 422,
@@ -86,11 +96,29 @@ test.each(guarded)("$method $url rejects a selective body and an unknown paramet
     expect((await send(method, `${path}?${query}`)).type, query).toBe("/problems/invalid-parameter");
 });
 
+test("a route that deletes no data ignores a field that it does not know (HS15)", async () => {
+  const lenient = guarded.filter(({ config }) => config.deletesNoData);
+  expect(lenient.map(({ method, url }) => `${method} ${url}`).toSorted()).toEqual([
+    "DELETE /brokers/:id/drain",
+    "DELETE /cluster/problems/:id",
+    "DELETE /faults",
+    "DELETE /faults/:id",
+    "DELETE /groups/:group/members/:member",
+    "DELETE /lab",
+    "DELETE /reassignments",
+    "POST /brokers/:id/:verb",
+    "POST /controllers/:id/:verb",
+    "POST /elections",
+  ]);
+  for (const body of ['{"election_type":"preferred"}', ...UNKNOWN])
+    expect((await send("POST", "/elections", body)).status, body).toBe(200);
+});
+
 test.each(["", "/records", "/partitions/0/records?before=latest"])(
   "DELETE /topics/T%s changes nothing",
   async (route) => {
     const { path, left } = await seats();
-    for (const body of [...SELECTIVE, Buffer.from('\uFEFF{"key":"A1"}', "utf16le")])
+    for (const body of [...SELECTIVE, ...UNKNOWN, Buffer.from('\uFEFF{"key":"A1"}', "utf16le")])
       expect((await send("DELETE", path + route, body)).status).toBe(422);
     expect(await left("records")).toEqual(ALL);
   },

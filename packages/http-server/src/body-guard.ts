@@ -12,6 +12,8 @@ declare module "fastify" {
   interface FastifyContextConfig {
     /** For a route without a `body` schema that still reads or forwards its body, or that removes and stops nothing. */
     readonly skipsBodyGuard?: boolean;
+    /** The route deletes no data, so only the fields that are known to ask for less are rejected (HS15). */
+    readonly deletesNoData?: boolean;
     /** Routes that do a part of what this one does. A rejection shows the first that takes all of a body's fields. */
     readonly narrower?: readonly Alternative[];
     /** The query parameters of a route that has no `querystring` schema. */
@@ -69,7 +71,11 @@ function ignoredInput(request: FastifyRequest, body: string, root: string): Prob
   const unknown = query.filter(([name]) => !queryNames(request).includes(name) && SELECTORS.test(canonicalName(name)));
   const inQuery = narrowingFields(unknown, { parameters: path, resource });
   const parameters = { ...objectOf(query.map(([name, value]) => [canonicalName(name), value])), ...path };
-  const inBody = narrowingFields(fieldsOf(body), { parameters, resource });
+  const mayNarrow = ([name]: Field) =>
+    config.deletesNoData !== true ||
+    SELECTORS.test(name) ||
+    queryNames(request).some((known) => canonicalName(known) === name);
+  const inBody = narrowingFields(fieldsOf(body), { parameters, resource }).filter(mayNarrow);
   const fields = [...inQuery, ...inBody];
   if (fields.length === 0) return null;
   const alternatives = inBody.length > 0 ? [sameRoute, ...(config.narrower ?? [])] : (config.narrower ?? []);

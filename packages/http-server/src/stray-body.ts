@@ -19,8 +19,10 @@ const WIDENING_FLAGS = /^(force|missing_ok|if_exists|permanent|recursive|cascade
 const AGREEMENTS = /^(confirm(ed)?|yes|all|execute)$/;
 /** Options that ask for less only if they are true. */
 const NARROWING_FLAGS = /^(dry_run|only_failed)$/;
-/** Notes for a log, and the fields that web frameworks add to every form. */
-const ANNOTATIONS = /^(reason|comment|note|_method|_token|_csrf|authenticity_token|csrfmiddlewaretoken)$/;
+/** Notes for a log. Names such as `user` and `timestamp` are not among them, because they can select records. */
+const NOTES = /^(reason|comments?|notes?|description|actor|(requested|initiated|triggered)_by|(request|trace)_id)$/;
+/** The fields that web frameworks add to every form. */
+const FORM_FIELDS = /^(_method|_token|_csrf|authenticity_token|csrfmiddlewaretoken)$/;
 /** What clients send for no value, and a multipart form without parts. */
 const NOTHING = /^(|undefined|None|--[\w'()+,./:=?-]+--)$/;
 
@@ -43,7 +45,11 @@ function asksForNothing([name, value]: Field, { parameters, resource }: BareRequ
   if (text !== undefined && text === given) return true;
   // A program that failed to look up its key sends null or an empty list, and does not mean "every key".
   if (name === "key" || name === "keys") return false;
-  if (value === null || JSON.stringify(value) === "{}" || WIDENING_FLAGS.test(name) || ANNOTATIONS.test(name))
+  if (
+    value === null ||
+    JSON.stringify(value) === "{}" ||
+    [WIDENING_FLAGS, NOTES, FORM_FIELDS].some((names) => names.test(name))
+  )
     return true;
   if (AGREEMENTS.test(name)) return flagOf(text) === true || (text !== undefined && text === resource);
   return NARROWING_FLAGS.test(name) && (flagOf(text) === false || (flagOf(text) === true && flagOf(given) === true));

@@ -116,14 +116,14 @@ function lifecycleRoutes(app: FastifyInstance, connectors: Connectors): void {
     ["resume", "RUNNING", 202],
     ["stop", "STOPPED", 204],
   ] as const) {
-    const config = { skipsBodyGuard: action === "resume" };
+    const config = { skipsBodyGuard: action === "resume", deletesNoData: true };
     app.put<Path<"name">>(`/connectors/:name/${action}`, { config }, async (request, reply) => {
       unwrap(await connectors.setTarget(request.params.name, state));
       recordOperation(request, "state", state.toLowerCase());
       return reply.code(status).send();
     });
   }
-  const config = { queryNames: ["includeTasks", "onlyFailed"], narrower: [ONE_TASK] };
+  const config = { queryNames: ["includeTasks", "onlyFailed"], narrower: [ONE_TASK], deletesNoData: true };
   app.post<Path<"name">>("/connectors/:name/restart", { config }, async (request, reply) => {
     const { params, query } = request;
     const [includeTasks, onlyFailed] = [readFlag(query, "includeTasks"), readFlag(query, "onlyFailed")];
@@ -147,7 +147,8 @@ function taskRoutes(app: FastifyInstance, connectors: Connectors): void {
     if (task === undefined) throw new RestError(404, `connector ${name} has no task ${id}`);
     return taskBody(task, id);
   });
-  app.post<Path<"name" | "task">>("/connectors/:name/tasks/:task/restart", async (request, reply) => {
+  const options = { config: { deletesNoData: true } };
+  app.post<Path<"name" | "task">>("/connectors/:name/tasks/:task/restart", options, async (request, reply) => {
     const task = readTaskId(request.params.task);
     unwrap(await connectors.restartTask(request.params.name, task));
     recordOperation(request, `task ${task}`, "restarted");

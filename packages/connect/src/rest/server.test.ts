@@ -102,6 +102,8 @@ test("every route that deletes, stops or resets rejects a body that asks for les
     for (const response of [await send('{"dry_run":true}'), await send('{"partition":1}'), await send("", "?topic=a")])
       expect(response.json(), url).toEqual({ error_code: 422, message: expect.any(String) });
     for (const body of ["", "{}"]) expect((await send(body)).statusCode, url).not.toBe(422);
+    const isRejected = (await send('{"timeout":30}')).statusCode === 422;
+    expect(isRejected, url).toBe(!/\/(pause|stop|restart)$/.test(url));
     // A name that does not repeat the path would narrow the request.
     expect((await send('{"name":"a b"}')).statusCode === 422, url).toBe(!url.includes(":name"));
   }

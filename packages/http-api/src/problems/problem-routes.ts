@@ -26,6 +26,7 @@ export function problemRoutes(
   addRoute(routes, "DELETE", "/cluster/problems/:id", {
     tags: ["cluster"],
     operationId: "dismissProblem",
+    options: { config: { deletesNoData: true } },
     permission: { checkedBy: "needs READ on the problem's group or queue, or else ALTER on the cluster" },
     summary: "Dismiss a problem until it happens again",
     params: Type.Object({ id: Type.String({ description: "id of a dismissible problem" }) }),

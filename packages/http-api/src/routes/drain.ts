@@ -48,6 +48,7 @@ export function drainRoutes(routes: RouteList, context: HttpContext): void {
   addRoute(routes, "DELETE", "/brokers/:id/drain", {
     ...common,
     operationId: "cancelDrain",
+    options: { config: { deletesNoData: true } },
     summary: "Cancel a broker's drain, so that it accepts replicas again",
     querystring: querySchema({ force: DrainBody.properties.force }),
     response: replies({ 200: CancelledReassignments }, [409, ...ERRORS]),

@@ -69,6 +69,7 @@ export function faultRoutes(routes: RouteList, context: HttpContext, gate: TailG
   addRoute(routes, "DELETE", "/faults/:id", {
     ...CHANGE,
     operationId: "removeFault",
+    options: { config: { deletesNoData: true } },
     summary: "Remove a fault rule, and release the requests that it delays",
     params: FaultParams,
     response: replies({ 200: Fault }, [401, 403, 404, 501]),
@@ -79,7 +80,7 @@ export function faultRoutes(routes: RouteList, context: HttpContext, gate: TailG
   });
   addRoute(routes, "DELETE", "/faults", {
     ...CHANGE,
-    options: { config: { narrower: [ONE_RULE] } },
+    options: { config: { deletesNoData: true, narrower: [ONE_RULE] } },
     operationId: "clearFaults",
     summary: "Remove all fault rules, and release the requests that they delay",
     response: replies({ 200: FaultList }, [401, 403, 501]),

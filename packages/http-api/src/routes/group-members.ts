@@ -185,7 +185,7 @@ export function groupMemberRoutes(routes: RouteList, context: HttpContext, gate:
     summary: "Leave the group; the member's partitions are reassigned immediately",
     params: MemberParams,
     response: replies({ 200: LeaveReply }, [404, 422, 502, 503]),
-    options: { preHandler },
+    options: { config: { deletesNoData: true }, preHandler },
     async handler(request) {
       const { group, member } = request.params;
       const session = await request.services.sessions.find(group, member);

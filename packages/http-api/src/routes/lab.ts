@@ -97,6 +97,7 @@ export async function labRoutes(routes: RouteList, context: HttpContext, options
   addRoute(routes, "DELETE", "/lab", {
     tags: ["lab"],
     operationId: "stopScenario",
+    options: { config: { deletesNoData: true } },
     permission: PROCESS_CONTROL,
     summary: "Stop the running scenario; its stream reports when the cluster has recovered",
     security: [{ token: [] }],

@@ -74,7 +74,7 @@ export function processControlRoutes(routes: RouteList, context: HttpContext): v
       params: ActionParams,
       querystring: DryRunQuery,
       response: replies({ 200: Type.Union([ProcessReply, Report]) }, [401, 403, 404, 409, 422, 501, 503]),
-      options: { config: { runsAsNode: true }, preHandler: afterCatchingUp(previewsOutage) },
+      options: { config: { runsAsNode: true, deletesNoData: true }, preHandler: afterCatchingUp(previewsOutage) },
       handler: (request, reply) => runAction(context, kind, request, reply),
     });
 }

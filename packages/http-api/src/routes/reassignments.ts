@@ -62,6 +62,7 @@ export function reassignmentRoutes(routes: RouteList, context: HttpContext): voi
   addRoute(routes, "DELETE", "/reassignments", {
     tags: ["cluster"],
     operationId: "cancelReassignments",
+    options: { config: { deletesNoData: true } },
     permission: onCluster("ALTER"),
     summary: "Cancel reassignments; partitions keep their original replicas",
     querystring: querySchema({ ...ScopeQuery.properties, force: ReassignBody.properties.force }),
@@ -92,6 +93,7 @@ export function reassignmentRoutes(routes: RouteList, context: HttpContext): voi
   addRoute(routes, "POST", "/elections", {
     tags: ["cluster"],
     operationId: "electPreferredLeaders",
+    options: { config: { deletesNoData: true } },
     permission: onCluster("ALTER"),
     summary: "Elect preferred leaders (the first replica of each partition)",
     querystring: ElectionQuery,
