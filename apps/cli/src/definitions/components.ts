@@ -46,6 +46,7 @@ export function defineComponentCommands(program: Command): void {
       collect,
     )
     .option("--remove-allowed-host <name>", "remove a name that --allowed-host added; repeatable", collect)
+    .option("--backdate", "start and end the certificates 30 days earlier, for hosts whose clocks are behind")
     .option("--admin-password-file <file>", ADMIN_PASSWORD_FILE)
     .action(async (options) => (await import("@vitrine/app-server/bundle")).bundle(options));
 

@@ -22,13 +22,17 @@ async function newHost() {
   return { out, fileOf, problem: () => certificateProblemOf(plan.value, dataDir) };
 }
 
-test("a slow clock accepts fresh certificates; one outside their dates is named, with both remedies", async () => {
+test("a slow clock accepts backdated certificates; one outside their dates is named, with both remedies", async () => {
   const { out, problem } = await newHost();
   const nowMs = Date.now();
   const problemAt = (days: number) => {
     vi.setSystemTime(nowMs + days * DAY_MS);
     return problem();
   };
+  expect(await problemAt(824)).toBeNull();
+  expect((await problemAt(-1))?.message).toContain("the certificate CN=node-1 is not yet valid");
+  vi.setSystemTime(nowMs);
+  await writeBundle({ out, backdate: true });
   expect(await problemAt(-29)).toBeNull();
   expect((await problemAt(800))?.message).toContain("the certificate CN=node-1 has expired");
   const early = await problemAt(-31);

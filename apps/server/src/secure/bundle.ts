@@ -43,6 +43,7 @@ export interface RawBundleOptions {
   readonly allowedHost?: readonly string[];
   readonly removeAllowedHost?: readonly string[];
   readonly adminPasswordFile?: string;
+  readonly backdate?: boolean;
 }
 
 export async function bundle(raw: RawBundleOptions): Promise<void> {
@@ -108,7 +109,10 @@ export async function writeBundle(raw: RawBundleOptions): Promise<string> {
     for (const file of ["authority", "trust", "admin"] as const)
       writePrivate(own[file], readFileSync(files[file], "utf8"));
     for (const name of [`node-${id}`, GATEWAY_NAME])
-      writePrivate(own.keyStoreOf(name), await issueKeyStore(authority, name, [host, ...plan.allowedHosts]));
+      writePrivate(
+        own.keyStoreOf(name),
+        await issueKeyStore(authority, name, [host, ...plan.allowedHosts], raw.backdate),
+      );
     writePrivate(own.allowedHosts, jsonOf(changesFor(plan, host)));
     writePrivate(join(directory, SECRET_FILE), `${plan.secret}\n`);
     const { broker, gateway } = hostConfigs(plan, id, settings);

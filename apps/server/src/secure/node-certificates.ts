@@ -46,9 +46,10 @@ export async function issueKeyStore(
   authority: KeyAndCertificate,
   commonName: string,
   hosts: readonly string[],
+  isBackdated?: boolean,
 ): Promise<string> {
   const { issueCertificate } = await import("@vitrine/security/certificates/issue");
-  const { key, certificate } = await issueCertificate(authority, { commonName, hosts: namesFor(hosts) });
+  const { key, certificate } = await issueCertificate(authority, { commonName, hosts: namesFor(hosts), isBackdated });
   return key + certificate;
 }
 

@@ -15,21 +15,25 @@ export interface CertificateRequest {
   readonly commonName: string;
   /** Host names and IP addresses. A certificate without any can identify only a client. */
   readonly hosts: readonly string[];
-  /** Days from now. Default: 795, which with the backdating is the longest period that Apple's systems accept. */
+  /** Days from now. Default: 825, the longest period that Apple's systems accept, or 795 if it is backdated. */
   readonly validDays?: number;
+  /** Valid from 30 days ago instead of an hour ago, for hosts whose clocks are far behind. */
+  readonly isBackdated?: boolean | undefined;
 }
 
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as const;
 const DAY_MS = 86_400_000;
 const AUTHORITY_DAYS = 3_650;
-/** A host whose clock is behind must still accept its peers, or the cluster cannot report that clock. */
+const CERTIFICATE_DAYS = 825;
+/** Every certificate is valid from this long ago, for hosts whose clocks are slightly behind. */
+const CLOCK_TOLERANCE_MS = 3_600_000;
+/** An authority is always backdated, because it is never reissued, and its period has no limit. */
 const BACKDATE_DAYS = 30;
-const CERTIFICATE_DAYS = 825 - BACKDATE_DAYS;
 
 export async function createAuthority(commonName: string): Promise<KeyAndCertificate> {
   const keys = await generateKeys();
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
-    ...commonFields(AUTHORITY_DAYS),
+    ...commonFields(AUTHORITY_DAYS, true),
     name: [{ CN: [commonName] }],
     keys,
     extensions: [
@@ -43,7 +47,7 @@ export async function createAuthority(commonName: string): Promise<KeyAndCertifi
 
 export async function issueCertificate(
   authority: KeyAndCertificate,
-  { commonName, hosts, validDays = CERTIFICATE_DAYS }: CertificateRequest,
+  { commonName, hosts, validDays, isBackdated = false }: CertificateRequest,
 ): Promise<KeyAndCertificate> {
   const issuer = new x509.X509Certificate(authority.certificate);
   const issuerKey = createPrivateKey(authority.key).export({ type: "pkcs8", format: "der" });
@@ -51,7 +55,7 @@ export async function issueCertificate(
   const names = [...new Set(hosts)].map((value) => ({ type: isIP(value) ? ("ip" as const) : ("dns" as const), value }));
   const { clientAuth, serverAuth } = x509.ExtendedKeyUsage;
   const certificate = await x509.X509CertificateGenerator.create({
-    ...commonFields(validDays),
+    ...commonFields(validDays ?? CERTIFICATE_DAYS - (isBackdated ? BACKDATE_DAYS : 0), isBackdated),
     subject: [{ CN: [commonName] }],
     issuer: issuer.subjectName,
     publicKey: keys.publicKey,
@@ -72,12 +76,12 @@ function generateKeys() {
   return crypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
 }
 
-function commonFields(validDays: number) {
+function commonFields(validDays: number, isBackdated: boolean) {
   const nowMs = Date.now();
   return {
     // The first byte keeps the number positive and its length constant.
     serialNumber: `01${randomBytes(15).toString("hex")}`,
-    notBefore: new Date(nowMs - BACKDATE_DAYS * DAY_MS),
+    notBefore: new Date(nowMs - (isBackdated ? BACKDATE_DAYS * DAY_MS : CLOCK_TOLERANCE_MS)),
     notAfter: new Date(nowMs + validDays * DAY_MS),
     signingAlgorithm: ALGORITHM,
   };

@@ -284,10 +284,17 @@ test("a server's chain needs a known root, a current certificate and the purpose
   expect(await verify(lasting, authority)).toHaveProperty("outdated.subject", "CN=lasting");
 });
 
-test("an issued certificate names each host once, and spans 825 days, of which 30 are for slow clocks", async () => {
+test("an issued certificate names each host once, and lasts 825 days plus an hour for slow clocks", async () => {
   const { certificate } = await issueCertificate(authority, { commonName: "a", hosts: ["a", "127.0.0.1", "a"] });
   const { subjectAltName, validFromDate, validToDate, serialNumber } = new X509Certificate(certificate);
   expect([subjectAltName, serialNumber.length]).toEqual(["DNS:a, IP Address:127.0.0.1", 32]);
+  expect(validToDate.getTime() - validFromDate.getTime()).toBe(825 * DAY_MS + 3_600_000);
+  expect(Math.round((validToDate.getTime() - Date.now()) / DAY_MS)).toBe(825);
+});
+
+test("a backdated certificate spans 825 days, of which 30 are for slow clocks", async () => {
+  const { certificate } = await issueCertificate(authority, { commonName: "a", hosts: ["a"], isBackdated: true });
+  const { validFromDate, validToDate } = new X509Certificate(certificate);
   expect(validToDate.getTime() - validFromDate.getTime()).toBe(825 * DAY_MS);
   for (const from of [validFromDate, new X509Certificate(authority.certificate).validFromDate])
     expect(Math.round((Date.now() - from.getTime()) / DAY_MS)).toBe(30);
