@@ -109,6 +109,7 @@ test("a route that deletes no data ignores a field that it does not know (HS15)"
     "POST /brokers/:id/:verb",
     "POST /controllers/:id/:verb",
     "POST /elections",
+    "POST /lab/:scenario",
   ]);
   for (const body of ['{"election_type":"preferred"}', ...UNKNOWN])
     expect((await send("POST", "/elections", body)).status, body).toBe(200);

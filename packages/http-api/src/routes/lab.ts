@@ -74,7 +74,7 @@ export async function labRoutes(routes: RouteList, context: HttpContext, options
       "Each line has a `lab` field: begins, step, counts or ends. Disconnecting stops the scenario. The cluster " +
       "is always restored afterwards.",
     security: [{ token: [] }],
-    options: { config: { runsAsNode: true } },
+    options: { config: { runsAsNode: true, deletesNoData: true } },
     params: LabParams,
     querystring: LabQuery,
     response: replies({ 200: LINES }, [401, 404, 409, 422, 501]),
