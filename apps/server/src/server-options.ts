@@ -4,9 +4,8 @@
  */
 import { resolve } from "node:path";
 import { readHostName, readOriginRule, readPathPrefix } from "@vitrine/api";
-import { isLoopback } from "@vitrine/core";
+import { bracketed, isLoopback } from "@vitrine/core";
 import type { HttpApiOptions } from "@vitrine/http-api";
-import { bracketed } from "./bracketed-host.ts";
 import { INSTALLATION } from "./installation.ts";
 import { replacementMessage } from "./replaced-installation.ts";
 import { type Outcome, failure } from "./outcome.ts";

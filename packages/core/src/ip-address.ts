@@ -52,3 +52,8 @@ function groupsOf(text: string): readonly number[] | null {
 export function isLoopback(host: string): boolean {
   return ["localhost", "::1", "[::1]"].includes(host) || /^127(\.\d{1,3}){3}$/.test(host);
 }
+
+/** A host as URLs, `Host` headers and `host:port` have it: an IPv6 address is in brackets. */
+export function bracketed(host: string): string {
+  return host.includes(":") && !host.startsWith("[") ? `[${host}]` : host;
+}

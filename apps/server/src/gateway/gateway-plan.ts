@@ -1,9 +1,8 @@
 /** Plans a gateway without process control, from the options of `vitrine gateway`. */
 import { dirname } from "node:path";
-import { isLoopback } from "@vitrine/core";
+import { bracketed, isLoopback } from "@vitrine/core";
 import type { KafkaAddress } from "@vitrine/kafka-client/network-engine";
 import { parseServers } from "@vitrine/kafka-client/network-engine/client-properties";
-import { bracketed } from "../bracketed-host.ts";
 import { recognizeDirectory } from "../data-directory/directory-kind.ts";
 import { hostPort, reachable } from "../layout/layout.ts";
 import { failure, type Outcome } from "../outcome.ts";

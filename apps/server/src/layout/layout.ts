@@ -3,6 +3,7 @@
  */
 import { join } from "node:path";
 import type { HostPort, NamedEndpoint } from "@vitrine/broker";
+import { bracketed } from "@vitrine/core";
 import { type BrokerListeners, brokerListeners } from "./broker-listeners.ts";
 import type { ClusterFile } from "../data-directory/cluster-file.ts";
 import type { ListenerPlan } from "./listener-plan.ts";
@@ -212,7 +213,7 @@ export function reachable(host: string): string {
 
 /** IPv6 addresses in brackets. */
 export function hostPort(host: string, port: number): string {
-  return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+  return `${bracketed(host)}:${port}`;
 }
 
 /** For hosts and containers. With Kafka's five minutes, a rolling restart would end with the last broker idle. */

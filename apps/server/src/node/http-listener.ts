@@ -1,14 +1,13 @@
 /** A broker's HTTP listener: the engine over the in-process broker, and live views of its partitions. Loaded lazily. */
 import { randomBytes } from "node:crypto";
 import { dirname } from "node:path";
-import { VERSION, type ConnectedClient, type UnexpectedExits } from "@vitrine/core";
+import { bracketed, type ConnectedClient, type UnexpectedExits, VERSION } from "@vitrine/core";
 import type { Broker, HostPort } from "@vitrine/broker";
 import { type SharedEngine, sharedCluster } from "@vitrine/kafka-client/engine";
 import { BrokerPositionFeed, MetricHistory, LiveCluster, type NodePositions } from "@vitrine/monitoring/live-state";
 import { createHttpServer, type HealthCheck, type HttpApiOptions, listenHttp, liveEndpoints } from "@vitrine/http-api";
 import type { SchemaValues } from "@vitrine/schema-registry/on-demand";
 import type { openSqliteLogStore } from "@vitrine/storage/sqlite";
-import { bracketed } from "../bracketed-host.ts";
 import { INSTALLATION } from "../installation.ts";
 import { replacementMessage } from "../replaced-installation.ts";
 import { HostSnapshots } from "../backup/host-snapshots.ts";

@@ -4,7 +4,7 @@
  */
 import { isIPv4, isIPv6 } from "node:net";
 import type { HostPort, NamedEndpoint } from "@vitrine/broker";
-import { DEFAULT_CLIENT_LISTENER, isReservedListener, PEER_LISTENER } from "@vitrine/core";
+import { bracketed, DEFAULT_CLIENT_LISTENER, isReservedListener, PEER_LISTENER } from "@vitrine/core";
 import { ListenerSettingError, listOf, type Properties, protocolOf, readProtocolMap } from "./security/protocols.ts";
 
 export { ListenerSettingError };
@@ -70,7 +70,7 @@ export function advertisedAddress(settings: ListenerSettings, bound: NamedEndpoi
 
 /** `PLAINTEXT://host:9092`, as in `listeners`. */
 export function formatEndpoint({ name, host, port }: NamedEndpoint): string {
-  return `${name}://${host.includes(":") ? `[${host}]` : host}:${port}`;
+  return `${name}://${bracketed(host)}:${port}`;
 }
 
 /** Kafka's rule: ports are unique, except that one IPv4 and one IPv6 address may share a port. */

@@ -2,7 +2,18 @@
  * The state of the cluster at one offset of the metadata log. An image is immutable: `applyRecords` returns a new one
  * that shares the unchanged parts, so a reader may hold an image indefinitely.
  */
-import type { Acl, Action, ApiToken, NodeId, Offset, PartitionIndex, Uuid, DiskFault, HostFault } from "@vitrine/core";
+import {
+  type Acl,
+  type Action,
+  type ApiToken,
+  bracketed,
+  type DiskFault,
+  type HostFault,
+  type NodeId,
+  type Offset,
+  type PartitionIndex,
+  type Uuid,
+} from "@vitrine/core";
 import { isFit, Offset as offset, PEER_LISTENER } from "@vitrine/core";
 import type { PartitionImage, PartitionMap } from "./partition-map.ts";
 import type { PartitionDiscards } from "../record-discards.ts";
@@ -185,7 +196,7 @@ export function endpointOf(broker: BrokerRegistration, listener: string): Endpoi
 /** The host and port at which other nodes connect to the broker, for messages. */
 export function peerAddressOf(broker: BrokerRegistration): string {
   const { host = "", port = 0 } = endpointOf(broker, PEER_LISTENER) ?? {};
-  return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+  return `${bracketed(host)}:${port}`;
 }
 
 /** Whether the broker may lead partitions and be in an ISR. */

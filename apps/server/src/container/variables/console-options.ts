@@ -1,7 +1,6 @@
 /** CV8: the options that `VITRINE_CONSOLE` stands for. */
 import { readHostName } from "@vitrine/api";
-import { isLoopback } from "@vitrine/core";
-import { bracketed } from "../../bracketed-host.ts";
+import { bracketed, isLoopback } from "@vitrine/core";
 import { environmentSettings } from "../../node/config.ts";
 import { securesAnything } from "../../secure/secure-settings.ts";
 import type { RawUpOptions } from "../../up/up-options.ts";

@@ -17,7 +17,7 @@ import {
   type Row,
   type SnapFrame,
 } from "@vitrine/api";
-import { type NodeId, partitionKey } from "@vitrine/core";
+import { bracketed, type NodeId, partitionKey } from "@vitrine/core";
 import type { BrokerInfo, Engine } from "@vitrine/kafka-client/engine";
 import { BrokerRows, isBrokerTable } from "../nodes/broker-rows.ts";
 import type { LiveCluster } from "../live-cluster.ts";
@@ -287,8 +287,7 @@ function splitKey(key: string): { readonly table: string; readonly key: string }
 
 function baseUrlOf(broker: BrokerInfo): string {
   const { httpHost = broker.host } = broker;
-  const host = httpHost.includes(":") ? `[${httpHost}]` : httpHost;
-  return `http://${host}:${broker.httpPort}`;
+  return `http://${bracketed(httpHost)}:${broker.httpPort}`;
 }
 
 /** Extracts the columns that a broker reports about itself. */
