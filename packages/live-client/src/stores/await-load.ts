@@ -1,7 +1,8 @@
-/** `load()` of both stores (PW11). */
+/** `load()` of both stores (PW11), and the same wait for a store that joins a running selection (SO7). */
 import { httpProblem, parseCursor } from "@vitrine/api";
 import type { ConsumerRecord, Problem, Subscription } from "../browser-types.ts";
 import type { ProblemError } from "../problem-error.ts";
+import type { LatestSelection } from "./latest-selection.ts";
 import type { RecordStore } from "./record-store.ts";
 import type { Store, SubscriptionState } from "./store-types.ts";
 import { clientClosed, storeError } from "./write-checks.ts";
@@ -12,7 +13,7 @@ const DOWNLOAD_MAX_MS = 600_000;
 
 type Source = Pick<RecordStore<unknown, object>, "client" | "cursors" | "subscription" | "topics" | "selection">;
 
-/** One call of `load()`. */
+/** One call of `load()`, or one store that has joined. */
 interface Waiter {
   check(): void;
   fail(problem: Problem): void;
@@ -28,7 +29,7 @@ export async function awaitLoad<Snapshot extends SubscriptionState>(
 ): Promise<Snapshot> {
   let stopListening: (() => void) | undefined;
   let timer: ReturnType<typeof setInterval> | undefined;
-  let joined: { readonly remainder: Remainder; leave(): void } | undefined;
+  let wait: ReturnType<typeof waitForRemainder> | undefined;
   try {
     return await new Promise<Snapshot>((resolve, reject) => {
       const fail = (problem: Problem) => reject(storeError(problem));
@@ -38,15 +39,11 @@ export async function awaitLoad<Snapshot extends SubscriptionState>(
         if (status === "error") fail(error!);
         // With a listener, only a closed client is inactive.
         else if (staleReason === "inactive") fail(clientClosed());
-        else if (status === "caught-up" && (staleReason === null || staleReason === "transaction")) {
-          joined ??= Remainder.join(sourceOf(), { check, fail });
-          if (joined.remainder.hasArrived) resolve(snapshot);
-        } else {
-          // The store may continue at another position, or in a new topic.
-          joined?.leave();
-          joined = undefined;
-        }
+        // The store may continue at another position, or in a new topic.
+        else if (status !== "caught-up" || (staleReason !== null && staleReason !== "transaction")) wait!.stop();
+        else if (wait!.hasArrived(sourceOf())) resolve(snapshot);
       };
+      wait = waitForRemainder({ check, fail });
       let waitedMs = 0;
       timer = setInterval(() => {
         const snapshot = store.getSnapshot();
@@ -58,9 +55,41 @@ export async function awaitLoad<Snapshot extends SubscriptionState>(
     });
   } finally {
     clearInterval(timer);
-    joined?.leave();
+    wait?.stop();
     stopListening?.();
   }
+}
+
+/**
+ * Calls `onDone` when a selection that is already running has the records that were acknowledged before now, as one
+ * that starts now would have when it has caught up. The caller must end it with the returned function.
+ */
+export function awaitJoin(source: LatestSelection, onDone: () => void): () => void {
+  const check = () => {
+    // From here on, the selection's own status tells whether it has caught up.
+    if (source.state.status !== "caught-up") onDone();
+    else if (source.condition !== "current" && source.condition !== "behind") wait.stop();
+    else if (wait.hasArrived(source)) onDone();
+  };
+  // The selection works without the second subscription, and reports its own errors.
+  const wait = waitForRemainder({ check, fail: onDone });
+  const stopListening = source.store.subscribe(check);
+  return () => {
+    wait.stop();
+    stopListening();
+  };
+}
+
+/** `hasArrived` joins a `Remainder` if there is none yet, and `stop` leaves it. */
+function waitForRemainder(waiter: Waiter) {
+  let remainder: Remainder | undefined;
+  return {
+    hasArrived: (source: Source) => (remainder ??= Remainder.join(source, waiter)).hasArrived,
+    stop() {
+      remainder?.leave(waiter);
+      remainder = undefined;
+    },
+  };
 }
 
 /**
@@ -82,12 +111,12 @@ class Remainder {
    * The calls of one turn share a subscription. After a start or an outage, all waiting requests of a backend get here
    * at once, and a connection can have only 1,000 subscriptions.
    */
-  static join(source: Source, waiter: Waiter) {
+  static join(source: Source, waiter: Waiter): Remainder {
     const remainder = Remainder.#joinable.get(source) ?? new Remainder(source);
     Remainder.#joinable.set(source, remainder);
     queueMicrotask(() => Remainder.#joinable.delete(source));
     remainder.#waiters.add(waiter);
-    return { remainder, leave: () => remainder.#leave(waiter) };
+    return remainder;
   }
 
   private constructor(source: Source) {
@@ -115,7 +144,7 @@ class Remainder {
     return this.#unreadTopics.size === 0 && [...this.#lastRecords.values()].every(isInStore);
   }
 
-  #leave(waiter: Waiter): void {
+  leave(waiter: Waiter): void {
     this.#waiters.delete(waiter);
     if (this.#waiters.size > 0) return;
     Remainder.#joinable.delete(this.#source);

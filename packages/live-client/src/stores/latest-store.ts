@@ -7,7 +7,7 @@ import { notifyAll } from "../notify-listeners.ts";
 import { logProblem } from "../problem-error.ts";
 import { withMatchingInitial } from "../snapshot-scope.ts";
 import { checkOptions, STORE_OPTIONS } from "../warnings.ts";
-import { awaitLoad } from "./await-load.ts";
+import { awaitJoin, awaitLoad } from "./await-load.ts";
 import { LatestSelection } from "./latest-selection.ts";
 import { readKey } from "./read-key.ts";
 import { SharedTopic } from "./shared-topic.ts";
@@ -36,6 +36,11 @@ export class LatestStore<Value> implements Store<Latest<Value>> {
   /** At first its own. It changes only while this store has no listeners. */
   #selection: LatestSelection;
   #leaveSelection = () => {};
+  /**
+   * Set while it shows a selection that others have started, and may lack a record that was acknowledged before its own
+   * start (SO7).
+   */
+  #statusWhileJoining: "loading" | "caught-up" | undefined;
   #last: { readonly source: object; readonly snapshot: Latest<Value> } | undefined;
   #hold: { count: number; readonly release: () => void; timer?: ReturnType<typeof setTimeout> } | undefined;
 
@@ -83,6 +88,8 @@ export class LatestStore<Value> implements Store<Latest<Value>> {
     const source = this.#selection.store.getSnapshot();
     if (source === this.#last?.source) return this.#last.snapshot;
     const { entry, ...state } = source;
+    const status = state.status === "caught-up" && this.#statusWhileJoining;
+    if (status) Object.assign(state, { status, isCurrent: false, staleReason: state.staleReason ?? "loading" });
     const functions = { ...this.functions, entry };
     const snapshot = { values: this.#selection.values(this.#options.copy), ...state, ...functions } as Latest<Value>;
     for (const name of Object.keys(functions)) Object.defineProperty(snapshot, name, { enumerable: false });
@@ -98,17 +105,38 @@ export class LatestStore<Value> implements Store<Latest<Value>> {
    */
   showShared(): void {
     if (this.#listeners.size > 0 || this.#selection.hasRecords) return;
-    this.#selection = this.#selection.shared?.equalTo(this.#selection) ?? this.#selection;
+    const equal = this.#selection.shared?.equalTo(this.#selection);
+    if (equal && equal !== this.#selection) this.#adopt(equal);
+  }
+
+  #adopt(running: LatestSelection): void {
+    this.#statusWhileJoining ??= this.#selection.state.status === "caught-up" ? "caught-up" : "loading";
+    this.#selection = running;
+    this.#last = undefined;
   }
 
   #follow(): void {
     const own = this.#selection;
     const equal = own.shared?.equalTo(own);
-    if (equal && equal !== own && equal.admit(own)) this.#selection = equal;
-    this.#leaveSelection = this.#selection.join({
-      onChange: () => notifyAll(this.#listeners, (notify) => notify()),
+    if (equal && (equal === own || equal.admit(own))) this.#adopt(equal);
+    const onChange = () => notifyAll(this.#listeners, (notify) => notify());
+    const leave = this.#selection.join({
+      onChange,
       onError: (problem: Problem) => (this.#options.onError ?? logProblem)(problem),
     });
+    let stopJoining: (() => void) | undefined;
+    this.#leaveSelection = () => {
+      stopJoining?.();
+      leave();
+    };
+    if (!this.#statusWhileJoining) return;
+    const onJoined = () => {
+      stopJoining?.();
+      stopJoining = this.#statusWhileJoining = this.#last = undefined;
+      onChange();
+    };
+    if (this.#selection.state.status === "caught-up") stopJoining = awaitJoin(this.#selection, onJoined);
+    else onJoined();
   }
 
   #write(key: string, call: WriteCall): Promise<WriteResult> {

@@ -296,3 +296,61 @@ test("calls of load() that waited for the same load share one second subscriptio
   expect(loads).toMatchObject(loads.map(() => ({ value: { values: new Map([["k", 1]]) } })));
   expect(page.readers).toEqual([]);
 });
+
+describe("a store that joins one that has caught up (SO7)", () => {
+  async function open() {
+    const topic = new ModelTopic<string>();
+    topic.append("k", "old");
+    const page = new ModelPage(topic);
+    listening(page.store);
+    await page.roundTrip();
+    await tick(10);
+    return { topic, page };
+  }
+
+  test("is loading until it has the records that existed at its start", async () => {
+    const { topic, page } = await open();
+    topic.append("k", "new");
+    const seen: unknown[] = [];
+    page.newStore().subscribe(({ status, isCurrent, values }) => seen.push([status, isCurrent, values.get("k")]));
+    // The second subscription reaches the end before the shared one has the record.
+    await page.deliver(Infinity, page.readers.slice(1));
+    await tick(10);
+    expect(seen).toEqual([["loading", false, "old"]]);
+    expect(page.store.getSnapshot().isCurrent).toBe(true);
+    await page.deliver();
+    await tick(10);
+    expect(seen.filter((one) => String(one).startsWith("caught-up"))).toEqual([["caught-up", true, "new"]]);
+    expect([page.lookups, page.readers.length]).toEqual([["load"], 1]);
+  });
+
+  test("shares the second subscription with those of the same turn, and the last to leave closes it", async () => {
+    const { page } = await open();
+    const rows = Array.from({ length: 200 }, () => listening(page.newStore()));
+    expect(page.readers).toHaveLength(2);
+    for (const { leave } of rows) leave();
+    expect(page.readers).toHaveLength(1);
+  });
+
+  test("waits through an outage", async () => {
+    const { topic, page } = await open();
+    page.setStatus({ state: "waiting" });
+    topic.append("k", "new");
+    const store = listening(page.newStore());
+    await tick(60_000);
+    expect(store.getSnapshot()).toMatchObject({ status: "loading", staleReason: "disconnected" });
+    page.reconnect();
+    for (let round = 0; round < 2; round++) await page.deliver().then(() => tick(10));
+    expect(store.getSnapshot()).toMatchObject({ status: "caught-up", values: new Map([["k", "new"]]) });
+  });
+
+  test("keeps its status when it returns, but is not current at once", async () => {
+    const { page } = await open();
+    const { leave, ...store } = listening(page.newStore());
+    await page.deliver();
+    leave();
+    expect(listening(store).getSnapshot()).toMatchObject({ status: "caught-up", isCurrent: false });
+    await page.deliver();
+    expect(store.getSnapshot().isCurrent).toBe(true);
+  });
+});
