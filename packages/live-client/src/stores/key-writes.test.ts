@@ -178,6 +178,19 @@ test.each<[string, (page: ModelPage<unknown>) => void, number]>([
   },
 );
 
+test("during a slow first load, update waits for the other keys, and tryUpdate does not", async () => {
+  const topic = new ModelTopic<number>();
+  topic.append("a", 2);
+  topic.append("b", 3);
+  const page = new ModelPage(topic, { from: "earliest" });
+  const sum = () => (page.shown("a") ?? 0) + (page.shown("b") ?? 0);
+  const outcomes = [outcomeOf(page.store.update("sum", sum)), outcomeOf(page.store.tryUpdate("k", () => 1))];
+  await tick(30_000);
+  expect(page.requests.map(({ record }) => record.key)).toEqual(["k"]);
+  for (let round = 0; round < 2; round++) await page.roundTrip();
+  expect(outcomes).toMatchObject([{ value: 5 }, { value: { isWritten: true } }]);
+});
+
 test("at most 10,000 writes are pending (PW6)", async () => {
   const { page, add } = await open();
   const outcomes = Array.from({ length: 10_001 }, add);
@@ -406,6 +419,7 @@ test("a delete resolves once the store has passed its tombstone in every partiti
       condition: "current",
       endedBy: null,
       hasSchema: false,
+      hasRecords: true,
       stateOf: () => undefined,
       recordsOf: () => [],
       hasPassed: (_key, { partition, offset }) => appliedOffsets[partition]! >= offset,

@@ -291,7 +291,9 @@ export class KeyWrites<Store extends Origin> {
   }
 }
 
-function maySend({ origin, startMs }: Write, nowMs: number): boolean {
+function maySend({ call, origin, startMs }: Write, nowMs: number): boolean {
+  // The function of `update` may use the store's other keys, so it is not called before the store has loaded.
+  if (call.kind === "update" && call.method === "update" && !origin.hasRecords) return false;
   return nowMs - startMs >= RULES_BY_CONDITION[origin.condition].holdMs;
 }
 

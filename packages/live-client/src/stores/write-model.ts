@@ -102,6 +102,8 @@ export interface Origin {
   readonly endedBy: Problem | null;
   /** Values are decoded and encoded with the topic's schema. */
   readonly hasSchema: boolean;
+  /** It has loaded since it was last emptied, or has an `initial`. */
+  readonly hasRecords: boolean;
   /** The newest state of the key that the store knows. Undefined if it cannot tell. */
   stateOf(key: string): KeyState | undefined;
   /** The key's last record in each partition, with tombstones. The first one counts. */
