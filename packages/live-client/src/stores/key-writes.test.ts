@@ -191,11 +191,12 @@ test("during a slow first load, update waits for the other keys, and tryUpdate d
   expect(outcomes).toMatchObject([{ value: 5 }, { value: { isWritten: true } }]);
 });
 
-test("at most 10,000 writes are pending (PW6)", async () => {
+test("at most 10,000 writes of one store are pending (PW6)", async () => {
   const { page, add } = await open();
   const outcomes = Array.from({ length: 10_001 }, add);
+  outcomes.push(outcomeOf(page.newStore().update("k", increment)));
   await page.roundTrip();
-  expect(outcomes.slice(-2)).toMatchObject([{ value: 10_005 }, { error: { status: 429 } }]);
+  expect(outcomes.slice(-3)).toMatchObject([{ value: 10_005 }, { error: { status: 429 } }, { value: 10_006 }]);
 });
 
 test.each(["user", "lostKeys"])(

@@ -12,11 +12,12 @@ import { LatestSelection } from "./latest-selection.ts";
 import { readKey } from "./read-key.ts";
 import { SharedTopic } from "./shared-topic.ts";
 import type { Change, Latest, LatestFunctions, LatestStoreOptions, Loadable, Store } from "./store-types.ts";
-import { changedJson, type Json, jsonOf, obstacleOf, valueOf } from "./write-checks.ts";
+import { changedJson, type Json, jsonOf, obstacleOf, storeError, valueOf, writeProblem } from "./write-checks.ts";
 import type { UpdateCall, WriteCall, WriteResult } from "./write-model.ts";
 
 /** A program that awaits one write after another would otherwise subscribe again for each. */
 const HOLD_AFTER_WRITE_MS = 250;
+const PENDING_MAX = 10_000;
 
 /** A store of the latest value of each key of a topic. Throws a TypeError if `initial` is invalid. */
 export function latestStore<Value = unknown>(
@@ -36,6 +37,7 @@ export class LatestStore<Value> implements Store<Latest<Value>> {
   /** At first its own. It changes only while this store has no listeners. */
   #selection: LatestSelection;
   #leaveSelection = () => {};
+  #pendingCount = 0;
   /**
    * Set while it shows a selection that others have started, and may lack a record that was acknowledged before its own
    * start (SO7).
@@ -143,7 +145,10 @@ export class LatestStore<Value> implements Store<Latest<Value>> {
     const selection = this.#selection;
     const obstacle = obstacleOf(key, selection.stateOf(key)?.record, this.#options);
     if (obstacle) throw new TypeError(`the store cannot write the key ${JSON.stringify(key)}: ${obstacle}`);
-    return SharedTopic.open(this.#client, this.#topic).writes.add(selection, key, call);
+    if (this.#pendingCount >= PENDING_MAX) throw storeError(writeProblem("full", key));
+    const result = SharedTopic.open(this.#client, this.#topic).writes.add(selection, key, call);
+    this.#pendingCount++;
+    return result.finally(() => this.#pendingCount--);
   }
 
   /** The write counts as a listener, so the snapshot has its record afterwards, even without any other listener. */

@@ -9,7 +9,7 @@ import { ProblemError } from "../problem-error.ts";
 import { KeyWrites } from "./key-writes.ts";
 import { readKey } from "./read-key.ts";
 import type { Shown } from "./update-decisions.ts";
-import { valueOf, storeError, writeProblem } from "./write-checks.ts";
+import { valueOf, storeError } from "./write-checks.ts";
 import {
   type Attempt,
   isBefore,
@@ -23,7 +23,6 @@ import {
   type WriteResult,
 } from "./write-model.ts";
 
-const PENDING_MAX = 10_000;
 /** Node opens a connection for each concurrent read, and 10,000 updates may all need one. */
 const READS_MAX = 16;
 /** For the time limits, and for a cursor that moves without a record, which no store reports. */
@@ -83,7 +82,6 @@ export class TopicWrites {
   readonly #dueKeys = new Set<string>();
   #areAllDue = false;
   #changes: ClientActivity["changes"];
-  #pendingCount = 0;
   #readCount = 0;
   #isScheduled = false;
   #isCheckDue = false;
@@ -101,9 +99,7 @@ export class TopicWrites {
 
   add(origin: WritingStore, key: string, call: WriteCall): Promise<WriteResult> {
     this.#abandonEarlierUser();
-    if (this.#pendingCount >= PENDING_MAX) throw storeError(writeProblem("full", key));
     if (origin.endedBy) throw storeError(origin.endedBy);
-    this.#pendingCount++;
     const pending = this.#keys.get(key) ?? this.#newKey(key);
     pending.origins.add(origin);
     pending.hasSchema = origin.hasSchema;
@@ -120,7 +116,7 @@ export class TopicWrites {
       store.notifyNow();
     }
     this.wake(key);
-    return result.finally(() => this.#pendingCount--);
+    return result;
   }
 
   /**
