@@ -90,6 +90,8 @@ export interface VitrineLogin {
 
 export interface NewUserOptions extends Partial<Omit<InitUser, "name">> {
   readonly acls?: readonly Omit<InitAcl, "principal">[];
+  /** Deletes an existing user of this name first, so that it loses its earlier role and ACLs. Default: false. */
+  readonly replace?: boolean;
 }
 
 export interface SecuredVitrine extends RunningVitrine {
@@ -161,7 +163,6 @@ export async function startVitrine(options: VitrineOptions = {}): Promise<Runnin
     const ready = await readyWithin(child, startTimeoutMs);
     // A test runner that has finished must not wait for a cluster that is still running.
     for (const handle of [child, child.channel, child.stdout, child.stderr]) (handle as { unref?(): void })?.unref?.();
-    let clearCount = 0;
     const send: Send = (...request) => adminRequest(ready, ...request);
     const cluster: Omit<RunningVitrine, keyof FailureReports | keyof AsyncDisposable> = {
       bootstrapServers: ready.brokers.map(({ kafka }) => kafka).join(","),
@@ -169,7 +170,7 @@ export async function startVitrine(options: VitrineOptions = {}): Promise<Runnin
       schemaRegistryUrl: ready.schema_registry ?? "",
       connectUrl: ready.connect ?? "",
       ksqlUrl: ready.ksql ?? "",
-      ...(ready.security && securedMembers(ready, () => clearCount)),
+      ...(ready.security && securedMembers(ready)),
       token: ready.token,
       ...brokerControl(send),
       ...assertions(send),
@@ -180,7 +181,6 @@ export async function startVitrine(options: VitrineOptions = {}): Promise<Runnin
       },
       clear: async ({ resetSql }: ClearOptions = {}) => {
         await send("Vitrine could not be cleared", "POST", resetSql ? "/v1/clear?reset_sql=true" : "/v1/clear");
-        clearCount++;
       },
       reset: () => adminRequest(ready, "Vitrine could not be reset", "POST", "/v1/reset"),
       stop,
@@ -229,24 +229,18 @@ async function readyWithin(child: ChildProcess, timeoutMs: number | undefined): 
   return ready.value;
 }
 
-function securedMembers(ready: ReadyEvent, clearCount: () => number): Omit<SecuredVitrine, keyof RunningVitrine> {
+function securedMembers(ready: ReadyEvent): Omit<SecuredVitrine, keyof RunningVitrine> {
   const { username, password, ca_file: caFile, client_properties: clientProperties } = ready.security!;
   if (password === undefined) throw new Error(`Vitrine did not start: cannot read the password in ${ready.dataDir}`);
-  const created = new Map<string, { readonly grants: string; readonly clearCount: number }>();
   return {
     security: { username, password, ca: readFileSync(caFile, "utf8"), caFile, clientProperties },
-    async createUser(name, { password: chosen = randomBytes(16).toString("hex"), role, acls = [] } = {}) {
+    async createUser(name, { password: chosen = randomBytes(16).toString("hex"), role, acls = [], replace } = {}) {
       const failure = `Vitrine could not create the user ${name}`;
       const path = `/v1/users/${encodeURIComponent(name)}`;
-      const [earlier, grants] = [created.get(name), JSON.stringify([role, acls])];
-      // A clear keeps users. One that an earlier test created must not bring that test's permissions into this one.
-      if (earlier !== undefined && earlier.clearCount < clearCount() && earlier.grants !== grants)
+      if (replace)
         await adminRequest(ready, failure, "DELETE", path).catch((error: { readonly status?: number }) => {
           if (error.status !== 404) throw error;
         });
-      // Calls within one test add up.
-      const isAddition = earlier?.clearCount === clearCount() && earlier.grants !== grants;
-      created.set(name, { grants: isAddition ? earlier.grants + grants : grants, clearCount: clearCount() });
       await adminRequest(ready, failure, "PUT", path, { password: chosen, role });
       const own = acls.map((acl) => ({ ...acl, principal: `User:${name}` }));
       if (own.length > 0) await adminRequest(ready, failure, "POST", "/v1/acls", { acls: own });

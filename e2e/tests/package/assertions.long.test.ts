@@ -119,7 +119,7 @@ test("a wrong argument fails instead of matching everything", async () => {
   await expect(records(undefined)).rejects.toThrow("needs a name");
 });
 
-test("a user does not keep the permissions that it had before a clear", async () => {
+test("a user keeps its permissions through a clear, unless it is replaced", async () => {
   await using secured = await startVitrine({ secure: true, topics: ["orders"] });
   const status = async (login: Library.VitrineLogin) => {
     const access = `--cacert '${secured.security.caFile}' -u ${login.username}:${login.password}`;
@@ -129,5 +129,7 @@ test("a user does not keep the permissions that it had before a clear", async ()
   expect(await status(await secured.createUser("eve", { role: "admin" }))).toBe("200");
   expect(await status(await secured.createUser("eve"))).toBe("200");
   await secured.clear();
-  expect(await status(await secured.createUser("eve"))).toBe("403");
+  expect(await status(await secured.createUser("eve"))).toBe("200");
+  expect(await status(await secured.createUser("eve", { replace: true }))).toBe("403");
+  expect(await status(await secured.createUser("new", { role: "admin", replace: true }))).toBe("200");
 });
