@@ -21,6 +21,8 @@ test("a report covers the time since the last clear, and a kept cluster is neith
   await cluster.reset();
   await cluster.clear({ resetSql: true });
   await cluster.stop();
+  // Playwright rejects a hook whose source has any parameter that does not name its fixtures.
+  expect(String(cluster.clear)).toMatch(/^[^(]*\(\)/);
 
   vi.stubEnv("VITRINE_KEEP", "1");
   expect(await cluster.report()).toMatch(/^report --data-dir=dir --since=\d{13} --keep\s*$/);

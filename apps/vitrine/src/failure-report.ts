@@ -47,8 +47,12 @@ export function withFailureReports<Cluster extends Lifecycle>(
   const stop = async () => (isKept ? undefined : cluster.stop());
   const reportOnFailure: FailureReports["reportOnFailure"] = (context) =>
     context.onTestFailed(async () => console.error(`Vitrine's report:\n${await report()}`), TIMEOUT_MS);
-  // Passed as a hook, it must have no required parameter for Jest, and a destructured one for Vitest.
-  const clear = ({ resetSql }: ClearOptions = {}) => unlessKept("clear", () => cluster.clear({ resetSql }));
+  // It can be passed as a hook, so it declares no parameter. Jest would take one for a `done` callback, and Playwright
+  // and Vitest read a hook's source, and take the parameter's fields for the names of fixtures.
+  function clear(): Promise<void> {
+    const resetSql = (arguments[0] as ClearOptions | null | undefined)?.resetSql;
+    return unlessKept("clear", () => cluster.clear({ resetSql }));
+  }
   const lifecycle = { clear, reset: () => unlessKept("reset", cluster.reset), stop, [Symbol.asyncDispose]: stop };
   return { ...cluster, ...lifecycle, report, reportOnFailure };
 }
