@@ -61,6 +61,8 @@ export interface Assertions {
     topic: string,
     options?: RecordsOptions<Value, Key>,
   ): Promise<TopicRecord<Value, Key>[]>;
+  // `ReturnType` and `Parameters` use the last signature, and would make the keys of the first one `unknown`.
+  records<Value = unknown>(topic: string, options?: RecordsOptions<Value, Data>): Promise<TopicRecord<Value>[]>;
   /** Resolves when the records are acknowledged. */
   produce(
     topic: string,
@@ -95,7 +97,7 @@ export function assertions(send: Send): Assertions {
     async records<Value, Key>(topic: string, options: RecordsOptions<Value, Key> = {}) {
       checkArguments("records()", topic, options, ["count", "match", "filter", "format", "timeoutMs"]);
       const { match, filter, timeoutMs = TIMEOUT_MS } = options;
-      const isSelective = match !== undefined || filter !== undefined;
+      const isSelective = Boolean(match) || filter !== undefined;
       const { count = isSelective ? 1 : 0 } = options;
       const wanted = `${count} ${isSelective ? "matching " : ""}record${count === 1 ? "" : "s"}`;
       const failure = count === 0 ? `Vitrine could not read ${topic}` : `Expected ${wanted} within ${timeoutMs} ms`;
@@ -162,19 +164,18 @@ function queryOf(terms: Readonly<Record<string, string | number | undefined>>): 
 /** In plain JavaScript, a wrong argument would be ignored, and the assertion would pass without checking anything. */
 function checkArguments(method: string, name: unknown, options: unknown, known: readonly string[]): void {
   if (typeof name !== "string" || name === "") throw new TypeError(`${method} needs a name, not ${inspect(name)}`);
-  if (typeof options !== "object" || options === null)
-    throw new TypeError(`${method} takes options such as { ${known.join(", ")} }, not ${inspect(options)}`);
+  const warnOfIgnored = (what: string) =>
+    process.emitWarning(`${method} ignores ${what}; its options are ${known.join(", ")}`, "VitrineWarning");
+  // Not an error, because `groups.map(vitrine.untilCaughtUp)` passes an index here.
+  if (typeof options !== "object") return warnOfIgnored(`the argument ${inspect(options)}`);
+  if (options === null) throw new TypeError(`${method} takes options such as { ${known.join(", ")} }, not null`);
   const { match, filter = "" } = options as { readonly match?: unknown; readonly filter?: unknown };
   if (typeof filter !== "string")
     throw new TypeError(`filter must be text such as "value.id = 7", not ${inspect(filter)}; pass a function as match`);
   if (match && typeof match !== "function")
     throw new TypeError(`match must be a function such as (record) => record.key === "ada", not ${inspect(match)}`);
   const unknown = Object.keys(options).filter((option) => !known.includes(option));
-  if (unknown.length > 0)
-    process.emitWarning(
-      `${method} ignores ${unknown.join(", ")}; its options are ${known.join(", ")}`,
-      "VitrineWarning",
-    );
+  if (unknown.length > 0) warnOfIgnored(unknown.join(", "));
 }
 
 /** A promise is truthy, so an async function would match every record. */

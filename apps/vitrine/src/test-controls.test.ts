@@ -1,5 +1,5 @@
 /** Calls the methods of `startVitrine()` on three real brokers behind a gateway in this thread. */
-import { afterAll, expect, test } from "vitest";
+import { afterAll, expect, expectTypeOf, onTestFinished, test, vi } from "vitest";
 import { createHttpServer } from "../../../packages/http-api/src/index.ts";
 import { sharedCluster } from "../../../packages/kafka-client/src/engine/index.ts";
 import { runningBrokers } from "../../../packages/operations/test/three-brokers.ts";
@@ -55,6 +55,17 @@ test("a wait for a group checks the named topics, and catching up needs every re
   await expect(cluster.untilCaughtUp("billing", { topics: ["orders", "other"], timeoutMs: 0 })).rejects.toThrow(
     "Not caught up within 0 ms",
   );
+});
+
+test("records() takes a number in place of its options, and a match that is switched off", async () => {
+  const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+  onTestFinished(() => warn.mockRestore());
+  const records = cluster.records.bind(cluster) as (topic: string, options: unknown) => Promise<unknown>;
+  expect(await Promise.all(["missing"].map(records))).toEqual([[]]);
+  expect(warn.mock.calls).toEqual([[expect.stringContaining("ignores the argument 0"), "VitrineWarning"]]);
+  for (const match of [null, false]) expect(await records("missing", { match, timeoutMs: 0 })).toEqual([]);
+  type Key = Awaited<ReturnType<typeof cluster.records>>[number]["key"];
+  expectTypeOf<Key>().toEqualTypeOf<string | Uint8Array | null>();
 });
 
 test("a fault rule counts its own hits, which remain readable after its removal", async () => {

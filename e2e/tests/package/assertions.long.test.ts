@@ -115,7 +115,7 @@ test("a wrong argument fails instead of matching everything", async () => {
   const records = vitrine.records.bind(vitrine) as (...given: unknown[]) => Promise<unknown>;
   await expect(records("orders", { match: () => Promise.resolve(false) })).rejects.toThrow("not async");
   await expect(records("orders", { match: { key: "ada" } })).rejects.toThrow("must be a function");
-  await expect(records("orders", 5)).rejects.toThrow("takes options");
+  await expect(records("orders", null)).rejects.toThrow("takes options");
   await expect(records(undefined)).rejects.toThrow("needs a name");
 });
 
