@@ -23,6 +23,7 @@ import {
 } from "../browser.ts";
 import { OBSERVER, type Observer } from "../client-activity.ts";
 import { scopeOf } from "../snapshot-scope.ts";
+import { LatestStore } from "./latest-store.ts";
 import { registryOf } from "./sharing.ts";
 
 scriptNetwork();
@@ -330,6 +331,19 @@ describe("a store that joins one that has caught up (SO7)", () => {
     expect(page.readers).toHaveLength(2);
     for (const { leave } of rows) leave();
     expect(page.readers).toHaveLength(1);
+  });
+
+  test("shows the shared values as loading in a hook's first render", async () => {
+    const client = connectRecords(URL_A);
+    const running = listening(latestStore(client, "a", { from: "earliest" }));
+    await socket().welcome();
+    await socket().emit(recordsFrame(1, [2]), { t: "caught_up", id: 1, next: "0:3" });
+    const hook = new LatestStore(client, "a", { from: "earliest" });
+    hook.showShared();
+    expect([running, hook].map((store) => store.getSnapshot())).toMatchObject([
+      { status: "caught-up", values: { size: 1 } },
+      { status: "loading", isCurrent: false, values: { size: 1 } },
+    ]);
   });
 
   test("waits through an outage", async () => {
