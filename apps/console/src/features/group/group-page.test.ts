@@ -276,3 +276,10 @@ test("a skip names the records before the failing one, in the partition that was
   expect(page.writes.at(-1)).toEqual(["POST /groups/billing/offsets/skip", body]);
   expect(page.toasts).toEqual(["Skipped offsets 40 to 47 of audit-3. billing has resumed."]);
 });
+
+test("a group has no partitions only once its coordinator has said so", async () => {
+  const known = groupView({}, []);
+  expect((await showGroup(known)).texts("group-partition-table").join()).toContain("has no committed offsets");
+  const unknown = { "group:billing": { rows: [], info: { ...known["group:billing"].info, summary: null } } };
+  expect((await showGroup(unknown)).texts("group-partition-table").join()).toContain("are not known yet");
+});

@@ -65,7 +65,8 @@ export function GroupPartitions({
   const partitions = rows.map((row) => groupPartitionColumns.fields(row));
   const maxLag = partitions.reduce((max, partition) => Math.max(max, displayedLag(partition)), 0);
   const consumers = useStableList([...new Set(partitions.map(consumerOf))]);
-  const isLagKnown = hasKnownLag(useGroupInfo(group)?.summary);
+  const summary = useGroupInfo(group)?.summary;
+  const isLagKnown = hasKnownLag(summary);
   const offline = useOfflineNodes();
   const usePartition = useMemo(
     () => rowHook({ group, view, next, numbers, maxLag, consumers, isLagKnown, offline }),
@@ -81,7 +82,9 @@ export function GroupPartitions({
       rowTestId={(key) => `group-partition-${key.replace("/", "-")}`}
       sort={sort}
       height="32rem"
-      empty="The group has no committed offsets and no assigned partitions."
+      empty={
+        summary ? "The group has no committed offsets and no assigned partitions." : "The partitions are not known yet."
+      }
     />
   );
 }

@@ -1,10 +1,12 @@
-/** The number of requests that live views send to a polled cluster. */
+/** The requests that live views send to a polled cluster, and the groups that they show between them. */
 import { ContainedErrors } from "@vitrine/core";
 import type { CallResult } from "@vitrine/kafka-client/engine";
 import { LiveCluster } from "../live-cluster.ts";
 import { PolledFeed } from "./polled-feed.ts";
+import { PolledGroups } from "./polled-groups.ts";
 import {
   ApiKey,
+  type DescribeGroupsRequest,
   type ListOffsetsRequest,
   newDescribeGroupsResponse,
   newDescribeLogDirsResponse,
@@ -24,20 +26,22 @@ const PARTITIONS = 10_000;
 class CountingEngine extends ViewEngine {
   readonly requested = new Map<number, number>();
   partitionsRequested = 0;
+  /** Every broker lists this many groups, from `g0` on. */
+  listedGroups = Math.floor(GROUPS / 3);
 
   override call<Body>(apiKey?: number, body?: unknown): Promise<CallResult<Body>> {
     const key = apiKey ?? -1;
     this.requested.set(key, (this.requested.get(key) ?? 0) + 1);
     if (key === ApiKey.ListOffsets)
       for (const { partitions } of (body as ListOffsetsRequest).topics) this.partitionsRequested += partitions.length;
-    return Promise.resolve({ ok: true, body: this.#respond(key) as Body, servedBy: 1 });
+    return Promise.resolve({ ok: true, body: this.#respond(key, body) as Body, servedBy: 1 });
   }
 
   get total(): number {
     return [...this.requested.values()].reduce((sum, count) => sum + count, 0);
   }
 
-  #respond(apiKey: number): object {
+  #respond(apiKey: number, body: unknown): object {
     switch (apiKey) {
       case ApiKey.ListGroups: {
         const group = (at: number) => ({
@@ -46,13 +50,14 @@ class CountingEngine extends ViewEngine {
           groupState: "Stable",
           groupType: "",
         });
-        return newListGroupsResponse({ groups: Array.from({ length: GROUPS / 3 }, (_, at) => group(at)) });
+        return newListGroupsResponse({ groups: Array.from({ length: this.listedGroups }, (_, at) => group(at)) });
       }
       case ApiKey.FindCoordinator:
         return newFindCoordinatorResponse({ nodeId: 1 });
       case ApiKey.DescribeGroups: {
         const empty = { memberAssignment: [], members: [], authorizedOperations: 0 };
-        const row = { groupId: "g", groupState: "Empty", protocolType: "consumer", protocolData: "", ...empty };
+        const groupId = (body as DescribeGroupsRequest).groups[0]!;
+        const row = { groupId, groupState: "Empty", protocolType: "consumer", protocolData: "", ...empty };
         return newDescribeGroupsResponse({ groups: [{ errorCode: 0, errorMessage: null, ...row }] });
       }
       case ApiKey.OffsetFetch:
@@ -82,4 +87,26 @@ test("polling 10,000 partitions and 2,000 groups takes 5 requests per broker and
   expect(engine.partitionsRequested).toBe(3 * (PARTITIONS + 50));
   expect(engine.total).toBeLessThanOrEqual(5 * 3 + 1 + 4 * 50);
   expect(errors.counts.size).toBe(0);
+});
+
+test("groups stay listed when their coordinators change, until they are deleted", async () => {
+  const engine = new CountingEngine();
+  // One round reads only some of them.
+  engine.listedGroups = 120;
+  engine.create("__consumer_offsets", 5);
+  const cluster = new LiveCluster({ engine, version: "t", run: "r", errors: new ContainedErrors({ nowMs: () => 0 }) });
+  const polled = new PolledGroups({ cluster, engine });
+  for (let round = 0; round < 3; round++) await polled.round();
+  expect(cluster.groups.size).toBe(120);
+
+  for (const { partition, leader } of engine.topic("__consumer_offsets")!.partitions)
+    engine.setPartition("__consumer_offsets", partition, { leader: (leader % 3) + 1 });
+  await polled.round();
+  expect(cluster.groups.size).toBe(120);
+
+  engine.listedGroups = 70;
+  await polled.round();
+  expect(new Set(Array.from(cluster.groups.groups(), ({ id }) => id))).toEqual(
+    new Set(Array.from({ length: 70 }, (_, at) => `g${at}`)),
+  );
 });

@@ -51,9 +51,11 @@ export class PolledGroups {
     const tracker = this.#cluster.groups;
     const list = await new Admin(this.#engine).listGroups();
     if (partitions.length === 0) tracker.take(UNKNOWN, "coordinators", coordinatorColumns.row(UNKNOWN_PARTITION));
-    for (const { partition, leader, leaderEpoch } of partitions)
-      if (leader >= 0)
-        tracker.take(leader, "coordinators", coordinatorColumns.row({ partition, epoch: Math.max(0, leaderEpoch) }));
+    // A higher epoch would tell the tracker that the new leader has reported all its groups, and it would drop the
+    // others. Here the leader may still be loading them, or their turn may be several rounds away. So a group keeps its
+    // last state until it is read again, and only the list below removes it.
+    for (const { partition, leader } of partitions)
+      if (leader >= 0) tracker.take(leader, "coordinators", coordinatorColumns.row({ partition, epoch: 0 }));
     // Share groups have no committed offsets; /queues reports them.
     const groups = list.groups.filter(({ type }) => type !== "share");
     const listed = new Map(groups.map((group) => [group.group, group]));
