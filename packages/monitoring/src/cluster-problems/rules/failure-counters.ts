@@ -51,6 +51,11 @@ export class FailureCounters {
     });
   }
 
+  /** The episode as the last reading left it. */
+  episodeOf(name: string): Episode | null {
+    return this.#counters.get(name)?.episode ?? null;
+  }
+
   read(name: string, reading: Reading, nowMs: number): Episode | null {
     const counter = this.#counters.get(name) ?? { last: { failed: reading.settled ?? 0, succeeded: 0 }, episode: null };
     this.#counters.set(name, counter);

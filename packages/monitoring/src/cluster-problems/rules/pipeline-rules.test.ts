@@ -217,6 +217,15 @@ test("PB20: dead letters are only a warning where successes are not counted", ()
   expect(statuses(queue({ accepted: null, failed: null, dead: 1 }))).toBe("warning");
 });
 
+test("PB21: a reading without the partitions' state neither ends nor begins an episode of failed jobs", () => {
+  const unread = (dead: number) => queue({ lag: null, delayed: null, accepted: null, failed: null, lost: null, dead });
+  const [healthy, failing] = [queue({ accepted: 4 }), queue({ accepted: 4, failed: 2, dead: 2 })];
+  expect(statuses(healthy, failing, unread(2), failing, failing)).toBe("ok critical critical critical critical");
+  // Four of these jobs have been redriven, and the fifth was dismissed by later successes.
+  const old = (accepted: number) => queue({ accepted, failed: 5, dead: 1 });
+  expect(statuses(old(3), old(4), old(4), old(4), unread(1), old(4))).toMatch(/ ok ok ok$/);
+});
+
 test("PB20: a busy query that begins to skip every record is critical", () => {
   expect(statuses(query(5, 0), query(10, 3), query(20, 13), query(30, 14))).toBe("ok warning critical warning");
 });

@@ -10,7 +10,7 @@
  * report it, as on Apache Kafka, or the caller may not see it.
  */
 import type { ObservedQueue } from "@vitrine/api";
-import type { FailureCounters } from "./failure-counters.ts";
+import type { Episode, FailureCounters } from "./failure-counters.ts";
 import {
   amount,
   type Audience,
@@ -64,6 +64,23 @@ export function queueFindings(
 const failedCountOf = ({ failed, dead }: Reading["detail"]) => failed ?? dead;
 
 /**
+ * Whether a partition's state could not be read, as happens while its leader starts. That makes every total null,
+ * whereas Apache Kafka, which lacks most totals, always reports that it has delayed no job.
+ */
+const isUnread = ({ delayed }: Reading["detail"]) => delayed === null;
+
+function failedJobsEpisode(reading: Reading): Episode | null {
+  const { detail, counters } = reading;
+  // The counters must not advance. If the unknown accepts counted as 0, the next complete reading would show all
+  // earlier ones as new successes, and end the episode although no job has run.
+  if (isUnread(detail)) return counters.episodeOf("failed");
+  const failed = failedCountOf(detail);
+  if (failed === null) return null;
+  const counts = { failed, succeeded: detail.accepted ?? 0, settled: handledFailures(reading, failed) };
+  return counters.read("failed", counts, reading.nowMs);
+}
+
+/**
  * How many of the failures at a queue's first reading are old news. The counter is cumulative, so a monitor that has
  * just started would otherwise report last month's failures as new.
  */
@@ -80,13 +97,10 @@ function handledFailures({ detail, nowMs }: Reading, failed: number): number {
 
 /** Jobs that have used up their deliveries, or were rejected. It is critical while no job succeeds. */
 function failedJobs(reading: Reading): Finding | null {
-  const { detail, subject, counters, nowMs } = reading;
+  const { detail, subject, nowMs } = reading;
   const { accepted, dead } = detail;
   const deadLetterTopic = detail.settings.dead_letter_topic;
-  const failed = failedCountOf(detail);
-  if (failed === null) return null;
-  const counts = { failed, succeeded: accepted ?? 0, settled: handledFailures(reading, failed) };
-  const episode = counters.read("failed", counts, nowMs);
+  const episode = failedJobsEpisode(reading);
   if (episode === null) return null;
   // An empty dead-letter topic means that the jobs were redriven. Dead letters are counted a little later than
   // failures, so without this wait, a new failure would be dismissed before its dead letter appears.
@@ -101,7 +115,7 @@ function failedJobs(reading: Reading): Finding | null {
     resource: subject.resource,
     audience: subject.audience,
     // Where accepts are not counted, it is unknown whether anything succeeds.
-    severity: accepted !== null && episode.isTotal ? "critical" : "warning",
+    severity: (accepted !== null || isUnread(detail)) && episode.isTotal ? "critical" : "warning",
     sinceMs: episode.sinceMs,
     title: `${subject.label} has failing jobs`,
     evidence: [`${amount(episode.failed, "job")} failed permanently`, ...deadLetters],
