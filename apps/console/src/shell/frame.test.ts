@@ -10,7 +10,7 @@ import { Announcer } from "./announcer.tsx";
 import { ConnectionBanner } from "./connection-banner.tsx";
 import { navPages } from "./nav-pages.ts";
 import { Nav } from "./nav.tsx";
-import { lazyPage } from "./page-error.tsx";
+import { lazyPage, PageError } from "./page-error.tsx";
 import { useShortcuts } from "./shortcuts.ts";
 import { TopBar } from "./top-bar.tsx";
 import { preservePointInTime } from "./use-url-point-in-time.ts";
@@ -108,6 +108,18 @@ test("a page whose script is missing reloads only after the gateway has returned
   expect(await reconnect()).toBe(1);
   page.respond({ "GET /": failure(502, "Bad gateway.") });
   expect(await reconnect()).toBe(1);
+});
+
+test.each([
+  ["Failed to fetch dynamically imported module: /assets/charts-a1.js", "page-absent"],
+  ["error loading dynamically imported module: /assets/charts-a1.js", "page-absent"],
+  ["Importing a module script failed.", "page-absent"],
+  ["rows is not iterable", "page-fault"],
+])("the error %s inside a page shows %s", async (message, shown) => {
+  const page = await show(null, { http: { "GET /": {} } });
+  Object.assign(location, { reload() {} });
+  await page.update(h(PageError, { error: new TypeError(message), reset() {} }));
+  expect(["page-absent", "page-fault"].filter((id) => page.has(id))).toEqual([shown]);
 });
 
 test.each([

@@ -58,8 +58,15 @@ function PageLoadError() {
   );
 }
 
-/** Shown if a page throws while rendering. */
+/** How Chromium and Firefox, Safari, and Vite's loader word a failed download of a script or its styles. */
+const SCRIPT_FAILURE = /dynamically imported module|Importing a module script failed|Unable to preload CSS/;
+
+/**
+ * Shown if a page throws while rendering. That includes a panel or dialog whose own script cannot be fetched. After an
+ * upgrade, a tab that stayed open asks for the previous release's files, and a reload is the cure.
+ */
 export function PageError({ error }: ErrorComponentProps) {
+  if (error instanceof Error && SCRIPT_FAILURE.test(error.message)) return <PageLoadError />;
   return (
     <EmptyState
       icon={TriangleAlert}
