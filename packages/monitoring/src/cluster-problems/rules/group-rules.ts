@@ -17,7 +17,7 @@ import { GroupProgress } from "./group-progress.ts";
 import { type Growth, LagGrowth } from "./lag-growth.ts";
 import { expiring, losses } from "./retention-findings.ts";
 import { hasUncountedLoss } from "./retention-rules.ts";
-import { type SavedGroup, type SavedState, Unclaimed } from "./saved-state.ts";
+import { RECHECK_MS, type SavedGroup, type SavedState, Unclaimed } from "./saved-state.ts";
 import { sharedGroupId } from "./shared-group-id.ts";
 import { failingToStart, stuck } from "./state-findings.ts";
 import { Successors } from "./successors.ts";
@@ -26,8 +26,6 @@ import { hasRecord, nextOffset, unreadShare, type Wait } from "./wait.ts";
 
 /** Kafka's command-line tools generate these ids, and never use them again. */
 const TOOL_GROUP = /^(?:console|perf)-consumer-\d+$/;
-/** Outlasts the election and loading of the group coordinators. */
-const RECHECK_MS = 30_000;
 /** The next record of a dormant group is in an old file, and thousands of such reads in a row would delay writes. */
 const DORMANT_READS = { perEvaluation: 3, burst: 20 };
 

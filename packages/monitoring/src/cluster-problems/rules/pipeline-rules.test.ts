@@ -247,6 +247,30 @@ test("PB31: lost jobs and dismissed skips are remembered until their owners are 
   expect([orphaned.saved(0).length, orphaned.saved(3_600_001).length]).toEqual([2, 0]);
 });
 
+test("PB33: after a restart, stored failures are unknown until their resource is read, for at most 30 s", () => {
+  const severities = (rules: PipelineRules, snapshot: Partial<PipelineSnapshot>, nowMs: number) =>
+    rules.evaluate({ ...EMPTY_PIPELINE, ...snapshot }, cleanupPolicyOf, nowMs).findings.map(({ severity }) => severity);
+  const restartedAfter = (snapshot: Partial<PipelineSnapshot>) => {
+    const [before, after] = [new PipelineRules(), new PipelineRules()];
+    severities(before, snapshot, 0);
+    after.restore(structuredClone(before.saved(0)));
+    return after;
+  };
+  const failing = queue({ accepted: 0, failed: 2, dead: 2 });
+  const [returning, deleted] = [restartedAfter(failing), restartedAfter(failing)];
+  expect([severities(returning, {}, 1_000), severities(returning, failing, 2_000)]).toEqual([
+    ["unknown"],
+    ["critical"],
+  ]);
+  expect([5_000, 34_999, 35_000].map((nowMs) => severities(deleted, {}, nowMs))).toEqual([
+    ["unknown"],
+    ["unknown"],
+    [],
+  ]);
+  // These failures were redriven long ago, so only their count is stored.
+  expect(severities(restartedAfter(queue({ failed: 2 })), {}, 1_000)).toEqual([]);
+});
+
 test("an aggregate that overflows stays listed while other groups are updated", () => {
   const failedAggregates = { count: 1, message: "out of range" };
   const later = [10, 20, 30, 40].map((processed) => ({ queries: [{ ...QUERY, processed, failedAggregates }] }));

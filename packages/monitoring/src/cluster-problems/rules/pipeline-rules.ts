@@ -34,7 +34,7 @@ import {
 import type { GroupOwner, Subject } from "./group-finding.ts";
 import { type Needs, Obstacles } from "./obstacles.ts";
 import { type CleanupPolicyOf, queueFindings } from "./queue-rules.ts";
-import { type SavedCounter, type SavedState, Unclaimed } from "./saved-state.ts";
+import { RECHECK_MS, type SavedCounter, type SavedState, Unclaimed } from "./saved-state.ts";
 
 const LABELS = { connector: "Connector", query: "Query", streams: "Streams application", queue: "Queue" } as const;
 const CLUSTER_OUTAGES = [NO_QUORUM, ...topicOutages(["__consumer_offsets"])];
@@ -73,6 +73,18 @@ const FOLLOWS_OUTAGES: ReadonlySet<Finding["kind"]> = new Set([
 const SUSPECT_RECORDS_MIN = 10;
 const MISPLACED_TOPICS_MAX = 3;
 const SERVICE_START_MS = 30_000;
+const UNCHECKED_FAILURES: Finding = {
+  kind: "state-unknown",
+  resource: CLUSTER,
+  part: "restoring-pipeline",
+  severity: "unknown",
+  title: "Queues, connectors or queries that had failures before the restart are being checked",
+  evidence: [],
+  nextStep: "Wait a few seconds.",
+  audience: seesServices,
+  causes: [NO_QUORUM],
+  isQuiet: true,
+};
 
 function subjectOf(type: keyof typeof LABELS, name: string, audience: Audience): Subject {
   return { resource: { type, name }, label: `${LABELS[type]} ${name}`, audience };
@@ -81,6 +93,7 @@ function subjectOf(type: keyof typeof LABELS, name: string, audience: Audience):
 export class PipelineRules {
   #counters = new Map<string, FailureCounters>();
   #unclaimed = new Unclaimed<SavedCounter[]>([]);
+  #firstEvaluatedMs: number | null = null;
 
   restore(saved: SavedState["counters"]): void {
     this.#unclaimed = new Unclaimed(saved);
@@ -154,7 +167,14 @@ export class PipelineRules {
       );
     }
     this.#counters = retained;
+    if (this.#hasUncheckedFailures(nowMs)) findings.push(UNCHECKED_FAILURES);
     return { findings, owners };
+  }
+
+  /** Services and queues report some seconds after a restart. Until then, an empty list would mislead. */
+  #hasUncheckedFailures(nowMs: number): boolean {
+    if (nowMs - (this.#firstEvaluatedMs ??= nowMs) >= RECHECK_MS) return false;
+    return this.#unclaimed.remaining(nowMs).some(([, counters]) => counters.some(({ episode }) => episode));
   }
 }
 

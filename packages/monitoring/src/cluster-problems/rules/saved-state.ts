@@ -94,3 +94,9 @@ export class Unclaimed<Saved> {
     return [...this.#entries];
   }
 }
+
+/**
+ * After a restart, a stored problem whose resource has not been read yet counts as unknown for this long (PB33). That
+ * outlasts the election and loading of the group coordinators.
+ */
+export const RECHECK_MS = 30_000;
