@@ -34,7 +34,7 @@ export interface TopicListing {
   readonly unseen: readonly string[];
   /** It has only just seen a new topic, and may be about to rejoin the group. */
   readonly isReacting: boolean;
-  /** When an open connection first listed the topics after it had looked up the group; null if none has. */
+  /** When an open connection first listed the topics, after looking up the group and before naming any; or null. */
   readonly afterLookupMs: number | null;
 }
 

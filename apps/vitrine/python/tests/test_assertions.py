@@ -8,7 +8,7 @@ from queue import Queue
 from urllib.request import ProxyHandler, Request, build_opener
 
 import pytest
-from confluent_kafka import Consumer, KafkaException, Producer
+from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 
 from vitrine import Cluster, VitrineError
 
@@ -20,13 +20,16 @@ def vitrine_cluster():
 
 
 @contextmanager
-def service(cluster, group, protocol="classic", topic="orders", lists_topics=False):
+def service(cluster, group, protocol="classic", topic="orders", lists_topics=False, connects_first=False):
     """A `latest` consumer with the default client id, which commits each record."""
     config = {"group.id": group, "group.protocol": protocol, "enable.auto.commit": False, "fetch.wait.max.ms": 50}
     config["topic.metadata.refresh.interval.ms"] = 3_000 if topic.startswith("^") else 300_000
     consumer, received, stopped = Consumer(cluster.client_config | config), Queue(), threading.Event()
 
     def run():
+        if connects_first:
+            # Needs the coordinator, so the subscription is then resolved at once, as in a service that starts slowly.
+            consumer.committed([TopicPartition(topic, 0)], timeout=30)
         consumer.subscribe([topic])
         if lists_topics:
             consumer.list_topics()
@@ -167,12 +170,14 @@ def test_a_consumer_with_a_pattern_is_ready_only_when_it_has_noticed_a_new_topic
         assert list(received.queue) == [b"first"]
 
 
-def test_a_health_check_does_not_make_a_consumer_look_like_one_with_a_pattern(vitrine):
-    with service(vitrine, "checked", lists_topics=True):
-        vitrine.until_group_ready("checked")
-        vitrine.produce("orders-dead", {"value": "failed"})
-        vitrine.until_group_ready("checked")
-        vitrine.until_caught_up("checked")
+@pytest.mark.parametrize("connects_first", [False, True])
+def test_a_health_check_does_not_make_a_consumer_look_like_one_with_a_pattern(vitrine, connects_first):
+    group = f"checked-{connects_first}"
+    with service(vitrine, group, lists_topics=True, connects_first=connects_first):
+        vitrine.until_group_ready(group)
+        vitrine.produce(f"orders-dead-{connects_first}", {"value": "failed"})
+        vitrine.until_group_ready(group)
+        vitrine.until_caught_up(group)
 
 
 class SlowService:

@@ -22,7 +22,7 @@ export interface Looker extends ClientIdentity {
 interface Lookups extends Omit<Looker, "onClosed"> {
   hasNamedTopics?: true;
   isClosed?: true;
-  /** The wall-clock time of its first listing after a group lookup. */
+  /** The wall-clock time of its first listing after a group lookup, unless it had named topics before. */
   afterLookupMs?: number;
   /** The last group whose coordinator it looked up. */
   groupId?: string;
@@ -58,7 +58,9 @@ export class ConsumerLookups {
 
   addListing(looker: Looker, nowMs: number, wallMs: number): void {
     const lookups = this.#of(looker);
-    if (lookups.groupId !== undefined) lookups.afterLookupMs ??= wallMs;
+    // librdkafka resolves its subscription before it joins: with a listing for a pattern, and otherwise by name. A
+    // listing that follows the names is the application's own, such as a health check, even if it precedes the join.
+    if (lookups.groupId !== undefined && !lookups.hasNamedTopics) lookups.afterLookupMs ??= wallMs;
     if (lookups.listing?.creations !== this.#creations)
       lookups.listing = { creations: this.#creations, sinceMs: nowMs };
   }

@@ -129,6 +129,26 @@ test("a member's lookups show which new topics it has not seen, and which missin
   });
 });
 
+test("a listing that follows a request for named topics does not resolve a subscription", () => {
+  const lookups = new ConsumerLookups();
+  const [named, pattern] = ["named", "pattern"].map((id) => ({
+    clientId: id,
+    host: "/host",
+    connectionId: id,
+    software: null,
+    onClosed: undefined,
+  })) as [Looker, Looker];
+  for (const one of [named, pattern]) lookups.addGroupLookup(one, "billing");
+  lookups.addNamedTopics(named, []);
+  for (const one of [named, pattern]) lookups.addListing(one, 100, 7_100);
+  lookups.addNamedTopics(pattern, []);
+  const { listings } = lookups.ofMembers("billing", [named, pattern], () => true, 1_500);
+  expect(Object.fromEntries(listings.map((one) => [one.clientId, one.afterLookupMs]))).toEqual({
+    named: null,
+    pattern: 7_100,
+  });
+});
+
 test("services are listed by their software while they are connected", () => {
   const processes = new ConnectedProcesses();
   const closers: (() => void)[] = [];

@@ -7,7 +7,8 @@ import type { Admin, GroupDescription } from "@vitrine/kafka-client";
 const NAMES_UNLESS_PATTERN = /^(?:apache-kafka-java|kgo)$/;
 /**
  * librdkafka resolves a pattern between finding the coordinator and joining. An application's own `list_topics()`
- * comes before or after that. The Node bindings are left out, because they list the topics whenever they connect.
+ * comes before or after that, or follows the request for the subscribed names. The Node bindings are left out, because
+ * they list the topics whenever they connect.
  */
 const LISTS_BEFORE_JOINING = /^confluent-kafka-(?:python|go|dotnet)$/;
 
