@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { stripVTControlCharacters } from "node:util";
 import { build } from "rolldown";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import manifest from "../../../package.json" with { type: "json" };
@@ -48,8 +49,10 @@ function projectWith(name: string, tools: string): UserProject {
 
 async function expectToPass(user: UserProject, script: string): Promise<void> {
   const { stdout, stderr } = await user.run(script);
-  expect(stdout + stderr).toMatch(/Test (Suites:|Files) +2 passed/);
-  expect(stdout + stderr).not.toMatch(/did not exit|Vitrine cannot be reached|Cross-Origin/);
+  // Depending on the environment, Vitest colors its summary even if the output is a pipe.
+  const output = stripVTControlCharacters(stdout + stderr);
+  expect(output).toMatch(/Test (Suites:|Files) +2 passed/);
+  expect(output).not.toMatch(/did not exit|Vitrine cannot be reached|Cross-Origin/);
 }
 
 describe("current tools", () => {
