@@ -44,7 +44,9 @@ export async function buildPackage(outDir: string): Promise<void> {
 
 function buildConsole(outDir: string): void {
   const vite = toolScript("vite");
-  execFileSync(process.execPath, [vite, "build", "--outDir", outDir, "--emptyOutDir", "--logLevel", "error"], {
+  // Vite allows one build of a project at a time, but several tests build the package, each in its own directory.
+  const args = ["build", "--bypass-lock", "--outDir", outDir, "--emptyOutDir", "--logLevel", "error"];
+  execFileSync(process.execPath, [vite, ...args], {
     cwd: join(ROOT, "apps/console"),
     // Vite would otherwise bundle React's development build under a test runner's NODE_ENV.
     env: { ...process.env, NODE_ENV: "production" },

@@ -88,7 +88,8 @@ function placeholder(distDir: string): void {
 function build(consoleApp: string, vite: string, temporary: string): ChildProcess {
   const child = spawn(
     process.execPath,
-    [vite, "build", "--outDir", temporary, "--emptyOutDir", "--logLevel", "error"],
+    // Vite allows one build of a project at a time, but two clusters may start together. Each has its own directory.
+    [vite, "build", "--bypass-lock", "--outDir", temporary, "--emptyOutDir", "--logLevel", "error"],
     {
       cwd: consoleApp,
       stdio: ["ignore", "pipe", "pipe"],
