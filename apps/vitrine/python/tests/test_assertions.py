@@ -170,6 +170,8 @@ def test_a_consumer_with_a_pattern_is_ready_only_when_it_has_noticed_a_new_topic
         assert list(received.queue) == [b"first"]
 
 
+# The similar name alone is worth this warning (GR6). It must not make the wait fail.
+@pytest.mark.filterwarnings("ignore:client rdkafka may subscribe by pattern")
 @pytest.mark.parametrize("connects_first", [False, True])
 def test_a_health_check_does_not_make_a_consumer_look_like_one_with_a_pattern(vitrine, connects_first):
     group = f"checked-{connects_first}"
