@@ -170,16 +170,16 @@ def test_a_consumer_with_a_pattern_is_ready_only_when_it_has_noticed_a_new_topic
         assert list(received.queue) == [b"first"]
 
 
-# The similar name alone is worth this warning (GR6). It must not make the wait fail.
-@pytest.mark.filterwarnings("ignore:client rdkafka may subscribe by pattern")
 @pytest.mark.parametrize("connects_first", [False, True])
-def test_a_health_check_does_not_make_a_consumer_look_like_one_with_a_pattern(vitrine, connects_first):
+def test_a_health_check_does_not_make_a_consumer_look_like_one_with_a_pattern(vitrine, recwarn, connects_first):
     group = f"checked-{connects_first}"
     with service(vitrine, group, lists_topics=True, connects_first=connects_first):
         vitrine.until_group_ready(group)
         vitrine.produce(f"orders-dead-{connects_first}", {"value": "failed"})
         vitrine.until_group_ready(group)
         vitrine.until_caught_up(group)
+    # The similar name alone is only worth a warning (GR6).
+    assert [str(one.message) for one in recwarn if "may subscribe by pattern" not in str(one.message)] == []
 
 
 class SlowService:
