@@ -1,9 +1,15 @@
-/** Whether accumulated state slows a broker: the same measurements on a new directory and on two with a history. */
+/**
+ * Whether accumulated state slows a broker: the same measurements on a new directory and on two with a history. The
+ * previous release takes its turns on a copy of the oldest, because figures from separate runs differ too much to show
+ * a regression.
+ */
 import { cpSync, mkdtempSync, readdirSync, rmSync, statSync, utimesSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { RunningCluster } from "../../fixtures/cluster/cluster.ts";
-import { childrenOf, residentBytes } from "../../fixtures/system/process-memory.ts";
+import { bundledEntry, earlierRelease, PREVIOUS_RELEASE } from "../../fixtures/cluster/earlier-release.ts";
+import { vitrineEntry } from "../../fixtures/cluster/vitrine-entry.ts";
+import { anonymousMemoryBytes, childrenOf } from "../../fixtures/system/process-memory.ts";
 import { CpuMeter, type CpuSeconds } from "../cpu-seconds.ts";
 import { median, quantile } from "../percentiles.ts";
 import { type Bench, type BenchRow, skipped } from "../result.ts";
@@ -14,15 +20,20 @@ import { dataFilesOf, type History, PARTITIONS, SAMPLES, verifyHistory } from ".
 import { AROUND_FILE_CHANGE_MS, fileChangePauseMs, IDLE_MS, idleLoad, latenciesMs, startMs } from "./measurements.ts";
 
 const OLD: History = { files: 1_000, groups: 10_000 };
-/** The size of each directory's history, relative to the old one. */
-const SHARES = [0, 0.1, 1];
 const ROUNDS = 3;
 /** Room for the scrub's progress file. One copy of the partitions' state would exceed it. */
 const HOUSEKEEPING_KIB = 100;
 const MEMORY_GOAL = aboveNew(150);
 
+/** One column of the table. */
+interface Subject {
+  readonly history: History;
+  readonly dataDir: string;
+  /** The `vitrine` command that runs on it. */
+  readonly entry: string;
+}
+
 interface Run {
-  readonly histories: readonly History[];
   readonly rounds: number;
   readonly log: (line: string) => void;
   readonly report: (shape: string, values: readonly number[], goal?: Goal) => void;
@@ -34,13 +45,19 @@ export const aged: Bench = {
   isScalable: true,
   async run(options) {
     if (process.platform !== "linux") return skipped("it reads /proc, which needs Linux", options);
+    const previous = earlierRelease(PREVIOUS_RELEASE);
+    if (!previous.ok) return skipped(previous.reason, options);
+    const currentEntry = await vitrineEntry();
+    // `share` is the size of the history, relative to the old one.
+    const columns = [
+      { share: 0, entry: currentEntry },
+      { share: 0.1, entry: currentEntry },
+      { share: 1, entry: currentEntry },
+      { share: 1, entry: bundledEntry(previous.entry) },
+    ];
     const startedAtMs = performance.now();
     const rows: BenchRow[] = [];
     const run: Run = {
-      histories: SHARES.map((share) => ({
-        files: Math.ceil(OLD.files * share * options.scale),
-        groups: Math.ceil(OLD.groups * share * options.scale),
-      })),
       rounds: options.repeat ?? ROUNDS,
       log: (line) => options.log(`${((performance.now() - startedAtMs) / 1_000).toFixed(0).padStart(5)} s  ${line}`),
       report(shape, values, goal) {
@@ -52,16 +69,20 @@ export const aged: Bench = {
     };
     const workDir = mkdtempSync(join(tmpdir(), "vitrine-aged-"));
     try {
-      const dataDirs: string[] = [];
-      for (const history of run.histories) {
+      const subjects: Subject[] = [];
+      for (const { share, entry } of columns) {
+        const history = {
+          files: Math.ceil(OLD.files * share * options.scale),
+          groups: Math.ceil(OLD.groups * share * options.scale),
+        };
         const built = await directoryWith(history, options.keepDir ?? workDir, run.log);
         // The measurements write, so they get a copy.
-        const copy = join(workDir, `copy-${dataDirs.length}`);
+        const copy = join(workDir, `copy-${subjects.length}`);
         cpSync(built, copy, { recursive: true });
         markAsRead(copy);
-        dataDirs.push(copy);
+        subjects.push({ history, dataDir: copy, entry });
       }
-      const cpuSeconds = await measure(dataDirs, run);
+      const cpuSeconds = await measure(subjects, run);
       return { method: methodOf(run), cpuSeconds, rows };
     } finally {
       rmSync(workDir, { recursive: true, force: true, maxRetries: 20, retryDelay: 100 });
@@ -76,8 +97,9 @@ function markAsRead(dir: string): void {
     utimesSync(join(dir, name), afterCopy, statSync(join(dir, name)).mtime);
 }
 
-async function measure(dataDirs: readonly string[], run: Run): Promise<CpuSeconds> {
-  const { histories, rounds, log, report } = run;
+async function measure(subjects: readonly Subject[], run: Run): Promise<CpuSeconds> {
+  const { rounds, log, report } = run;
+  const histories = subjects.map(({ history }) => history);
   report(
     "remembered Idempotency-Keys",
     histories.map(({ files }) => files * PARTITIONS),
@@ -86,15 +108,16 @@ async function measure(dataDirs: readonly string[], run: Run): Promise<CpuSecond
     "groups with offsets",
     histories.map(({ groups }) => groups),
   );
-  report("start to first write ms", (await alternate(dataDirs, rounds, startMs)).map(median), timesNew(3));
+  const starts = await alternate(subjects, rounds, ({ dataDir, entry }) => startMs(dataDir, entry));
+  report("start to first write ms", starts.map(median), timesNew(3));
 
   log(`leaving the brokers idle for ${IDLE_MS / 1_000} s`);
   await using running = new AsyncDisposableStack();
   const clusters: RunningCluster[] = [];
   const cpu = new CpuMeter();
   const idling = [];
-  for (const dataDir of dataDirs) {
-    const cluster = running.use(await startBroker(dataDir));
+  for (const { dataDir, entry } of subjects) {
+    const cluster = running.use(await startBroker(dataDir, entry));
     clusters.push(cluster);
     cpu.watch(cluster.ready.brokers[0]!.pid, true);
     idling.push(idleLoad(cluster));
@@ -117,12 +140,12 @@ async function measure(dataDirs: readonly string[], run: Run): Promise<CpuSecond
   );
   report(
     "data files",
-    dataDirs.map((dataDir) => dataFilesOf(dataDir).length),
+    subjects.map(({ dataDir }) => dataFilesOf(dataDir).length),
   );
   report("idle memory MiB", clusters.map(memoryMib), MEMORY_GOAL);
   report(
     "the broker's part of it MiB",
-    clusters.map(({ ready }) => residentBytes(ready.brokers[0]!.pid) / 2 ** 20),
+    clusters.map(({ ready }) => anonymousMemoryBytes(ready.brokers[0]!.pid) / 2 ** 20),
   );
 
   await measureWrites(clusters, run);
@@ -153,15 +176,19 @@ async function measureWrites(clusters: readonly RunningCluster[], { rounds, log,
   );
 }
 
+/**
+ * The resident set size would also count the pages of Node's executable, once per process. A kernel that reclaims idle
+ * file pages varies those by about 15 MiB per process, which looks like a difference between two releases.
+ */
 function memoryMib({ ready }: RunningCluster): number {
-  return [ready, ...childrenOf(ready.pid)].reduce((sum, { pid }) => sum + residentBytes(pid), 0) / 2 ** 20;
+  return [ready, ...childrenOf(ready.pid)].reduce((sum, { pid }) => sum + anonymousMemoryBytes(pid), 0) / 2 ** 20;
 }
 
 /** Returns each subject's results. They take turns, so that a slow period of the machine affects all of them. */
-async function alternate<Subject, Result>(
-  subjects: readonly Subject[],
+async function alternate<Measured, Result>(
+  subjects: readonly Measured[],
   rounds: number,
-  measureOne: (subject: Subject) => Promise<Result>,
+  measureOne: (subject: Measured) => Promise<Result>,
 ): Promise<Result[][]> {
   const results = subjects.map((): Result[] => []);
   for (let round = 0; round < rounds; round++) {
@@ -179,14 +206,15 @@ function methodOf({ rounds }: Run): string {
     "the new one has no history. In the others, each sealed data file holds one batch of every partition, each with " +
     "its own `Idempotency-Key`, so there are about as many segments as keys. These files are far smaller " +
     "than full ones, so the broker may empty a few; the table counts the rest. " +
-    `The directories alternate for ${rounds} rounds. Start: the median, ` +
+    `Release ${PREVIOUS_RELEASE} runs on a copy of the old directory. ` +
+    `The four brokers alternate for ${rounds} rounds. Start: the median, ` +
     "after a clean shutdown. Writes: sequential HTTP requests, one per partition and round. File change: one client " +
     "fills the active file, and the figure is another client's longest write within " +
     `${AROUND_FILE_CHANGE_MS / 1_000} s of any change. Idle: ${IDLE_MS / 1_000} s that include the scrub and one ` +
     "retention check, with the last minute's CPU time extended to five minutes. Idle figures are the broker's, and " +
     "omit the writes of access times and of Node's compile cache. Disk writes are an upper bound, because " +
     "Linux counts every modified page cache folio in full, and on recent kernels one can be 2 MiB. " +
-    "Memory is the sum of the resident set sizes of the broker, gateway and supervisor. " +
+    "Memory is the anonymous resident memory of the broker, gateway and supervisor, which excludes file pages. " +
     `Finally, ${SAMPLES} old records, keys and group offsets each must be served correctly.`
   );
 }

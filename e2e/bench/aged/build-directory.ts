@@ -33,10 +33,11 @@ const PROGRESS_FILES = 100;
 
 type Log = (line: string) => void;
 
-export function startBroker(dataDir: string): Promise<RunningCluster> {
+/** `entry` is the `vitrine` command of another release. */
+export function startBroker(dataDir: string, entry?: string): Promise<RunningCluster> {
   // Node may rewrite its compile cache when a thread exits, which would count as disk writes of an idle broker.
   const env = { NODE_COMPILE_CACHE: "/dev/shm/vitrine-compile-cache" };
-  return startCluster({ dataDir, env, args: ["--brokers", "1"], readyTimeoutMs: TIMEOUT_MS });
+  return startCluster({ dataDir, ...(entry && { entry }), env, args: ["--brokers", "1"], readyTimeoutMs: TIMEOUT_MS });
 }
 
 /** Returns the data directory with this history in `parent`. Builds it unless a recent run has. */

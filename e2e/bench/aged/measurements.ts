@@ -30,9 +30,9 @@ async function writeMs(cluster: RunningCluster, count: number, body: Buffer, key
 }
 
 /** From the start command to the first acknowledged write. Its key makes the broker consult the old producers. */
-export async function startMs(dataDir: string): Promise<number> {
+export async function startMs(dataDir: string, entry: string): Promise<number> {
   const startedAtMs = performance.now();
-  await using cluster = await startBroker(dataDir);
+  await using cluster = await startBroker(dataDir, entry);
   await waitFor(() => writeMs(cluster, 0, SMALL_VALUE, randomUUID()), { what: "the first write", everyMs: 25 });
   return performance.now() - startedAtMs;
 }
