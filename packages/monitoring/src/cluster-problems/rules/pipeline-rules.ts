@@ -1,4 +1,7 @@
-/** Problems of services, connectors, SQL queries and Streams applications (PB18 to PB20). */
+/**
+ * Finds the problems of services, and applies the rules of each connector, SQL query, Streams application and queue
+ * (PB18 to PB21). It keeps their failure counters between readings, and across a restart.
+ */
 import type {
   ObservedApplication,
   ObservedConnector,
@@ -9,55 +12,19 @@ import type {
 } from "@vitrine/api";
 import { upperFirst } from "@vitrine/core";
 import { CONNECT_CLIENT_ID, SQL_CLIENT_ID } from "../../flow/stages.ts";
-import {
-  seesApplication,
-  seesConnector,
-  seesErrors,
-  seesQuery,
-  seesQueue,
-  seesServices,
-} from "../../pipeline/visible-pipeline.ts";
-import { type Episode, FailureCounters } from "./failure-counters.ts";
-import {
-  amount,
-  type Audience,
-  BRIEF_MS,
-  CLUSTER,
-  everyViewer,
-  type Evidence,
-  type Finding,
-  findingKey,
-  NO_QUORUM,
-  SUSTAINED_MS,
-  topicOutages,
-} from "./finding.ts";
+import { seesApplication, seesConnector, seesQuery, seesQueue, seesServices } from "../../pipeline/visible-pipeline.ts";
+import { connectorFindings } from "./connector-rules.ts";
+import { FailureCounters } from "./failure-counters.ts";
+import { type Audience, CLUSTER, everyViewer, type Finding, findingKey, NO_QUORUM, SUSTAINED_MS } from "./finding.ts";
 import type { GroupOwner, Subject } from "./group-finding.ts";
 import { type Needs, Obstacles } from "./obstacles.ts";
 import { type CleanupPolicyOf, queueFindings } from "./queue-rules.ts";
 import { RECHECK_MS, type SavedCounter, type SavedState, Unclaimed } from "./saved-state.ts";
+import { isPaused, LISTS, staleFinding } from "./stage-findings.ts";
+import { topologyFindings } from "./topology-rules.ts";
 
 const LABELS = { connector: "Connector", query: "Query", streams: "Streams application", queue: "Queue" } as const;
-const CLUSTER_OUTAGES = [NO_QUORUM, ...topicOutages(["__consumer_offsets"])];
 const GROUP_LISTING: Needs = { roles: [], partitions: [{ topic: "__consumer_offsets" }] };
-const serviceDown = (name: ObservedService["name"]) => findingKey("service-down", { type: "service", name });
-const LISTS: Record<PipelineList, { readonly label: string; readonly causes: readonly string[] }> = {
-  connectors: { label: "connectors", causes: [serviceDown("connect"), ...CLUSTER_OUTAGES] },
-  queries: { label: "SQL queries", causes: [serviceDown("ksql"), ...CLUSTER_OUTAGES] },
-  applications: { label: "Streams applications", causes: CLUSTER_OUTAGES },
-  queues: { label: "queues", causes: CLUSTER_OUTAGES },
-};
-const LATE_FIX = "fix its timestamp or increase the grace period. If a clock was set back, process the input again";
-/** A suspect reason is normal for some records, but not for all. */
-const SKIP_REASONS = new Map([
-  ["unreadable", { isSuspect: false, why: " as unreadable", fix: "fix its producer or the expected format" }],
-  ["invalid_timestamp", { isSuspect: false, why: " for an invalid timestamp", fix: "fix its timestamp" }],
-  ["error", { isSuspect: false, why: " after an error", fix: "fix the cause of the error" }],
-  [
-    "null_key",
-    { isSuspect: true, why: " for a null key", fix: "fix its key, or the value it is grouped or joined by" },
-  ],
-  ["late", { isSuspect: true, why: " as late", fix: LATE_FIX }],
-]);
 const RUNS_ANYWAY: ReadonlySet<Finding["kind"]> = new Set([
   "records-skipped",
   "connector-needs-action",
@@ -70,8 +37,6 @@ const FOLLOWS_OUTAGES: ReadonlySet<Finding["kind"]> = new Set([
   "queue-stalled",
   "attempts-failing",
 ]);
-const SUSPECT_RECORDS_MIN = 10;
-const MISPLACED_TOPICS_MAX = 3;
 const SERVICE_START_MS = 30_000;
 const UNCHECKED_FAILURES: Finding = {
   kind: "state-unknown",
@@ -192,10 +157,6 @@ function topicsOf({ sourceTopics, sinkTopics, internalTopics }: ObservedQuery | 
   return [...sourceTopics, ...sinkTopics, ...internalTopics];
 }
 
-function isPaused({ state }: { readonly state: string }): boolean {
-  return state === "PAUSED" || state === "STOPPED";
-}
-
 function serviceFindings({ name, title, state, reason }: ObservedService): Finding[] {
   const shared = {
     resource: { type: "service", name },
@@ -243,192 +204,10 @@ function gapFinding({ list, reason }: PipelineSnapshot["gaps"][number]): Finding
   };
 }
 
-function staleFinding(list: PipelineList, { resource, label, audience }: Subject): Finding {
-  return {
-    kind: "state-unknown",
-    resource,
-    audience,
-    severity: "unknown",
-    title: `${label} cannot be checked`,
-    evidence: ["Its status cannot be read"],
-    nextStep: "Check the process that runs it, and the brokers.",
-    causes: [...LISTS[list].causes, findingKey("state-unknown", CLUSTER, list)],
-  };
-}
-
 /** Losing contact repairs nothing, so the last known failure must not clear. */
 function staleFindings(list: PipelineList, subject: Subject, lastKnown: readonly Finding[]): Finding[] {
   const stale = staleFinding(list, subject);
   const causes = [findingKey(stale.kind, stale.resource)];
   const failures = lastKnown.filter(({ severity, pendingMs }) => severity !== "unknown" && pendingMs === undefined);
   return [stale, ...failures.map((failure) => ({ ...failure, causes }))];
-}
-
-/** An error may quote the records of the topics. */
-function quoted(error: string | null, topics: readonly string[], prefix = ""): Evidence[] {
-  return error === null ? [] : [{ text: prefix + error, audience: (viewer) => seesErrors(viewer, topics) }];
-}
-
-function* connectorFindings(
-  connector: ObservedConnector,
-  subject: Subject,
-  counters: FailureCounters,
-  nowMs: number,
-): Generator<Finding> {
-  const { resource, label, audience } = subject;
-  const { state, tasks, topics, counts, lastFailedRecord: record } = connector;
-  const skips = counts && counters.read("skipped", { failed: counts.skipped, succeeded: counts.written }, nowMs);
-  const failed = tasks.filter((task) => task.state === "FAILED");
-  const retrying = tasks.filter((task) => task.retryError !== null);
-  const causes = [serviceDown("connect"), ...topicOutages(topics), ...CLUSTER_OUTAGES];
-  const { problems = [] } = connector;
-  if (problems.length > 0)
-    yield {
-      kind: "connector-needs-action",
-      resource,
-      audience,
-      severity: "warning",
-      title: `${label} needs action`,
-      evidence: problems.flatMap((problem) => quoted(upperFirst(problem), topics)),
-      nextStep:
-        "Apply the fix that the evidence names; Connect's GET /connectors?expand=progress has all of it. " +
-        "Only users who may see the connector's errors see the evidence.",
-    };
-  if (state === "FAILED" || failed.length > 0)
-    yield {
-      kind: "connector-failed",
-      resource,
-      audience,
-      severity: "critical",
-      record,
-      title: `${label} has failed`,
-      evidence: [
-        ...quoted(connector.error, topics),
-        ...failed.flatMap(({ id, error }) => quoted(error, topics, `Task ${id}: `)),
-        ...(failed.length > 0 ? [`${failed.length} of ${amount(tasks.length, "task")} failed`] : []),
-      ],
-      nextStep: "Fix the cause of the error, which the connector's status has in full, then restart the connector.",
-    };
-  else if (isPaused(connector)) return;
-  else if (retrying.length > 0)
-    yield {
-      kind: "connector-retrying",
-      resource,
-      audience,
-      severity: "warning",
-      causes,
-      pendingMs: 2 * BRIEF_MS,
-      title: `${label} keeps retrying`,
-      evidence: retrying.flatMap(({ id, retryError }) => quoted(retryError, topics, `Task ${id}: `)),
-      nextStep: "Check the system that it connects to. The connector resumes automatically.",
-    };
-  else if ([connector, ...tasks].some((part) => part.state === "UNASSIGNED"))
-    yield {
-      ...staleFinding("connectors", subject),
-      pendingMs: SUSTAINED_MS,
-      title: `${label} is not assigned to a worker`,
-      evidence: ["No worker reports the connector or one of its tasks"],
-    };
-  if (skips) yield { ...skipFinding(subject, skips, quoted(connector.lastError, topics)), record };
-}
-
-function* topologyFindings(
-  topology: ObservedQuery | ObservedApplication,
-  subject: Subject,
-  counters: FailureCounters,
-  nowMs: number,
-): Generator<Finding> {
-  const { resource, label, audience } = subject;
-  const { state, sourceTopics, sinkTopics, processed } = topology;
-  const causes = [...topicOutages([...sourceTopics, ...sinkTopics]), ...CLUSTER_OUTAGES];
-  if (state === "ERROR" || state === "failed")
-    yield {
-      kind: state === "ERROR" ? "query-failed" : "streams-failed",
-      resource,
-      audience,
-      severity: "critical",
-      causes,
-      title: `${label} has failed`,
-      evidence: quoted(topology.error, sourceTopics),
-      nextStep: `Fix the cause of the error, ${state === "ERROR" ? "or replace the query" : "then restart the application"}.`,
-    };
-  if (state === "unknown") yield { ...staleFinding("applications", subject), pendingMs: SUSTAINED_MS };
-  if (state === "silent")
-    yield {
-      ...staleFinding("applications", subject),
-      causes,
-      title: `${label} has stopped reporting`,
-      evidence: ["Its instances did not shut down cleanly, and send no status"],
-    };
-  const aggregates = "id" in topology ? topology.failedAggregates : undefined;
-  // The updates of other groups do not repair a NULL, so none counts as a success.
-  const nulls = counters.read("aggregates", { failed: aggregates?.count ?? 0, succeeded: 0 }, nowMs);
-  if (nulls !== null)
-    yield {
-      kind: "aggregate-failed",
-      resource,
-      audience,
-      severity: "warning",
-      sinceMs: nulls.sinceMs,
-      title: `${label} has written NULL for an aggregate`,
-      evidence: quoted(aggregates?.message ?? null, sourceTopics, "Last error: "),
-      nextStep: "Fix the cause, as with SUM(CAST(x AS DECIMAL(38, 2))) for an overflow, and create the table again.",
-      dismiss: nulls.dismiss,
-    };
-  const { misplacedKeys = [] } = topology;
-  // Neither time nor a restart, after which the instances no longer report the keys, repairs the results.
-  const misplaced = counters.read("keys", { failed: misplacedKeys.length, succeeded: 0, retainedMs: Infinity }, nowMs);
-  if (misplaced !== null)
-    yield {
-      kind: "keys-misplaced",
-      resource,
-      audience,
-      severity: "warning",
-      sinceMs: misplaced.sinceMs,
-      title: `${label} may have wrong results`,
-      evidence:
-        misplacedKeys.length > 0
-          ? misplacedKeys.slice(0, MISPLACED_TOPICS_MAX).map(upperFirst)
-          : ["An earlier run found keys in the wrong partition, and its log names the topic"],
-      nextStep:
-        'Build the results again as described under "Keys in the wrong partition" in the manual. ' +
-        "Dismiss this problem if you have done so, or if all producers share a custom partitioner.",
-      dismiss: misplaced.dismiss,
-    };
-  const skipped = topology.skipped.filter(({ reason }) => SKIP_REASONS.has(reason));
-  const succeeded = skipped.reduce((rest, { count }) => rest - count, processed);
-  for (const [reason, { isSuspect, ...wording }] of SKIP_REASONS) {
-    const { count = 0, last = null, message = null } = skipped.find((one) => one.reason === reason) ?? {};
-    const skips = counters.read(reason, { failed: count, succeeded }, nowMs);
-    if (skips === null || state === "PAUSED" || state === "stopped") continue;
-    if (isSuspect && skips.succeeded > 0) skips.dismiss();
-    else if (!isSuspect || skips.failed >= SUSPECT_RECORDS_MIN)
-      yield {
-        ...skipFinding(subject, skips, quoted(message, sourceTopics, "Last error: "), wording),
-        part: reason,
-        record: last,
-      };
-  }
-}
-
-function skipFinding(
-  { resource, label, audience }: Subject,
-  skips: Episode,
-  evidence: readonly Evidence[],
-  { why = "", fix = "fix its producer or the expected format" } = {},
-): Finding {
-  return {
-    kind: "records-skipped",
-    resource,
-    audience,
-    severity: skips.isTotal ? "critical" : "warning",
-    sinceMs: skips.sinceMs,
-    title: `${label} is skipping records`,
-    evidence: [
-      `${amount(skips.failed, "record")} skipped${why}, ${amount(skips.succeeded, "record")} processed`,
-      ...evidence,
-    ],
-    nextStep: `Inspect the last skipped record, then ${fix}.`,
-    dismiss: skips.dismiss,
-  };
 }
