@@ -2,49 +2,49 @@ packages: ["packages/*", "apps/*", "e2e"]
 # Workspace packages take their versions from here with "catalog:". The root package.json pins its own, because npm
 # reads it when it installs from the git URL.
 catalog:
-  "@aws-sdk/client-s3": 3.1200.0
+  "@aws-sdk/client-s3": 3.1203.0
   "@axe-core/playwright": 4.14.1
   "@bufbuild/protobuf": 2.17.0
   "@codemirror/autocomplete": 6.20.4
   "@codemirror/commands": 6.11.2
   "@codemirror/lint": 6.9.8
   "@codemirror/state": 6.7.6
-  "@codemirror/view": 6.44.5
+  "@codemirror/view": 6.45.0
   # 1.11 brings another librdkafka test suite, so `pnpm conformance` must first record it on both targets.
-  "@confluentinc/kafka-javascript": 1.10.1
+  "@confluentinc/kafka-javascript": 1.11.1
   "@confluentinc/schemaregistry": 1.10.1
   "@dagrejs/dagre": 3.1.5
   "@date-fns/tz": 1.5.0
   "@date-fns/utc": 2.1.1
-  "@fastify/swagger": 9.9.5
+  "@fastify/swagger": 9.10.0
   "@fastify/websocket": 11.3.8
   "@fontsource-variable/inter": 6.0.3
   "@js-joda/core": 6.3.2
   "@kafkajs/confluent-schema-registry": 4.1.0
-  "@msgpack/msgpack": 3.1.3
-  "@napi-rs/image": 1.15.0
+  "@msgpack/msgpack": 3.1.5
+  "@napi-rs/image": 1.16.1
   "@node-rs/crc32": 1.10.8
   "@node-rs/xxhash": 1.7.8
-  "@peculiar/x509": 3.1.0
-  "@platformatic/kafka": 2.15.0
+  "@peculiar/x509": 3.2.0
+  "@platformatic/kafka": 2.20.0
   # 1.65 and 1.66 cannot open a page in Firefox ESR 153, which lacks the command `emulation.setMediaFeaturesOverride`.
-  "@playwright/test": 1.64.1
+  "@playwright/test": 1.66.1
   "@redis/client": 6.4.0
   "@sparticuz/chromium": 158.0.1
-  "@seriousme/openapi-schema-validator": 2.11.0
+  "@seriousme/openapi-schema-validator": 2.12.0
   "@stryker-mutator/instrumenter": 10.3.0
-  "@tailwindcss/vite": 4.3.5
-  "@tanstack/react-query": 5.109.0
-  "@tanstack/react-router": 1.171.0
-  "@tanstack/react-table": 9.3.1
-  "@tanstack/react-virtual": 3.15.7
+  "@tailwindcss/vite": 4.3.7
+  "@tanstack/react-query": 5.109.2
+  "@tanstack/react-router": 1.172.2
+  "@tanstack/react-table": 9.3.8
+  "@tanstack/react-virtual": 3.15.8
   "@types/better-sqlite3": 9.6.0
   "@types/big.js": 7.0.0
   "@types/compression": 1.8.1
   "@types/oidc-provider": 9.16.1
   "@types/pg": 8.23.1
   "@types/pngjs": 6.0.5
-  "@types/react": 19.3.4
+  "@types/react": 19.3.5
   "@types/react-dom": 19.3.0
   "@types/ws": 8.18.2
   "@types/yazl": 3.3.1
@@ -53,9 +53,9 @@ catalog:
   ajv: 8.21.0
   ajv-draft-04: 1.0.0
   avsc: 5.7.9
-  better-sqlite3: 13.2.0
+  better-sqlite3: 13.3.0
   big.js: 7.0.1
-  bullmq: 6.9.0
+  bullmq: 6.9.14
   commander: 15.1.0
   compression: 1.8.2
   cross-spawn: 8.0.0
@@ -63,35 +63,35 @@ catalog:
   date-fns: 4.4.0
   diff: 10.0.1
   # Version 4 would take the browser client past its size limit.
-  eventsource-parser: 3.1.1
+  eventsource-parser: 4.1.5
   fast-check: 5.0.1
   fastify: 5.12.10
   gifenc: 1.0.3
   hdr-histogram-js: 3.0.1
-  hyparquet: 1.35.0
+  hyparquet: 1.35.6
   hyparquet-writer: 0.17.0
   ioredis: 6.2.0
-  jose: 6.3.1
+  jose: 6.3.3
   kafkajs: 2.2.4
-  lucide-react: 1.98.0
+  lucide-react: 1.100.0
   ksqldb-client: 1.0.5
   ksqldb-js: 1.1.2
   lz4-napi: 2.10.0
-  marked: 18.4.5
-  minisearch: 7.3.0
+  marked: 18.4.6
+  minisearch: 7.3.1
   mqtt: 5.18.1
   mqtt-packet: 10.0.0
   node-rdkafka: 3.6.1
-  oidc-provider: 9.16.1
+  oidc-provider: 9.17.0
   openid-client: 6.9.1
   pbf: 5.2.1
   pg: 8.23.1
   pino: 10.4.0
   pngjs: 7.0.0
-  postgres-array: 3.0.4
+  postgres-array: 4.0.1
   prom-client: 15.1.3
-  radix-ui: 1.10.1
-  re2js: 2.12.0
+  radix-ui: 1.10.3
+  re2js: 2.14.0
   react: 19.3.1
   react-dom: 19.3.1
   recharts: 3.11.3
@@ -101,14 +101,14 @@ catalog:
   stemmer: 2.0.1
   strip-json-comments: 5.1.0
   sonner: 2.0.8
-  tailwindcss: 4.3.5
-  typebox: 1.4.9
+  tailwindcss: 4.3.7
+  typebox: 1.4.13
   undici: 8.14.1
   vite: 8.4.6
   ws: 8.23.4
   yaml: 2.9.1
   yazl: 3.3.1
-  zustand: 5.1.1
+  zustand: 5.1.2
 # The cloud key management SDKs are unused and would be most of the installation.
 overrides:
   "@confluentinc/schemaregistry>@aws-sdk/client-kms": "-"
@@ -130,7 +130,7 @@ allowBuilds:
 # `npx -y pnpm@12 start` and `test` install dependencies automatically.
 verifyDepsBeforeRun: install
 # Scripts run under the `node` dev dependency, regardless of the Node that runs the package manager.
-nodeVersion: 24.24.0
+nodeVersion: 26.15.1
 minimumReleaseAge: 1440
 blockExoticSubdeps: true
 # Coding agent instructions shipped by packages are not used. Without this setting, the first install prompts for them.
