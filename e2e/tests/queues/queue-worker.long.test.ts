@@ -238,9 +238,14 @@ describe.concurrent("vitrine/queues", () => {
     await expect(waiting).rejects.toBe("enough");
   });
 
+  const BLOCK_WEBSOCKETS = `globalThis.WebSocket = class extends EventTarget {
+    failure = setImmediate(() => this.dispatchEvent(new Event("error")));
+    close() {}
+  };`;
+
   test.for([
     ["emails", []],
-    ["emails-http", ["--no-experimental-websocket"]],
+    ["emails-http", ["--import", `data:text/javascript,${BLOCK_WEBSOCKETS}`]],
   ] as const)("WK7 WK9 the manual's examples run, and the process exits after SIGTERM: %s", async ([queue, flags]) => {
     const [example, singleCalls] = codeBlocks("queues.md").filter(({ code }) =>
       /vitrine\/queues|emails\.receive/.test(code),

@@ -15,7 +15,7 @@ interface TestGlobals extends Partial<Pick<Globals, "fetch">> {
 function required<Name extends "fetch" | "TextDecoder">(name: Name): Globals[Name] {
   const found = globalThis[name] ?? nodeModule?.("vm").runInThisContext("globalThis")[name];
   if (found) return found;
-  throw new TypeError(`this environment has no ${name}; add a polyfill, or under Jest use Node 20.16 or newer`);
+  throw new TypeError(`this environment has no ${name}; add a polyfill`);
 }
 
 /** Throws a TypeError if there is no `fetch`, so call it outside the code that retries failed requests. */
@@ -45,7 +45,6 @@ export function newWebSocket(url: string, protocols: string[]): WebSocket {
   if (!page || page.WebSocket !== WebSocket || /jsdom\/(1\d|2[0-7])\./.test(page.navigator.userAgent))
     return new WebSocket(url, protocols);
   const NodeWebSocket = nodeModule!("http").WebSocket;
-  if (!NodeWebSocket) throw new TypeError("jsdom's WebSocket fails under Vitest; use Node 22.5 or newer, or happy-dom");
   const listeners = new Map<string, (event: Event) => void>();
   return Object.assign(new NodeWebSocket(url, protocols), {
     addEventListener: (type: string, listener: (event: Event) => void) => void listeners.set(type, listener),

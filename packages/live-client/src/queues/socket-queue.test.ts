@@ -37,6 +37,12 @@ async function connect() {
   return created;
 }
 
+async function failToConnect() {
+  const created = create();
+  await socket().drop();
+  return created;
+}
+
 test("the first receive waits for the WebSocket, and gets the text of its own response (WK9)", async () => {
   const { queue, receive, cancelled } = create();
   const outcome = receive();
@@ -59,27 +65,26 @@ test("requests use HTTP after five seconds without a WebSocket, until they are c
   expect([...requests.map(({ isAborted }) => isAborted), socket().isClosed]).toEqual([true, true, true, true]);
 });
 
-test("a platform without WebSockets uses HTTP at once", () => {
-  vi.stubGlobal("WebSocket", undefined);
-  create().receive();
+test("requests use HTTP at once after the WebSocket has failed (WK9)", async () => {
+  (await failToConnect()).receive();
   expect(request().line).toBe("POST /v1/queues/mail/receive?wait=100ms");
 });
 
 test("a cancelled receive over HTTP is short, and still returns its jobs (WK7)", async () => {
-  vi.stubGlobal("WebSocket", undefined);
-  const { queue, cancelled } = create();
+  const { queue, cancelled } = await failToConnect();
   const outcome = outcomeOf(queue.receive({ wait_ms: 20_000 }, cancelled.signal));
   expect(request().line).toBe("POST /v1/queues/mail/receive?wait=1000ms");
   cancelled.abort();
   await tick(1_000);
   request().response.resolve(Response.json({ jobs: [1] }));
   await tick();
+  // Ends the reconnection attempts, whose timer would count.
+  queue.close();
   expect([outcome, vi.getTimerCount()]).toEqual([{ value: '{"jobs":[1]}' }, 0]);
 });
 
 test("a cancelled receive over HTTP is aborted after ten seconds without a response (WK7)", async () => {
-  vi.stubGlobal("WebSocket", undefined);
-  const { receive, cancelled } = create();
+  const { receive, cancelled } = await failToConnect();
   receive();
   cancelled.abort();
   expect(await around(10_000, () => request().isAborted)).toEqual([false, true]);

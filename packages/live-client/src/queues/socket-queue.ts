@@ -50,9 +50,7 @@ export class SocketQueue implements QueueCalls {
       },
       { welcomed() {}, records() {}, isWatching: () => false, frame: (frame, text) => this.#onFrame(frame, text) },
     );
-    // Node 20 has no WebSocket.
-    if (typeof WebSocket === "undefined") this.#firstAttempt.abort();
-    else this.#connection.start();
+    this.#connection.start();
     this.#connection.onStatus(({ state }) => {
       this.#firstAttempt.abort();
       if (state !== "live") for (const settle of this.#pending.values()) settle();
