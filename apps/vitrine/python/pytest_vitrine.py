@@ -1,7 +1,5 @@
 """The pytest plugin. pytest loads it in every run, so it imports the rest only when a test needs a cluster."""
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Callable, Generator, Iterator
@@ -10,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
+# Not a lazy import: pytest reads every attribute of a plugin, which would resolve it.
 if TYPE_CHECKING:
     from vitrine import Cluster
 
@@ -22,7 +21,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 
 @pytest.hookimpl(hookwrapper=True, tryfirst=True)
-def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
+def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any]:
     report = (yield).get_result()
     if not report.failed or report.when == "teardown" or "vitrine._cluster" not in sys.modules:
         return

@@ -7,7 +7,7 @@ import time
 import warnings
 from base64 import b64decode
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from typing import Any, Literal
+from typing import Any, Literal, Self
 from urllib.parse import quote, urlencode
 from weakref import WeakValueDictionary
 
@@ -331,7 +331,7 @@ class Cluster:
         self._api.is_stopped = True
         self._process.stop()
 
-    def __enter__(self) -> "Cluster":
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_exception: object) -> None:

@@ -2,7 +2,7 @@
 
 import math
 import time
-from typing import Any
+from typing import Any, Self
 
 from ._api import Api, VitrineError
 from ._arguments import deadline_after, require_integer
@@ -63,7 +63,7 @@ class Fault:
 
     end = remove
 
-    def __enter__(self) -> "Fault":
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_exception: object) -> None:

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from typing import Any, Literal
 
 #: `text` stores a string as it is, `json` every value as JSON, as a page does, and `schema` uses the Schema Registry.
-ValueFormat = Literal["text", "json", "schema"]
+type ValueFormat = Literal["text", "json", "schema"]
 
 
 @dataclass(frozen=True)

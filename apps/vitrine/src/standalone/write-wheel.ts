@@ -59,7 +59,7 @@ function metadata(version: string, licenses: readonly string[]): Buffer {
     ...licenses.map((name) => `License-File: ${name}`),
     "Classifier: Framework :: Pytest",
     "Classifier: Typing :: Typed",
-    "Requires-Python: >=3.10",
+    "Requires-Python: >=3.15",
     "Description-Content-Type: text/markdown",
     "",
     readFileSync(join(SOURCES, "README.md"), "utf8"),

@@ -42,7 +42,7 @@ def comparable(value):
 
 
 avro = AvroDeserializer(registry, return_record_name=True, conf=BY_TOPIC)
-moment = datetime.datetime(2024, 3, 1, 12, 0, 0, 123456, datetime.timezone.utc)
+moment = datetime.datetime(2024, 3, 1, 12, 0, 0, 123456, datetime.UTC)
 order = {"id": 2**63 - 1, "price": decimal.Decimal("-12345678901234567890.10"), "blob": b"\0\xff", "at": moment, "n": 7}
 for topic, conf in (("avro", BY_TOPIC), ("avro-header", IN_HEADER)):
     add(topic, AvroSerializer(registry, given["avro"], conf=conf), avro, order)
