@@ -296,32 +296,6 @@ describe("the client", () => {
     expect(tried).toEqual(ways);
   });
 
-  test("seek moves the position and discards records in flight", async () => {
-    const engine = new MemoryEngine();
-    engine.create("jobs");
-    const server = await serve(engine);
-    await produce(server, "jobs", [0, 1, 2, 3]);
-    const socket = connect([server.url]);
-    const seen: number[] = [];
-    const caughtUp = { count: 0 };
-    const handle = socket.records(
-      { topics: ["jobs"], from: "-1" },
-      {
-        records: (batch) => {
-          for (const record of batch.records) seen.push(record.offset);
-        },
-        caughtUp: () => {
-          caughtUp.count++;
-        },
-      },
-    );
-    await until(() => caughtUp.count === 1);
-    handle.seek("0:1");
-    await until(() => caughtUp.count === 2);
-    expect(seen).toEqual([3, 1, 2, 3]);
-    expect(handle.cursors().get("jobs")).toBe(`0:4@0${engine.mark("jobs")}`);
-  });
-
   test("REST failures are typed problems", async () => {
     const server = await serve(new MemoryEngine());
     const http = new HttpClient({ baseUrl: server.url });

@@ -12,13 +12,7 @@ const ACK_MS = 1_000;
 
 /** Subscribes as a group member. Delivery starts once connected and assigned partitions. */
 export function joinGroup(socket: LiveSocket, request: GroupRequest, handlers: GroupHandlers): GroupHandle {
-  const member = socket.addReader((channel) => new GroupSubscription(request, handlers, channel));
-  return {
-    credit: (records, bytes) => member.credit(records, bytes),
-    pause: () => member.pause(),
-    resume: () => member.resume(),
-    close: () => member.close(),
-  };
+  return socket.addReader((channel) => new GroupSubscription(request, handlers, channel));
 }
 
 /**

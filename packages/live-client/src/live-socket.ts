@@ -88,19 +88,7 @@ export class LiveSocket extends LiveConnection {
 
   /** Subscribes to records. Delivery starts once connected. */
   records(request: RecordsRequest, handlers: RecordsHandlers): RecordsHandle {
-    const subscription = this.addReader((channel) => new RecordSubscription(request, handlers, channel));
-    return {
-      credit: (records, bytes) => subscription.credit(records, bytes),
-      seek: (from) => {
-        subscription.seek(from);
-        // The seek cleared the work queue, which may have held a pending resubscription.
-        if (this.#readers.has(subscription) && !this.#byId.has(subscription.id)) this.#subscribe(subscription);
-      },
-      pause: () => subscription.pause(),
-      resume: () => subscription.resume(),
-      cursors: () => subscription.cursors(),
-      close: () => subscription.close(),
-    };
+    return this.addReader((channel) => new RecordSubscription(request, handlers, channel));
   }
 
   /** For other kinds of record subscriptions, whose code pages load only if they use them. */

@@ -67,7 +67,6 @@ export interface RecordsRequest {
   readonly autoCredit?: boolean;
   readonly isolation?: "committed" | "uncommitted";
   readonly maxWaitMs?: number;
-  readonly sampleRate?: number;
   /** Longer values are truncated to this many bytes. */
   readonly preview?: number;
   /** Decodes values that have a schema id to JSON. */
@@ -198,7 +197,6 @@ export interface RecordsHandlers {
 export interface RecordsHandle {
   /** Grants credit, for use without `autoCredit`. */
   credit(records: number, bytes: number): void;
-  seek(from: string): void;
   pause(): void;
   resume(): void;
   close(): void;

@@ -31,8 +31,8 @@ test("the sub frame has exactly the requested options", async () => {
   const plain = { t: "sub", id: 1, topics: ["a"], credit: { records: 500, bytes: 2 ** 20 } };
   expect((await subscribe()).sub).toEqual(plain);
   const same = { partitions: [1], from: "-5", isolation: "committed", preview: 9, filter: { key: "k" } } as const;
-  const { sub } = await subscribe({ ...same, sampleRate: 3, maxWaitMs: 7, valueFormat: "schema" });
-  expect(sub).toEqual({ ...plain, ...same, mode: "sample", max_rate: 3, max_wait_ms: 7, value_format: "schema" });
+  const { sub } = await subscribe({ ...same, maxWaitMs: 7, valueFormat: "schema" });
+  expect(sub).toEqual({ ...plain, ...same, max_wait_ms: 7, value_format: "schema" });
 });
 
 test("the confirmation reports the starts, the log starts and the topics that have earlier records", async () => {
@@ -92,33 +92,6 @@ test("a reconnect continues after the frames that had arrived, once they are pro
   handle.resume();
   await socket().emit({ ...SUBBED, id: 2 });
   expect(socket().take()).toEqual([{ t: "resume", id: 2 }]);
-});
-
-test.each(["records", "gap"] as const)("a seek during the %s handler discards all earlier frames", async (name) => {
-  const { on, handle, hold, cursor } = await subscribe();
-  const release = hold(on[name]);
-  const frames = [recordsFrame(1, [0]), GAP, CAUGHT_UP];
-  await socket().emit(SUBBED, ...frames);
-  handle.seek("-3");
-  await release();
-  await socket().emit(...frames);
-  expect([socket().take(), cursor()]).toEqual([[{ t: "seek", id: 1, from: "-3", gen: 1 }], undefined]);
-  await socket().emit(...frames.map((frame) => ({ ...frame, gen: 1 })));
-  expect([on.records.mock.calls.length, cursor()]).toEqual([2, "0:9,1:8"]);
-});
-
-test("a seek replaces a pending resubscription, but does not revive a closed subscription", async () => {
-  const { handle, hold } = await subscribe();
-  hold();
-  await socket().emit(SUBBED, recordsFrame(1, [0]));
-  await reconnect();
-  handle.seek("earliest");
-  handle.close();
-  handle.seek("latest");
-  expect(socket().take()).toMatchObject([
-    { t: "sub", id: 2, from: "earliest" },
-    { t: "unsub", id: 2 },
-  ]);
 });
 
 test("a handler that throws ends the subscription before its batch", async () => {

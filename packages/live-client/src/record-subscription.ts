@@ -29,7 +29,6 @@ import {
 import type { SubscriptionFrame } from "./live-connection.ts";
 import type { RecordsRequest } from "./live-types.ts";
 import { Subscription, wirePositions } from "./subscription.ts";
-import type { RecordBatch } from "./tail-record.ts";
 import { warnOnce } from "./warnings.ts";
 
 export class RecordSubscription extends Subscription<RecordsRequest> {
@@ -37,20 +36,15 @@ export class RecordSubscription extends Subscription<RecordsRequest> {
   /** Like `processed`, including the batches that still wait for the handler. */
   #received = new Map<string, Cursor>();
   #subFrame: ClientFrame | undefined;
-  #from = this.request.from;
-  #gen = 0;
-  /** The `gen` expected in frames, or null if there has been no seek on this connection. */
-  #expectedGen: number | null = null;
 
   /** The frame that starts the subscription on a new connection, after the last processed batch. */
   subFrame(id: SubId): ClientFrame {
-    const { partitions, sampleRate, isState } = this.request;
+    const { partitions, isState } = this.request;
     this.#received = new Map(this.processed);
     this.#subFrame = {
       ...this.restart(id),
       ...(isState && this.channel.offers?.("versions") && { check_retention: true }),
       ...(partitions === undefined ? {} : { partitions: [...partitions] }),
-      ...(sampleRate === undefined ? {} : { mode: "sample" as const, max_rate: sampleRate }),
     };
     return this.continuation();
   }
@@ -60,10 +54,9 @@ export class RecordSubscription extends Subscription<RecordsRequest> {
    * begins, those positions replace the original `from`: a second "latest" would skip what was written in between.
    */
   continuation(): ClientFrame {
-    this.#expectedGen = null;
     this.carryOver();
-    const { topics } = this.request;
-    const from = this.#received.size < topics.length ? this.#from : wirePositions(topics, this.cursors(this.#received));
+    const { topics, from: first } = this.request;
+    const from = this.#received.size < topics.length ? first : wirePositions(topics, this.cursors(this.#received));
     return { ...this.#subFrame, ...(from === undefined ? {} : { from }) } as ClientFrame;
   }
 
@@ -105,12 +98,7 @@ export class RecordSubscription extends Subscription<RecordsRequest> {
     this.handlers.opened?.(this.cursors(), withEarlier, new Map(Object.entries(frame.key_ids ?? {})));
   }
 
-  override onRecords(batch: RecordBatch, chars: number): void {
-    if (batch.gen === this.#expectedGen) super.onRecords(batch, chars);
-  }
-
   #onGap(frame: GapFrame): void {
-    if ((frame.gen ?? null) !== this.#expectedGen) return;
     const gap = this.readGap(frame);
     const next = this.positionOf(gap.topic, frame.next ?? "");
     this.queue.add(async (isCurrent) => {
@@ -120,7 +108,6 @@ export class RecordSubscription extends Subscription<RecordsRequest> {
   }
 
   #onCaughtUp(frame: CaughtUpFrame): void {
-    if ((frame.gen ?? null) !== this.#expectedGen) return;
     const topic = this.topicOf(frame);
     const next = this.positionOf(topic, frame.next);
     this.queue.add(async () => {
@@ -128,21 +115,6 @@ export class RecordSubscription extends Subscription<RecordsRequest> {
       await this.handlers.caughtUp?.(topic);
     });
     this.onCaughtUp(topic);
-  }
-
-  /**
-   * Continues from another position. Frames from the old one may still be on their way, and would look like new ones.
-   * So each seek has a number, `gen`, which the server repeats in its frames, and frames with another number are
-   * ignored.
-   */
-  seek(from: string): void {
-    this.queue.restart();
-    this.#gen++;
-    this.#expectedGen = this.#gen;
-    this.#from = from;
-    this.processed.clear();
-    this.#received.clear();
-    this.channel.send({ t: "seek", id: this.id, from, gen: this.#gen });
   }
 
   /** A frame has a plain value if the subscription has one topic, and otherwise an object by topic. */

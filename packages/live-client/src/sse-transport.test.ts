@@ -71,7 +71,7 @@ test("each change repeats the request with the subscriptions that are not paused
     await change({ t: "heartbeat" }, { t: "credit", id: 2, bytes: 1 }, { t: "credit", id: 30, bytes: 1 }),
   ).toBeNull();
   await request().emit({ t: "error", id: 1 });
-  expect(await change({ t: "seek", id: 2, from: "-1", gen: 1 })).toEqual([2]);
+  expect(await change({ t: "resume", id: 2 })).toEqual([2]);
   expect(events.closed).not.toHaveBeenCalled();
 });
 

@@ -184,7 +184,7 @@ export function openSse(baseUrl: string, events: TransportEvents, token?: string
     } else if (frame.t === "credit" && sub) {
       sub.creditBytes += frame.bytes ?? 0;
       if (sub.isStreamed || !isWanted(sub)) return;
-    } else if (frame.t !== "seek") return;
+    } else return;
     repeatSoon();
   };
 

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { consumerRecordOf, parseRecordsFrame } from "./tail-record.ts";
 
-const FRAME = `{"t":"records","id":1,"topic":"orders","p":2,"next":"2:14@3","hw":20,"lag":6,"log_start":4,"gen":5,"r":[
+const FRAME = `{"t":"records","id":1,"topic":"orders","p":2,"next":"2:14@3","hw":20,"lag":6,"log_start":4,"r":[
   {"o":11,"ts":901,"k":"a","h":[["trace","x"],["vitrine-sender","ann"]],"v":{"n":1.0},"version":"v11","size":77},
   {"o":12,"ts":902,"k_b64":"AAE=","k_json":{"id":7},"v":"AAI=","enc":"base64","schema_fault":"of the value"},
   {"o":13,"ts":903,"k":null,"tomb":true,"k_schema_fault":"of the key"}
@@ -17,7 +17,6 @@ test("a frame's records keep their own fields, as parsed and as a page gets them
     highWatermark: 20,
     lag: 6,
     logStart: 4,
-    gen: 5,
   });
   expect(records.map(({ fullBytes }) => fullBytes)).toEqual([77, null, null]);
   const common = { topic: "orders", partition: 2, keyBase64: false, headers: [], encoding: "json" };

@@ -35,7 +35,6 @@ export interface RecordBatch {
   readonly highWatermark: number;
   readonly lag: number;
   readonly logStart: number | null;
-  readonly gen: number | null;
 }
 
 /** Parses a `records` frame without parsing the record values. */
@@ -50,7 +49,6 @@ export function parseRecordsFrame(text: string): RecordBatch {
     highWatermark: field("hw") as number,
     lag: field("lag") as number,
     logStart: field("log_start") as number | null,
-    gen: field("gen") as number | null,
   };
 }
 

@@ -29,7 +29,7 @@ export class WorkQueue {
     this.#tail = this.#tail.then(() => (isCurrent() ? work(isCurrent) : undefined)).catch(this.#onFailed);
   }
 
-  /** Discards the queued tasks, after a reconnect or a seek. */
+  /** Discards the queued tasks, after a reconnect. */
   restart(): void {
     this.#run++;
   }
