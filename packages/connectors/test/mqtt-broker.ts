@@ -19,7 +19,7 @@ export async function startBroker(
       if (packet.cmd === "connect") send({ cmd: "connack", returnCode: 0, sessionPresent });
       onPacket(packet, send);
     });
-    socket.on("data", (chunk) => void reader.parse(chunk));
+    socket.on("data", (chunk: Buffer) => void reader.parse(chunk));
     socket.on("close", closed);
   });
   server.listen(0, "127.0.0.1");

@@ -102,7 +102,7 @@ export class CallPort<Theirs extends Calls> {
       const [value, transfer] = given instanceof Moved ? [given.value, given.transfer] : [given, []];
       this.#port.postMessage({ replyTo, value, error: null } satisfies Message, transfer as Transferable[]);
     } catch (error) {
-      this.#port.postMessage({ replyTo, value: undefined, error: serializeError(error) } satisfies Message);
+      this.#port.postMessage({ replyTo, value: undefined, error: serializeError(error) } satisfies Message, []);
     }
   }
 }

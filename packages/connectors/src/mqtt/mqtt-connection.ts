@@ -149,7 +149,7 @@ export class MqttConnection {
     const reader = parser({ protocolVersion: 4 });
     reader.on("packet", (packet) => this.#take(packet));
     reader.on("error", (error) => this.#fail(new MqttError(`it sent an invalid MQTT packet: ${error.message}`, false)));
-    this.#socket.on("data", (chunk) => void reader.parse(chunk));
+    this.#socket.on("data", (chunk: Buffer) => void reader.parse(chunk));
     this.#socket.on("error", (error) => this.#fail(new MqttError(error.message || String(error), true)));
     this.#socket.on("close", () => this.#fail(new MqttError("the connection ended", true)));
     this.#socket.once(connected, () =>

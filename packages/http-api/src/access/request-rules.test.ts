@@ -3,12 +3,12 @@ import type { Identity } from "@vitrine/http-server";
 import { expect, test } from "vitest";
 import { serve } from "../../test/harness.ts";
 import { Users } from "../../test/users.ts";
-import { aclVisibility } from "./acl-visibility.ts";
+import { aclVisibility, type VisibilityCache } from "./acl-visibility.ts";
 import type { ClientHold } from "./client-hold.ts";
 
 test("each kind of state needs the permission of the Kafka request that returns it, and follows a change", () => {
   const users = new Users();
-  const cache = new WeakMap();
+  const cache: VisibilityCache = new WeakMap();
   const [bob, carol] = ["bob", "carol"].map((name) => {
     const request = { headers: { authorization: `User ${name}` } };
     return aclVisibility(users.security.authenticate(request as never) as Identity, cache)!;

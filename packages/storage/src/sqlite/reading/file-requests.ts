@@ -49,7 +49,7 @@ export function serveRequests(
         return;
       default: {
         const reply = runRequest(message, () => handle(message));
-        if (reply) port.postMessage(reply, "buffers" in reply ? reply.buffers : []);
+        if (reply) port.postMessage(reply, "buffers" in reply ? [...reply.buffers] : []);
       }
     }
   });
