@@ -1,5 +1,5 @@
-import { once } from "node:events";
-import { get, type IncomingMessage } from "node:http";
+import { connect } from "node:net";
+import { text } from "node:stream/consumers";
 import Fastify from "fastify";
 import { expect, test } from "vitest";
 import { ResponseStream } from "./response-stream.ts";
@@ -15,10 +15,11 @@ test("each message is its own HTTP/1.1 chunk, also if several are sent in one ti
     await stream.send(["one", "two"]);
     stream.end("last");
   });
-  const chunks: string[] = [];
-  const url = await app.listen({ host: "127.0.0.1", port: 0 });
-  const response = await new Promise<IncomingMessage>((resolve) => get(url, resolve));
-  response.on("data", (chunk: Buffer) => chunks.push(chunk.toString()));
-  await once(response, "end");
-  expect(chunks).toEqual(["header", "one", "two", "last"]);
+  // The test reads the socket, because Node's HTTP client joins the chunks that arrive together.
+  const { port } = new URL(await app.listen({ host: "127.0.0.1", port: 0 }));
+  const socket = connect(Number(port), "127.0.0.1");
+  socket.write("GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
+  const response = await text(socket);
+  const body = response.slice(response.indexOf("\r\n\r\n") + 4);
+  expect(body).toBe("6\r\nheader\r\n3\r\none\r\n3\r\ntwo\r\n4\r\nlast\r\n0\r\n\r\n");
 });

@@ -61,7 +61,7 @@ export class ResponseStream {
       for (const message of messages) await this.#writeFrame(message);
     } else {
       this.#flush();
-      // Node 24.24 combines a tick's writes into one chunk, unless the socket is already corked.
+      // Node combines a tick's writes into one chunk, unless the socket is already corked.
       const { socket } = this.#raw;
       socket?.cork();
       for (const message of messages) this.#write(message);
