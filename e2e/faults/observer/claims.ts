@@ -35,7 +35,7 @@ function claimOf(part: Part): Claim {
   if (part instanceof RegExp) return { source: `(?:${part.source})`, checks: [], description: String(part) };
   if (typeof part === "object") return "checks" in part ? part : join(part, " ");
   const text = part.toLocaleString("en-US");
-  return { source: text.replaceAll(/[\\^$.*+?()[\]{}|]/g, "\\$&"), checks: [], description: text };
+  return { source: RegExp.escape(text), checks: [], description: text };
 }
 
 export const count = (amount: number, noun: string) => says`${amount} ${noun}${amount === 1 ? "" : "s"}`;

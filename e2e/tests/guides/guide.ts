@@ -153,7 +153,7 @@ function addressesOf({ ready }: RunningCluster): Record<string, string> {
 
 /** Replaces in one pass, because a free port can contain the digits of a printed one. */
 function replaced(code: string, replacements: Readonly<Record<string, string>> = {}): string {
-  const patterns = Object.keys(replacements).map((text) => text.replaceAll(/[^\w\s]/g, "\\$&"));
+  const patterns = Object.keys(replacements).map((text) => RegExp.escape(text));
   if (patterns.length === 0) return code;
   return code.replaceAll(new RegExp(patterns.join("|"), "g"), (text) => replacements[text]!);
 }

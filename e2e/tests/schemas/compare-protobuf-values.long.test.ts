@@ -62,9 +62,8 @@ interface Described {
 
 /** Keeps each number as it was written. */
 function parseVerbatim(text: string): unknown {
-  const json = JSON as typeof JSON & { rawJSON(text: string): unknown };
   const revive = (_name: string, value: unknown, context?: { source: string }) =>
-    typeof value === "number" ? json.rawJSON(context!.source) : value;
+    typeof value === "number" ? JSON.rawJSON(context!.source) : value;
   return JSON.parse(text, revive);
 }
 

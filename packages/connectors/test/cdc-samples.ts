@@ -80,4 +80,4 @@ export function summaryOf(record: SourceRecord): string {
 
 /** Matches a message that names these values in this order. */
 export const naming = (...values: readonly string[]): unknown =>
-  expect.stringMatching(new RegExp(values.map((value) => value.replaceAll(/[$()*+.?[\\\]^{|}]/g, "\\$&")).join(".*")));
+  expect.stringMatching(new RegExp(values.map((value) => RegExp.escape(value)).join(".*")));

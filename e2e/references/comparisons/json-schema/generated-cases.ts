@@ -86,7 +86,7 @@ const EXTENSIONS: readonly Keywords[] = [
   { default: { id: 7 }, title: "x" },
 ];
 
-const exact = (text: string): unknown => (JSON as unknown as { rawJSON(text: string): unknown }).rawJSON(text);
+const exact = (text: string): unknown => JSON.rawJSON(text);
 
 export function generatedCases(draft: number, seed: number, count: number): ValidationCase[] {
   const generator = new CaseGenerator(draft, seededRandom(seed * 10_000 + draft));

@@ -131,11 +131,9 @@ function normalized(written: Outcome, { write }: Case): Outcome {
   };
 }
 
-export const exactJson = JSON as unknown as { rawJSON(text: string): unknown };
-
 export function normalizedJson(text: string): string {
   const reviver = (_name: string, value: unknown, context?: { readonly source: string }) => {
-    if (typeof value === "number") return exactJson.rawJSON(normalizedNumber(context!.source));
+    if (typeof value === "number") return JSON.rawJSON(normalizedNumber(context!.source));
     if (value === null || typeof value !== "object" || Array.isArray(value)) return value;
     return objectOf(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1)));
   };

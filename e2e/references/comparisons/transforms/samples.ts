@@ -1,6 +1,6 @@
 /** Schemas and values, as JSON text so that no digit is lost on the way to either side. */
 import { randomBelow, seededRandom } from "@vitrine/core";
-import { type Case, exactJson, TYPED } from "./run-case.ts";
+import { type Case, TYPED } from "./run-case.ts";
 
 export type JsonSchema = Readonly<Record<string, unknown>>;
 
@@ -130,7 +130,7 @@ export class Picker {
     const { type, schema, text } = this.one(samples);
     if (this.below(3) === 0) return { type, schema, text };
     const hasDefault = this.below(2) === 0 && !/^[[{]/.test(text);
-    const optional = { ...schema, optional: true, ...(hasDefault && { default: exactJson.rawJSON(text) }) };
+    const optional = { ...schema, optional: true, ...(hasDefault && { default: JSON.rawJSON(text) }) };
     return { type, schema: optional, text: this.one([text, text, "null", undefined]) };
   }
 }

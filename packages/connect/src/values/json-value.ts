@@ -1,14 +1,7 @@
 /** Values as JSON text and back. Numbers keep all their digits, and bytes are base64. */
 import { objectOf } from "@vitrine/core";
 import { compareDecimals } from "@vitrine/formats/decimal";
-import {
-  exactInteger,
-  exactNumber,
-  hasOnlySafeNumbers,
-  isPlainJson,
-  parseWithNumbers,
-  rawJson,
-} from "@vitrine/formats/json";
+import { exactInteger, exactNumber, hasOnlySafeNumbers, isPlainJson, parseWithNumbers } from "@vitrine/formats/json";
 import type { ConnectValue, SchemaAndValue } from "../plugin/schema.ts";
 import { exactDigits, hasExactDigits, keepDigits } from "./exact-digits.ts";
 import { isJsonNumber } from "./numbers.ts";
@@ -25,7 +18,7 @@ function writable(value: ConnectValue): unknown {
   if (value instanceof Uint8Array) return base64Of(value);
   const member = (name: string, of: ConnectValue) => {
     const digits = exactDigits(value, name);
-    if (digits !== undefined) return rawJson(digits);
+    if (digits !== undefined) return JSON.rawJSON(digits);
     return isPlainJson(of) && !hasExactDigits(of) ? of : writable(of);
   };
   if (isList(value)) return value.map((item, at) => member(String(at), item));

@@ -1,6 +1,5 @@
 /** JSON numbers as exact decimals. A double stands for its shortest decimal spelling, so 0.01 is one hundredth. */
 import { compareDecimals, type NormalizedDecimal, normalizeDecimal } from "../decimal/decimal.ts";
-import { rawJson } from "./parse.ts";
 
 /** A number that a double may not hold, as it was written. */
 export class ExactNumber {
@@ -15,7 +14,7 @@ export class ExactNumber {
   }
 
   toJSON(): unknown {
-    return rawJson(this.text);
+    return JSON.rawJSON(this.text);
   }
 }
 

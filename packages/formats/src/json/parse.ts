@@ -1,17 +1,6 @@
 /** Reads JSON without rounding its numbers. Each parser throws a `SyntaxError` as `JSON.parse` does. */
 import { ownValue } from "@vitrine/core";
 
-/** `JSON.stringify` writes its text unchanged. */
-export interface RawJson {
-  readonly rawJSON: string;
-}
-
-/** ECMAScript 2026 APIs that TypeScript's library does not declare yet. */
-const json = JSON as unknown as { rawJSON(text: string): RawJson; isRawJSON(value: unknown): boolean };
-
-export const rawJson = (text: string): RawJson => json.rawJSON(text);
-export const isRawJson = (value: unknown): value is RawJson => json.isRawJSON(value);
-
 /** Matches every number that has more digits, or a larger exponent, than a double holds. */
 export const MAY_BE_ROUNDED = /\d(?:[\d.]{15}|[eE][+-]?\d{3})/;
 
@@ -40,9 +29,9 @@ export function parseExact(text: string): unknown {
   return parseWithNumbers(text, (source, double) => exactInteger(source, double) ?? double);
 }
 
-/** A number that JavaScript would print differently, such as `1.0`, becomes a `RawJson`. */
+/** A number that JavaScript would print differently, such as `1.0`, becomes a `RawJSON`. */
 export function parseWithSource(text: string): unknown {
-  return parseWithNumbers(text, (source, double) => (String(double) === source ? double : rawJson(source)));
+  return parseWithNumbers(text, (source, double) => (String(double) === source ? double : JSON.rawJSON(source)));
 }
 
 /** Beyond the safe integers, a double may differ from the number in the text. */
@@ -56,7 +45,7 @@ export function hasOnlySafeNumbers(value: unknown): boolean {
 
 /** A value that `JSON.stringify` writes as the exact integer. */
 export function exactNumber(value: bigint | "-0.0"): unknown {
-  return rawJson(String(value));
+  return JSON.rawJSON(String(value));
 }
 
 /** Any object other than an array, including an `ExactNumber`. */

@@ -2,7 +2,6 @@
  * Gives the fields of a change event one form, whatever their encoding: decimals, long integers and times are exact
  * text, and bytes are base64 (XD1). Rows are stored in this form, so that a column can be added later (XD4).
  */
-import { isRawJson } from "@vitrine/formats/json";
 import { isJsonObject } from "../formats/infer-json.ts";
 import { readDecimal } from "../formats/registry/decimals.ts";
 import { type Label, variableScaleOf } from "../formats/type-header.ts";
@@ -46,7 +45,7 @@ export function isPlaceholder(json: unknown): boolean {
 
 /** A number that a double would round becomes text. */
 function exactJson(json: unknown): Plain {
-  if (isRawJson(json)) return String(Number(json.rawJSON)) === json.rawJSON ? Number(json.rawJSON) : json.rawJSON;
+  if (JSON.isRawJSON(json)) return String(Number(json.rawJSON)) === json.rawJSON ? Number(json.rawJSON) : json.rawJSON;
   if (typeof json === "bigint" || (typeof json === "number" && !Number.isFinite(json))) return String(json);
   if (Array.isArray(json)) return json.map(exactJson);
   if (!isJsonObject(json)) return (json ?? null) as Plain;

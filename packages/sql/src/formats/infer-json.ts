@@ -1,5 +1,4 @@
 /** The type that holds every one of some JSON values (XF15). */
-import { isRawJson } from "@vitrine/formats/json";
 import { COLUMNS_MAX } from "../language/limits.ts";
 import { arrayType, BIGINT, BOOLEAN, DOUBLE, mapType, type SqlType, STRING, structType } from "../language/types.ts";
 import { isInteger64 } from "../values/bigint.ts";
@@ -15,7 +14,7 @@ const NESTED_FIELDS_MAX = 200;
 export const UNSAMPLED: SqlType = { kind: "STRING" };
 
 export function isJsonObject(json: unknown): json is object {
-  return typeof json === "object" && json !== null && !Array.isArray(json) && !isRawJson(json);
+  return typeof json === "object" && json !== null && !Array.isArray(json) && !JSON.isRawJSON(json);
 }
 
 function numberType(values: readonly unknown[]): SqlType {
@@ -53,7 +52,7 @@ export function inferJsonType(samples: readonly unknown[], depth = 0): SqlType {
   if (depth > DEPTH_MAX) return STRING;
   if (values.length === 0) return UNSAMPLED;
   if (values.every((json) => typeof json === "boolean")) return BOOLEAN;
-  if (values.every((json) => typeof json === "number" || isRawJson(json))) return numberType(values);
+  if (values.every((json) => typeof json === "number" || JSON.isRawJSON(json))) return numberType(values);
   if (values.every((json) => Array.isArray(json))) return arrayType(inferJsonType(values.flat(), depth + 1));
   if (values.every(isDateText)) return DATE_TEXT;
   return values.every(isJsonObject) ? objectType(values, depth) : STRING;

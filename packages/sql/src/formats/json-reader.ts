@@ -2,7 +2,7 @@
  * Reads JSON text as a value of a type (XF1 to XF4). The native parser rounds numbers and forgets their spelling, so
  * the text is parsed again, with each number's source, only if a column depends on that and the text has such a number.
  */
-import { isRawJson, MAY_BE_ROUNDED, parseWithSource } from "@vitrine/formats/json";
+import { MAY_BE_ROUNDED, parseWithSource } from "@vitrine/formats/json";
 import { ValueError } from "../language/errors.ts";
 import { type Field, formatType, type SqlType, type TypeOf } from "../language/types.ts";
 import { abbreviate } from "../values/invalid-value.ts";
@@ -76,7 +76,7 @@ function mismatch(type: SqlType, json: unknown): ValueError {
 function isObject(json: unknown): json is object {
   // A raw number has no prototype, and so no constructor; that test is much faster than `isRawJSON`.
   if (typeof json !== "object" || Array.isArray(json)) return false;
-  return (json as object).constructor !== undefined || !isRawJson(json);
+  return (json as object).constructor !== undefined || !JSON.isRawJSON(json);
 }
 
 function readerFor(type: SqlType, shape: Shape | undefined): Reader {
@@ -107,7 +107,7 @@ function scalarReader(type: SqlType): Reader {
   const isNumber = type.kind !== "BOOLEAN" && type.kind !== "BYTES";
   const readOther: Reader = (json) => {
     if (typeof json === "string") return parse(json);
-    if (isNumber && isRawJson(json)) return parse(json.rawJSON);
+    if (isNumber && JSON.isRawJSON(json)) return parse(json.rawJSON);
     if (!isNumber || typeof json !== "number") throw mismatch(type, json);
     reparsePattern ??= MAY_BE_ROUNDED;
     return parse(String(json));

@@ -3,7 +3,6 @@
  * row's fields in a header, such as `id=int32&total=Decimal:2`, by which SQL reads them (XF20).
  */
 import { TIMES_HEADER, TYPE_HEADERS } from "@vitrine/core";
-import { isRawJson } from "@vitrine/formats/json";
 import type { Header } from "@vitrine/streams";
 import type { TopicLayout } from "../catalog/definitions.ts";
 import type { Field, SqlType } from "../language/types.ts";
@@ -85,7 +84,7 @@ function variableDecimalText(json: unknown): unknown {
 
 /** A time belongs to the millisecond that precedes it. PostgreSQL's infinities become the first and last TIMESTAMP. */
 function millisecondsOf(json: unknown, unitsPerMs: bigint): unknown {
-  const digits = typeof json === "number" || isRawJson(json) ? JSON.stringify(json) : "";
+  const digits = typeof json === "number" || JSON.isRawJSON(json) ? JSON.stringify(json) : "";
   if (!/^-?\d{1,19}$/.test(digits)) return json;
   const units = BigInt(digits);
   const ms = (units - (units < 0n ? unitsPerMs - 1n : 0n)) / unitsPerMs;
@@ -106,7 +105,7 @@ function fieldDecoder(label: Label, type: SqlType): JsonDecoder | null {
     return (json) => (typeof json === "string" ? json.replace(/Z$/, "") : json);
   if (type.kind === "DATE") return null;
   if (name === "Date")
-    return (json) => (typeof json === "number" || isRawJson(json) ? Number(JSON.stringify(json)) * DAY_MS : json);
+    return (json) => (typeof json === "number" || JSON.isRawJSON(json) ? Number(JSON.stringify(json)) * DAY_MS : json);
   const unitsPerMs = UNITS_PER_MS.get(name);
   return unitsPerMs === undefined ? null : (json) => millisecondsOf(json, unitsPerMs);
 }

@@ -2,7 +2,7 @@
  * JSON for state, where a value must come back with its type (SS13). Plain JSON turns 1n into a number and 1e16 into a
  * bigint. Here they are written as `1E0` and `1e+16`, which any JSON parser reads. All other values keep their bytes.
  */
-import { parseExact, parseWithNumbers, rawJson } from "@vitrine/formats/json";
+import { parseExact, parseWithNumbers } from "@vitrine/formats/json";
 import type { Serde } from "../api/serde.ts";
 import { checkJson, JSON_TEXT, jsonSerde } from "./text.ts";
 
@@ -13,9 +13,9 @@ const MARKED_BIGINT = /\dE0(?:[,\]}]|$)/;
 function stringify(value: unknown): string {
   if (!checkJson(value)) return JSON.stringify(value);
   return JSON.stringify(value, (_name, part: unknown) => {
-    if (typeof part === "bigint") return rawJson(part + (Number.isSafeInteger(Number(part)) ? BIGINT_SUFFIX : ""));
+    if (typeof part === "bigint") return JSON.rawJSON(part + (Number.isSafeInteger(Number(part)) ? BIGINT_SUFFIX : ""));
     const isLarge = typeof part === "number" && Math.abs(part) > Number.MAX_SAFE_INTEGER;
-    return isLarge ? rawJson(part.toExponential()) : part;
+    return isLarge ? JSON.rawJSON(part.toExponential()) : part;
   });
 }
 

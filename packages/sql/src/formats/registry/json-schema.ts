@@ -1,7 +1,7 @@
 /** JSON Schema, with Confluent's annotations for the types that JSON lacks. */
 import { objectOf, ownValue } from "@vitrine/core";
 import type { Documents, JsonSchemaText, Located, ParsedSchema } from "@vitrine/formats/codecs";
-import { isObject, rawJson } from "@vitrine/formats/json";
+import { isObject } from "@vitrine/formats/json";
 import type { Big } from "big.js";
 import { ValueError } from "../../language/errors.ts";
 import {
@@ -53,7 +53,7 @@ const listOf = (value: unknown): unknown[] => (value === undefined ? [] : [value
 /** Its `read` is unused, because JSON is read by the declared type. */
 function plainShape(type: SqlType): Shape {
   const write = jsonWriterFor(type, { times: "number" });
-  return scalarShape(type, undefined, (value: Value) => rawJson(write(value)));
+  return scalarShape(type, undefined, (value: Value) => JSON.rawJSON(write(value)));
 }
 
 /** The schemas that all apply to a value that is not null. `isMixed`: it has one of several types. */
