@@ -1,6 +1,6 @@
 # Build from the repository root: docker build -f apps/vitrine/Dockerfile -t vitrine .
 
-FROM node:24-bookworm AS build
+FROM node:26-bookworm AS build
 WORKDIR /src
 COPY . .
 RUN npx -y pnpm@12 install --frozen-lockfile \
@@ -8,10 +8,11 @@ RUN npx -y pnpm@12 install --frozen-lockfile \
  && npm install --global --prefix /opt/vitrine ./dist/vitrine-*.tgz \
  && node apps/vitrine/src/image-files.ts /scripts
 
-FROM node:24-bookworm-slim
-# Health checks call nc. Commands written for Confluent's image expect sh to be bash, and a user named appuser.
+FROM node:26-bookworm-slim
+# Node needs libatomic, and health checks call nc.
+# Commands written for Confluent's image expect sh to be bash, and a user named appuser.
 RUN apt-get update \
- && apt-get install --yes --no-install-recommends netcat-openbsd \
+ && apt-get install --yes --no-install-recommends libatomic1 netcat-openbsd \
  && rm -rf /var/lib/apt/lists/* \
  && ln -sf bash /bin/sh \
  && useradd --non-unique --uid 1000 --gid 1000 --create-home appuser

@@ -6,7 +6,6 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type Plugin, rolldown } from "rolldown";
 import { parseSync, Visitor } from "rolldown/utils";
-import { BUILD_TARGET } from "./build-target.ts";
 import { ROOT } from "./root.ts";
 
 const ENTRIES = {
@@ -16,8 +15,10 @@ const ENTRIES = {
   queues: "packages/live-client/src/queues.ts",
   react: "packages/live-client/src/react.ts",
 };
+/** The oldest documented browsers. `tsconfig.pages.json` restricts the APIs to theirs. */
+export const BROWSERS = ["chrome120", "edge120", "firefox124", "safari17.4"];
 const ALSO_FOR_NODE = new Set(["browser", "queues"]);
-const LINE_CHARS_MIN = 400;
+const LINE_CHARS_MIN = 800;
 
 /** Lets the minifier remove the code for Jest and Vitest from the files that never make requests in Node. */
 const withoutNode: Plugin = {
@@ -34,7 +35,7 @@ export async function buildForPages(outDir: string): Promise<readonly string[]> 
       platform: "browser",
       external: ["react"],
       optimization: { inlineConst: { mode: "all" } },
-      transform: { target: BUILD_TARGET },
+      transform: { target: BROWSERS },
       plugins: ALSO_FOR_NODE.has(name) ? [] : [withoutNode],
     });
     const file = join(outDir, `${name}.js`);

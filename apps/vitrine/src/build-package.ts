@@ -6,21 +6,18 @@ import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { build } from "./build.ts";
 import { buildForRequire } from "./build-for-require.ts";
-import { buildStreams, STREAMS_ENTRY } from "./build-streams.ts";
+import { buildLibrary, NODE_LIBRARIES } from "./build-library.ts";
 import { emitDeclarations } from "./declarations.ts";
 import { ROOT } from "./root.ts";
 import { stripSemicolons, stripSpaces } from "./strip-spaces.ts";
 import { thirdPartyNotices } from "./third-party.ts";
 import { toolScript } from "./tool-script.ts";
 
-/** The source of each library entry, by the name of its built file. The root `package.json` exports them. */
-const LIBRARY_ENTRIES = {
-  index: "apps/vitrine/src/index.ts",
-  playwright: "apps/vitrine/src/playwright.ts",
+/** The source of each library that also runs in pages, by the name of its built file. */
+const PAGE_LIBRARIES = {
   browser: "packages/live-client/src/browser.ts",
   queues: "packages/live-client/src/queues.ts",
   react: "packages/live-client/src/react.ts",
-  "own-connectors": "packages/connect/src/own-connectors.ts",
 };
 
 const shrink = (name: string, code: string) => stripSemicolons(name, stripSpaces(name, code));
@@ -28,11 +25,12 @@ const shrink = (name: string, code: string) => stripSemicolons(name, stripSpaces
 /** Empties `outDir` first. Reports progress on standard error. */
 export async function buildPackage(outDir: string): Promise<void> {
   process.stderr.write("building the programs ...\n");
-  const files = [...(await build(outDir, null, shrink)), ...(await buildStreams(outDir))];
-  for (const [name, source] of Object.entries(LIBRARY_ENTRIES)) await buildForRequire(outDir, name, source);
+  const files = [...(await build(outDir, null, shrink))];
+  for (const name of ["playwright", "streams"] as const) files.push(...(await buildLibrary(outDir, name)));
+  for (const [name, source] of Object.entries(PAGE_LIBRARIES)) await buildForRequire(outDir, name, source);
   for (const name of readdirSync(outDir).filter((file) => /\.c?js$/.test(file)))
     writeFileSync(join(outDir, name), shrink(name, readFileSync(join(outDir, name), "utf8")));
-  emitDeclarations([...Object.values(LIBRARY_ENTRIES), STREAMS_ENTRY], join(outDir, "types"));
+  emitDeclarations(Object.values({ ...NODE_LIBRARIES, ...PAGE_LIBRARIES }), join(outDir, "types"));
   process.stderr.write("building the console ...\n");
   buildConsole(join(outDir, "console"));
   // Only the repository's README shows the animation, which is larger than all of the manual's images together.

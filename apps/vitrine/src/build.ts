@@ -9,7 +9,8 @@ import { dirname, join } from "node:path";
 import { type InputOptions, type OutputOptions, type Plugin, rolldown } from "rolldown";
 import { chunkFileOf } from "../../server/src/running-build.ts";
 import { buildForPages } from "./build-for-pages.ts";
-import { BUILD_TARGET } from "./build-target.ts";
+import { buildLibrary } from "./build-library.ts";
+import { BUILD_TARGET, COMPACT_OUTPUT, EXTERNAL } from "./bundle-options.ts";
 import { formatChunkFile } from "./chunk-file.ts";
 import { THREAD_START } from "./chunk-loader.ts";
 import { ROOT } from "./root.ts";
@@ -39,39 +40,8 @@ const ENTRIES = {
 /** The ES modules, which Node itself loads. */
 const MODULES = {
   bin: "apps/vitrine/src/bin.ts",
-  index: "apps/vitrine/src/index.ts",
-  playwright: "apps/vitrine/src/playwright.ts",
-  "own-connectors": "packages/connect/src/own-connectors.ts",
   "run-program": "apps/vitrine/src/run-program.ts",
 };
-
-/**
- * Native modules are installed from the registry for the user's platform. The last two are optional dependencies of
- * `ws`.
- */
-export const EXTERNAL = [
-  /^node:(?!http2$)/, // See NEVER_CALLED.
-  "better-sqlite3",
-  "snappy",
-  "lz4-napi",
-  "@node-rs/crc32",
-  "@node-rs/xxhash",
-  "bufferutil",
-  "utf-8-validate",
-];
-
-/**
- * V8 keeps each file's text in memory, so local variables get short names. Line breaks and the names of functions and
- * classes stay for readable stack traces. A single character beyond Latin-1 would double a file's memory.
- */
-export const COMPACT_OUTPUT = {
-  comments: false,
-  minify: {
-    compress: false,
-    mangle: { toplevel: false, keepNames: true },
-    codegen: { removeWhitespace: false, asciiOnly: true },
-  },
-} as const;
 
 /** Keeps `new URL("./x", import.meta.url)` working: an entry gets its built name, and a text is inlined. */
 const adjacentFiles: Plugin = {
@@ -150,7 +120,7 @@ async function writeBundle(entries: Record<string, string>, options: InputOption
   const bundle = await rolldown({
     input: Object.fromEntries(Object.entries(entries).map(([name, source]) => [name, join(ROOT, source)])),
     platform: "node",
-    external: [...EXTERNAL, "@playwright/test"],
+    external: EXTERNAL,
     // A program then loads only those of a package's modules whose exports it uses.
     treeshake: { moduleSideEffects: [{ test: /\.ts$/, sideEffects: false }] },
     ...options,
@@ -213,6 +183,8 @@ export async function build(
     const entry = `import { runProgram } from "./run-program.js";\nexport default runProgram("${name}", "${id}").default;\n`;
     writeFileSync(join(outDir, `${name}.js`), entry);
   }
-  const modules = await writeBundle(MODULES, { transform, plugins: [builtCommand, sharedRe2js] }, { dir: outDir });
-  return [...programs, ...modules, ...(await buildForPages(outDir)), ...re2js];
+  const modules = await writeBundle(MODULES, { transform, plugins: [builtCommand] }, { dir: outDir });
+  // The tests use these two from a checkout's build. The package has the other libraries too.
+  const libraries = [...(await buildLibrary(outDir, "index")), ...(await buildLibrary(outDir, "own-connectors"))];
+  return [...programs, ...modules, ...libraries, ...(await buildForPages(outDir)), ...re2js];
 }

@@ -27,7 +27,7 @@ function serverKeyHashes(securityDir: string): string[] {
     );
 }
 
-/** For `fetch`, Playwright's `request` and a backend in the worker. Node has the functions since 22.19 and 24.5. */
+/** For `fetch`, Playwright's `request` and a backend in the worker. */
 export function trustInThisProcess(ca: string): void {
-  if ("setDefaultCACertificates" in tls) tls.setDefaultCACertificates([...tls.getCACertificates(), ca]);
+  tls.setDefaultCACertificates([...tls.getCACertificates(), ca]);
 }

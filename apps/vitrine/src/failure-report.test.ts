@@ -8,7 +8,7 @@ test("a report covers the time since the last clear, and a kept cluster is neith
   const root = temporaryDirectory({ "entry.cjs": 'console.log(process.argv.slice(2).join(" "));' });
   const done: string[] = [];
   const cluster = withFailureReports(
-    { node: process.execPath, entry: join(root, "entry.cjs"), dataDir: "dir" },
+    { entry: join(root, "entry.cjs"), dataDir: "dir" },
     {
       clear: async ({ resetSql }) => void done.push(`clear ${resetSql}`),
       reset: async () => void done.push("reset"),

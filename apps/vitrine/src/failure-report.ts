@@ -26,7 +26,7 @@ export const keepsFailedClusters = (): boolean => process.env["VITRINE_KEEP"] ==
 
 /** Also protects a kept cluster from the hooks of later tests. */
 export function withFailureReports<Cluster extends Lifecycle>(
-  { node, entry, dataDir }: Record<"node" | "entry" | "dataDir", string>,
+  { entry, dataDir }: Record<"entry" | "dataDir", string>,
   cluster: Cluster,
 ): Cluster & FailureReports & AsyncDisposable {
   let sinceMs = 0;
@@ -34,7 +34,7 @@ export function withFailureReports<Cluster extends Lifecycle>(
   const report = async () => {
     const keep = keepsFailedClusters();
     const args = [entry, "report", `--data-dir=${dataDir}`, `--since=${sinceMs}`, ...(keep ? ["--keep"] : [])];
-    const { stdout } = await promisify(execFile)(node, args, { timeout: TIMEOUT_MS, windowsHide: true });
+    const { stdout } = await promisify(execFile)(process.execPath, args, { timeout: TIMEOUT_MS, windowsHide: true });
     isKept ||= keep;
     return stdout;
   };

@@ -1,11 +1,10 @@
-/** `import { startVitrine } from "vitrine"`: a temporary Kafka cluster for tests. Must load on Node 20. */
+/** `import { startVitrine } from "vitrine"`: a temporary Kafka cluster for tests. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 // The global timers may be jsdom's, which return numbers, or a test's fake ones.
 import { clearTimeout, setTimeout } from "node:timers";
-import { errorMessageOf } from "../../../packages/core/src/error-message.ts";
 import { type Outcome, failure } from "../../server/src/outcome.ts";
 import { type ReadyEvent, untilReady } from "../../server/src/up/up-events.ts";
 import { adminRequest } from "./admin-request.ts";
@@ -16,7 +15,6 @@ import { type FaultOptions, type InjectedFault, injectFault, type Send } from ".
 import type { InitAcl, InitUser, VitrineInit } from "./init-types.ts";
 import { type Outage, type OutageOptions, startOutage } from "./outage.ts";
 import { createPageToken, type PageTokenOptions } from "./page-token.ts";
-import { findNodeForCluster } from "./runtime/newer-node.ts";
 import { rejectLossy } from "./test-records.ts";
 
 export type { CompactionResult, ProduceOptions } from "./assertions.ts";
@@ -41,10 +39,7 @@ export interface VitrineOptions {
   readonly allowOrigins?: readonly string[];
   /** Turns on TLS, authentication and deny-by-default ACLs on every port. Default: false. */
   readonly secure?: boolean;
-  /**
-   * Start-up timeout, excluding the one-time download of a newer Node on Node 20. By default, the start continues while
-   * it makes progress.
-   */
+  /** Start-up timeout. By default, the start continues while it makes progress. */
   readonly startTimeoutMs?: number;
 }
 
@@ -113,24 +108,15 @@ export interface SecuredVitrine extends RunningVitrine {
 const SILENCE_MAX_MS = 120_000;
 const STOP_TIMEOUT_MS = 10_000;
 
-/** Shared by all clusters of this process, so that the notice about a newer Node appears once. */
-let supportedNode: Promise<string> | undefined;
-
 /** Starts a secured cluster. The result also has the administrator's login, and can create users. */
 export function startVitrine(options: VitrineOptions & { readonly secure: true }): Promise<SecuredVitrine>;
 /**
  * Starts a cluster on free local ports, with its data in a temporary directory. The cluster stops on `stop()`, at the
  * end of an `await using` block, or when this process exits or is killed. If it cannot start, the promise rejects with
  * the cluster's error message.
- *
- * On Node 20 the cluster runs under Node 24, which is downloaded once. `VITRINE_NODE=off` disables this.
  */
 export function startVitrine(options?: VitrineOptions): Promise<RunningVitrine>;
 export async function startVitrine(options: VitrineOptions = {}): Promise<RunningVitrine> {
-  const node = await (supportedNode ??= findNodeForCluster()).catch((error: unknown) => {
-    supportedNode = undefined;
-    throw new Error(`Vitrine did not start: ${errorMessageOf(error)}`);
-  });
   const { brokers = 1, settings = {}, topics = [], allowOrigins = simulatedOrigins(), init, startTimeoutMs } = options;
   const args = ["up", "--ephemeral", "--brokers", String(brokers), "--port", "0", "--json"];
   args.push(...topics.map((topic) => `--topic=${topic}`), ...allowOrigins.map((origin) => `--allow-origin=${origin}`));
@@ -141,7 +127,7 @@ export async function startVitrine(options: VitrineOptions = {}): Promise<Runnin
   );
   const input = typeof init === "object" ? JSON.stringify(init, replacer) : "";
   const entry = join(import.meta.dirname, "vitrine.js");
-  const child = spawn(node, [entry, ...args], {
+  const child = spawn(process.execPath, [entry, ...args], {
     // A kept cluster must survive a signal to the test runner's process group.
     detached: keepsFailedClusters(),
     windowsHide: true,
@@ -185,7 +171,7 @@ export async function startVitrine(options: VitrineOptions = {}): Promise<Runnin
       reset: () => adminRequest(ready, "Vitrine could not be reset", "POST", "/v1/reset"),
       stop,
     };
-    return withFailureReports({ node, entry, dataDir: ready.dataDir }, cluster);
+    return withFailureReports({ entry, dataDir: ready.dataDir }, cluster);
   } catch (error) {
     await stop();
     throw error;

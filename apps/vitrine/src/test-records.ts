@@ -1,7 +1,7 @@
 /** The records of `produce()` and `records()`, and their conversion to and from the envelopes of the HTTP API. */
 import { isUtf8 } from "node:buffer";
-import { randomUUID } from "node:crypto";
 import { types } from "node:util";
+import { parseExact } from "../../../packages/formats/src/json/parse.ts";
 
 /** Text, or bytes if they are not UTF-8. */
 export type Data = string | Uint8Array | null;
@@ -69,11 +69,6 @@ export function rejectLossy(messageOf: (name: string) => string) {
   };
 }
 
-/** Node 20 can neither write nor read the digits of a bigint, so JSON has them as a string with this prefix. */
-const BIGINT_PREFIX = `bigint-${randomUUID()}:`;
-const MARKED_BIGINT = new RegExp(`"${BIGINT_PREFIX}(-?\\d+)"`, "g");
-const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
-
 interface Encoding {
   readonly format: ValueFormat;
   readonly hasKeySchema: boolean;
@@ -88,8 +83,8 @@ export function encodeRecord(record: RecordToProduce, { format, hasKeySchema, fa
   const checked = rejectLossy((name) => `${failure}: "${name}" is not a JSON value; pass a string or a Uint8Array`);
   const json = (data: unknown) =>
     JSON.stringify(data, function (this: object, name, member: unknown) {
-      return typeof member === "bigint" ? BIGINT_PREFIX + member : checked.call(this, name, member);
-    }).replace(MARKED_BIGINT, "$1");
+      return typeof member === "bigint" ? JSON.rawJSON(String(member)) : checked.call(this, name, member);
+    });
   const base64 = (data: unknown, quotesStrings = false) => {
     if (types.isAnyArrayBuffer(data)) return Buffer.from(data).toString("base64");
     if (ArrayBuffer.isView(data)) return Buffer.from(data.buffer, data.byteOffset, data.byteLength).toString("base64");
@@ -122,17 +117,10 @@ export function decodeRecord(wire: WireRecord, format: ValueFormat): TopicRecord
 function parseJson(data: Data): unknown {
   if (typeof data !== "string") return data;
   try {
-    const parsed: unknown = JSON.parse(data);
-    if (!/\d{16}/.test(data)) return parsed;
+    return parseExact(data);
   } catch {
     return data;
   }
-  const marked = data.replace(STRING_OR_NUMBER, (token) =>
-    /^-?\d+$/.test(token) && !Number.isSafeInteger(Number(token)) ? `"${BIGINT_PREFIX}${token}"` : token,
-  );
-  return JSON.parse(marked, (_name, value: unknown) =>
-    typeof value === "string" && value.startsWith(BIGINT_PREFIX) ? BigInt(value.slice(BIGINT_PREFIX.length)) : value,
-  );
 }
 
 function parseContainer(data: Data): unknown {

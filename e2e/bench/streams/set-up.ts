@@ -4,7 +4,7 @@ import { stripTypeScriptTypes } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { buildStreams } from "@vitrine/app-vitrine/build-streams";
+import { buildLibrary } from "@vitrine/app-vitrine/build-library";
 import { startCluster } from "../../fixtures/cluster/cluster.ts";
 import { ROOT } from "../../tools/run-command.ts";
 import { BenchCluster } from "./bench-cluster.ts";
@@ -28,7 +28,7 @@ export async function setUp(running: AsyncDisposableStack) {
   const server = running.use(await startCluster({ args: ["--brokers", "1"], env }));
   const cluster = await BenchCluster.connect(server);
   running.defer(() => cluster.close());
-  await buildStreams(LIBRARY_DIR);
+  await buildLibrary(LIBRARY_DIR, "streams");
   // Compiled beforehand like the Java program, because Node's type stripper stays in memory.
   const program = join(dir, "application.mjs");
   writeFileSync(program, stripTypeScriptTypes(readFileSync(neighbour("application.ts"), "utf8")));

@@ -1,4 +1,4 @@
-/** The printed installations with each major version of npm, from a fresh clone. */
+/** The printed installations with Node's own major version of npm and with the latest, from a fresh clone. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -19,7 +19,7 @@ beforeAll(async () => {
 });
 afterAll(() => rmSync(dir, { recursive: true, force: true, maxRetries: 20, retryDelay: 100 }));
 
-describe.each(["10.9.11", "11.21.3", "12.2.3"])("with npm %s", (npm) => {
+describe.each(["11.21.3", "12.2.3"])("with npm %s", (npm) => {
   /** The script ends with a running cluster. */
   async function expectToWork(script: string): Promise<void> {
     const nodeDir = await nodeDirectory(process.versions.node, { npm });

@@ -1,6 +1,5 @@
 /** The package `vitrine` as users install it, in empty folders outside the checkout, following the manual. */
 import {
-  existsSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -31,13 +30,13 @@ import { testStreamsPackage } from "./streams-tests.ts";
 const { Kafka, logLevel } = kafkajs;
 /** Excluding better-sqlite3, which contains SQLite for every platform. */
 const INSTALLED_BYTES_MAX = 25e6;
-const NODE_20_VERSION = "20.20.2";
-const NPM_10_VERSION = "10.9.11";
+const NODE_DIR = dirname(process.execPath);
+const OLDER_NODES = ["20.20.2", "22.21.0", "24.24.0"];
 const PUBLINT = "publint@0.3.25";
 const ATTW = "@arethetypeswrong/cli@0.18.6";
 const PRINTED_URL = "git+file:///path/to/vitrine";
-const TARBALL = "the tarball, on the current Node";
-const GIT_URL = "the git URL, on Node 20 with npm 10";
+const TARBALL = "the tarball";
+const GIT_URL = "the git URL";
 const PNPM = "dist/vitrine.git, with pnpm";
 /** Without npx, so that signals go to the command itself. */
 const VITRINE = "node_modules/.bin/vitrine";
@@ -53,7 +52,6 @@ setInterval(() => {}, 1000);
 
 const projects = new Map<string, UserProject>();
 let dir: string;
-let firstRunOnNode20: string;
 let tarballPath: string;
 
 beforeAll(() => void (dir = mkdtempSync(join(tmpdir(), "vitrine-package-"))));
@@ -72,36 +70,30 @@ afterAll(async () => {
   if (unfinished.length > 0) throw new Error(`These commands did not finish:\n${unfinished.join("\n")}`);
 });
 
-function createProject(name: string, nodeDir: string): UserProject {
-  const project = new UserProject(join(dir, `project-${projects.size}`), nodeDir);
+function createProject(name: string): UserProject {
+  const project = new UserProject(join(dir, `project-${projects.size}`), NODE_DIR);
   projects.set(name, project);
   return project;
 }
 
-async function install(source: string, nodeDir: string, script: string): Promise<UserProject> {
-  const project = createProject(source, nodeDir);
-  await project.run(script);
-  project.env["XDG_CACHE_HOME"] = join(project.dir, ".cache");
-  return project;
+async function install(source: string, script: string): Promise<void> {
+  await createProject(source).run(script);
 }
 
 async function installFromGitUrl(): Promise<void> {
   const script = `npm init -y\n${printedCommands("install.md", PRINTED_URL)}`;
   const url = snapshotRepository(join(dir, "repository.git"));
-  const nodeDir = await nodeDirectory(NODE_20_VERSION, { npm: NPM_10_VERSION });
   // The default of Git for Windows.
   const crlf = "export GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0=core.autocrlf GIT_CONFIG_VALUE_0=true";
-  const project = await install(GIT_URL, nodeDir, `${crlf}\n${script.replaceAll(PRINTED_URL, url)}`);
-  firstRunOnNode20 = (await project.run("npx vitrine --version")).stderr;
+  await install(GIT_URL, `${crlf}\n${script.replaceAll(PRINTED_URL, url)}`);
 }
 
 async function installBuiltPackages(): Promise<void> {
-  const nodeDir = dirname(process.execPath);
-  const { tarball, gitUrl } = await packCheckout(createProject("the build", nodeDir));
+  const { tarball, gitUrl } = await packCheckout(createProject("the build"));
   tarballPath = tarball;
   const fromTarball = printedCommands("install.md", ".tgz").replace(/\S+\.tgz/, tarball);
-  await install(TARBALL, nodeDir, `npm init -y\n${fromTarball}`);
-  await install(PNPM, nodeDir, `npm init -y\nnpx -y pnpm@12 add ${gitUrl}`);
+  await install(TARBALL, `npm init -y\n${fromTarball}`);
+  await install(PNPM, `npm init -y\nnpx -y pnpm@12 add ${gitUrl}`);
 }
 
 function bytesOf(path: string): number {
@@ -136,7 +128,6 @@ test.each([TARBALL, GIT_URL, PNPM])(
     program.child.kill("SIGKILL");
     await Promise.all([untilStopped(url), program.closed]);
     expect(program.stderr()).toBe("");
-    expect(existsSync(join(project.dir, ".cache/vitrine"))).toBe(source === GIT_URL);
   },
 );
 
@@ -150,7 +141,7 @@ describe.each([TARBALL, GIT_URL])("installed from %s", (source) => {
 
   test("Getting started works as printed", async () => {
     const blocks = codeBlocks("getting-started.md").slice(1);
-    // The page sends users of Node 20 to the KafkaJS version of its client, and the commands that run it.
+    // One installation runs the KafkaJS version of the page's client, and the commands that run it.
     const clientAt = (page: CodeBlock[]) => page.findIndex(({ code }) => code.startsWith("// client.mjs"));
     const others = codeBlocks("compatibility.md");
     if (source === GIT_URL) blocks.splice(clientAt(blocks), 2, ...others.slice(clientAt(others)).slice(0, 2));
@@ -296,10 +287,31 @@ test("publint and Are The Types Wrong find no fault in the tarball, with any mod
 });
 
 describe("vitrine/streams", () => {
-  testStreamsPackage({ current: () => projects.get(TARBALL)!, node20: () => projects.get(GIT_URL)! });
+  testStreamsPackage(() => projects.get(TARBALL)!);
 });
 
-describe("the command on Node 20", () => {
+describe.each(OLDER_NODES)("on Node %s", (version) => {
+  const message = `Vitrine needs Node 26 or newer, but \\S+ is Node ${RegExp.escape(version)}\\. Install [^\\n]+\\n`;
+  const node = async () => `'${await nodeDirectory(version)}/node'`;
+
+  test.each([TARBALL, GIT_URL])("the command from %s prints only the required version", async (source) => {
+    const { stdout, stderr } = await projects.get(source)!.run(`${await node()} ${VITRINE} up`, 1);
+    expect(stderr).toMatch(new RegExp(`^vitrine: ${message}$`));
+    expect(stdout).toBe("");
+  });
+
+  test.each(["vitrine", "vitrine/playwright", "vitrine/connect", "vitrine/streams"])(
+    "%s names the required version",
+    async (name) => {
+      for (const load of ["import", "require"]) {
+        const { stderr } = await projects.get(TARBALL)!.run(`${await node()} -e '${load}("${name}")'`, 1);
+        expect(stderr).toMatch(new RegExp(`^Error: ${message}`, "m"));
+      }
+    },
+  );
+});
+
+describe("the installed command", () => {
   const user = () => projects.get(GIT_URL)!;
 
   async function startCluster(command: string) {
@@ -308,42 +320,9 @@ describe("the command on Node 20", () => {
     return { shell, url: /http:\/\/[\d.:]+/.exec(shell.stdout())![0] };
   }
 
-  test("announces the download of Node 24, and prints nothing about it afterwards", async () => {
-    expect(firstRunOnNode20).toMatch(/^vitrine: downloading Node 24\S+ from npm once, to .*VITRINE_NODE=off\)\.\n$/);
-    const offline = await user().run(`npm_config_offline=true npm_config_cache=.cache/empty ${VITRINE} --version`);
-    const { version } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8")) as { version: string };
-    expect(offline).toEqual({ stdout: `${version}\n`, stderr: "" });
-  });
-
-  test.each([
-    ["VITRINE_NODE=off", 1, /VITRINE_NODE disables the download.*Install Node 22/],
-    ["VITRINE_NODE=./missing", 1, /VITRINE_NODE=\.\/missing cannot be run/],
-    ["VITRINE_NODE=node", 1, /VITRINE_NODE=node reports version 20/],
-    [`VITRINE_NODE=${process.execPath}`, 0, /^$/],
-    [
-      "npm_config_offline=true npm_config_cache=$PWD/.cache/empty",
-      1,
-      /too old, and downloading Node \S+ failed.*set VITRINE_NODE/s,
-    ],
-    ["XDG_CACHE_HOME=/dev/null", 1, /no place to store a newer one.*Set HOME or XDG_CACHE_HOME/s],
-  ])("with %s and no cached Node", async (variables, exitCode, message) => {
-    const script = `XDG_CACHE_HOME=$PWD/.cache/other ${variables} ${VITRINE} --version`;
-    expect((await user().run(script, exitCode)).stderr).toMatch(message);
-  });
-
-  test.each([
-    ["offline", 'npm_config_offline=true npm_config_cache="$PWD/.cache/empty" "$OLD"'],
-    ["named by VITRINE_NODE", 'VITRINE_NODE="$OLD"'],
-  ])("a Node that only lacks HTTP upgrade handling runs the cluster with one warning: %s", async (_title, prefix) => {
-    const variables = `OLD='${await nodeDirectory("22.15.0")}/node'; XDG_CACHE_HOME=$PWD/.cache/other`;
-    const { stdout, stderr } = await user().run(`${variables} ${prefix} ${VITRINE} exec -- echo started`);
-    expect(stdout).toBe("started\n");
-    expect(stderr.match(/continuing on Node 22\.15\.0/g)).toHaveLength(1);
-  });
-
-  test("exec passes on standard input and the exit code, and its command keeps Node 20", async () => {
-    const { stdout, stderr } = await user().run(`echo piped | ${VITRINE} exec -- sh -c 'cat; node -v; exit 7'`, 7);
-    expect(stdout).toBe(`piped\nv${NODE_20_VERSION}\n`);
+  test("exec passes on standard input and the exit code", async () => {
+    const { stdout, stderr } = await user().run(`echo piped | ${VITRINE} exec -- sh -c 'cat; exit 7'`, 7);
+    expect(stdout).toBe("piped\n");
     expect(stderr).toBe("");
   });
 
@@ -354,19 +333,18 @@ describe("the command on Node 20", () => {
     expect(await isListening(url)).toBe(false);
   });
 
-  test("Ctrl-C reaches the command once", async () => {
-    // exec forwards every SIGINT that it receives. The command exits with their number when its input ends.
+  test("exec forwards SIGINT once", async () => {
+    // The command exits with the number of signals when its input ends.
     user().write(
       "count.cjs",
       `let count = 0;
        process.on("SIGINT", () => console.log("interrupt", ++count));
        process.stdin.on("end", () => process.exit(count)).resume();
-       console.log("parent", process.ppid);`,
+       console.log("started");`,
     );
     const shell = user().start(`exec ${VITRINE} exec -- node count.cjs`);
     await shell.prints("\n");
-    // A terminal signals both the launcher and the process that it started.
-    for (const pid of [Number(/parent (\d+)/.exec(shell.stdout())![1]), shell.child.pid!]) process.kill(pid, "SIGINT");
+    shell.child.kill("SIGINT");
     await shell.prints("interrupt 1");
     // A duplicate would arrive while another command makes the same round trip.
     await user().run(`${VITRINE} --version`);

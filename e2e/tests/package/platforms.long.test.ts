@@ -2,7 +2,6 @@
 import { cpSync, globSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { OLDEST_NODES } from "@vitrine/app-vitrine/choose-node";
 import { formatChunkFile, readChunks } from "@vitrine/app-vitrine/chunk-file";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import type { ReadyReport } from "../../../apps/server/src/up/ready-file.ts";
@@ -16,8 +15,8 @@ import { nodeDirectory } from "./platforms/downloads.ts";
 import { BACKUP_DIR, type Installation, smokeTest, withCluster } from "./platforms/smoke-test.ts";
 import { installUnderWine, wineAvailable } from "./platforms/wine.ts";
 
-/** The oldest supported release of each long-term support line, and the newest Node. */
-const NODE_VERSIONS = [`${manifest.engines.node.replace(">=", "")}.0`, ...OLDEST_NODES, "26.0.0", "26.15.1"];
+const OLDEST_NODE = `${manifest.engines.node.replace(">=", "")}.0.0`;
+const NODE_VERSIONS = [OLDEST_NODE, process.versions.node];
 const DIST = "node_modules/vitrine/dist";
 const ONE_BROKER = ["--brokers", "1"];
 
@@ -39,7 +38,7 @@ async function followCurlTour({ gateway: url, token }: ReadyReport): Promise<voi
     const topic = (await (await fetch(`${url}/topics/payments`)).json()) as { partitions: { isr: number[] }[] };
     return topic.partitions.every(({ isr }) => isr.length === 3);
   };
-  // Java's HttpClient offers h2c too. A Node that cannot decline the upgrade loses the request body.
+  // Java's HttpClient offers h2c too. A server that does not decline the upgrade loses the request body.
   const offersHttp2 = { command: `curl --http2 -d '{"value":1}' $B/topics/orders/records`, status: 201 };
   for (const { command, status } of [...readTour(), offersHttp2]) {
     const result = await runTourLine(command, { url, token, dir });
@@ -54,9 +53,6 @@ beforeAll(async () => {
   installed = new UserProject(mkdtempSync(join(tmpdir(), "vitrine-platforms-")), dirname(process.execPath));
   const { tarball } = await packCheckout(installed);
   await installed.run(`npm init -y\nnpm install '${tarball}'`);
-  // The copies share this cache, so the Node that old versions relaunch with is downloaded once.
-  installed.env["XDG_CACHE_HOME"] = join(installed.dir, ".cache");
-  await installed.run(`'${await nodeDirectory(NODE_VERSIONS[0]!)}/node' ${DIST}/bin.js --version`);
 });
 afterAll(async () => {
   await installed.stopAll();
@@ -68,19 +64,16 @@ function copyProject(nodeDir = dirname(process.execPath)): UserProject {
   onTestFinished(() => project.stopAll(["data", BACKUP_DIR]));
   const options = { recursive: true, verbatimSymlinks: true };
   cpSync(join(installed.dir, "node_modules"), join(project.dir, "node_modules"), options);
-  Object.assign(project.env, installed.env);
   return project;
 }
 
 test.each(NODE_VERSIONS)("Node %s runs the curl tour, a Kafka client, a connector and a backup", async (version) => {
   const project = copyProject(await nodeDirectory(version));
   expect((await project.run("node --version")).stdout).toBe(`v${version}\n`);
-  // Otherwise a relaunch under another Node could pass the test.
-  if (version !== NODE_VERSIONS[0]) project.env["VITRINE_NODE"] = "off";
   await smokeTest(installationOf(project), followCurlTour);
 });
 
-test.each(OLDEST_NODES)("Node %s runs SQL from the command line on a secured cluster", async (version) => {
+test.each(NODE_VERSIONS)("Node %s runs SQL from the command line on a secured cluster", async (version) => {
   const installation = installationOf(copyProject(await nodeDirectory(version)));
   await withCluster(installation, { args: [...ONE_BROKER, "--secure"] }, async () => {
     await installation.vitrine("sql", "SHOW STREAMS;");
@@ -88,7 +81,7 @@ test.each(OLDEST_NODES)("Node %s runs SQL from the command line on a secured clu
 });
 
 test("the oldest Node parses every module, including those that load on demand", async () => {
-  const project = copyProject(await nodeDirectory(NODE_VERSIONS[0]!));
+  const project = copyProject(await nodeDirectory(OLDEST_NODE));
   for (const [name, source] of readChunks(join(project.dir, DIST))) project.write(`${DIST}/${name}`, source);
   const script = `for (const identifier of process.argv.slice(1))
     new vm.SourceTextModule(fs.readFileSync(identifier, "utf8"), { identifier });`;

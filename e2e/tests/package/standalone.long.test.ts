@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { waitFor } from "../../fixtures/cluster/cluster.ts";
-import { JDK_TOOL_FLAGS, kafkaJars, mavenJars } from "../../fixtures/kafka/kafka-jars.ts";
+import { JDK_TOOL_FLAGS, kafkaJars, mavenJars, springJars } from "../../fixtures/kafka/kafka-jars.ts";
 import { installed, unlessInstalled } from "../../fixtures/manual/installed.ts";
 import { codeBlocks, printedCommands } from "../../fixtures/manual/manual-blocks.ts";
 import { buildStandalone, PLUGIN_DIR, PLUGIN_REQUIREMENTS } from "../../fixtures/manual/standalone.ts";
@@ -17,8 +17,9 @@ import { JAVA_FLAGS } from "../../references/clients/available.ts";
 // The first run downloads the clients and compiles Go's standard library, while other test files use the CPU.
 vi.setConfig({ testTimeout: INSTALL_TIMEOUT_MS, hookTimeout: INSTALL_TIMEOUT_MS });
 const JUNIT_VERSION = "6.1.3";
-const SPRING_BOOT = ["starter-kafka", "test"].map((name) => `org.springframework.boot:spring-boot-${name}:4.0.0`);
 const TOOLS = ["env", "go", "gzip", "java", "javac", "ln", "mkdir", "readlink", "tar"];
+const LIBATOMIC_ADVICE = "Node needs libatomic.so.1. Run 'apt-get install libatomic1' or 'dnf install libatomic'.\n";
+const NOT_ROOT = [process.getuid?.() !== 0, "it needs root, to create a mount namespace"] as const;
 const dir = mkdtempSync(join(tmpdir(), "vitrine-standalone-"));
 const tools = join(dir, "tools");
 const user = new UserProject(join(dir, "my project"), tools);
@@ -27,6 +28,24 @@ const user = new UserProject(join(dir, "my project"), tools);
 async function runWith(bin: string, script: string, exitCode = 0): Promise<string> {
   const path = `export PATH="$PWD/${bin}:${tools}"`;
   const { stdout, stderr } = await user.run(`${path}\n${script.replaceAll("/path/to/vitrine", dir)}`, exitCode);
+  return stdout + stderr;
+}
+
+/**
+ * Runs a command that must fail, in a mount namespace without libatomic. An overlay lets the script delete the library
+ * there, and leaves the system's files as they are.
+ */
+async function runWithoutLibatomic(command: string, exitCode: number): Promise<string> {
+  user.write(
+    "without-libatomic.sh",
+    `for folder in $(ldconfig -p | sed -n 's/.*libatomic.so.1 .*=> //p' | xargs dirname | xargs realpath | sort -u); do
+       layer=$(mktemp -d -p '${dir}') && mount -t tmpfs tmpfs $layer && mkdir $layer/upper $layer/work
+       mount -t overlay -o lowerdir=$folder,upperdir=$layer/upper,workdir=$layer/work overlay $folder
+       rm $folder/libatomic.so.1
+     done
+     exec "$@"`,
+  );
+  const { stdout, stderr } = await user.run(`unshare --mount sh -e without-libatomic.sh ${command}`, exitCode);
   return stdout + stderr;
 }
 
@@ -74,6 +93,13 @@ describeWith(installed("python3"), "the wheel", () => {
     expect(output).toMatch(/^\d+ passed in/m);
   });
 
+  test("says what to install if libatomic is missing", async ({ skip }) => {
+    skip(...NOT_ROOT);
+    expect(await runWithoutLibatomic("venv/bin/vitrine --version", 1)).toBe(`vitrine: ${LIBATOMIC_ADVICE}`);
+    user.write("test_start.py", "def test_start(vitrine):\n    pass\n");
+    expect(await runWithoutLibatomic("venv/bin/pytest test_start.py", 1)).toContain(LIBATOMIC_ADVICE);
+  });
+
   test("has the command, and leaves nothing behind when it is uninstalled", async () => {
     expect(await run("vitrine exec --topic orders -- vitrine topics list")).toContain("orders");
     await run("pip uninstall --yes vitrine");
@@ -104,6 +130,11 @@ describe("the archive", () => {
     expect(printed.split("\n")).toEqual(expect.arrayContaining(variables));
     expect(await run("./linked up --no-such-flag", 1)).toContain("Run `vitrine up --help`");
     expect(files("dist/.*")).toEqual([]);
+  });
+
+  test("says what to install if libatomic is missing", async ({ skip }) => {
+    skip(...NOT_ROOT);
+    expect(await runWithoutLibatomic(".vitrine/bin/vitrine --version", 127)).toBe(`vitrine: ${LIBATOMIC_ADVICE}`);
   });
 
   /** `script` becomes a process that prints its cluster's URL and then waits. */
@@ -147,7 +178,7 @@ describe("the archive", () => {
 
   test.for([
     ["OrdersTest", kafkaJars, 1],
-    ["ShopTest", () => mavenJars("spring-boot", "Spring Boot", SPRING_BOOT), 2],
+    ["ShopTest", springJars, 2],
   ] as const)("runs the Java example %s", async ([name, findJars, count], { skip }) => {
     const jars = findJars();
     if (!jars.ok) return skip(jars.reason);

@@ -1,23 +1,16 @@
 /** `vitrine/streams` as users install it, and the examples of its manual. */
 import { readFileSync } from "node:fs";
 import { join, relative } from "node:path";
-import { buildStreams } from "@vitrine/app-vitrine/build-streams";
+import { buildLibrary } from "@vitrine/app-vitrine/build-library";
 import { expect, test } from "vitest";
 import { followPage } from "../../fixtures/browser/follow-page.ts";
 import { freePorts } from "../../fixtures/system/free-ports.ts";
 import { codeBlocks } from "../../fixtures/manual/manual-blocks.ts";
 import type { UserProject } from "../../fixtures/manual/user-project.ts";
-import { nodeDirectory } from "./platforms/downloads.ts";
 import { ROOT, runCommand } from "../../tools/run-command.ts";
 
 const SERVER_PACKAGE = /^(?:broker|coordinators|metadata|raft|replication|storage|http-[a-z]+)$/;
-const OLDEST_NODE = "22.15.0";
 const TSC_FLAGS = "--ignoreConfig --noEmit --strict --module nodenext --target es2022 --lib esnext --types node";
-
-interface Installations {
-  readonly current: () => UserProject;
-  readonly node20: () => UserProject;
-}
 
 const examplesOf = (page: string) => codeBlocks(page).flatMap(({ language, code }) => (language === "ts" ? code : []));
 
@@ -27,7 +20,7 @@ function programOf(page: string): string {
   return [preamble, ...examples.map((code) => `{\n${code}}`)].join("\n");
 }
 
-export function testStreamsPackage({ current, node20 }: Installations): void {
+export function testStreamsPackage(current: () => UserProject): void {
   test("the streams tutorial works as printed", async () => {
     const ports = await freePorts(2);
     const blocks = codeBlocks("streams.md").map(({ language, code }) => ({
@@ -38,11 +31,10 @@ export function testStreamsPackage({ current, node20 }: Installations): void {
     expect(page.outputOf("node --test")).toMatch(/pass 1\n/);
   });
 
-  test("the examples of the streams operators pass their assertions, also on the oldest Node", async () => {
+  test("the examples of the streams operators pass their assertions", async () => {
     expect(examplesOf("streams-operators.md").length).toBeGreaterThan(10);
     current().write("operators.mts", programOf("streams-operators.md"));
     await current().run("node operators.mts");
-    await current().run(`"${await nodeDirectory(OLDEST_NODE)}/node" --experimental-strip-types operators.mts`);
   });
 
   test("all streams examples have valid types, and so does a CommonJS program", async () => {
@@ -77,13 +69,8 @@ export function testStreamsPackage({ current, node20 }: Installations): void {
     expect(stderr).toBe("");
   });
 
-  test.each(["import", "require"])("on Node 20, %s of streams names the required version", async (load) => {
-    const { stderr } = await node20().run(`node -e '${load}("vitrine/streams")'`, 1);
-    expect(stderr).toMatch(/^Error: vitrine\/streams needs Node 22\.15\+ or 24\+; this is Node 20\./m);
-  });
-
   test("the streams bundle has no broker or HTTP server code", async () => {
-    const modules = (await buildStreams(join(current().dir, "bundle"))).map((id) => relative(ROOT, id));
+    const modules = (await buildLibrary(join(current().dir, "bundle"), "streams")).map((id) => relative(ROOT, id));
     const packages = new Set(modules.flatMap((path) => /^packages\/([^/]+)/.exec(path)?.[1] ?? []));
     expect([...packages]).toContain("kafka-client");
     expect([...packages].filter((name) => SERVER_PACKAGE.test(name))).toEqual([]);

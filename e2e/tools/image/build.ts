@@ -5,7 +5,7 @@ import { runCommand } from "../run-command.ts";
 import { cachePath } from "../runner/user-cache.ts";
 
 export const IMAGE = "vitrine";
-const [SLIM_BASE, BUILD_BASE] = ["node:24-bookworm-slim", "node:24-bookworm"];
+const [SLIM_BASE, BUILD_BASE] = ["node:26-bookworm-slim", "node:26-bookworm"];
 const CERTIFICATES = "/etc/ssl/certs/ca-certificates.crt";
 const STEP_TIMEOUT_MS = 45 * 60_000;
 
@@ -41,8 +41,9 @@ export async function buildBaseImages(): Promise<void> {
   if (!(await hasImage(SLIM_BASE))) await buildSlimBase();
   if (await hasImage(BUILD_BASE)) return;
   await using base = await mountImage(SLIM_BASE);
-  const installGit = "apt-get update && apt-get install --yes --no-install-recommends git";
-  await buildah("run", "--isolation", "chroot", base.name, "--", "sh", "-c", installGit);
+  // Node needs libatomic. The slim stand-in lacks it, so that the Dockerfile must install it.
+  const install = "apt-get update && apt-get install --yes --no-install-recommends git libatomic1";
+  await buildah("run", "--isolation", "chroot", base.name, "--", "sh", "-c", install);
   // The build trusts what this host trusts, which may include a package mirror.
   await buildah("copy", base.name, CERTIFICATES, CERTIFICATES);
   await buildah("config", "--env", `NODE_EXTRA_CA_CERTS=${CERTIFICATES}`, base.name);

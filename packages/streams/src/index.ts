@@ -1,5 +1,4 @@
 /** `vitrine/streams`: Kafka Streams for TypeScript. */
-import "./require-node.ts";
 
 export type * from "./api/config.ts";
 export type * from "./api/dsl.ts";

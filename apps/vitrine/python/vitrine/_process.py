@@ -1,9 +1,11 @@
 """Runs `vitrine up --json` as a child process that cannot outlive this one."""
 
+import ctypes
 import json
 import os
 import socket
 import subprocess
+import sys
 import tempfile
 import threading
 import warnings
@@ -32,6 +34,18 @@ def _close_channels() -> None:
 os.register_at_fork(after_in_child=_close_channels)
 
 
+def require_libatomic() -> None:
+    """Slim images lack this library, and the loader would only name its file."""
+    if sys.platform != "linux":
+        return
+    try:
+        ctypes.CDLL("libatomic.so.1")
+    except OSError:
+        raise VitrineError(
+            "Node needs libatomic.so.1. Run 'apt-get install libatomic1' or 'dnf install libatomic'."
+        ) from None
+
+
 def node_environment() -> dict[str, str]:
     """NODE_OPTIONS is meant for the user's own Node. `vitrine exec` restores it for its command."""
     return {
@@ -43,6 +57,7 @@ def node_environment() -> dict[str, str]:
 
 class ClusterProcess:
     def __init__(self, args: Sequence[str], env: Mapping[str, str], stdin: str) -> None:
+        require_libatomic()
         # Node's IPC channel. The cluster stops and deletes its data when our end closes, even by SIGKILL.
         self._channel, child_end = socket.socketpair()
         CHANNELS.add(self._channel)

@@ -14,7 +14,7 @@ export function pythonVersion(version: string): string {
 
 /** On Linux, the tag names the newest glibc whose symbols any of the binaries needs. */
 export function platformTag(platform: string, arch: string, binaries: readonly Buffer[]): string {
-  // Node 24 needs macOS 13.5, and pip only knows major versions.
+  // Node 26 needs macOS 13.5, and pip only knows major versions.
   if (platform === "darwin") return `macosx_14_0_${arch === "x64" ? "x86_64" : arch}`;
   const minors = binaries.flatMap((binary) =>
     Array.from(binary.toString("latin1").matchAll(/\bGLIBC_2\.(\d+)/g), ([, minor]) => Number(minor)),

@@ -16,7 +16,7 @@ import { basename, dirname, join, relative } from "node:path";
 import { promisify } from "node:util";
 import manifest from "../../../../package.json" with { type: "json" };
 import { ROOT } from "../root.ts";
-import { downloadNode } from "../runtime/download-node.ts";
+import { downloadNode } from "./download-node.ts";
 import { writeWheel } from "./write-wheel.ts";
 
 const PLATFORM = `${process.platform}-${process.arch}`;
@@ -38,7 +38,7 @@ export async function writeStandalone(stage: string): Promise<readonly [archive:
     cpSync(join(ROOT, "apps/vitrine/scripts/standalone-command"), join(home, "bin/vitrine"));
     for (const name of Object.keys(manifest.dependencies)) copyModule(name, join(ROOT, "node_modules", name), home);
     // The checkout has this Node too, but pnpm's store does not keep its license.
-    await downloadNode(join(home, "runtime/node"), join(home, "runtime/LICENSE"));
+    await downloadNode(join(home, "runtime"));
     // The builder's umask must not decide who can run the installation.
     for (const name of ["", ...readdirSync(home, { recursive: true, encoding: "utf8" })]) {
       const path = join(home, name);

@@ -1,7 +1,7 @@
 /** Other Node versions and other platforms' packages, from npm, in the user cache. */
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { nodePackageFor } from "@vitrine/app-vitrine/choose-node";
+import { NODE_PACKAGE } from "@vitrine/app-vitrine/download-node";
 import { runCommand } from "../../../tools/run-command.ts";
 import { CacheDraft, cachePath } from "../../../tools/runner/user-cache.ts";
 
@@ -24,6 +24,5 @@ export async function cachedPackages(name: string, dependencies: Versions, flags
 
 /** Resolves with a directory for the PATH that contains this `node`, and the commands of `others`. */
 export async function nodeDirectory(version: string, others: Versions = {}): Promise<string> {
-  const { name } = nodePackageFor(process.platform, process.arch);
-  return join(await cachedPackages(`node-${version}`, { [name]: version, ...others }), ".bin");
+  return join(await cachedPackages(`node-${version}`, { [NODE_PACKAGE]: version, ...others }), ".bin");
 }

@@ -58,8 +58,8 @@ export function withinBudget(attempt: (limitMs: number) => number | null): Unfin
   return usedMs >= BUDGET_MS ? OVER_BUDGET : BUSY;
 }
 
-/** This thread's CPU time. Before Node 22.19, only the whole process can be measured. */
+/** This thread's CPU time. */
 export function cpuMs(): number {
-  const { user, system } = typeof process.threadCpuUsage === "function" ? process.threadCpuUsage() : process.cpuUsage();
+  const { user, system } = process.threadCpuUsage();
   return (user + system) / 1_000;
 }

@@ -12,9 +12,8 @@ const FOLDING_UNITS_MAX = 16_384;
 /** Reading the processor time is a system call, so it starts only after this long. */
 const UNMEASURED_MS = 20;
 
-/** Before Node 22.19, only the whole process can be measured. */
 function threadCpuMs(): number {
-  const { user, system } = typeof process.threadCpuUsage === "function" ? process.threadCpuUsage() : process.cpuUsage();
+  const { user, system } = process.threadCpuUsage();
   return (user + system) / 1_000;
 }
 

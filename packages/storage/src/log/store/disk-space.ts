@@ -22,7 +22,7 @@ export interface FileSystemBlocks {
   readonly bavail: number;
   /** The preferred transfer size, which is up to 256 times the block size on shared folders of virtual machines. */
   readonly bsize: number;
-  /** The block size. Node 22 does not report it. */
+  /** The block size. Node 26.0 does not report it. */
   readonly frsize?: number;
 }
 
