@@ -62,7 +62,6 @@ catalog:
   csv-parse: 7.0.3
   date-fns: 4.4.0
   diff: 10.0.1
-  # Version 4 would take the browser client past its size limit.
   eventsource-parser: 4.1.5
   fast-check: 5.0.1
   fastify: 5.12.10

@@ -28,7 +28,8 @@ export async function* sseBatches(
   let lastId: string | null = null;
   const parser = createParser({
     maxBufferSize: lengthMax,
-    onEvent: ({ event = "message", data, id }) => events.push({ type: event, data, id: (lastId = id ?? lastId) }),
+    onId: (id) => (lastId = id),
+    onEvent: ({ event = "message", data }) => events.push({ type: event, data, id: lastId }),
     onError(error) {
       // The standard ignores unknown fields.
       if (error.type === "max-buffer-size-exceeded") throw error;

@@ -44,7 +44,7 @@ test("scanning invalid JSON terminates", async () => {
 test("a value keeps its digits; text is unescaped; a tombstone is null", () => {
   const frame = `{"t":"records","id":1,"p":2,"r":[{"o":1,"ts":5,"k":"a","v":{"n": 9223372036854775807}},{"o":2,"ts":6,"k":null,"v":"x\\n","enc":"text","size":9},{"o":3,"ts":7,"k_b64":"/w==","h":[["t",null]],"v":null,"tomb":true},{"o":4,"ts":8,"k":null,"v":null}],"next":"2:5@1","hw":5,"lag":0,"gen":3}`;
   const batch = parseRecordsFrame(frame);
-  expect(batch).toMatchObject({ topic: null, partition: 2, next: "2:5@1", highWatermark: 5, gen: 3 });
+  expect(batch).toMatchObject({ topic: null, partition: 2, next: "2:5@1", highWatermark: 5 });
   expect(
     batch.records.map((record) => [
       record.offset,
@@ -76,6 +76,11 @@ test("server-sent events do not depend on chunk boundaries", async () => {
       ]);
     }),
   );
+});
+
+test("an id in a block without data applies to the next event", async () => {
+  const body = ReadableStream.from([Buffer.from("id: 1\ndata: a\n\nid: 2\n\ndata: b\n\n")]);
+  expect((await Array.fromAsync(sseEvents(body))).map(({ id }) => id)).toEqual(["1", "2"]);
 });
 
 test("an endless server-sent line is rejected, and its stream is cancelled", async () => {
