@@ -9,7 +9,8 @@ const topicsMax = 500;
 /** By `cluster/topic`, oldest first. */
 function readStored(): ReadonlyMap<string, TopicSerdes> {
   try {
-    const entries = JSON.parse(localStorage.getItem(storageKey) ?? "[]") as [string, TopicSerdes][];
+    // Through `window`, because Node has a global `localStorage` of its own, which warns when it is read.
+    const entries = JSON.parse(window.localStorage.getItem(storageKey) ?? "[]") as [string, TopicSerdes][];
     return new Map(entries.filter(([, serdes]) => isValid(serdes)));
   } catch {
     return new Map(); // storage may be blocked or invalid
@@ -35,7 +36,7 @@ export function chooseSerdes(cluster: string, topic: string, serdes: TopicSerdes
   if (serdes !== null) entries.push([name, serdes]);
   choices.setState(new Map(entries), true);
   try {
-    localStorage.setItem(storageKey, JSON.stringify(entries));
+    window.localStorage.setItem(storageKey, JSON.stringify(entries));
   } catch {
     // Storage may be blocked; the choice then lasts until the page is reloaded.
   }

@@ -71,7 +71,8 @@ export function isTimeZone(zone: string): boolean {
 
 function readStored(): Preferences {
   try {
-    return parsePreferences(localStorage.getItem(storageKey));
+    // Through `window`, because Node has a global `localStorage` of its own, which warns when it is read.
+    return parsePreferences(window.localStorage.getItem(storageKey));
   } catch {
     return defaultPreferences; // storage may be blocked
   }
@@ -83,7 +84,7 @@ const preferences = createStore<Preferences>(() => readStored());
 export function setPreferences(change: Partial<Preferences>): void {
   preferences.setState(change);
   try {
-    localStorage.setItem(storageKey, JSON.stringify(preferences.getState()));
+    window.localStorage.setItem(storageKey, JSON.stringify(preferences.getState()));
   } catch {
     // Storage may be blocked; the change then lasts until the page is reloaded.
   }
