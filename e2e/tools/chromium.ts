@@ -42,7 +42,7 @@ export async function findChromium(): Promise<ChromiumLaunch> {
   const system = SYSTEM.find((path) => existsSync(path));
   if (system) return { executablePath: system, args: ARGS, origin: "the system's" };
   // The package extracts its shared libraries only if it detects AWS Lambda.
-  process.env["AWS_LAMBDA_JS_RUNTIME"] ??= "nodejs22.x";
+  process.env["AWS_LAMBDA_JS_RUNTIME"] ??= "nodejs26.x";
   const { default: packaged } = await import("@sparticuz/chromium");
   const args = packaged.args.filter((arg) => !UNWANTED.test(arg));
   return {
