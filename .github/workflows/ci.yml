@@ -22,10 +22,10 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
-      # The oldest supported Node. The checkout installs the version that it runs under.
       - uses: actions/setup-node@v6
         with:
-          node-version: 20
+          node-version: 26
+      - uses: ./.github/actions/toolchains
       # Entries are named by their inputs, so an older cache is safe to start from.
       - uses: actions/cache@v5
         with:
@@ -49,7 +49,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       - name: Build on the official base images, and run under Docker
         run: |
           docker compose -f apps/vitrine/compose.yaml up --build --wait
@@ -85,7 +85,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       - run: npx -y pnpm@12 check
         timeout-minutes: 15
       - name: Start and stop a cluster in the checkout

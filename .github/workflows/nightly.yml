@@ -19,7 +19,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       # The full and long tiers run the seeds up to 196.
       - run: npx -y pnpm@12 sim --seeds 197..999
       - run: npx -y pnpm@12 sim --seeds ${{ github.run_number }}000..${{ github.run_number }}999
@@ -42,7 +42,8 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
+      - uses: ./.github/actions/toolchains
       # The S3 tests get SeaweedFS from conda-forge.
       - uses: mamba-org/setup-micromamba@v3
         with:

@@ -63,8 +63,11 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
           package-manager-cache: false
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.15"
       # npm rejects the provenance unless the manifest names the repository that runs the workflow.
       - run: npm pkg set "repository.url=git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
       - run: npx -y pnpm@12 package --standalone
@@ -140,7 +143,7 @@ jobs:
     steps:
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
           package-manager-cache: false
       - uses: actions/download-artifact@v7
         with: { name: package-npm }

@@ -1,0 +1,26 @@
+name: Toolchains
+description: Installs the versions of Python, Go, Java and Maven that .ci/install requires.
+
+runs:
+  using: composite
+  steps:
+    - uses: actions/setup-python@v6
+      with:
+        python-version: "3.15"
+    - uses: actions/setup-go@v6
+      with:
+        go-version: "1.27"
+        cache: false
+    - uses: actions/setup-java@v5
+      with:
+        distribution: temurin
+        java-version: 25
+    # GitHub has no setup action for Maven, so the runner's Maven downloads the required one.
+    - shell: bash
+      working-directory: ${{ runner.temp }}
+      env:
+        VERSION: 3.10.3
+      run: |
+        mvn -q -B dependency:copy "-Dartifact=org.apache.maven:apache-maven:$VERSION:tar.gz:bin" -DoutputDirectory=.
+        tar -xzf "apache-maven-$VERSION-bin.tar.gz"
+        echo "$PWD/apache-maven-$VERSION/bin" >> "$GITHUB_PATH"
