@@ -39,12 +39,6 @@ catalogs:
     '@dagrejs/dagre':
       specifier: 3.1.5
       version: 3.1.5
-    '@date-fns/tz':
-      specifier: 1.5.0
-      version: 1.5.0
-    '@date-fns/utc':
-      specifier: 2.1.1
-      version: 2.1.1
     '@fastify/swagger':
       specifier: 9.10.0
       version: 9.10.0
@@ -174,9 +168,6 @@ catalogs:
     csv-parse:
       specifier: 7.0.3
       version: 7.0.3
-    date-fns:
-      specifier: 4.4.0
-      version: 4.4.0
     diff:
       specifier: 10.0.1
       version: 10.0.1
@@ -835,12 +826,6 @@ importers:
 
   packages/connect:
     dependencies:
-      '@date-fns/tz':
-        specifier: 'catalog:'
-        version: 1.5.0
-      '@date-fns/utc':
-        specifier: 'catalog:'
-        version: 2.1.1
       '@vitrine/core':
         specifier: workspace:*
         version: link:../core
@@ -856,9 +841,6 @@ importers:
       '@vitrine/protocol':
         specifier: workspace:*
         version: link:../protocol
-      date-fns:
-        specifier: 'catalog:'
-        version: 4.4.0
       fastify:
         specifier: 'catalog:'
         version: 5.12.10
@@ -1301,9 +1283,6 @@ importers:
 
   packages/sql:
     dependencies:
-      '@date-fns/tz':
-        specifier: 'catalog:'
-        version: 1.5.0
       '@fastify/websocket':
         specifier: 'catalog:'
         version: 11.3.8
@@ -1850,12 +1829,6 @@ packages:
 
   '@dagrejs/graphlib@4.1.0':
     resolution: {integrity: sha512-7oFU4fumrAOl2Rb2Gj9IjxYPyhZNqBd5upBVy/uYjQ3dRaPBccjmgvEeaWTAcFBemhFzUkv6EvPUhCiYrpZIpg==}
-
-  '@date-fns/tz@1.5.0':
-    resolution: {integrity: sha512-lwYN/vDPeNRULcepoE/LO2Pgx+7/RV+S9ARfbc9lr2DtGkOD7pAiruHvbR1RX3Qyf6ja47EWJDMsNK5vK08DJg==}
-
-  '@date-fns/utc@2.1.1':
-    resolution: {integrity: sha512-SlJDfG6RPeEX8wEVv6ZB3kak4MmbtyiI2qX/5zuKdordbrhB/iaJ58GVMZgJ6P1sJaM1gMgENFYYeg1JWrCFrA==}
 
   '@emnapi/core@2.0.0-beta.3':
     resolution: {integrity: sha512-KA+gOBtbifRATmUa/Gpf5C2B2EJ0r4brHUT3XSgACeHREcuiObXH56xd+B3fFsEFbUT04VBEe6MuZiCtMp0tQg==}
@@ -4638,9 +4611,6 @@ packages:
     resolution: {integrity: sha512-1Il1aliroVSErrv5aulRBxAY+7+DnaoLIWGd1C6SsBTWDeobWiP/V69vwb8vT6abR1kKwaNe1196pmaQ1fK90A==}
     engines: {node: '>=12'}
 
-  date-fns@4.4.0:
-    resolution: {integrity: sha512-+1UMbeh68lH1SegH83CGWwpb6OHHbpSgr3+s5Eww5M4CAgswBpoWS0AjTOfEJ33HiYKz1hdj/KTFprzXHmq/6w==}
-
   debug@2.6.9:
     resolution: {integrity: sha512-bC7ElrdJaJnPbAP+1EotYvqZsb3ecl5wi6Bfi6BJTUcNowp6cvspg0jXznRTKDjm/E7AdgFBVeAPVMNcKGsHMA==}
     peerDependencies:
@@ -6724,10 +6694,6 @@ snapshots:
       '@dagrejs/graphlib': 4.1.0
 
   '@dagrejs/graphlib@4.1.0': {}
-
-  '@date-fns/tz@1.5.0': {}
-
-  '@date-fns/utc@2.1.1': {}
 
   '@emnapi/core@2.0.0-beta.3':
     dependencies:
@@ -9053,8 +9019,6 @@ snapshots:
       d3-array: 3.2.5
 
   d3-timer@3.0.2: {}
-
-  date-fns@4.4.0: {}
 
   debug@2.6.9:
     dependencies:

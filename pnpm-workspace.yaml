@@ -14,8 +14,6 @@ catalog:
   "@confluentinc/kafka-javascript": 1.11.1
   "@confluentinc/schemaregistry": 1.10.1
   "@dagrejs/dagre": 3.1.5
-  "@date-fns/tz": 1.5.0
-  "@date-fns/utc": 2.1.1
   "@fastify/swagger": 9.10.0
   "@fastify/websocket": 11.3.8
   "@fontsource-variable/inter": 6.0.3
@@ -60,7 +58,6 @@ catalog:
   compression: 1.8.2
   cross-spawn: 8.0.0
   csv-parse: 7.0.3
-  date-fns: 4.4.0
   diff: 10.0.1
   eventsource-parser: 4.1.5
   fast-check: 5.0.1

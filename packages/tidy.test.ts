@@ -17,11 +17,11 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "packages/broker/src/listener": `broker core kafka-connections kafka-connections/port-outage protocol
     protocol/copy-into protocol/types security
     security/authentication security/certificates`,
-  "packages/connect": `core formats/decimal formats/decimal-bytes formats/json http-server kafka-client
-    kafka-client/backoff kafka-client/engine kafka-client/group-member protocol protocol/types`,
+  "packages/connect": `core formats/decimal formats/decimal-bytes formats/json formats/time-zone http-server
+    kafka-client kafka-client/backoff kafka-client/engine kafka-client/group-member protocol protocol/types`,
   // The mirror connector reads another cluster with the client.
   "packages/connectors": `connect/plugin core formats/codecs formats/csv formats/csv-titles
-    formats/decimal formats/decimal-bytes
+    formats/decimal formats/decimal-bytes formats/time-zone
     formats/json formats/lines formats/registry-client kafka-client kafka-client/engine kafka-client/network-engine
     protocol/types security/authentication`,
   "packages/coordinators/src/group": "core protocol/types",
@@ -62,15 +62,15 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "packages/sim": `broker coordinators/group core kafka-client/group-member metadata protocol protocol/batch
     protocol/types raft replication storage/log`,
   "packages/sql": `api core formats/codecs formats/decimal-bytes formats/json formats/lines formats/registry-client
-    formats/subject-names http-server http-server/http2 kafka-client kafka-client/engine monitoring/connect-statuses
-    protocol protocol/types security streams streams/calendar streams/embedding streams/shared-engine
-    streams/shared-serdes`,
+    formats/subject-names formats/time-zone http-server http-server/http2 kafka-client kafka-client/engine
+    monitoring/connect-statuses protocol protocol/types security streams streams/calendar streams/embedding
+    streams/shared-engine streams/shared-serdes`,
   "packages/storage/src/log": "core",
   // The cleaner thread reads records.
   "packages/storage/src/sqlite": `core protocol protocol/batch protocol/copy-into protocol/crc32c protocol/find-time
     storage/log`,
-  "packages/streams": `api core formats/codecs formats/json formats/registry-client kafka-client kafka-client/engine
-    kafka-client/group-member kafka-client/network-engine protocol`,
+  "packages/streams": `api core formats/codecs formats/json formats/registry-client formats/time-zone kafka-client
+    kafka-client/engine kafka-client/group-member kafka-client/network-engine protocol`,
 };
 
 const allowedIn = (module: string) => (MAY_IMPORT[module]!.match(/\S+/g) ?? []).map((name) => `@vitrine/${name}`);

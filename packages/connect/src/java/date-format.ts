@@ -1,8 +1,6 @@
-/** Java date patterns such as `yyyy-MM-dd HH:mm:ss.SSS`, in English. date-fns does the calendar work. */
-import { tzOffset } from "@date-fns/tz/tzOffset";
-import { UTCDateMini } from "@date-fns/utc/date/mini";
-import { format } from "date-fns/format";
-import { parse } from "date-fns/parse";
+/** Java date patterns such as `yyyy-MM-dd HH:mm:ss.SSS`, in English. */
+import { zoneRulesOf } from "@vitrine/formats/time-zone";
+import { areConflicting, DAY_MS, FIELD_READERS, localMsOf, MONTHS, WEEKDAYS } from "./date-fields.ts";
 
 export interface JavaDateFormat {
   /** Throws if the time is outside the range of a JavaScript date. */
@@ -24,24 +22,20 @@ export interface JavaDateOptions {
 interface Field {
   readonly letter: string;
   readonly width: number;
+  /** As the pattern has it. */
+  readonly source: string;
 }
 
 type Part = string | Field;
 
-/** Pairs of a Java letter and the date-fns letter with the same meaning; z, Z and X are handled here. */
+/** Pairs of a Java letter and the letter of `date-fields.ts` with the same meaning; z, Z and X are handled here. */
 const COMMON_LETTERS = "GG yy MM dd DD EE aa HH kk KK hh mm ss SS zz ZZ";
 const LETTERS = {
   simple: letterMap(`${COMMON_LETTERS} YY LM ww ui XX`),
   joda: letterMap(`${COMMON_LETTERS} Yy xR wI ei`),
 };
 const ZONE_LETTERS = "zZX";
-const OPTIONS = {
-  in: (value: Date | number | string) => new UTCDateMini(value),
-  useAdditionalDayOfYearTokens: true,
-  useAdditionalWeekYearTokens: true,
-};
 const MINUTE_MS = 60_000;
-const DAY_MS = 86_400_000;
 
 function letterMap(pairs: string): ReadonlyMap<string, string> {
   return new Map(pairs.split(" ").map((pair) => [pair[0]!, pair[1]!]));
@@ -85,7 +79,7 @@ function partsOf(pattern: string, letters: ReadonlyMap<string, string>): Part[] 
     if (whole === "'") throw new Error(`the date pattern ${pattern} has an unterminated quote`);
     if (letter === undefined) return (quoted ?? whole).replaceAll("''", "'");
     const translated = letters.get(letter);
-    if (translated !== undefined) return { letter: translated, width: whole.length };
+    if (translated !== undefined) return { letter: translated, width: whole.length, source: whole };
     throw new Error(
       `the date pattern ${pattern} has the unsupported letter ${letter}; put literal text in single quotes, and use the letters ${[...letters.keys()].join(" ")}`,
     );
@@ -96,11 +90,11 @@ function zoneOffsets(timeZone: string): (timeMs: number) => number {
   const fixedMs = parseOffsetMs(timeZone);
   if (!Number.isNaN(fixedMs)) return () => fixedMs;
   try {
-    new Intl.DateTimeFormat("en-US", { timeZone }).resolvedOptions();
+    const rules = zoneRulesOf(timeZone);
+    return (timeMs) => rules.offsetMs(timeMs);
   } catch (error) {
     throw new Error(`unknown time zone ${timeZone}; use a name such as UTC or Europe/Paris`, { cause: error });
   }
-  return (timeMs) => Math.round(tzOffset(timeZone, new Date(timeMs)) * MINUTE_MS);
 }
 
 /** The zone names of RFC 822, and the unambiguous European ones. */
@@ -124,7 +118,7 @@ function isText({ letter, width }: Field): boolean {
 
 type Writer = (timeMs: number, offsetMs: number) => string;
 
-/** Consecutive records mostly share their day, hour and minute, and date-fns takes microseconds for each field. */
+/** Consecutive records mostly share their day, hour and minute, and a zone name or a week takes microseconds. */
 function reusing({ letter }: Field, write: Writer): Writer {
   const periodMs = letter === "S" ? 1 : letter === "s" ? 1_000 : "HkKhamz".includes(letter) ? MINUTE_MS : DAY_MS;
   let last = { period: NaN, offsetMs: NaN, text: "" };
@@ -138,7 +132,6 @@ function reusing({ letter }: Field, write: Writer): Writer {
 
 function writer(field: Field, timeZone: string, dialect: string): Writer {
   const { letter, width } = field;
-  const token = (text: string) => (timeMs: number, offsetMs: number) => format(timeMs + offsetMs, text, OPTIONS);
   if (letter === "z") {
     if (timeZone === "UTC") return () => (width >= 4 ? "Coordinated Universal Time" : "UTC");
     const names = new Intl.DateTimeFormat("en-US", { timeZone, timeZoneName: width >= 4 ? "long" : "short" });
@@ -149,60 +142,95 @@ function writer(field: Field, timeZone: string, dialect: string): Writer {
     const colon = letter === "X" ? width >= 3 : dialect === "joda" && width === 2;
     return (_timeMs, offsetMs) => {
       if (letter === "X" && offsetMs === 0) return "Z";
-      const digits = letter === "X" && width === 1 ? "HH" : colon ? "HH:mm" : "HHmm";
-      return (offsetMs < 0 ? "-" : "+") + format(Math.abs(offsetMs), digits, OPTIONS);
+      const [hours, minutes] = [pad(Math.abs(offsetMs) / 3_600_000, 2), pad((Math.abs(offsetMs) / MINUTE_MS) % 60, 2)];
+      const sign = offsetMs < 0 ? "-" : "+";
+      return letter === "X" && width === 1 ? sign + hours : `${sign}${hours}${colon ? ":" : ""}${minutes}`;
     };
   }
-  // SimpleDateFormat never drops milliseconds, however short the field is.
-  if (letter === "S") return token("S".repeat(dialect === "simple" ? Math.max(width, 3) : width));
-  if (isText(field)) return token(letter.repeat(width >= 4 && "ME".includes(letter) ? 4 : 3).replace("aaa", "a"));
-  if ("yY".includes(letter) && width === 2) return token(letter.repeat(2));
-  const number = token(letter === "D" ? "DDD" : letter === "Y" ? "YYY" : letter);
-  return (timeMs, offsetMs) => String(Number(number(timeMs, offsetMs))).padStart(width, "0");
+  const read = FIELD_READERS.get(letter)!;
+  const write = valueWriter(field, dialect);
+  return (timeMs, offsetMs) => {
+    const localMs = new Date(timeMs + offsetMs).getTime();
+    if (Number.isNaN(localMs)) throw new Error(`the timestamp ${timeMs} ms is out of range`);
+    return write(read(localMs));
+  };
 }
 
-/** Splits the text by Java's rules for field widths, then lets date-fns validate and combine the fields. */
+const pad = (value: number, width: number) => String(Math.floor(value)).padStart(width, "0");
+
+function valueWriter(field: Field, dialect: string): (value: number) => string {
+  const { letter, width } = field;
+  if (letter === "S") {
+    // SimpleDateFormat never drops milliseconds, however short the field is.
+    const digits = dialect === "simple" ? Math.max(width, 3) : width;
+    return (ms) => pad(ms, 3).padEnd(digits, "0").slice(0, digits);
+  }
+  if (letter === "G") return (era) => (era === 0 ? "BC" : "AD");
+  if (letter === "a") return (half) => (half === 0 ? "AM" : "PM");
+  if (isText(field)) return (value) => (letter === "M" ? MONTHS : WEEKDAYS)[value - 1]!.slice(0, width < 4 ? 3 : 9);
+  return (value) => pad("yY".includes(letter) && width === 2 ? value % 100 : value, width);
+}
+
+const spellings = (names: readonly string[], lengths: readonly number[]) =>
+  new Map(names.flatMap((name, at) => lengths.map((length) => [name.slice(0, length).toLowerCase(), at + 1] as const)));
+
+/** By letter, the value of each lowercase name. */
+const NAME_VALUES = new Map([
+  ["G", new Map(Object.entries({ bc: 0, ad: 1, ce: 1 }))],
+  ["a", new Map(Object.entries({ am: 0, pm: 1, midnight: 0, mi: 0, noon: 1 }))],
+  ["M", spellings(MONTHS, [3, 9])],
+  ["E", spellings(WEEKDAYS, [2, 3, 9])],
+]);
+
+/** NaN if the text is not a value of the field. Only the `unbounded` letters may have any number of digits. */
+function valueOf(field: Field, text: string, unbounded: string): number {
+  const { letter, width } = field;
+  if (isText(field)) return NAME_VALUES.get(letter)!.get(text.toLowerCase()) ?? NaN;
+  if (letter === "S") return Number(text.padEnd(3, "0").slice(0, 3));
+  if ("yY".includes(letter) && width <= 2 && text.length === 2) return fullYear(Number(text));
+  return unbounded.includes(letter) || text.length <= (letter === "D" ? 3 : 2) ? Number(text) : NaN;
+}
+
+/** Why the fields cannot be combined into one time, or null. */
+function conflictOf(fields: readonly Field[]): string | null {
+  // The number of a weekday counts within an ISO week or a week-based year.
+  const hasYear = fields.some(({ letter }) => letter === "Y");
+  const conflict = (a: string, b: string) => areConflicting(a, b) || (!hasYear && ["wi", "iw"].includes(a + b));
+  for (const [at, { letter, source }] of fields.entries()) {
+    const other = fields.slice(0, at).find((earlier) => conflict(earlier.letter, letter));
+    if (other !== undefined) return `it mustn't contain \`${other.source}\` and \`${source}\` at the same time`;
+  }
+  return null;
+}
+
+/** Splits the text by Java's rules for field widths, then validates and combines the fields. */
 function reader(parts: readonly Part[], offsetMsAt: (timeMs: number) => number): (text: string) => number {
   const regex = new RegExp(`^${parts.map((part, at) => syntaxOf(part, parts[at + 1])).join("")}$`, "i");
   const fields = parts.filter((part) => typeof part !== "string");
   const has = (letters: string) => fields.some(({ letter }) => letters.includes(letter));
+  // A day overrides a weekday, and an hour of the day overrides AM or PM.
+  const ignored = (has("dD") ? "Ei" : "") + (has("Hk") ? "a" : "");
+  const conflict = conflictOf(fields.filter(({ letter }) => !`${ignored}${ZONE_LETTERS}S`.includes(letter)));
+  const hasMarker = has("a");
+  const unbounded = has("Y") ? "Yi" : "yR";
   return (text) => {
     const match = text.length > 200 ? null : regex.exec(text);
     if (match === null) return NaN;
-    const [tokens, values] = [["'at'"], ["at"]];
+    if (conflict !== null)
+      throw new Error(`the date pattern cannot be used for parsing: ${conflict}; the calendar year is yyyy`);
+    const values = new Map<string, number>();
     let zone: string | null = null;
-    let fractionMs = 0;
     let isEndOfDay = false;
     for (const [at, field] of fields.entries()) {
-      const { letter, width } = field;
-      let value = match[at + 1]!;
+      const { letter } = field;
+      const value = match[at + 1]!;
       if (ZONE_LETTERS.includes(letter)) zone = value;
-      else if (letter === "S") fractionMs = Number(value.padEnd(3, "0").slice(0, 3));
-      else if (("Ei".includes(letter) && has("dD")) || (letter === "a" && has("Hk"))) continue;
       else if (letter === "H" && value === "24") isEndOfDay = true;
-      else if (letter === "i" && has("Y")) {
-        // With weeks that start on Sunday, date-fns needs the day counted from Sunday too.
-        tokens.push("e");
-        values.push(/^0*[1-7]$/.test(value) ? String((Number(value) % 7) + 1) : "0");
-      } else {
-        if ("yY".includes(letter) && width <= 2 && value.length === 2) value = String(fullYear(Number(value)));
-        const digits = "yYR".includes(letter) ? Math.max(5, value.length) : letter === "D" ? 3 : 2;
-        // Without an AM/PM marker, 12 o'clock stays noon in date-fns and is midnight in Java.
-        if (letter === "h" && !has("a") && value === "12") value = "0";
-        const name = letter === "h" && !has("a") ? "H" : letter;
-        tokens.push(name.repeat(isText(field) ? ("ME".includes(letter) ? 4 : 1) : digits));
-        values.push(value);
-      }
+      // Without an AM/PM marker, 12 o'clock is midnight in Java.
+      else if (letter === "h" && !hasMarker) values.set("H", value === "12" ? 0 : valueOf(field, value, unbounded));
+      else if (!ignored.includes(letter)) values.set(letter, valueOf(field, value, unbounded));
     }
-    let localMs: number;
-    try {
-      localMs = parse(values.join("|"), tokens.join("|"), 0, OPTIONS).getTime() + fractionMs;
-    } catch (error) {
-      const reason = (error as Error).message.replace("The format string", "it");
-      throw new Error(`the date pattern cannot be used for parsing: ${reason}; the calendar year is yyyy`, {
-        cause: error,
-      });
-    }
+    let localMs = localMsOf(values);
     if (Number.isNaN(localMs) || (isEndOfDay && localMs % DAY_MS !== 0)) return NaN;
     if (isEndOfDay) localMs += DAY_MS;
     if (zone !== null) return localMs - parseOffsetMs(zone);
@@ -213,7 +241,7 @@ function reader(parts: readonly Part[], offsetMsAt: (timeMs: number) => number):
 }
 
 function syntaxOf(part: Part, next: Part | undefined): string {
-  if (typeof part === "string") return part.replaceAll(/[.*+?^${}()|[\]\\]/g, "\\$&");
+  if (typeof part === "string") return RegExp.escape(part);
   if (ZONE_LETTERS.includes(part.letter)) return String.raw` *((?:GMT|UTC)?[+-]\d{1,2}(?::?\d{2})?|[a-z]{1,4})`;
   if (isText(part)) return " *([a-z]{2,9})";
   // A number that is directly followed by another one has exactly the width of its field.

@@ -12,7 +12,7 @@ import {
   ZoneOffset,
 } from "@js-joda/core";
 import { errorMessageOf } from "@vitrine/core";
-import { instantOf } from "@vitrine/streams/calendar";
+import { instantOf } from "@vitrine/formats/time-zone";
 import { ValueError } from "../language/errors.ts";
 import { abbreviate } from "../values/invalid-value.ts";
 import { DAY_MS } from "../values/time.ts";

@@ -1,12 +1,10 @@
-import { tzOffset } from "@date-fns/tz/tzOffset";
+import { type ZoneRules, zoneRulesOf } from "@vitrine/formats/time-zone";
 import { ValueError } from "../language/errors.ts";
 import { abbreviate } from "../values/invalid-value.ts";
-import { DAY_MS } from "../values/time.ts";
 import { boundedCache } from "./bounded-cache.ts";
 
-export interface TimeZone {
+export interface TimeZone extends ZoneRules {
   readonly id: string;
-  offsetMs(instantMs: number): number;
   name(instantMs: number, style: "short" | "long"): string;
 }
 
@@ -67,17 +65,10 @@ function regionalZone(id: string): TimeZone {
       `unknown time zone '${abbreviate(id)}'; use a name such as 'Europe/Paris', or an offset such as '+02:00'`,
     );
   }
-  // The library caches by name without a limit, so it gets only canonical names.
-  const canonical = names.short.resolvedOptions().timeZone;
-  const lookUp = (ms: number) => Math.round(tzOffset(canonical, new Date(checkInstant(ms))) * 60) * 1_000;
-  // A lookup takes microseconds, and most days have one offset.
-  const offsetOfDay = boundedCache((day) => {
-    const [firstMs, lastMs] = [lookUp(Number(day) * DAY_MS), lookUp((Number(day) + 1) * DAY_MS - 1)];
-    return firstMs === lastMs ? firstMs : null;
-  });
+  const rules = zoneRulesOf(id);
   return {
     id,
-    offsetMs: (ms) => offsetOfDay(String(Math.floor(ms / DAY_MS))) ?? lookUp(ms),
+    offsetMs: (ms) => rules.offsetMs(checkInstant(ms)),
     name: (ms, style) => names[style].formatToParts(ms).find(({ type }) => type === "timeZoneName")!.value,
   };
 }

@@ -1,5 +1,6 @@
 /** Window definitions and suppression rules, with Java's factory methods. Durations are in milliseconds. */
-import { Calendar, CALENDAR_UNITS, type CalendarUnit, type ZoneRules, zoneRulesOf } from "../calendar/calendar.ts";
+import { type ZoneRules, zoneRulesOf } from "@vitrine/formats/time-zone";
+import { Calendar, CALENDAR_UNITS, type CalendarUnit } from "../calendar/calendar.ts";
 import { TopologyError } from "./errors.ts";
 import type { Window } from "./record.ts";
 

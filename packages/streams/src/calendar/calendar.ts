@@ -1,13 +1,9 @@
 /** Divides time into the days, weeks, months, quarters or years of a time zone. See SPEC.md. */
+import { instantOf, type ZoneRules } from "@vitrine/formats/time-zone";
 import type { Window } from "../api/record.ts";
 
 export const CALENDAR_UNITS = ["day", "week", "month", "quarter", "year"] as const;
 export type CalendarUnit = (typeof CALENDAR_UNITS)[number];
-
-export interface ZoneRules {
-  /** Local time minus UTC. */
-  offsetMs(instantMs: number): number;
-}
 
 const DAY_MS = 86_400_000;
 const MONTHS = { month: 1, quarter: 3, year: 12 };
@@ -15,26 +11,6 @@ const MONTHS = { month: 1, quarter: 3, year: 12 };
 const CYCLE_MS = 146_097 * DAY_MS;
 const DATE_MAX_MS = 8e15;
 const CACHED_DAYS_MAX = 4_096;
-
-/** Throws a `RangeError` if Node does not know the zone. */
-export function zoneRulesOf(timeZone: string): ZoneRules {
-  const format = new Intl.DateTimeFormat("en-US", { timeZone, timeZoneName: "longOffset" });
-  return {
-    offsetMs(instantMs) {
-      const [, sign, hours = 0, minutes = 0, seconds = 0] =
-        /GMT(.)(\d+):(\d+)(?::(\d+))?/.exec(format.format(instantMs)) ?? [];
-      return (sign === "+" ? 1_000 : -1_000) * (3_600 * Number(hours) + 60 * Number(minutes) + Number(seconds));
-    },
-  };
-}
-
-/** As in Java, a local time that occurs twice is the earlier one, and one that is skipped moves forward. */
-export function instantOf(localMs: number, zone: ZoneRules): number {
-  const beforeMs = zone.offsetMs(localMs - DAY_MS);
-  if (zone.offsetMs(localMs - beforeMs) === beforeMs) return localMs - beforeMs;
-  const afterMs = zone.offsetMs(localMs + DAY_MS);
-  return localMs - (zone.offsetMs(localMs - afterMs) === afterMs ? afterMs : beforeMs);
-}
 
 /** The first day of the period that contains `day`, and that of the next, in days since 1970 (SK2). */
 function daysOfPeriod(unit: CalendarUnit, day: number): readonly [first: number, next: number] {
@@ -51,7 +27,7 @@ function daysOfPeriod(unit: CalendarUnit, day: number): readonly [first: number,
 export class Calendar {
   readonly #unit: CalendarUnit;
   readonly #zone: ZoneRules;
-  /** By local day, because looking up an offset takes microseconds. */
+  /** By local day, so that most records need no date arithmetic. */
   readonly #periods = new Map<number, Window>();
 
   constructor(unit: CalendarUnit, zone: ZoneRules) {

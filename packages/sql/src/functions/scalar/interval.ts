@@ -1,4 +1,4 @@
-/** The arithmetic of INTERVAL, in UTC. */
+/** The arithmetic of INTERVAL, in UTC. It uses `Date`, because `Temporal` takes several times as long for each row. */
 import type { Long } from "../../values/bigint.ts";
 import { DAY_MS, parseTimestamp, timeOfTimestamp } from "../../values/time.ts";
 import { checkInstant } from "../time-zone.ts";

@@ -1,4 +1,4 @@
-import { instantOf } from "@vitrine/streams/calendar";
+import { instantOf } from "@vitrine/formats/time-zone";
 import { ValueError } from "../../language/errors.ts";
 import { type Long, toInteger } from "../../values/bigint.ts";
 import { abbreviate } from "../../values/invalid-value.ts";
