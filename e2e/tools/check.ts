@@ -15,6 +15,7 @@ const TYPE_CHECKS: readonly Check[] = [
   ["types: Node", "tsc", ["-p", "tsconfig.json", "--checkers", "1"]],
   ["types: state machines, without Node", "tsc", ["-p", "tsconfig.pure.json"]],
   ["types: console", "tsc", ["--noEmit", "-p", "apps/console/tsconfig.json"]],
+  ["types: pages, with the APIs of the oldest browsers", "tsc", ["-p", "tsconfig.pages.json"]],
 ];
 
 export const ALL_CHECKS: readonly Check[] = [

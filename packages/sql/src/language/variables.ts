@@ -11,7 +11,8 @@ export function hasVariables(tokens: readonly Token[]): boolean {
   const isReference = ([, escape]: RegExpExecArray) => escape === "";
   return tokens.some(
     ({ kind, value }) =>
-      kind === "variable" || ((kind === "string" || kind === "quoted") && value.matchAll(REFERENCE).some(isReference)),
+      kind === "variable" ||
+      ((kind === "string" || kind === "quoted") && [...value.matchAll(REFERENCE)].some(isReference)),
   );
 }
 

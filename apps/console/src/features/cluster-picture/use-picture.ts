@@ -136,7 +136,7 @@ function hasHalted(client: Client): boolean {
 }
 
 function halted({ rates }: Client): Pick<Client, "rates"> {
-  return { rates: new Map(rates.keys().map((topic) => [topic, 0])) };
+  return { rates: new Map(Array.from(rates.keys(), (topic) => [topic, 0])) };
 }
 
 function groupOf({ node }: Client): GroupFields | null {
