@@ -25,7 +25,6 @@ catalog:
   "@node-rs/xxhash": 1.7.8
   "@peculiar/x509": 3.2.0
   "@platformatic/kafka": 2.20.0
-  # 1.65 and 1.66 cannot open a page in Firefox ESR 153, which lacks the command `emulation.setMediaFeaturesOverride`.
   "@playwright/test": 1.66.1
   "@redis/client": 6.4.0
   "@sparticuz/chromium": 158.0.1

@@ -1,8 +1,11 @@
+import { join } from "node:path";
 import { defineConfig } from "@playwright/test";
 import { installed } from "./fixtures/manual/installed.ts";
 
 const firefox = installed("firefox");
 if (!firefox.ok) throw new Error(`${firefox.reason}; run .ci/install`);
+
+const RELAY = join(import.meta.dirname, "tools/firefox-relay.ts");
 
 /** The tests of the README's page and of the browser client, in the system's Firefox over WebDriver BiDi. */
 export default defineConfig({
@@ -14,5 +17,5 @@ export default defineConfig({
   expect: { timeout: 30_000 },
   reporter: "list",
   outputDir: "../.cache/playwright-firefox",
-  use: { browserName: "firefox", channel: "moz-firefox", launchOptions: { executablePath: firefox.path } },
+  use: { browserName: "firefox", channel: "moz-firefox", launchOptions: { executablePath: RELAY } },
 });
