@@ -27,8 +27,11 @@ export class QueueHistory {
   add(event: QueueEvent): void {
     if (event.event === "delivered") this.deliveries += event.jobs.length;
     for (const name of event.jobs) {
-      const job = this.#jobs.get(name) ?? { lastRequestedAtMs: -Infinity, firstConfirmedAtMs: Infinity, accepts: 0 };
-      this.#jobs.set(name, job);
+      const job = this.#jobs.getOrInsertComputed(name, () => ({
+        lastRequestedAtMs: -Infinity,
+        firstConfirmedAtMs: Infinity,
+        accepts: 0,
+      }));
       if (event.event === "delivered") job.lastRequestedAtMs = Math.max(job.lastRequestedAtMs, event.requestedAtMs);
       else if (event.event === "confirmed") job.firstConfirmedAtMs = Math.min(job.firstConfirmedAtMs, event.atMs);
       else job.accepts += event.event === "accepting" ? 1 : -1;

@@ -37,9 +37,7 @@ export class ClientHarness {
 
   /** The client's shared agent, for operations outside a group. */
   agent(client: Client): ClientAgent {
-    const agent = this.#agents.get(client.name) ?? this.another(client);
-    this.#agents.set(client.name, agent);
-    return agent;
+    return this.#agents.getOrInsertComputed(client.name, () => this.another(client));
   }
 
   /** The client's shared agent, or that of kafkajs if the client lacks an admin API. */

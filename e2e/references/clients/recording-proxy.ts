@@ -126,8 +126,7 @@ class ConnectionTracker {
     if (request === undefined) return null;
     this.#inFlight.delete(correlationId);
     const { apiKey, apiVersion } = request;
-    const keys = this.#served.get(request.client) ?? new Map<number, Set<number>>();
-    this.#served.set(request.client, keys);
+    const keys = this.#served.getOrInsertComputed(request.client, () => new Map<number, Set<number>>());
     keys.set(apiKey, (keys.get(apiKey) ?? new Set()).add(apiVersion));
     if (!WITH_ADDRESSES.has(apiKey) || apiVersion < (NAMES_LEADER_FROM.get(apiKey) ?? 0)) return null;
     const { body } = decodeResponse(apiKey, apiVersion, frame);

@@ -12,7 +12,8 @@ test.each([1, 2, 5])("the %i most recently used entries stay, in the order of th
     const value = action === 1 ? (known ?? step) : step;
     if (action === 0) expect(map.get(key)).toBe(known);
     else {
-      expect(action === 1 ? map.of(key, () => step) : map.put(key, step)).toBe(value);
+      const insert = () => (step % 2 === 0 ? map.getOrInsert(key, step) : map.getOrInsertComputed(key, () => step));
+      expect(action === 1 ? insert() : map.put(key, step)).toBe(value);
       model = [...model.filter(([other]) => other !== key), [key, value] as const].slice(-sizeMax);
     }
     expect([...map]).toEqual(model);

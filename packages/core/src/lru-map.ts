@@ -1,6 +1,7 @@
 /**
  * A bounded map that evicts the least recently used entry, and iterates from that one. Each write counts as a use, so
- * do not write while iterating. `of` counts too, but `get` does not, which keeps it as cheap as that of a `Map`.
+ * do not write while iterating. The `getOrInsert` methods count too, but `get` does not, which keeps it as cheap as
+ * that of a `Map`.
  */
 export class LruMap<Key, Value> extends Map<Key, Value> {
   readonly #sizeMax: number;
@@ -21,7 +22,14 @@ export class LruMap<Key, Value> extends Map<Key, Value> {
     return value;
   }
 
-  of(key: Key, make: () => Value): Value {
-    return this.put(key, this.get(key) ?? make());
+  // The inherited `getOrInsert` methods do not call `set`, so the map would grow without a bound.
+  // @ts-ignore: in the type check of the pages, `Map` has no such method.
+  override getOrInsert(key: Key, value: Value): Value {
+    return this.put(key, this.get(key) ?? value);
+  }
+
+  // @ts-ignore: as above.
+  override getOrInsertComputed(key: Key, make: (key: Key) => Value): Value {
+    return this.put(key, this.get(key) ?? make(key));
   }
 }

@@ -22,9 +22,9 @@ const tests = new WeakMap<SchemaContent, (name: string) => boolean>();
 
 /** Reads only the names from the text, because parsing a schema needs a time budget and its references. */
 function recordNameTest(content: SchemaContent): (name: string) => boolean {
-  const test = tests.get(content) ?? (content.type === "PROTOBUF" ? messageTest(content.text) : rootTest(content));
-  tests.set(content, test);
-  return test;
+  return tests.getOrInsertComputed(content, () =>
+    content.type === "PROTOBUF" ? messageTest(content.text) : rootTest(content),
+  );
 }
 
 function messageTest(text: string): (name: string) => boolean {

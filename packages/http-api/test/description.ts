@@ -74,8 +74,7 @@ export class Description {
   }
 
   #violation(what: string, schema: object, text: string): string | null {
-    let check = this.#checks.get(schema);
-    if (check === undefined) this.#checks.set(schema, (check = this.#ajv.compile(withPlainReferences(schema))));
+    const check = this.#checks.getOrInsertComputed(schema, () => this.#ajv.compile(withPlainReferences(schema)));
     return check(JSON.parse(text)) ? null : `the ${what} is not as described: ${JSON.stringify(check.errors)}`;
   }
 }

@@ -231,9 +231,7 @@ export class Scenario implements Wire {
 
   #link(from: NodeId, to: NodeId): Message[] {
     const name = `${from}>${to}`;
-    const link = this.#links.get(name) ?? [];
-    this.#links.set(name, link);
-    return link;
+    return this.#links.getOrInsertComputed(name, () => []);
   }
 
   #named(name: string): Message[] {

@@ -122,19 +122,14 @@ export function checkHistory(ops: readonly HistoryOp[], options: HistoryOptions 
 function collect(ops: readonly HistoryOp[]): Map<string, KeyHistory> {
   const keys = new Map<string, KeyHistory>();
   const historyOf = (key: string): KeyHistory => {
-    let seen = keys.get(key);
-    if (!seen) {
-      seen = {
-        valuesAt: new Map(),
-        offsetsOf: new Map(),
-        sends: new Map(),
-        readValues: new Set(),
-        firstReadOffset: Infinity,
-        lastReadOffset: -1,
-      };
-      keys.set(key, seen);
-    }
-    return seen;
+    return keys.getOrInsertComputed(key, () => ({
+      valuesAt: new Map(),
+      offsetsOf: new Map(),
+      sends: new Map(),
+      readValues: new Set(),
+      firstReadOffset: Infinity,
+      lastReadOffset: -1,
+    }));
   };
   for (const op of ops) {
     if (op.f === "send") {

@@ -61,9 +61,7 @@ export class RequestAccess {
     const { authorizer } = this.#source;
     if (this.#readable?.authorizer !== authorizer) this.#readable = { authorizer, byTopic: new Map() };
     const { byTopic } = this.#readable;
-    let isAllowed = byTopic.get(name);
-    if (isAllowed === undefined) byTopic.set(name, (isAllowed = this.check("READ", "TOPIC", name)));
-    return isAllowed;
+    return byTopic.getOrInsertComputed(name, () => this.check("READ", "TOPIC", name));
   }
 
   /** Only a super user may change the password of a super user, and not with a limited token (BA9). */

@@ -75,16 +75,12 @@ export class ImageReader {
 
   losses(): readonly TopicLosses[] {
     const image = this.#image();
-    const losses = this.#losses.get(image) ?? [...topicLosses(image)];
-    this.#losses.set(image, losses);
-    return losses;
+    return this.#losses.getOrInsertComputed(image, () => [...topicLosses(image)]);
   }
 
   discards(): readonly TopicDiscards[] {
     const image = this.#image();
-    const discards = this.#discards.get(image.discards) ?? [...topicDiscards(image)];
-    this.#discards.set(image.discards, discards);
-    return discards;
+    return this.#discards.getOrInsertComputed(image.discards, () => [...topicDiscards(image)]);
   }
 
   #topicInfo(topic: TopicImage): TopicInfo {

@@ -120,8 +120,7 @@ export class HostFitness implements BrokerPart {
     ids.delete(nodeId);
     for (const id of this.#peers.keys()) if (!ids.has(id)) this.#peers.delete(id);
     for (const id of ids) {
-      const peer = this.#peers.get(id) ?? new PeerWatch(id, this.#timings);
-      this.#peers.set(id, peer);
+      const peer = this.#peers.getOrInsertComputed(id, () => new PeerWatch(id, this.#timings));
       peer.registeredIncarnation = brokers.get(id)?.incarnationId ?? null;
     }
     this.#runtime.clockGuard.confirmedOriginMs = confirmedOriginMs(this.#clocks());

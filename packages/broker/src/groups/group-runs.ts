@@ -30,8 +30,7 @@ export class GroupRuns {
 
   /** Call before a member learns that it has joined or changed its subscription, and so before its first fetch. */
   addMember(groupId: string, client: ClientIdentity, topics: Iterable<string>, nowMs: number): void {
-    const history = this.#groups.get(groupId) ?? newHistory();
-    this.#groups.set(groupId, history);
+    const history = this.#groups.getOrInsertComputed(groupId, () => newHistory());
     const { current } = history;
     if (current === null) return;
     if (current.size === 0) history.topics = new Set();

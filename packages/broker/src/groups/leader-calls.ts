@@ -118,8 +118,7 @@ function byLeader(parts: BrokerParts, topics: readonly TopicPartitions[]): Map<N
     for (const partition of partitions ?? topic.partitions.keys()) {
       const leader = topic.partitions.get(partition)?.leader;
       if (leader === undefined || !brokers.has(leader)) continue;
-      const led = leaders.get(leader) ?? new Map<Uuid, LedTopic>();
-      leaders.set(leader, led);
+      const led = leaders.getOrInsertComputed(leader, () => new Map<Uuid, LedTopic>());
       if (!led.has(topicId)) led.set(topicId, { topicId, name: topic.name, partitions: [] });
       led.get(topicId)!.partitions.push(partition);
     }

@@ -171,9 +171,11 @@ class FetchInProgress {
     const topics = new Map<string, { topic: string; topicId: Uuid; partitions: FetchResponsePartitionData[] }>();
     for (const slot of results) {
       const name = slot.spec.topicName || slot.spec.topicId;
-      let topic = topics.get(name);
-      if (!topic)
-        topics.set(name, (topic = { topic: slot.spec.topicName, topicId: slot.spec.topicId, partitions: [] }));
+      const topic = topics.getOrInsertComputed(name, () => ({
+        topic: slot.spec.topicName,
+        topicId: slot.spec.topicId,
+        partitions: [],
+      }));
       const data = partitionDataOf(slot, this.#format, this.#parts.image());
       topic.partitions.push(data);
       if (data.currentLeader.leaderId >= 0) (leaders ??= new Set()).add(data.currentLeader.leaderId);

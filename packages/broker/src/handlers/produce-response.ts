@@ -150,8 +150,7 @@ function buildResponse(
   const leaders = new Set<number>();
   for (const { topic, topicId, data } of results) {
     const key = topic || topicId;
-    let group = topics.get(key);
-    if (!group) topics.set(key, (group = { name: topic, topicId, partitionResponses: [] }));
+    const group = topics.getOrInsertComputed(key, () => ({ name: topic, topicId, partitionResponses: [] }));
     group.partitionResponses.push(data);
     if (data.currentLeader.leaderId >= 0) leaders.add(data.currentLeader.leaderId);
   }

@@ -127,7 +127,7 @@ export class ConsumerLookups {
   #of({ onClosed, ...looker }: Looker): Lookups {
     // A client id can have 32 kB. Such a client matches no member, so its lookups need not be stored.
     if (looker.clientId.length > NAME_CHARS_MAX) return { ...looker };
-    return this.#connections.of(looker.connectionId, () => {
+    return this.#connections.getOrInsertComputed(looker.connectionId, () => {
       const lookups: Lookups = { ...looker };
       onClosed?.(() => (lookups.isClosed = true));
       return lookups;

@@ -18,8 +18,7 @@ export class PartitionWriters {
 
   /** Runs for every batch, and allocates nothing for a known client. A new one replaces the least recent one. */
   add(replica: object, name: string, acks: number, lastOffset: number, nowMs: number): void {
-    let writers = this.#byReplica.get(replica);
-    if (writers === undefined) this.#byReplica.set(replica, (writers = []));
+    const writers = this.#byReplica.getOrInsertComputed(replica, () => []);
     const clientId = name.slice(0, NAME_CHARS_MAX);
     let leastRecent = 0;
     for (let at = 0; at < writers.length; at++) {

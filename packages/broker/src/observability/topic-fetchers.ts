@@ -110,8 +110,10 @@ export class TopicFetchers {
     }
     if (!topics) return;
     this.#partitionCount++;
-    const topic = topics.get(topicId) ?? { sinceMs: nowMs, partitions: new Map<number, FetchedPartition>() };
-    topics.set(topicId, topic);
+    const topic = topics.getOrInsertComputed(topicId, () => ({
+      sinceMs: nowMs,
+      partitions: new Map<number, FetchedPartition>(),
+    }));
     topic.partitions.set(partition, { start: offset, sinceMs: nowMs, receivedUntil: 0 });
   }
 

@@ -103,8 +103,7 @@ export class TopicWriters {
   }
 
   #writerOf(topic: string, clientId: string, user: string, agent: string): Writer {
-    let entry = this.#topics.get(topic);
-    if (entry === undefined) this.#topics.set(topic, (entry = { byClientId: new Map(), count: 0, overflow: null }));
+    const entry = this.#topics.getOrInsertComputed(topic, () => ({ byClientId: new Map(), count: 0, overflow: null }));
     const writers = entry.byClientId.get(clientId);
     if (writers !== undefined)
       for (const writer of writers) if (writer.user === user && writer.agent === agent) return writer;

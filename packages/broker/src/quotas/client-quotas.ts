@@ -103,7 +103,7 @@ export class ClientQuotas {
     const limit = this.#limits.of("controller_mutation_rate", client);
     if (!limit) return null;
     const { count, lengthMs } = this.#settings.mutationWindows;
-    const bucket = this.#buckets.of(
+    const bucket = this.#buckets.getOrInsertComputed(
       limit.sharedBy,
       () => new TokenBucket(limit.bound, count * (lengthMs / 1_000), nowMs),
     );
@@ -121,8 +121,7 @@ export class ClientQuotas {
   }
 
   #rateOf(name: QuotaName, sharedBy: string): SampledRate {
-    let rates = this.#rates.get(name);
-    if (!rates) this.#rates.set(name, (rates = new LruMap<string, SampledRate>(CLIENTS_MAX)));
-    return rates.of(sharedBy, () => new SampledRate(this.#settings.windows));
+    const rates = this.#rates.getOrInsertComputed(name, () => new LruMap<string, SampledRate>(CLIENTS_MAX));
+    return rates.getOrInsertComputed(sharedBy, () => new SampledRate(this.#settings.windows));
   }
 }

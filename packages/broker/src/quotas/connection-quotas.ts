@@ -101,7 +101,7 @@ export class ConnectionQuotas {
     const address = canonicalAddress(remoteAddress) ?? remoteAddress;
     const bound = this.#addressRates.get(address) ?? this.#defaultAddressRate;
     if (bound !== null) {
-      const rate = this.#rates.of(address, () => new SampledRate(this.#windows));
+      const rate = this.#rates.getOrInsertComputed(address, () => new SampledRate(this.#windows));
       const waitMs = this.#throttle(rate, bound, nowMs);
       if (waitMs > 0) {
         rate.record(-1, nowMs);

@@ -82,11 +82,9 @@ export class ReplicationThrottle implements FollowerThrottle {
 
   #isListed(side: ThrottledSide, { topicName, index }: Partition): boolean {
     const key = `${side}:${topicName}`;
-    let named = this.#replicas.get(key);
-    if (!named) {
-      named = listedPartitions(this.#configs.replicas(topicName, side) ?? "", this.#nodeId);
-      this.#replicas.set(key, named);
-    }
+    const named = this.#replicas.getOrInsertComputed(key, () =>
+      listedPartitions(this.#configs.replicas(topicName, side) ?? "", this.#nodeId),
+    );
     return named === "all" || named.has(index);
   }
 

@@ -143,12 +143,9 @@ export class Partitions {
 
   /** A topic's effective config, cached until it changes. */
   topicConfig(topicName: string): TopicConfig {
-    let config = this.#configs.get(topicName);
-    if (!config) {
-      config = effectiveTopicConfig(this.#image!, topicName, this.#nodeConfigs);
-      this.#configs.set(topicName, config);
-    }
-    return config;
+    return this.#configs.getOrInsertComputed(topicName, () =>
+      effectiveTopicConfig(this.#image!, topicName, this.#nodeConfigs),
+    );
   }
 
   /** The effective config that a topic would have after these changes. A null value removes an override. */

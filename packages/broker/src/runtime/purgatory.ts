@@ -47,8 +47,7 @@ export class Purgatory {
     }
     this.#all.add(operation);
     for (const key of operation.keys) {
-      let watchers = this.#byKey.get(key);
-      if (!watchers) this.#byKey.set(key, (watchers = { operations: new Set(), isTouched: false }));
+      const watchers = this.#byKey.getOrInsertComputed(key, () => ({ operations: new Set(), isTouched: false }));
       watchers.operations.add(operation);
     }
     heapPush(this.#heap, operation);

@@ -14,8 +14,7 @@ export function recordWorkers({ parts }: ShareRequest, slots: readonly ShareSlot
   const share = slots.find(({ error }) => error === null)?.share;
   if (!share) return;
   const { nowMs } = parts.runtime;
-  const seen = seenByShare.get(share) ?? new Map<string, number>();
-  seenByShare.set(share, seen);
+  const seen = seenByShare.getOrInsertComputed(share, () => new Map<string, number>());
   for (const name of names) {
     seen.delete(name);
     seen.set(name, nowMs);

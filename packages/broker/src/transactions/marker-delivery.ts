@@ -200,8 +200,7 @@ export class MarkerDelivery implements BrokerPart {
 function requestOf(sent: readonly Marker[]): object {
   const byDelivery = new Map<Delivery, Map<string, number[]>>();
   for (const { delivery, at } of sent) {
-    let topics = byDelivery.get(delivery);
-    if (!topics) byDelivery.set(delivery, (topics = new Map()));
+    const topics = byDelivery.getOrInsertComputed(delivery, () => new Map());
     append(topics, at.topic, at.partition);
   }
   return newWriteTxnMarkersRequest({

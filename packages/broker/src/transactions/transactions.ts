@@ -137,8 +137,7 @@ export class Transactions {
       this.#options.runtime.enqueue(() => this.#options.producerIds?.next(provide));
       return;
     }
-    const cancellations = this.#deliveries.get(coordinator) ?? new Set();
-    this.#deliveries.set(coordinator, cancellations);
+    const cancellations = this.#deliveries.getOrInsertComputed(coordinator, () => new Set());
     const { deliveryId, transactionalId, producerId, producerEpoch } = effect;
     let left = effect.partitions.length;
     const cancel = this.#options.delivery.deliver(effect, (partitions) => {

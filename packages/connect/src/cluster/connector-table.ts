@@ -121,9 +121,7 @@ export class ConnectorTable {
 
   /** Retained across commits, because compaction leaves only the latest record of each task. */
   #draftsOf(name: string): Map<number, Settings> {
-    let drafts = this.#drafts.get(name);
-    if (drafts === undefined) this.#drafts.set(name, (drafts = new Map()));
-    return drafts;
+    return this.#drafts.getOrInsertComputed(name, () => new Map());
   }
 }
 

@@ -15,8 +15,7 @@ export class OpenTransactions {
   readonly #byProducer = new Map<number, Map<OffsetEntry, PendingCommit>>();
 
   add(producerId: number, entry: OffsetEntry, commit: PendingCommit): void {
-    let commits = this.#byProducer.get(producerId);
-    if (!commits) this.#byProducer.set(producerId, (commits = new Map()));
+    const commits = this.#byProducer.getOrInsertComputed(producerId, () => new Map());
     if (!commits.has(entry)) entry.openTransactions += 1;
     commits.set(entry, commit);
   }

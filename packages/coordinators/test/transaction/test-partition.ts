@@ -54,8 +54,6 @@ export class TestPartition {
   }
 
   #stateOf(producerId: number): ProducerState {
-    let state = this.#producers.get(producerId);
-    if (!state) this.#producers.set(producerId, (state = { epoch: -1, coordinatorEpoch: -1, open: null }));
-    return state;
+    return this.#producers.getOrInsertComputed(producerId, () => ({ epoch: -1, coordinatorEpoch: -1, open: null }));
   }
 }

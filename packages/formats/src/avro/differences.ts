@@ -34,8 +34,7 @@ class Comparison {
   readonly #known = new Map<AvroType, Map<AvroType, readonly Difference[]>>();
 
   compare(reader: AvroType, writer: AvroType, path: string): readonly Difference[] {
-    let known = this.#known.get(reader);
-    if (known === undefined) this.#known.set(reader, (known = new Map()));
+    const known = this.#known.getOrInsertComputed(reader, () => new Map());
     const before = known.get(writer);
     if (before !== undefined) return before;
     known.set(writer, []);

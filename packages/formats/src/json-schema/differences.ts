@@ -62,8 +62,7 @@ class Comparison {
     if (this.#isInWriter(toRead, written)) return [];
     if (reader.schema === false)
       return [difference("NOT_ALLOWED", path, "the reader allows no value here, but the writer does")];
-    const known = this.#known.get(reader.schema) ?? new Map<JsonSchema, readonly Difference[]>();
-    this.#known.set(reader.schema, known);
+    const known = this.#known.getOrInsertComputed(reader.schema, () => new Map<JsonSchema, readonly Difference[]>());
     const before = known.get(writer.schema);
     if (before !== undefined) return before;
     known.set(writer.schema, []);

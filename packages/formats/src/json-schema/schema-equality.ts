@@ -77,9 +77,7 @@ export class SchemaEquality {
   }
 
   #numberOf(text: string): number {
-    const number = this.#numbers.get(text) ?? this.#numbers.size;
-    this.#numbers.set(text, number);
-    return number;
+    return this.#numbers.getOrInsertComputed(text, () => this.#numbers.size);
   }
 }
 

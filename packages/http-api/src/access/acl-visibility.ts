@@ -32,8 +32,7 @@ export function aclVisibility(
   return () => {
     if (version === permissions.version) return visibility;
     version = permissions.version;
-    const byPrincipal = cache.get(version) ?? new Map<string, Visibility | undefined>();
-    cache.set(version, byPrincipal);
+    const byPrincipal = cache.getOrInsertComputed(version, () => new Map<string, Visibility | undefined>());
     if (byPrincipal.size >= CACHED_MAX) byPrincipal.clear();
     const key = principalKey(principal);
     if (!byPrincipal.has(key)) byPrincipal.set(key, visibilityOf(permissions));

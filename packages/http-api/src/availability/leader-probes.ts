@@ -90,7 +90,7 @@ export class LeaderProbes {
   }
 
   #watched(name: string): WatchedTopic {
-    const topic = this.#topics.get(name) ?? {
+    return this.#topics.getOrInsertComputed(name, () => ({
       topicId: undefined,
       partitions: [],
       isQuiet: false,
@@ -99,9 +99,7 @@ export class LeaderProbes {
       idleRounds: 0,
       logWatchers: 0,
       logIdleRounds: Infinity,
-    };
-    this.#topics.set(name, topic);
-    return topic;
+    }));
   }
 
   async #run(host: ProbeHost, onStopped: () => void): Promise<void> {

@@ -74,12 +74,11 @@ export class LatestStates implements ReaderHost {
   async #readTable({ engine, scope }: Source, query: LatestQuery) {
     const name = JSON.stringify([scope, query.topic.topicId, query.partitions, query.keys, query.keepsStored]);
     this.makeRoom();
-    const held = this.#held.get(name) ?? {
+    const held = this.#held.getOrInsertComputed(name, () => ({
       reader: new LatestReader(query, this),
       expiry: setTimeout(() => this.#dropIfIdle(name), IDLE_MS).unref(),
       callers: 0,
-    };
-    this.#held.set(name, held);
+    }));
     // This leaves its expiry alone, so that a topic that has shrunk is read again.
     if (held.reader.isTooLarge) return null;
     held.callers++;

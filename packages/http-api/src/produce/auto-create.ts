@@ -56,13 +56,9 @@ export class TopicAutoCreator {
         await requireWritable(this.#hold, name, leftMs);
         continue;
       }
-      let creation = this.#creations.get(name);
-      if (creation === undefined) {
-        creation = this.#create(name, Math.min(CREATE_TIMEOUT_MS, leftMs), caller).finally(() =>
-          this.#creations.delete(name),
-        );
-        this.#creations.set(name, creation);
-      }
+      const creation = this.#creations.getOrInsertComputed(name, () =>
+        this.#create(name, Math.min(CREATE_TIMEOUT_MS, leftMs), caller).finally(() => this.#creations.delete(name)),
+      );
       const isCreated = await creation;
       const until = Math.min(deadline, performance.now() + METADATA_WAIT_MS);
       if (isCreated) await untilMetadata(engine, () => engine.topic(name) !== undefined, until, [name]);

@@ -104,9 +104,7 @@ function brokerRows(context: RequestContext): BrokerSummary[] {
   const { engine } = context;
   const counts = new Map<number, { leaders: number; replicas: number; outOfSync: number }>();
   const at = (id: number) => {
-    let count = counts.get(id);
-    if (count === undefined) counts.set(id, (count = { leaders: 0, replicas: 0, outOfSync: 0 }));
-    return count;
+    return counts.getOrInsertComputed(id, () => ({ leaders: 0, replicas: 0, outOfSync: 0 }));
   };
   for (const topic of engine.topics())
     for (const partition of topic.partitions) {

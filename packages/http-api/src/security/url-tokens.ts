@@ -22,7 +22,7 @@ export class UrlTokens {
   admit(token: string, identity: Identity, perSecond = DEFAULT_RATE_PER_SECOND): Authentication {
     // Secrets and signatures are verified as text, so a token has only one spelling.
     const key = hash("sha256", token, "base64");
-    const bucket = this.#buckets.of(key, () => new Sampler(perSecond, BURST_SECONDS));
+    const bucket = this.#buckets.getOrInsertComputed(key, () => new Sampler(perSecond, BURST_SECONDS));
     if (!bucket.take(performance.now())) return this.#reject(perSecond, bucket);
     let [records, isSlowed] = [0, false];
     const admitRecord = () => {

@@ -75,16 +75,15 @@ export class SharedTails implements FeedHost {
   /** The caller must add a member to it at once. */
   tailOf(scope: string, topic: string, isolation: TailOptions["isolation"]): SharedTail {
     const key = `${isolation}/${topic}/${scope}`;
-    const tail = this.#tails.get(key) ?? new SharedTail(isolation, this, () => this.#tails.delete(key));
-    this.#tails.set(key, tail);
-    return tail;
+    return this.#tails.getOrInsertComputed(key, () => new SharedTail(isolation, this, () => this.#tails.delete(key)));
   }
 
   /** The caller must watch a topic at once. */
   probesOf({ scope, engine }: { readonly scope: string; readonly engine: Engine }): LeaderProbes {
-    const probes = this.#probes.get(scope) ?? new LeaderProbes(engine, this, () => this.#probes.delete(scope));
-    this.#probes.set(scope, probes);
-    return probes;
+    return this.#probes.getOrInsertComputed(
+      scope,
+      () => new LeaderProbes(engine, this, () => this.#probes.delete(scope)),
+    );
   }
 
   /** At the limit, the largest buffers shrink to an equal share of what the others leave (TL3). */

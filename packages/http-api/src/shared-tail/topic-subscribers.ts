@@ -23,8 +23,11 @@ export class TopicSubscribers {
   >();
 
   join(topic: string, nowMs: number, subscriber: Subscriber): SubscriberCounts {
-    const counts = this.#topics.get(topic) ?? { records: 0, meter: new RecentRate(nowMs), all: new Set() };
-    this.#topics.set(topic, counts);
+    const counts = this.#topics.getOrInsertComputed(topic, () => ({
+      records: 0,
+      meter: new RecentRate(nowMs),
+      all: new Set(),
+    }));
     counts.all.add(subscriber);
     return counts;
   }

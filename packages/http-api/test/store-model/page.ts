@@ -114,8 +114,7 @@ export class Page {
 
   #see({ name, selectedKeys, listensSince, api }: PageStore, known: Partial<Sighting> = {}): void {
     const { at = this.#books.now(), snapshot = api.getSnapshot(), isAtRest = false, stableOffsets } = known;
-    const contents = this.#contents.get(snapshot) ?? contentsOf(snapshot);
-    this.#contents.set(snapshot, contents);
+    const contents = this.#contents.getOrInsertComputed(snapshot, () => contentsOf(snapshot));
     const store = { client: this.name, store: name, selectedKeys, listensSince };
     this.#books.sightings.push({ ...store, at, isAtRest, stableOffsets, snapshot, contents });
   }

@@ -320,14 +320,11 @@ export class Producer {
 
   /** Calls that wait for the same topic share one lookup. It resolves with the failure instead of rejecting. */
   #lookUp(name: string): Promise<TopicInfo | Failure> {
-    let lookup = this.#lookups.get(name);
-    if (lookup === undefined) {
-      lookup = findTopic(this.#engine, name)
+    return this.#lookups.getOrInsertComputed(name, () =>
+      findTopic(this.#engine, name)
         .catch((error: KafkaError) => error.failure)
-        .finally(() => this.#lookups.delete(name));
-      this.#lookups.set(name, lookup);
-    }
-    return lookup;
+        .finally(() => this.#lookups.delete(name)),
+    );
   }
 
   #enqueue(records: readonly ProducerRecord[], lookup: TopicLookup, deadlineMs: number, report: ResultListener): void {

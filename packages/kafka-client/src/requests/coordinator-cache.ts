@@ -15,8 +15,7 @@ export function cachedCoordinator(engine: Engine, key: string): NodeId | null {
 
 /** Null removes the entry. */
 export function cacheCoordinator(engine: Engine, key: string, node: NodeId | null): void {
-  const cache = caches.get(engine) ?? new LruMap<string, NodeId>(ENTRIES_MAX);
-  caches.set(engine, cache);
+  const cache = caches.getOrInsertComputed(engine, () => new LruMap<string, NodeId>(ENTRIES_MAX));
   if (node === null) cache.delete(key);
   else cache.set(key, node);
 }

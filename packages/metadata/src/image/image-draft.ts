@@ -253,9 +253,7 @@ export class ImageDraft {
   }
 
   #touch(topicId: Uuid): Set<PartitionIndex> {
-    let touched = this.#touchedPartitions.get(topicId);
-    if (!touched) this.#touchedPartitions.set(topicId, (touched = new Set()));
-    return touched;
+    return this.#touchedPartitions.getOrInsertComputed(topicId, () => new Set());
   }
 
   #topicDraft(id: Uuid): TopicDraft {

@@ -156,8 +156,7 @@ export function* groupFacts(
     for (const [name, ofTopic] of owners) {
       const info = engine.topic(name);
       if (info === undefined) continue;
-      const topic = retentions.get(name) ?? retentionOf(info, defaults);
-      retentions.set(name, topic);
+      const topic = retentions.getOrInsertComputed(name, () => retentionOf(info, defaults));
       for (const [partition, member] of ofTopic) {
         const row = tables.get("partitions", partitionKey(name, partition));
         const isReported = row !== undefined && partitionColumns.get(row, "positions_epoch") >= 0;

@@ -236,9 +236,7 @@ class GraphBuilder {
     if (!this.#nodes.has(topicId(topic))) return null;
     const [from, to] = kind === "read" ? [topicId(topic), id] : [id, topicId(topic)];
     const key = `${kind === "read"}/${topic}/${id}`;
-    const edge = this.#edges.get(key) ?? { from, to, kind, ...UNMEASURED };
-    this.#edges.set(key, edge);
-    return edge;
+    return this.#edges.getOrInsertComputed(key, () => ({ from, to, kind, ...UNMEASURED }));
   }
 }
 

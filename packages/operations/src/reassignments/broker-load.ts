@@ -36,8 +36,7 @@ export class BrokerLoad {
   }
 
   #count(topic: string, replicas: readonly NodeId[], by: 1 | -1): void {
-    let ofTopic = this.#ofTopic.get(topic);
-    if (ofTopic === undefined) this.#ofTopic.set(topic, (ofTopic = new Map()));
+    const ofTopic = this.#ofTopic.getOrInsertComputed(topic, () => new Map());
     for (const [index, id] of replicas.entries()) {
       add(this.#replicas, id, by);
       add(ofTopic, id, by);

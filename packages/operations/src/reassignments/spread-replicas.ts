@@ -91,9 +91,7 @@ class Placement {
   }
 
   #partitionsOn(id: NodeId): Set<number> {
-    let partitions = this.#on.get(id);
-    if (partitions === undefined) this.#on.set(id, (partitions = new Set()));
-    return partitions;
+    return this.#on.getOrInsertComputed(id, () => new Set());
   }
 }
 

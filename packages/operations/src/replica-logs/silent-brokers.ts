@@ -33,8 +33,7 @@ export class SilentBrokers {
   }
 
   #track(broker: NodeId, request: Promise<unknown>): void {
-    const silent = this.#silent.get(broker) ?? { pending: 0 };
-    this.#silent.set(broker, silent);
+    const silent = this.#silent.getOrInsertComputed(broker, () => ({ pending: 0 }));
     silent.pending++;
     const onEnd = () => silent.pending--;
     request.then(onEnd, onEnd);

@@ -38,8 +38,7 @@ export class Batcher<Item, Result> {
   }
 
   submit(key: string, item: Item): Promise<Result> {
-    const pending = this.#pending.get(key) ?? { calls: [], inFlight: 0 };
-    this.#pending.set(key, pending);
+    const pending = this.#pending.getOrInsertComputed(key, () => ({ calls: [], inFlight: 0 }));
     const { promise, resolve, reject } = Promise.withResolvers<Result>();
     if (pending.calls.push({ item, resolve, reject }) === 1) this.#defer(() => this.#flush(key, pending));
     return promise;

@@ -87,8 +87,9 @@ export class FetchPlans {
 
   /** Empty plans are retained so that request ids are never reused. There is at most one plan per broker. */
   #planOf(leader: NodeId): FetchPlan {
-    const plan = this.#plans.get(leader) ?? new FetchPlan(leader, this.#settings, this.disk, this.#throttle);
-    this.#plans.set(leader, plan);
-    return plan;
+    return this.#plans.getOrInsertComputed(
+      leader,
+      () => new FetchPlan(leader, this.#settings, this.disk, this.#throttle),
+    );
   }
 }

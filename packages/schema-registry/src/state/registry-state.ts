@@ -108,8 +108,7 @@ class IdsOfContent {
 
   add({ id, content }: KnownSchema): void {
     const kind = kindOf(content);
-    const ids = this.#ids.get(kind) ?? new Map<string, number>();
-    this.#ids.set(kind, ids);
+    const ids = this.#ids.getOrInsertComputed(kind, () => new Map<string, number>());
     // An import may give one schema several ids. The first wins.
     if (!ids.has(content.text)) ids.set(content.text, id);
   }
@@ -276,9 +275,7 @@ export class RegistryState {
 
   #usersAt(context: string, { subject, version }: { readonly subject: string; readonly version: number }) {
     const at = `${subjectIn(context, subject)} ${version}`;
-    const users = this.#users.get(at) ?? new Set<KnownSchema>();
-    this.#users.set(at, users);
-    return users;
+    return this.#users.getOrInsertComputed(at, () => new Set<KnownSchema>());
   }
 
   #versionsOf(subject: string): ReadonlyMap<number, SchemaVersion> {
@@ -286,9 +283,7 @@ export class RegistryState {
   }
 
   #context(name: string): Context {
-    const context = this.#contexts.get(name) ?? new Context();
-    this.#contexts.set(name, context);
-    return context;
+    return this.#contexts.getOrInsertComputed(name, () => new Context());
   }
 }
 

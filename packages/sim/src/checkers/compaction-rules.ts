@@ -20,8 +20,7 @@ export class CompactionRules {
   }
 
   check(node: SimNode): void {
-    let known = this.#cleanings.get(node.id);
-    if (!known) this.#cleanings.set(node.id, (known = new Map<LogKey, number>()));
+    const known = this.#cleanings.getOrInsertComputed(node.id, () => new Map<LogKey, number>());
     for (const [key, log] of node.options.disk.logs) {
       if (log.cleanings === (known.get(key) ?? 0)) continue;
       known.set(key, log.cleanings);

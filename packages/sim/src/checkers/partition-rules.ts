@@ -128,8 +128,7 @@ export class PartitionRules {
   }
 
   #watch(node: SimNode, key: LogKey): Watch {
-    let ofNode = this.#watches.get(node.id);
-    if (!ofNode) this.#watches.set(node.id, (ofNode = new Map()));
+    const ofNode = this.#watches.getOrInsertComputed(node.id, () => new Map());
     let watch = ofNode.get(key);
     if (!watch || watch.incarnation !== node.incarnation) {
       watch = { incarnation: node.incarnation, comparedTo: 0, leading: null };

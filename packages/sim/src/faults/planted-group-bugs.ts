@@ -22,8 +22,7 @@ const lastHeartbeats = new WeakMap<Bugs, Map<string, ConsumerGroupHeartbeatReque
 /** Rewrites an offset commit so that it appears to come from a current member. */
 export function corruptMemberRequest(request: ApiRequest, bugs: Bugs): ApiRequest {
   if (!bugs.has("commits-count-for-others")) return request;
-  let members = lastHeartbeats.get(bugs);
-  if (!members) lastHeartbeats.set(bugs, (members = new Map()));
+  const members = lastHeartbeats.getOrInsertComputed(bugs, () => new Map());
   if (request.apiKey === ApiKey.ConsumerGroupHeartbeat) {
     const heartbeat = request.body as ConsumerGroupHeartbeatRequest;
     if (heartbeat.memberEpoch > 0) members.set(heartbeat.groupId, heartbeat);

@@ -36,8 +36,7 @@ export class CommittedNumbers {
   }
 
   acknowledged(partition: number, number: number, memberId: string): void {
-    let numbers = this.#by.get(partition);
-    if (!numbers) this.#by.set(partition, (numbers = new Map()));
+    const numbers = this.#by.getOrInsertComputed(partition, () => new Map());
     const before = numbers.get(number);
     invariant(
       before === undefined,

@@ -51,8 +51,7 @@ const firstResponses = new WeakMap<RegistryAddress, Promise<unknown>>();
 export async function awaitRegistryStart(registry: RegistryAccess, layouts: readonly TopicLayout[]): Promise<void> {
   if (registry === null || layouts.every((layout) => registryPartsOf(layout).length === 0)) return;
   const { shared = registry } = registry;
-  const response = firstResponses.get(shared) ?? run(shared, fetchSchema(1)).catch(() => null);
-  firstResponses.set(shared, response);
+  const response = firstResponses.getOrInsertComputed(shared, () => run(shared, fetchSchema(1)).catch(() => null));
   await response;
 }
 

@@ -57,8 +57,7 @@ class StoreModel {
     const descriptor = DESCRIPTORS[command.log]!;
     const { key } = descriptor;
     const log = this.#driver.store.create(descriptor);
-    const before = this.#logs.get(key) ?? EMPTY;
-    this.#logs.set(key, before);
+    const before = this.#logs.getOrInsertComputed(key, () => EMPTY);
     switch (command.do) {
       case "append":
         return this.#append(key, log, command);

@@ -94,8 +94,7 @@ export class RecordCollector {
 
   /** Returns the error with which to abort, so that the record fails in its operator in the next attempt (SU19). */
   onRejected(topic: string, record: OutputRecord, failure: Failure): StreamsError {
-    const rejections = this.#rejections.get(topic) ?? new BrokerRejections();
-    this.#rejections.set(topic, rejections);
+    const rejections = this.#rejections.getOrInsertComputed(topic, () => new BrokerRejections());
     const message = `the broker rejected a record for topic ${topic}: ${failure.message}`;
     if (rejections.add(record, sizeOf(record), failure, Date.now())) return new RetriableError(message);
     return new StreamsError(`${message}; no handler can skip it, because it differs in every attempt; filter it out`);

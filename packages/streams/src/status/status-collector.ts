@@ -121,8 +121,7 @@ export class StatusCollector {
   #noteDrops(task: Task): void {
     for (const { name, dropped } of task.operators) {
       if (dropped.size === 0) continue;
-      const reported = this.#reportedDrops.get(dropped) ?? new Map<string, number>();
-      this.#reportedDrops.set(dropped, reported);
+      const reported = this.#reportedDrops.getOrInsertComputed(dropped, () => new Map<string, number>());
       for (const [reason, { count, last }] of dropped) {
         if (reported.get(reason) !== count) this.#lastDrops.set(`${reason} ${name}`, last);
         reported.set(reason, count);

@@ -118,8 +118,7 @@ async function readGroupOffsets(image: MetadataImage, logs: BackupLogs): Promise
     const record = decodeGroupRecord(key, value);
     if (record?.type !== "OffsetCommit") continue;
     const { group, topic, partition } = record.key;
-    const rows = groups.get(group) ?? new Map<string, GroupOffset>();
-    groups.set(group, rows);
+    const rows = groups.getOrInsertComputed(group, () => new Map<string, GroupOffset>());
     const commit = record.value;
     // A commit with another topic id belongs to a deleted topic of the same name.
     if (commit !== null && [ZERO_UUID, image.topicsByName.get(topic)?.id].includes(commit.topicId))

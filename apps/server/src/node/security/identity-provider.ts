@@ -28,8 +28,10 @@ export class IdentityProvider {
     if (settings === null) return null;
     const { jwksUrl, issuer, refreshMs } = settings;
     const source = JSON.stringify([jwksUrl, issuer, refreshMs]);
-    const keys = this.#keys.get(source) ?? new ProviderKeys(settings, this.#fetchFor(jwksUrl ?? issuer), this.#logger);
-    this.#keys.set(source, keys);
+    const keys = this.#keys.getOrInsertComputed(
+      source,
+      () => new ProviderKeys(settings, this.#fetchFor(jwksUrl ?? issuer), this.#logger),
+    );
     return jwtValidator(settings, keys);
   }
 

@@ -113,8 +113,10 @@ export class StaleRows {
     const columns = distinct([...this.#take(step, key), ...added]);
     const fields = key.map((value, at) => `${step.columns[at]!.name}=${excerpt(keyText(value))}`);
     const row = { key: fields.join(", "), columns };
-    const listed = this.#tables.get(table.sqlName) ?? { rows: new Map<string, StaleRow>(), untracked: null };
-    this.#tables.set(table.sqlName, listed);
+    const listed = this.#tables.getOrInsertComputed(table.sqlName, () => ({
+      rows: new Map<string, StaleRow>(),
+      untracked: null,
+    }));
     if (listed.rows.size < ROWS_MAX) listed.rows.set(rowId(table, key), row);
     else listed.untracked ??= row;
   }

@@ -29,8 +29,7 @@ export type Assignor = (input: AssignorInput) => ReadonlyMap<string, TopicPartit
 export type MutableAssignment = Map<Uuid, Set<PartitionIndex>>;
 
 export function addPartition(into: MutableAssignment, topicId: Uuid, partition: PartitionIndex): void {
-  let partitions = into.get(topicId);
-  if (!partitions) into.set(topicId, (partitions = new Set()));
+  const partitions = into.getOrInsertComputed(topicId, () => new Set());
   partitions.add(partition);
 }
 

@@ -22,11 +22,10 @@ export function assignSimply(
   const pools = new Map<string, { subscribers: readonly Member[]; topics: Map<Uuid, number> }>();
   for (const [topicId, count] of partitionCounts) {
     const key = members.map(({ topicIds }) => (topicIds.has(topicId) ? "1" : "0")).join("");
-    const pool = pools.get(key) ?? {
+    const pool = pools.getOrInsertComputed(key, () => ({
       subscribers: members.filter(({ topicIds }) => topicIds.has(topicId)),
       topics: new Map(),
-    };
-    pools.set(key, pool);
+    }));
     pool.topics.set(topicId, count);
   }
   const assigned = new Map(members.map(({ memberId }): [string, MutableAssignment] => [memberId, new Map()]));

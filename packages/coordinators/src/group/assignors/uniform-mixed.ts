@@ -38,8 +38,11 @@ export function assignMixed({
     const subscriber: Subscriber = { rackId, assigned: new Map(), load: 0 };
     subscribers.set(memberId, subscriber);
     for (const id of topicIds) {
-      let topic = topics.get(id);
-      if (!topic) topics.set(id, (topic = { id, partitionCount: partitionCounts.get(id) ?? 0, subscribers: [] }));
+      const topic = topics.getOrInsertComputed(id, () => ({
+        id,
+        partitionCount: partitionCounts.get(id) ?? 0,
+        subscribers: [],
+      }));
       topic.subscribers.push(subscriber);
       for (const partition of before.get(id) ?? []) {
         if (partition >= topic.partitionCount || retained.get(id)?.has(partition)) continue;

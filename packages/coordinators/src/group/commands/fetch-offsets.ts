@@ -58,8 +58,7 @@ function allOffsets(draft: Draft, reading: Reading): OffsetFetchResponseOffsetFe
   for (const entry of draft.shard.durable.offsetsOf(reading.groupId)) {
     const result = read(entry, reading);
     if (!result) continue;
-    let partitions = topics.get(entry.topic);
-    if (!partitions) topics.set(entry.topic, (partitions = []));
+    const partitions = topics.getOrInsertComputed(entry.topic, () => []);
     partitions.push(result);
   }
   return [...topics].map(([name, partitions]) => ({ name, topicId: ZERO_UUID, partitions }));

@@ -258,8 +258,7 @@ export class ConsumerGroup {
   /** The latest record wins, because a partition's revocation precedes its reassignment in the log. */
   #own(partitions: OwnedPartitions, memberId: string, by: 1 | -1): void {
     for (const [topicId, epochs] of partitions) {
-      let owners = this.#owners.get(topicId);
-      if (!owners) this.#owners.set(topicId, (owners = new Map()));
+      const owners = this.#owners.getOrInsertComputed(topicId, () => new Map());
       for (const partition of epochs.keys())
         if (by > 0) owners.set(partition, memberId);
         else if (owners.get(partition) === memberId) owners.delete(partition);

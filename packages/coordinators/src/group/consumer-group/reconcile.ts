@@ -86,7 +86,6 @@ function put(
   partition: PartitionIndex,
   epoch: number,
 ): void {
-  let epochs = into.get(topicId);
-  if (!epochs) into.set(topicId, (epochs = new Map()));
+  const epochs = into.getOrInsertComputed(topicId, () => new Map());
   epochs.set(partition, epoch);
 }

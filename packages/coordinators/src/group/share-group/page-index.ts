@@ -57,8 +57,7 @@ export class PageIndex {
     [this.headSlot, this.head] = [slot, page];
     this.obsoleteSlots.delete(slot);
     if (this.#freeSlots.at(-1) === slot) this.#freeSlots.pop();
-    const live = this.#bySlot.get(slot) ?? new Set();
-    this.#bySlot.set(slot, live);
+    const live = this.#bySlot.getOrInsertComputed(slot, () => new Set());
     for (const range of live) this.#drop(range);
     const endOffset = isReset ? Infinity : page.startOffset;
     for (let old = this.ranges.ceiling(0); old && old.lastOffset < endOffset; old = this.ranges.ceiling(0))

@@ -54,8 +54,7 @@ export class KeyIndex<Reader> {
   add({ keys, prefixes }: KeySet, reader: Reader): void {
     for (const key of keys) addTo(this.#byKey, key, reader);
     for (const prefix of prefixes) {
-      const byPrefix = this.#byPrefixLength.get(prefix.length) ?? new Map<string, Set<Reader>>();
-      this.#byPrefixLength.set(prefix.length, byPrefix);
+      const byPrefix = this.#byPrefixLength.getOrInsertComputed(prefix.length, () => new Map<string, Set<Reader>>());
       addTo(byPrefix, prefix, reader);
     }
   }

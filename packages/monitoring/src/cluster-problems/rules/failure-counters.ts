@@ -57,8 +57,10 @@ export class FailureCounters {
   }
 
   read(name: string, reading: Reading, nowMs: number): Episode | null {
-    const counter = this.#counters.get(name) ?? { last: { failed: reading.settled ?? 0, succeeded: 0 }, episode: null };
-    this.#counters.set(name, counter);
+    const counter = this.#counters.getOrInsertComputed(name, () => ({
+      last: { failed: reading.settled ?? 0, succeeded: 0 },
+      episode: null,
+    }));
     const failed = Math.max(0, reading.failed - counter.last.failed);
     // After a restart, the counters begin at zero.
     const hasRestarted = reading.failed === 0 && counter.last.failed > 0;

@@ -22,8 +22,7 @@ export function* falseProgress(context: Context, trails: Map<string, CommitTrail
   for (const at of group.positions) {
     if (at.commitMs === null) continue;
     const [key, topic] = [waitKey(at.topic.topicId, at.partition), at.topic.name];
-    const trail = trails.get(key) ?? { committed: at.committed };
-    trails.set(key, trail);
+    const trail = trails.getOrInsertComputed(key, () => ({ committed: at.committed }));
     if (Math.min(at.committed, trail.ahead?.at.committed ?? Infinity) <= at.end) trail.ahead = undefined;
     else trail.ahead ??= { at, sinceMs: nowMs };
     if (trail.rewinds && nowMs - trail.rewinds.lastMs >= RESTART_DELAY_MAX_MS) trail.rewinds = undefined;

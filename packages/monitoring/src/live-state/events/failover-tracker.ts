@@ -119,7 +119,5 @@ export class FailoverTracker {
 }
 
 function ledIn({ topics }: Departure, name: string) {
-  const topic = topics.get(name) ?? { waiting: new Set<number>(), moved: 0, movedAtMs: 0 };
-  topics.set(name, topic);
-  return topic;
+  return topics.getOrInsertComputed(name, () => ({ waiting: new Set<number>(), moved: 0, movedAtMs: 0 }));
 }

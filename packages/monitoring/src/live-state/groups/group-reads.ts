@@ -42,8 +42,7 @@ export function groupsByTopic(groups: Iterable<readonly TopicProgress[]>): Map<s
   const topics = new Map<string, { groups: number; lag: number | null }>();
   for (const reads of groups)
     for (const { topic, worstLag } of reads) {
-      let total = topics.get(topic);
-      if (total === undefined) topics.set(topic, (total = { groups: 0, lag: null }));
+      const total = topics.getOrInsertComputed(topic, () => ({ groups: 0, lag: null }));
       total.groups++;
       total.lag = higher(total.lag, worstLag);
     }

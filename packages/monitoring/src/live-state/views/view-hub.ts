@@ -278,8 +278,7 @@ export class ViewHub {
 
   #delta(sub: Sub, nowMs: number, version: number, byVisibility: DeltaBodies): void {
     if (sub.since === version) return;
-    const bodies = byVisibility.get(sub.visibility) ?? new Map<string, DeltaBody>();
-    byVisibility.set(sub.visibility, bodies);
+    const bodies = byVisibility.getOrInsertComputed(sub.visibility, () => new Map<string, DeltaBody>());
     const key = `${sub.since} ${sub.name}`;
     let delta = bodies.get(key);
     if (delta === undefined) {

@@ -15,8 +15,10 @@ test("L43 a log removed before its old batches are evicted is subtracted only on
   const memory = new ArrayBuffer(1 << 20);
   const { meta } = testBatch({ baseOffset: 0 });
   const write = (name: number, count: number) => {
-    const log = logs.get(name) ?? { tail: new RecentBatches(Offset(0)), evictableBelow: Offset(count) };
-    logs.set(name, log);
+    const log = logs.getOrInsertComputed(name, () => ({
+      tail: new RecentBatches(Offset(0)),
+      evictableBelow: Offset(count),
+    }));
     for (let at = 0; at < count; at++) {
       const bytes = new Uint8Array(memory, 0, BATCH_BYTES);
       log.tail.push({ meta: { ...meta, baseOffset: Offset(at), lastOffset: Offset(at) }, bytes }, budget.round);

@@ -147,11 +147,7 @@ export class DurableMarker {
 
   /** Records a file's commit count. */
   record({ fileNo, shard, commits, nextPartitionId }: MarkedFile): void {
-    let slot = this.#slots.get(fileNo);
-    if (slot === undefined) {
-      slot = this.#free.pop() ?? this.#slotCount++;
-      this.#slots.set(fileNo, slot);
-    }
+    const slot = this.#slots.getOrInsertComputed(fileNo, () => this.#free.pop() ?? this.#slotCount++);
     const more = [shardTag(shard), nextPartitionId];
     const hex = [...more, checksumOf([fileNo, commits, ...more])].map((value) => value.toString(16)).join(" ");
     this.#write(slot, `file ${String(fileNo).padStart(8, "0")} commits ${String(commits).padStart(10, "0")} ${hex}`);

@@ -119,9 +119,7 @@ export function loadSideTables(file: StateSource, only?: number): Map<number, Si
     }
   >();
   const of = (id: number) => {
-    let table = tables.get(id);
-    if (!table) tables.set(id, (table = { epochs: [], producers: [] }));
-    return table;
+    return tables.getOrInsertComputed(id, () => ({ epochs: [], producers: [] }));
   };
   for (const row of rowsOf<{ partition_id: number; bytes: Buffer }>(file, "packed_epochs", only))
     of(row.partition_id).epochs = epochsIn(row.bytes);

@@ -130,8 +130,7 @@ export class EntryReader {
         const removed = this.#list(() => this.#number());
         const changed = this.#list(() => this.#producer());
         if (key === null) return;
-        const producers = this.#producers.get(key) ?? new Map<number, ProducerEntry | null>();
-        this.#producers.set(key, producers);
+        const producers = this.#producers.getOrInsertComputed(key, () => new Map<number, ProducerEntry | null>());
         for (const producerId of removed) producers.set(producerId, null);
         for (const producer of changed) producers.set(producer.producerId, producer);
         return;
