@@ -9,7 +9,6 @@ import { nodeBinding } from "../native/node-binding.ts";
 import {
   classPathFlags,
   debeziumJars,
-  javaVersion,
   kafkaJars,
   KAFKA_VERSION,
   JDK_TOOL_FLAGS,
@@ -22,6 +21,7 @@ import { AgentProcess, type ClientAgent, type Codec, CODECS } from "./agent.ts";
 import { Kcat } from "./kcat.ts";
 import { findPython } from "./python.ts";
 import { GO_BUILD_ENV } from "../../fixtures/system/go-env.ts";
+import { toolchainProblem, versionOutput } from "../../fixtures/system/toolchains.ts";
 import { cachedDirectory } from "../../tools/runner/user-cache.ts";
 
 export type ClientName = "kafkajs" | "platformatic" | "kafka-javascript" | "librdkafka" | "java" | "kcat" | "franz-go";
@@ -97,8 +97,7 @@ export const JAVA_FLAGS: readonly string[] = [
   "-Xmx256m",
   ...SHORT_LIVED_JVM_FLAGS,
   "-Xshare:auto",
-  // Forces UTF-8 in any locale. The first flag is for Java 17, and the second for later versions.
-  "-Dfile.encoding=UTF-8",
+  // Forces UTF-8 in any locale.
   "-Dstdout.encoding=UTF-8",
   "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
 ];
@@ -119,9 +118,9 @@ export function javaProgram(source: string): { ok: true; classPath: string } | {
   const files = readdirSync(directory)
     .filter((name) => name.endsWith(".java"))
     .map((name) => join(directory, name));
-  const inputs = [javaVersion(), jars.classPath, ...files.map((file) => readFileSync(file, "utf8"))];
+  const inputs = [versionOutput("Java"), jars.classPath, ...files.map((file) => readFileSync(file, "utf8"))];
   const classes = cachedDirectory("java-classes", inputs, (dir) => {
-    const flags = [...JDK_TOOL_FLAGS, "-nowarn", "-proc:none", "-encoding", "UTF-8"];
+    const flags = [...JDK_TOOL_FLAGS, "-nowarn"];
     const built = spawnSync("javac", [...flags, "-cp", jars.classPath, "-d", dir, ...files], { encoding: "utf8" });
     if (built.error) return "a Java runtime is installed, but the Java compiler (javac) is not";
     if (built.status !== 0) throw new Error(`the Java programs in ${directory} do not compile:\n${built.stderr}`);
@@ -165,8 +164,9 @@ export function franzGoProgram(): { ok: true; program: string } | { ok: false; r
   const cwd = join(HERE, name);
   const sources = readdirSync(cwd).map((file) => readFileSync(join(cwd, file), "utf8"));
   const agent = cachedDirectory(name, sources, (dir) => {
+    const problem = toolchainProblem("Go");
+    if (problem !== null) return problem;
     const fetched = spawnSync("go", ["mod", "download"], { cwd, encoding: "utf8" });
-    if (fetched.error) return "Go is not installed";
     if (fetched.status !== 0) return `franz-go cannot be fetched: ${fetched.stderr.trim()}`;
     const env = { ...process.env, ...GO_BUILD_ENV };
     execFileSync("go", ["build", "-buildvcs=false", "-o", join(dir, "agent")], { cwd, env });

@@ -2,6 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { toolchainProblem } from "../../fixtures/system/toolchains.ts";
 import { cachedDirectory } from "../../tools/runner/user-cache.ts";
 
 const REQUIREMENTS = join(import.meta.dirname, "requirements.txt");
@@ -18,8 +19,9 @@ export function findPython(requirements = REQUIREMENTS): Python {
 }
 
 function install(requirements: string): Python {
+  const problem = toolchainProblem("Python");
+  if (problem !== null) return { ok: false, reason: problem };
   const system = spawnSync("python3", ["-c", "import sys; print(sys.executable, sys.version)"], { encoding: "utf8" });
-  if (system.status !== 0) return { ok: false, reason: "python3 is not installed" };
   // With --no-deps, a package that is missing from the list fails its test instead of being installed unpinned.
   const pip = ["-m", "pip", "install", "--quiet", "--no-compile", "--no-deps", "--requirement", requirements];
   const environment = cachedDirectory(

@@ -1,5 +1,6 @@
 /** Compares the protocol tables with the message definitions and error codes in Apache Kafka's jars. */
 import { execFileSync } from "node:child_process";
+import { join } from "node:path";
 import { ERRORS } from "@vitrine/core";
 import { API_TABLE } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
@@ -11,8 +12,11 @@ import {
   type FieldTable,
   type MessageTable,
 } from "../../../packages/protocol/messages/notation.ts";
-import { JAVA_FLAGS, javaProgram } from "../../references/clients/available.ts";
+import { IMPLEMENTED_KAFKA_RELEASE, kafkaJars } from "../../fixtures/kafka/kafka-jars.ts";
+import { JAVA_FLAGS } from "../../references/clients/available.ts";
 import { describeWith } from "../../fixtures/system/prerequisite.ts";
+
+const PROGRAM = join(import.meta.dirname, "../../references/clients/ProtocolFacts.java");
 
 interface FactField {
   name: string;
@@ -46,8 +50,8 @@ interface Facts {
   readonly errors: readonly unknown[];
 }
 
-describeWith(javaProgram("ProtocolFacts.java"), "the protocol tables match Apache Kafka", ({ classPath }) => {
-  const printed = execFileSync("java", [...JAVA_FLAGS, "-cp", classPath, "ProtocolFacts"], { encoding: "utf8" });
+describeWith(kafkaJars(IMPLEMENTED_KAFKA_RELEASE), "the protocol tables match Apache Kafka", ({ classPath }) => {
+  const printed = execFileSync("java", [...JAVA_FLAGS, "-cp", classPath, PROGRAM], { encoding: "utf8" });
   const { messages, errors } = JSON.parse(printed) as Facts;
   const tables = new Map<string, MessageTable>();
   for (const api of APIS) tables.set(api.request.name, api.request).set(api.response.name, api.response);

@@ -15,12 +15,12 @@ import {
   startVitrineServer,
 } from "../../references/comparisons/share-groups/servers.ts";
 import { SESSION_SCRIPTS } from "../../references/comparisons/share-groups/session-scripts.ts";
-import { kafkaJars } from "../../fixtures/kafka/kafka-jars.ts";
+import { IMPLEMENTED_KAFKA_RELEASE, kafkaJars } from "../../fixtures/kafka/kafka-jars.ts";
 import { describeWith } from "../../fixtures/system/prerequisite.ts";
 
 const SEEDS = Array.from({ length: Number(process.env["SHARE_SEEDS"] ?? 2) }, (_, at) => at + 1);
 
-describeWith(kafkaJars(), "share groups respond as on Apache Kafka", ({ classPath }) => {
+describeWith(kafkaJars(IMPLEMENTED_KAFKA_RELEASE), "share groups respond as on Apache Kafka", ({ classPath }) => {
   let servers: Promise<Server>[] = [];
   let addresses: Addresses;
 

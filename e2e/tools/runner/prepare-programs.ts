@@ -3,7 +3,7 @@
  * fill the same cache directories, and compile within each other's timeouts. The tests report what is still missing.
  */
 import { findClients, franzGo, javaProgram } from "../../references/clients/available.ts";
-import { kafkaJars, OLDER_KAFKA_RELEASES } from "../../fixtures/kafka/kafka-jars.ts";
+import { IMPLEMENTED_KAFKA_RELEASE, kafkaJars, OLDER_KAFKA_RELEASES } from "../../fixtures/kafka/kafka-jars.ts";
 import { findPostgres, findProgram, POSTGRES_VERSIONS, SERVER_PACKAGES } from "../../fixtures/connect/other-servers.ts";
 import { MAY_COMPILE } from "../../references/native/node-binding.ts";
 import { USER_CACHE } from "./user-cache.ts";
@@ -17,7 +17,7 @@ if (process.argv[2] === "long") {
   javaProgram("debezium/CaptureChanges.java");
   const kafka = kafkaJars();
   if (kafka.ok) await buildClassArchive(kafka.classPath);
-  for (const release of OLDER_KAFKA_RELEASES) kafkaJars(release);
+  for (const release of [IMPLEMENTED_KAFKA_RELEASE, ...OLDER_KAFKA_RELEASES]) kafkaJars(release);
   javaProgram("streams/CustomerTotals.java");
   for (const server of SERVER_PACKAGES.keys()) findProgram(server);
   for (const major of POSTGRES_VERSIONS) findPostgres(major);

@@ -14,12 +14,8 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import {
-  javaVersion,
-  KAFKA_VERSION,
-  JDK_TOOL_FLAGS,
-  SHORT_LIVED_JVM_FLAGS,
-} from "../../../fixtures/kafka/kafka-jars.ts";
+import { KAFKA_VERSION, JDK_TOOL_FLAGS, SHORT_LIVED_JVM_FLAGS } from "../../../fixtures/kafka/kafka-jars.ts";
+import { versionOutput } from "../../../fixtures/system/toolchains.ts";
 import type { Program, Result } from "./case.ts";
 import { cachePath } from "../../../tools/runner/user-cache.ts";
 
@@ -30,7 +26,7 @@ const SOURCES = readdirSync(import.meta.dirname)
   .map((name) => join(import.meta.dirname, name));
 const CACHE = cachePath("streams-reference", [
   KAFKA_VERSION,
-  javaVersion(),
+  versionOutput("Java"),
   ...SOURCES.map((path) => readFileSync(path, "utf8")),
 ]);
 
@@ -50,7 +46,7 @@ export function prepareReferences(classPath: string, programs: readonly Program[
   const directory = mkdtempSync(join(existsSync("/dev/shm") ? "/dev/shm" : tmpdir(), "streams-reference-"));
   try {
     for (const [hash, program] of missing) writeFileSync(join(directory, `${hash}.program`), JSON.stringify(program));
-    const compile = ["-nowarn", "-proc:none", "-encoding", "UTF-8", "-cp", classPath, "-d", directory, ...SOURCES];
+    const compile = ["-nowarn", "-cp", classPath, "-d", directory, ...SOURCES];
     run("javac", [...JDK_TOOL_FLAGS, ...compile]);
     const flags = [...SHORT_LIVED_JVM_FLAGS, "-Xmx512m", "-Dorg.slf4j.simpleLogger.defaultLogLevel=off"];
     run("java", [...flags, "-cp", `${directory}:${classPath}`, "StreamsReference", directory]);
