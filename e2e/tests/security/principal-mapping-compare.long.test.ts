@@ -34,10 +34,11 @@ function der(tag: number, ...parts: Buffer[]): Buffer {
 
 const textOf = (characters: string[]) => fc.string({ unit: fc.constantFrom(...characters), maxLength: 6 });
 const ASCII = 'aabB1.  ,=+<>#;"\\/$\0\r\n'.split("");
-/** Without BMPString and non-ASCII T61String, which Java 17 garbles by reading them as UTF-8. */
 const value = fc.oneof(
   { weight: 4, arbitrary: textOf([...ASCII, "é", "名", "😀"]).map((text) => der(0x0c, Buffer.from(text))) },
   fc.tuple(fc.constantFrom(0x13, 0x14, 0x16, 0x1b), textOf(ASCII)).map(([tag, text]) => der(tag, Buffer.from(text))),
+  textOf([...ASCII, "é", "Ã", "©"]).map((text) => der(0x14, Buffer.from(text, "latin1"))),
+  textOf([...ASCII, "é", "名"]).map((text) => der(0x1e, Buffer.from(text, "utf16le").swap16())),
   fc.constantFrom(der(0x04, Buffer.from("ab")), der(0x1c, Buffer.from([0, 0, 0, 0x61]))),
 );
 const attribute = fc

@@ -90,12 +90,6 @@ const CASES: readonly fc.Arbitrary<Case>[] = [
     .map((text) => [`parse ${text}`, orError(() => String(parseTimestamp(text)))]),
 ];
 
-/** Before JDK 19, `Double.toString` may print more digits than needed, or not the closest ones (JDK-4511638). */
-function isOtherDigitsOfSameDouble(ours: string, java: string): boolean {
-  const isSameForm = ours.includes("E") && java.includes("E");
-  return isSameForm && Number(ours) === Number(java) && ours.length <= java.length;
-}
-
 describeWith(
   javaProgram("../../references/comparisons/sql/SqlValuesReference.java"),
   "SQL values and the JDK",
@@ -109,7 +103,7 @@ describeWith(
       expect(results).toHaveLength(cases.length);
       const differences = cases
         .map(([operation, ours], index) => ({ operation, ours, java: results[index] ?? "" }))
-        .filter(({ ours, java }) => ours !== java && !isOtherDigitsOfSameDouble(ours, java));
+        .filter(({ ours, java }) => ours !== java);
       expect(differences.slice(0, 10)).toEqual([]);
     });
   },

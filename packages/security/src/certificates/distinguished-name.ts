@@ -16,10 +16,7 @@ const KEYWORDS = new Map([
   ["0.9.2342.19200300.100.1.25", "DC"],
 ]);
 
-/**
- * By tag: UTF8String, PrintableString, T61String, IA5String, GeneralString and BMPString. Java 17 reads
- * all as UTF-8, which can give two subjects the same name.
- */
+/** By tag: UTF8String, PrintableString, T61String, IA5String, GeneralString and BMPString. */
 const ENCODINGS = new Map<number, "utf8" | "latin1" | "utf16be">([
   [0x0c, "utf8"],
   [0x13, "utf8"],
