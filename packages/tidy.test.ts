@@ -177,9 +177,7 @@ describe("tidy", () => {
     const bundled = sources.filter(
       (path) => /^(?:packages|apps\/(?:cli|server|vitrine))\//.test(path) && !isTest(path),
     );
-    // The library has its own bundle, which keeps its check of the Node version.
-    const library = "packages/streams/src/index.ts";
-    expect(bundled.filter((path) => /^import "(?:\.|@vitrine)/m.test(text(path)))).toEqual([library]);
+    expect(bundled.filter((path) => /^import "(?:\.|@vitrine)/m.test(text(path)))).toEqual([]);
   });
 
   test("every source file of a package belongs to a module", () => {
