@@ -318,6 +318,9 @@ overrides:
   '@confluentinc/schemaregistry>@google-cloud/kms': '-'
   '@confluentinc/schemaregistry>node-vault': '-'
 
+patchedDependencies:
+  kafkajs: aa77a437915bbb30e2466ab5a5c818eaffcd16a650b4d29bc515e58e84f3fed6
+
 importers:
 
   .:
@@ -695,7 +698,7 @@ importers:
         version: 3.0.1
       kafkajs:
         specifier: 'catalog:'
-        version: 2.2.4
+        version: 2.2.4(patch_hash=aa77a437915bbb30e2466ab5a5c818eaffcd16a650b4d29bc515e58e84f3fed6)
       ksqldb-client:
         specifier: 'catalog:'
         version: 1.0.5
@@ -9390,7 +9393,7 @@ snapshots:
 
   jsonata@2.3.4: {}
 
-  kafkajs@2.2.4: {}
+  kafkajs@2.2.4(patch_hash=aa77a437915bbb30e2466ab5a5c818eaffcd16a650b4d29bc515e58e84f3fed6): {}
 
   keygrip@1.1.0:
     dependencies:

@@ -112,6 +112,9 @@ overrides:
   "@confluentinc/schemaregistry>@azure/keyvault-keys": "-"
   "@confluentinc/schemaregistry>@google-cloud/kms": "-"
   "@confluentinc/schemaregistry>node-vault": "-"
+# KafkaJS sets a timer with a negative delay. Node uses 1 ms instead, as the patch does, but also prints a warning.
+patchedDependencies:
+  kafkajs: e2e/patches/kafkajs.patch
 # The npm package `node` unpacks its binary in an install script; nothing else may run one.
 allowBuilds:
   node: true
