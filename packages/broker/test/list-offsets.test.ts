@@ -47,6 +47,27 @@ test("B74 while the high watermark lags after an election, a timestamp search re
   expect([LATEST, T0 + 1, T0 + 11].map((timestamp) => send(client, timestamp, { replicaId: 3 }))).toEqual([2, 1, -1]);
 });
 
+test("B114 a partition that is listed twice is rejected in each place, and the others are served", () => {
+  const client = new TestClient(new SmallCluster());
+  for (const name of ["t", "u"]) client.createTopic(name, { replicas: [1] });
+  client.produce("u", at(T0));
+  const entry = (name: string, ...timestamps: number[]) => ({
+    name,
+    partitions: timestamps.map((timestamp) => ({ partitionIndex: 0, currentLeaderEpoch: -1, timestamp })),
+  });
+  const list = (...topics: ReturnType<typeof entry>[]) =>
+    client
+      .call(1, ApiKey.ListOffsets, 7, newListOffsetsRequest({ replicaId: -1, topics }))
+      .topics.flatMap(({ partitions }) => partitions)
+      .map(({ errorCode, offset }) => (errorCode === 0 ? offset : errorFromCode(errorCode).name));
+  expect(list(entry("t", LATEST, EARLIEST), entry("u", LATEST))).toEqual(["INVALID_REQUEST", "INVALID_REQUEST", 1]);
+  expect(list(entry("t", LATEST), entry("u", LATEST), entry("t", LATEST))).toEqual([
+    "INVALID_REQUEST",
+    1,
+    "INVALID_REQUEST",
+  ]);
+});
+
 test.each([
   ["fast", 0, 3 * SEARCHES_IN_FLIGHT_MAX],
   ["slow", REQUEST_MS, SEARCHES_IN_FLIGHT_MAX],

@@ -64,7 +64,9 @@ export function fetchEndOffsets(
       replicaId: -1,
       topics: led.map(({ name, partitions }) => ({
         name,
-        partitions: partitions.map((partitionIndex) => newListedPartition({ partitionIndex, timestamp: LATEST })),
+        partitions: [...new Set(partitions)].map((partitionIndex) =>
+          newListedPartition({ partitionIndex, timestamp: LATEST }),
+        ),
       })),
     });
   const call = { apiKey: ApiKey.ListOffsets, timeoutMs: END_OFFSETS_TIMEOUT_MS, requestOf };

@@ -10,6 +10,7 @@
  *   largest timestamp. The request is parked while the disk is searched. While the high watermark lags after an
  *   election, a match below it is returned; only an empty result fails as for -1.
  * - A special value that the request version does not define returns UNSUPPORTED_VERSION.
+ * - A partition that the request lists twice returns INVALID_REQUEST in each place (B114).
  * - A partition with the private tag of `key-ranges.ts` is searched for the offset ranges of a key instead.
  * - With `CONDITIONS_TAG`, it returns the latest records of keys (CW7).
  * - With `FETCH_STARTS_TAG`, it also returns where a client's connections began to fetch the partition.
@@ -67,6 +68,7 @@ export const listOffsets: Handler = (parts, request, from, reply) => {
   const fetchStarts = new FetchStarts(parts, body);
   // Only fetches count towards a byte rate.
   const hasQuota = () => isMetered(request, from) && parts.quotas.maxFetchBytes(quotaClient(request, from)) < Infinity;
+  const repeated = repeatedPartitions(body);
   let waiting = 1;
   const done = () => {
     waiting -= 1;
@@ -80,6 +82,10 @@ export const listOffsets: Handler = (parts, request, from, reply) => {
     const changed = changes && found ? parts.partitions.topicConfigWith(topic.name, changes) : null;
     const partitions = topic.partitions.map((requested) => {
       const response = newListOffsetsResponseListOffsetsPartitionResponse({ partitionIndex: requested.partitionIndex });
+      if (repeated.has(`${topic.name} ${requested.partitionIndex}`)) {
+        response.errorCode = errorCode("INVALID_REQUEST");
+        return response;
+      }
       if (!isKnown(requested.timestamp, request.apiVersion)) {
         response.errorCode = errorCode("UNSUPPORTED_VERSION");
         return response;
@@ -116,6 +122,17 @@ export const listOffsets: Handler = (parts, request, from, reply) => {
   });
   done();
 };
+
+/** B114. Returns each as its topic and index, such as "orders 0". An entry with a private tag is a query of its own. */
+function repeatedPartitions({ topics }: ListOffsetsRequest): ReadonlySet<string> {
+  const [seen, repeated] = [new Set<string>(), new Set<string>()];
+  for (const { name, partitions } of topics)
+    for (const { partitionIndex } of partitions.filter(({ unknownTags }) => !unknownTags?.length)) {
+      const key = `${name} ${partitionIndex}`;
+      (seen.has(key) ? repeated : seen).add(key);
+    }
+  return repeated;
+}
 
 function isKnown(timestamp: number, apiVersion: number): boolean {
   const since = KNOWN_SINCE.get(timestamp);

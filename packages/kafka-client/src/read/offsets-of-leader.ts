@@ -38,7 +38,12 @@ export async function offsetsOfLeader(engine: Engine, query: LeaderQuery): Promi
     timeoutMs,
     topics: Array.from(topics, ([name, rows]) => ({
       name,
-      partitions: rows.map(({ partition }) => ({ partitionIndex: partition, currentLeaderEpoch: -1, timestamp })),
+      // A broker rejects a partition that is listed twice.
+      partitions: Array.from(new Set(rows.map(({ partition }) => partition)), (partitionIndex) => ({
+        partitionIndex,
+        currentLeaderEpoch: -1,
+        timestamp,
+      })),
     })),
   });
   const options = { to: { node }, timeoutMs, ...(signal && { signal }), ...(longPoll && { longPoll }) };
