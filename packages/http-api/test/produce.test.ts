@@ -208,11 +208,19 @@ test("keys in the URL are decoded as browsers encode them, and invalid UTF-8 is 
   });
 });
 
+test("the hint for a batch of a Kafka REST proxy's type leads to one record for each envelope", async () => {
+  const h = await serve();
+  const batch = JSON.stringify({ records: [{ value: 1 }, { value: 2 }] });
+  const post = (type: string) => h.send("POST", "/topics/t/records", batch, { "content-type": type });
+  const advised = /Content-Type: ([\w/]+)/.exec((await post("application/vnd.kafka.json.v2+json")).text)![1]!;
+  expect((await post(advised)).json).toMatchObject({ offsets: [{ first_offset: 0, last_offset: 1 }] });
+});
+
 test("unsupported types and unknown parameters are rejected", async () => {
   const h = await serve();
   expect(await h.send("POST", "/topics/t/records", "<a/>", { "content-type": "text/xml" })).toMatchObject({
     status: 415,
-    json: { hint: "did you mean /values, which accepts any type?" },
+    json: { hint: expect.stringContaining("to store the whole body as one value, use /values") },
   });
   expect((await h.send("POST", "/topics/t/values?split=lines", "x", { "content-type": "image/png" })).status).toBe(415);
   expect(await h.send("POST", "/topics/t/values?ack=1", "x")).toMatchObject({

@@ -259,6 +259,8 @@ test.each([
 test("unencoded characters in a URL get a specific error", async () => {
   const text = await raw("GET /topics/t/records?key=Zoë HTTP/1.1\r\nHost: localhost\r\n\r\n", "half");
   expect(text).toContain("must be percent-encoded: ë, for example, is %C3%AB");
+  // Unlike -G, this option keeps the method and the body of a write.
+  expect(text).toContain("curl --url-query 'key=Zoë' URL");
 });
 
 test("an EventSource gets a retriable error as an event, and other clients get its status", async () => {

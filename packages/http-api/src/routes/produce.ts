@@ -367,7 +367,8 @@ async function produceRecords(request: WriteRequest, reply: FastifyReply, limits
       detail:
         "/records accepts envelopes as application/json, application/x-ndjson or application/json-seq, and rows " +
         `as text/csv, but not ${JSON.stringify(type.name)}`,
-      hint: "did you mean /values, which accepts any type?",
+      // /values would store a batch, such as one of a Kafka REST proxy's type, as a single value.
+      hint: "send envelopes with Content-Type: application/json; to store the whole body as one value, use /values",
     });
   const body = toUtf8(await readWholeBody(request, limits), type.charset);
   const waiting = chargeList(request, recordsExpansion([body], listOptions(request, options)));
