@@ -11,7 +11,7 @@ import { type ConnectOptions, openEngine } from "./connection.ts";
 import { KAFKA_TOOL_NAMES } from "./names.ts";
 import type { Tool, ToolIo } from "./tool.ts";
 
-/** The release whose tools these are compared with. */
+/** The release whose tools these implement. */
 const KAFKA_RELEASE = "4.3.0";
 
 const TOOLS: Record<(typeof KAFKA_TOOL_NAMES)[number], () => Promise<Tool>> = {
