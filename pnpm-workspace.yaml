@@ -10,7 +10,6 @@ catalog:
   "@codemirror/lint": 6.9.8
   "@codemirror/state": 6.7.6
   "@codemirror/view": 6.45.0
-  # 1.11 brings another librdkafka test suite, so `pnpm conformance` must first record it on both targets.
   "@confluentinc/kafka-javascript": 1.11.1
   "@confluentinc/schemaregistry": 1.10.1
   "@dagrejs/dagre": 3.1.5

@@ -41,7 +41,7 @@ export interface SuiteResult extends TestResult {
   readonly attempts: number;
 }
 
-/** Newest broker version of which the suite (2.15) has tests. */
+/** Newest broker version of which the suite (2.16) has tests. */
 const BROKER_VERSION = "4.2.0.0";
 /** The value in librdkafka's own CI. */
 const TIMEOUT_MULTIPLIER = 2;
