@@ -1,6 +1,7 @@
 /** Window definitions and suppression rules, with Java's factory methods. Durations are in milliseconds. */
 import { type ZoneRules, zoneRulesOf } from "@vitrine/formats/time-zone";
-import { Calendar, CALENDAR_UNITS, type CalendarUnit } from "../calendar/calendar.ts";
+import { Calendar } from "../calendar/calendar.ts";
+import { CALENDAR_UNITS, type CalendarUnit } from "../calendar/calendar-unit.ts";
 import { TopologyError } from "./errors.ts";
 import type { Window } from "./record.ts";
 

@@ -1,9 +1,9 @@
 /** Divides time into the days, weeks, months, quarters or years of a time zone. See SPEC.md. */
 import { instantOf, type ZoneRules } from "@vitrine/formats/time-zone";
 import type { Window } from "../api/record.ts";
+import type { CalendarUnit } from "./calendar-unit.ts";
 
-export const CALENDAR_UNITS = ["day", "week", "month", "quarter", "year"] as const;
-export type CalendarUnit = (typeof CALENDAR_UNITS)[number];
+export { CALENDAR_UNITS, type CalendarUnit } from "./calendar-unit.ts";
 
 const DAY_MS = 86_400_000;
 const MONTHS = { month: 1, quarter: 3, year: 12 };
