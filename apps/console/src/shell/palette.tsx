@@ -4,13 +4,13 @@ import { useNavigate } from "@tanstack/react-router";
 import { CornerDownLeft } from "lucide-react";
 import { Dialog as Radix } from "radix-ui";
 import type { KeyboardEvent } from "react";
-import { useDeferredValue, useEffect, useMemo, useRef, useState } from "react";
+import { lazy, Suspense, useDeferredValue, useEffect, useMemo, useRef, useState } from "react";
 import { toast } from "sonner";
 import { ADMINISTRATOR, denialReason, onTopic } from "../access/permission.ts";
 import { useAllows, useCreateTopicRequirement } from "../access/use-access.ts";
 import { useReadOnlyReason } from "../clusters/read-only.tsx";
 import { isCurrentCluster, sameSectionUrl, useClusters } from "../clusters/use-clusters.ts";
-import { ProcessDialog, type ProcessRequest } from "../features/brokers/process-dialog.tsx";
+import type { ProcessRequest } from "../features/brokers/process-dialog.tsx";
 import { actionButtons, actionsShown, actionDisabledReason } from "../features/brokers/process-actions.ts";
 import { useQueueCommands } from "../features/queues/use-queue-commands.ts";
 import { topicQuerySearch } from "../features/sql/topic-query.ts";
@@ -32,6 +32,11 @@ import type { Command } from "./command-rank.ts";
 import { manuals, navPages } from "./nav-pages.ts";
 import { useResourceCommands } from "./use-resource-commands.ts";
 
+// The palette is part of the first visit, which does not need this dialog.
+const ProcessDialog = lazy(async () => ({
+  default: (await import("../features/brokers/process-dialog.tsx")).ProcessDialog,
+}));
+
 /** The command palette (Ctrl/Cmd K): finds pages, resources and commands. */
 export function Palette({ open, onClose }: { open: boolean; onClose: () => void }) {
   const [request, setRequest] = useState<ProcessRequest | null>(null);
@@ -50,7 +55,7 @@ export function Palette({ open, onClose }: { open: boolean; onClose: () => void 
           </ModalContent>
         </Radix.Portal>
       </Radix.Root>
-      {request && <ProcessDialog request={request} onClose={() => setRequest(null)} />}
+      <Suspense>{request && <ProcessDialog request={request} onClose={() => setRequest(null)} />}</Suspense>
     </>
   );
 }
