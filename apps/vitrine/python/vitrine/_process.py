@@ -1,6 +1,5 @@
 """Runs `vitrine up --json` as a child process that cannot outlive this one."""
 
-import ctypes
 import json
 import os
 import socket
@@ -38,12 +37,11 @@ def require_libatomic() -> None:
     """Slim images lack this library, and the loader would only name its file."""
     if sys.platform != "linux":
         return
-    try:
-        ctypes.CDLL("libatomic.so.1")
-    except OSError:
-        raise VitrineError(
-            "Node needs libatomic.so.1. Run 'apt-get install libatomic1' or 'dnf install libatomic'."
-        ) from None
+    # The variable makes the loader list Node's libraries. Python may have its own copy, which Node does not find.
+    env = {**os.environ, "LD_TRACE_LOADED_OBJECTS": "1"}
+    libraries = subprocess.run([COMMAND[0], "--version"], env=env, capture_output=True).stdout
+    if b"libatomic.so.1 => not found" in libraries:
+        raise VitrineError("Node needs libatomic.so.1. Run 'apt-get install libatomic1' or 'dnf install libatomic'.")
 
 
 def node_environment() -> dict[str, str]:
@@ -57,7 +55,6 @@ def node_environment() -> dict[str, str]:
 
 class ClusterProcess:
     def __init__(self, args: Sequence[str], env: Mapping[str, str], stdin: str) -> None:
-        require_libatomic()
         # Node's IPC channel. The cluster stops and deletes its data when our end closes, even by SIGKILL.
         self._channel, child_end = socket.socketpair()
         CHANNELS.add(self._channel)
@@ -67,6 +64,7 @@ class ClusterProcess:
             input_file.write(stdin.encode())
             input_file.seek(0)
             try:
+                require_libatomic()
                 self._child = subprocess.Popen(
                     [*COMMAND, "up", "--ephemeral", "--port=0", "--json", *args],
                     stdin=input_file,
@@ -77,6 +75,9 @@ class ClusterProcess:
                     # Ctrl-C must not reach the cluster: fixtures may need it to clean up.
                     start_new_session=True,
                 )
+            except VitrineError:
+                self._channel.close()
+                raise
             except OSError as error:
                 self._channel.close()
                 raise VitrineError(f"Vitrine did not start: {error}; reinstall the wheel for this platform") from None
