@@ -36,6 +36,8 @@ const ABBREVIATION_HOURS = new Map(
 export const timeZone = boundedCache((id): TimeZone => {
   const fixedMs = fixedOffsetMs(id);
   if (fixedMs === undefined) return regionalZone(id);
+  if (Math.abs(fixedMs) > 18 * HOUR_MS)
+    throw new ValueError(`the time zone offset '${id}' is out of range; use one from '-18:00' to '+18:00'`);
   return {
     id,
     offsetMs: () => fixedMs,
@@ -49,7 +51,7 @@ export function checkInstant(ms: number | bigint): number {
 }
 
 function fixedOffsetMs(id: string): number | undefined {
-  const [, sign, hours, minutes = "0"] = /^(?:GMT|UTC?)?([+-])(0?\d|1[0-8])(?::?([0-5]\d))?$/.exec(id) ?? [];
+  const [, sign, hours, minutes = "0"] = /^(?:GMT|UTC?)?([+-])(\d\d?)(?::?([0-5]\d))?$/.exec(id) ?? [];
   const signedHours =
     sign === undefined ? ABBREVIATION_HOURS.get(id) : Number(`${sign}1`) * (Number(hours) + Number(minutes) / 60);
   return signedHours === undefined ? undefined : Math.round(signedHours * HOUR_MS) + 0;

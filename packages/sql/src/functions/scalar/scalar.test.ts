@@ -134,6 +134,8 @@ PARSE_DATE('2024', 'YYYY') == error: week-based
 FORMAT_DATE(FROM_DAYS(0), 'HH') == error: a DATE has no field H
 FORMAT_TIMESTAMP(FROM_UNIXTIME(0), 'yyyy-MM-ddTHH') == error: the letter T is not supported
 FORMAT_TIMESTAMP(FROM_UNIXTIME(0), 'HH', 'Mars/Base') == error: unknown time zone
+FORMAT_TIMESTAMP(FROM_UNIXTIME(0), 'HH', '+19:00') == error: out of range
+FORMAT_TIMESTAMP(FROM_UNIXTIME(0), 'HH', '-18:30') == error: out of range
 FROM_UNIXTIME(9223372036854775807) == error: out of range for TIMESTAMP
 TIMESTAMPADD(DAYS, 2147483647, FROM_UNIXTIME(0)) == error: out of range for TIMESTAMP
 DATEADD(HOURS, 23, FROM_DAYS(0)) == "1970-01-01"
