@@ -311,6 +311,13 @@ describe.each(OLDER_NODES)("on Node %s", (version) => {
   );
 });
 
+test("a Node without Temporal is rejected by the command and by a library", async () => {
+  for (const args of [`${VITRINE} --version`, `-e 'require("vitrine/streams")'`]) {
+    const { stderr } = await projects.get(TARBALL)!.run(`node --no-harmony-temporal ${args}`, 1);
+    expect(stderr).toContain("Vitrine needs a Node with the Temporal API");
+  }
+});
+
 describe("the installed command", () => {
   const user = () => projects.get(GIT_URL)!;
 
