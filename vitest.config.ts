@@ -9,7 +9,11 @@ process.env["SQLITE_USE_URI"] = "1";
 // For the tests that start the TypeScript compiler.
 Object.assign(process.env, GO_RUNTIME_ENV);
 
-const TEST_FILES = ["packages/**/*.test.ts", "apps/**/*.test.ts", "e2e/{bench,faults,references,tools}/**/*.test.ts"];
+const TEST_FILES = [
+  "packages/**/*.test.ts",
+  "apps/**/*.test.ts",
+  "e2e/{bench,faults,fixtures,references,tools}/**/*.test.ts",
+];
 /** Only Vite's module runner supports JSX and `vi.mock`. */
 const TRANSFORMED_FILES = ["apps/console/**/*.test.ts", "packages/storage/src/sqlite/recovery/open-directory.test.ts"];
 /** In a shared thread, `vi.getTimerCount()` also counts a timer that is set when an earlier file's socket closes. */
