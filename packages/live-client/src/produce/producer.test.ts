@@ -194,6 +194,14 @@ describe("a connection of its own (WB6)", () => {
     await Promise.all([write(), write()]);
     expect(sockets).toHaveLength(count);
   });
+
+  test("is not needed on a platform without WebSockets", async () => {
+    vi.stubGlobal("WebSocket", undefined);
+    const second = await (await start()).write();
+    await confirmRequest();
+    await confirmRequest();
+    expect(second).toEqual(WRITTEN);
+  });
 });
 
 describe("on a shared connection", () => {

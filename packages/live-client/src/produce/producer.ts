@@ -142,7 +142,7 @@ export class Producer {
     this.#isScheduled = false;
     const nowMs = performance.now();
     const isBusy = this.#pendingCalls > (this.#burstCalls >= BURST_CALLS ? 0 : 1);
-    if (!this.#connection && isBusy && nowMs >= this.#openAfterMs) this.#open();
+    if (!this.#connection && isBusy && nowMs >= this.#openAfterMs && typeof WebSocket !== "undefined") this.#open();
     const connection = this.#connection;
     const hasSocket = connection?.offers("produce") === true;
     const retryDenied = this.#mayRenew && this.#queue.takeDenied();
