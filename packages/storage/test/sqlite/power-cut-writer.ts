@@ -73,8 +73,12 @@ async function mixedLoad(): Promise<void> {
 
 /** Into a rollback journal, and back to a WAL. */
 async function largeCommits(): Promise<void> {
-  const hasJournal = () => readdirSync(dir).some((file) => file.endsWith("-journal"));
-  const hasWal = () => readdirSync(dir).some((file) => /^data-.*-wal$/.test(file));
+  // Only the active file counts. A sealed one keeps its empty WAL while a connection is open, or if two close at once.
+  const activeFileHas = (suffix: string) => {
+    const files = readdirSync(dir).toSorted();
+    return files.includes(files.findLast((file) => /^data-.*\.db$/.test(file)) + suffix);
+  };
+  const [hasJournal, hasWal] = [() => activeFileHas("-journal"), () => activeFileHas("-wal")];
   for (let commits = 0; commits < 3; commits = hasJournal() && !hasWal() ? commits + 1 : 0)
     await write(420_000, ORDERS);
   await untilFileDeleted(() => expire(ORDERS));
