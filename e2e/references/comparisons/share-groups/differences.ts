@@ -8,8 +8,6 @@ export const DIFFERENCES: Readonly<Record<string, Differences>> = {
   // Kafka fails with an unhandled exception; Vitrine reports the cause.
   "invalid-fields": {
     "an unknown acquire mode": { kafka: [KAFKA_FAILS], vitrine: ["request INVALID_REQUEST"] },
-    "fetching an unknown topic": { kafka: KAFKA_FAILS, vitrine: "fetch UNKNOWN_TOPIC_ID" },
-    "fetching no records of an unknown topic": { kafka: [KAFKA_FAILS], vitrine: ["fetch UNKNOWN_TOPIC_ID"] },
     "fetching an unknown group": { kafka: "fetch UNKNOWN_SERVER_ERROR", vitrine: "fetch UNKNOWN_TOPIC_OR_PARTITION" },
   },
   "session-partitions": {
@@ -42,8 +40,6 @@ export const DIFFERENCES: Readonly<Record<string, Differences>> = {
   heartbeats: {
     // The lost response may have had a new assignment, so Vitrine repeats it.
     "the assignment after a lost response": { kafka: null, vitrine: { topicPartitions: [] } },
-    // Vitrine stores an empty assignment, so that the next member does not wait for the assignment interval.
-    "an empty group's assignment is current": { kafka: false, vitrine: true },
   },
   assignments: {
     // Vitrine initializes the partitions' state in the same write as the join.
