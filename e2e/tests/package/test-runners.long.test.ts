@@ -12,9 +12,10 @@ import { ROOT } from "../../tools/run-command.ts";
 
 vi.setConfig({ testTimeout: 300_000, hookTimeout: INSTALL_TIMEOUT_MS });
 const REACT = "react@19.3.1 react-dom@19.3.1 @testing-library/react@16.3.3";
+/** happy-dom 21.1 logs a warning when its own Jest environment closes the window, and Jest fails the run for that. */
 const CURRENT_TOOLS =
   "jest@30.5.2 jest-environment-jsdom@30.5.2 @happy-dom/jest-environment@21.0.4 vitest@5.1.2 jsdom@31.3.0 " +
-  "happy-dom@21.1.2 typescript@5.9.3 @types/node@26.6.13 @playwright/test@1.66.1";
+  "happy-dom@21.0.4 typescript@5.9.3 @types/node@26.6.13 @playwright/test@1.66.1";
 /** Jest 29's jsdom lacks newer web APIs, and Vitest 3 combines Node's `fetch` with jsdom's AbortSignal. */
 const EARLIER_TOOLS = "jest@29.7.0 jest-environment-jsdom@29.7.0 vitest@3.2.4 jsdom@26.1.0";
 const JEST = "npx jest --runInBand --testTimeout 60000";
