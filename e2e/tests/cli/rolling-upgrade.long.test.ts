@@ -18,6 +18,7 @@ interface Origin {
 }
 
 const ORIGINS: readonly Origin[] = [
+  { release: "0.6.0", reported: "0.6.0", hasConditionalWrites: true },
   { release: "0.5.0", reported: "0.5.0", hasConditionalWrites: true },
   { release: "0.4.0", reported: "0.4.0", hasConditionalWrites: false },
   { release: "0.3.0", reported: UNREPORTED_RELEASE, hasConditionalWrites: false },
