@@ -82,7 +82,7 @@ export function parseHttpAccessOptions(raw: RawServerOptions): Outcome<HttpAcces
     if (origin === null)
       return failure(
         "--allow-origin must be one origin, such as http://localhost:5173, https://*.example.org or " +
-          `capacitor://localhost, without a path and optionally after "records:", not ${text}.`,
+          `capacitor://localhost, without a path and optionally after "admin:", not ${text}.`,
       );
     allowedOrigins.push(origin);
   }

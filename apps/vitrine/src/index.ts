@@ -33,8 +33,8 @@ export interface VitrineOptions {
   /** Topics, schemas, records, connectors, users and ACLs to create: the path of an init file, or its contents. */
   readonly init?: string | VitrineInit;
   /**
-   * Origins of the pages that may use the cluster, for example `["http://localhost:5173"]`. Default: under
-   * jsdom or happy-dom, the origin of the test's simulated page.
+   * Origins of the pages that may use the cluster's records, for example `["http://localhost:5173"]`. With the prefix
+   * `admin:`, they may use the whole API. Default: under jsdom or happy-dom, that of the test's simulated page.
    */
   readonly allowOrigins?: readonly string[];
   /** Turns on TLS, authentication and deny-by-default ACLs on every port. Default: false. */
@@ -181,7 +181,8 @@ export async function startVitrine(options: VitrineOptions = {}): Promise<Runnin
 /** jsdom and happy-dom send the `Origin` of their page, as a browser does. That of `about:blank` cannot be allowed. */
 function simulatedOrigins(): string[] {
   const origin = (globalThis as { location?: { readonly origin?: string } }).location?.origin ?? "";
-  return /^https?:/.test(origin) ? [origin] : [];
+  // The test's own requests, such as one that creates a topic, have this origin too.
+  return /^https?:/.test(origin) ? [`admin:${origin}`] : [];
 }
 
 /** Follows the convention of Kafka's container images: `num.partitions` becomes VITRINE_SET_NUM_PARTITIONS. */

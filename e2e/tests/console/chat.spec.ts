@@ -24,7 +24,7 @@ test("PC15 a hook that was denied loads after a grant, and is emptied by a sign-
   const origin = `http://localhost:${site.port}`;
   await using cluster = await startCluster({
     secure: true,
-    args: ["--brokers", "1", "--allow-origin", `records:${origin}`],
+    args: ["--brokers", "1", "--allow-origin", origin],
   });
   const post = (path: string, body: object) => cluster.json(path, { method: "POST", body: JSON.stringify(body) });
   await post("/topics/rooms/records", { key: "lunch", value: "hello" });

@@ -19,7 +19,7 @@ test.beforeAll(async () => {
   const { code } = (await bundle.generate({ format: "esm" })).output[0];
   const html = '<!doctype html><main></main><script type="module" src="page.js"></script>';
   site = await startFileServer((name) => (name === "page.js" ? code : html));
-  const origin = `records:http://localhost:${site.port}`;
+  const origin = `http://localhost:${site.port}`;
   cluster = await startCluster({
     args: ["--brokers", "1", "--allow-origin", origin],
     env: { VITRINE_SET_LOG_CLEANER_BACKOFF_MS: "100" },

@@ -24,7 +24,7 @@ test("pages wait for a table, follow it, and show it again after it was recreate
     (name) => built.get(name) ?? example(name).replaceAll("http://127.0.0.1:8080", cluster.url),
   );
   const origin = `http://localhost:${site.port}`;
-  await using cluster = await startCluster({ args: ["--brokers", "1", "--allow-origin", `records:${origin}`] });
+  await using cluster = await startCluster({ args: ["--brokers", "1", "--allow-origin", origin] });
   const run = async (body: string) => {
     const response = await cluster.fetch("/sql", { method: "POST", body });
     expect(response.status, await response.text()).toBe(200);

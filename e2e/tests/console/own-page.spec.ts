@@ -22,7 +22,7 @@ test.beforeAll(async () => {
   site = await startFileServer(
     (name) => generated.get(name) ?? example(name).replaceAll("http://127.0.0.1:8080", cluster.url),
   );
-  cluster = await startCluster({ args: ["--brokers", "1", "--allow-origin", `records:http://localhost:${site.port}`] });
+  cluster = await startCluster({ args: ["--brokers", "1", "--allow-origin", `http://localhost:${site.port}`] });
 });
 test.afterAll(async () => {
   await cluster?.stop();
@@ -49,7 +49,7 @@ test("an EventSource resumes after its server stops and starts again", async ({ 
     browserName === "firefox"
       ? codeBlocks("live.md").find(({ code }) => code.startsWith("function follow"))!.code
       : 'const follow = (url, show) => new EventSource(url + "?offset=earliest").addEventListener("records", show);';
-  const args = ["--brokers", "1", "--allow-origin", `records:http://localhost:${site.port}`];
+  const args = ["--brokers", "1", "--allow-origin", `http://localhost:${site.port}`];
   await using own = await startCluster({ args });
   await produce(own, "resumed", "before");
   generated.set(
@@ -135,7 +135,7 @@ test("React hooks show records, topics and groups, and a disallowed origin gets 
 
   const warning = page.waitForEvent("console", (message) => message.type() === "warning");
   await page.goto(`http://127.0.0.1:${site.port}/react.html?cluster=${cluster.url}`);
-  expect((await warning).text()).toContain(`--allow-origin records:http://127.0.0.1:${site.port}`);
+  expect((await warning).text()).toContain(`--allow-origin http://127.0.0.1:${site.port}`);
 });
 
 test("PC13 eight tabs without WebSockets all write, and get each other's records", async ({ context }) => {

@@ -20,7 +20,7 @@ let site: string;
 test.beforeAll(async () => {
   const [port] = await freePorts(1);
   site = `http://localhost:${port}`;
-  cluster = await startCluster({ secure: true, args: ["--brokers", "1", "--allow-origin", `records:${site}`] });
+  cluster = await startCluster({ secure: true, args: ["--brokers", "1", "--allow-origin", site] });
   shop = await cluster.createUser("shop", { role: "operator" });
   for (const topic of ["activity", "inbox"]) await cluster.fetch(`/topics/${topic}`, { method: "PUT" });
   const env = {

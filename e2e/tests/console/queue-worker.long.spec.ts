@@ -24,7 +24,7 @@ const html = () => `<!doctype html><output></output>
 
 test.beforeAll(async () => {
   site = await startFileServer(html);
-  cluster = await startCluster({ args: ["--brokers", "1", "--allow-origin", `records:http://localhost:${site.port}`] });
+  cluster = await startCluster({ args: ["--brokers", "1", "--allow-origin", `http://localhost:${site.port}`] });
 });
 test.afterAll(async () => {
   await cluster?.stop();

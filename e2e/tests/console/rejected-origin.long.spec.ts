@@ -12,7 +12,7 @@ test("the browser's console and status name a rejected origin, and the printed c
   await using site = await startFileServer(() => "<p>page</p>");
   const { run, shell } = await commandLine(() => ({ cwd: dir.path }));
   const originOf = (host: string) => `http://${host}:${site.port}`;
-  const flagOf = (host: string) => `--allow-origin records:${originOf(host)}`;
+  const flagOf = (host: string) => `--allow-origin ${originOf(host)}`;
   const status = async () => (await run(["status"])).stdout;
   try {
     await run(`up --detach --brokers 1 --port 0 --topic t ${flagOf("localhost")}`.split(" "));

@@ -25,7 +25,7 @@ test("the SQL tutorial runs as printed", async ({ page }) => {
   const html = blocks.find(({ language }) => language === "html")!.code;
   await using site = await startFileServer(() => html.replace(PRINTED_URL, cluster.url));
   const origin = `http://localhost:${site.port}`;
-  await using cluster = await startCluster({ args: ["--brokers", "1", "--allow-origin", `records:${origin}`] });
+  await using cluster = await startCluster({ args: ["--brokers", "1", "--allow-origin", origin] });
   const env = { ...process.env, B: cluster.url };
   const run = async (code: string) => {
     const script = `curl() { command curl -sS -w '%{http_code}' "$@"; }\n${code}`;

@@ -27,7 +27,7 @@ let site: FileServer;
 
 test.beforeAll(async () => {
   site = await startFileServer(() => HTML);
-  const args = ["--brokers", "1", "--allow-origin", `records:http://*.localhost:${site.port}`];
+  const args = ["--brokers", "1", "--allow-origin", `http://*.localhost:${site.port}`];
   cluster = await startCluster({ secure: true, args });
 });
 test.afterAll(async () => {

@@ -32,7 +32,7 @@ beforeAll(async () => {
     readFileSync(join(examples.dir, name), "utf8").replaceAll("http://127.0.0.1:8080", cluster.url);
   staticSite = `http://localhost:${stack.use(await startFileServer(read)).port}`;
   [nextPort] = (await freePorts(1)) as [number];
-  const origins = [staticSite, `http://localhost:${nextPort}`].flatMap((site) => ["--allow-origin", `records:${site}`]);
+  const origins = [staticSite, `http://localhost:${nextPort}`].flatMap((site) => ["--allow-origin", site]);
   cluster = stack.use(await startCluster({ args: ["--brokers", "1", ...origins] }));
   Object.assign(examples.env, { B: cluster.url, NEXT_PUBLIC_VITRINE_URL: cluster.url, NEXT_TELEMETRY_DISABLED: "1" });
   browser = stack.use(await launchChromium());

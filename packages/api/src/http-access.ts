@@ -26,8 +26,8 @@ export function readOrigin(text: string): string | null {
   return `${scheme}://${host}${isOwnPort ? "" : `:${port}`}`;
 }
 
-/** Before an allowed origin, it limits the origin's pages to reading and writing records. */
-export const RECORDS_ONLY = "records:";
+/** Before an allowed origin, it lets the origin's pages use the whole API. Without it, they only reach records. */
+export const ADMIN_ORIGIN = "admin:";
 
 /**
  * Normalizes an entry of `--allow-origin`, or returns null if it is invalid. `*` stands for the subdomains of a site,
@@ -35,11 +35,12 @@ export const RECORDS_ONLY = "records:";
  */
 export function readOriginRule(text: string): string | null {
   const rule = text.trim().toLowerCase();
-  const limit = rule.startsWith(RECORDS_ONLY) ? RECORDS_ONLY : "";
-  const pattern = rule.slice(limit.length).replace(/^(?!https?:)[^:]+:\/\/$/, "$&localhost");
+  const grant = rule.startsWith(ADMIN_ORIGIN) ? ADMIN_ORIGIN : "";
+  // The options that a data directory stores can name the default grant, `records:`.
+  const pattern = rule.replace(/^(?:admin|records):/, "").replace(/^(?!https?:)[^:]+:\/\/$/, "$&localhost");
   const hasWildcard = /^(?!https?:)[^:]+:\/\/\*\/?$|:\/\/\*\.(?:.+\.[a-z]|localhost(?:[:/]|$))/.test(pattern);
   const origin = hasWildcard ? readOrigin(pattern.replace("//*", "//x"))?.replace("//x", "//*") : readOrigin(pattern);
-  return origin ? limit + origin : null;
+  return origin ? grant + origin : null;
 }
 
 /** Parses a reverse proxy's path prefix, such as `/kafka`, or `""` for none. Returns null if it is invalid. */

@@ -47,7 +47,9 @@ test.each([
 
 test.each([
   ["https://*.Example.org:443/", "https://*.example.org"],
-  ["records:http://*.localhost:5173", "records:http://*.localhost:5173"],
+  ["Admin:http://*.localhost:5173", "admin:http://*.localhost:5173"],
+  ["admin:tauri://", "admin:tauri://localhost"],
+  ["records:http://*.localhost:5173", "http://*.localhost:5173"],
   ["capacitor://localhost", "capacitor://localhost"],
   ["tauri://", "tauri://localhost"],
   ["chrome-extension://abcdef", "chrome-extension://abcdef"],
@@ -55,7 +57,8 @@ test.each([
   ...[
     "*",
     "null",
-    "records:",
+    "admin:",
+    "records:admin:https://example.org",
     "file://",
     "https://",
     "https://*",

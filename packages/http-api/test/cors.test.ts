@@ -11,7 +11,7 @@ import { MemoryEngine } from "./memory-engine.ts";
 
 const SHOP = "http://localhost:5173";
 const page = { origin: SHOP, "sec-fetch-site": "same-site" };
-const shop = () => serve({ guard: { clusterId: "C1", token: "t", allowedOrigins: [SHOP] } });
+const shop = () => serve({ guard: { clusterId: "C1", token: "t", allowedOrigins: [`admin:${SHOP}`] } });
 
 const preflight = ({ app }: Harness, origin: string) =>
   app.inject({
@@ -120,7 +120,7 @@ test("a page can read the response of a stopping server, and its EventSource is 
 
 test("HS11: without security, a records-only origin reaches only the listed routes, and no internal topic", async () => {
   const { app, send } = await serve({
-    guard: { clusterId: "C1", token: "t", allowedOrigins: [`records:${SHOP}`] },
+    guard: { clusterId: "C1", token: "t", allowedOrigins: [SHOP] },
     services: () => ({}),
   });
   expect((await send("POST", "/topics/orders/records", { value: "first" }, page)).status).toBe(201);

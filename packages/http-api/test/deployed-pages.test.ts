@@ -5,7 +5,7 @@ import { TestSocket } from "./live-server.ts";
 import { startSite } from "./page-site.ts";
 
 const origin = "https://www.shop.test";
-const site = await startSite({}, ["records:https://*.shop.test"]);
+const site = await startSite({}, ["https://*.shop.test"]);
 const [topic, other] = [await site.newTopic(), await site.newTopic()];
 const RECORDS = `/topics/${topic}/records`;
 const POST = { method: "POST", body: '{"value":"sent"}' };

@@ -31,7 +31,7 @@ export function explainRejectedOrigin(reply: FastifyReply): void {
   const { headers, raw } = reply.request;
   const origin = readOrigin(headers.origin ?? "");
   if (origin === null || !headers["user-agent"]?.startsWith("Mozilla/")) return;
-  const advice = `Vitrine rejects this origin; add --allow-origin records:${origin} to its options`;
+  const advice = `Vitrine rejects this origin; add --allow-origin ${origin} to its options`;
   reply.header("access-control-allow-origin", advice);
   if (raw.httpVersionMajor === 1) reply.raw.statusMessage = advice;
 }

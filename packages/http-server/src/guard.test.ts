@@ -72,7 +72,7 @@ test.each([
   [
     "http://127.0.0.1:5173",
     "http://127.0.0.1:5173",
-    "Vitrine rejects this origin; add --allow-origin records:http://127.0.0.1:5173 to its options",
+    "Vitrine rejects this origin; add --allow-origin http://127.0.0.1:5173 to its options",
   ],
   ["null", "Mozilla/5.0", undefined],
   ["http://a.test $(id)", "Mozilla/5.0", undefined],
@@ -145,7 +145,7 @@ test("a signed-out caller has no permissions, and the start-up token only contro
 });
 
 test("a records-only origin is limited on a server without security (HS11)", async () => {
-  const app = serve({ access: { allowedOrigins: [`records:${PAGE}`] } });
+  const app = serve({ access: { allowedOrigins: [PAGE] } });
   app.get("/topics/:topic", { config: { permission: [{ operation: "READ", on: "TOPIC", param: "topic" }] } }, () => "");
   for (const [url, status] of [
     ["/topics/a", 200],

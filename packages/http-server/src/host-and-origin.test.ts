@@ -111,7 +111,7 @@ test("the error identifies a proxy that does not forward the Host header", () =>
 });
 
 test.each([
-  ["http://localhost:3000", "--allow-origin records:http://localhost:3000 (for a standalone broker, set"],
+  ["http://localhost:3000", "--allow-origin http://localhost:3000 (for a standalone broker, set"],
   ["null", "serve it over HTTP"],
 ])("a page from %s gets a hint", (origin, hint) => {
   const headers = { host: "127.0.0.1:8080", origin };
@@ -124,7 +124,8 @@ test.each([
   ["https://x.staff.shop.test", "all"],
   ["https://blog.staff.shop.test", "records"],
   ["https://kafka.shop.test", "all"],
-  ["moz-extension://1-2", "records"],
+  ["moz-extension://1-2", "all"],
+  ["chrome-extension://abc", "records"],
   ["https://shop.test", "none"],
   ["https://othershop.test", "none"],
   ["https://b.shop.test.other.test", "none"],
@@ -133,10 +134,11 @@ test.each([
 ])("HS10: the access of %s is %s", (origin, expected) => {
   const limited = ["https://*.shop.test", "https://blog.staff.shop.test", "moz-extension://*"];
   const allowedOrigins = [
-    "moz-extension://*",
-    "https://*.staff.shop.test",
-    ...limited.map((one) => `records:${one}`),
-    "https://a.shop.test",
+    "admin:https://*.staff.shop.test",
+    ...limited,
+    "chrome-extension://*",
+    "admin:moz-extension://*",
+    "admin:https://a.shop.test",
   ];
   const shop = accessRules({ allowedHosts: ["kafka.shop.test"], allowedOrigins });
   const headers = { host: "kafka.shop.test", origin };
@@ -174,9 +176,9 @@ test.each([
 test.each([
   ["http://vitrine.lan", "localhost", "reverse proxy"],
   ["https://vitrine.lan", "localhost", "reverse proxy"],
-  ["http://vitrine.lan:81", "vitrine.lan", "records:http://vitrine.lan:81"],
-  ["http://localhost:81", "vitrine.lan", "records:http://localhost:81"],
-  ["http://shop.test", "localhost", "records:http://shop.test"],
+  ["http://vitrine.lan:81", "vitrine.lan", "http://vitrine.lan:81"],
+  ["http://localhost:81", "vitrine.lan", "http://localhost:81"],
+  ["http://shop.test", "localhost", "http://shop.test"],
   ["null", "localhost", "file"],
   ["x".repeat(201), "localhost", `"${"x".repeat(200)}"`],
 ])("a rejected origin gets the advice that fits it (%#)", (origin, host, advice) => {

@@ -3,7 +3,7 @@
  * and cross-site requests. curl sends no browser headers and is accepted.
  */
 import type { IncomingHttpHeaders } from "node:http";
-import { httpProblem, readOrigin, RECORDS_ONLY } from "@vitrine/api";
+import { ADMIN_ORIGIN, httpProblem, readOrigin } from "@vitrine/api";
 import type { AllowedHostChanges, Problem } from "@vitrine/api";
 
 export interface AccessOptions {
@@ -50,10 +50,10 @@ export function accessRules(options: AccessOptions, changes?: AllowedHostChanges
     hostAdvice: options.allowedHostsFile === undefined ? FLAG_ADVICE : BUNDLE_ADVICE,
     origins: (options.allowedOrigins ?? [])
       .map((rule) => {
-        const isRecordsOnly = rule.startsWith(RECORDS_ONLY);
-        return { pattern: rule.slice(isRecordsOnly ? RECORDS_ONLY.length : 0).toLowerCase(), isRecordsOnly };
+        const isRecordsOnly = !rule.startsWith(ADMIN_ORIGIN);
+        return { pattern: rule.slice(isRecordsOnly ? 0 : ADMIN_ORIGIN.length).toLowerCase(), isRecordsOnly };
       })
-      .toSorted((a, b) => fixedLength(b) - fixedLength(a) || Number(b.isRecordsOnly) - Number(a.isRecordsOnly)),
+      .toSorted((a, b) => fixedLength(b) - fixedLength(a) || Number(a.isRecordsOnly) - Number(b.isRecordsOnly)),
   };
 }
 
@@ -126,7 +126,7 @@ function originHint(rules: AccessRules, origin: string, host: string): string {
   const name = readOrigin(origin);
   if (name === null)
     return "a page opened from a file or in a sandbox has no origin that can be allowed: serve it over HTTP";
-  return `start the server with --allow-origin records:${name} (for a standalone broker, set vitrine.http.allowed.origins)`;
+  return `start the server with --allow-origin ${name} (for a standalone broker, set vitrine.http.allowed.origins)`;
 }
 
 function rejection(status: number, slug: string, title: string, detail: string): Problem {

@@ -189,7 +189,7 @@ export function recordsOnlyRouteDenial(request: FastifyRequest): Problem | null 
 
 export function notForOrigin(feature: string): Problem {
   const detail = `pages from this origin may only read and write records, and cannot use ${feature}`;
-  const hint = 'send this request from your backend, or remove "records:" from the origin in --allow-origin';
+  const hint = "send this request from your backend, or allow the origin with --allow-origin admin:ORIGIN";
   return httpProblem({ status: 403, slug: "records-only-origin", title: "Not allowed for this origin", detail, hint });
 }
 

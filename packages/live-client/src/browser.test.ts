@@ -70,9 +70,7 @@ test.each([
     expect(warn).toHaveBeenCalledTimes(count);
     await tick(4_000);
   }
-  expect(/--allow-origin (\S+)\?/.exec(String(warn.mock.lastCall))?.[1]).toBe(
-    hasFlag ? `records:${origin}` : undefined,
-  );
+  expect(/--allow-origin (\S+)\?/.exec(String(warn.mock.lastCall))?.[1]).toBe(hasFlag ? origin : undefined);
 });
 
 test.each([4000, CLOSE_UNAUTHENTICATED])(

@@ -212,9 +212,7 @@ function warnIfUnreachable(socket: LiveSocket, url: string, origin: string | und
     if (state !== "waiting" || isUnauthorized || attempt < 4) return;
     stop();
     const allow =
-      origin === undefined || url.startsWith(origin)
-        ? ""
-        : `, and was it started with --allow-origin records:${origin}`;
+      origin === undefined || url.startsWith(origin) ? "" : `, and was it started with --allow-origin ${origin}`;
     const trust = url.startsWith("https") ? " with a trusted certificate" : "";
     console.warn(`Vitrine cannot be reached at ${url}; retrying. Is it running${trust}${allow}?`);
   });

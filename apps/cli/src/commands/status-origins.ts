@@ -1,5 +1,5 @@
 /** The commands that allow the rejected origins in `vitrine status`. */
-import { type ProblemList, readOrigin, RECORDS_ONLY } from "@vitrine/api";
+import { type ProblemList, readOrigin, readOriginRule } from "@vitrine/api";
 import { readLastRun, restartCommand } from "@vitrine/app-server/last-run";
 
 /** Each origin has its own command, because any site that the user visits can appear in the list. */
@@ -11,8 +11,8 @@ export function originLines({ problems }: ProblemList, dataDir: string, supervis
   return evidence.flatMap((line) => {
     const origin = readOrigin(/^Pages from (\S+) need/.exec(line)?.[1] ?? "");
     if (origin === null) return [];
-    const isRemembered = known.some((rule) => readOrigin(rule.replace(RECORDS_ONLY, "")) === origin);
-    const allowOrigin = isRemembered ? known : [...known, RECORDS_ONLY + origin];
+    const isRemembered = known.some((rule) => readOriginRule(rule) === origin);
+    const allowOrigin = isRemembered ? known : [...known, origin];
     return [`If ${origin} is your page, run: ${restartCommand({ allowOrigin }, dataDir)}`];
   });
 }

@@ -3,7 +3,7 @@ import type { Command } from "commander";
 
 const ALLOWED_HOST = "additional host name to accept in HTTP requests, such as a reverse proxy's; repeatable";
 export const ALLOW_ORIGIN =
-  "browser origin to allow (CORS), such as https://*.example.org; records:ORIGIN allows only records; repeatable";
+  "origin whose pages may use records (CORS), such as https://*.example.org; admin:ORIGIN allows all; repeatable";
 const PATH_PREFIX =
   "path under which a reverse proxy serves the gateway, such as /kafka; the proxy may keep or strip it";
 export const COMMAND_CONFIG =

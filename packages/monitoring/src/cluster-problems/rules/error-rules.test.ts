@@ -93,7 +93,7 @@ test("rejected origins form one problem at once, with the latest first (PB29)", 
     .map((count) => ({ ...count, id: "1/http/0/cluster/", broker: 1, via: "http" as const }));
   expect([...new ErrorRules().findings(rows, { nodes: [], hasQuorum: true }, 3_000)]).toMatchObject([
     {
-      evidence: ["http://b.test", "http://a.test"].map((one) => `Pages from ${one} need --allow-origin records:${one}`),
+      evidence: ["http://b.test", "http://a.test"].map((one) => `Pages from ${one} need --allow-origin ${one}`),
     },
   ]);
 });

@@ -139,7 +139,7 @@ function originFinding(all: readonly ClientErrorFields[]): Finding {
     ...finding(all),
     part: "origins",
     title: "Pages are rejected because their origin is not allowed",
-    evidence: Array.from(origins, (origin) => `Pages from ${origin} need --allow-origin records:${origin}`),
+    evidence: Array.from(origins, (origin) => `Pages from ${origin} need --allow-origin ${origin}`),
     nextStep:
       "If a page is yours, add its flag to the server's options; otherwise do nothing. If it is the console behind " +
       "a proxy, forward the Host header instead.",
