@@ -73,6 +73,8 @@ test("a member that left cannot commit offsets in a transaction, but the partiti
   });
   const asItIs = { member_id: b.member_id, generation: b.generation, instance_id: "b" };
   expect((await run("left-done", { left: read }, { left: asItIs })).status).toBe(200);
+  expect((await run("left-done", { left: read })).status).toBe(409);
+  expect((await callJson(cluster, "DELETE", "/groups/left/members/b")).status).toBe(200);
   expect((await run("left-done", { left: read })).status).toBe(200);
   expect(await countOf("left-done")).toBe(3);
 });

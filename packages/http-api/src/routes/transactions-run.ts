@@ -43,9 +43,9 @@ export function transactionRunRoutes(routes: RouteList, gate: TailGate): void {
       '"offsets":{"billing":{"orders":{"0":42}}}}: /records envelopes, each with a topic, and for each group the ' +
       'next offset to read. "members":{"billing":"m1"} commits the offsets of billing as its member m1, ' +
       'identified by its name in paths or by {"member_id":"...","generation":7}. If that member has left the ' +
-      "group or lost the partitions, the response is 404 or 409 and nothing is committed. Consumers see the whole " +
-      "transaction or, if the response is an error, none of it. Consumers with `isolation=uncommitted` see the " +
-      "records before the commit.",
+      "group or lost the partitions, the response is 404 or 409 and nothing is committed. A group that is not in " +
+      "`members` must have no members, or the response is 409. Consumers see the whole transaction or, if the " +
+      "response is an error, none of it. Consumers with `isolation=uncommitted` see the records before the commit.",
     querystring: RunQuery,
     body: bodies({ "application/json": RunTransactionBody }),
     response: replies({ 200: RunTransactionReply }, [400, 403, 404, 409, 413, 422, 429, 502, 503, 504, 507]),

@@ -45,7 +45,7 @@ interface Part {
 }
 
 export interface TransactionTerms {
-  /** The member that commits each group's offsets. Without one, the coordinator always accepts them. */
+  /** The member that commits each group's offsets. A group that is not listed must have no members. */
   readonly members: ReadonlyMap<string, MemberIdentity>;
   readonly timeoutMs: number;
   readonly writerName: string;
@@ -69,8 +69,10 @@ export async function runTransaction(
       // transaction.
       await Promise.allSettled(writes);
       written = (await Promise.all(writes)).flat();
-      for (const [group, of] of Map.groupBy(offsets, (offset) => offset.group))
+      for (const [group, of] of Map.groupBy(offsets, (offset) => offset.group)) {
         await sendOffsets(producer, group, members.get(group), of);
+        if (!members.has(group)) await requireNoMembers(engine, group);
+      }
       // A caller that gave up restarts from the committed offsets, so this work must not be committed too.
       if (!isWanted()) throwProblem(callerGone());
     } catch (error) {
@@ -156,6 +158,19 @@ async function sendOffsets(
     if (member) fail(notCommitted(error, { group, member: member.member }, { topic, partition }));
     rejectAs(error, message, { group });
   }
+}
+
+/**
+ * A coordinator accepts transactional offsets without a member at any time, even for partitions that a member is
+ * processing. Call this after the offsets were sent: a member that joins later waits for them and starts there, whereas
+ * one that joined between an earlier check and the offsets would process the same records again.
+ */
+async function requireNoMembers(engine: Engine, group: string): Promise<void> {
+  const found = await new Admin(engine).findGroup(group);
+  if (found === null || found.members.length === 0) return;
+  const detail = `group ${group} has members, and only the owner of a partition may commit its offset`;
+  const hint = `name the member that read the records, as in "members":${JSON.stringify({ [group]: "m1" })}`;
+  rejectAs("NON_EMPTY_GROUP", detail, { group, hint });
 }
 
 function callerGone(): Problem {
