@@ -57,7 +57,6 @@ catalog:
   cross-spawn: 8.0.0
   csv-parse: 7.0.3
   diff: 10.0.1
-  eventsource-parser: 4.1.5
   fast-check: 5.0.1
   fastify: 5.12.10
   gifenc: 1.0.3

@@ -66,7 +66,7 @@ test("server-sent events do not depend on chunk boundaries", async () => {
   const stream =
     ': hello\r\nretry: 2000\n\nid: e:1\nevent: snap\ndata: {"a":1}\n\ndata: one\ndata: two\n\nevent: nothing\n\n';
   await fc.assert(
-    fc.property(fc.array(fc.nat({ max: stream.length }), { maxLength: 8 }), async (cuts) => {
+    fc.asyncProperty(fc.array(fc.nat({ max: stream.length }), { maxLength: 8 }), async (cuts) => {
       const edges = [0, ...cuts.toSorted((a, b) => a - b), stream.length];
       const chunks = edges.slice(1).map((to, index) => Buffer.from(stream.slice(edges[index], to)));
       const events = await Array.fromAsync(sseEvents(ReadableStream.from(chunks)));
@@ -74,6 +74,30 @@ test("server-sent events do not depend on chunk boundaries", async () => {
         { type: "snap", data: '{"a":1}', id: "e:1" },
         { type: "message", data: "one\ntwo", id: "e:1" },
       ]);
+    }),
+  );
+});
+
+test("server-sent events keep their text, however their lines end and their bytes are split", async () => {
+  const line = fc.string({ unit: fc.constantFrom("a", " ", ":", "é", "😀", "\u2028", "data: ") });
+  const event = fc.record({ type: fc.constantFrom("snap", "rows"), lines: fc.array(line, { minLength: 1 }) });
+  await fc.assert(
+    fc.asyncProperty(fc.array(event), fc.constantFrom("\n", "\r\n"), fc.nat(40), async (sent, end, extraBytes) => {
+      const lines = sent.flatMap(({ type, lines: data }, id) => [
+        `event:${type}`,
+        "database: ignored",
+        ...data.map((text) => `data: ${text}`),
+        `id: ${id}`,
+        "",
+      ]);
+      const bytes = Buffer.from([...lines, "data: unfinished", ""].join(end));
+      const size = 1 + extraBytes;
+      const chunks = Array.from({ length: Math.ceil(bytes.length / size) }, (_, at) =>
+        bytes.subarray(at * size, (at + 1) * size),
+      );
+      expect(await Array.fromAsync(sseEvents(ReadableStream.from(chunks)))).toEqual(
+        sent.map(({ type, lines: data }, id) => ({ type, data: data.join("\n"), id: `${id}` })),
+      );
     }),
   );
 });
@@ -90,7 +114,7 @@ test("an endless server-sent line is rejected, and its stream is cancelled", asy
     pull: (controller) => controller.enqueue(Buffer.alloc(100, "x")),
     cancel: () => cancelled.resolve(),
   });
-  await expect(Array.fromAsync(sseEvents(endless, 1_000))).rejects.toThrow("exceeded max buffer size");
+  await expect(Array.fromAsync(sseEvents(endless, 1_000))).rejects.toThrow("exceeds 1000 characters");
   await cancelled.promise;
 });
 
