@@ -50,6 +50,7 @@ export const SLOW_UNIT_FILES: readonly string[] = [
   "packages/broker/test/listener/tls.test.ts",
   "packages/broker/test/setting-ranges.test.ts",
   "packages/broker/test/share-queue-safety.test.ts",
+  "packages/broker/test/share-retention.test.ts",
   "packages/connect/test/apache-workers.test.ts",
   "packages/connect/test/configuration.test.ts",
   "packages/connect/test/tasks.test.ts",

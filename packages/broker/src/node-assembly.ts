@@ -187,7 +187,13 @@ export class NodeAssembly {
       options,
     );
     this.parts = parts;
-    this.cleaner = new LogCleaner(runtime, this.partitions, parts.purgeLimits, parts.compactionRequests);
+    this.cleaner = new LogCleaner(
+      runtime,
+      this.partitions,
+      parts.purgeLimits,
+      parts.compactionRequests,
+      parts.shares.retention,
+    );
     const reporter = new ReplicaReporter({ ...parts, image, brokerEpoch });
     this.discards = new DiscardReporter(runtime, parts.channel, brokerEpoch);
     this.#effects = new PartitionEffects(runtime, {

@@ -156,7 +156,7 @@ test("SH24 a released batch that was compacted away is passed (KAFKA-17351)", ()
   expect(a.fetch({ maxRecords: 1 })).toEqual(["1-1 x1"]);
   a.ack([[1, 1, ACCEPT]]);
   expect(queue.storedStartOffset()).toBe(2);
-  expect(queue.describe()).toMatchObject({ totals: { accepted: 1, lost: 1 } });
+  expect(queue.describe()).toMatchObject({ totals: { accepted: 1, lost: 0 } });
 });
 
 test("SH21 records below a new log start offset are skipped and counted", () => {

@@ -109,20 +109,7 @@ test("SH50 SH51 a queue lists delays that no worker has read, and Kafka's share 
   expect(queue.describe({ list: "delayed", listMax: 5 })).toMatchObject({ waiting: 1, records: [{ offset: 2 }] });
 });
 
-test.for(["add", "release"])("SH52 a new leader's retention keeps a job that was delayed on %s", (step) => {
-  const queue = start({ topicConfigs: { "retention.ms": "2000" } }, { tailBytesMax: 1 });
-  add(queue, [step === "add" ? 4_000 : 0, 0]);
-  if (step === "release") queue.settle(queue.receive()[0], { type: "release", delayMs: 4_000, reason: null });
-  queue.failOver();
-  queue.cluster.pass(6_000);
-  const receipts = queue.receive();
-  expect(receipts).toMatchObject([{ offset: 0 }]);
-  queue.settle(receipts[0], ACCEPT);
-  queue.cluster.pass(2_000);
-  expect(queue.describe()).toMatchObject({ totals: { accepted: 1, failed: 0, lost: 1 } });
-});
-
-test("B93 SH56 a preview of retention.ms stops at locked and delayed jobs, and one of retention.bytes does not", () => {
+test("B93 SH56 a preview of retention.ms stops at the oldest open job, and one of retention.bytes does not", () => {
   const queue = start();
   for (const delayMs of [0, 0, 0, HOUR_MS, 0]) add(queue, [delayMs]);
   const [accepted, locked] = queue.receive(2, HOUR_MS);
@@ -131,8 +118,19 @@ test("B93 SH56 a preview of retention.ms stops at locked and delayed jobs, and o
   queue.cluster.pass(1_000);
   expect([preview(queue, "retention.ms", 1), preview(queue, "retention.bytes", 0)]).toEqual([1, 4]);
   queue.settle(locked, ACCEPT);
-  expect(preview(queue, "retention.ms", 1)).toBe(3);
+  queue.cluster.pass(1_000);
+  expect(preview(queue, "retention.ms", 1)).toBe(2);
   expect(queue.describe()).toMatchObject({ waiting: 2, delayed: 1, totals: { failed: 0, lost: 0 } });
+});
+
+test("SH52 a Kafka share group holds only the records that HTTP workers have locked or delayed", () => {
+  const queue = start({ configs: {}, topicConfigs: { "retention.ms": "2000" } });
+  queue.write([1, 1, 1]);
+  const [returned, delayed] = queue.receive(2);
+  queue.settle(returned, { type: "return" });
+  queue.settle(delayed, { type: "release", delayMs: HOUR_MS, reason: null });
+  queue.cluster.pass(4_000);
+  expect(queue.describe()).toMatchObject({ startOffset: 1, delayed: 1, waiting: 1, totals: { lost: 1 } });
 });
 
 test("SH56 a preview does not wait for an unavailable coordinator, and reports what could be deleted", () => {
@@ -162,6 +160,7 @@ test("SH53 an unavailable coordinator does not stop the retention of a topic wit
   const topics = [{ name: "plain", numPartitions: -1, replicationFactor: -1, assignments, configs }];
   client.call(leader, ApiKey.CreateTopics, 7, { topics, timeoutMs: 5_000, validateOnly: false });
   queue.write([1]);
+  queue.settle(queue.receive()[0], ACCEPT);
   cluster.pass(3_000);
   holdBack(queue, ({ apiKey }) => apiKey === ApiKey.DescribeShareGroupOffsets);
   for (const name of ["jobs", "plain"]) add(queue, [HOUR_MS], name);

@@ -21,6 +21,11 @@ export const QUEUE_LIMITS = {
 /** A record header: queues deliver the record no earlier than this many milliseconds after its timestamp. */
 export const DELAY_HEADER = "vitrine-delay-ms";
 
+/** The consumer group whose offsets in a queue's dead-letter topic are those of its oldest dead jobs. */
+export function redriveGroup(queue: string): string {
+  return `${queue}.redrive`;
+}
+
 /** On an ApiVersions request: a broker echoes it if it supports the actions "reopen" and "run_now". */
 export const JOB_CONTROL = "job_control";
 
@@ -67,8 +72,8 @@ export type SettleAction =
   | { readonly type: "return" }
   /** Ends the record's delay. It needs no receipt: only the offset counts. "redelivered" means that it is locked. */
   | { readonly type: "run_now" }
-  /** The offset has no record for this queue. With `isRemoved` the log has none either, so it counts as lost. */
-  | { readonly type: "gap"; readonly isRemoved?: boolean };
+  /** The offset has no record for this queue. */
+  | { readonly type: "gap" };
 
 /**
  * A ShareAcknowledge request has the tag `{"type":"settle"}`, and an array of settlements on each partition. The

@@ -112,7 +112,7 @@ export function queueContract(served: () => Served, brokers: "vitrine" | "kafka"
     );
   });
 
-  test("QU11 offsets that compaction removed are skipped, and counted as lost", async () => {
+  test("QU11 offsets that compaction removed are skipped, and are not lost jobs", async () => {
     const config = { "cleanup.policy": "compact", "segment.ms": "100", "min.cleanable.dirty.ratio": "0.001" };
     await createTopic(served(), "compacted", { config });
     const write = (records: object[]) => callJson(served(), "POST", "/topics/compacted/records", records);
@@ -124,11 +124,13 @@ export function queueContract(served: () => Served, brokers: "vitrine" | "kafka"
       return (await valuesOf(served(), "compacted"))[1] === "last";
     };
     await waitFor(isCompacted, { what: "compaction", everyMs: 200 });
+    // Apache Kafka has no queues on compacted topics (QK13).
+    await callJson(served(), "PATCH", "/topics/compacted/config", { "cleanup.policy": "delete" });
     const queue = await queueOf("compacted").create({ max_in_flight: 100 });
     const jobs = [...(await queue.take(1)), ...(await queue.take(1))];
     expect(values(jobs)).toEqual(["first", "last"]);
     await queue.acceptAll(jobs);
-    await queue.expectState({ accepted: counted(2), in_flight: counted(0), failed: counted(0), lost: counted(300) });
+    await queue.expectState({ accepted: counted(2), in_flight: counted(0), failed: counted(0), lost: counted(0) });
   });
 
   test("KAFKA-20183 any name is a queue name, and records arrive as the read routes show them", async () => {

@@ -16,6 +16,13 @@ export const KAFKA_QUEUE_SETTINGS = {
 export function kafkaLimits(served: () => Served, bootstrapServers: () => string): void {
   const { queueOf, filledQueue, deleteTopic } = queuesAt(served);
 
+  test("QK13 a compacted topic gets no queue, and dead letters do not expire", async () => {
+    await callJson(served(), "PUT", "/topics/by-key", { config: { "cleanup.policy": "compact" } });
+    expect(await callJson(served(), "PUT", "/queues/by-key", {})).toMatchObject({ status: 501 });
+    await queueOf("kept").create();
+    expect(await (await served().fetch("/topics/kept.dead/config")).text()).toMatch(/"retention\.ms"[^}]*"-1"/);
+  });
+
   test("QK9 what Kafka cannot do returns 501 with the reason, and changes nothing", async () => {
     const queue = await filledQueue("limited", 1, { paused: false, backoff_ms: 0 });
     const [job] = await queue.take(1);

@@ -55,7 +55,7 @@ const JobCounts = {
   delayed: Count("jobs whose delay has not ended"),
   accepted: Count("jobs accepted so far"),
   failed: Count("jobs rejected or out of deliveries so far"),
-  lost: Count("offsets that retention, compaction or a record deletion removed before they were processed"),
+  lost: Count("offsets that retention.bytes or a record deletion removed before they were processed"),
   oldest_age_ms: Count("age of the oldest waiting job, or 0 if none is waiting"),
   failed_attempts: Type.Optional(Count("releases, rejections and expired locks so far")),
   last_error: Type.Optional(

@@ -37,7 +37,9 @@ function setUp(settings: Settings = {}, topicName = "t") {
   const runtime = host.runtime({ clean });
   const limits = new PurgeLimits(runtime, host.partitions, () => host.image);
   const requested = new CompactionRequests(runtime, host.partitions, () => host.image);
-  const cleaner = new LogCleaner(runtime, host.partitions, limits, requested);
+  const cleaner = new LogCleaner(runtime, host.partitions, limits, requested, {
+    limit: (_, upTo, onLimit) => onLimit(upTo, ""),
+  });
   /** Returns the ranges that the turn surveyed. */
   const tick = (afterMs = 0) => {
     host.nowMs += afterMs;

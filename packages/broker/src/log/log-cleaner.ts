@@ -21,9 +21,10 @@ import type { Partition } from "@vitrine/replication";
 import type { CompactionRequests, RequestedRun } from "./compaction-requests.ts";
 import { CompactionStats } from "./compaction-stats.ts";
 import { DirtyRanges } from "./dirty-ranges.ts";
-import { cleanedOffsetOf, type PurgeLimits } from "./purge-limits.ts";
+import { cleanedOffsetOf, type PurgeLimits, stableEndOf } from "./purge-limits.ts";
 import { partitionLogKey, type Partitions } from "../replicas/partitions.ts";
 import type { CleanResult, Runtime } from "../runtime/runtime.ts";
+import type { RetentionHolds } from "../shares/retention-holds.ts";
 
 /** The delay before a new partition is scanned. It is short, so that the cleaner thread starts before it is needed. */
 const NEW_PARTITION_DELAY_MS = 1_000;
@@ -75,6 +76,9 @@ export class LogCleaner {
   readonly #partitions: Partitions;
   readonly #purgeLimits: PurgeLimits;
   readonly #requests: CompactionRequests;
+  readonly #holds: Pick<RetentionHolds, "limit">;
+  /** Where a queue last stopped a compaction (SH52). Without this, every scan would choose the same log again. */
+  readonly #heldFrom = new WeakMap<Partition, number>();
   readonly #dirty: DirtyRanges;
   /** Logs with a batch that cannot be decoded. They are skipped until the process restarts. */
   readonly #uncleanable = new Set<LogKey>();
@@ -86,7 +90,14 @@ export class LogCleaner {
   #runs = 0;
   #last = { maxDirtyPercent: 0, recopyPercent: 0, bufferUtilizationPercent: 0, cleanTimeMs: 0, compactions: 0 };
 
-  constructor(runtime: Runtime, partitions: Partitions, purgeLimits: PurgeLimits, requests: CompactionRequests) {
+  constructor(
+    runtime: Runtime,
+    partitions: Partitions,
+    purgeLimits: PurgeLimits,
+    requests: CompactionRequests,
+    holds: Pick<RetentionHolds, "limit">,
+  ) {
+    this.#holds = holds;
     this.#requests = requests;
     this.#dirty = new DirtyRanges(runtime);
     this.#purgeLimits = purgeLimits;
@@ -185,9 +196,19 @@ export class LogCleaner {
   }
 
   #survey(key: LogKey, partition: Partition): void {
+    if (this.#heldFrom.has(partition)) this.#findHold(partition, stableEndOf(partition.log));
     const config = this.#configOf(partition);
     const segmentMs = Math.min(config.segmentMs, numberIn(config, "max.compaction.lag.ms"));
     this.#dirty.survey(key, partition.log, { segmentBytes: config.segmentBytes, segmentMs }, () => this.#choose());
+  }
+
+  /** `onHold` gets the reason why the log must not be compacted up to the offset, or null. */
+  #findHold(partition: Partition, upTo: Offset, onHold?: (reason: string | null) => void): void {
+    this.#holds.limit(partition, upTo, (offset, reason) => {
+      if (offset < upTo) this.#heldFrom.set(partition, offset);
+      else this.#heldFrom.delete(partition);
+      onHold?.(offset < upTo ? reason : null);
+    });
   }
 
   /** Starts compacting the log with the highest dirty ratio among those that are due. */
@@ -207,7 +228,8 @@ export class LogCleaner {
       const ratio = cleanable?.ratio ?? 0;
       maxRatio = Math.max(maxRatio, ratio);
       const upTo = cleanable?.isDue ? cleanable.upTo : this.#purgeLimits.dueUpTo(partition);
-      if (upTo !== null && (!best || ratio > best.ratio)) best = { partition, upTo, ratio };
+      if (upTo === null || upTo > (rules.heldFrom ?? Infinity)) continue;
+      if (!best || ratio > best.ratio) best = { partition, upTo, ratio };
     }
     this.#last = { ...this.#last, maxDirtyPercent: Math.floor(100 * maxRatio) };
     if (best) this.#begin(best.partition, best.upTo, null);
@@ -219,6 +241,7 @@ export class LogCleaner {
       minLagMs: numberIn(config, "min.compaction.lag.ms"),
       maxLagMs: numberIn(config, "max.compaction.lag.ms"),
       minDirtyRatio: numberIn(config, "min.cleanable.dirty.ratio"),
+      heldFrom: this.#heldFrom.get(partition),
     };
   }
 
@@ -263,7 +286,11 @@ export class LogCleaner {
       run.plan = { ...plan, purgeLimit };
       this.#step(run);
     };
-    this.#purgeLimits.find(partition, onLimit, requested?.silentBrokers);
+    this.#findHold(partition, upTo, (reason) => {
+      if (reason === null) return this.#purgeLimits.find(partition, onLimit, requested?.silentBrokers);
+      // Without a backoff, because the next scan knows the hold, and other logs may be due.
+      this.#end(run, requested ? `${reason}; compact again when it no longer needs them` : null);
+    });
   }
 
   #step(run: Run): void {

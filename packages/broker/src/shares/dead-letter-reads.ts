@@ -1,7 +1,7 @@
-/** Reads the log batches that contain failed records. */
+/** Reads the log batches that contain failed records, and finds dead letters in their topic. */
 import { MemoryHolds, type Offset } from "@vitrine/core";
 import type { Batch } from "@vitrine/storage/log";
-import type { DeadLetterOmission } from "@vitrine/protocol";
+import { type DeadLetterOmission, deadLetterGroups } from "@vitrine/protocol";
 import type { Partition } from "@vitrine/replication";
 import type { DeadLetter } from "@vitrine/coordinators/share-partition";
 import type { Runtime } from "../runtime/runtime.ts";
@@ -16,6 +16,8 @@ export interface FailedRecords {
 }
 
 const READ_BYTES_MAX = 1024 * 1024;
+/** Bounds the work of one turn. */
+const SEARCH_BYTES = 64 * 1024;
 
 export function withoutRecords(letters: readonly DeadLetter[], omission: DeadLetterOmission): FailedRecords {
   return { letters, source: new Uint8Array(0), omission };
@@ -73,4 +75,42 @@ function select(requested: readonly DeadLetter[], batches: readonly Batch[]): Fa
     at += bytes.length;
   }
   return { letters, source, omission: "removed" };
+}
+
+/**
+ * Finds the first dead letter below `upTo` that is not handled. `handledTo` has each queue's progress. The records are
+ * read because a topic can have others too, and a queue that has never failed must not retain all of them. A part that
+ * cannot be read counts as a dead letter. `onFound` may be called at once.
+ */
+export function findDeadLetter(
+  runtime: Runtime,
+  { log }: Partition,
+  handledTo: ReadonlyMap<string, number>,
+  upTo: number,
+  onFound: (letter: { readonly queue: string; readonly offset: number } | null) => void,
+): void {
+  const [oldest] = [...handledTo].sort(([, a], [, b]) => a - b);
+  if (oldest === undefined) return onFound(null);
+  const searchFrom = (offset: number) => {
+    const from = Math.max(offset, log.logStartOffset) as Offset;
+    if (from >= Math.min(upTo, log.highWatermark)) return onFound(null);
+    const holds = new MemoryHolds();
+    const search = (batches: readonly Batch[] | null) => {
+      const letter = (batches ?? [])
+        .values()
+        .flatMap(({ bytes }) => deadLetterGroups(bytes))
+        .find(({ groupId, offset: at }) => at >= Math.max(from, handledTo.get(groupId) ?? Infinity));
+      const next = (batches?.at(-1)?.meta.lastOffset ?? Infinity) + 1;
+      holds.release();
+      if (batches === null) onFound({ queue: oldest[0], offset: from });
+      else if (letter) onFound({ queue: letter.groupId, offset: letter.offset });
+      else runtime.enqueue(() => searchFrom(next));
+    };
+    const spec = { from, upTo: log.highWatermark, maxBytes: SEARCH_BYTES, holds };
+    const tail = log.readTail(spec);
+    if (tail.kind === "batches") search(tail.batches);
+    else if (tail.kind === "out-of-range") search(null);
+    else runtime.readCold(log, spec, (read) => search(read.ok ? read.batches : null));
+  };
+  searchFrom(oldest[1]);
 }

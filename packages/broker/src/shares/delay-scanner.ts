@@ -57,12 +57,12 @@ export class DelayScanner {
   }
 
   /** One step towards the offset, ahead of the consumers. After "pending", the share partition's key is touched. */
-  scanAhead(endOffset: number): "pending" | "done" | "full" {
+  scanAhead(endOffset: number): "pending" | "done" {
     const { reader, endOffset: upTo, readsCommitted } = this.#share;
     const [from, lastOffset] = [this.nextOffset, Math.min(endOffset, upTo) - 1];
     if (from > lastOffset) return "done";
     // Later delayed records must not use up the room of earlier waiting ones.
-    if (this.#machine.unreadRoom < OPEN_RECORDS_MAX / 2) return "full";
+    if (this.#machine.unreadRoom < OPEN_RECORDS_MAX / 2) return "done";
     const holds = new MemoryHolds();
     const batches = reader.read({ from, upTo, lastOffset, maxBytes: STEP_BYTES, readsCommitted }, holds);
     if (typeof batches !== "string") this.scan(from, batches);

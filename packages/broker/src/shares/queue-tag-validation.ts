@@ -80,7 +80,7 @@ function settlementOf({ offset, leaseId, deliveryCount, stateEpoch, action: valu
   return typeof action === "string" ? action : { offset, leaseId, deliveryCount, stateEpoch, action };
 }
 
-function actionOf({ type, delayMs, reason, lockMs, isRemoved }: Fields): SettleAction | string {
+function actionOf({ type, delayMs, reason, lockMs }: Fields): SettleAction | string {
   switch (type) {
     case "reopen":
     case "accept":
@@ -88,7 +88,7 @@ function actionOf({ type, delayMs, reason, lockMs, isRemoved }: Fields): SettleA
     case "return":
       return { type };
     case "gap":
-      return { type, isRemoved: isRemoved === true };
+      return { type };
     case "release":
       if (delayMs !== null && !isInteger(delayMs, 0, QUEUE_LIMITS.delayMaxMs))
         return `The delay must be null, or 0 to ${QUEUE_LIMITS.delayMaxMs} ms.`;

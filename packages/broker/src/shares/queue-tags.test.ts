@@ -14,8 +14,7 @@ test("a value at its limit is returned unchanged, and one beyond it is rejected"
   const reason = "r".repeat(reasonLengthMax);
   const actions: SettleAction[] = [
     ...(["accept", "reopen", "run_now", "return"] as const).map((type) => ({ type })),
-    { type: "gap", isRemoved: true },
-    { type: "gap", isRemoved: false },
+    { type: "gap" },
     { type: "release", delayMs: delayMaxMs, reason },
     { type: "release", delayMs: null, reason: null },
     { type: "reject", reason },

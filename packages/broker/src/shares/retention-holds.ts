@@ -1,36 +1,35 @@
 /**
- * Limits `retention.ms` to the records that no queue still needs (SH52, SH53). A leader does not know which groups
- * consume its partitions, so it queries the coordinators of all queues, and loads the share partitions that are behind.
+ * Limits `retention.ms` and compaction to the records that no queue still needs: its unfinished jobs, and its dead
+ * letters (SH52, SH53). Both begin at an offset that a group coordinator has committed, so every replica gets the same
+ * limit, also after a restart or a leader change, and no share partition has to be loaded for it.
  */
-import { errorCode, type NodeId, type Uuid, type Rejection } from "@vitrine/core";
+import { errorCode, isInternalTopic, type NodeId, type Uuid, ZERO_UUID } from "@vitrine/core";
 import type { MetadataImage } from "@vitrine/metadata";
 import {
   ApiKey,
   type DescribeShareGroupOffsetsResponse,
   jsonTag,
+  newOffsetFetchRequest,
+  newOffsetFetchRequestOffsetFetchRequestGroup,
+  type OffsetFetchResponse,
   QUEUE_TAG,
   type QueueSkipLag,
+  redriveGroup,
 } from "@vitrine/protocol/types";
 import type { Partition } from "@vitrine/replication";
-import { OVERDUE_MS_MAX } from "@vitrine/coordinators/share-partition";
-import { partitionLogKey } from "../replicas/partitions.ts";
 import type { BrokerCalls } from "../requests/broker-calls.ts";
 import type { Purgatory } from "../runtime/purgatory.ts";
 import type { Runtime } from "../runtime/runtime.ts";
-import { hasQueueConfigs, servesShareGroups } from "./group-settings.ts";
-import { HostedShare, nowOf } from "./hosted-share.ts";
-import type { TopicIdPartition } from "./share-sessions.ts";
+import { findDeadLetter } from "./dead-letter-reads.ts";
+import { hasQueueConfigs, servesShareGroups, type ShareGroupSettings } from "./group-settings.ts";
+import type { HostedShare } from "./hosted-share.ts";
 
 const GROUP_PREFIX = "group:";
 const SKIP_LAG: QueueSkipLag = { type: "skip_lag" };
 /** One query serves the partitions that are checked within this time. */
 const CACHE_MS = 1_000;
-/** For loading and scanning one share partition. The next check continues the scan. */
-const WAIT_MS = 30_000;
-/** For each of a preview's two waits, which must end before its client's timeout. */
+/** A preview must end before its client's timeout. */
 const PREVIEW_WAIT_MS = 1_500;
-/** An unavailable coordinator can affect every topic, so it must not stop retention until the disks are full. */
-const UNKNOWN_MS_MAX = 3_600_000;
 
 interface Dependencies {
   readonly runtime: Runtime;
@@ -38,15 +37,25 @@ interface Dependencies {
   readonly purgatory: Purgatory;
   readonly image: () => MetadataImage;
   readonly coordinatorOf: (groupId: string) => NodeId | null;
-  readonly loaded: ReadonlySet<HostedShare>;
-  readonly open: (groupId: string, at: TopicIdPartition) => HostedShare | Rejection;
+  readonly settingsOf: (groupId: string) => ShareGroupSettings;
+  readonly loadedOn: (partition: Partition) => Iterable<HostedShare>;
 }
 
-interface Consumers {
-  /** By log key and group id. */
-  readonly startOffsets: Map<string, Map<string, number>>;
-  /** The queues whose coordinators did not respond. */
-  readonly unavailable: Set<string>;
+/** The offsets of one group, by topic id and partition. */
+type GroupOffsets = ReadonlyMap<Uuid, ReadonlyMap<number, number>>;
+
+/** What one queue needs of one topic. */
+interface Need {
+  readonly queue: string;
+  readonly of: "jobs" | "dead letters";
+  /** By partition; null if the coordinator did not respond. */
+  readonly offsets: ReadonlyMap<number, number> | null;
+}
+
+interface Needs {
+  readonly byTopic: ReadonlyMap<Uuid, readonly Need[]>;
+  /** A queue whose topics are not known, so that it may need any. */
+  readonly unknownQueue: string | null;
 }
 
 /** `reason` explains an offset below the requested one. */
@@ -54,162 +63,159 @@ type OnLimit = (offset: number, reason: string) => void;
 
 export class RetentionHolds {
   readonly #dependencies: Dependencies;
-  #cached: { readonly consumers: Consumers; readonly untilMs: number } | null = null;
-  /** Bounded by the checks that retention runs at once, and by the previews in progress. */
-  readonly #waiting = new Set<(consumers: Consumers) => void>();
+  #cached: { readonly needs: Needs; readonly untilMs: number; readonly configs: unknown } | null = null;
+  /** Bounded by the checks that retention and the cleaner run at once, and by the previews in progress. */
+  readonly #waiting = new Set<(needs: Needs) => void>();
   #isQuerying = false;
   /** The topics of each queue that had any at its last successful query. */
-  readonly #topicIds = new Map<string, ReadonlySet<Uuid>>();
-  readonly #postponed = new WeakMap<Partition, { readonly leaderEpoch: number; readonly sinceMs: number }>();
-  readonly #archiving = new WeakMap<HostedShare, { readonly offset: number; readonly sinceMs: number }>();
+  #topicIds = new Map<string, readonly Uuid[]>();
 
   constructor(dependencies: Dependencies) {
     this.#dependencies = dependencies;
   }
 
-  /** Calls `onLimit` once, now or later, with the offset below which records may be deleted during that call. */
-  limit(partition: Partition, expiredOffset: number, onLimit: OnLimit): void {
-    this.#withConsumers(({ startOffsets, unavailable }) => {
-      const isComplete = unavailable.values().every((id) => this.#topicIds.get(id)?.has(partition.topicId) === false);
-      const opened = this.#openBehind(partition, expiredOffset, startOffsets);
-      const shares = opened.filter((share) => share instanceof HostedShare);
-      const tryComplete = (_nowMs: number, isExpired: boolean) => {
-        const progress = shares.map((share) => prepare(share, expiredOffset));
-        if (!isExpired && progress.includes("pending")) return false;
-        const isKnown = isComplete && shares.length === opened.length && shares.every(isLoaded);
-        let [offset, reason] = [expiredOffset, ""];
-        for (const [index, share] of shares.entries()) {
-          const retained = this.#retainedBy(share, expiredOffset, progress[index] === "done");
-          if (retained < offset) [offset, reason] = [retained, `queue ${share.groupId} has unfinished jobs there`];
-        }
-        if (this.#postpones(partition, isKnown)) onLimit(0, "the group coordinator of a queue is unavailable");
-        else onLimit(offset, reason);
-        return true;
-      };
-      const { nowMs } = this.#dependencies.runtime;
-      if (tryComplete(nowMs, false)) return;
-      this.#dependencies.purgatory.park(
-        { deadlineMs: nowMs + WAIT_MS, keys: shares.map(({ key }) => key), tryComplete },
-        nowMs,
-      );
+  /** Calls `onLimit` once, now or later, with the offset up to `upTo` below which records may be removed. */
+  limit(partition: Partition, upTo: number, onLimit: OnLimit): void {
+    // The coordinators' own topics must be compacted even while a coordinator is unavailable.
+    if (isInternalTopic(partition.topicName)) return onLimit(upTo, "");
+    this.#withNeeds(({ byTopic, unknownQueue }) => {
+      const needs = byTopic.get(partition.topicId) ?? [];
+      const queue = unknownQueue ?? needs.find(({ offsets }) => offsets === null)?.queue;
+      if (queue !== undefined) onLimit(0, `the state of queue ${queue} is not available`);
+      else this.#lowestNeeded(partition, upTo, needs, onLimit);
     });
   }
 
   /**
-   * Calls `onOffset` once, with the limit that `limit` would set for unfinished jobs. A queue whose state is not known
-   * in time holds nothing here, because a preview must not understate a deletion (SH56).
+   * Like `limit`, but a queue whose state is not known in time holds nothing, because a preview must not understate a
+   * deletion (SH56).
    */
-  preview(partition: Partition, expiredOffset: number, onOffset: (offset: number) => void): void {
+  preview(partition: Partition, upTo: number, onOffset: (offset: number) => void): void {
     const { runtime, purgatory } = this.#dependencies;
-    const use = ({ startOffsets }: Consumers) => {
-      const opened = this.#openBehind(partition, expiredOffset, startOffsets);
-      const shares = opened.filter((share) => share instanceof HostedShare);
-      const tryComplete = (_nowMs: number, isExpired: boolean) => {
-        const progress = shares.map((share) => prepare(share, expiredOffset));
-        if (!isExpired && progress.includes("pending")) return false;
-        let offset = expiredOffset;
-        for (const [index, { machine, delays }] of shares.entries()) {
-          if (!machine || !delays) continue;
-          offset = Math.min(offset, machine.previewRetainedOffset(expiredOffset, nowOf(runtime)));
-          if (progress[index] === "full") offset = Math.min(offset, delays.nextOffset);
-        }
-        onOffset(offset);
-        return true;
-      };
-      const { nowMs } = runtime;
-      if (tryComplete(nowMs, false)) return;
-      purgatory.park({ deadlineMs: nowMs + PREVIEW_WAIT_MS, keys: shares.map(({ key }) => key), tryComplete }, nowMs);
-    };
-    this.#withConsumers(use);
+    const use = ({ byTopic }: Needs) =>
+      this.#lowestNeeded(partition, upTo, byTopic.get(partition.topicId) ?? [], onOffset);
+    this.#withNeeds(use);
     if (!this.#waiting.has(use)) return;
     const giveUp = (_nowMs: number, isExpired: boolean) => {
-      if (isExpired && this.#waiting.delete(use)) onOffset(expiredOffset);
+      if (isExpired && this.#waiting.delete(use)) onOffset(upTo);
       return isExpired;
     };
     purgatory.park({ deadlineMs: runtime.nowMs + PREVIEW_WAIT_MS, keys: [], tryComplete: giveUp }, runtime.nowMs);
   }
 
-  #openBehind(partition: Partition, expiredOffset: number, startOffsets: Consumers["startOffsets"]) {
-    const at = { topicId: partition.topicId, partitionIndex: partition.index };
-    return [...(startOffsets.get(partition.log.descriptor.key) ?? [])]
-      .filter(([, startOffset]) => startOffset < expiredOffset)
-      .map(([groupId]) => this.#dependencies.open(groupId, at));
+  #lowestNeeded(partition: Partition, upTo: number, needs: readonly Need[], onLimit: OnLimit): void {
+    const { runtime, settingsOf, loadedOn } = this.#dependencies;
+    let [lowest, reason] = [upTo, ""];
+    const hold = (queue: string, what: string, offset: number) => {
+      if (offset < lowest) [lowest, reason] = [offset, `queue ${queue} has ${what} from offset ${offset}`];
+    };
+    const redriven = new Map<string, number>();
+    for (const { queue, of, offsets } of needs) {
+      if (offsets === null) continue;
+      const offset = offsets.get(partition.index) ?? -1;
+      if (of === "dead letters") redriven.set(queue, Math.max(0, offset));
+      else if (offset >= 0) hold(queue, "unfinished jobs", offset);
+      // A partition that was added to the topic has no start offset before its first receive.
+      else if (settingsOf(queue).offsetReset.type === "earliest") hold(queue, "unfinished jobs", 0);
+    }
+    findDeadLetter(runtime, partition, redriven, lowest, (letter) => {
+      if (letter !== null) hold(letter.queue, "dead letters", letter.offset);
+      // The leader knows more: a job may have been redriven since the query, and HTTP workers can also lock and delay
+      // the records of a group that a Kafka client created.
+      for (const { groupId, machine } of loadedOn(partition))
+        if (machine) hold(groupId, "unfinished jobs", machine.retainedOffset(lowest));
+      onLimit(lowest, reason);
+    });
   }
 
-  #postpones(partition: Partition, isKnown: boolean): boolean {
-    const { nowMs } = this.#dependencies.runtime;
-    const { leaderEpoch } = partition;
-    const earlier = this.#postponed.get(partition);
-    // An outage during an earlier leadership may have ended long ago.
-    const sinceMs = earlier?.leaderEpoch === leaderEpoch ? earlier.sinceMs : nowMs;
-    if (isKnown) this.#postponed.delete(partition);
-    else this.#postponed.set(partition, { leaderEpoch, sinceMs });
-    return !isKnown && nowMs < sinceMs + UNKNOWN_MS_MAX;
-  }
-
-  #retainedBy(share: HostedShare, expiredOffset: number, isScanned: boolean): number {
-    const { machine, delays } = share;
-    if (!machine || !delays) return expiredOffset;
-    const now = nowOf(this.#dependencies.runtime);
-    const retained = machine.retainedOffset(expiredOffset, now);
-    share.changed();
-    const offset = machine.archivingOffset;
-    if (this.#archiving.get(share)?.offset !== offset) this.#archiving.set(share, { offset, sinceMs: now.nowMs });
-    const isStuck = offset < expiredOffset && now.nowMs >= this.#archiving.get(share)!.sinceMs + OVERDUE_MS_MAX;
-    return isStuck ? expiredOffset : Math.min(retained, offset, isScanned ? Infinity : delays.nextOffset);
-  }
-
-  #withConsumers(use: (consumers: Consumers) => void): void {
-    const { runtime, calls, loaded } = this.#dependencies;
-    if (this.#cached && runtime.nowMs < this.#cached.untilMs) return use(this.#cached.consumers);
+  #withNeeds(use: (needs: Needs) => void): void {
+    const { runtime, image } = this.#dependencies;
+    const cached = this.#cached;
+    if (cached?.configs === image().configs && runtime.nowMs < cached.untilMs) return use(cached.needs);
     this.#waiting.add(use);
     if (this.#isQuerying) return;
     this.#isQuerying = true;
-    const queueIds = new Set(this.#queueIds());
-    const { topicsById } = this.#dependencies.image();
-    // A queue resumes on a topic that was created again, which has another id.
-    for (const [groupId, topicIds] of this.#topicIds)
-      if (!queueIds.has(groupId) || topicIds.values().some((id) => !topicsById.has(id))) this.#topicIds.delete(groupId);
-    const consumers: Consumers = { startOffsets: new Map(), unavailable: new Set(queueIds) };
-    const add = (key: string, groupId: string, startOffset: number) =>
-      consumers.startOffsets.set(
-        key,
-        (consumers.startOffsets.get(key) ?? new Map<string, number>()).set(groupId, startOffset),
-      );
-    const byCoordinator = Map.groupBy(queueIds, (groupId) => this.#dependencies.coordinatorOf(groupId));
-    if (byCoordinator.delete(null)) consumers.unavailable.clear();
-    byCoordinator.delete(-1);
-    let pending = byCoordinator.size;
-    const finish = () => {
-      // HTTP workers can also delay the records of a group that a Kafka client created.
-      for (const { partition, groupId, machine } of loaded)
-        if (machine) add(partition.log.descriptor.key, groupId, machine.startOffset);
-      this.#cached = { consumers, untilMs: runtime.nowMs + CACHE_MS };
+    const queues = [...this.#queueIds()];
+    this.#query(queues, (starts, redriven) => {
+      const needs = this.#needsOf(starts, redriven);
+      // A queue gets its offsets after its configs, so one without topics may have some in a moment.
+      const isSettled = starts.values().every(({ size }) => size > 0);
+      this.#cached = isSettled ? { needs, untilMs: runtime.nowMs + CACHE_MS, configs: image().configs } : null;
       const waiting = [...this.#waiting];
       this.#waiting.clear();
       this.#isQuerying = false;
-      for (const resume of waiting) resume(consumers);
+      for (const resume of waiting) resume(needs);
+    });
+  }
+
+  /** The results are by group id, and lack the groups whose coordinators did not respond. */
+  #query(
+    queues: readonly string[],
+    onDone: (starts: Map<string, GroupOffsets>, redriven: Map<string, GroupOffsets>) => void,
+  ): void {
+    const { calls, image, coordinatorOf, settingsOf } = this.#dependencies;
+    const [starts, redriven] = [new Map<string, GroupOffsets>(), new Map<string, GroupOffsets>()];
+    let pending = 1;
+    const finishOne = () => {
+      if (--pending === 0) onDone(starts, redriven);
     };
-    if (pending === 0) return finish();
-    for (const [coordinator, groupIds] of byCoordinator) {
-      const groups = groupIds.map((groupId) => ({
-        groupId,
-        topics: null,
-        unknownTags: [jsonTag(QUEUE_TAG, SKIP_LAG)],
-      }));
+    const byCoordinator = (groupIds: readonly string[], results: Map<string, GroupOffsets>) => {
+      const grouped = Map.groupBy(groupIds, coordinatorOf);
+      // The cluster has no groups yet.
+      for (const groupId of grouped.get(null) ?? []) results.set(groupId, new Map());
+      const reachable = [...grouped].flatMap(([to, ids]) => (to === null || to < 0 ? [] : [{ to, ids }]));
+      pending += reachable.length;
+      return reachable;
+    };
+    for (const { to, ids } of byCoordinator(queues, starts)) {
+      const groups = ids.map((groupId) => ({ groupId, topics: null, unknownTags: [jsonTag(QUEUE_TAG, SKIP_LAG)] }));
       const request = { apiKey: ApiKey.DescribeShareGroupOffsets, body: { groups } };
-      calls.call<DescribeShareGroupOffsetsResponse>(coordinator!, "shares", request, (response) => {
-        for (const { groupId, topics, errorCode: code } of response?.groups ?? []) {
-          if (code !== 0 && code !== errorCode("GROUP_ID_NOT_FOUND")) continue;
-          consumers.unavailable.delete(groupId);
-          if (topics.length === 0) this.#topicIds.delete(groupId);
-          else this.#topicIds.set(groupId, new Set(topics.map(({ topicId }) => topicId)));
-          for (const { topicId, partitions } of topics)
-            for (const row of partitions) add(partitionLogKey(topicId, row.partitionIndex), groupId, row.startOffset);
-        }
-        if (--pending === 0) finish();
+      calls.call<DescribeShareGroupOffsetsResponse>(to, "shares", request, (response) => {
+        collectOffsets(
+          starts,
+          response?.groups ?? [],
+          (topic) => topic.topicId,
+          (row) => row.startOffset,
+        );
+        finishOne();
       });
     }
+    const redriveGroups = queues.filter((queue) => settingsOf(queue).deadLetterTopic !== null).map(redriveGroup);
+    for (const { to, ids } of byCoordinator(redriveGroups, redriven)) {
+      const groups = ids.map((groupId) => newOffsetFetchRequestOffsetFetchRequestGroup({ groupId, topics: null }));
+      const request = { apiKey: ApiKey.OffsetFetch, body: newOffsetFetchRequest({ groups }) };
+      calls.call<OffsetFetchResponse>(to, "shares", request, (response) => {
+        // The response has no topic ids before version 10.
+        const idOf = ({ name }: { readonly name: string }) => image().topicsByName.get(name)?.id ?? ZERO_UUID;
+        collectOffsets(redriven, response?.groups ?? [], idOf, (row) => row.committedOffset);
+        finishOne();
+      });
+    }
+    finishOne();
+  }
+
+  /** Lists the queues again, so that one that was created during the query counts as unknown. */
+  #needsOf(starts: ReadonlyMap<string, GroupOffsets>, redriven: ReadonlyMap<string, GroupOffsets>): Needs {
+    const { topicsById, topicsByName } = this.#dependencies.image();
+    const byTopic = new Map<Uuid, Need[]>();
+    const add = (topicId: Uuid, queue: string, of: Need["of"], group: GroupOffsets | undefined) => {
+      if (!byTopic.has(topicId)) byTopic.set(topicId, []);
+      byTopic.get(topicId)!.push({ queue, of, offsets: group ? (group.get(topicId) ?? new Map()) : null });
+    };
+    const earlier = this.#topicIds;
+    this.#topicIds = new Map();
+    let unknownQueue: string | null = null;
+    for (const queue of this.#queueIds()) {
+      const group = starts.get(queue);
+      const topicIds = group ? [...group.keys()] : (earlier.get(queue) ?? []);
+      // A queue resumes on a topic that was created again, which has another id.
+      if (topicIds.length > 0 && topicIds.every((id) => topicsById.has(id))) this.#topicIds.set(queue, topicIds);
+      else if (!group) unknownQueue = queue;
+      for (const topicId of topicIds) add(topicId, queue, "jobs", group);
+      const deadLetterTopic = topicsByName.get(this.#dependencies.settingsOf(queue).deadLetterTopic ?? "");
+      if (deadLetterTopic) add(deadLetterTopic.id, queue, "dead letters", redriven.get(redriveGroup(queue)));
+    }
+    return { byTopic, unknownQueue };
   }
 
   *#queueIds(): Iterable<string> {
@@ -220,18 +226,14 @@ export class RetentionHolds {
   }
 }
 
-function isLoaded({ machine, unresolved, loadError }: HostedShare): boolean {
-  return machine !== null || unresolved !== null || loadError?.error === "UNKNOWN_TOPIC_OR_PARTITION";
-}
-
-/** One step of loading the state and of finding the delays that no consumer has read. */
-function prepare(share: HostedShare, expiredOffset: number): "pending" | "done" | "full" {
-  if (!share.isLeader) return "done";
-  const { isQueue, offsetReset } = share.settings;
-  share.load();
-  // A partition that was added to the topic has no start offset before its first receive.
-  if (isQueue && offsetReset.type === "earliest") share.start();
-  share.catchUp();
-  if (!share.delays) return share.unresolved ? "done" : "pending";
-  return isQueue ? share.delays.scanAhead(expiredOffset) : "done";
+function collectOffsets<Topic extends { readonly partitions: readonly { readonly partitionIndex: number }[] }>(
+  results: Map<string, GroupOffsets>,
+  groups: readonly { readonly groupId: string; readonly errorCode: number; readonly topics: readonly Topic[] }[],
+  idOf: (topic: Topic) => Uuid,
+  offsetOf: (row: Topic["partitions"][number]) => number,
+): void {
+  const offsetsOf = ({ partitions }: Topic) => new Map(partitions.map((row) => [row.partitionIndex, offsetOf(row)]));
+  for (const { groupId, errorCode: code, topics } of groups)
+    if (code === 0 || code === errorCode("GROUP_ID_NOT_FOUND"))
+      results.set(groupId, new Map(topics.map((topic) => [idOf(topic), offsetsOf(topic)])));
 }

@@ -50,8 +50,8 @@ export class Shares implements BrokerPart {
   readonly #runtime: Runtime;
   readonly #host: ShareHost;
   readonly #channel: StateChannel;
-  /** By group id and log key. */
-  readonly #byGroup = new Map<string, Map<string, HostedShare>>();
+  /** By log key and group id. */
+  readonly #byLog = new Map<string, Map<string, HostedShare>>();
   readonly #all = new Set<HostedShare>();
   #changed = new Set<HostedShare>();
   #isFlushQueued = false;
@@ -73,8 +73,8 @@ export class Shares implements BrokerPart {
     this.#channel = new StateChannel(runtime, options.calls, options.coordinatorOf, options.image);
     this.retention = new RetentionHolds({
       ...options,
-      loaded: this.#all,
-      open: (groupId, at) => this.open(groupId, at),
+      settingsOf: (groupId) => this.configs.of(groupId),
+      loadedOn: ({ log }) => this.#byLog.get(log.descriptor.key)?.values() ?? [],
     });
     this.sessions = new ShareSessions(runtime.settings.shares.sessionsMax, (key) => purgatory.touch(key));
     this.configs = new ShareGroupConfigs(runtime.config, options.image);
@@ -170,13 +170,13 @@ export class Shares implements BrokerPart {
     const share = new HostedShare(this.#host, groupId, partition, this.configs.of(groupId));
     const { key } = partition.log.descriptor;
     this.#get(groupId, key)?.close();
-    this.#byGroup.set(groupId, (this.#byGroup.get(groupId) ?? new Map<string, HostedShare>()).set(key, share));
+    this.#byLog.set(key, (this.#byLog.get(key) ?? new Map<string, HostedShare>()).set(groupId, share));
     this.#all.add(share);
     return share;
   }
 
   #get(groupId: string, logKey: string): HostedShare | undefined {
-    return this.#byGroup.get(groupId)?.get(logKey);
+    return this.#byLog.get(logKey)?.get(groupId);
   }
 
   /** Evicts every instance that was not used in the last second. It scans them all, so it runs once per second. */
@@ -190,9 +190,10 @@ export class Shares implements BrokerPart {
 
   #onChanged(share: HostedShare): void {
     if (share.isClosed && this.#all.delete(share)) {
-      const group = this.#byGroup.get(share.groupId)!;
-      group.delete(share.partition.log.descriptor.key);
-      if (group.size === 0) this.#byGroup.delete(share.groupId);
+      const { key } = share.partition.log.descriptor;
+      const shares = this.#byLog.get(key)!;
+      shares.delete(share.groupId);
+      if (shares.size === 0) this.#byLog.delete(key);
     }
     this.#changed.add(share);
     if (this.#isFlushQueued) return;

@@ -1,11 +1,10 @@
-/** Delays that producers set, ending a delay early, and protecting delayed records from retention (SP70 to SP74). */
+/** Delays that producers set, ending a delay early, and protecting delayed records from retention (SP70 to SP72). */
 import type { SettleResult } from "@vitrine/protocol/types";
-import { OVERDUE_MS_MAX, RUNS_MAX } from "./limits.ts";
-import { type RecordState, recordState } from "./record-state.ts";
+import { RUNS_MAX } from "./limits.ts";
+import { recordState } from "./record-state.ts";
 import type { Records } from "./records.ts";
+import type { Run } from "./runs.ts";
 import type { InitialDelay, Now } from "./types.ts";
-
-const OVERDUE = "The record is past the topic's retention, and no consumer received it within a day after its delay.";
 
 /** Applies a producer's delay to the records that are still unread (SP70). */
 export function delayUnread(
@@ -36,25 +35,8 @@ export function runNow(records: Records, offset: number, endOffset: number, now:
   return { status: "ok" };
 }
 
-/** Returns the offset below which retention may delete, and fails overdue delayed records (SP72, SP73). */
-export function retainedOffset(records: Records, expiredOffset: number, now: Now): number {
-  const { runs } = records;
-  records.expired = { offset: expiredOffset, wallMs: Math.floor(now.wallMs) };
-  let retained = expiredOffset;
-  for (const run of runs.slice(records.logStartOffset, expiredOffset - 1)) {
-    if (run.state.availableAtMs === 0) continue;
-    if (isOverdue(run.state, now) && !records.isArchivingFull) records.fail(run, OVERDUE);
-    retained = Math.min(retained, run.firstOffset);
-  }
-  return retained;
-}
-
-/** Like `retainedOffset`, once that has failed the overdue records, but changes nothing (SP74). */
-export function previewRetainedOffset({ runs, logStartOffset }: Records, expiredOffset: number, now: Now): number {
-  const expired = runs.slice(logStartOffset, expiredOffset - 1);
-  return expired.find(({ state }) => state.availableAtMs > 0 && !isOverdue(state, now))?.firstOffset ?? expiredOffset;
-}
-
-function isOverdue({ phase, availableAtMs }: RecordState, now: Now): boolean {
-  return phase === "available" && now.wallMs >= availableAtMs + OVERDUE_MS_MAX;
+/** The lowest offset in the log that must not be removed, or `upTo` if none is below that (SP72). */
+export function retainedOffset({ runs, logStartOffset }: Records, upTo: number): number {
+  const isNeeded = ({ state }: Run) => state.availableAtMs > 0 || state.phase === "archiving";
+  return runs.slice(logStartOffset, upTo - 1).find(isNeeded)?.firstOffset ?? upTo;
 }

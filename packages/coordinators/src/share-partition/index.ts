@@ -1,3 +1,3 @@
-export { OPEN_RECORDS_MAX, OVERDUE_MS_MAX } from "./limits.ts";
+export { OPEN_RECORDS_MAX } from "./limits.ts";
 export { SharePartition } from "./share-partition.ts";
 export type * from "./types.ts";

@@ -130,8 +130,7 @@ function applyAction(
       records.accept(span);
       return OK;
     case "gap":
-      if (action.isRemoved === true) records.lose(span);
-      else records.complete(span);
+      records.complete(span);
       return OK;
     case "reject":
       records.reject(delivery(), action.reason, now);

@@ -19,6 +19,3 @@ export const RECENT_FAILURES_MAX = 10_000;
 
 /** A delivery count is an int16 in Kafka's messages. */
 export const DELIVERY_COUNT_MAX = 32_767;
-
-/** How long after its delay a record that no consumer receives still holds back retention (SP73). */
-export const OVERDUE_MS_MAX = 24 * 3_600_000;

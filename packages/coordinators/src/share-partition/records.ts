@@ -40,10 +40,6 @@ export class Records {
   settings: ShareSettings;
   /** SP17: the log start passed every delivery batch, and nothing has been acquired since. */
   hasOnlyRemovedBatches = false;
-  /** SP72: at the last check, the records below this offset were past their retention time. */
-  expired = { offset: 0, wallMs: 0 };
-  /** SP8: the markers that sessions have acquired. Bounded by the span of open offsets (SP10). */
-  readonly markers = new Set<number>();
   lastError: SharePartitionStatus["lastError"];
   readonly #totals: { -readonly [Name in keyof ShareTotals]-?: number };
   #takenSequence: number;
@@ -121,21 +117,14 @@ export class Records {
     this.complete(span);
   }
 
-  /** Completes offsets for which a session found no record. Only those of markers are not lost (SP8). */
-  completeGap(span: Span): void {
-    for (let offset = span.firstOffset; offset <= span.lastOffset; offset++)
-      if (!this.markers.has(offset)) this.#totals.lost += 1;
-    this.complete(span);
-  }
-
   /**
-   * Completes the available and unread offsets of a span that has no deliverable record. It may cross runs. Records
-   * that were removed from the log are lost (SP5).
+   * Completes the available and unread offsets of a span that has no deliverable record. It may cross runs. An empty
+   * offset is lost only if a delay or a redrive shows that it had a job (SP5).
    */
   skip(firstOffset: number, lastOffset: number, cause: "removed" | "undeliverable"): void {
     for (const run of this.runs.slice(firstOffset, lastOffset)) {
       if (run.state.phase !== "available" && run.state.phase !== "unread") continue;
-      if (cause === "removed") this.lose(run);
+      if (cause === "removed" && run.state.availableAtMs > 0) this.lose(run);
       else this.complete(run);
     }
   }
@@ -249,10 +238,7 @@ export class Records {
 
   #reopen(span: Span, state: RecordState): void {
     if (span.firstOffset < this.#logStartOffset) this.#mayHaveRemovedRecords = true;
-    // SP72: only its lock has protected this record from retention.
-    const needsHold =
-      state.availableAtMs === 0 && state.holder?.type === "lease" && span.firstOffset < this.expired.offset;
-    this.#store(span, needsHold ? recordState(state.phase, { ...state, availableAtMs: this.expired.wallMs }) : state);
+    this.#store(span, state);
   }
 
   #load(range: ShareStateRange, now: Now): void {

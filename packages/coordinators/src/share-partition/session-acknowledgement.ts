@@ -80,7 +80,7 @@ export function acknowledge(
       else if (type === TYPE.reject) records.reject(run, null, now);
       else if (type === TYPE.renew)
         records.lock(run, batch, deliveryCount, holder!, now.nowMs + settings.lockDurationMs);
-      else records.completeGap(run);
+      else records.complete(run);
     }
   }
   return null;

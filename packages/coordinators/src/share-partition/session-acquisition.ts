@@ -66,17 +66,7 @@ export function acquireForSession(
     }
     offset = span.lastOffset + 1;
   }
-  rememberMarkers(records, batches, acquired.at(-1)?.lastOffset ?? -1);
   return withoutAborted(records, acquired, batches);
-}
-
-/** SP8: a consumer acknowledges a marker as a gap, like a record that compaction removed. */
-function rememberMarkers({ markers, runs }: Records, batches: readonly LogBatch[], lastAcquiredOffset: number): void {
-  for (const offset of markers) if (offset < runs.startOffset) markers.delete(offset);
-  for (const { kind, firstOffset, lastOffset } of batches) {
-    if (kind !== "control") continue;
-    for (let offset = firstOffset; offset <= Math.min(lastOffset, lastAcquiredOffset); offset++) markers.add(offset);
-  }
 }
 
 /** SP13: the delivery count from which a record may be what makes its consumers fail. */

@@ -7,7 +7,7 @@ import type {
   ShareState,
   ShareStateUpdate,
 } from "@vitrine/protocol/types";
-import { delayUnread, previewRetainedOffset, retainedOffset } from "./delays.ts";
+import { delayUnread, retainedOffset } from "./delays.ts";
 import { acquireForLease, nextLeaseOffset } from "./lease-acquisition.ts";
 import { settle } from "./lease-settlement.ts";
 import { REJECTED, Records } from "./records.ts";
@@ -57,12 +57,6 @@ export class SharePartition implements SharePartitionMachine {
 
   get unreadRoom(): number {
     return this.#records.unreadRoom;
-  }
-
-  get archivingOffset(): number {
-    const { runs, logStartOffset } = this.#records;
-    for (const run of runs.inPhase("archiving")) if (run.lastOffset >= logStartOffset) return run.firstOffset;
-    return Infinity;
   }
 
   configure(settings: ShareSettings): void {
@@ -116,12 +110,8 @@ export class SharePartition implements SharePartitionMachine {
     delayUnread(this.#records, delay, now);
   }
 
-  retainedOffset(expiredOffset: number, now: Now): number {
-    return retainedOffset(this.#records, expiredOffset, now);
-  }
-
-  previewRetainedOffset(expiredOffset: number, now: Now): number {
-    return previewRetainedOffset(this.#records, expiredOffset, now);
+  retainedOffset(upTo: number): number {
+    return retainedOffset(this.#records, upTo);
   }
 
   tick(now: Now): void {

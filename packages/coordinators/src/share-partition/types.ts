@@ -125,12 +125,8 @@ export interface SharePartitionMachine {
   /** How many more records may become open (SP22). */
   readonly unreadRoom: number;
   delayUnread(delay: InitialDelay, now: Now): void;
-  /** The offset below which retention may delete, if the records below `expiredOffset` are old enough. */
-  retainedOffset(expiredOffset: number, now: Now): number;
-  /** The same for a retention that is only proposed, so it changes nothing. */
-  previewRetainedOffset(expiredOffset: number, now: Now): number;
-  /** The lowest offset in the log that waits for the dead-letter topic; Infinity if there is none. */
-  readonly archivingOffset: number;
+  /** The lowest offset in the log that must not be removed, or `upTo` if none is below that (SP72). */
+  retainedOffset(upTo: number): number;
 
   /** Ends the locks and delays that are due. */
   tick(now: Now): void;

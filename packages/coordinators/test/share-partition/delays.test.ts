@@ -1,6 +1,5 @@
 import { randomBelow, seededRandom } from "@vitrine/core";
 import { expect, it } from "vitest";
-import { OVERDUE_MS_MAX } from "../../src/share-partition/index.ts";
 import { Harness } from "./harness.ts";
 
 const release = (delayMs: number | null) => ({ type: "release", delayMs, reason: null }) as const;
@@ -14,21 +13,20 @@ it("SP4 jitter spreads the retries of jobs that fail together, and a delay of 0 
   expect(h.receive(101)).toMatchObject([{ offset: 0 }]);
 });
 
-it("SP72 SP73 a delayed record is retained across deliveries and leaders, until it is overdue", () => {
+it("SP72 a record is retained while it is delayed, locked or archiving, also by a new leader", () => {
   const h = new Harness([3], { hasDeadLetterTopic: true });
-  const retained = () => h.partition.retainedOffset(3, h.now);
+  const retained = () => h.partition.retainedOffset(3);
   h.settle(h.receive(1)[0], release(500));
-  expect(retained()).toBe(0);
-  h.pass(500);
-  const [receipt] = h.receive(1);
-  expect(retained()).toBe(0);
-  h.settle(receipt, { type: "return" });
   h.write();
   h.changeLeader();
-  h.pass(OVERDUE_MS_MAX - 1);
-  expect([retained(), h.partition.archivingOffset]).toEqual([0, Infinity]);
-  h.pass(1);
-  expect([retained(), h.partition.archivingOffset, retained()]).toEqual([0, 0, 3]);
+  h.pass(30 * 86_400_000);
+  expect(retained()).toBe(0);
+  const [receipt] = h.receive(1);
+  expect(retained()).toBe(0);
+  h.settle(receipt, { type: "reject", reason: null });
+  expect(retained()).toBe(0);
+  h.partition.markDeadLettered([0]);
+  expect(retained()).toBe(3);
 });
 
 it("SP6 a delayed record that is deleted becomes a dead letter", () => {
@@ -38,35 +36,21 @@ it("SP6 a delayed record that is deleted becomes a dead letter", () => {
   expect(h.status()).toMatchObject({ archiving: 1, totals: { failed: 1, lost: 1 } });
 });
 
-it("SP72 SP73 SP74 retention stops at the first delayed record, and only its preview passes an overdue one", () => {
+it("SP72 retention stops at the first delayed record", () => {
   const random = seededRandom(1);
   for (let round = 0; round < 60; round++) {
-    const h = new Harness(
-      Array.from({ length: 5 }, () => 2 + randomBelow(random, 4)),
-      { hasDeadLetterTopic: true },
-    );
+    const h = new Harness(Array.from({ length: 5 }, () => 2 + randomBelow(random, 4)));
     const delays = h.log
       .filter(() => randomBelow(random, 2) === 0)
       .map((batch) => ({ ...batch, availableAtMs: h.now.wallMs + 1 + randomBelow(random, 1_000) }));
     for (const delay of delays) h.partition.delayUnread(delay, h.now);
-    h.pass(randomBelow(random, 2) * OVERDUE_MS_MAX + randomBelow(random, 1_000));
-
-    const expiredOffset = randomBelow(random, h.endOffset + 1);
-    const expired = delays.filter(({ firstOffset }) => firstOffset < expiredOffset);
-    const overdue = expired.filter(({ availableAtMs }) => availableAtMs + OVERDUE_MS_MAX <= h.now.wallMs);
-    const firstOf = (held: typeof delays) => held[0]?.firstOffset ?? expiredOffset;
-    const statusBefore = h.status();
-    expect(h.partition.previewRetainedOffset(expiredOffset, h.now)).toBe(
-      firstOf(expired.filter((delay) => !overdue.includes(delay))),
-    );
-    expect(h.status()).toEqual(statusBefore);
-    // A record that fails now is retained once more, so that it can be copied to the dead letter topic.
-    expect(h.partition.retainedOffset(expiredOffset, h.now)).toBe(firstOf(expired));
-    expect(h.partition.archivingOffset).toBe(overdue[0]?.firstOffset ?? Infinity);
+    h.pass(randomBelow(random, 1_000));
+    const upTo = randomBelow(random, h.endOffset + 1);
+    expect(h.partition.retainedOffset(upTo)).toBe(Math.min(upTo, delays[0]?.firstOffset ?? upTo));
   }
 });
 
-it.for(["lease", "session"])("SP5 compacted records are lost, delayed or not, and markers are not: %s", (type) => {
+it.for(["lease", "session"])("SP5 an empty offset is lost only if it was a delayed job: %s", (type) => {
   const h = new Harness([1, 1]);
   h.append(1, "control");
   h.append(1);
@@ -79,19 +63,15 @@ it.for(["lease", "session"])("SP5 compacted records are lost, delayed or not, an
     h.ack("a", [2, 3, 0, 1]);
   }
   h.write();
-  expect(h.stored).toMatchObject({ startOffset: 4, totals: { accepted: 1, failed: 0, lost: 2 } });
+  expect(h.stored).toMatchObject({ startOffset: 4, totals: { accepted: 1, failed: 0, lost: 1 } });
 });
 
-it("SP8 a record that was compacted out of its batch is lost once, and a copy for another queue is not", () => {
-  const h = new Harness([3]);
-  const [removed, foreign] = h.receive(2);
-  h.settle(removed, { type: "gap", isRemoved: true });
-  h.settle(removed, { type: "gap", isRemoved: true });
-  h.settle(foreign, { type: "gap" });
-  expect(h.status().totals.lost).toBe(1);
+it("SP8 a gap is complete, and not counted", () => {
+  const h = new Harness([2]);
+  h.settle(h.receive(1)[0], { type: "gap" });
   h.fetch("a");
-  h.ack("a", [2, 2, 0]);
-  expect(h.status().totals).toEqual({ accepted: 0, failed: 0, lost: 2, failedAttempts: 0 });
+  h.ack("a", [1, 1, 0]);
+  expect(h.status()).toMatchObject({ startOffset: 2, totals: { accepted: 0, failed: 0, lost: 0 } });
 });
 
 it("cleared records are neither lost nor dead, whether delayed, locked or unread (SP6)", () => {

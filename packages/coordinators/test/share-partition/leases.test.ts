@@ -52,7 +52,7 @@ describe("receiving", () => {
     const jobs = h.receive(1);
     expect(offsets(jobs)).toEqual([5]);
     h.settle(jobs[0], accept);
-    expect(h.status()).toMatchObject({ startOffset: 7, waiting: 1, totals: { accepted: 1, failed: 0, lost: 3 } });
+    expect(h.status()).toMatchObject({ startOffset: 7, waiting: 1, totals: { accepted: 1, failed: 0, lost: 0 } });
   });
 
   it.each([2, 3, 5])("SP24 a job that crashes its workers fails alone, with a limit of %i", (deliveryCountLimit) => {

@@ -2,7 +2,7 @@
 import type { Settlement, ShareState } from "@vitrine/protocol/types";
 import type { Acquirer, LogBatch, ShareSettings } from "../../src/share-partition/index.ts";
 import { decodeLease } from "../../src/share-partition/stored-lease.ts";
-import { ACCEPT, GAP, type Range, REJECT, RELEASE, RENEW } from "./harness.ts";
+import { ACCEPT, type Range, REJECT, RELEASE, RENEW } from "./harness.ts";
 
 interface Cell {
   phase: "waiting" | "in_flight" | "delayed" | "archiving" | "complete";
@@ -13,7 +13,6 @@ interface Cell {
   isReleased: boolean;
   untilMs: number;
   wasDelayed: boolean;
-  isMarker: boolean;
   /** The delivery that failed the record. */
   failedAt: number | null;
 }
@@ -26,7 +25,6 @@ const unread = (): Cell => ({
   isReleased: false,
   untilMs: 0,
   wasDelayed: false,
-  isMarker: false,
   failedAt: null,
 });
 
@@ -131,8 +129,6 @@ export class Model {
       for (const at of taken) this.#lock(at, session, this.at(at).count + 1, this.settings.lockDurationMs);
       left -= taken.length;
     }
-    for (const { firstOffset, lastOffset } of batches.filter(({ kind }) => kind === "control"))
-      for (const at of groups.flat()) if (firstOffset <= at && at <= lastOffset) this.at(at).isMarker = true;
     for (const { firstOffset, lastOffset } of batches.filter(({ kind }) => kind === "aborted"))
       for (const at of groups.flat()) if (firstOffset <= at && at <= lastOffset) this.at(at).phase = "complete";
     return groups.flatMap((group) => this.#ranges(group.filter((at) => this.at(at).phase === "in_flight")));
@@ -182,7 +178,6 @@ export class Model {
       else cell.phase = "complete";
       if (type === REJECT) this.totals.failedAttempts += 1;
       if (type === ACCEPT) this.totals.accepted += 1;
-      if (type === GAP && !cell.isMarker) this.totals.lost += 1;
     }
     return null;
   }
@@ -224,7 +219,6 @@ export class Model {
     else if (action.type === "extend") this.#lock(offset, holder, deliveryCount, action.lockMs!);
     else cell.phase = "complete";
     if (action.type === "accept") this.totals.accepted += 1;
-    if (action.type === "gap" && action.isRemoved === true) this.totals.lost += 1;
     return "ok";
   }
 
@@ -286,7 +280,7 @@ export class Model {
   #skip(offset: number, isRemoved: boolean): void {
     if (this.at(offset).phase !== "waiting") return;
     this.#touch(offset).phase = "complete";
-    if (isRemoved) this.totals.lost += 1;
+    if (isRemoved && this.at(offset).wasDelayed) this.totals.lost += 1;
   }
 
   #lock(offset: number, holder: Acquirer, count: number, lockMs: number): void {

@@ -19,7 +19,7 @@ test.each([
   h.write();
   if (changesLeader) h.changeLeader();
   expect(h.status()).toMatchObject({ startOffset: 3, waiting: 3 });
-  expect(h.partition.retainedOffset(300, h.now)).toBe(3);
+  expect(h.partition.retainedOffset(300)).toBe(3);
   const leased = () => h.receive(100).map(({ offset, deliveryCount }) => [offset, offset, deliveryCount]);
   expect(type === "lease" ? leased() : h.fetch("a")).toEqual([3, 7, 250].map((offset) => [offset, offset, 1]));
 });

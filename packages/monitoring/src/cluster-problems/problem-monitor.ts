@@ -317,9 +317,9 @@ export class ProblemMonitor implements ProblemSource {
         "Use a gateway.",
       );
     this.#readPipeline();
-    const cleanupPolicyOf = (topic: string) =>
-      live.engine.topic(topic)?.config.get("cleanup.policy") ?? lookups.topicDefaults.get("cleanup.policy") ?? "delete";
-    const { findings, owners } = this.#pipelineRules.evaluate(this.#pipeline, cleanupPolicyOf, nowMs, obstacles);
+    const topicConfigOf = (topic: string, name: string) =>
+      live.engine.topic(topic)?.config.get(name) ?? lookups.topicDefaults.get(name);
+    const { findings, owners } = this.#pipelineRules.evaluate(this.#pipeline, topicConfigOf, nowMs, obstacles);
     this.#pausedGroups = [...owners].flatMap(([group, { progress }]) => (progress === "paused" ? group : []));
     yield* findings;
     yield* this.#errors.findings(currentErrors(live), brokers, nowMs);

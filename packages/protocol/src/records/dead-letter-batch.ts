@@ -112,6 +112,19 @@ export function deadLetter(
   return { key: original.key, value: original.value, headers: [...own, ...context], timestampMs };
 }
 
+/** The offsets of a batch's dead letters, and the share groups in which they failed. */
+export function* deadLetterGroups(bytes: Uint8Array): Generator<{ offset: number; groupId: string }, void> {
+  try {
+    for (const { offset, headers } of iterateRecords(bytes)) {
+      const value = headers.findLast(({ key }) => key === `${PREFIX}errors.group`)?.value;
+      if (value) yield { offset, groupId: Buffer.from(value).toString() };
+    }
+  } catch (error) {
+    // No redrive could read the rest either.
+    if (!(error instanceof ProtocolError)) throw error;
+  }
+}
+
 function errorHeader(name: string, value: string | number): RecordHeader {
   return { key: `${PREFIX}errors.${name}`, value: Buffer.from(String(value)) };
 }

@@ -15,6 +15,7 @@ import {
 } from "@vitrine/kafka-client";
 import { expectedProblem, throwProblem, withSideEffects } from "@vitrine/operations";
 import type { QueueTarget } from "../backend.ts";
+import { unsupported } from "../kafka/problems.ts";
 import { invalidSetting, notAQueue, unknownQueue } from "../problems.ts";
 import { readTarget } from "../targets.ts";
 import { markCreated, wasCreated } from "./creation-marker.ts";
@@ -90,7 +91,7 @@ export async function changeQueue(store: QueueStore, target: QueueTarget, settin
   if (deadLetterTopic !== null) {
     checkDeadLetterTopic(deadLetterTopic, topics);
     await store.validateConfigs(queue, changes);
-    await ensureDeadLetterTopic(store.admin, deadLetterTopic, topics);
+    await ensureDeadLetterTopic(store, deadLetterTopic, topics);
   }
   await store.writeConfigs(queue, changes, topics);
 }
@@ -110,8 +111,9 @@ async function createQueue(store: QueueStore, queue: string, body: CreateQueueBo
   await store.checkStateTopic?.(queue);
 
   const source = await ensureTopic(admin, { name: topic, partitions: -1, replicationFactor: -1, configs: {} });
+  if (store.holdsRecords !== true) await rejectCompacted(admin, topic);
   const finish = async () => {
-    if (deadLetterTopic !== null) await ensureDeadLetterTopic(admin, deadLetterTopic, [topic]);
+    if (deadLetterTopic !== null) await ensureDeadLetterTopic(store, deadLetterTopic, [topic]);
     await store.writeConfigs(queue, changes, [topic]);
     await store.initialize(queue, await logOffsets(admin, source, from), () =>
       restoreConfigs(store, queue, changes, topic),
@@ -157,11 +159,27 @@ async function ensureTopic(admin: Admin, spec: TopicSpec): Promise<TopicInfo> {
   return retry(() => admin.ensureTopic(spec), { timeoutMs: VISIBLE_MS, isRetriable });
 }
 
-function ensureDeadLetterTopic(admin: Admin, name: string, sources: readonly string[]): Promise<TopicInfo> {
+function ensureDeadLetterTopic(store: QueueStore, name: string, sources: readonly string[]): Promise<TopicInfo> {
+  const { admin } = store;
   const limits = sources.map((source) => Number(admin.engine.topic(source)?.config.get("max.message.bytes") ?? 0));
   const bytesMax = Math.max(0, ...limits);
   const size = { "max.message.bytes": String(Math.min(2 ** 31 - 1, bytesMax + DEAD_LETTER_HEADER_BYTES)) };
-  return ensureTopic(admin, { name, partitions: 1, replicationFactor: -1, configs: bytesMax > 0 ? size : {} });
+  const configs = { ...(bytesMax > 0 && size), ...(store.holdsRecords !== true && { "retention.ms": "-1" }) };
+  return ensureTopic(admin, { name, partitions: 1, replicationFactor: -1, configs });
+}
+
+/** QK13 */
+async function rejectCompacted(admin: Admin, topic: string): Promise<void> {
+  // A worker's first receive creates the queue, and it may lack the permission to read the topic's configs.
+  const configs = await admin
+    .describeConfigs({ type: "topic", name: topic }, { names: ["cleanup.policy"] })
+    .catch((error: unknown) => {
+      if (expectedProblem(error)?.status === 403) return [];
+      throw error;
+    });
+  if (!configs.some(({ name, value }) => name === "cleanup.policy" && value?.includes("compact"))) return;
+  const detail = `topic ${topic} is compacted, and Apache Kafka would remove waiting jobs that share a key`;
+  throwProblem(unsupported(detail, "use a topic with cleanup.policy=delete"));
 }
 
 function checkDeadLetterTopic(name: string, sources: readonly string[]): void {

@@ -15,6 +15,8 @@ export interface QueueStore {
   writeConfigs(queue: string, changes: ConfigChanges, topics: readonly string[]): Promise<void>;
   /** Whether the cluster can store that a queue has existed (QW2). */
   readonly hasCreationMarkers?: boolean;
+  /** Whether retention and compaction wait for the jobs and dead letters of queues (SH52). */
+  readonly holdsRecords?: boolean;
   /** Fails if the cluster cannot store the state of share groups. */
   checkStateTopic?(queue: string): Promise<void>;
   /** Sets the start offsets, unless the group has some (QU2). `restoreConfigs` may be called before a retry. */
@@ -41,6 +43,7 @@ export function nativeStore(admin: Admin): QueueStore {
       return retry(attempt, { timeoutMs: RETRY_MS });
     },
     hasCreationMarkers: true,
+    holdsRecords: true,
     whileEmpty: (_queue, change) => change(),
   };
 }

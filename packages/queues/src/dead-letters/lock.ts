@@ -3,7 +3,7 @@ import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin, GroupLock, pollUntil } from "@vitrine/kafka-client";
 import { throwProblem } from "@vitrine/operations";
 import { redriveInProgress } from "./problems.ts";
-import { redriveGroup } from "./progress.ts";
+import { redriveGroup } from "@vitrine/protocol/types";
 
 const LOCK_WAIT_MS = 10_000;
 

@@ -3,6 +3,7 @@ import type { Uuid } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { Admin, EARLIEST, fail, LATEST, retry, storableTopicId, unreadable } from "@vitrine/kafka-client";
 import { throwProblem } from "@vitrine/operations";
+import { redriveGroup } from "@vitrine/protocol/types";
 import { advance, decodeProgress, encodeProgress, type Progress } from "./handled.ts";
 import { tooScattered } from "./problems.ts";
 
@@ -27,10 +28,6 @@ export interface OffsetRange {
 }
 
 export type PendingRange = OffsetRange & Progress;
-
-export function redriveGroup(queue: string): string {
-  return `${queue}.redrive`;
-}
 
 /** Null if the topic does not exist. */
 export async function existingTopic(engine: Engine, name: string): Promise<TopicInfo | null> {

@@ -4,8 +4,13 @@
  */
 import { errorFromCode } from "@vitrine/core";
 import { type Admin, coordinatorCall, fail, groupFailure, retry } from "@vitrine/kafka-client";
-import { ApiKey, newOffsetFetchRequest, newOffsetFetchRequestOffsetFetchRequestGroup } from "@vitrine/protocol/types";
-import { redriveGroup, RETENTION_MS } from "../dead-letters/progress.ts";
+import {
+  ApiKey,
+  newOffsetFetchRequest,
+  newOffsetFetchRequestOffsetFetchRequestGroup,
+  redriveGroup,
+} from "@vitrine/protocol/types";
+import { RETENTION_MS } from "../dead-letters/progress.ts";
 import { RETRY_MS } from "../dead-letters/read.ts";
 
 const PREFIX = "dead-letter-topic=";

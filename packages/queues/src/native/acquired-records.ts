@@ -48,7 +48,7 @@ export function acquiredOffsets(
       return record === null ? { action: { type: "gap" }, gapsAfter: 0 } : { record };
     }
     const gapsAfter = (next?.offset ?? batch.meta.lastOffset + 1) - offset - 1;
-    return { action: { type: "gap", isRemoved: !batch.meta.isControl || offset < batch.meta.baseOffset }, gapsAfter };
+    return { action: { type: "gap" }, gapsAfter };
   };
 
   for (const { firstOffset, lastOffset, deliveryCount } of ranges)

@@ -10,7 +10,7 @@ export const JOB_COUNTS = {
   dead: { label: "Dead", hint: "Jobs in the dead-letter topic that have not been redriven" },
   lost: {
     label: "Lost",
-    hint: "Offsets that retention, compaction or a record deletion removed before they were processed",
+    hint: "Offsets that retention.bytes or a record deletion removed before they were processed",
   },
   oldest_age_ms: { label: "Oldest", hint: "Age of the oldest waiting job, by its timestamp" },
   lag: { label: "Lag", hint: "Jobs that are not complete: waiting, in flight or delayed, counted in offsets" },

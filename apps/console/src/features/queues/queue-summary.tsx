@@ -77,8 +77,8 @@ export function QueueSummaryPanel({ detail }: { detail: QueueDetail }) {
       )}
       {lost !== null && lost > 0 && (
         <Notice tone="warn" testId="queue-lost-notice">
-          Retention, compaction or a record deletion removed {plural(lost, "unprocessed offset")}. To avoid losing jobs,
-          raise the topic's retention or compaction lag, or add workers.
+          Retention or a record deletion removed {plural(lost, "unprocessed offset")}. To avoid losing jobs, raise the
+          topic's retention.bytes, or add workers.
         </Notice>
       )}
     </>

@@ -65,14 +65,14 @@ const queue = (changes: Partial<QueueDetail>) => ({
   queues: [{ isStale: false, workers: 1, detail: { ...QUEUE, ...changes } }],
 });
 
-const cleanupPolicyOf = (topic: string) => ({ latest: "compact", recent: "compact,delete" })[topic] ?? "delete";
+const topicConfigOf = (topic: string) => ({ hour: "3600000", forever: "-1" })[topic];
 
 /** The list after each snapshot; they are 10 s apart. */
 function lists(snapshots: readonly Partial<PipelineSnapshot>[], viewer?: Visibility) {
   const [rules, tracker] = [new PipelineRules(), new ProblemTracker()];
   return snapshots.map((snapshot, at) => {
     tracker.update(
-      rules.evaluate({ ...EMPTY_PIPELINE, ...snapshot }, cleanupPolicyOf, at * 10_000).findings,
+      rules.evaluate({ ...EMPTY_PIPELINE, ...snapshot }, topicConfigOf, at * 10_000).findings,
       at * 10_000,
     );
     return tracker.list(viewer);
@@ -180,12 +180,19 @@ test("PB21: waiting jobs are a problem only without progress, and lost jobs stay
 });
 
 test.each([
-  [["in"], "critical", "Queue mail lost up to 4 jobs"],
-  [["latest"], "warning", "Queue mail may have lost up to 4 jobs"],
-  [["recent"], "critical", "Queue mail may have lost up to 4 jobs"],
-  [["in", "latest"], "critical", "Queue mail may have lost up to 4 jobs"],
-])("PB21: empty offsets of %j are %s", (topics, severity, title) => {
-  expect(lists([queue({ topics }), queue({ topics, lost: 4 })])[1]!.problems).toMatchObject([{ severity, title }]);
+  ["hour", 3_600_000, "ok"],
+  ["hour", 3_600_001, "warning"],
+  ["in", 3_600_001, "ok"],
+  ["in", 8 * 86_400_000, "warning"],
+  ["forever", 8 * 86_400_000, "ok"],
+])("PB21: a paused queue of topic %s whose oldest job is %i ms old is %s", (topic, ageMs, status) => {
+  const partitions = [0, ageMs].map((age) => ({ topic, oldest_age_ms: age }) as QueueDetail["partitions"][number]);
+  const snapshots = Array.from({ length: 14 }, () => queue({ paused: true, waiting: 1, partitions }));
+  expect(
+    statuses(...snapshots)
+      .split(" ")
+      .at(-1),
+  ).toBe(status);
 });
 
 test("PB18: a failure does not clear when its service stops responding", () => {
@@ -232,7 +239,7 @@ test("PB20: a busy query that begins to skip every record is critical", () => {
 
 test("PB31: lost jobs and dismissed skips are remembered until their owners are listed again", () => {
   const findingsOf = (rules: PipelineRules, snapshot: Partial<PipelineSnapshot>) =>
-    rules.evaluate({ ...EMPTY_PIPELINE, ...snapshot }, cleanupPolicyOf, 0).findings;
+    rules.evaluate({ ...EMPTY_PIPELINE, ...snapshot }, topicConfigOf, 0).findings;
   const [before, after] = [new PipelineRules(), new PipelineRules()];
   const failing = { ...query(10, 5), ...queue({ lost: 4 }) };
   findingsOf(before, queue({}));
@@ -249,7 +256,7 @@ test("PB31: lost jobs and dismissed skips are remembered until their owners are 
 
 test("PB33: after a restart, stored failures are unknown until their resource is read, for at most 30 s", () => {
   const severities = (rules: PipelineRules, snapshot: Partial<PipelineSnapshot>, nowMs: number) =>
-    rules.evaluate({ ...EMPTY_PIPELINE, ...snapshot }, cleanupPolicyOf, nowMs).findings.map(({ severity }) => severity);
+    rules.evaluate({ ...EMPTY_PIPELINE, ...snapshot }, topicConfigOf, nowMs).findings.map(({ severity }) => severity);
   const restartedAfter = (snapshot: Partial<PipelineSnapshot>) => {
     const [before, after] = [new PipelineRules(), new PipelineRules()];
     severities(before, snapshot, 0);
@@ -282,7 +289,7 @@ test("an aggregate that overflows stays listed while other groups are updated", 
 test("PB91: misplaced keys stay listed after a restart and a day, until they are dismissed", () => {
   const findingsOf = (rules: PipelineRules, misplacedKeys: string[], nowMs: number) => {
     const queries = [{ ...QUERY, processed: nowMs, misplacedKeys }];
-    const { findings, owners } = rules.evaluate({ ...EMPTY_PIPELINE, queries }, cleanupPolicyOf, nowMs);
+    const { findings, owners } = rules.evaluate({ ...EMPTY_PIPELINE, queries }, topicConfigOf, nowMs);
     expect(owners.get(QUERY.group)!.failures).toEqual([]);
     return findings;
   };

@@ -18,7 +18,7 @@ import { FailureCounters } from "./failure-counters.ts";
 import { type Audience, CLUSTER, everyViewer, type Finding, findingKey, NO_QUORUM, SUSTAINED_MS } from "./finding.ts";
 import type { GroupOwner, Subject } from "./group-finding.ts";
 import { type Needs, Obstacles } from "./obstacles.ts";
-import { type CleanupPolicyOf, queueFindings } from "./queue-rules.ts";
+import { type TopicConfigOf, queueFindings } from "./queue-rules.ts";
 import { RECHECK_MS, type SavedCounter, type SavedState, Unclaimed } from "./saved-state.ts";
 import { isPaused, LISTS, staleFinding } from "./stage-findings.ts";
 import { topologyFindings } from "./topology-rules.ts";
@@ -72,7 +72,7 @@ export class PipelineRules {
 
   evaluate(
     pipeline: PipelineSnapshot,
-    cleanupPolicyOf: CleanupPolicyOf,
+    topicConfigOf: TopicConfigOf,
     nowMs: number,
     obstacles = new Obstacles(),
   ): { findings: Finding[]; owners: Map<string, GroupOwner> } {
@@ -128,7 +128,7 @@ export class PipelineRules {
       const { queue: group, topics, settings } = queue.detail;
       const needs = needsOf(group, topics.concat(settings.dead_letter_topic ?? []), ["worker"]);
       check("queues", subject, { isStale: queue.isStale, needs }, (counters) =>
-        queueFindings(queue, subject, counters, cleanupPolicyOf, nowMs),
+        queueFindings(queue, subject, counters, topicConfigOf, nowMs),
       );
     }
     this.#counters = retained;

@@ -1,6 +1,7 @@
 /**
- * Finds what is wrong with a job queue (PB21, PB74). Five independent rules each return a finding or null: jobs have
- * failed permanently, attempts are failing, jobs were lost, dead letters cannot be written, and jobs wait for a worker.
+ * Finds what is wrong with a job queue (PB21, PB74). Six independent rules each return a finding or null: jobs have
+ * failed permanently, attempts are failing, jobs were lost, dead letters cannot be written, jobs wait for a worker, and
+ * a backlog has outlasted its topic's retention.
  *
  * A queue reports cumulative counters, and "12 failed" does not say whether that was just now. `FailureCounters`
  * compares each reading with the previous one, and returns the current *episode*: the failures and successes since the
@@ -29,8 +30,10 @@ import type { Subject } from "./group-finding.ts";
 /** A job or two that need a retry are normal. */
 const FAILED_ATTEMPTS_MIN = 5;
 
-/** Returns a topic's `cleanup.policy`. */
-export type CleanupPolicyOf = (topic: string) => string;
+/** Kafka's default `retention.ms`. */
+const WEEK_MS = 7 * 24 * 3_600_000;
+
+export type TopicConfigOf = (topic: string, name: string) => string | undefined;
 
 /** One reading of a queue, and what the rules need to judge it. */
 interface Reading {
@@ -47,16 +50,17 @@ export function queueFindings(
   { detail, workers }: ObservedQueue,
   subject: Subject,
   counters: FailureCounters,
-  cleanupPolicyOf: CleanupPolicyOf,
+  topicConfigOf: TopicConfigOf,
   nowMs: number,
 ): Finding[] {
   const reading = { detail, workers, subject, counters, nowMs };
   return [
     failedJobs(reading),
     failingAttempts(reading),
-    lostJobs(reading, cleanupPolicyOf),
+    lostJobs(reading),
     unwritableDeadLetters(reading),
     unprocessedJobs(reading),
+    overdueBacklog(reading, topicConfigOf),
   ].filter((finding) => finding !== null);
 }
 
@@ -165,7 +169,7 @@ function failingAttempts({ detail, subject, counters, nowMs }: Reading): Finding
 }
 
 /** Jobs that left the topic before a worker got them. Later successes do not bring them back, so they end nothing. */
-function lostJobs({ detail, subject, counters, nowMs }: Reading, cleanupPolicyOf: CleanupPolicyOf): Finding | null {
+function lostJobs({ detail, subject, counters, nowMs }: Reading): Finding | null {
   const { lost } = detail;
   if (lost === null) return null;
   // Losses from before the first reading have no known time, and are old news.
@@ -180,7 +184,10 @@ function lostJobs({ detail, subject, counters, nowMs }: Reading, cleanupPolicyOf
     resource: subject.resource,
     audience: subject.audience,
     sinceMs: episode.sinceMs,
-    ...lossReport(subject.label, episode.failed, detail.topics.map(cleanupPolicyOf)),
+    severity: "critical",
+    title: `${subject.label} lost up to ${amount(episode.failed, "job")}`,
+    evidence: ["They were removed from the topic before they were processed"],
+    nextStep: "Check the topic's retention.bytes, send the jobs again if you need them, then dismiss this.",
     dismiss: episode.dismiss,
   };
 }
@@ -227,6 +234,29 @@ function unprocessedJobs({ detail, workers, subject }: Reading): Finding | null 
 }
 
 /**
+ * A backlog stops its topic's retention and compaction (SH52), so an abandoned queue would fill the disks. Pausing it
+ * ends `unprocessedJobs`, but not this.
+ */
+function overdueBacklog({ detail, subject }: Reading, topicConfigOf: TopicConfigOf): Finding | null {
+  const held = detail.partitions.find(({ topic, oldest_age_ms: ageMs }) => {
+    const retentionMs = Number(topicConfigOf(topic, "retention.ms") ?? WEEK_MS);
+    return retentionMs >= 0 && (ageMs ?? 0) > retentionMs;
+  });
+  if (held === undefined) return null;
+  return {
+    kind: "queue-stalled",
+    resource: subject.resource,
+    part: "retention",
+    audience: subject.audience,
+    severity: "warning",
+    title: `${subject.label} has jobs that are older than its topic's retention`,
+    evidence: ["The topic keeps every record from the oldest unfinished job on, and grows until that is done"],
+    nextStep: "Run the queue's workers, or purge or delete the queue.",
+    pendingMs: PROLONGED_MS,
+  };
+}
+
+/**
  * The problems of the cluster that would stop this queue. If one is listed, the queue's finding becomes its symptom.
  */
 function outagesOf({ topics, settings }: Reading["detail"]): string[] {
@@ -238,30 +268,4 @@ function aboutDeadLetters({ queue, settings }: Reading["detail"], text: string):
   const audience: Audience = (viewer) =>
     viewer.canSee("group-config", queue) && viewer.canSee("records", settings.dead_letter_topic ?? "");
   return { text, audience };
-}
-
-/** On a compacted topic, `lost` also counts offsets that never held a job of this queue, so a loss is not certain. */
-function lossReport(
-  label: string,
-  offsets: number,
-  cleanupPolicies: readonly string[],
-): Pick<Finding, "severity" | "title" | "evidence" | "nextStep"> {
-  const resend = "and send the jobs again if you need them, then dismiss this.";
-  if (!cleanupPolicies.some((policy) => policy.includes("compact")))
-    return {
-      severity: "critical",
-      title: `${label} lost up to ${amount(offsets, "job")}`,
-      evidence: ["Retention or a record deletion removed them before they were processed"],
-      nextStep: `Extend the topic's retention ${resend}`,
-    };
-  const hasRetention = cleanupPolicies.some((policy) => policy.includes("delete"));
-  return {
-    severity: hasRetention ? "critical" : "warning",
-    title: `${label} may have lost up to ${amount(offsets, "job")}`,
-    evidence: [
-      `Compaction${hasRetention ? ", retention" : ""} or a record deletion emptied their offsets`,
-      "The count includes records that were compacted before the queue was created",
-    ],
-    nextStep: `Extend the topic's compaction lag${hasRetention ? " or retention" : ""} ${resend}`,
-  };
 }

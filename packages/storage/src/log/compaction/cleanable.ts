@@ -12,6 +12,8 @@ export interface CleanableRules {
   readonly maxLagMs: number;
   /** `min.cleanable.dirty.ratio` */
   readonly minDirtyRatio: number;
+  /** The records from this offset on must not change yet. */
+  readonly heldFrom?: number | undefined;
 }
 
 export interface CleanableState {
@@ -40,9 +42,11 @@ export function cleanableOf(state: CleanableState, rules: CleanableRules): Clean
     firstTimestampMs > 0 && firstTimestampMs < nowMs - rules.maxLagMs;
   // Only a write rolls a segment, but the deadline for deleting a value also holds in an idle topic.
   const closed = segments.slice(-1).some(isOverdue) ? segments : segments.slice(0, -1);
-  const firstRecent =
-    rules.minLagMs > 0 ? closed.findIndex((it) => it.largestTimestampMs > nowMs - rules.minLagMs) : -1;
-  const cleanable = firstRecent === -1 ? closed : closed.slice(0, firstRecent);
+  const { minLagMs, heldFrom = Infinity } = rules;
+  const firstKept = closed.findIndex(
+    (it) => it.endOffset > heldFrom || (minLagMs > 0 && it.largestTimestampMs > nowMs - minLagMs),
+  );
+  const cleanable = firstKept === -1 ? closed : closed.slice(0, firstKept);
   const last = cleanable.at(-1);
   if (!last) return null;
   const bytes = sum(cleanable);
