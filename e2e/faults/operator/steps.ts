@@ -1,6 +1,7 @@
 /** What the operator does. A command may be rejected, but each step ends with all remaining hosts running. */
 import { cpSync, existsSync, mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { giveUpBackup } from "../../fixtures/cluster/backups.ts";
 import type { BrokerSummary, ReassignBody } from "@vitrine/api";
 import { expect } from "vitest";
 import { PLENTY_BYTES, VOTERS } from "./hosts.ts";
@@ -142,7 +143,7 @@ export const STEPS = {
     await operator.succeed(`vitrine backup ${backup} --data-dir bundle/operator`);
     await books.untilWritable();
     await loseDisks(operator, [id]);
-    if (operator.pick([true, false])) await operator.run(`vitrine bundle --out ${backup}`);
+    if (operator.pick([true, false])) await operator.run(`vitrine bundle --out ${giveUpBackup(backup)}`);
     cpSync(join(backup, hosts.addressOf(id), "data"), join(hosts.dirOf(id), "data"), { recursive: true });
     rmSync(backup, { recursive: true });
     const restarted = operator.shuffled([...hosts.members].filter((one) => one !== id)).slice(operator.pick([0, 1, 4]));

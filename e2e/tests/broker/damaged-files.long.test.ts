@@ -10,6 +10,7 @@ import { randomBelow, seededRandom } from "@vitrine/core";
 import * as fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { openSqliteLogStore } from "../../../packages/storage/src/sqlite/index.ts";
+import { giveUpBackup } from "../../fixtures/cluster/backups.ts";
 import { type RunningCluster, startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
 import { commandLine } from "../../fixtures/cluster/command-line.ts";
 import { DamageWorkload, TOPICS } from "../../fixtures/storage/damage-workload.ts";
@@ -241,6 +242,7 @@ describe("a sole broker destroys nothing further", () => {
       stderr: namesFile,
     });
     expect(await vitrine.run(["verify", dataDir])).toMatchObject({ code: 2, stdout: namesFile });
+    giveUpBackup(dataDir);
     expect(await vitrine.run(["verify", "--accept-loss", join(dataDir, "broker-1")])).toMatchObject({ code: 0 });
     await using cluster = await startCluster({ dataDir, env, args: ["--brokers", "1"] });
     await expect

@@ -16,6 +16,7 @@ import { join } from "node:path";
 import { Kafka, logLevel, Partitioners } from "kafkajs";
 import { afterAll, expect, test } from "vitest";
 import { fetchToEnd } from "../../references/clients/partition-requests.ts";
+import { giveUpBackup } from "../../fixtures/cluster/backups.ts";
 import { runVitrine } from "../../fixtures/cluster/attached.ts";
 import { type RunningCluster, startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
 import { ConnectClient } from "../../fixtures/connect/connect.ts";
@@ -123,7 +124,7 @@ async function readCommitted(cluster: RunningCluster, topics: readonly string[])
 }
 
 async function verifyCopy(dir: string, acknowledged: { plain: string[]; committed: string[] }): Promise<void> {
-  await using copy = await startCluster({ dataDir: dir, env: copyEnv });
+  await using copy = await startCluster({ dataDir: giveUpBackup(dir), env: copyEnv });
   const values = await readCommitted(copy, ["plain", "ledger"]);
   const open = async () => (await copy.json<{ data: unknown[] }>("/transactions?open=1")).data.length;
   await waitFor(async () => (await open()) === 0, { what: "open transactions to end" });
@@ -221,7 +222,7 @@ test("one broker with its own controller: schemas and connectors are restored, a
   expect(statSync(copied).mode).toBe(statSync(original).mode);
   const read = (path: string) => JSON.parse(readFileSync(path, "utf8")) as { secret: string };
   expect(read(copied)).toEqual({ ...read(original), secret: expect.not.stringContaining(read(original).secret) });
-  await using copy = await startCluster({ dataDir: dir, env });
+  await using copy = await startCluster({ dataDir: giveUpBackup(dir), env });
   expect(await valuesOf(copy, "orders")).toEqual(["first", "second"]);
   expect((await describeTopic(copy, "orders")).config).toMatchObject({ "retention.ms": "-1" });
   expect(await (await fetch(`${copy.ready.schema_registry}/subjects`)).json()).toEqual(["orders-value"]);

@@ -6,6 +6,7 @@ import type { BrokerSummary, ClusterReply } from "@vitrine/api";
 import { Kafka } from "kafkajs";
 import { afterAll, expect, test } from "vitest";
 import type * as Library from "../../../apps/vitrine/src/index.ts";
+import { giveUpBackup } from "../../fixtures/cluster/backups.ts";
 import { type ReadyFile, type RunningCluster, startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
 import { commandLine } from "../../fixtures/cluster/command-line.ts";
 import { createTopic, produce, valuesOf } from "../../fixtures/cluster/topics.ts";
@@ -43,7 +44,7 @@ test("a secured cluster keeps its changed brokers in status, a backup and a rest
     expect(idsOf((JSON.parse(await vitrine(cluster, "status", "--json")) as ReadyFile).brokers)).toEqual([1, 3]);
     await vitrine(cluster, "backup", backup);
   }
-  for (const directory of [dataDir, backup]) {
+  for (const directory of [dataDir, giveUpBackup(backup)]) {
     await using cluster = await startCluster({ ...options, dataDir: directory });
     expect(await processesOf(cluster)).toEqual([1, 3]);
     expect([await valuesOf(cluster, "orders", 0), await valuesOf(cluster, "orders", 1)]).toEqual([

@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { giveUpBackup } from "../../fixtures/cluster/backups.ts";
 import { type RunningCluster, startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
 import { commandLine } from "../../fixtures/cluster/command-line.ts";
 import { RollingHosts } from "../../fixtures/cluster/rolling-hosts.ts";
@@ -160,7 +161,7 @@ describe("a backup of up", () => {
     expect(inUse).toMatch(/^1 .*a cluster is running in/);
     await succeed(...commandIn(inUse).map((word) => word.replace(/^DIR$/, "started")));
     await live.records.delete("profiles");
-    const started = await startCluster({ dataDir: join(root, "started") });
+    const started = await startCluster({ dataDir: giveUpBackup(join(root, "started")) });
     const refusal = await outcomeOf("move", "--from", started.bootstrapServers, ...live.to, "--topic", "profiles");
     await started[Symbol.asyncDispose]();
     expect(refusal).toMatch(same);
@@ -197,7 +198,7 @@ describe("a backup of up", () => {
     expect(await restore("damaged", "--topic", "orders", "--as", "lost")).toMatch(/^1 .*can read orders-0/s);
   });
 
-  test("BK12 records that are past retention stay until the printed setting is undone", async () => {
+  test("BK12 records that are past retention stay, without a change of their settings", async () => {
     await live.records.create("aged", 1, 3);
     await live.records.write("aged", 0, variedRecords(20, 30 * DAY_MS));
     await live.records.admin.setOffsets({
@@ -210,12 +211,12 @@ describe("a backup of up", () => {
     await using target = await startCluster({ args: ["--brokers", "1"], env });
     await using stack = new AsyncDisposableStack();
     const site = stack.adopt(await KafkajsSite.open(target.bootstrapServers), (opened) => opened.close());
-    const output = await succeed("move", "--from-backup", "aged", "--to", target.bootstrapServers, "--topic", "aged");
+    await succeed("move", "--from-backup", "aged", "--to", target.bootstrapServers, "--topic", "aged");
     await site.clean();
     expect((await site.read("aged", 0)).records).toHaveLength(20);
-    const [, name, value] = /To let them expire, set (\S+)=(\S+)/.exec(output)!;
-    await site.configure("aged", { [name!]: value! });
-    await expect.poll(async () => (await site.read("aged", 0)).records).toEqual([]);
+    expect((await target.json<{ config: object }>("/topics/aged")).config).toEqual({});
+    await site.configure("aged", { "retention.ms": "1" });
+    await expect.poll(async () => (await site.read("aged", 0)).records, { timeout: 30_000 }).toEqual([]);
   });
 
   test("BK10 a commit that was acknowledged before its marker was written is restored", async () => {

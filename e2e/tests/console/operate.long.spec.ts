@@ -1,3 +1,4 @@
+import { Kafka, logLevel } from "kafkajs";
 import { expect, test } from "../../fixtures/browser/browser-cluster.ts";
 import { createTopic, json, produce, topicNames } from "../../fixtures/cluster/topics.ts";
 
@@ -42,8 +43,11 @@ test("topics are selected by mouse and keyboard, changed and deleted in bulk, an
 test("shortening retention previews the deletion, and the old value can be restored", async ({ ui }) => {
   const { page, cluster } = ui;
   await createTopic(cluster, "kept", { config: { "retention.ms": "-1" } });
-  const old = [1, 2, 3].map((value) => ({ value, timestamp: 1_700_000_000_000 }));
-  await cluster.fetch("/topics/kept/records", json("POST", old));
+  // Only a Kafka client's records are as old as their timestamps.
+  const producer = new Kafka({ brokers: [cluster.bootstrapServers], logLevel: logLevel.NOTHING }).producer();
+  await producer.connect();
+  const messages = ["1", "2", "3"].map((value) => ({ value, timestamp: "1700000000000" }));
+  await producer.send({ topic: "kept", messages }).finally(() => producer.disconnect());
   await produce(cluster, "kept", "young");
   await cluster.fetch("/groups/billing/offsets", json("PUT", { kept: { 0: 1 } }));
   await ui.open("/topics/kept?tab=config");

@@ -16,6 +16,7 @@ import { pathToFileURL } from "node:url";
 import type * as Library from "../../../apps/vitrine/src/index.ts";
 import { Kafka, logLevel } from "kafkajs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { giveUpBackup } from "../../fixtures/cluster/backups.ts";
 import { type RunningCluster, startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
 import { commandLine, startProgram } from "../../fixtures/cluster/command-line.ts";
 import { installed } from "../../fixtures/manual/installed.ts";
@@ -89,7 +90,7 @@ test("an existing directory is secured, stays secured, and keeps its password ac
   expect(statSync(join(security, "admin.json")).uid).toBe(statSync(security).uid);
   expect(await run(["backup", "copy", "--data-dir", dataDir])).toMatchObject({ code: 0 });
   {
-    await using copy = await startCluster({ dataDir: join(dir, "copy") });
+    await using copy = await startCluster({ dataDir: giveUpBackup(join(dir, "copy")) });
     expect((await fetch(`${copy.url}/topics`)).status).toBe(401);
     expect(await (await copy.fetch("/topics/orders/values")).text()).toContain("before");
     expect(readFileSync(join(dir, "copy/security/curl.conf"), "utf8")).toContain(copy.security.ca_file);

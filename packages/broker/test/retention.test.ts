@@ -4,6 +4,7 @@ import {
   newCreateTopicsRequest,
   newIncrementalAlterConfigsRequest,
   newProduceRequest,
+  OWN_WRITER_TAG,
 } from "@vitrine/protocol/types";
 import { ZERO_UUID } from "@vitrine/core";
 import { expect, test } from "vitest";
@@ -23,11 +24,12 @@ function clusterWith(configs: Record<string, string>, checkIntervalMs = 500) {
   cluster.call(1, ApiKey.CreateTopics, newCreateTopicsRequest({ topics: [topic], timeoutMs: 5_000 }), 7);
   const image = () => cluster.broker(1).image.topicsByName.get("t");
   cluster.until(() => [1, 2, 3].every((id) => cluster.broker(id).image.topicsByName.has("t")), "the topic");
-  const write = (timestampMs: number, size = 10) => {
+  const write = (timestampMs: number, size = 10, isOwnWriter = false) => {
     const records = buildBatch([{ key: null, value: new Uint8Array(size), timestampMs }]);
     const body = newProduceRequest({
       acks: -1,
       timeoutMs: 2_000,
+      unknownTags: isOwnWriter ? [{ tag: OWN_WRITER_TAG, data: new Uint8Array(0) }] : [],
       topicData: [{ name: "t", topicId: ZERO_UUID, partitionData: [{ index: 0, records }] }],
     });
     expect(cluster.call(image()!.partitions.get(0)!.leader, ApiKey.Produce, body, 9)).toMatchObject({
@@ -66,6 +68,20 @@ test("B113 records with old timestamps are retained from their arrival, also whi
   expect(startsAfterWrites).toEqual(["0,0,0", "0,0,0", "1,1,1", "2,2,2", "3,3,3"]);
   const logs = [...cluster.nodes.values()].flatMap(({ store }) => [...store.logs.values()]);
   expect(logs.flatMap(({ arrivals }) => arrivals.at(-1)?.[0] ?? [])).toEqual([5, 5, 5]);
+});
+
+test("B120 imports are retained from their arrival on every replica, and a Kafka client's records are not", () => {
+  const { cluster, write, starts } = clusterWith({ "retention.ms": "20000" });
+  const startsAfterWrites = [false, true, true, false, false, true].map((isOwnWriter) => {
+    write(1_000, 10, isOwnWriter);
+    cluster.pass(8_000);
+    return starts().join();
+  });
+  expect(startsAfterWrites).toEqual(["1,1,1", "1,1,1", "1,1,1", "2,2,2", "5,5,5", "5,5,5"]);
+  const logs = [...cluster.nodes.values()].flatMap(({ store }) => [...store.logs.values()]);
+  expect(logs.flatMap(({ arrivals }) => arrivals.at(-1)?.[0] ?? [])).toEqual([5, 5, 5]);
+  cluster.pass(15_000);
+  expect(starts()).toEqual([6, 6, 6]);
 });
 
 test("B24 a topic's retention setting starts a check of that topic only", () => {

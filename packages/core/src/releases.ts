@@ -29,6 +29,8 @@ export interface ReleaseReport {
   /** The registered brokers that support no level, even if they are down. */
   readonly unreported: readonly number[];
   readonly connected: readonly ProcessRelease[];
+  /** When the cluster was restored from a backup, if it was. */
+  readonly restoredMs?: number;
 }
 
 export interface Gate {
@@ -42,6 +44,8 @@ export interface Gate {
 /** What an older process would reject, ignore or misread. */
 export const GATES: ReadonlyMap<string, Gate> = new Map([
   ["topic vitrine.retention.arrival.enable", { level: 1 }],
+  // An older broker ignores the tag, so it is always sent. A restore checks whether it has an effect.
+  ["tag OWN_WRITER_TAG 126", { level: 1, role: "broker", after: "0.6.0" }],
   ["token vitrine_url_", { level: 1, role: "gateway" }],
   ["plan 3", { level: 1, role: "sql" }],
   ["sql-field kind changes", { level: 1, role: "sql", after: "0.5.0" }],

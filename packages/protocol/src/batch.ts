@@ -32,6 +32,8 @@ export const ATTRIBUTE = {
   transactional: 0x10,
   control: 0x20,
   deleteHorizon: 0x40,
+  /** Vitrine's own: the batch is retained from its arrival (B120). Kafka's clients ignore the high byte. */
+  imported: 0x4000,
 } as const;
 
 /** Why bytes are not a valid batch. "truncated": the input ends inside the batch. */

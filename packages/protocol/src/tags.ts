@@ -98,6 +98,9 @@ export const RELEASES_TAG = FIRST_PRIVATE_TAG + 110;
  */
 export const WRITER_TAG = FIRST_PRIVATE_TAG + 125;
 
+/** On a Produce request, without data: it comes from one of Vitrine's own writers (B120). */
+export const OWN_WRITER_TAG = FIRST_PRIVATE_TAG + 126;
+
 /** On a partition's metadata record: JSON. On a partition of AlterPartitionReassignments: its intended replication. */
 export const EARLIER_ASSIGNMENT_TAG = FIRST_PRIVATE_TAG + 140;
 

@@ -177,9 +177,7 @@ test("XC24 results with the times of a column are retained by arrival, or the st
   expect(await create("TIMED", "WITH (TIMESTAMP='logged') AS SELECT * FROM log")).toEqual([true]);
   expect(await create("CHILD", "AS SELECT * FROM timed")).toEqual([true]);
   expect(await create("GRANDCHILD", "AS SELECT * FROM child")).toEqual([true]);
-  expect((await client.run("INSERT INTO copied SELECT * FROM child")).warnings).toEqual([
-    expect.stringContaining("set vitrine.retention.arrival.enable=true"),
-  ]);
+  expect((await client.run("INSERT INTO copied SELECT * FROM child")).warnings).toEqual([]);
 
   const describeConfigs = vi.spyOn(Admin.prototype, "describeConfigs").mockRejectedValue(new Error("timed out"));
   onTestFinished(() => describeConfigs.mockRestore());

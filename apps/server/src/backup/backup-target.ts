@@ -13,7 +13,7 @@ import { errorCodeOf } from "../outcome.ts";
 import { createAtomically, writeAtomically } from "../data-directory/atomic-file.ts";
 import { ignoreClusterFiles } from "../data-directory/own-files.ts";
 import { SECURITY_DIRECTORY } from "../secure/security-files.ts";
-import { RESTORE_MARK, writeRestoreMark } from "./restore-mark.ts";
+import { protectBackup, PROTECTION_FILE, RESTORE_MARK, writeRestoreMark } from "./restore-mark.ts";
 
 /** Makes an incomplete backup obvious in a directory listing. */
 const NOTICE_FILE = "BACKUP-INCOMPLETE";
@@ -75,8 +75,7 @@ export class BackupTarget {
 
   /** Makes the backup startable. `mode` is the file mode of the original `cluster.json`. */
   complete(cluster: ClusterFile, mode: number): void {
-    writeRestoreMark(this.#path);
-    for (const path of [...this.#nodes, this.#path]) syncDirectory(path);
+    this.#mark();
     writeAtomically(this.#clusterFile, storedClusterFile(cluster));
     chmodSync(this.#clusterFile, mode & 0o777);
     this.#removeNotice();
@@ -84,10 +83,15 @@ export class BackupTarget {
 
   /** A bundle has no `cluster.json`. */
   completeBundle(): void {
-    writeRestoreMark(this.#path);
-    for (const path of [...this.#nodes, this.#path]) syncDirectory(path);
+    this.#mark();
     rmSync(this.#clusterFile);
     this.#removeNotice();
+  }
+
+  #mark(): void {
+    writeRestoreMark(this.#path);
+    protectBackup(this.#path);
+    for (const path of [...this.#nodes, this.#path]) syncDirectory(path);
   }
 
   #removeNotice(): void {
@@ -98,8 +102,8 @@ export class BackupTarget {
 
   /** Removes what this backup wrote, the placeholder last. */
   discard(): void {
-    const files = ["charts.ndjson", RESTORE_MARK, NOTICE_FILE, GIT_IGNORE_FILE, "cluster.json"].map((name) =>
-      join(this.#path, name),
+    const files = ["charts.ndjson", RESTORE_MARK, PROTECTION_FILE, NOTICE_FILE, GIT_IGNORE_FILE, "cluster.json"].map(
+      (name) => join(this.#path, name),
     );
     try {
       for (const path of [...this.#nodes, ...files]) rmSync(path, { recursive: true, force: true });

@@ -30,7 +30,7 @@ export async function backup(
     const result = await write({ from, to, signal: cancel.signal, onProgress, onWarning });
     const next = isBundle
       ? `It is a bundle with data, and has a new cluster secret. ${restoreSteps(to)}`
-      : `Start it with: ${commandFor("up", to)} --port 0`;
+      : `To start it, use a copy: cp -a ${quoted(to)} restored && ${commandFor("up", "restored")} --port 0`;
     print(doneEvent(to, result), `${doneText(result)}${next}\n`, process.stdout);
   } catch (error) {
     fail(`The backup failed: ${errorMessageOf(error)}.`);

@@ -1,5 +1,6 @@
 /** What a command says when it does not apply to a kind of directory: what that is, and the command to use (DK3). */
 import { dirname, resolve } from "node:path";
+import { refusalToChangeBackup } from "../backup/restore-mark.ts";
 import { commandFor, quoted } from "../command-name.ts";
 import { INSTALLATION } from "../installation.ts";
 import { type DirectoryKind, type RecognizedDirectory, recognizeDirectory } from "./directory-kind.ts";
@@ -22,7 +23,8 @@ export const hostCommand = (path: string) => `${INSTALLATION.command} host ${quo
 
 /** Why `up` must not start here, and how to start what is here; null if `up` may go on. */
 export function refusalOfUp(directory: RecognizedDirectory): string | null {
-  if (directory.kind === "none" || (directory.kind === "cluster" && !directory.isMember)) return null;
+  if (directory.kind === "none") return null;
+  if (directory.kind === "cluster" && !directory.isMember) return refusalToChangeBackup(directory.path);
   return `${describeDirectory(directory)}. ${startAdvice(directory)}`;
 }
 
@@ -85,7 +87,7 @@ export function restoreSteps(backupDir: string): string {
   2. Run \`${copy}${vitrine} bundle --out bundle\`.
   3. Copy each host's directory from ./bundle to an empty DIR on that host, and run \`${vitrine} host DIR\` there.
   4. Wait until \`${commandFor("status", "bundle/operator")}\` reports no under-replicated partitions.
-  5. Run \`rm -r bundle/*/data\`, so that a replaced host starts empty, and restart the clients.`;
+  5. Run \`rm -r bundle/*/data\`, so that a replaced host starts empty, restart the clients, and resume the connectors.`;
 }
 
 /** DK4. null if the directory has no stray cluster. */

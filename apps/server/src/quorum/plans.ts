@@ -85,7 +85,9 @@ export function planRebuild(
     ...((isRestore || isOneNode) && { source: { generation, createdMs, endOffset, assignmentHash } }),
   };
   // Repeating a rebuild does not make its data any newer.
-  const lineage = { ...(isRepeated ? source.metadata.lineage : origin), generation: generation + 1, createdMs: wallMs };
+  const earlier = source.metadata.lineage;
+  const restoredMs = isRestore ? wallMs : earlier.restoredMs;
+  const lineage = { ...(isRepeated ? earlier : origin), generation: generation + 1, createdMs: wallMs, restoredMs };
   const metadata = { image: rebuilt.image, lineage };
   const steps = [
     ...foreign.map(({ dir }): Step => ({ type: "set-aside", dir, to: `${dir}.${wallMs}.orphan` })),

@@ -18,6 +18,7 @@ import { createInterface } from "node:readline/promises";
 import { type History, votersOf } from "@vitrine/broker";
 import { errorMessageOf } from "@vitrine/core";
 import { acceptDirectoryLoss, DirectoryVerifier } from "@vitrine/storage/sqlite/verify";
+import { refusalToChangeBackup } from "../backup/restore-mark.ts";
 import { byteProgress } from "../byte-progress.ts";
 import { commandFor } from "../command-name.ts";
 import { type Lock, takeLock } from "../data-directory/cluster-lock.ts";
@@ -71,6 +72,8 @@ export async function recover(given: string, options: RecoverOptions): Promise<v
   let lock: Lock | undefined;
   try {
     const target = findRecoveryTarget(path);
+    const refusal = refusalToChangeBackup(path);
+    if (refusal !== null) throw new Error(refusal.replace(/\.$/, ""));
     const isDataDirectory = target.config === null;
     if (isDataDirectory) {
       if (options.rejoin) throw new Error("--rejoin applies to one node; specify that node's directory");

@@ -4,7 +4,8 @@ import { planRebuild, type NodeLocation, type StoppedNode } from "./plans.ts";
 import { applyStep, readNode } from "./steps.ts";
 
 export const RESTORED =
-  "Restored from a backup: epochs and producer ids have advanced, so that clients notice the missing records.";
+  "Restored from a backup: epochs and producer ids have advanced, so that clients notice the missing records. " +
+  "Connectors are stopped; resume each with PUT /services/connect/connectors/NAME/resume.";
 
 /** Returns warnings for the user. Throws if a directory cannot be opened or written; it can then be repeated. */
 export async function startNewHistory(

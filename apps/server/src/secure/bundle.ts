@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { errorMessageOf } from "@vitrine/core";
 import { restoreBundle } from "../backup/restore-bundle.ts";
+import { refusalToChangeBackup } from "../backup/restore-mark.ts";
 import { quoted } from "../command-name.ts";
 import { readIfExists } from "../data-directory/atomic-file.ts";
 import { readAdminFile } from "../node/security/admin-file.ts";
@@ -51,6 +52,8 @@ export async function bundle(raw: RawBundleOptions): Promise<void> {
     // Not in `writeBundle`, which the backup itself calls to complete its copy.
     const out = recognizeDirectory(raw.out);
     if (out.kind === "incomplete-backup") return failCommand(`${describeDirectory(out)}. ${startAdvice(out)}`);
+    const refusal = refusalToChangeBackup(out.path);
+    if (refusal !== null) return failCommand(refusal);
     process.stdout.write(await writeBundle(raw));
   } catch (error) {
     failCommand(errorMessageOf(error));

@@ -3,6 +3,7 @@ import { basename, relative, resolve } from "node:path";
 import { describeSpans } from "@vitrine/api";
 import { counted, errorMessageOf } from "@vitrine/core";
 import { acceptDirectoryLoss, DirectoryVerifier } from "@vitrine/storage/sqlite/verify";
+import { refusalToChangeBackup } from "../backup/restore-mark.ts";
 import { byteProgress, megabytes } from "../byte-progress.ts";
 import { commandFor } from "../command-name.ts";
 import { errorCodeOf } from "../outcome.ts";
@@ -25,6 +26,8 @@ export async function verify(
         "--accept-loss applies to one node. Start this cluster, and its nodes repair each other; for a node that " +
           `does not start, specify its directory, such as ${dirs[0]}`,
       );
+    const refusal = acceptLoss ? refusalToChangeBackup(path) : null;
+    if (refusal !== null) throw new Error(refusal.replace(/\.$/, ""));
     if (acceptLoss) await acceptDirectoryLoss(dirs[0]!, (_level, message) => warn(message), { hasPeers });
     for (const dir of dirs) verifiers.push(new DirectoryVerifier(dir));
     const totalBytes = verifiers.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);

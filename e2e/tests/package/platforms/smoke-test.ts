@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import kafkajs from "kafkajs";
 import type { ReadyReport } from "../../../../apps/server/src/up/ready-file.ts";
+import { giveUpBackup } from "../../../fixtures/cluster/backups.ts";
 import { waitFor } from "../../../fixtures/cluster/cluster.ts";
 import { ConnectClient } from "../../../fixtures/connect/connect.ts";
 
@@ -50,6 +51,7 @@ export async function smokeTest(
     const written = () => readFileSync(join(installation.dir, "sink.txt"), "utf8");
     await waitFor(() => written().includes(`${VALUES.join("\n")}\n`), { what: "the sink to write the records" });
   });
+  giveUpBackup(join(installation.dir, BACKUP_DIR));
   await withCluster(installation, { dataDir: BACKUP_DIR }, async ({ gateway }) => {
     const hasRecords = async () => {
       const response = await fetch(`${gateway}/topics/${TOPIC}/records?offset=earliest`);

@@ -245,13 +245,14 @@ export class CoordinatedPartition<
     this.#shortenLog(this.partition.log.highWatermark);
   }
 
-  #context(): DecisionContext {
+  #context(): DecisionContext & { readonly restoredMs: number } {
     const { runtime } = this.#options;
     const { wallMs, untrustedMs } = runtime.clockGuard.read();
     return {
       nowMs: runtime.nowMs,
       wallMs,
       untrustedMs,
+      restoredMs: runtime.clockGuard.restoredMs,
       nextOffset: Offset(this.partition.log.logEndOffset + this.#queue.length),
       writeError: this.writeError,
       leaderEpoch: this.leaderEpoch,

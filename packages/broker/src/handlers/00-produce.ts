@@ -10,8 +10,8 @@
  * meanwhile, so a batch that has waited is admitted again.
  *
  * - One batch per partition, in format 2. Every record is validated before the append. The batch is stored byte for
- *   byte unless its header is wrong, or the topic sets `compression.type` or LogAppendTime (B51 to B53, B61 to B63).
- *   v8+ reports the invalid records.
+ *   byte unless its header is wrong, or the topic sets `compression.type` or LogAppendTime (B51 to B53, B61 to B63),
+ *   or it is an import (B120). v8+ reports the invalid records.
  * - acks=0 has no response. acks=1 responds after this broker's disk commit (outbox). acks=all responds once the high
  *   watermark passes the batch (purgatory).
  * - acks=all below min.insync.replicas fails with NOT_ENOUGH_REPLICAS and appends nothing. In that state the high
@@ -58,6 +58,7 @@ import { conditionalBatch } from "../conditions/conditional-batch.ts";
 import { timestampInSeconds } from "../observability/seconds-timestamps.ts";
 import { recordsByAgent } from "../observability/topic-writers.ts";
 import type { ArrivingBatch } from "../log/arriving-batches.ts";
+import { flaggedIfImported } from "../log/imported-batch.ts";
 import type { ApiRequest, Reply, RequestContext } from "../ports.ts";
 import type { BrokerParts, Handler } from "../requests/request.ts";
 import { isTransactional } from "../transactions/transactional-batch.ts";
@@ -181,11 +182,12 @@ class PartitionWrite implements ArrivingBatch {
     return null;
   }
 
-  append(partition: Partition, check: ProduceCheck): void {
+  append(partition: Partition, validated: ProduceCheck): void {
     const { parts, request, body } = this.#produce;
+    const check = flaggedIfImported(validated, body, parts.runtime.clockGuard.stampMs());
     const options = { acks: body.acks as Acks, verifiedInEpoch: this.#verifiedInEpoch, isV2: addsPartitions(request) };
     const appended = append(parts, partition, check, options);
-    if (appended.ok) this.#accept(partition, check, appended);
+    if (appended.ok) this.#accept(partition, validated, check, appended);
     else this.#rejectAppend(partition, appended);
   }
 
@@ -213,7 +215,7 @@ class PartitionWrite implements ArrivingBatch {
   }
 
   /** A duplicate is accepted like a new batch, with the offsets of its first attempt, which may not be durable yet. */
-  #accept(partition: Partition, check: ProduceCheck, appended: Accepted): void {
+  #accept(partition: Partition, validated: ProduceCheck, check: ProduceCheck, appended: Accepted): void {
     const response = this.#response;
     const { baseOffset, requiredOffset, leaderEpoch } = appended;
     response.baseOffset = baseOffset;
@@ -223,7 +225,8 @@ class PartitionWrite implements ArrivingBatch {
       this.#produce.waiting.push({ partition, requiredOffset, leaderEpoch, data: response });
     if (appended.duplicate) this.#addTag(numberTag(DUPLICATE_TAG, 1));
     else {
-      this.#offerEcho(partition, check, appended);
+      // The flag of an import changes no record, so the writer's copy will do.
+      this.#offerEcho(partition, validated, appended);
       this.#observe(partition, check, requiredOffset);
     }
     if (tagData(this.#item, CONDITIONS_TAG)) {
@@ -259,7 +262,7 @@ class PartitionWrite implements ArrivingBatch {
     const user = isNode(from.principal) ? "" : from.principal.name;
     // All HTTP writers have the same client id, so a user's name says more.
     const name = clientId === HTTP_CLIENT_ID && user !== "" && user !== ANONYMOUS.name ? user : clientId;
-    const seconds = timestampInSeconds(check.meta.maxTimestampMs, partition.topicName, parts.partitions);
+    const seconds = timestampInSeconds(check.meta, partition.topicName, parts.partitions);
     for (const [agent, records, acks = body.acks] of recordsByAgent(this.#item, check.meta.recordCount)) {
       traffic.writers.add(partition.topicName, clientId, user, records, runtime.nowMs, agent, seconds);
       traffic.partitionWriters.add(partition, agent || name, acks, endOffset - 1, runtime.nowMs);

@@ -64,7 +64,9 @@ function releaseReport(parts: BrokerParts, from: RequestContext): ReleaseReport 
     parts.access.of(principal, ApiKey.DescribeCluster)?.allows(operation, "CLUSTER") !== false;
   // Otherwise any user could hold features back by naming its software after an old service.
   const connected = parts.traffic.processes.list((via) => allows(via, "CLUSTER_ACTION"));
+  const { restoredMs } = parts.runtime.clockGuard;
   return {
+    ...(restoredMs > 0 && { restoredMs }),
     release: VERSION,
     level: features.get(VITRINE_VERSION) ?? 0,
     voters: parts.runtime.config.voters.map(({ nodeId }) => nodeId),

@@ -12,7 +12,7 @@ function setUp(settings: Settings = {}) {
     markArrivals(log, host.configOf(), wallMs);
     return log.arrivals;
   };
-  return { log, arrive, recentAt: (wallMs: number) => firstRecentArrival(log, host.configOf(), wallMs) };
+  return { log, arrive, recentAt: (wallMs: number) => firstRecentArrival(log, host.configOf(), wallMs, -Infinity) };
 }
 
 test("new records get one mark per 32nd of the retention time, and are retained that long after it", () => {

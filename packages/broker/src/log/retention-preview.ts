@@ -64,7 +64,7 @@ export function previewRetention(
   if (config.retentionMs < 0) bySize(logStart);
   else
     runtime.findTimeRetentionOffset(log, runtime.clock.wallMs() - config.retentionMs, (timeOffset) => {
-      const recentOffset = firstRecentArrival(log, config, runtime.clock.wallMs());
+      const recentOffset = firstRecentArrival(log, config, runtime.clock.wallMs(), runtime.clockGuard.restoredMs);
       const expiredOffset = Math.min(timeOffset ?? logStart, recentOffset, highWatermark);
       if (expiredOffset <= logStart) bySize(logStart);
       else holds.preview(partition, expiredOffset, bySize);

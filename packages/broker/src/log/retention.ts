@@ -130,9 +130,10 @@ export class Retention {
   #deleteExpired(partition: Partition, timeOffset: number): void {
     if (!partition.isLeader) return;
     const before = this.#partitions.topicConfig(partition.topicName);
+    const { clockGuard } = this.#runtime;
     const expiredOffset = Math.min(
       timeOffset,
-      firstRecentArrival(partition.log, before, this.#runtime.clockGuard.expiryMs()),
+      firstRecentArrival(partition.log, before, clockGuard.expiryMs(), clockGuard.restoredMs),
     );
     if (expiredOffset <= partition.log.logStartOffset) return;
     const { leaderEpoch, topicId, index, topicName } = partition;

@@ -176,7 +176,9 @@ test("services are listed by their software while they are connected", () => {
 test("PB78 a timestamp counts as seconds only if retention would delete its record for that", () => {
   const deleting = { cleanupPolicy: { delete: true }, retentionMs: 86_400_000, retainsByArrival: false };
   const isReported = (timestamp: number, change = {}) =>
-    timestampInSeconds(timestamp, "t", { topicConfig: () => ({ ...deleting, ...change }) as never }) === timestamp;
+    timestampInSeconds({ maxTimestampMs: timestamp, attributes: 0 }, "t", {
+      topicConfig: () => ({ ...deleting, ...change }) as never,
+    }) === timestamp;
   expect([1e9 - 1, 1.7e9, 4e9 + 1, 1.7e12].filter((timestamp) => isReported(timestamp))).toEqual([1.7e9]);
   const retaining = [{ cleanupPolicy: {} }, { retentionMs: -1 }, { retentionMs: 2e12 }, { retainsByArrival: true }];
   expect(retaining.filter((change) => isReported(1.7e9, change))).toEqual([]);

@@ -14,6 +14,8 @@ export interface Lineage {
   /** The wall-clock time of the log's first batch, or of the last rebuild. */
   readonly createdMs: number;
   readonly cause?: "backup" | "recover" | undefined;
+  /** The time of the last restore, which a later rebuild keeps. Releases up to 0.6.0 did not record it. */
+  readonly restoredMs?: number | undefined;
   /** The log that it was built from. Absent if `recover` had all nodes within reach. */
   readonly source?: (Lineage & { readonly endOffset: number; readonly assignmentHash?: number }) | undefined;
 }

@@ -285,6 +285,7 @@ export class MetadataLog {
 
   #endFirstRead(lineage: Lineage | null): void {
     this.#lineage = lineage;
+    if (lineage?.restoredMs !== undefined) this.#runtime.clockGuard.restoredMs = lineage.restoredMs;
     for (const run of this.#awaitingRead.splice(0)) this.#runtime.enqueue(run);
   }
 

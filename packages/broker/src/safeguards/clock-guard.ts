@@ -28,6 +28,8 @@ export class ClockGuard {
   stampOriginMs = -Infinity;
   /** Nothing expires while the host is unfit (HF14). */
   isSuspended = false;
+  /** When the cluster was last restored from a backup. Its data counts as written no earlier than that (B121). */
+  restoredMs = -Infinity;
   readonly #clock: Clock;
   readonly #warn: (message: string) => void;
   /** Wall clock minus monotonic clock, at the last reading. */

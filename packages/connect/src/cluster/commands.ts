@@ -1,7 +1,7 @@
 /** Connector commands. Each returns the records to write to the config topic, or an error with a message. */
 import { objectOf } from "@vitrine/core";
 import { nameError } from "./connector-name.ts";
-import type { ConnectorTable, Settings, TargetState } from "./connector-table.ts";
+import { type ConnectorTable, RESTORE_KEY, type Settings, type TargetState } from "./connector-table.ts";
 import type { StateRecord } from "./state-record.ts";
 
 export interface CommandFailure {
@@ -63,7 +63,21 @@ export function remove(table: ConnectorTable, name: string): Decision {
 export function setTarget(table: ConnectorTable, name: string, target: TargetState): Decision {
   const row = table.row(name);
   if (row === undefined) return unknownConnector(name);
-  return { ok: true, records: row.target === target ? [] : [targetRecord(name, target)] };
+  const isSet = row.target === target && !table.isStoppedByRestore(name);
+  return { ok: true, records: isSet ? [] : [targetRecord(name, target)] };
+}
+
+/**
+ * Stops the connectors of a restored cluster, once for each restore (CN17). Pausing would not do, because a paused task
+ * still connects to its system, where it may take the original's replication slot.
+ */
+export function stopAfterRestore(table: ConnectorTable, restoredMs: number | null): StateRecord[] {
+  if (restoredMs === null || table.hasHandledRestore(restoredMs)) return [];
+  const stops = [...table.rows]
+    .filter(({ target }) => target !== "STOPPED")
+    .map(({ name }) => targetRecord(name, "STOPPED"))
+    .map(({ key, value }) => ({ key, value: { ...value, [RESTORE_KEY]: true } }));
+  return [...stops, { key: RESTORE_KEY, value: { time: restoredMs } }];
 }
 
 /** The task configurations, followed by the commit record that activates them. */

@@ -5,6 +5,9 @@ import { textsOf, type StateValue } from "./state-record.ts";
 export type TargetState = "RUNNING" | "PAUSED" | "STOPPED";
 export type Settings = ReadonlyMap<string, string>;
 
+/** The record with the time of the last restore whose connectors were stopped (CN17). Other workers ignore it. */
+export const RESTORE_KEY = "vitrine-restore";
+
 export interface ConnectorRow {
   readonly name: string;
   readonly config: Settings;
@@ -33,6 +36,9 @@ export class ConnectorTable {
   /** Written since the last commit. */
   readonly #drafts = new Map<string, Map<number, Settings>>();
 
+  readonly #stoppedByRestore = new Set<string>();
+  #restoredMs: unknown = null;
+
   get rows(): Iterable<ConnectorRow> {
     return this.#rows.values();
   }
@@ -45,12 +51,23 @@ export class ConnectorTable {
     return this.#rows.get(name);
   }
 
+  hasHandledRestore(restoredMs: number): boolean {
+    return this.#restoredMs === restoredMs;
+  }
+
+  /** Whether its target state has not been set since a restore stopped it. */
+  isStoppedByRestore(name: string): boolean {
+    return this.#stoppedByRestore.has(name);
+  }
+
   clear(): void {
-    for (const part of [this.#rows, this.#targets, this.#drafts]) part.clear();
+    for (const part of [this.#rows, this.#targets, this.#drafts, this.#stoppedByRestore]) part.clear();
+    this.#restoredMs = null;
   }
 
   /** Returns the restart that the record requests, if any. Callers ignore restarts during replay (CN5). */
   apply(key: string, value: unknown, offset: number): Restart | null {
+    if (key === RESTORE_KEY && isObject(value)) this.#restoredMs = value["time"];
     const [, kind, rest] =
       /^(connector|target-state|commit|task|restart-connector|restart-task)-(.*)$/s.exec(key) ?? [];
     if (kind === undefined || rest === undefined || (value !== null && !isObject(value))) return null;
@@ -87,6 +104,7 @@ export class ConnectorTable {
       this.#rows.delete(name);
       this.#targets.delete(name);
       this.#drafts.delete(name);
+      this.#stoppedByRestore.delete(name);
       return;
     }
     const before = this.#rows.get(name);
@@ -104,6 +122,8 @@ export class ConnectorTable {
     const target = value === null ? null : targetOf(value);
     if (target === null) this.#targets.delete(name);
     else this.#targets.set(name, target);
+    if (value?.[RESTORE_KEY] === true) this.#stoppedByRestore.add(name);
+    else this.#stoppedByRestore.delete(name);
     const row = this.#rows.get(name);
     if (row !== undefined) this.#rows.set(name, { ...row, target: target ?? "RUNNING" });
   }

@@ -3,7 +3,8 @@
  * through the internal topics and their group (CN11).
  */
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { Admin, Producer } from "@vitrine/kafka-client";
+import { Admin, Producer, readRestoreTimeMs } from "@vitrine/kafka-client";
+import { stopAfterRestore } from "../cluster/commands.ts";
 import type { ConnectorRow, Settings } from "../cluster/connector-table.ts";
 import { statusRecord, topicRecord, type Unit, type UnitStatus } from "../cluster/status-table.ts";
 import { orphanedTasks, type RunningUnit, unitId } from "../cluster/units.ts";
@@ -191,6 +192,10 @@ export class ConnectWorker {
     if ((await checkEarlierWorkers(this, this.#isTopicNamed)) === "declined") {
       this.#onWork(false);
       throw new Error(declineReason(this.config));
+    }
+    if (!this.#state.apacheWorkers.arePresent) {
+      const stops = stopAfterRestore(this.#state.connectors, await readRestoreTimeMs(this.engine));
+      if (stops.length > 0) await this.#state.writeConnectors(stops);
     }
     this.#units = new Units({
       table: this.#state.connectors,

@@ -23,8 +23,17 @@ export function connectorReports(worker: ConnectWorker, workerSettings: Settings
     const report = reportOf(status.value, config, redact);
     const { obstacle } = worker;
     const problems = obstacle === null ? [...report.problems, ...sharedStatusProblems(worker, name)] : [obstacle];
+    if (worker.state.connectors.isStoppedByRestore(name)) problems.push(restoreProblem(name));
     return { ...report, problems, topics };
   });
+}
+
+function restoreProblem(name: string): string {
+  const path = `/connectors/${encodeURIComponent(name)}`;
+  return (
+    "it was stopped because this cluster is a restored backup. If the original no longer runs it, send " +
+    `PUT ${path}/resume to Kafka Connect; to leave it stopped, send PUT ${path}/stop`
+  );
 }
 
 function reportOf(

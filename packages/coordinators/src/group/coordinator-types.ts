@@ -16,6 +16,8 @@ export interface DecisionContext {
   readonly wallMs: number;
   /** The part of `wallMs` that expiry ignores, such as a recent jump, or a lead over the other nodes. Default 0. */
   readonly untrustedMs?: number;
+  /** When the cluster was restored from a backup, if it was. Retention times start no earlier. */
+  readonly restoredMs?: number;
   /** The offset of the next record to be appended. */
   readonly nextOffset: Offset;
   /** The error that an append would get; null if the partition is writable. */

@@ -35,15 +35,21 @@ const NODE_TIMEOUT_MS = 2_000;
 const request = () => newDescribeClusterRequest({ unknownTags: [jsonTag(RELEASES_TAG, true)] });
 const reportIn = (response: object) => tagJson(response, RELEASES_TAG) as ReleaseReport | null;
 
+function reportOfAnyBroker(engine: Engine): Promise<ReleaseReport | null> {
+  return brokerCall(engine, ApiKey.DescribeCluster, request(), anyBroker(engine)).then(reportIn, (error: unknown) => {
+    if (error instanceof KafkaError && error.failure.error === "UNSUPPORTED_VERSION") return null;
+    throw error;
+  });
+}
+
+/** When the cluster was restored from a backup; null if it was not. Rejects if no broker responds. */
+export async function readRestoreTimeMs(engine: Engine): Promise<number | null> {
+  return (await reportOfAnyBroker(engine))?.restoredMs ?? null;
+}
+
 /** Null for Apache Kafka. Rejects if no broker responds. */
 export async function readReleases(engine: Engine): Promise<Releases | null> {
-  const first = await brokerCall(engine, ApiKey.DescribeCluster, request(), anyBroker(engine)).then(
-    reportIn,
-    (error: unknown) => {
-      if (error instanceof KafkaError && error.failure.error === "UNSUPPORTED_VERSION") return null;
-      throw error;
-    },
-  );
+  const first = await reportOfAnyBroker(engine);
   if (first === null && engine.isAttached && !(await isVitrine(engine))) return null;
   const query = async (node: NodeId) => {
     const options = { to: { node }, timeoutMs: NODE_TIMEOUT_MS };

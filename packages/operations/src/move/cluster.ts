@@ -52,6 +52,8 @@ export interface Cluster {
   brokerCount(): Promise<number>;
   /** False during an outage. */
   isReachable(): boolean;
+  /** Whether it retains the records of `append` from their arrival, whatever their timestamps. Default: no. */
+  retainsImports?(): Promise<boolean>;
   /** Without the brokers' internal topics. */
   topicNames(): Promise<readonly string[]>;
   topic(name: string): Promise<Topic | null>;

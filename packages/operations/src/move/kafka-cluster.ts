@@ -10,12 +10,14 @@ import {
   fail,
   hiddenTopic,
   isRetriable,
+  isVitrine,
   KafkaError,
   LATEST,
   Producer,
   producerIdOf,
   retry,
   type RetryOptions,
+  upgradeObstacle,
 } from "@vitrine/kafka-client";
 import {
   type Batch,
@@ -44,6 +46,7 @@ export class KafkaCluster implements Cluster {
   readonly #signal: AbortSignal;
   readonly #producer: Producer;
   readonly #retries: RetryOptions;
+  #retainsImports: Promise<boolean> | null = null;
 
   /** After `signal`, reads and writes fail, but settings and offsets can still be changed to clean up. */
   constructor(engine: KafkaEngine, signal: AbortSignal) {
@@ -61,6 +64,12 @@ export class KafkaCluster implements Cluster {
 
   isReachable(): boolean {
     return this.#engine.outage() === null;
+  }
+
+  retainsImports(): Promise<boolean> {
+    const check = async () =>
+      (await isVitrine(this.#engine)) && (await upgradeObstacle(this.#engine, "tag OWN_WRITER_TAG 126")) === null;
+    return (this.#retainsImports ??= retry(check, this.#retries));
   }
 
   async topicNames(): Promise<readonly string[]> {

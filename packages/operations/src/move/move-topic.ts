@@ -20,7 +20,7 @@ export interface MoveContext {
 
 export interface CopiedPartition extends PartitionCopy {
   readonly sourceStart: number;
-  /** The source starts with records that are past `retention.ms`. */
+  /** The source starts with records that are past `retention.ms`, and the target would not retain them either. */
   readonly hasExpiredRecords: boolean;
 }
 
@@ -75,7 +75,8 @@ export async function moveTopic(
       const keys = await reconcileKeys(partition, () => isInUse(to));
       deleted += offsets;
       tombstones += keys;
-      return { ...partition, sourceStart: bounds.start, hasExpiredRecords: await isExpiredAt(partition, bounds.start) };
+      const hasExpiredRecords = !(await target.retainsImports?.()) && (await isExpiredAt(partition, bounds.start));
+      return { ...partition, sourceStart: bounds.start, hasExpiredRecords };
     });
   } finally {
     await relaxed.restore().catch((error: unknown) => {

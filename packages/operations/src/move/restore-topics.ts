@@ -87,10 +87,10 @@ async function freeName(target: Cluster, topic: string): Promise<string> {
   return name;
 }
 
-/** Records keep their timestamps, so retention would delete those of an old backup at its next check. */
+/** Records keep their timestamps, so Apache Kafka would delete those of an old backup at its next check. */
 async function protectOldRecords(source: Cluster, target: Cluster, copy: Topic, report: Report): Promise<void> {
   const { name: topic, id: topicId, effective } = copy;
-  if (effective.get(BY_ARRIVAL) === "true") return;
+  if (effective.get(BY_ARRIVAL) === "true" || (await target.retainsImports?.())) return;
   const retentionMs = Number(effective.get("retention.ms"));
   const soonMs = Date.now() + Math.min(EXPIRY_MARGIN_MS, retentionMs / 2);
   let expires = false;
@@ -100,19 +100,9 @@ async function protectOldRecords(source: Cluster, target: Cluster, copy: Topic, 
     expires = first !== undefined && isExpired(first, effective, soonMs);
   }
   if (!expires) return;
-  // Apache Kafka lacks the setting, and so does a cluster whose feature level has not been raised.
-  const isByArrival =
-    effective.has(BY_ARRIVAL) &&
-    (await target.alterSettings(topic, [[BY_ARRIVAL, "true"]]).then(
-      () => true,
-      () => false,
-    ));
-  if (!isByArrival) await target.alterSettings(topic, [["retention.ms", "-1"]]);
-  const [setting, value, previous] = isByArrival
-    ? [BY_ARRIVAL, "true", "false"]
-    : ["retention.ms", "-1", `${retentionMs}`];
+  await target.alterSettings(topic, [["retention.ms", "-1"]]);
   const text =
-    `  ${topic}: the oldest records are past retention.ms (${retentionMs}), or nearly, so ${setting}=${value} was ` +
-    `set to keep them${isByArrival ? " for that long from now" : ""}. To let them expire, set ${setting}=${previous}`;
-  report("retention", text, { topic, setting, value, previous });
+    `  ${topic}: the oldest records are past retention.ms (${retentionMs}), or nearly, so retention.ms=-1 was set to ` +
+    `keep them. To let them expire, set retention.ms=${retentionMs}`;
+  report("retention", text, { topic, setting: "retention.ms", value: "-1", previous: `${retentionMs}` });
 }

@@ -45,9 +45,10 @@ export async function retainingOldResults(draft: Draft, context: StatementContex
     );
     if (isSupported) return { ...draft, newTopic: retained, warnings };
   }
-  const fix = own.has(BY_ARRIVAL) ? `${BY_ARRIVAL}=true` : "retention.ms=-1";
+  // A cluster with the setting is Vitrine's, which retains the results from their arrival without it too (B120).
+  if (own.has(BY_ARRIVAL)) return { ...draft, warnings };
   const warning =
     `The results have the times of their events, so retention soon deletes those that are older than retention.ms of ` +
-    `topic ${sink.topic}. To process history, set ${fix} on that topic.`;
+    `topic ${sink.topic}. To process history, set retention.ms=-1 on that topic.`;
   return { ...draft, warnings: [...warnings, warning] };
 }

@@ -279,7 +279,7 @@ test("XC24 XC27 XD13 a statement warns about the topic that would lose or repeat
     [table("b", "hours"), "in the last 7200000 ms"],
     [table("c", "sized"), "in the last 5000 bytes of its partition"],
     [table("kept")],
-    [timed("d", "hours"), "retention.ms of topic hours. To process history, set vitrine.retention.arrival.enable=true"],
+    [timed("d", "hours")],
     [timed("e", "sized")],
     [
       "CREATE STREAM f AS SELECT paid.id, kept.turn FROM paid JOIN kept ON paid.id = kept.id",

@@ -17,8 +17,8 @@ export function inputNotices(
     const subject = empty.length === 1 ? `Topic ${names} has` : `Topics ${names} have`;
     const hadRecords = empty.some(([, partitions]) => partitions.some(({ firstOffset }) => firstOffset > 0));
     const advice = hadRecords
-      ? "Earlier records were deleted. Retention uses record timestamps, so old events expire within minutes " +
-        "unless retention.ms is raised."
+      ? "Earlier records were deleted. Retention uses record timestamps, so old events from Kafka clients expire " +
+        "within minutes unless retention.ms is raised."
       : "Produce some, or use INSERT INTO ... VALUES with a declared stream or table.";
     notices.push({ reason: "empty_input", message: `${subject} no committed records. ${advice}`, count: null });
   }

@@ -25,8 +25,11 @@ export interface OffsetRange {
   readonly upTo: Offset;
 }
 
-/** Every record below the offset had reached this replica at that wall-clock time (L136). */
-export type ArrivalMark = readonly [offset: number, wallMs: number];
+/**
+ * Every record below the offset had reached this replica at that wall-clock time (L136). In an import's mark, imported
+ * batches follow from the offset on, and had arrived by that time too (L140).
+ */
+export type ArrivalMark = readonly [offset: number, wallMs: number, kind?: "import"];
 
 /** `leader`: acks=0 or acks=1, which do not wait for the followers. `mixed`: any acks. */
 export type MarkedAcks = "leader" | "all" | "mixed";

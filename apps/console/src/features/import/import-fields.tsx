@@ -95,7 +95,7 @@ export function ImportFields({ form }: { form: ImportForm }) {
         )}
         {hasEnvelopes && (
           <Checkbox
-            label="Keep the timestamps (records older than the topic's retention time will be deleted)"
+            label="Keep the timestamps"
             value={choices.keepsTimestamps}
             onChange={(keepsTimestamps) => choose({ keepsTimestamps })}
             testId="import-timestamps"

@@ -88,6 +88,7 @@ function expireOffsetsOf(draft: Draft, group: AnyGroup, records: GroupRecord[]):
   const since = retentionBegin(group);
   if (!since) return false;
   const expiryMs = draft.context.wallMs - (draft.context.untrustedMs ?? 0);
+  if (expiryMs - (draft.context.restoredMs ?? -Infinity) < settings.offsetsRetentionMs) return false;
   let allExpired = true;
   for (const offset of durable.offsetsOf(group.groupId)) {
     const { topic, partition, latest } = offset;

@@ -1,7 +1,7 @@
 /** Groups the batches that are ready into as few Produce requests as possible (PR2, PR3). */
 import type { NodeId } from "@vitrine/core";
 import { conditionalBatchTags, CONDITIONS_TAG, jsonTag, newProduceRequest, WRITER_TAG } from "@vitrine/protocol/types";
-import type { ProduceRequest } from "@vitrine/protocol/types";
+import { OWN_WRITER_TAG, type ProduceRequest } from "@vitrine/protocol/types";
 import type { Attempt } from "./produce-response.ts";
 import type { Job } from "./record-queue.ts";
 
@@ -10,6 +10,8 @@ const REQUEST_BYTES_MAX = 4 << 20;
 /** A broker tracks no more for a topic. */
 const WRITER_NAMES_MAX = 100;
 const REPORT_EPOCH = jsonTag(CONDITIONS_TAG, true);
+/** Makes a Vitrine broker retain records with old timestamps from their arrival. */
+const REQUEST_TAGS = [{ tag: OWN_WRITER_TAG, data: new Uint8Array(0) }];
 
 export interface ReadyBatch extends Attempt {
   /** Topic id and partition. */
@@ -100,5 +102,5 @@ export function requestBody(
     }
     partitionData.push(partitionDataOf(batch));
   }
-  return newProduceRequest({ transactionalId, acks: acksOf(first), timeoutMs, topicData });
+  return newProduceRequest({ transactionalId, acks: acksOf(first), timeoutMs, topicData, unknownTags: REQUEST_TAGS });
 }

@@ -17,6 +17,7 @@ import { ProducerState } from "../producers/producer-state.ts";
 import { RecentBatches } from "./recent-batches.ts";
 import { transactionMarkerIn } from "../producers/transaction-marker.ts";
 import type { SurveySpec } from "../compaction/virtual-segments.ts";
+import { IMPORTED, withImport } from "./import-marks.ts";
 import { rangesWithin, withoutRange, withRange } from "./offset-ranges.ts";
 
 /** The store operations that a log uses. */
@@ -74,6 +75,8 @@ export class QueuedLog implements PartitionLog {
   #cleanedTo: Offset;
   #purgedTo: Offset;
   #arrivals: readonly ArrivalMark[];
+  /** The first imported batch of this turn. */
+  #importedFrom = Infinity;
   #leaderWrites: StoredLeaderWrites;
   #cleanings: number;
   #rewrites = 0;
@@ -198,6 +201,15 @@ export class QueuedLog implements PartitionLog {
     this.#descriptor = descriptor;
   }
 
+  /** Called when this turn's writes are submitted, so that the mark is committed with its batches (L140). */
+  markImports(wallMs: number): void {
+    if (this.#importedFrom < this.#logEnd) {
+      const marks = withImport(this.#arrivals, this.#importedFrom, wallMs, this.#logStart);
+      if (marks !== this.#arrivals) this.setArrivals(marks);
+    }
+    this.#importedFrom = Infinity;
+  }
+
   append(batch: Batch): void {
     const { meta } = batch;
     const { key } = this.#descriptor;
@@ -221,6 +233,10 @@ export class QueuedLog implements PartitionLog {
     if (maxTimestampMs > this.#maxTimestampMs) this.#maxTimestampMs = maxTimestampMs;
     if (meta.leaderEpoch > latestEpoch) this.epochs.assign(meta.leaderEpoch, meta.baseOffset);
     this.#queue.push(this, { type: "append", key, batch: stored });
+    if ((meta.attributes & IMPORTED) !== 0) {
+      this.#importedFrom = Math.min(this.#importedFrom, meta.baseOffset);
+      this.#queue.markStateDirty(this);
+    }
     // The tail and the queued write have their own references now.
     if (bytes.buffer !== batch.bytes.buffer) releaseMemory(bytes.buffer);
     if (meta.isControl && meta.producerId >= 0) this.#appendMarker(meta, bytes);

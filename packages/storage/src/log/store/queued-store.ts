@@ -299,6 +299,7 @@ export class QueuedStore implements LogStore {
 
   #collectState(log: QueuedLog): void {
     const { key } = log.descriptor;
+    log.markImports(this.#wallMs);
     if (log.epochsChanged) this.#ops.push({ type: "epochs", key, entries: log.epochs.entries });
     const { changed, removed, blocks } = log.producers.takeChanges();
     if (blocks) this.#ops.push({ type: "producer-blocks", key, blocks });
