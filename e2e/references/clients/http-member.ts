@@ -40,7 +40,7 @@ export class HttpMember implements ClientAgent {
   }
 
   async #join({ group, topic }: Operations["join"][0]): Promise<void> {
-    const member = { topics: [topic], member: "curl", assignor: "range", from: "earliest" };
+    const member = { topics: [topic], member: "curl", assignor: "range", from: "earliest", commit: "delivered" };
     const joined = await this.#request("POST", `/groups/${group}/members`, member);
     this.#path = `/groups/${group}/members/curl`;
     this.#emit(topic, joined);

@@ -89,6 +89,7 @@ test("a group member is told once of the records that were deleted before it rea
   const poll = async (wait: string) => {
     const response = await cluster.fetch(`/groups/late/members/m/records?wait=${wait}`);
     const { records, gaps } = (await response.json()) as MemberRecordsReply;
+    await callJson(cluster, "POST", "/groups/late/members/m/commit", {});
     return [records[0]?.offset, gaps, response.headers.get("vitrine-gap")];
   };
   await write(0);
@@ -112,6 +113,7 @@ test.each(["polls", "is idle"])("a group member that %s while its topic is recre
       async () => {
         const { records, gaps = [] } = await poll("1s");
         seen.gaps.push(...gaps);
+        await callJson(cluster, "POST", `/groups/${name}/members/m/commit`, {});
         return (seen.records += records.length) >= count;
       },
       { what: `${count} records` },

@@ -198,7 +198,7 @@ const READERS: Record<string, () => Promise<Row[]>> = {
     return rows;
   },
   async "a group member"() {
-    await call("/groups/readers/members", '{"topics":["texts"],"member":"m","from":"earliest"}');
+    await call("/groups/readers/members", '{"topics":["texts"],"member":"m","commit":"delivered"}');
     return collect(async () => fromList(await call("/groups/readers/members/m/records?wait=5s")));
   },
   "a queue"() {

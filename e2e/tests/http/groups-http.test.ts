@@ -265,6 +265,7 @@ test("every process can host a member and commit for it, whichever broker coordi
     await waitFor(
       async () => {
         Object.assign(next, (await request<MemberRecordsReply>("GET", `${member}/records?wait=1s`)).next);
+        await request("POST", `${member}/commit`, {});
         return next["everywhere"]?.["0"] === 2 && next["everywhere"]["1"] === 2;
       },
       { what: () => `all records at ${base}, not ${JSON.stringify(next)}` },

@@ -48,6 +48,8 @@ async function readAndRecreate(gateway: Gateway, name: string, options: object =
   const join = await callJson(gateway, "POST", `/groups/${name}/members`, { topics: [name], member: "m", ...options });
   expect(join.status, JSON.stringify(join)).toBeLessThan(300);
   const old = await pollUntil(gateway, name, ({ records }) => records.length > 0);
+  // Otherwise a poll could return to the old topic's start, and the gap would begin there.
+  if (!("commit" in options)) await callJson(gateway, "POST", `/groups/${name}/members/m/commit`, {});
   await callJson(cluster, "DELETE", `/topics/${name}`);
   // With another partition count, the group rebalances, and the member continues at the committed offsets.
   await createTopic(cluster, name, { partitions: 2 });

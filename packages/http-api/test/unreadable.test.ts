@@ -10,6 +10,7 @@ import {
   newHeartbeatResponse,
   newJoinGroupResponse,
   newLeaveGroupResponse,
+  newOffsetCommitResponse,
   newOffsetFetchResponse,
   newSyncGroupResponse,
 } from "@vitrine/protocol/types";
@@ -25,6 +26,7 @@ function coordinate({ engine }: Harness, topic: string): void {
     [ApiKey.SyncGroup, newSyncGroupResponse({ assignment })],
     [ApiKey.Heartbeat, newHeartbeatResponse()],
     [ApiKey.OffsetFetch, newOffsetFetchResponse()],
+    [ApiKey.OffsetCommit, newOffsetCommitResponse()],
     [ApiKey.LeaveGroup, newLeaveGroupResponse()],
   ]);
   const call = engine.call.bind(engine);
@@ -83,7 +85,7 @@ test("a member gets a damaged batch's error once it has no other records", async
   ])
     await h.send("POST", `/topics/torn/partitions/${partition}/values`, String(value));
   h.engine.damaged.set("torn-0", 1);
-  await h.send("POST", "/groups/g/members", { topics: ["torn"], member: "m" });
+  await h.send("POST", "/groups/g/members", { topics: ["torn"], member: "m", commit: "delivered" });
   const poll = async (wait = "30s") => (await h.send("GET", `/groups/g/members/m/records?wait=${wait}&limit=1`)).json;
   expect(await poll()).toMatchObject({ records: [{ partition: 0 }] });
   expect(await poll()).toMatchObject({ records: [{ partition: 1 }] });

@@ -23,7 +23,9 @@ export const AssignorSchema = Type.Union(
 export const GroupIdSchema = Type.String({ minLength: 1, maxLength: 249 });
 
 export const CommitModeSchema = literals(["manual", "delivered"], {
-  description: "manual: commit only on request. delivered: each poll commits the records of the previous poll",
+  description:
+    "manual: records are delivered until they are committed. delivered: each poll commits the records of the " +
+    "previous poll, even if its response was lost",
 });
 
 export const StartSchema = literals(["earliest", "latest"], {

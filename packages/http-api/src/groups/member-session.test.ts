@@ -1,5 +1,5 @@
 import type { JoinGroupBody } from "@vitrine/api";
-import { ANONYMOUS } from "@vitrine/core";
+import { ANONYMOUS, randomBelow, seededRandom } from "@vitrine/core";
 import { ApiKey } from "@vitrine/protocol/types";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { failCalls, holdCalls } from "../../test/engine-calls.ts";
@@ -11,18 +11,20 @@ import { memberLimit, MemberSessions } from "./member-sessions.ts";
 
 const { signal } = new AbortController();
 const ALL = ["0:0", "0:1", "0:2", "1:0", "1:1", "1:2"];
+const POLL = { limit: 100, bytes: 1_000_000, waitMs: 0, isolation: "committed", signal } as const;
 const NOTHING = { records: [], offsets: [], lag: 0, rebalanced: false, gaps: [] };
 const at = (partition: number, offset = 0) => ({ topic: "t", partition, offset, leaderEpoch: -1, metadata: "" });
 const errorOf = async (work: Promise<unknown>) => (await finish(rejectionOf(work)))?.kafka_error;
 
 async function poll(session: MemberSession, options: Partial<Parameters<MemberSession["poll"]>[0]> = {}) {
-  const defaults = { limit: 100, bytes: 1_000_000, waitMs: 0, isolation: "committed", signal } as const;
-  const { batches, positions, ...rest } = await session.poll({ ...defaults, ...options });
+  const { batches, positions, lag, rebalanced, gaps } = await session.poll({ ...POLL, ...options });
   const records = batches.flatMap((batch) => batch.records.map(({ offset }) => `${batch.partition}:${offset}`));
   return {
     records: records.toSorted(),
     offsets: positions.toSorted((a, b) => a.partition - b.partition).map(({ next }) => next.offset),
-    ...rest,
+    lag,
+    rebalanced,
+    gaps,
   };
 }
 
@@ -106,6 +108,7 @@ describe("joining", () => {
   test("joining again ends the open poll, and returns to the committed offsets without a rebalance (HM7)", async () => {
     const { session, sessions } = await startMember();
     await poll(session);
+    await session.commit(null);
     await session.commit([at(0, 2), at(1, 3)]);
     const open = poll(session, { waitMs: 5_000 });
     await settle();
@@ -135,6 +138,7 @@ describe("polling", () => {
   test("a long poll ends at its time, a newer poll, a disconnect or a record", async () => {
     const { session, write, committed } = await startMember();
     await poll(session);
+    await session.commit(null);
     expect(await timed(poll(session, { waitMs: 700 }))).toEqual([{ ...NOTHING, offsets: [3, 3] }, 700]);
     const older = poll(session, { waitMs: 700 });
     await settle();
@@ -147,7 +151,41 @@ describe("polling", () => {
     await write("t", 1, 1);
     expect(await timed(last)).toMatchObject([{ records: ["1:3"] }, 0]);
     await finish(session.leave("a test"));
-    expect(await committed()).toEqual({});
+    expect(await committed()).toEqual({ "t-0": 3, "t-1": 3 });
+  });
+
+  test.each([1, 2, 3])("no commit passes a record that the client did not receive, seed %i (HM9)", async (seed) => {
+    const { session, write, committed, admin } = await startMember();
+    const random = seededRandom(seed);
+    const pick = (count: number) => randomBelow(random, count);
+    const received = new Set<string>();
+    const ends = [3, 3];
+    for (let step = 0; step < 30; step++) {
+      const partition = pick(2);
+      await write("t", partition, 1);
+      ends[partition]!++;
+      const { batches, takeBack } = await finish(session.poll({ ...POLL, limit: 1 + pick(4) }));
+      const fate = (["lost", "not sent", "uncommitted", "partly committed", "committed"] as const)[pick(5)];
+      if (fate === "lost") continue;
+      if (fate === "not sent") takeBack();
+      else
+        for (const batch of batches)
+          for (const { offset } of batch.records) received.add(`${batch.partition}:${offset}`);
+      if (fate === "partly committed")
+        await session.commit([at(batches[0]!.partition, batches[0]!.records[0]!.offset + 1)]);
+      else if (fate !== "uncommitted") await session.commit(null);
+      for (const { partition: own, offset } of await finish(admin.fetchOffsets("g")))
+        for (let below = 0; below < offset; below++) expect(received).toContain(`${own}:${below}`);
+    }
+    await finish(poll(session));
+    await session.commit(null);
+    expect(await committed()).toEqual({ "t-0": ends[0], "t-1": ends[1] });
+  });
+
+  test("commit: delivered does not commit a response that was not sent (HM9)", async () => {
+    const { session, committed } = await startMember({ commit: "delivered" });
+    (await session.poll(POLL)).takeBack();
+    expect([(await poll(session)).records, await committed()]).toEqual([ALL, {}]);
   });
 
   test("each request keeps the member alive for a poll interval, after which all of them fail", async () => {
@@ -185,6 +223,7 @@ describe("polling", () => {
   test("several gaps of a partition between two responses are reported as one", async () => {
     const { admin, session, write } = await startMember();
     await poll(session, { limit: 1 });
+    await session.commit(null);
     for (const partition of [0, 1]) await finish(admin.deleteRecords(at(partition), 3));
     const gone = new AbortController();
     setTimeout(() => gone.abort(), 100);
@@ -234,6 +273,7 @@ describe("committing", () => {
   test("an open poll takes part in a rebalance, and a failed read lets the client commit past it (HM2)", async () => {
     const { session, join, engine } = await startMember();
     await poll(session);
+    await session.commit(null);
     const open = rejectionOf(poll(session, { waitMs: 10_000 }));
     await settle();
     failCalls(engine, ApiKey.Fetch, "TOPIC_AUTHORIZATION_FAILED");

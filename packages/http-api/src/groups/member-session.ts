@@ -1,6 +1,9 @@
 /**
  * Adapts a hosted member to REST polls. It buffers no records. Partitions are released at the next poll, which shows
- * that the previous records were processed.
+ * that the client has finished with the previous records.
+ *
+ * That poll does not show that they arrived: a client whose connection broke polls again too. If the member continued
+ * after them, its next commit would skip them. So only a commit confirms records, and a poll repeats the rest (HM9).
  */
 import { setImmediate } from "node:timers/promises";
 import type { JoinGroupBody, MemberRecordsReply, MemberReply, OffsetsByTopic, Problem } from "@vitrine/api";
@@ -49,7 +52,11 @@ export interface PollResult {
   readonly lag: number;
   readonly rebalanced: boolean;
   readonly gaps: readonly Gap[];
+  /** To be called if the response did not reach the client, so that no commit covers its records (HM9). */
+  readonly takeBack: () => void;
 }
+
+type PolledRecords = Omit<PollResult, "gaps" | "takeBack">;
 
 /** How often an open request resets the member's poll timeout. */
 const KEEP_ALIVE_MS = 500;
@@ -67,6 +74,8 @@ export class MemberSession extends HostedMember {
   #changed = new AbortController();
   /** For the next response, by reason and partition. */
   readonly #gaps = new Map<string, Gap>();
+  /** The offset after the last returned record, for each partition in which no commit has reached it. */
+  readonly #unconfirmed = new Map<string, number>();
   #reportedAssignment = "";
   #ended: { readonly error: ErrorName | null; readonly reason: string } | null = null;
   #polls = 0;
@@ -150,19 +159,23 @@ export class MemberSession extends HostedMember {
     this.keepAlive();
     const alive = setInterval(() => this.keepAlive(), KEEP_ALIVE_MS);
     try {
-      if (this.commitsDelivered) await this.commitDelivered();
+      if (this.commitsDelivered) await this.#confirmDelivered();
+      else this.#rewindUnconfirmed();
       const result = await this.#pollUntil(performance.now() + options.waitMs, options, poll);
       for (const at of result.positions) this.#noteGap({ ...at, records: [], reset: null });
       const gaps = [...this.#gaps.values()];
       if (!options.signal.aborted) this.#gaps.clear();
-      return { ...result, gaps };
+      const takeBack = () => {
+        if (poll === this.#polls) this.#rewindUnconfirmed();
+      };
+      return { ...result, gaps, takeBack };
     } finally {
       clearInterval(alive);
       this.keepAlive();
     }
   }
 
-  async #pollUntil(deadline: number, options: PollOptions, poll: number): Promise<Omit<PollResult, "gaps">> {
+  async #pollUntil(deadline: number, options: PollOptions, poll: number): Promise<PolledRecords> {
     const consumer = this.consumer;
     const empty = { batches: [], positions: [], lag: 0 };
     const isCurrent = () => poll === this.#polls && !options.signal.aborted;
@@ -178,7 +191,9 @@ export class MemberSession extends HostedMember {
       const timeoutMs = Math.max(0, deadline - performance.now());
       if (canRead) {
         const batches = await this.#read(options, timeoutMs, AbortSignal.any([changed, options.signal]));
-        if (batches.length > 0 || (performance.now() >= deadline && isCurrent() && !changed.aborted))
+        // A newer poll that started meanwhile did not know of these records, and would continue after them.
+        if (batches.length > 0 && !isCurrent()) this.#rewindUnconfirmed();
+        else if (batches.length > 0 || (performance.now() >= deadline && isCurrent() && !changed.aborted))
           return { batches, positions: consumer.positions(), lag: consumer.lag(), rebalanced: this.#reportChange() };
       } else if (timeoutMs === 0 || !isCurrent()) return { ...empty, rebalanced: this.#reportChange() };
       else if (!this.isStable) await sleep(Math.min(KEEP_ALIVE_MS, timeoutMs), changed);
@@ -191,7 +206,10 @@ export class MemberSession extends HostedMember {
       const polled = await this.consumer.poll({ maxRecords: limit, maxBytes: bytes, isolation, timeoutMs, signal });
       for (const batch of polled) this.#noteGap(batch);
       const batches = polled.filter(({ records }) => records.length > 0);
-      for (const batch of batches) this.partitions.update(batch, { isDelivered: true });
+      for (const batch of batches) {
+        this.partitions.update(batch, { isDelivered: true });
+        this.#unconfirmed.set(partitionId(batch), batch.records.at(-1)!.offset + 1);
+      }
       return batches;
     } catch (error) {
       // The client gets past an unreadable batch by committing an offset after it.
@@ -218,7 +236,7 @@ export class MemberSession extends HostedMember {
     if (stale) fail(notCommitted("ILLEGAL_GENERATION", this.names, stale, DELETED));
   }
 
-  /** Commits the client's offsets, or with null everything that was delivered. */
+  /** Commits the client's offsets, or with null the records of its latest poll. */
   async commit(named: readonly OffsetToCommit[] | null): Promise<OffsetsByTopic> {
     this.#checkNotEnded();
     this.keepAlive();
@@ -233,7 +251,10 @@ export class MemberSession extends HostedMember {
       // Positions have a topic id, which the consumer checks.
       this.#checkNotRecreated(offsets.filter((at) => !("next" in at)));
       try {
-        return asOffsets(await this.consumer.commit(offsets));
+        const committed = await this.consumer.commit(offsets);
+        for (const at of committed)
+          if (at.offset >= (this.#unconfirmed.get(partitionId(at)) ?? 0)) this.#unconfirmed.delete(partitionId(at));
+        return asOffsets(committed);
       } catch (error) {
         if (!(error instanceof KafkaError)) throw error;
         const { error: name, topic = "", partition = -1, sideEffects } = error.failure;
@@ -297,9 +318,28 @@ export class MemberSession extends HostedMember {
   /** Returns to the committed offsets, because a restarted client does not know what it had received. */
   #rewind(): void {
     this.#polls++;
+    this.#seekToCommitted(this.consumer.assignment());
+  }
+
+  /** The coordinator is asked for the offsets, because a transaction may have committed them without this member. */
+  #rewindUnconfirmed(): void {
+    if (this.#unconfirmed.size === 0) return;
+    this.#seekToCommitted(this.consumer.assignment().filter((at) => this.#unconfirmed.has(partitionId(at))));
+  }
+
+  #seekToCommitted(partitions: readonly TopicPartition[]): void {
+    this.#unconfirmed.clear();
     this.#wake();
-    for (const at of this.positions()) this.partitions.update(at, { isDelivered: false });
-    for (const at of this.consumer.assignment()) this.consumer.seek(at, "committed");
+    for (const at of partitions) {
+      this.partitions.update(at, { isDelivered: false });
+      this.consumer.seek(at, "committed");
+    }
+  }
+
+  /** With `commit: "delivered"`, the client has chosen that a poll confirms the previous one. */
+  #confirmDelivered(): Promise<void> {
+    this.#unconfirmed.clear();
+    return this.commitDelivered();
   }
 
   /** Whether the assignment differs from that of the previous response. */

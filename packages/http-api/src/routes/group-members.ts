@@ -1,4 +1,5 @@
 /** Group members over HTTP: join, poll, commit and leave. This process acts as the member for the caller. */
+import { finished } from "node:stream";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import {
   CommitOffsetsBody,
@@ -111,10 +112,11 @@ export function groupMemberRoutes(routes: RouteList, context: HttpContext, gate:
     operationId: "pollMember",
     permission: onGroup("READ"),
     summary: "Poll for the next records of the member's partitions; also keeps the member alive",
+    description: "Records are returned again until they are committed, so a lost response skips none.",
     params: MemberParams,
     querystring: PollQuery,
     response: replies({ 200: PollReply }, [404, 406, 409, 422, 429, 502, 503]),
-    // A poll advances the member's position, so a HEAD request would lose records.
+    // A commit covers the latest poll, so it would skip the records of a HEAD request.
     options: { ...COMPRESSIBLE, exposeHeadRoute: false, preHandler },
     async handler(request, reply) {
       const { query } = request;
@@ -132,8 +134,8 @@ export function groupMemberRoutes(routes: RouteList, context: HttpContext, gate:
       const { result: polled, unavailable } = await pollWhileAvailable(request.context, watched, (cutShort) =>
         gate.count(reply, () => session.poll({ ...limits, cutShort, signal: gate.signalOf(reply) })),
       );
-      // Records that the member has taken must be delivered, or a later commit would skip them.
-      if (polled.batches.length === 0) throwIfRevoked(reply);
+      finished(reply.raw, (error) => (error || reply.statusCode !== 200) && polled.takeBack());
+      throwIfRevoked(reply);
       const batches = [];
       for (const batch of polled.batches)
         batches.push({ ...batch, records: await inFormat(request.context, batch.topic, format, batch.records) });
@@ -162,7 +164,7 @@ export function groupMemberRoutes(routes: RouteList, context: HttpContext, gate:
       summary:
         method === "PUT"
           ? "Same as POST"
-          : "Commit as the member: {} for all delivered records, or offsets by topic and partition",
+          : "Commit as the member: {} for the latest poll's records, or offsets by topic and partition",
       params: MemberParams,
       ...optionalBody(CommitOffsetsBody),
       response: replies({ 200: CommitOffsetsReply }, [400, 404, 409, 415, 422, 502, 503]),

@@ -142,12 +142,17 @@ test("members share the partitions, read each record once, and commit their own"
       Array.from({ length: end - logStart }, (_, index) => `${topic}-${partition}@${logStart + index}`),
     );
     const polls: MemberRecordsReply[] = [];
-    while (polls.flatMap(positionsOf).length < names.length) polls.push(await get(`${reply.records}?limit=4&wait=5s`));
+    let committed: unknown;
+    while (polls.flatMap(positionsOf).length < names.length) {
+      // As if this response were lost.
+      await get(`${reply.records}?limit=3&wait=5s`);
+      polls.push(await get(`${reply.records}?limit=4&wait=5s`));
+      committed = await call("POST", `/groups/billing/members/${reply.member}/commit`, {});
+    }
     expect(new Set(polls.flatMap(positionsOf))).toEqual(new Set(names.map((name) => [name, name])));
     expect(Math.max(...polls.map(({ records }) => records.length))).toBe(4);
     const ends = { [topic]: Object.fromEntries(own.map(({ partition, end }) => [partition, end])) };
     expect(polls.at(-1)).toMatchObject({ state: "stable", assignment: { [topic]: [0, 1] }, next: ends, lag: 0 });
-    const committed = await call("POST", `/groups/billing/members/${reply.member}/commit`, {});
     expect(committed).toEqual({ group: "billing", committed: ends });
   }
   // Each offset is committed by the member that owns its partition.
