@@ -66,7 +66,7 @@ test("each repeated failure is one problem that names its client and its fix", a
       { partition: 0, value: LARGE },
       { partition: 1, value: "small" },
     ];
-    expect((await post("/topics/batches/records", records)).status).toBe(207);
+    expect((await post("/topics/batches/records", records)).status).toBe(413);
     expect((await post("/topics/injected/values", "a")).status).toBe(422);
     expect((await cluster.fetch("/topics/photos/partitions/0/records/secret-key/unknown")).status).toBe(404);
     expect((await cluster.fetch("/topics/photos?faults=off&wrong=1")).ok).toBe(false);

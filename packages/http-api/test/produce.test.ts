@@ -76,21 +76,22 @@ test("an array is one batch per partition, in order; keys, headers and tombstone
 
 test("NDJSON gets one receipt per line in order, blank lines are skipped, and an invalid line fails alone", async () => {
   const h = await serve();
-  const { status, text } = await h.send("POST", "/topics/t/values", '{"a":1}\r\n\n  \n[2]\nnope\n"last"', ndjson);
-  expect(status).toBe(200);
-  expect(lines(text)).toMatchObject([
-    { n: 0, partition: 0, offset: 0 },
-    { n: 1, partition: 0, offset: 1 },
+  const { status, json } = await h.send("POST", "/topics/t/values", '{"a":1}\r\n\n  \n[2]\nnope\n"last"', ndjson);
+  expect(status).toBe(422);
+  expect(json["receipts"]).toMatchObject([
+    { n: 0, partition: 0, offset: 0, last_n: 1, last_offset: 1 },
     { n: 2, error: { status: 400, type: "/problems/invalid-json" } },
     { n: 3, partition: 0, offset: 2 },
   ]);
   expect(await valuesOf(h, "t")).toEqual(['{"a":1}', "[2]", '"last"']);
+  const { text } = await h.send("POST", "/topics/t/values", "1\n\n2", ndjson);
+  expect(lines(text)).toEqual([0, 1].map((n) => ({ n, partition: 0, offset: 3 + n })));
 });
 
 test("NDJSON of envelopes, and json-seq", async () => {
   const h = await serve();
   const { text } = await h.send("POST", "/topics/t/records", '{"key":"k","value":1}\n{"vaule":1}\n', ndjson);
-  expect(lines(text)).toMatchObject([{ offset: 0 }, { error: { status: 422 } }]);
+  expect(lines(text)).toMatchObject([{ receipts: [{ offset: 0 }, { error: { status: 422 } }] }]);
   await h.send("POST", "/topics/t/values", "\x1e{\n}\n\x1e2\n", { "content-type": "application/json-seq" });
   expect(await valuesOf(h, "t")).toEqual(["1", "{\n}", "2"]);
 });
@@ -116,7 +117,7 @@ test("Prefer: return=minimal summarizes the receipts", async () => {
     offsets: [{ partition: 0, first_offset: 0, last_offset: 4_999, timestamp: null }],
   });
   expect((await h.send("POST", "/topics/t/values", "1\nx\n", { ...ndjson, prefer: "return=minimal" })).status).toBe(
-    207,
+    422,
   );
 });
 
@@ -162,16 +163,10 @@ test.each([
 ])("UP7: an oversized line fails alone (%s, %s)", async (path, type, separator) => {
   const h = await serve({ limits: { recordBytes: 100 } });
   const body = [101, 100, 5_000, 20, 101].map((length) => '{"value":1}'.padEnd(length)).join(separator);
-  const { status, text } = await h.send("POST", `/topics/t/${path}`, body, { "content-type": type });
+  const { status, json } = await h.send("POST", `/topics/t/${path}`, body, { "content-type": type });
   const skipped = { error: { status: 413 } };
-  expect(status).toBe(200);
-  expect(JSON.parse(`[${text.trim().replaceAll("\n", ",")}]`)).toMatchObject([
-    skipped,
-    { offset: 0 },
-    skipped,
-    { offset: 1 },
-    skipped,
-  ]);
+  expect(status).toBe(422);
+  expect(json["receipts"]).toMatchObject([skipped, { offset: 0 }, skipped, { offset: 1 }, skipped]);
 });
 
 test("a truncated compressed stream produces its complete records, and gets 400 with their receipts", async () => {
@@ -359,7 +354,7 @@ test("an oversized record does not fail its neighbours", async () => {
   expect((await responses).map((response) => response.status)).toEqual([201, 413, 201]);
 });
 
-test("a partial success gets 207 with both offsets and errors", async () => {
+test("a partly stored array fails, with its offsets and receipts", async () => {
   const h = await serve();
   h.engine.create("t", 2, { "min.insync.replicas": "4" });
   h.engine.faults.set("t-1", { error: "NOT_ENOUGH_REPLICAS" });
@@ -367,10 +362,13 @@ test("a partial success gets 207 with both offsets and errors", async () => {
     { partition: 0, value: 1 },
     { partition: 1, value: 2 },
   ]);
-  expect(status).toBe(207);
+  expect(status).toBe(503);
   expect(json).toMatchObject({
     offsets: [{ partition: 0 }],
-    errors: [{ partition: 1, kafka_error: "NOT_ENOUGH_REPLICAS", records: 1 }],
+    receipts: [
+      { n: 0, offset: 0 },
+      { n: 1, error: { partition: 1, kafka_error: "NOT_ENOUGH_REPLICAS" } },
+    ],
   });
 });
 
@@ -384,7 +382,7 @@ test("in a compacted topic, a keyless line fails alone, but a keyless array elem
     records.map((one) => JSON.stringify(one)).join("\n"),
     ndjson,
   );
-  expect(lines(text)).toMatchObject([
+  expect(lines(text)[0]!["receipts"]).toMatchObject([
     { n: 0, offset: 0 },
     { n: 1, error: { status: 422 } },
     { n: 2, offset: 1 },

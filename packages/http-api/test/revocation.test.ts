@@ -2,7 +2,6 @@
 import { once } from "node:events";
 import { request as httpRequest, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import { text as readText } from "node:stream/consumers";
 import { CLOSE } from "@vitrine/api";
 import { sharedCluster } from "@vitrine/kafka-client/engine";
 import { LiveCluster } from "@vitrine/monitoring/live-state";
@@ -50,8 +49,14 @@ async function upload(credential: string, type: string): Promise<string> {
   const headers = { ...headersOf(credential), "content-type": type };
   const request = httpRequest(`${base}/topics/orders/values`, { method: "POST", headers });
   request.write("1\n");
-  const text = await new Promise<string>((resolve) =>
-    request.on("response", (response) => resolve(readText(response))),
+  let text = "";
+  // A response that has already begun is aborted after its last line (UP6).
+  await new Promise((resolve) =>
+    request
+      .on("error", resolve)
+      .on("response", (response) =>
+        response.on("data", (chunk: Buffer) => (text += chunk.toString())).on("close", resolve),
+      ),
   );
   request.destroy();
   return text;

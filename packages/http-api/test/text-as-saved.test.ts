@@ -64,12 +64,12 @@ test("an undeclared non-UTF-8 line is rejected with a preview and a hint, and it
   const body = Buffer.from("one\nZoë\nthree\n", "latin1");
   for (const type of [plain, { "content-type": "application/x-www-form-urlencoded" }]) {
     const receipts = lines((await h.send("POST", "/topics/t/values?split=lines", body, type)).text);
-    expect(receipts).toMatchObject([
+    expect(receipts[0]!["receipts"]).toMatchObject([
       { n: 0, offset: expect.any(Number) },
       { n: 1, error: { status: 400, type: "/problems/not-utf-8", byte: 2 } },
       { n: 2 },
     ]);
-    expect(JSON.stringify(receipts[1])).toMatch(/Zoë.*charset=windows-1252.*application\/octet-stream/);
+    expect(JSON.stringify(receipts[0]!["receipts"])).toMatch(/Zoë.*charset=windows-1252.*application\/octet-stream/);
   }
   expect(await valuesOf(h, "t")).toEqual(["one", "three", "one", "three"]);
   const json = await h.send("POST", "/topics/t/values", Buffer.from('{"n":"Zoë"}', "latin1"), {
@@ -159,8 +159,12 @@ test("text/csv: each row becomes a JSON object with its own receipt, on both rou
     ["c", "records?key=id"],
   ]) {
     const { status, text } = await h.send("POST", `/topics/${topic}/${route}`, body, csv);
-    expect(status).toBe(200);
-    expect(lines(text)).toMatchObject([{ offset: 0 }, { n: 1, error: { status: 422, line: 3 } }, { n: 2, offset: 1 }]);
+    expect(status).toBe(422);
+    expect(lines(text)[0]!["receipts"]).toMatchObject([
+      { offset: 0 },
+      { n: 1, error: { status: 422, line: 3 } },
+      { n: 2, offset: 1 },
+    ]);
     const { json } = await h.send("GET", `/topics/${topic}/records`);
     expect(json["records"]).toMatchObject([
       { key: "7", value: { id: "7", name: "Zoë" } },

@@ -53,7 +53,8 @@ async function setUp(records: readonly { key: string; partition: number }[] = []
 async function outcomeOf(planned: Promise<TombstonePlan>) {
   await vi.runAllTimersAsync();
   const plan = await planned;
-  return { partitions: plan.partitionsOf(ANN), warning: plan.warningOf(ANN) };
+  const failure = plan.firstProblem([ANN])?.detail;
+  return failure === undefined ? { partitions: plan.partitionsOf(ANN) } : { failure };
 }
 
 test("TB8 a key is found in a record that is replicated during the lookup", async () => {
@@ -61,21 +62,21 @@ test("TB8 a key is found in a record that is replicated during the lookup", asyn
   broker.highWatermarks.set(LAGGING, 0);
   setTimeout(() => broker.highWatermarks.set(LAGGING, 1), 500);
   setTimeout(() => broker.highWatermarks.clear(), 1_800);
-  expect(await outcomeOf(plan())).toEqual({ partitions: [LAGGING], warning: undefined });
+  expect(await outcomeOf(plan())).toEqual({ partitions: [LAGGING] });
 });
 
-test("TB7 TB8 a partition that stays unreplicated is named, and the others are still searched", async () => {
+test("TB7 TB8 a partition that stays unreplicated fails the tombstone", async () => {
   const { broker, plan } = await setUp([LAGGING, OTHER].map((partition) => ({ key: "ann", partition })));
   broker.highWatermarks.set(LAGGING, 0);
   setTimeout(() => broker.highWatermarks.clear(), 2_200);
-  const warning = expect.stringContaining(`the newest records of partition ${LAGGING} are not replicated`) as string;
-  expect(await outcomeOf(plan())).toEqual({ partitions: [OTHER], warning });
+  const failure = expect.stringContaining(`the newest records of partition ${LAGGING} are not replicated`) as string;
+  expect(await outcomeOf(plan())).toEqual({ failure });
 });
 
-test("TB8 a lagging partition in which the key was found causes no warning", async () => {
+test("TB8 a lagging partition in which the key was found causes no failure", async () => {
   const { broker, plan } = await setUp(["ann", "bob"].map((key) => ({ key, partition: LAGGING })));
   broker.highWatermarks.set(LAGGING, 1);
-  expect(await outcomeOf(plan())).toEqual({ partitions: [LAGGING], warning: undefined });
+  expect(await outcomeOf(plan())).toEqual({ partitions: [LAGGING] });
 });
 
 test.each([
@@ -86,12 +87,12 @@ test.each([
   const { broker, plan } = await setUp();
   const body = [ANN, ...Array.from({ length: count - 1 }, (_, n) => tombstone(`k${n}`))];
   broker.delayMs = limitMs - 100;
-  expect((await outcomeOf(plan(body))).warning).toBeUndefined();
+  expect((await outcomeOf(plan(body))).failure).toBeUndefined();
   broker.delayMs = limitMs + 100;
-  expect((await outcomeOf(plan(body))).warning).toContain(`within ${limitMs} ms`);
+  expect((await outcomeOf(plan(body))).failure).toContain(`within ${limitMs} ms`);
 });
 
-test("TB6 eight lookups run at a time, and those that never get a turn are warned and release it", async () => {
+test("TB6 eight lookups run at a time, and those that never get a turn fail and release it", async () => {
   const { broker, plan } = await setUp([{ key: "ann", partition: OTHER }]);
   broker.delayMs = 3_000;
   for (let round = 0; round < 2; round++) {
@@ -100,18 +101,18 @@ test("TB6 eight lookups run at a time, and those that never get a turn are warne
     await vi.advanceTimersByTimeAsync(2_900);
     expect(broker.lookups).toBe(8);
     await vi.runAllTimersAsync();
-    const warned = (await Promise.all(plans)).filter((one) => one.warningOf(ANN) !== undefined);
-    expect([broker.lookups, warned.length]).toEqual([16, 12]);
+    const failed = (await Promise.all(plans)).filter((one) => one.firstProblem([ANN]) !== undefined);
+    expect([broker.lookups, failed.length]).toEqual([16, 12]);
   }
 });
 
 test("TB6 a stream stops looking up keys after 30 s, until it has spent as long on other work", async () => {
   const { broker, caller, topic } = await setUp();
   const stream = new StreamTombstones();
-  const warning = async () => (await outcomeOf(stream.plan(caller, topic, [ANN], OPTIONS))).warning;
+  const failure = async () => (await outcomeOf(stream.plan(caller, topic, [ANN], OPTIONS))).failure;
   broker.delayMs = 4_000;
-  for (let chunk = 0; chunk < 8; chunk++) expect(await warning()).toBeUndefined();
-  expect([await warning(), broker.lookups]).toEqual([expect.stringContaining("used up its time"), 8]);
+  for (let chunk = 0; chunk < 8; chunk++) expect(await failure()).toBeUndefined();
+  expect([await failure(), broker.lookups]).toEqual([expect.stringContaining("used up its time"), 8]);
   vi.advanceTimersByTime(3_000);
-  expect(await warning()).toBeUndefined();
+  expect(await failure()).toBeUndefined();
 });

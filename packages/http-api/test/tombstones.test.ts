@@ -168,15 +168,13 @@ test("TB4 a streamed tombstone fails if one of its copies does", async () => {
   ]);
 });
 
-test("TB5 TB7 a writer without READ is warned, and learns nothing about the key", async () => {
+test("TB5 TB7 a writer without READ is rejected, and learns nothing about the key", async () => {
   const users = new Users();
   users.set("bob", "WRITE TOPIC t");
   const h = await setUp([LOW], { security: users.security });
   const { json } = await h.send("POST", PATH, tombstone("ann"), { authorization: "User bob" });
-  expect(json).toMatchObject({
-    offsets: [{ partition: HOME }],
-    warning: expect.stringContaining("requires READ") as string,
-  });
+  expect(json).toMatchObject({ status: 403, detail: expect.stringContaining("requires READ") as string });
+  expect(stateOf(h)).toEqual({ deleted: [], live: [LOW] });
 });
 
 test("TB5 TB9 follow_keys reveals a key's partition only to a writer with READ", async () => {
@@ -193,13 +191,24 @@ test("TB5 TB9 follow_keys reveals a key's partition only to a writer with READ",
   });
 });
 
-test("TB7 a partition that cannot be searched is named in a warning, and the others are still searched", async () => {
+test("TB7 a partition that cannot be searched fails the tombstone, and all of a buffered body", async () => {
   const h = await setUp([LOW]);
   h.engine.setLeader("t", HIGH, -1);
-  const warning = expect.stringContaining(`partition ${HIGH} could not be searched`) as string;
-  expect((await h.send("POST", PATH, tombstone("ann"))).json).toMatchObject({ offsets: [{ partition: LOW }], warning });
-  const { text } = await h.send("POST", PATH, lines(tombstone("ann")), STREAMED);
-  expect(receiptsOf(text)).toMatchObject([{ n: 0, partition: LOW, warning }]);
+  const detail = expect.stringContaining(`partition ${HIGH} could not be searched`) as string;
+  const error = { status: 503, retriable: true, side_effects: "none", detail };
+  const [path, other] = [`${PATH}?timeout=200ms`, { key: "bob", value: 1, partition: LOW }];
+  expect((await h.send("POST", path, [other, tombstone("ann")])).json).toMatchObject(error);
+  expect(stateOf(h, "bob").live).toEqual([]);
+  const { json } = await h.send("POST", path, lines(other, tombstone("ann")), STREAMED);
+  expect(json).toMatchObject({
+    status: 503,
+    taken: 1,
+    receipts: [
+      { n: 0, partition: LOW },
+      { n: 1, error },
+    ],
+  });
+  expect(stateOf(h)).toEqual({ deleted: [], live: [LOW] });
 });
 
 test("TB6 TB7 a lookup that gets no response ends at its time limit", async () => {
@@ -212,7 +221,7 @@ test("TB6 TB7 a lookup that gets no response ends at its time limit", async () =
     return call(apiKey, ...rest);
   };
   const { json } = await h.send("POST", `${PATH}?timeout=200ms`, tombstone("ann"));
-  expect(json).toMatchObject({ offsets: [{ partition: HOME }], warning: expect.stringContaining("200 ms") as string });
+  expect(json).toMatchObject({ status: 503, detail: expect.stringContaining("200 ms") as string });
 });
 
 test("TB7 the JSON value null is stored, with a warning on a compacted topic", async () => {

@@ -16,10 +16,11 @@ interface Line {
 /** The lines of a chunked reply. */
 function linesOf(reply: Buffer): Line[] {
   const chunks: Buffer[] = [];
-  for (let at = reply.indexOf("\r\n\r\n") + 4; ;) {
+  for (let at = reply.indexOf("\r\n\r\n") + 4; at < reply.length;) {
     const start = reply.indexOf("\r\n", at) + 2;
     const length = Number.parseInt(reply.toString("latin1", at, start), 16);
-    if (length === 0) break;
+    // The invalid record aborts the response, so the empty last chunk is missing.
+    expect(length).toBeGreaterThan(0);
     chunks.push(reply.subarray(start, start + length));
     at = start + length + 2;
   }
@@ -36,18 +37,19 @@ test("a body is fully consumed while its receipts are unread, and they account f
   await h.app.listen({ port: 0, host: "127.0.0.1" });
   // More receipts than the socket buffers can hold.
   const count = 500_000;
-  const isBad = (n: number) => n % 50_000 === 7;
+  const isBad = (n: number) => n === count - 1;
   const body = Buffer.from(Array.from({ length: count }, (_, n) => (isBad(n) ? "x\n" : "1\n")).join(""));
   const socket = connect((h.app.server.address() as AddressInfo).port, "127.0.0.1").pause();
   const head = ["POST /topics/t/values HTTP/1.1", "Host: localhost", "Content-Type: application/x-ndjson"];
   socket.write(`${head.join("\r\n")}\r\nContent-Length: ${body.length}\r\nConnection: close\r\n\r\n`);
   await new Promise<void>((resolve) => socket.write(body, () => resolve()));
-  const written = count - count / 50_000;
+  const written = count - 1;
   await expect.poll(() => h.engine.byName.get("t")!.logs[0]!.end, { timeout: 30_000 }).toBe(written);
 
   const reply: Buffer[] = [];
   for await (const chunk of socket) reply.push(chunk as Buffer);
   const lines = linesOf(Buffer.concat(reply));
+  expect(lines.pop()).toMatchObject({ error: { status: 422 }, records: count, taken: written });
   const odd: Line[] = [];
   let n = 0;
   let offset = 0;

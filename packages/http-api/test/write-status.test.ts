@@ -3,7 +3,10 @@ import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
 import { text } from "node:stream/consumers";
 import { gzipSync } from "node:zlib";
+import type { ReceiptLine } from "@vitrine/api";
+import { randomBelow, seededRandom } from "@vitrine/core";
 import { HttpClient, receiptsOfFailure } from "@vitrine/live-client";
+import { readRecords } from "@vitrine/protocol";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { serve, valuesOf } from "./harness.ts";
 
@@ -54,7 +57,7 @@ test("UP2 UP4 a partial write gives 503, and its receipts account for each recor
   const path = `/topics/${degradedTopic()}/records`;
   const body = linesTo(0, 0, 1, 1);
   const minimal = await h.send("POST", path, body, { ...NDJSON, prefer: "return=minimal" });
-  expect(minimal).toMatchObject({ status: 503, json: { taken: 2, failed: 2 } });
+  expect(minimal).toMatchObject({ status: 503, json: { taken: 2, records: 4 } });
   const client = new HttpClient({ baseUrl: h.app.listeningOrigin });
   const sent = client.text("POST", path, { body, contentType: NDJSON["content-type"] });
   await expect(sent).rejects.toMatchObject({ problem: { status: 503, side_effects: "applied", records: 4, taken: 2 } });
@@ -74,7 +77,7 @@ test.each([
   ["values", "x\ny\n", {}, 400],
   ["values", "1\n", { "content-encoding": "lzma" }, 415],
   ["values?partition=9", "1\n", {}, 404],
-  ["values", "x\n1\n", {}, 200],
+  ["values", "x\n1\n", {}, 422],
   ["values", "\n", {}, 200],
 ])("UP3 /%s with %j and %j gives %d", async (route, body, headers, status) => {
   expect((await h.send("POST", `/topics/t/${route}`, body, { ...NDJSON, ...headers })).status).toBe(status);
@@ -100,18 +103,65 @@ test("UP2 an endless upload gets an error status if its first write fails", asyn
   body.destroy();
 });
 
-test("UP5 UP6 an endless upload gets live receipts, and outlasts a later failure", async () => {
+test.each([
+  ["an outage", linesTo(1), 503],
+  ["an invalid record", "x\n", 422],
+])("UP5 UP6 an endless upload gets live receipts, and %s aborts its response", async (_name, line, status) => {
   const { body, response } = openUpload(degradedTopic());
-  body.write(linesTo(0));
+  body.on("error", () => {}).write(linesTo(0));
   const reply = await response;
   expect(reply.statusCode).toBe(200);
   let received = "";
   reply.on("data", (chunk: Buffer) => (received += chunk.toString()));
-  body.write(linesTo(1));
-  await expect.poll(() => received).toContain('"error"');
-  body.end(linesTo(0));
-  await once(reply, "end");
-  expect(parsed(received)).toMatchObject([{ offset: 0 }, { error: { status: 503 } }, { offset: 1 }]);
+  body.write(line);
+  await expect(once(reply, "end")).rejects.toThrow("aborted");
+  expect(parsed(received)).toMatchObject([
+    { offset: 0 },
+    { n: 1, error: {} },
+    { error: { status }, records: 2, taken: 1 },
+  ]);
+});
+
+test.each([
+  ["an array", 40],
+  ["an array", 4_000],
+  ["NDJSON", 40],
+  ["NDJSON", 8_000],
+])("UP4 the receipts of %s with %i records say exactly which to send again", async (form, count) => {
+  const [topic, random] = [degradedTopic(), seededRandom(count)];
+  const records = Array.from({ length: count }, (_, value) => ({ value, partition: randomBelow(random, 2) }));
+  const send = (some: typeof records) =>
+    form === "an array"
+      ? h.send("POST", `/topics/${topic}/records`, some)
+      : h.send("POST", `/topics/${topic}/records`, some.map((one) => JSON.stringify(one)).join("\n"), NDJSON);
+  const { status, json } = await send(records);
+  expect([status, json["side_effects"], json["taken"]]).toEqual([
+    503,
+    "applied",
+    h.engine.byName.get(topic)!.logs[0]!.end,
+  ]);
+  const receipts = parsed(receiptsOfFailure({ problem: json }, count)) as ReceiptLine[];
+  h.engine.faults.clear();
+  const again = receipts.flatMap(({ n, error }) => (error === undefined ? [] : records[n!]!));
+  expect((await send(again)).status).toBe(200);
+  const stored = h.engine.byName
+    .get(topic)!
+    .logs.flatMap(({ batches }) => batches.flatMap(({ bytes }) => readRecords(bytes)));
+  const values = stored.map(({ value }) => Number(Buffer.from(value!).toString()));
+  expect(values.toSorted((a, b) => a - b)).toEqual(records.map(({ value }) => value));
+});
+
+test("a buffered body with an invalid record writes nothing, in any partition", async () => {
+  h.engine.create("checked", 2, { "cleanup.policy": "compact" });
+  const records = [
+    { partition: 0, key: "a", value: 1 },
+    { partition: 1, value: 2 },
+  ];
+  expect((await h.send("POST", "/topics/checked/records", records)).json).toMatchObject({
+    status: 422,
+    side_effects: "none",
+  });
+  expect(await valuesOf(h, "checked")).toEqual([]);
 });
 
 test("UP8 a sender that waits for the response's headers gets them, unless it sent Expect", async () => {
@@ -181,9 +231,9 @@ test.each([
 test.each([
   ["a,b\n1,2\n", "wait=5, return=minimal", 200, "failed offsets records taken topic"],
   ["a,b", "wait=5;return=minimal", 200, "failed hint offsets records taken topic"],
-  ["a,b\n1,2\n3\n", "return=minimal", 207, "errors failed offsets records taken topic"],
-  ['a,b\n1,2\n3,"4', "return=minimal", 400, "error failed offsets records taken topic"],
-  ["a,a\n1,2\n", "return=minimal", 400, "error failed offsets records taken topic"],
+  ["a,b\n1,2\n3\n", "return=minimal", 422, expect.stringContaining("receipts") as string],
+  ['a,b\n1,2\n3,"4', "return=minimal", 400, expect.stringContaining("receipts") as string],
+  ["a,a\n1,2\n", "return=minimal", 422, expect.stringContaining("receipts") as string],
   ["a,b\n3\n", "return=minimal", 422, expect.not.stringContaining("topic") as string],
   ["a,b\n1,2\n", "no-return=minimal", 200, "n offset partition"],
 ])("the CSV %j with Prefer: %s gets %i", async (body, prefer, status, fields) => {
@@ -192,7 +242,6 @@ test.each([
     prefer,
   });
   expect([response.status, Object.keys(response.json).toSorted().join(" ")]).toEqual([status, fields]);
-  expect(response.headers["connection"] === "close").toBe(status === 400);
 });
 
 test.each([

@@ -54,7 +54,7 @@ export interface ProducedRange {
   readonly lastOffset: number;
   /** Set if the call had one record with a key. */
   readonly version?: string;
-  /** Set if a tombstone of the call may have missed the partition that holds its key. */
+  /** Set if a conditional delete could not remove an older value of its key from another partition. */
   readonly warning?: string;
 }
 

@@ -35,7 +35,7 @@ export function envelopesJson(method: string, records: unknown): string {
   return text;
 }
 
-/** Throws if only some partitions were written (status 207). */
+/** Throws if only some partitions were written, which a server of release 0.6.0 or earlier reports with status 207. */
 export function producedRanges({
   offsets,
   errors,

@@ -14,9 +14,13 @@ export function receiptsOfFailure(error: unknown, sentRecords: number): string {
   return [...receipts.flatMap(perRecord), ...unread].map((line) => `${JSON.stringify(line)}\n`).join("");
 }
 
-/** A summary of records that are not adjacent cannot be expanded. */
+/** A summary of stored records that are not adjacent cannot be expanded. */
 function perRecord(summary: ReceiptLine): object[] {
   const { n = 0, last_n: lastN, records = 1, partition, offset, error, warning } = summary;
+  if (summary.ranges)
+    return summary.ranges.flatMap(([first = 0, last = 0]) =>
+      Array.from({ length: last - first + 1 }, (_, i) => ({ n: first + i, error })),
+    );
   if (lastN !== n + records - 1) return [summary];
   return Array.from({ length: records }, (_, i) =>
     offset === undefined

@@ -62,7 +62,6 @@ export const ProduceWarning = Type.Optional(
 export const ProduceReply = Type.Object({
   topic: Type.String(),
   offsets: Type.Array(ProducedRange),
-  errors: Type.Optional(Type.Array(PartitionProblem, { description: "with status 207: the partitions that failed" })),
   version: Type.Optional(Type.String({ description: "of a single keyed record: its version, for If-Match" })),
   duplicate: Type.Optional(
     Type.Boolean({
@@ -81,7 +80,7 @@ export const ReceiptLine = Type.Object(
   {
     n: Type.Optional(
       Type.Integer({
-        description: "zero-based index of the record in the body; absent in the last line for a truncated body",
+        description: "zero-based index of the record in the body; absent in the last line of a failed upload",
       }),
     ),
     partition: Type.Optional(PartitionSchema),
@@ -95,10 +94,15 @@ export const ReceiptLine = Type.Object(
     error: Type.Optional({ ...ProblemSchema, description: "why the record was not written" }),
     last_n: Type.Optional(Type.Integer({ description: "index of the last record that this line covers" })),
     last_offset: Type.Optional(OffsetSchema),
+    ranges: Type.Optional(
+      Type.Array(Type.Array(Type.Integer()), {
+        description: "if the line covers failed records that are not adjacent: the first and last index of each run",
+      }),
+    ),
     records: Type.Optional(
       Type.Integer({
         description:
-          "number of records this line covers, if more than one; in the last line for a truncated body, the total",
+          "number of records this line covers, if more than one; in the last line of a failed upload, the total",
       }),
     ),
     taken: Type.Optional(Type.Integer({ description: "last line only: number of records written" })),

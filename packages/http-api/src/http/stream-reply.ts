@@ -96,11 +96,6 @@ export class StreamReply {
     return promise;
   }
 
-  /** Whether the connection stays open after the response. */
-  get staysOpen(): boolean {
-    return this.#reply.raw.shouldKeepAlive;
-  }
-
   end(): void {
     if (!this.ended) this.#reply.raw.end();
   }
@@ -115,7 +110,9 @@ export class StreamReply {
 
   /** Flushes and closes the connection without ending the response, so that the client sees it as incomplete. */
   abort(): void {
-    this.#reply.raw.socket?.end();
+    const { socket } = this.#reply.raw;
+    // Node passes this turn's writes to the socket only afterwards, and they would be lost.
+    setImmediate(() => socket?.end());
     this.#gone.abort();
     this.#flushed.open();
   }

@@ -95,8 +95,8 @@ test.each<[string, object, Terms, object]>([
   ["a timeout before sending", to(0), { outcomes: [failed("REQUEST_TIMED_OUT")] }, { status: 503 }],
   [
     "an unknown outcome",
-    [TOO_LARGE, to(1)],
-    { outcomes: [DUPLICATE, failed("REQUEST_TIMED_OUT", "possible")] },
+    [to(0), to(1)],
+    { outcomes: [failed("INVALID_RECORD"), failed("REQUEST_TIMED_OUT", "possible")] },
     { status: 504, side_effects: "possible" },
   ],
   [

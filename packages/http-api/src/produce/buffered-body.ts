@@ -1,6 +1,6 @@
 /**
  * Produces a buffered body as one batch per partition. Each partition's records are written atomically, and the
- * response identifies the invalid records.
+ * response identifies the invalid records. If some partitions fail, the request fails, with a receipt for each record.
  */
 import { ABSENT_VERSION, formatVersion, type Problem, type ProducedRange } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
@@ -10,10 +10,11 @@ import type { Envelope } from "../body/envelope.ts";
 import { type CallerIdentity, recordCheck } from "@vitrine/kafka-client";
 import type { Acks, Failure, NewRecord, ProduceOutcome, Producer } from "@vitrine/kafka-client";
 import { ProblemError, problemOf } from "@vitrine/operations";
-import { releaseCharge, countError } from "@vitrine/http-server";
+import { releaseCharge } from "@vitrine/http-server";
 import type { WriteOutcome } from "../conditions/conditional-writer.ts";
 import { rejectParameter } from "../http/query.ts";
 import type { TombstonePlan } from "../tombstones/tombstone-plan.ts";
+import { partlyStored } from "./incomplete-write.ts";
 import { partitionFor, withDelay } from "./write-options.ts";
 import type { WriteOptions } from "./write-options.ts";
 
@@ -45,20 +46,20 @@ export async function produceBatches(
   );
   if (identity !== null) checkIdentity(identity, acks, byPartition.length);
   const check = recordCheck(topic);
-  const batches = byPartition.map(([partition, group]) => {
+  // Everything is checked before anything is sent, so that the corrected body can be sent again as a whole.
+  const checked = byPartition.map(([partition, group]) => {
     const records = group.map(({ record }) => withDelay(record, options));
     const invalid = validateBatch(records, check);
-    const sent: Promise<WriteOutcome> = invalid
-      ? Promise.resolve(invalid)
-      : (write.send ?? producer.send.bind(producer))(
-          { topic, partition, acks, timeoutMs, writerName, shouldWithdraw },
-          records,
-          identity,
-        );
-    return { partition, group, records, sent, invalid };
+    if (invalid !== null) throw new ProblemError({ ...problemOfGroup(group, invalid), records: write.records.length });
+    return { partition, group, records };
   });
-  // A rejection that is already known is reported with acks=0 too.
-  if (acks === "0" && batches.every(({ invalid }) => invalid === null)) {
+  const send = write.send ?? producer.send.bind(producer);
+  const batches = checked.map(({ partition, group, records }) => {
+    const delivery = { topic, partition, acks, timeoutMs, writerName, shouldWithdraw };
+    const sent: Promise<WriteOutcome> = send(delivery, records, identity);
+    return { partition, group, records, sent };
+  });
+  if (acks === "0") {
     // The records stay in memory until they are sent.
     releaseCharge(
       reply.request.raw,
@@ -90,13 +91,15 @@ export async function produceBatches(
   if (tag) reply.header("etag", `"${tag}"`);
   warning ??= first.warning;
   if (offsets.length === 0) throw new ProblemError(worst(failures));
-  if (isRepeat) reply.header("idempotent-replayed", "true");
   if (offsets.length > 1) offsets.sort((a, b) => a.partition - b.partition);
   if (failures.length > 0) {
-    for (const failure of failures) countError(reply.request, failure);
-    reply.code(207);
-    return { topic: topic.name, offsets, errors: failures, warning };
+    const results = batches.map(({ partition, group }, index) => {
+      const outcome = outcomes[index]!;
+      return { partition, group, result: outcome.ok ? outcome.firstOffset : problemOfGroup(group, outcome) };
+    });
+    throw new ProblemError({ ...partlyStored(write.records, results), offsets });
   }
+  if (isRepeat) reply.header("idempotent-replayed", "true");
   if (write.records.length === 1 && !isRepeat) {
     const { partition, first_offset: offset } = offsets[0]!;
     reply.code(201).header("location", `/v1/topics/${topic.name}/partitions/${partition}/records/${offset}`);

@@ -20,7 +20,7 @@ function setUp() {
   return { held, output, failAll };
 }
 
-test("a full buffer starts the response, and a later outage does not end the upload (UP5, UP6)", async () => {
+test("a full buffer starts the response, and a later failure ends the upload (UP5, UP6)", async () => {
   const { held, output, failAll } = setUp();
   held.written(0, at(0));
   held.flush();
@@ -29,14 +29,14 @@ test("a full buffer starts the response, and a later outage does not end the upl
   output.isFull = true;
   await held.room();
   held.written(1, at(1));
-  expect([await failAll(), held.state, output.taken]).toEqual([null, "live", 2]);
+  expect([await failAll(), held.isLive, held.status.taken]).toMatchObject([{ status: 503 }, true, 2]);
   expect(output.start).toHaveBeenCalledOnce();
   expect(held.summary.receipts()).toEqual([{ n: 0, partition: 0, offset: 0 }]);
 });
 
 test("an outage before the response stops the body, and records in flight still get receipts (UP2, UP4)", async () => {
   const { held, output, failAll } = setUp();
-  expect([await failAll(), held.state]).toMatchObject([{ status: 503 }, "stopped"]);
+  expect([await failAll(), held.isLive]).toMatchObject([{ status: 503 }, false]);
   held.written(1, at(0));
   expect(held.summary.receipts()).toEqual([{ n: 1, partition: 0, offset: 0 }]);
   expect(output.start).not.toHaveBeenCalled();

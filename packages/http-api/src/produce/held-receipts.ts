@@ -1,4 +1,4 @@
-/** Passes receipts on, and starts the response or stops the upload if its status is due before the body ends. */
+/** Passes receipts on, and starts the response or stops the upload if that is due before the body ends. */
 import type { Problem } from "@vitrine/api";
 import type { FastifyRequest } from "fastify";
 import { countError } from "@vitrine/http-server";
@@ -18,7 +18,12 @@ export class HeldReceipts implements StreamReceipts {
   readonly status: UploadStatus;
   /** The receipts for an error response. */
   readonly summary = new ReceiptSummary();
-  state: "held" | "live" | "stopped" = "held";
+  /** The status is no longer held, so the next failure stops the upload (UP6). */
+  isDecided = false;
+  /** Status 200 was sent. */
+  isLive = false;
+  /** The upload was stopped because a record failed. */
+  isStopped = false;
   readonly #request: FastifyRequest;
   readonly #output: Output;
 
@@ -31,19 +36,19 @@ export class HeldReceipts implements StreamReceipts {
 
   written(n: number, metadata: RecordMetadata): void {
     this.status.taken += 1;
-    if (this.state !== "live") this.summary.written(n, metadata);
+    if (!this.isLive) this.summary.written(n, metadata);
     this.#output.written(n, metadata);
   }
 
   rejected(n: number, problem: Problem): void {
     this.status.rejected(problem);
     countError(this.#request, problem);
-    if (this.state !== "live") this.summary.rejected(n, problem);
+    if (!this.isLive) this.summary.rejected(n, problem);
     this.#output.rejected(n, problem);
   }
 
   flush(): void {
-    if (this.status.outage !== null) this.decide();
+    if (this.isDecided || this.status.outage !== null || this.summary.hasManyErrors) this.decide();
     this.#output.flush?.();
   }
 
@@ -52,12 +57,17 @@ export class HeldReceipts implements StreamReceipts {
     await this.#output.room?.();
   }
 
-  /** Decides the status from the receipts so far. */
+  /** Stops the upload if a record has failed so far, and otherwise starts its response. */
   decide(): void {
-    if (this.state !== "held") return;
+    if (this.isStopped) return;
     const problem = this.status.problem(null);
-    this.state = problem === null ? "live" : "stopped";
-    if (problem === null) this.#output.start?.();
-    else rejectBody(this.#request.raw, problem);
+    if (problem !== null) {
+      this.isStopped = true;
+      rejectBody(this.#request.raw, problem);
+    } else if (!this.isDecided && this.#output.start !== undefined) {
+      this.isLive = true;
+      this.#output.start();
+    }
+    this.isDecided = true;
   }
 }

@@ -75,5 +75,11 @@ test("the line for all further errors reports an unknown outcome if one of them 
   const sums = new ReceiptSummary();
   const unknown = { ...problem("lost"), side_effects: "possible" } as const;
   for (let n = 0; n < 1_003; n++) sums.rejected(n, n === 1_001 ? unknown : problem(`line ${n}`));
-  expect(sums.receipts().at(-1)).toStrictEqual({ n: 1_000, error: unknown, last_n: 1_002, records: 3 });
+  expect(sums.receipts().at(-1)).toStrictEqual({
+    n: 1_000,
+    error: unknown,
+    last_n: 1_002,
+    records: 3,
+    ranges: [[1_000, 1_002]],
+  });
 });

@@ -1,13 +1,15 @@
 /**
  * Summarizes unread receipts. Adjacent records become one line: the first record's receipt, with `last_n`,
  * `last_offset` and `records` giving its extent. Beyond ROWS_MAX there is one line per partition, and beyond ERRORS_MAX
- * one line for all rejected records. The ranges of those lines overlap other lines, so only `records` is exact.
+ * one line for all rejected records. That line lists its records in `ranges`, so it is always known which records were
+ * stored: all that no error covers. An upload stops at RANGES_MAX, which bounds the list.
  */
 import type { Problem } from "@vitrine/api";
 import type { RecordMetadata, ReceiptSink } from "./receipts.ts";
 
 const ROWS_MAX = 10_000;
 const ERRORS_MAX = 1_000;
+const RANGES_MAX = 100_000;
 
 interface Row {
   readonly n: number;
@@ -25,6 +27,8 @@ interface WrittenRow extends Row {
 
 interface RejectedRow extends Row {
   problem: Problem;
+  /** The first and last index of each run of adjacent records. */
+  readonly ranges?: [number, number][];
 }
 
 export class ReceiptSummary implements ReceiptSink {
@@ -33,6 +37,10 @@ export class ReceiptSummary implements ReceiptSink {
   /** The overflow, by partition. */
   readonly #moreWritten = new Map<number, WrittenRow>();
   #moreRejected: RejectedRow | null = null;
+
+  get hasManyErrors(): boolean {
+    return (this.#moreRejected?.ranges?.length ?? 0) >= RANGES_MAX;
+  }
 
   written(n: number, { partition, offset, warning }: RecordMetadata): void {
     const last = this.#written.at(-1);
@@ -54,8 +62,11 @@ export class ReceiptSummary implements ReceiptSink {
     const follows = last?.lastN === n - 1 && last.problem.detail === problem.detail;
     if (follows) extend(last, n);
     else if (this.#rejected.length < ERRORS_MAX) this.#rejected.push({ n, lastN: n, records: 1, problem });
-    else if (this.#moreRejected === null) this.#moreRejected = { n, lastN: n, records: 1, problem };
+    else if (this.#moreRejected === null) this.#moreRejected = { n, lastN: n, records: 1, problem, ranges: [[n, n]] };
     else {
+      const { ranges, lastN } = this.#moreRejected;
+      if (lastN === n - 1) ranges!.at(-1)![1] = n;
+      else ranges!.push([n, n]);
       extend(this.#moreRejected, n);
       // The shared line must not report an unknown outcome as safe to retry.
       if (problem.side_effects !== "none") this.#moreRejected.problem = problem;
@@ -86,5 +97,10 @@ function receiptOf(row: WrittenRow | RejectedRow): object {
     ? { n, partition: row.partition, offset: row.offset, warning: row.warning }
     : { n, error: row.problem };
   if (records === 1) return first;
-  return { ...first, last_n: lastN, ...(isWritten ? { last_offset: row.lastOffset } : {}), records };
+  return {
+    ...first,
+    last_n: lastN,
+    ...(isWritten ? { last_offset: row.lastOffset } : row.ranges && { ranges: row.ranges }),
+    records,
+  };
 }

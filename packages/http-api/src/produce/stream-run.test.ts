@@ -10,7 +10,6 @@ import { LineBodySplitter } from "../body/line-body-splitter.ts";
 import type { RequestContext } from "../options.ts";
 import { CleanupPolicy } from "../tombstones/cleanup-policy.ts";
 import { StreamRun } from "./stream-run.ts";
-import { Totals } from "./totals.ts";
 import { writeOptions } from "./write-options.ts";
 
 const LIMITS = {
@@ -40,7 +39,13 @@ function setUp({ isBuffered = false, identity = {}, query = {} } = {}) {
     isBuffered,
     source: { splitter, parse: parseRecordLine },
   };
-  const totals = Object.assign(new Totals(), { room: async () => {} });
+  const totals = {
+    taken: 0,
+    failed: 0,
+    written: (): unknown => totals.taken++,
+    rejected: (): unknown => totals.failed++,
+    room: async () => {},
+  };
   const run = new StreamRun(
     { engine, limits: LIMITS } as unknown as RequestContext,
     producer as unknown as Producer,

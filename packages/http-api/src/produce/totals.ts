@@ -1,24 +1,18 @@
 /** The single summary for a streamed body whose client requested no receipts (`Prefer: return=minimal`). */
-import type { Problem, ProducedRange } from "@vitrine/api";
+import type { ProducedRange } from "@vitrine/api";
 import type { RecordMetadata, ReceiptSink } from "./receipts.ts";
 
 /** Ranges per partition, which other producers split. Beyond this, the last range is extended. */
 const RANGES_MAX = 1_000;
-/** Further failures are only counted. */
-const FAILURES_MAX = 20;
 
 type Range = { -readonly [Member in keyof ProducedRange]: ProducedRange[Member] };
 
 export class Totals implements ReceiptSink {
   readonly #ranges = new Map<number, Range[]>();
-  readonly failures: { readonly n: number; readonly problem: Problem }[] = [];
-  taken = 0;
-  failed = 0;
   /** The first. */
   warning: string | undefined;
 
   written(_n: number, metadata: RecordMetadata): void {
-    this.taken += 1;
     this.warning ??= metadata.warning;
     this.#addToRanges(metadata);
     if (metadata.copies !== undefined) for (const copy of metadata.copies) this.#addToRanges(copy);
@@ -34,10 +28,8 @@ export class Totals implements ReceiptSink {
     } else ranges.push({ partition, first_offset: offset, last_offset: offset, timestamp });
   }
 
-  rejected(n: number, problem: Problem): void {
-    this.failed += 1;
-    if (this.failures.length < FAILURES_MAX) this.failures.push({ n, problem });
-  }
+  /** An upload with a failure gets a problem instead of the totals. */
+  rejected(): void {}
 
   /** By partition, in order. */
   ranges(): ProducedRange[] {

@@ -8,7 +8,7 @@ test.each([
   [{}, 1_000],
   [{ tickBytes: 10_000 }, 10_000],
   [{ hasLength: true }, 30_000],
-  [{ taken: 0, isInvalid: true }, 5_000],
+  [{ taken: 0, isInvalid: true }, 1_000],
   [{ records: 2 }, null],
   [{ records: 0, taken: 0 }, null],
   [{ isWaitingForSender: false }, null],
@@ -41,7 +41,8 @@ const problemWith = (status: number, retriable = false) => ({
 
 test.each([
   [0, [problemWith(422), problemWith(413)], null, { status: 422, side_effects: "none" }],
-  [1, [problemWith(422)], null, null],
+  [1, [], null, null],
+  [1, [problemWith(413)], null, { status: 422, side_effects: "applied" }],
   [1, [problemWith(422)], problemWith(400), { status: 400, side_effects: "applied", detail: "why" }],
   [0, [problemWith(500), problemWith(507)], problemWith(400), { status: 500, detail: "why" }],
   [7, [problemWith(404, true)], null, { status: 503, detail: expect.stringMatching(/7.*why/) as string }],

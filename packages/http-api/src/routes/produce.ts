@@ -50,7 +50,7 @@ import { writeIdentity, WriteIdentityHeaders } from "../produce/identity-headers
 import { missingSchemaWarning } from "../schemas/missing-schema.ts";
 import { encodeAll, encodeEach, usesSchema, withSchemaOf } from "../schemas/write-with-schema.ts";
 import { rejectParameter } from "../http/query.ts";
-import { needsPlan, planTombstones } from "../tombstones/tombstone-plan.ts";
+import { needsPlan, planTombstones, PRODUCER_SEQ_OBSTACLE } from "../tombstones/tombstone-plan.ts";
 import { addRoute } from "./add-route.ts";
 import { bodies, BYTES, NO_CONTENT_SCHEMA, PartitionParams, replies, TopicParams } from "./schemas.ts";
 import { DEFAULT_TYPES, csvSource, envelopeSource, valueSource } from "./stream-sources.ts";
@@ -65,15 +65,15 @@ const WriteHeaders = Type.Object({
 export function produceRoutes(routes: RouteList, limits: HttpLimits): void {
   const receipts = {
     ...replies(
-      { 201: ProduceReply, 202: NO_CONTENT_SCHEMA, 207: ProduceReply },
+      { 201: ProduceReply, 202: NO_CONTENT_SCHEMA },
       [400, 403, 404, 409, 412, 413, 415, 422, 429, 501, 503, 504, 507],
     ),
     200: {
       description:
-        "Written. A stream (NDJSON, json-seq, lines, CSV, split=array) gets one line per record, in order, and invalid " +
-        "records among valid ones fail alone. An endless upload gets them live; if it does not read them, one line " +
-        "may cover several records, given by `last_n`, `last_offset` and `records`. With an error status, they are " +
-        "in the problem's `receipts`",
+        "All records were written. A stream (NDJSON, json-seq, lines, CSV, split=array) gets one line per record, in " +
+        "order. An endless upload gets them live, and a failure aborts its response; if it does not read them, one " +
+        "line may cover several records, given by `last_n`, `last_offset` and `records`. A partly stored write gets " +
+        "an error status, and they are in the problem's `receipts`",
       content: { "application/json": { schema: ProduceReply }, "application/x-ndjson": { schema: ReceiptLine } },
     },
   };
@@ -286,7 +286,7 @@ function conditional({ identity: caller, services }: WriteRequest, write: Buffer
  */
 async function produceWithTombstones(request: WriteRequest, reply: FastifyReply, write: BufferedWrite) {
   // The client counts its sequence for the partition that it expects.
-  const obstacle = write.identity?.kind === "producer" ? "Producer-Seq applies to one partition" : undefined;
+  const obstacle = write.identity?.kind === "producer" ? PRODUCER_SEQ_OBSTACLE : undefined;
   if (write.options.followsKeys && write.identity)
     rejectParameter("?follow_keys", "cannot be used in an idempotent write", "specify the partitions instead");
   const plan = await planTombstones(request, write.topic, write.records, { ...write.options, obstacle });

@@ -21,7 +21,6 @@ export const STATUS_TEXT: Record<number, string> = {
   201: "Created",
   202: "Accepted without waiting for the result",
   204: "No content",
-  207: "Partial success",
   304: "Not modified",
   400: "Malformed request",
   401: "Credentials or the start-up token required",

@@ -13,6 +13,7 @@ import { type Condition, placeConditional, readCondition } from "../conditions/w
 import { toProblem } from "../errors/to-problem.ts";
 import type { RequestContext } from "../options.ts";
 import { problemOfGroup, rangeOf, validateBatch, versionOf } from "../produce/buffered-body.ts";
+import { type BatchResult, partlyStored } from "../produce/incomplete-write.ts";
 import { withDelay } from "../produce/write-options.ts";
 import { encodeAll, withSchemaOf } from "../schemas/write-with-schema.ts";
 import { needsPlan, type TombstonePlan } from "../tombstones/tombstone-plan.ts";
@@ -79,15 +80,18 @@ export async function planFrame(
   const parts = new Map<number, Part[]>();
   for (const write of writes) {
     const { result, envelopes } = write;
+    const problem = plan?.firstProblem(envelopes);
+    if (problem !== undefined) {
+      result.problem = problem;
+      continue;
+    }
     const planned = plan?.apply(envelopes);
     if (planned?.warning !== undefined) result.warning = planned.warning;
-    for (const [partition, group] of Map.groupBy(planned?.envelopes ?? envelopes, partitionOf)) {
-      const part = partOf(write, partition, group, (planned?.envelopes ?? envelopes).length === 1 ? topic : null);
-      const rejection = validateBatch(part.records, check);
-      if (rejection !== null) part.settle(rejection);
-      else if (parts.has(partition)) parts.get(partition)!.push(part);
-      else parts.set(partition, [part]);
-    }
+    const own = partsOf(write, Map.groupBy(planned?.envelopes ?? envelopes, partitionOf), topic);
+    const rejections = own.map(({ part }) => validateBatch(part.records, check));
+    const invalidAt = rejections.findIndex((rejection) => rejection !== null);
+    if (invalidAt >= 0) own[invalidAt]!.part.settle(rejections[invalidAt]!);
+    else for (const { partition, part } of own) parts.getOrInsert(partition, []).push(part);
   }
   return { parts, results, highestPartition };
 }
@@ -112,19 +116,28 @@ function checkEnvelopes(topic: TopicInfo, envelopes: readonly Envelope[]): void 
     if (partition !== null && topic.partitions[partition] === undefined) fail(noPartition(topic, partition));
 }
 
-/** `topic` is given if the write has a single record, which then gets a version. */
-function partOf(write: Write, partition: number, group: readonly Envelope[], topic: TopicInfo | null): Part {
-  const { result, delayMs, condition } = write;
-  const records = group.map(({ record }) => withDelay(record, { delayMs }));
-  const settle = (outcome: WriteOutcome) => {
-    if (outcome.ok) {
-      if (topic !== null) result.version = versionOf(topic, partition, records, outcome);
-      if (outcome.warning !== undefined) result.warning = outcome.warning;
-      if (result.offsets.push(rangeOf(partition, records, outcome)) > 1)
-        result.offsets.sort((a, b) => a.partition - b.partition);
-    } else if (result.problem === undefined || outcome.failure.sideEffects !== "none")
-      // An unknown outcome takes precedence, so that clients do not retry by mistake.
-      result.problem = Object.assign(problemOfGroup(group, outcome), { records: records.length });
-  };
-  return { records, condition, settle };
+/** One part per partition. A write with a single record gets a version. */
+function partsOf(write: Write, groups: ReadonlyMap<number, readonly Envelope[]>, topic: TopicInfo) {
+  const { result, delayMs, condition, envelopes } = write;
+  const settled: BatchResult[] = [];
+  return Array.from(groups, ([partition, group]): { partition: number; part: Part } => {
+    const records = group.map(({ record }) => withDelay(record, { delayMs }));
+    const settle = (outcome: WriteOutcome) => {
+      if (outcome.ok) {
+        settled.push({ partition, group, result: outcome.firstOffset });
+        if (groups.size === 1 && group.length === 1) result.version = versionOf(topic, partition, records, outcome);
+        if (outcome.warning !== undefined) result.warning = outcome.warning;
+        if (result.offsets.push(rangeOf(partition, records, outcome)) > 1)
+          result.offsets.sort((a, b) => a.partition - b.partition);
+      } else {
+        const problem = Object.assign(problemOfGroup(group, outcome), { records: records.length });
+        settled.push({ partition, group, result: problem });
+        // An unknown outcome takes precedence, so that clients do not retry by mistake.
+        if (result.problem === undefined || problem.side_effects !== "none") result.problem = problem;
+      }
+      if (settled.length === groups.size && result.problem !== undefined && result.offsets.length > 0)
+        result.problem = partlyStored(envelopes, settled);
+    };
+    return { partition, part: { records, condition, settle } };
+  });
 }

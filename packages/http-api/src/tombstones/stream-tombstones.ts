@@ -1,9 +1,17 @@
+import { httpProblem } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import type { Envelope } from "../body/envelope.ts";
 import { type PlanOptions, planTombstones, type TombstoneCaller, type TombstonePlan } from "./tombstone-plan.ts";
 
 const ALLOWANCE_MS = 30_000;
-const OBSTACLE = "this stream has used up its time for key lookups";
+const OBSTACLE = httpProblem({
+  status: 503,
+  slug: "key-lookup-failed",
+  title: "Key lookup failed",
+  detail: "this stream has used up its time for key lookups",
+  hint: "send the remaining records in another request",
+  retriable: true,
+});
 
 /** Plans a stream's tombstones chunk by chunk. Each chunk may cost a scan, so their total time is limited (TB6). */
 export class StreamTombstones {

@@ -11,7 +11,7 @@ import { INDEXED_KEYS_MAX } from "../shared-tail/key-lookup.ts";
 import { CleanupPolicy } from "./cleanup-policy.ts";
 import { findKeys } from "./find-keys.ts";
 import { StreamTombstones } from "./stream-tombstones.ts";
-import { needsPlan, type PlanOptions, planTombstones } from "./tombstone-plan.ts";
+import { needsPlan, type PlanOptions, planTombstones, PRODUCER_SEQ_OBSTACLE } from "./tombstone-plan.ts";
 
 /** Keys that murmur2 places in partition 0 of 3, and CRC32 in partition 1. */
 const [ANN, BOB] = range(200)
@@ -34,6 +34,8 @@ function setUp(logs: readonly (readonly (string | null)[])[], identity = IDENTIT
   const plan = async (body: readonly (typeof VALUE)[], options: Partial<PlanOptions> = {}) => {
     const planned = planTombstones(caller, engine.topic(TOPIC)!, body, { timeoutMs: 1_000, ...options });
     await pass(3_000);
+    const problem = (await planned).firstProblem(body);
+    if (problem !== undefined) return { status: problem.status, detail: problem.detail };
     const { envelopes, warning } = (await planned).apply(body);
     return { partitions: envelopes.map(({ partition }) => partition), warning };
   };
@@ -54,28 +56,40 @@ test("a tombstone also goes to the existing partitions that its body writes the 
   expect(await plan(body)).toEqual({ partitions: [null, null, 1, 3, 1, 2] });
 });
 
-test("an unchecked partition gets the tombstone once if the key hashes to it, and a warning otherwise", async () => {
+test("an unchecked partition gets the tombstone once if the key hashes to it, and fails it otherwise", async () => {
   const { engine, plan } = setUp([[], [], [ANN]]);
   engine.setLeader(TOPIC, 0, -1);
   expect(await plan([TOMBSTONE])).toEqual({ partitions: [0, 2] });
   expect(await plan([VALUE, TOMBSTONE])).toEqual({ partitions: [null, 0, 2] });
   engine.setLeader(TOPIC, 1, -1);
-  expect((await plan([placed("null"), TOMBSTONE])).warning).toMatch(/partition 1 .* 1000 ms/);
+  expect((await plan([placed("null"), TOMBSTONE])).detail).toMatch(/partition 1 .* 1000 ms/);
+});
+
+test("a lookup is repeated when an unchecked partition gets a leader (TB7)", async () => {
+  const { engine, plan } = setUp([[], [ANN], [ANN]]);
+  engine.setLeader(TOPIC, 1, -1);
+  setTimeout(() => engine.setLeader(TOPIC, 1, 1), 500);
+  expect(await plan([TOMBSTONE])).toEqual({ partitions: [1, 2] });
 });
 
 test.each([
   [11, /partitions (\d+, ){9}\d+ /],
   [12, / 11 partitions /],
-])("a warning about a topic with %i partitions lists at most ten", async (count, listed) => {
+])("the error about a topic with %i partitions lists at most ten", async (count, listed) => {
   const { engine, plan } = setUp(range(count).map(() => []));
   for (const partition of range(count)) engine.setLeader(TOPIC, partition, -1);
-  expect((await plan([TOMBSTONE])).warning).toMatch(listed);
+  expect((await plan([TOMBSTONE])).detail).toMatch(listed);
 });
 
 test.each([
   [[[]], [TOMBSTONE], {}, { partitions: [null] }],
   [[[], []], [placed("1", null), placed("1", ANN, 1)], {}, { partitions: [null, 1] }],
-  [[[], [], [ANN]], [VALUE, TOMBSTONE], { obstacle: "busy" }, { partitions: [0, 0], warning: warned("busy") }],
+  [
+    [[], [], [ANN]],
+    [VALUE, TOMBSTONE],
+    { obstacle: PRODUCER_SEQ_OBSTACLE },
+    { status: 422, detail: warned("Producer-Seq") },
+  ],
 ])("a plan without a choice sends no request (%#)", async (logs, body, options, result) => {
   const { engine, plan } = setUp(logs);
   expect([await plan(body, { ...FOLLOW, ...options }), engine.calls]).toEqual([result, []]);
@@ -84,7 +98,8 @@ test.each([
 test("a token that may read only some keys locates those, and follows none (TB5)", async () => {
   const grants = [{ operations: ["READ"], topics: [TOPIC], keyLimit: { keys: [ANN], prefixes: [] } }];
   const { plan } = setUp([[], [], [ANN, BOB]], { ...IDENTITY, recordLimit: { grants } } as unknown as Identity);
-  expect(await plan([TOMBSTONE, placed(null, BOB)])).toEqual({ partitions: [2, 0], warning: warned("READ") });
+  expect(await plan([TOMBSTONE, placed(null, BOB)])).toEqual({ status: 403, detail: warned("READ") });
+  expect(await plan([TOMBSTONE])).toEqual({ partitions: [2] });
   expect(await plan([VALUE], FOLLOW)).toEqual({ partitions: [0], warning: warned("READ") });
 });
 
