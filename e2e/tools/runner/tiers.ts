@@ -123,6 +123,7 @@ export const SLOW_UNIT_FILES: readonly string[] = [
   "packages/http-api/test/store-model/store-model.test.ts",
   "packages/http-api/test/stray-bodies.test.ts",
   "packages/http-api/test/tail.test.ts",
+  "packages/http-api/test/stalled-readers.test.ts",
   "packages/http-api/test/text-as-saved.test.ts",
   "packages/http-api/test/tombstones.test.ts",
   "packages/http-api/test/unread-receipts.test.ts",

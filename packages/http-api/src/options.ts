@@ -5,6 +5,7 @@ import type { ContainedErrors, FaultPoint, Principal } from "@vitrine/core";
 import type { Cluster, Engine } from "@vitrine/kafka-client/engine";
 import type { RecordLimit } from "@vitrine/http-server";
 import type { PipelineSource } from "@vitrine/monitoring";
+import type { UnsentBytes } from "./live/unsent-bytes.ts";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { OpenMetricsContentType, Registry } from "prom-client";
 import type {
@@ -58,6 +59,8 @@ export interface HttpLimits {
    * Concurrent long polls and tails. Further ones get 503. The default depends on the process's file and heap limits.
    */
   readonly tailsMax: number;
+  /** Replaces the limits on data that clients have not read yet. */
+  readonly unsent?: ConstructorParameters<typeof UnsentBytes>[0];
 }
 
 export const DEFAULT_LIMITS: HttpLimits = {

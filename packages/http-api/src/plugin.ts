@@ -32,6 +32,8 @@ import { rejectWrite } from "./access/read-only.ts";
 import { preventSharedCaching } from "./read/caching.ts";
 import { withPublicDeadLetterError } from "./queues/dead-letter-error.ts";
 import { apiAreas, unversionedAreas } from "./routes/index.ts";
+import { chargeResponses } from "./http/response-memory.ts";
+import { UnsentBytes } from "./live/unsent-bytes.ts";
 import { LazyRouter } from "./routes/lazy-router.ts";
 import { acceptWebSockets, misplacedWebSocket, offersWebSocket } from "./http/upgrade.ts";
 import { isCatchingUp } from "./access/catching-up.ts";
@@ -114,6 +116,8 @@ export async function httpApi(
   if (options.pollConnections) pollConnectionsMetric(context.registry, options.pollConnections);
   if (options.brokerMetrics !== undefined) brokerMetrics(context.registry, options.brokerMetrics, context.errors);
 
+  const unsent = new UnsentBytes(context.limits.unsent);
+  app.decorate("unsent", unsent);
   const gate = new TailGate(context.limits.tailsMax, context.closing);
   if (options.faults !== undefined) disconnectTails(options.faults, gate, context.closing);
   if (options.hasMetricsPerCaller !== true) clusterGauges(context, cluster.internal);
@@ -132,7 +136,7 @@ export async function httpApi(
   });
 
   const router = new LazyRouter(async () => {
-    const instance = Object.assign(createInstance(), { errorCounts: app.errorCounts });
+    const instance = Object.assign(createInstance(), { errorCounts: app.errorCounts, unsent });
     await addHooks(instance);
     return instance;
   }, errors);
@@ -208,6 +212,7 @@ export async function httpApi(
     auditRoutes(instance, (actor) => cluster.engineFor({ principal: NODE_PRINCIPAL, actor }), AUDIT_EXEMPTIONS);
     reloadBeforeChanges(instance);
     lingerBeforeClose(instance);
+    chargeResponses(instance);
     instance.addHook("onResponse", countRequest);
     if (options.faults !== undefined) injectRouteFaults(instance, options.faults);
     extend?.(instance);

@@ -6,6 +6,7 @@ import type { Problem } from "@vitrine/api";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { revocationOf, revocationProblem } from "../access/revocation.ts";
 import { Latch } from "../latch.ts";
+import { HeldResponse } from "./response-memory.ts";
 
 export class StreamReply {
   readonly #reply: FastifyReply;
@@ -15,6 +16,7 @@ export class StreamReply {
   /** `writeAhead` calls whose data has not been flushed. */
   #pendingWrites = 0;
   readonly #flushed = new Latch();
+  readonly #held: HeldResponse;
   /** Called if the caller loses access. By default the connection is closed, because bare data has no error format. */
   onRevoked: (problem: Problem) => void = () => this.abort();
 
@@ -25,6 +27,7 @@ export class StreamReply {
     headers: Readonly<Record<string, string>> = {},
   ) {
     this.#reply = reply;
+    this.#held = new HeldResponse(reply);
     this.gone = this.#gone.signal;
     reply.headers({
       "content-type": type,
@@ -64,7 +67,15 @@ export class StreamReply {
 
   /** Returns false under backpressure. The caller should then wait for `drained`. */
   write(data: string | Uint8Array): boolean {
-    return this.ended ? true : this.#reply.raw.write(data);
+    if (this.ended) return true;
+    const hasRoom = this.#reply.raw.write(data);
+    this.#charge(data);
+    return hasRoom;
+  }
+
+  /** A response that keeps up costs nothing. */
+  #charge(data: string | Uint8Array): void {
+    if (this.#reply.raw.writableNeedDrain) this.#reply.server.unsent.add(this.#held, data.length);
   }
 
   /**
@@ -78,6 +89,7 @@ export class StreamReply {
       this.#pendingWrites -= 1;
       this.#flushed.open();
     });
+    this.#charge(data);
     while (this.#pendingWrites > 1 && !this.gone.aborted) await this.#flushed.wait();
   }
 

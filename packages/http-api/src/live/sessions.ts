@@ -14,7 +14,6 @@ import type { GroupMemberships } from "../subscriptions/group-memberships.ts";
 import type { Session, SessionHost, SessionTiming } from "../subscriptions/session.ts";
 import { processCapacity } from "../http/capacity.ts";
 import { countersIn, gaugesIn } from "../metrics/metrics.ts";
-import { UnsentBytes } from "./unsent-bytes.ts";
 import type { LazyRouter } from "../routes/lazy-router.ts";
 
 export interface LiveEndpointsOptions {
@@ -23,7 +22,6 @@ export interface LiveEndpointsOptions {
   readonly timing?: Partial<SessionTiming>;
   readonly socketsMax?: number;
   readonly subscriptionsMax?: number;
-  readonly unsent?: ConstructorParameters<typeof UnsentBytes>[0];
 }
 
 const RECONNECT_MS = 2_000;
@@ -54,10 +52,12 @@ export function serveSessions(
     detail: `this process has reached its limit of ${subscriptionsMax} subscriptions; retry later, or ${advice}`,
   });
   gaugesIn(context)("vitrine_http_open_subscriptions", "Open record subscriptions", () => subscriptions.open);
-  const unsent = new UnsentBytes(options.unsent);
+  const { unsent } = app;
   gaugesIn(context)("vitrine_http_websocket_unsent_bytes", "Data that waits for slow readers", () => unsent.total);
   const stalledHelp = "WebSockets that were closed because they had stopped reading while memory was short";
   countersIn(context)("vitrine_http_stalled_websockets", stalledHelp, () => unsent.closedCount);
+  const responsesHelp = "Responses that were aborted because their client had stopped reading while memory was short";
+  countersIn(context)("vitrine_http_stalled_responses", responsesHelp, () => unsent.closedResponseCount);
   const timing = {
     helloMs: WS_LIMITS.hello_ms,
     pingMs: WS_LIMITS.ping_ms,

@@ -132,7 +132,11 @@ export function groupMemberRoutes(routes: RouteList, context: HttpContext, gate:
           !session.isStable || ownValue(session.reply().assignment, topic)?.includes(at) === true,
       };
       const { result: polled, unavailable } = await pollWhileAvailable(request.context, watched, (cutShort) =>
-        gate.count(reply, () => session.poll({ ...limits, cutShort, signal: gate.signalOf(reply) })),
+        gate.count(reply, () =>
+          reply.server.unsent.readPage(limits, (bytes) =>
+            session.poll({ ...limits, bytes, cutShort, signal: gate.signalOf(reply) }),
+          ),
+        ),
       );
       finished(reply.raw, (error) => (error || reply.statusCode !== 200) && polled.takeBack());
       throwIfRevoked(reply);

@@ -253,7 +253,10 @@ async function boundedRead(
   topic: TopicInfo,
   options: ReadOptions,
 ): Promise<ReadResult> {
-  const read = () => readForCaller(context, topic, options, gate.signalOf(reply));
+  const read = () =>
+    reply.server.unsent.readPage(options, (bytes) =>
+      readForCaller(context, topic, { ...options, bytes }, gate.signalOf(reply)),
+    );
   const result = await (options.waitMs > 0 ? gate.count(reply, read) : read());
   throwIfRevoked(reply);
   if (options.format !== "schema" && !options.hasVersions) return result;
