@@ -294,7 +294,7 @@ test("a CSV download prevents formula injection in spreadsheets", async () => {
   expect(text).toBe(`partition,offset,time,key,value,headers\r\n${cells.join("")}`);
 });
 
-test("a lookup fails if damage may hide the key's newest record, and otherwise warns of it", async () => {
+test("a lookup fails if it reaches a damaged batch", async () => {
   const { engine, send } = await serve();
   await send("PUT", "/topics/stock", { partitions: 2 });
   const write = (partition: number, key: string, value: number) =>
@@ -310,10 +310,9 @@ test("a lookup fails if damage may hide the key's newest record, and otherwise w
   expect(JSON.parse(byKey.text)).toMatchObject({
     search: { state: "failed", problem: { kafka_error: "CORRUPT_MESSAGE" } },
   });
-  const warning = expect.stringContaining("unreadable batches were skipped");
-  expect((await lookUp("key=c")).json).toMatchObject({ records: [{ value: 7 }], warning });
-  expect((await lookUp("key=a&order=oldest")).json).toMatchObject({ records: [{ value: 0 }], warning });
-  expect((await lookUp("order=newest")).json).toMatchObject({ records: { length: 3 }, warning });
+  for (const query of ["key=c", "key=a&order=oldest", "order=newest", "key=c&accept=application/x-ndjson"])
+    expect((await lookUp(query)).json, query).toMatchObject({ kafka_error: "CORRUPT_MESSAGE" });
+  expect((await lookUp("key=c&partitions=0")).json).toMatchObject({ records: [{ value: 7 }] });
 });
 
 test("a search repeats a fetch for which the broker gave up waiting for its disk", async () => {

@@ -31,7 +31,6 @@ const INCOMPATIBLE_PARAMETERS = ["offset", "until", "wait", "follow", "clamp", "
 const LOOSE_MATCH =
   "some of these keys are stored in another form, such as with quotes, which tails, forward reads and /latest do not " +
   "match; to get the same records from all of them, pass the key as it is stored, and add key_match=stored";
-const SKIPPED_DAMAGE = "records may be missing, because unreadable batches were skipped; see `vitrine status`";
 
 export const RecordsQuery = querySchema({
   ...ReadQuery.properties,
@@ -94,15 +93,14 @@ export async function recordsOfKey(
     const { step, tookMs } = await pacedStep(search, signal);
     searchedMs += tookMs;
     if (step.kind === "failed") fail(unreadable(engine, topic.name, step.partition, step.error));
+    // An unreadable batch may have any key, so the page could lack records, or present an old value as the newest.
+    const [skipped] = search.lastSkipped;
+    if (skipped) fail(unreadable(engine, topic.name, skipped.partition, skipped.error, -1, skipped.damaged));
     if (signal.aborted) break;
     found.push(...step.records);
     for (const { record } of step.records) bytes += record.value?.length ?? 0;
   }
   throwIfRevoked(reply);
-  if (query.key !== undefined && isNewest && query.cursor === undefined) {
-    const hiding = search.lastSkipped.find((skipped) => mayHideNewest(skipped, found[0]));
-    if (hiding) fail(unreadable(engine, topic.name, hiding.partition, hiding.error, -1, hiding.damaged));
-  }
   const format = (query.value_format ?? "auto") as ValueFormat;
   const versioned = found.map((one) => ({ ...one, record: withVersion(one.record, topic.topicId, one.partition) }));
   const shown = await inFormatEach(context, topic.name, format, versioned, serdesOf(query));
@@ -116,9 +114,8 @@ export async function recordsOfKey(
   const records = shown.map(({ record, partition: of }) => readRecord(record, of, format)).join(",");
   const keyLimit = query.key === undefined && keyLimitOf(context, "READ", topic.name);
   const isLoose = query.key !== undefined && found.some(({ record }) => !Buffer.from(query.key!).equals(record.key!));
-  const warnings = [...(isLoose ? [LOOSE_MATCH] : []), ...(search.progress.skipped > 0 ? [SKIPPED_DAMAGE] : [])];
   const rest = {
-    ...(warnings.length > 0 && { warning: warnings.join("; ") }),
+    ...(isLoose && { warning: LOOSE_MATCH }),
     next,
     ...(keyLimit && { key_ids: keyIdsOf(keyLimit) }),
     ...(isNewest && { end: endCursorOf(plan) }),
@@ -130,13 +127,4 @@ export async function recordsOfKey(
   return reply
     .type("application/json; charset=utf-8")
     .send(`{"records":[${records}],${JSON.stringify(rest).slice(1)}\n`);
-}
-
-/**
- * Programs take a lookup's first record as the key's current value, and no record as its absence. Both are unknown if
- * a later batch was unreadable. Damage before that record, or in a partition other than the key's, only shortens the
- * history.
- */
-function mayHideNewest(skipped: { partition: number; offset: number }, newest: FoundRecord | undefined): boolean {
-  return newest === undefined || (skipped.partition === newest.partition && skipped.offset > newest.record.offset);
 }
