@@ -237,7 +237,7 @@ test("after a kill, receipts stay valid, other partitions serve, and unknown cou
   await replicated.expectState({ accepted: 2, lag: 0 });
   expect(values(await partial.take(1))).toEqual(["v1"]);
   await partial.expectState({ waiting: null, partitions: [{ waiting: null }, { in_flight: 1 }] });
-  await eventuallyMatches(() => cluster.json("/queues?prefix=partial"), {
+  await eventuallyMatches(() => cluster.json("/queues?prefix=partial&partial=1"), {
     data: [{ topics: ["partial"], waiting: null }],
   });
 });

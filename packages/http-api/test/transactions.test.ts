@@ -165,7 +165,8 @@ test("transactions are listed with their partitions, and described with the offs
   });
   expect((await send("GET", "/transactions")).json).not.toHaveProperty("unavailable");
   silent.add(3);
-  expect(await send("GET", "/transactions")).toMatchObject({
+  expect((await send("GET", "/transactions")).json).toMatchObject({ status: 503, retriable: true, unavailable: [3] });
+  expect(await send("GET", "/transactions?partial=1")).toMatchObject({
     headers: { "vitrine-unavailable": "3" },
     json: { unavailable: [3] },
   });

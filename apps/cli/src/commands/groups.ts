@@ -1,7 +1,7 @@
 /** `vitrine groups list|describe|reset|delete`. */
 import type { GroupDetail, GroupLagReply, GroupSummary, ResetOffsetsBody, ResetOffsetsReply } from "@vitrine/api";
 import { objectOf } from "@vitrine/core";
-import { type ClusterApi, groupPath, hasStatus, pathSegment } from "@vitrine/app-server/cluster-api";
+import { ApiError, type ClusterApi, groupPath, hasStatus, pathSegment } from "@vitrine/app-server/cluster-api";
 import { CommandError, EXIT } from "@vitrine/app-server/command-error";
 import { parseIsoTime } from "@vitrine/app-server/iso-time";
 import { table } from "@vitrine/app-server/terminal-text";
@@ -10,7 +10,11 @@ import { forEachName } from "./for-each-name.ts";
 import { type CommonOptions, print, warn } from "./run-command.ts";
 
 export async function listGroups(api: ClusterApi, options: CommonOptions): Promise<void> {
-  const groups = await api.list<GroupSummary>("/groups");
+  // The known groups are printed during an outage too. Servers of release 0.6.0 reject the parameter.
+  const groups = await api.list<GroupSummary>("/groups").catch((error: unknown) => {
+    if (!(error instanceof ApiError) || error.problem.type !== "/problems/list-incomplete") throw error;
+    return api.list<GroupSummary>("/groups", { partial: 1 });
+  });
   const rows = groups.map((row) => [row.group, row.state, row.type, row.members, row.coordinator]);
   await print(options, groups, table([["GROUP", "STATE", "TYPE", "MEMBERS", "COORDINATOR"], ...rows]));
   if (api.unavailable !== null)

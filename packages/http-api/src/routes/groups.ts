@@ -43,7 +43,7 @@ import { checkIfMatch, IfMatchHeaders, tagOf } from "../http/if-match.ts";
 import type { HttpContext } from "../options.ts";
 import { querySchema } from "../http/query.ts";
 import { addRoute } from "./add-route.ts";
-import { ListQuery, page, pageOf } from "./page.ts";
+import { CoordinatorListQuery, page, pageOf } from "./page.ts";
 import { bodies, optionalBody, DryRunQuery, replies } from "./schemas.ts";
 import type { RouteList } from "./route-list.ts";
 
@@ -52,7 +52,7 @@ export const GroupParams = Type.Object({
 });
 
 const ListGroupsQuery = querySchema({
-  ...ListQuery.properties,
+  ...CoordinatorListQuery.properties,
   prefix: Type.String({ maxLength: 1_000 }),
   state: Type.String({
     enum: ["Empty", "PreparingRebalance", "CompletingRebalance", "Assigning", "Reconciling", "Stable"],
@@ -81,7 +81,7 @@ export function groupRoutes(routes: RouteList, context: HttpContext): void {
     permission: { checkedBy: "includes only the groups that the caller may DESCRIBE" },
     summary: "List consumer groups and share groups by id",
     querystring: ListGroupsQuery,
-    response: replies({ 200: GroupList }, [422]),
+    response: replies({ 200: GroupList }, [422, 503]),
     async handler(request, reply) {
       const { admin } = request;
       const { prefix = "", state } = request.query;

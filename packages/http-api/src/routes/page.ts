@@ -1,5 +1,6 @@
 /** Pagination: requests take `limit` and an opaque `cursor`; responses have `{data, next}` and a Link header. */
 import { compareText, type NodeId } from "@vitrine/core";
+import { rejectRequest } from "@vitrine/operations";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Static } from "typebox";
 import Type from "typebox";
@@ -18,6 +19,14 @@ export const ListQuery = Type.Object({
   ),
 });
 
+/** For a list that is collected from all coordinators. */
+export const CoordinatorListQuery = Type.Object({
+  ...ListQuery.properties,
+  partial: Type.Optional(
+    Type.Boolean({ description: "omit the entries of brokers that do not respond, instead of failing with 503" }),
+  ),
+});
+
 const LIMIT_DEFAULT = 1_000;
 
 /**
@@ -30,7 +39,9 @@ export function page<Row>(
   keyOf: (row: Row) => string,
   { unavailable = [], omitted = 0 }: { readonly unavailable?: readonly NodeId[]; readonly omitted?: number } = {},
 ): FastifyReply {
-  const { data, next } = pageOf(rows, keyOf, request.query as Static<typeof ListQuery>);
+  const query = request.query as Static<typeof CoordinatorListQuery>;
+  if (unavailable.length > 0 && query.partial !== true) rejectIncomplete(unavailable);
+  const { data, next } = pageOf(rows, keyOf, query);
   if (next !== null) {
     const url = new URL(request.url, "http://x");
     url.searchParams.set("cursor", next);
@@ -41,6 +52,19 @@ export function page<Row>(
   const body = { data, next, ...(omitted > 0 && { omitted }) };
   if (unavailable.length === 0) return reply.send(body);
   return reply.header("vitrine-unavailable", unavailable.join(",")).send({ ...body, unavailable });
+}
+
+function rejectIncomplete(unavailable: readonly NodeId[]): never {
+  const brokers = `${unavailable.length === 1 ? "broker" : "brokers"} ${unavailable.join(", ")}`;
+  return rejectRequest({
+    status: 503,
+    slug: "list-incomplete",
+    title: "List incomplete",
+    detail: `the list would be incomplete, because ${brokers} did not respond`,
+    hint: "retry, or add partial=1 to list the entries of the other brokers",
+    retriable: true,
+    extra: { unavailable },
+  });
 }
 
 /** Selects a page without sending it, for lists that load details only for the returned rows. */

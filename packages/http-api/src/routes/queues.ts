@@ -33,7 +33,7 @@ import { deadJobsJson } from "../queues/job-json.ts";
 import type { ValueFormat } from "../read/format.ts";
 import { ReadQuery } from "../read/read-options.ts";
 import { addRoute } from "./add-route.ts";
-import { ListQuery, page, pageOf } from "./page.ts";
+import { CoordinatorListQuery, page, pageOf } from "./page.ts";
 import { bodies, optionalBody, replies } from "./schemas.ts";
 import type { RouteList } from "./route-list.ts";
 
@@ -55,7 +55,7 @@ const Listed = Type.Integer({
   maximum: QUEUE_LIMITS.recordsMax,
   description: `maximum number of jobs; default ${LISTED_DEFAULT}`,
 });
-const ListQueuesQuery = querySchema({ ...ListQuery.properties, prefix: Type.String({ maxLength: 1_000 }) });
+const ListQueuesQuery = querySchema({ ...CoordinatorListQuery.properties, prefix: Type.String({ maxLength: 1_000 }) });
 const DeleteQuery = querySchema({
   missing_ok: Type.Boolean({ description: "return 204 even if the queue does not exist" }),
 });

@@ -24,7 +24,7 @@ import {
 import { onCluster, onTopic, onTransaction } from "../access/permissions.ts";
 import { querySchema } from "../http/query.ts";
 import { addRoute } from "./add-route.ts";
-import { ListQuery, page, pageOf } from "./page.ts";
+import { CoordinatorListQuery, ListQuery, page, pageOf } from "./page.ts";
 import { DryRunQuery, PartitionParams, replies } from "./schemas.ts";
 import type { RouteList } from "./route-list.ts";
 
@@ -39,7 +39,7 @@ const ProducerParams = Type.Object({
   producer: Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER, description: "the producer id" }),
 });
 const ListTransactionsQuery = querySchema({
-  ...ListQuery.properties,
+  ...CoordinatorListQuery.properties,
   prefix: Type.String({ maxLength: 1_000 }),
   state: Type.String({ enum: [...TRANSACTION_STATES], description: "filter by state" }),
   open: Type.Boolean({
@@ -61,7 +61,7 @@ export function transactionRoutes(routes: RouteList): void {
     permission: { checkedBy: "includes only the transactional ids that the caller may DESCRIBE" },
     summary: "List transactional ids with their last transaction",
     querystring: ListTransactionsQuery,
-    response: replies({ 200: TransactionList }, [422]),
+    response: replies({ 200: TransactionList }, [422, 503]),
     async handler(request, reply) {
       const { admin } = request;
       const { prefix = "", state, open, positions } = request.query;

@@ -46,6 +46,7 @@ async function listQueues(prefix: string, signal: AbortSignal): Promise<ListedQu
       return response;
     },
   });
-  const list = await client.json<QueueList>("GET", "/queues", { query: { prefix: prefix || undefined }, signal });
+  const query = { prefix: prefix || undefined, partial: 1 };
+  const list = await client.json<QueueList>("GET", "/queues", { query, signal });
   return { ...list, data: list.data.map(withMeasuredCounts), isPartial };
 }
