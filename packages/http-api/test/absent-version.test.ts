@@ -34,7 +34,7 @@ test("the manual's recipe is conditional for a new topic, a new key, a value and
   await site.write("seats", [{ key: "A1", tombstone: true }]);
   expect(await race()).toEqual(["written", 412]);
   expect(await race(`${read}\n${write}\n${write}`.replaceAll("A1", "A2"))).toEqual(["written", 412]);
-  await expect(race(`${read!.replace("consistent=1", "consistent=x")}\n${write}`)).rejects.toThrow("the read failed");
+  await expect(race(`${read!.replace("?key=", "?kye=")}\n${write}`)).rejects.toThrow("the read failed");
   // This is how curl sends an empty header.
   expect(await race(`curl -H 'If-Match;' -d 1 "$B/topics/seats/values?key=A3"`)).toEqual([422]);
 });
@@ -53,9 +53,9 @@ test("frames and produce() take the version too, and an empty one is rejected", 
   expect((await t.records()).map(({ key }) => key)).toEqual(["a"]);
 });
 
-test.each(["", "&consistent=1"])("a read with ?key=k%s gets 304 exactly if its tag matches (LV13)", async (more) => {
+test("a read of a key gets 304 exactly if its tag matches (LV13)", async () => {
   const t = await conditionalTopic(site);
-  const path = `/topics/${t.name}/latest?key=k${more}`;
+  const path = `/topics/${t.name}/latest?key=k`;
   const statuses = (tags: readonly string[]) =>
     Promise.all(tags.map(async (tag) => (await get(path, { "if-none-match": tag })).status));
   expect(await statuses(['"absent"', "*", '"other"', ""])).toEqual([304, 200, 200, 200]);

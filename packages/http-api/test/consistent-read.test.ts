@@ -3,7 +3,6 @@ import { randomBelow, seededRandom } from "@vitrine/core";
 import { Producer } from "@vitrine/kafka-client";
 import { ApiKey, type ListOffsetsRequest } from "@vitrine/protocol";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { NEWEST } from "../../live-client/src/client-activity.ts";
 import { conditionalTopic, hashed, interceptNext, matching, NEW } from "./conditional-site.ts";
 import { startSite } from "./page-site.ts";
 import { range } from "./write-fixtures.ts";
@@ -13,7 +12,7 @@ const HOME = hashed("k");
 let producers = 0;
 
 const read = (topic: string, key = "k") =>
-  site.admin<{ records: ReadRecord[]; end: string }>("GET", `/topics/${topic}/latest?key=${key}&consistent=1`);
+  site.admin<{ records: ReadRecord[]; end: string }>("GET", `/topics/${topic}/latest?key=${key}`);
 const valuesOf = ({ records }: { records: readonly { value?: unknown }[] }) => records.map(({ value }) => value);
 
 async function openTransaction(topic: string, key: string, value: number | null, partition = HOME) {
@@ -56,7 +55,7 @@ test("behind another key's open transaction, a key is read and written condition
     expect((await t.put(value, matching(current?.version))).status).toBe(201);
     expect(valuesOf(await read(t.name))).toEqual(value === null ? [] : [value]);
   }
-  expect((await t.latest())?.value).toBe(1);
+  expect(valuesOf(await site.admin("GET", `/topics/${t.name}/latest?key_prefix=k`))).toEqual([1]);
 });
 
 test.each(NAMES)("%s: the result agrees with the books, with transactions of all outcomes (LV10)", async (name) => {
@@ -185,29 +184,27 @@ test("a record that is deleted after the lookup is looked up again", async () =>
   expect(valuesOf(await read(t.name))).toEqual([]);
 });
 
-test.each(["", "key_prefix=k&", "key=k&partitions=0&"])("?%sconsistent=1 is rejected", async (query) => {
-  const { name } = await conditionalTopic(site);
-  await expect(site.admin("GET", `/topics/${name}/latest?${query}consistent=1`)).rejects.toThrow("invalid-parameter");
+test.each([
+  ["key_prefix=k", [2]],
+  ["key_prefix=x", []],
+  [`partitions=${HOME}`, [2]],
+  [`partitions=${HOME === 0 ? 1 : 0}`, []],
+])("behind an open transaction, a key with %s has the values %j", async (query, values) => {
+  const t = await conditionalTopic(site);
+  await t.put(1);
+  await openTransaction(t.name, "other", 0);
+  await t.put(2);
+  expect(valuesOf(await read(t.name, `k&${query}`))).toEqual(values);
 });
 
-test("the client reads with a token that only reads this key, and falls back on an earlier server", async () => {
+test("the client reads with a token that only reads this key", async () => {
   const t = await conditionalTopic(site);
   await t.put(1);
   await openTransaction(t.name, "other", 0);
   await t.put(2);
   const { client } = await site.page(() => ({ subject: "ada", topics: [t.name], keys: ["k"] }));
-  const newest = (key: string, more = {}) =>
-    client.latest(t.name, { filter: { key }, [NEWEST]: true, ...more } as object);
+  const newest = (key: string, more = {}) => client.latest(t.name, { filter: { key }, ...more });
   expect(valuesOf(await newest("k"))).toEqual([2]);
   expect(valuesOf(await newest("k", { valueFormat: "schema" }))).toEqual([2]);
   await expect(newest("other")).rejects.toMatchObject({ problem: { status: 403 } });
-
-  // An earlier server's response, which this one gives for any other unknown name.
-  const realFetch = fetch;
-  vi.spyOn(globalThis, "fetch").mockImplementation(async (url, init) => {
-    const response = await realFetch((url as string).replace("consistent", "zzz"), init);
-    return new Response((await response.text()).replaceAll("zzz", "consistent"), response);
-  });
-  onTestFinished(() => void vi.restoreAllMocks());
-  expect(valuesOf(await newest("k"))).toEqual([1]);
 });

@@ -25,9 +25,6 @@ export const DEFERRED = Symbol.for("vitrine.deferred");
 /** Marks a store's record whose value the server must encode with the topic's latest schema. */
 export const WITH_SCHEMA = Symbol.for("vitrine.withSchema");
 
-/** The option of `latest()` that reads one key as a conditional write sees it, also behind an open transaction. */
-export const NEWEST = Symbol.for("vitrine.newest");
-
 /** What a subscription tells only a store. */
 export interface Observer {
   /** It needs no records, so writes do not wait for its start. */

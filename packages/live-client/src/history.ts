@@ -1,6 +1,5 @@
 import type { ReadRecord, ReadReply } from "@vitrine/api";
 import type { ConsumerRecord, HistoryOptions, HistoryPage, LatestOptions, LatestState } from "./browser-types.ts";
-import { NEWEST } from "./client-activity.ts";
 import type { CallOptions, HttpCalls } from "./http-calls.ts";
 import { itemSlices, memberSlices } from "./json-slices.ts";
 import { markCursor, matchesAnyKeyForm } from "./key-forms.ts";
@@ -88,7 +87,6 @@ export async function readLatest<Value>(
     if (name in options) reject(`latest() has no option ${name}; use history()`);
   checkOptions("latest", options, SELECTION);
   const scope = scopeOf("latest", topic, options);
-  let consistent = (options as { readonly [NEWEST]?: boolean })[NEWEST] || undefined;
   for (let requests = 1; ; requests++)
     try {
       const {
@@ -97,16 +95,14 @@ export async function readLatest<Value>(
         end,
         warning,
         key_ids: keyIds,
-      } = await read<Value>(http, connection, topic, "latest", { ...query, consistent });
+      } = await read<Value>(http, connection, topic, "latest", query);
       warnOnce(warning);
       return { records, cursor: end!, scope, ...(hidden.length > 0 && { hidden }), ...(keyIds && { keyIds }) };
     } catch (error) {
       const { problem } = error as Partial<ProblemError>;
       // A subscription waits for a missing topic, and all of its records will be new.
       if (isMissingTopic(error as ProblemError)) return { records: [], cursor: "earliest", scope };
-      // A server before this parameter has only the read that stops at an open transaction.
-      if (consistent && problem?.detail.startsWith("?consistent is not a known")) consistent = undefined;
-      else if (!problem?.type.endsWith("state-loading") || requests === LOADING_REQUESTS_MAX) throw error;
+      if (!problem?.type.endsWith("state-loading") || requests === LOADING_REQUESTS_MAX) throw error;
     }
 }
 

@@ -11,7 +11,7 @@ import {
   type RecordsClient,
   type SubscribeOptions,
 } from "../src/browser.ts";
-import { ACTIVITY, activityOf, NEWEST } from "../src/client-activity.ts";
+import { ACTIVITY, activityOf } from "../src/client-activity.ts";
 import { ProblemError } from "../src/problem-error.ts";
 import { problem, tick } from "./scripted-network.ts";
 
@@ -107,7 +107,7 @@ export class ModelPage<Value> {
   }
 
   async #latest(query: LatestOptions) {
-    const isRead = NEWEST in query;
+    const isRead = query.filter?.key !== undefined;
     const end = isRead ? this.#topic.log.length : this.#topic.readableEnd;
     const records = this.#topic.log.filter(
       (record) => record && isSelected(record, query) && this.#topic.last(record.key!, end) === record,

@@ -26,7 +26,7 @@ export function readCondition(
   rejectIfAttached(services.engine, "a write cannot have a condition");
   const denial = denialOf(identity, "READ", "TOPIC", topic);
   if (denial !== null) throwProblem({ ...denial, detail: `${denial.detail}, which a conditional write requires` });
-  const hint = `send If-Match with one version from GET /topics/${topic}/latest?key=KEY&consistent=1, or If-None-Match: * alone`;
+  const hint = `send If-Match with one version from GET /topics/${topic}/latest?key=KEY, or If-None-Match: * alone`;
   if (ifNoneMatch === "*" && ifMatch === undefined) return "no-value";
   if (ifMatch === undefined || ifNoneMatch !== undefined)
     rejectCondition("the If-None-Match of a write must be *, and cannot be combined with If-Match", hint);

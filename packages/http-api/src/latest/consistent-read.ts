@@ -4,7 +4,7 @@
  */
 import type { Position } from "@vitrine/core";
 import { Backoff, fail, fetchBatches, KafkaError, KeyStates, retry, unknownTopic } from "@vitrine/kafka-client";
-import { type LogRecord, type PartitionStates, unreadable, visitBatch } from "@vitrine/kafka-client";
+import { type LogRecord, type PartitionStates, startPositions, unreadable, visitBatch } from "@vitrine/kafka-client";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { detached, rejectRequest } from "@vitrine/operations";
 import { latestFirst } from "../conditions/condition-plan.ts";
@@ -26,6 +26,8 @@ export interface KeyRead {
   readonly engine: Engine;
   readonly topic: TopicInfo;
   readonly key: Buffer;
+  /** Undefined for all. */
+  readonly partitions: readonly number[] | undefined;
   readonly keepsStored: boolean;
   readonly signal: AbortSignal;
   /** The ordinary read, up to the last stable offsets. */
@@ -34,6 +36,11 @@ export interface KeyRead {
 
 export async function readConsistently(given: KeyRead): Promise<LatestState> {
   const { engine, signal } = given;
+  // Usually no transaction is open. The ordinary read is then complete, cheaper, and needs no replicas to be in sync.
+  const ends = await highWatermarks(given);
+  const stable = await given.readStable(given.topic);
+  if (ends.entries().every(([partition, end]) => (stable.positions.get(partition)?.offset ?? 0) >= end.offset))
+    return stable;
   const markerWait = new Backoff({ timeoutMs: MARKER_WAIT_MS, signal });
   const attempt = (isLast: boolean) => {
     const topic = engine.topicById(given.topic.topicId) ?? unknownTopic(engine, given.topic.name);
@@ -47,10 +54,20 @@ export async function readConsistently(given: KeyRead): Promise<LatestState> {
   }
 }
 
+function highWatermarks({ engine, topic, partitions }: KeyRead): Promise<Positions> {
+  return startPositions(engine, {
+    topic,
+    partitions: partitions ?? topic.partitions.map(({ partition }) => partition),
+    isolation: "uncommitted",
+    start: { from: "latest" },
+    deadline: performance.now() + READ_TIMEOUT_MS,
+  });
+}
+
 /** Null if an open transaction has written the key, unless `ignoresOpen` is set. */
 async function readOnce(read: KeyRead, ignoresOpen: boolean): Promise<LatestState | null> {
   const { engine, topic } = read;
-  if (engine.isAttached) return readFromLog(read, ignoresOpen);
+  if (engine.isAttached || read.partitions !== undefined) return readFromLog(read, ignoresOpen);
   // Listed before the lookup, or a write between the two would be neither in the result nor after its cursor.
   const { latest: stable } = await boundsOf(engine, { topic, isolation: "committed" });
   const states = await leaderStates(read);
@@ -85,12 +102,11 @@ async function fetchEntry(read: KeyRead, version: Record<"partition" | "offset" 
 
 /** LV11: the state at the last stable offsets, and then the decided records between them and the high watermarks. */
 async function readFromLog(read: KeyRead, ignoresOpen: boolean): Promise<LatestState | null> {
-  const { engine, topic } = read;
-  const { records, hidden, positions } = await read.readStable(topic);
+  const { records, hidden, positions } = await read.readStable(read.topic);
   const keyText = read.key.toString("latin1");
   const ofKey = [...records, ...hidden].filter(({ key }) => key === keyText);
   const byPartition = new Map(ofKey.map((entry) => [entry.partition, entry]));
-  const { latest: ends } = await boundsOf(engine, { topic, isolation: "uncommitted" });
+  const ends = await highWatermarks(read);
   const deadlineMs = performance.now() + READ_TIMEOUT_MS;
   for (const [partition, { offset: from }] of positions) {
     const upTo = ends.get(partition)!.offset;

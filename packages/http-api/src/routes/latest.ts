@@ -9,7 +9,7 @@ import { checkQuota } from "../access/quota.ts";
 import { throwIfRevoked } from "../access/revocation.ts";
 import { matchesTag } from "../http/etag.ts";
 import { acceptsGzip, COMPRESSED_BYTES_MIN, writeCompressed } from "../http/compression.ts";
-import { querySchema, rejectParameter } from "../http/query.ts";
+import { querySchema } from "../http/query.ts";
 import { StreamReply } from "../http/stream-reply.ts";
 import { takeTurn } from "../http/take-turn.ts";
 import { readConsistently } from "../latest/consistent-read.ts";
@@ -37,10 +37,9 @@ type Pages = AsyncIterable<readonly string[]>;
 const LatestQuery = querySchema({
   key: Type.String({
     maxLength: 8_000,
-    description: "only this stored key; the ETag is its version",
+    description: "only this stored key, as a conditional write sees it; the ETag is its version",
   }),
   key_prefix: Type.String({ maxLength: 8_000, description: "only the stored keys that start with this" }),
-  consistent: Type.Boolean({ description: "with `key`: what a conditional write sees" }),
   key_match: RecordsQuery.properties.key_match,
   partitions: ReadQuery.properties.partitions,
   value_format: ReadQuery.properties.value_format,
@@ -81,7 +80,6 @@ export function latestRoute(routes: RouteList, gate: TailGate): void {
     response: replies({ 200: LatestReply, 304: Type.Null() }, [404, 422, 429, 503]),
     async handler(request, reply) {
       const { context, query } = request;
-      if (query.consistent === true) checkConsistentQuery(query);
       const topic = await findTopicToRead(context.engine, request).catch((error: unknown) => {
         // The key's first write may also create the topic, and needs a condition like any other.
         const isMissing = error instanceof KafkaError && error.failure.error === "UNKNOWN_TOPIC_OR_PARTITION";
@@ -145,24 +143,20 @@ function hasVersion(ifNoneMatch: string | undefined, version: string): boolean {
   return ifNoneMatch === version || matchesTag(ifNoneMatch, `"${version}"`, "weak");
 }
 
-function checkConsistentQuery(query: LatestQuery): void {
-  const other = (["key_prefix", "partitions"] as const).find((name) => query[name] !== undefined);
-  if (query.key !== undefined && other === undefined) return;
-  const detail = other === undefined ? "requires ?key" : `cannot be combined with ?${other}`;
-  rejectParameter("?consistent", detail, "it reads one key in all partitions: ?key=KEY&consistent=1");
-}
-
 function readState(context: RequestContext, wanted: StateQuery, query: LatestQuery, signal: AbortSignal) {
   const states = statesOf(context);
-  if (query.consistent !== true) return states.read(context, wanted, signal);
+  // Beside `key`, a prefix can only exclude that key.
+  if (query.key === undefined || !query.key.startsWith(query.key_prefix ?? ""))
+    return states.read(context, wanted, signal);
   return readConsistently({
     engine: context.engine,
     topic: wanted.topic,
-    key: Buffer.from(query.key!),
+    key: Buffer.from(query.key),
+    partitions: query.partitions === undefined ? undefined : wanted.partitions,
     keepsStored: wanted.keepsStored === true,
     signal,
     readStable: (topic) =>
-      states.read(context, { ...wanted, topic, partitions: listedPartitions(topic, undefined) }, signal),
+      states.read(context, { ...wanted, topic, partitions: listedPartitions(topic, query.partitions) }, signal),
   });
 }
 

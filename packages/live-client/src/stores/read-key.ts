@@ -1,6 +1,5 @@
 import { Backoff } from "../backoff.ts";
 import type { ConsumerRecord, DecodeOptions, Problem, RecordsClient } from "../browser-types.ts";
-import { NEWEST } from "../client-activity.ts";
 import { WAIT_MS } from "./write-model.ts";
 
 interface KeyRead extends DecodeOptions {
@@ -18,7 +17,7 @@ export async function readKey<Value>(
   client: RecordsClient,
   { topic, key, valueFormat, isWanted }: KeyRead,
 ): Promise<ConsumerRecord<Value> | undefined> {
-  const options = { filter: { key }, valueFormat, [NEWEST]: true };
+  const options = { filter: { key }, valueFormat };
   const backoff = new Backoff(Math.random);
   const endMs = performance.now() + WAIT_MS;
   for (;;)
