@@ -106,7 +106,6 @@ function formHint(bytes: Uint8Array): string | undefined {
 }
 
 function schemaProblem(schema: object, violations: readonly SchemaViolation[]) {
-  const names = Object.keys((schema as { properties?: object }).properties ?? {});
   const errors: FieldError[] = [];
   for (const violation of nameChoices(violations.slice(0, FIELD_ERRORS_MAX))) {
     const extra = (violation.params as { additionalProperties?: readonly string[] }).additionalProperties;
@@ -117,7 +116,7 @@ function schemaProblem(schema: object, violations: readonly SchemaViolation[]) {
         errors.push({
           pointer: `${violation.instancePath}/${name.replaceAll("~", "~0").replaceAll("/", "~1")}`,
           detail: "is not a known field",
-          ...(violation.instancePath === "" ? { hint: memberHint(name, names) } : {}),
+          hint: memberHint(name, fieldsAt(schema, violation.schemaPath)),
         });
     // Only `byPartition` restricts keys.
     else if (violation.schemaPath.endsWith("/propertyNames"))
@@ -148,6 +147,13 @@ function forbiddenMember(name: string) {
     title: "Forbidden field",
     detail: `the field ${JSON.stringify(name)} is not allowed`,
   });
+}
+
+/** The fields of the object at a path such as `#/properties/acls/items`. */
+function fieldsAt(root: object, schemaPath: string): string[] {
+  const steps = schemaPath.split("/").slice(1);
+  const schema = steps.reduce<unknown>((parent, step) => Reflect.get(parent ?? {}, step), root);
+  return Object.keys((schema as { properties?: object } | undefined)?.properties ?? {});
 }
 
 function memberHint(name: string, names: readonly string[]): string {

@@ -69,7 +69,7 @@ export function parameterParser(
     for (const name of Object.keys(given)) {
       const known = fields.get(name);
       if (known === undefined) {
-        if (!open) errors.push(unknown(name, pointerTo(name), fields.keys()));
+        if (!open) errors.push(unknownParameter(name, pointerTo(name), fields.keys()));
         continue;
       }
       const text = given[known.name];
@@ -86,7 +86,7 @@ export function parameterParser(
   };
 }
 
-function unknown(name: string, pointer: string, names: Iterable<string>): FieldError {
+export function unknownParameter(name: string, pointer: string, names: Iterable<string>): FieldError {
   const list = [...names];
   const near = closest(name, list);
   const all = list.length === 0 ? "this endpoint accepts no parameters" : `this endpoint accepts ${list.join(", ")}`;

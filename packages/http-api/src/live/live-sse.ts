@@ -20,7 +20,7 @@ import { RETRY_MS } from "../errors/error-reply.ts";
 import type { HttpContext } from "../options.ts";
 import { clusterAt } from "../past/cluster-at.ts";
 import { pastRows, type PastViews } from "../past/past-views.ts";
-import { parameterProblem, rejectParameter } from "../http/query.ts";
+import { parameterProblem, rejectParameter, unknownParameter } from "../http/query.ts";
 import { addRoute } from "../routes/add-route.ts";
 import { ByMediaType, NO_CONTENT_SCHEMA, replies } from "../routes/schemas.ts";
 import { errorLine, StreamReply } from "../http/stream-reply.ts";
@@ -289,15 +289,7 @@ class Query {
     this.#values = request.query as Record<string, string | string[] | undefined>;
     const unknown = Object.keys(this.#values).filter((name) => !names.includes(name));
     if (unknown.length === 0) return;
-    throwProblem(
-      parameterProblem(
-        unknown.map((name) => ({
-          pointer: `?${name}`,
-          detail: "is not a known parameter",
-          hint: `this endpoint accepts ${names.join(", ")}`,
-        })),
-      ),
-    );
+    throwProblem(parameterProblem(unknown.map((name) => unknownParameter(name, `?${name}`, names))));
   }
 
   all(name: string): readonly string[] {

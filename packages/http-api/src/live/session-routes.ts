@@ -62,8 +62,7 @@ export function sessionRoutes(routes: RouteList, context: HttpContext, state: Se
     method: "GET",
     url: "/ws",
     config: { permission: { checkedBy: "each frame has its own permission" } },
-    // Query parameters of a WebSocket URL are ignored, except `faults`.
-    schema: { hide: true, querystring: { type: "object", additionalProperties: true } },
+    schema: { hide: true },
     preHandler(request, reply, done) {
       const problem = request.ws ? upgradeProblem(request, sockets) : null;
       if (problem !== null) return void sendProblem(reply, problem);

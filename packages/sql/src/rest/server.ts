@@ -19,6 +19,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { SqlError } from "../language/errors.ts";
 import type { RestContext } from "./context.ts";
 import { badRequest, ksqlError, problemOf, sendJson, statusOf, toSqlError } from "./errors.ts";
+import { rejectUnknownParameters } from "./known-parameters.ts";
 import { catalogRoutes } from "./routes/catalog.ts";
 import { clearRoutes } from "./routes/clear.ts";
 import { insertRoutes } from "./routes/inserts.ts";
@@ -99,6 +100,7 @@ export async function createSqlServer({
         scope.addHook("onRoute", ({ config }) => {
           Object.assign(config!, { permission: config!.permission ?? PERMISSION, hasKsqlErrors });
         });
+        if (!hasKsqlErrors) scope.addHook("preValidation", rejectUnknownParameters);
         for (const routes of all) routes(scope, context);
       },
       { prefix },

@@ -187,6 +187,13 @@ test("the server describes itself, and the tasks of each query", async () => {
   expect(parsed(await send("/sql/ownership?user=ann"))).toEqual({ queries: [] });
 });
 
+test("only ksqlDB's routes accept unknown query parameters", async () => {
+  expect(await send("/sql?form=earliest", "SHOW STREAMS", "*/*", 400)).toContain("did you mean");
+  expect(await send("/sql/catalog?topic=sales", undefined, "*/*", 400)).toContain("accepts none");
+  await send("/sql/catalog?faults=off");
+  await send("/info?extra=1");
+});
+
 test("an undeclared topic can be printed, and the suggested statement declares its columns", async () => {
   await node.write("2nd-hand", [
     { key: "ann", value: { item: "lamp", price: 5 } },
