@@ -10,7 +10,6 @@ import { randomBelow, seededRandom } from "@vitrine/core";
 import * as fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { openSqliteLogStore } from "../../../packages/storage/src/sqlite/index.ts";
-import { giveUpBackup } from "../../fixtures/cluster/backups.ts";
 import { type RunningCluster, startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
 import { commandLine } from "../../fixtures/cluster/command-line.ts";
 import { DamageWorkload, TOPICS } from "../../fixtures/storage/damage-workload.ts";
@@ -231,18 +230,18 @@ describe("a sole broker destroys nothing further", () => {
     await waitFor(() => workload.expectComplete(restored).then(() => true), { what: `all records (${context})` });
   });
 
-  test("a corrupt header is backed up and verified, and the node starts once the loss is accepted", async () => {
+  test("BK15 a corrupt header fails a backup and a verification, and the node starts once the loss is accepted", async () => {
     copyFiles(saved("stop"), victim.dir);
     const name = dataFiles(victim.dir)[0]!.at(-1)!;
     writeFileSync(join(victim.dir, name), Buffer.alloc(100), { flag: "r+" });
     const dataDir = join(victim.root, "backup");
     const namesFile = expect.stringContaining(name);
     expect(await vitrine.run(["backup", dataDir, "--data-dir", victim.dataDir])).toMatchObject({
-      code: 0,
+      code: 1,
       stderr: namesFile,
     });
+    cpSync(victim.dataDir, dataDir, { recursive: true });
     expect(await vitrine.run(["verify", dataDir])).toMatchObject({ code: 2, stdout: namesFile });
-    giveUpBackup(dataDir);
     expect(await vitrine.run(["verify", "--accept-loss", join(dataDir, "broker-1")])).toMatchObject({ code: 0 });
     await using cluster = await startCluster({ dataDir, env, args: ["--brokers", "1"] });
     await expect

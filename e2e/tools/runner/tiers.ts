@@ -30,6 +30,7 @@ export const SLOW_UNIT_FILES: readonly string[] = [
   "apps/console/src/features/topic/messages/messages-tab.test.ts",
   "apps/server/src/data-directory/node-directory.test.ts",
   "apps/server/src/node/security/user-removal.test.ts",
+  "apps/server/src/backup/check-complete.test.ts",
   "apps/server/src/quorum/restore.test.ts",
   "apps/server/src/quorum/steps.test.ts",
   "apps/server/src/secure/own-certificate.test.ts",

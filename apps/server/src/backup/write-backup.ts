@@ -1,13 +1,16 @@
 /** Copies a consistent cut of a cluster's data directory, running or stopped, into a new data directory. */
 import { randomBytes } from "node:crypto";
 import { copyFileSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
-import { basename, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { type ConsistentCut, takeConsistentCut } from "@vitrine/storage/sqlite/backup";
 import { type ClusterFile, parseClusterFile } from "../data-directory/cluster-file.ts";
 import { isAbandoned, readLock } from "../data-directory/cluster-lock.ts";
+import { nodesOf } from "../data-directory/data-directory.ts";
+import { hasNodeData } from "../data-directory/node-directory.ts";
 import { errorCodeOf } from "../outcome.ts";
 import { SECURITY_DIRECTORY } from "../secure/security-files.ts";
 import { BackupTarget } from "./backup-target.ts";
+import { checkComplete } from "./check-complete.ts";
 import { partitionList } from "./partition-list.ts";
 
 export interface BackupProgress {
@@ -36,11 +39,8 @@ export interface BackupResult {
 export async function writeBackup(request: BackupRequest): Promise<BackupResult> {
   const { from, to, signal, onWarning } = request;
   const cluster = readCluster(from);
-  const nodes = [
-    ...cluster.controllers.map((id) => join(from, `controller-${id}`)),
-    ...cluster.brokers.map((id) => join(from, `broker-${id}`)),
-  ];
-  const dirs = nodes.filter((dir) => existsSync(dir));
+  const nodes = nodesOf(from, cluster);
+  const dirs = nodes.map(({ dir }) => dir).filter(hasNodeData);
   if (dirs.length === 0) throw new Error(`${from} contains no broker directories`);
   const target = new BackupTarget(to, from);
   let cut: ConsistentCut | null = null;
@@ -50,16 +50,25 @@ export async function writeBackup(request: BackupRequest): Promise<BackupResult>
     cut = await takeConsistentCut(dirs, { isRunning, signal });
     if (readCluster(from).brokers.join() !== cluster.brokers.join())
       throw new Error("brokers were added or removed during the backup; run it again");
-    for (const dir of nodes) if (!dirs.includes(dir)) onWarning(`${dir} is missing, so the backup lacks its replicas.`);
     for (const dir of isRunning ? cut.unresponsive : [])
       onWarning(`${basename(dir)} is down or not responding. Its files are copied as they are.`);
-    for (const path of cut.unreadable)
-      onWarning(`${path} is damaged, and is copied as it is. Check the backup with \`vitrine verify\`.`);
     if (cut.lagging.length > 0) onWarning(laggingWarning(cut.lagging));
     // A progress file (IN6) cannot be captured at the same instant as the records that it counts.
     if (wasSeeding || isSeeding(from))
       onWarning("Seed records are not completely written. The copy will not resume a partly seeded topic.");
     const sizeBytes = await copyFiles(cut, target, request);
+    const missing = nodes.map(({ dir }) => dir).filter((dir) => !dirs.includes(dir));
+    const damaged = new Set(cut.unreadable.map((path) => dirname(path)));
+    const defects = [
+      ...missing.map((dir) => `${dir} is missing or empty`),
+      ...cut.unreadable.map((path) => `${path} is damaged`),
+    ];
+    if (defects.length > 0) {
+      const intact = nodes.filter(({ dir }) => dirs.includes(dir) && !damaged.has(dir));
+      const copies = intact.map(({ id, dir }) => ({ id, dir: join(to, basename(dir)) }));
+      await checkComplete(copies, cluster.voters, defects);
+      for (const defect of defects) onWarning(`${defect}. The other nodes have every partition.`);
+    }
     if (existsSync(join(from, "charts.ndjson"))) copyFileSync(join(from, "charts.ndjson"), join(to, "charts.ndjson"));
     if (cluster.isSecured) copySecurityFiles(from, target.privateDirectory(SECURITY_DIRECTORY));
     signal.throwIfAborted();

@@ -12,6 +12,7 @@ import { directoryOf, SECRET_FILE } from "../secure/bundle-plan.ts";
 import { jsonOf, OPERATOR, writeBundle } from "../secure/bundle.ts";
 import { SECURITY_DIRECTORY, securityFiles, writePrivate } from "../secure/security-files.ts";
 import { BackupTarget } from "./backup-target.ts";
+import { checkComplete } from "./check-complete.ts";
 import { partitionList } from "./partition-list.ts";
 import { RemoteHost } from "./remote-host.ts";
 import { hostNodesOf } from "./restore-bundle.ts";
@@ -58,9 +59,19 @@ export async function writeBundleBackup(request: BackupRequest): Promise<BackupR
     );
     signal.throwIfAborted();
     // BK7. Opening a damaged copy would set files aside, which is left to the restore.
-    if (listings.every(({ unreadable }) => unreadable.length === 0))
-      for (const warning of await startNewHistory(hostNodesOf(to, source.bundle), source.bundle.voters))
-        onWarning(warning);
+    const [nodes, { voters }] = [hostNodesOf(to, source.bundle), source.bundle];
+    const defects = hosts.flatMap(({ dir }, at) =>
+      listings[at]!.unreadable.map((name) => `${name} on ${dir} is damaged`),
+    );
+    if (defects.length === 0) for (const warning of await startNewHistory(nodes, voters)) onWarning(warning);
+    else {
+      const ids = hosts.filter((_, at) => listings[at]!.unreadable.length === 0).map(({ host }) => host.id);
+      await checkComplete(
+        nodes.filter(({ id }) => ids.includes(id)),
+        voters,
+        defects,
+      );
+    }
     // BK3: without certificates and a secret, no host starts from an incomplete copy.
     writeOperatorFiles(source, join(to, OPERATOR), onWarning);
     await writeBundle({ out: to });
