@@ -1,4 +1,4 @@
-/** Queues with the manual's commands, the command line, `vitrine move`, and recovery by an operator. */
+/** Queues with the manual's commands, the command line, and recovery by an operator. */
 import { randomBytes } from "node:crypto";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { RawProducer } from "../../references/clients/raw-producer.ts";
@@ -46,21 +46,6 @@ test("groups describe shows a queue's job counts, and groups alter changes its s
     .toMatchObject({ type: "share", in_flight: 2, dead: 0 });
   const alter = ["groups", "alter", "shown", "--set", "max_deliveries=7", "--set", "paused=true", "--url", cluster.url];
   expect((await run(alter)).stdout).toMatch(/^max_deliveries +7$/m);
-});
-
-test("a move names the queues of its topics, and one created from the latest offsets repeats no job", async () => {
-  const queue = await queueWithJobs("moved", ["done"]);
-  await queue.acceptAll(await queue.take(1));
-  await queueWithJobs("unmoved", []);
-  await using target = await start();
-  const servers = ["--from", cluster.bootstrapServers, "--to", target.bootstrapServers];
-  const { code, stdout } = await run(["move", ...servers, "--topic", "moved", "--json"]);
-  expect(code, stdout).toBe(0);
-  expect(stdout.match(/.*share-group.*/g)).toEqual([
-    '{"event":"skipped-share-group","group":"moved","topics":["moved"]}',
-  ]);
-  const copy = await new QueueClient(target, "moved").create({ from: "latest" });
-  await copy.expectState({ lag: 0 });
 });
 
 test("QD2 a dead letter without a copy is redriven although an open transaction precedes its job", async () => {

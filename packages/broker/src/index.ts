@@ -25,3 +25,4 @@ export * from "./quorum/lineage-decision.ts";
 export { assignmentHashOf, type History, historyOf, lineageOf, lineagesConflict, probeFrom } from "./quorum/lineage.ts";
 export { replaceMetadata, replayMetadata, type StoredMetadata } from "./quorum/stored-metadata.ts";
 export { isExemptFromFaults } from "./faults/fault-gate.ts";
+export { StoredPartition as StoredSharePartition } from "@vitrine/coordinators/group";

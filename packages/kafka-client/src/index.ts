@@ -29,6 +29,7 @@ export { unknownGroup } from "./admin/groups.ts";
 export type { NewShareOffset, ShareOffset } from "./admin/share-groups.ts";
 export type { EpochEnd } from "./admin/logs.ts";
 export { isVitrine, readReleases, readRestoreTimeMs, type Releases, upgradeObstacle } from "./admin/releases.ts";
+export { completeShareRecords, readShareStatus, SHARE_COMPLETIONS_MAX } from "./admin/share-progress.ts";
 export type { Reassignment } from "./admin/replicas.ts";
 export type { TopicSpec } from "./admin/topics.ts";
 export type { ListedTransaction, ProducerState, TransactionDescription } from "./admin/transactions.ts";

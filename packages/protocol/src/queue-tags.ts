@@ -107,6 +107,8 @@ export interface QueueDescribe {
   /** Lists up to `listMax` of these per partition. */
   readonly list: OpenRecord["state"] | null;
   readonly listMax: number;
+  /** Adds `progress` to each status. Releases up to 0.6.0 ignore it. */
+  readonly withProgress?: boolean;
 }
 
 /**
@@ -146,6 +148,10 @@ export interface SharePartitionStatus {
   /** The last failed attempt under this leader, for a principal that may read the topic. */
   readonly lastError?: { readonly offset: number; readonly time_ms: number; readonly reason: string } | undefined;
   readonly records: readonly OpenRecord[];
+  /** `completed`: the complete offsets above the start offset, as ascending ranges that exclude `to`. */
+  readonly progress?:
+    | { readonly stateEpoch: number; readonly completed: readonly (readonly [from: number, to: number])[] }
+    | undefined;
   /** With the list "in_flight": the holders and recent workers, each with its number of locked records. */
   readonly workers?: readonly (readonly [name: string, inFlight: number])[];
 }

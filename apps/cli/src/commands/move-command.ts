@@ -64,7 +64,7 @@ export async function move(raw: RawMoveOptions): Promise<void> {
     if (differences.length > 1)
       throw new Error(`the target differs from the source in ${differences.length} topics or groups, listed above`);
     if (behind.length > 0) {
-      const fix = "stop the producers at the source and run the move again";
+      const fix = "stop the producers at the source, let its workers finish, and run the move again";
       exit(EXIT_BEHIND, "incomplete", `the target is behind the source in ${behind.join(", ")}; ${fix}`, { behind });
     } else if (source === null) report("done", restoredText(topics, raw.as !== undefined), { topics });
     else report("done", `Done: the target matches the source in ${counted(topics, "topic")}.`, { topics });
@@ -105,7 +105,7 @@ function restoreCommand({ to, toConfig, replication }: RawMoveOptions, dir: stri
 function restoredText(topics: number, isRenamed: boolean): string {
   const groups = isRenamed
     ? "No group has offsets under the new name."
-    : "Consumer groups resume at the record that they had reached in the backup; queues are not restored.";
+    : "Consumer groups and queues resume where they were in the backup.";
   return `Done: restored ${counted(topics, "topic")}. Offsets start at 0 and have no gaps, so they may differ from the original's. ${groups}`;
 }
 

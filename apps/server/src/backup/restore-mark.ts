@@ -36,7 +36,7 @@ function isProtected(path: string): boolean {
   return identitiesOf(path).some((identity) => lines.includes(identity));
 }
 
-/** Why a command must not change this directory, and what to do instead (BK13); null unless it is in a backup itself. */
+/** Why a command must not change this directory, and what to do instead (BK13); null unless it is in a backup. */
 export function refusalToChangeBackup(given: string): string | null {
   // A node's directory is one level down, or two in a backup of hosts.
   const path = [".", "..", "../.."].map((up) => resolve(given, up)).find(isProtected);

@@ -2,7 +2,7 @@
  * Flags a batch with old timestamps that one of Vitrine's own writers has sent (B120). Last month's orders, uploaded
  * today, would otherwise be acknowledged and then deleted by the next retention check.
  *
- * The flag is in the batch so that it reaches every replica, also one that is added later, without a protocol of its own.
+ * The flag is in the batch, so that replication alone takes it to every replica, also to one that is added later.
  */
 import { ATTRIBUTE, BATCH_AT, type ProduceCheck, sealBatch } from "@vitrine/protocol";
 import { OWN_WRITER_TAG, type ProduceRequest, tagData } from "@vitrine/protocol/types";

@@ -76,7 +76,9 @@ export function queueDescribe(
     listedLeft -= workers?.length ?? 0;
     // A worker's error may quote its job.
     const lastError = access?.allows("READ", "TOPIC", topic) === false ? undefined : status.lastError;
-    row.unknownTags = [jsonTag(QUEUE_TAG, { ...status, workers, lastError })];
+    const progress = tag.withProgress && listedLeft > 0 ? share!.machine?.progress() : undefined;
+    listedLeft -= progress?.completed.length ?? 0;
+    row.unknownTags = [jsonTag(QUEUE_TAG, { ...status, workers, lastError, progress })];
     return row;
   };
 

@@ -55,13 +55,13 @@ export function settlementsOf(partition: Tagged, countMax: number): readonly Set
 }
 
 export function queueDescribeOf(request: Tagged): QueueDescribe | string {
-  const { type, list, listMax } = fieldsOf(jsonOf(request, REQUEST_TAG_BYTES_MAX));
+  const { type, list, listMax, withProgress } = fieldsOf(jsonOf(request, REQUEST_TAG_BYTES_MAX));
   if (type !== "describe") return 'The queue tag must have the type "describe".';
   if (list !== null && list !== "waiting" && list !== "in_flight" && list !== "delayed")
     return 'The list must be "waiting", "in_flight", "delayed" or null.';
   if (!isInteger(listMax, 0, QUEUE_LIMITS.recordsMax))
     return `The list's maximum must be an integer from 0 to ${QUEUE_LIMITS.recordsMax}.`;
-  return { type, list, listMax };
+  return { type, list, listMax, ...(withProgress === true && { withProgress }) };
 }
 
 const INVALID_LOCK = `The lock duration must be null, or ${QUEUE_LIMITS.lockMinMs} to ${QUEUE_LIMITS.lockMaxMs} ms.`;

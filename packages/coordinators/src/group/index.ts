@@ -11,3 +11,4 @@ export type { GroupLogEntry } from "./log-entry.ts";
 export { groupPartition } from "@vitrine/core";
 export { DEFAULT_GROUP_SETTINGS, type GroupCoordinatorSettings } from "./settings.ts";
 export { subscribedTopicsOf } from "./subscription.ts";
+export { StoredPartition } from "./share-group/stored-partition.ts";

@@ -151,6 +151,14 @@ export class SharePartition implements SharePartitionMachine {
     }
   }
 
+  progress(): NonNullable<SharePartitionStatus["progress"]> {
+    const { stateEpoch, runs } = this.#records;
+    return {
+      stateEpoch,
+      completed: Array.from(runs.inPhase("complete"), (run) => [run.firstOffset, run.lastOffset + 1]),
+    };
+  }
+
   status(endOffset: number, list: OpenRecord["state"] | null, listMax: number, now: Now): SharePartitionStatus {
     return statusOf(this.#records, endOffset, list, listMax, now);
   }

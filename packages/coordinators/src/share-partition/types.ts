@@ -145,4 +145,5 @@ export interface SharePartitionMachine {
   markDeadLettered(offsets: readonly number[]): void;
 
   status(endOffset: number, list: OpenRecord["state"] | null, listMax: number, now: Now): SharePartitionStatus;
+  progress(): NonNullable<SharePartitionStatus["progress"]>;
 }

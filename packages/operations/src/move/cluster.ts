@@ -47,8 +47,35 @@ export interface GroupOffset {
   readonly metadata: string;
 }
 
+/** Offsets, excluding `to`. */
+export type Span = readonly [from: number, to: number];
+
+/** How far a share group is in one partition. */
+export interface QueueProgress {
+  /** Every job below it is finished. */
+  readonly start: number;
+  /** The later jobs that are finished, ascending. Null if there are some, but the cluster cannot list them. */
+  readonly finished: readonly Span[] | null;
+  /** Whether a worker has taken a job here. Null if the cluster does not report that. */
+  readonly isUsed: boolean | null;
+}
+
+/** A cluster's share groups. */
+export interface Queues {
+  /** Those that are set on the group itself. */
+  settings(group: string): Promise<Settings>;
+  /** Null if the group has not begun the partition. */
+  progress(group: string, partition: Partition): Promise<QueueProgress | null>;
+  /** Replaces the group's settings. Those that only Vitrine has are left out elsewhere. */
+  configure(group: string, settings: Settings): Promise<void>;
+  /** Replaces the progress. Fails while the group has members. */
+  reset(group: string, partition: Partition, start: number, finished: readonly Span[]): Promise<void>;
+}
+
 export interface Cluster {
   readonly id: string;
+  /** Needed only if `shareGroups` lists any. */
+  readonly queues?: Queues;
   brokerCount(): Promise<number>;
   /** False during an outage. */
   isReachable(): boolean;

@@ -1,5 +1,5 @@
 /** Copies topics and group offsets from one cluster to another. */
-export type { Backup } from "./backup-source.ts";
+export type { Backup, BackupQueue } from "./backup-source.ts";
 export type { GroupOffset } from "./cluster.ts";
 export { KafkaCluster } from "./kafka-cluster.ts";
 export { moveAll } from "./move-all.ts";

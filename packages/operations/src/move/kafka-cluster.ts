@@ -31,6 +31,8 @@ import {
   type SettingChanges,
   type Topic,
 } from "./cluster.ts";
+import { KafkaQueues } from "./kafka-queues.ts";
+import { isRedriveGroup, REDRIVE_RETENTION_MS } from "./redrive-progress.ts";
 
 const FETCH_BYTES = 4 << 20;
 const WRITE_MS = 60_000;
@@ -41,6 +43,7 @@ const BACKOFF_MS = 200;
 
 export class KafkaCluster implements Cluster {
   readonly id: string;
+  readonly queues: KafkaQueues;
   readonly #engine: KafkaEngine;
   readonly #admin: Admin;
   readonly #signal: AbortSignal;
@@ -56,6 +59,8 @@ export class KafkaCluster implements Cluster {
     this.#signal = signal;
     this.#producer = new Producer(engine, { shouldRetry: () => false });
     this.#retries = { timeoutMs: RETRY_MS, backoffMs: BACKOFF_MS, signal };
+    const logs = { infoOf: (of: Partition) => this.#infoOf(of), bounds: (of: Partition) => this.bounds(of) };
+    this.queues = new KafkaQueues(this.#admin, logs, this.#retries);
   }
 
   brokerCount(): Promise<number> {
@@ -220,7 +225,8 @@ export class KafkaCluster implements Cluster {
 
   async commit(group: string, offsets: readonly GroupOffset[]): Promise<void> {
     const rows = offsets.map((row) => ({ ...row, leaderEpoch: -1 }));
-    await retry(() => this.#admin.alterOffsets(group, rows), this.#retries);
+    const options = isRedriveGroup(group) ? { retentionMs: REDRIVE_RETENTION_MS } : {};
+    await retry(() => this.#admin.alterOffsets(group, rows, options), this.#retries);
   }
 
   deleteGroup(group: string): Promise<boolean> {

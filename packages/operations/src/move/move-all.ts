@@ -1,7 +1,8 @@
-/** One run of a move: topics, then groups, then a check that neither side has changed meanwhile. */
+/** One run of a move: topics, then groups and queues, then a check that neither side has changed meanwhile. */
 import { counted, errorMessageOf } from "@vitrine/core";
 import { boundsOf, type Cluster, type Topic } from "./cluster.ts";
 import { GroupMover } from "./move-groups.ts";
+import { moveQueues } from "./move-queues.ts";
 import { type CopiedPartition, mapConcurrently, type MoveContext, moveTopic } from "./move-topic.ts";
 import { Checkpoints } from "./checkpoints.ts";
 import type { Report } from "./report.ts";
@@ -25,7 +26,7 @@ export interface MoveResult {
   readonly topics: number;
   /** Problems that a rerun cannot fix. */
   readonly differences: readonly string[];
-  /** Topics with records or partitions that are still to be copied. */
+  /** Topics with records or partitions that are still to be copied, and queues whose progress is. */
   readonly behind: readonly string[];
 }
 
@@ -52,8 +53,10 @@ export async function moveAll(source: Cluster, target: Cluster, options: MoveOpt
     } catch (error) {
       fail(name, error);
     }
-  differences.push(...(await groups.moveAll([...moved.values()].flat())));
-  const behind: string[] = [];
+  const copies = [...moved.values()].flat();
+  differences.push(...(await groups.moveAll(copies)));
+  const { differences: ofQueues, behind } = await moveQueues(context, copies);
+  differences.push(...ofQueues);
   for (const [topic, partitions] of moved)
     try {
       if (await isBehind(context, topic, partitions)) behind.push(topic.name);

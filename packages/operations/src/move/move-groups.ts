@@ -5,7 +5,9 @@ import { decideGroupOffset, isFromMove } from "./group-decision.ts";
 import { type CopiedPartition, mapConcurrently, type MoveContext } from "./move-topic.ts";
 import { formatGroupCheckpoints, groupKey, type GroupCheckpoint, parseGroupCheckpoints } from "./checkpoint-format.ts";
 import { isCheckpointsGroup } from "./checkpoints.ts";
+import { topicsUsedByQueues } from "./move-queues.ts";
 import { isExpiredAt } from "./reconcile.ts";
+import { isRedriveGroup, translateRedriveMetadata } from "./redrive-progress.ts";
 import { translateOffset } from "./translate-offset.ts";
 
 export class GroupMover {
@@ -18,7 +20,7 @@ export class GroupMover {
     this.#context = context;
   }
 
-  /** Whether a share group reads this topic at the target, or a consumer has committed an offset for it there. */
+  /** Whether, at the target, a worker has taken a job of this topic, or a consumer has committed an offset for it. */
   async isInUse(to: Log): Promise<boolean> {
     this.#topicsInUse ??= this.#findTopicsInUse();
     return (await this.#topicsInUse).has(to.topic);
@@ -56,19 +58,7 @@ export class GroupMover {
     }
     // Also renews the checkpoints, which expire like any committed offset.
     await this.#writeCheckpoints(partitions.filter(({ to }) => this.#checkpointsOf(to).size > 0));
-    await this.#reportShareGroups(new Set(partitions.map(({ to }) => to.topic)));
     return differences;
-  }
-
-  async #reportShareGroups(copiedTopics: ReadonlySet<string>): Promise<void> {
-    const { source, report } = this.#context;
-    for (const [group, allTopics] of await source.shareGroups()) {
-      const topics = allTopics.filter((topic) => copiedTopics.has(topic));
-      const text =
-        `Not copied: the progress of share group ${group} in ${topics.join(", ")}. Let its workers finish, then ` +
-        "create it at the target from the latest offsets, or its jobs may run again.";
-      if (topics.length > 0) report("skipped-share-group", text, { group, topics });
-    }
   }
 
   async #move(group: string, copies: ReadonlyMap<string, CopiedPartition>) {
@@ -80,7 +70,9 @@ export class GroupMover {
       const copy = copies.get(nameOf(row))!;
       const start = copy.sourceStart;
       const mayLoseRecords = copy.hasExpiredRecords && row.offset >= start && (await isExpiredAt(copy, row.offset));
-      return { row, copy, mayLoseRecords, wanted: await translateOffset(copy, Math.max(start, row.offset)) };
+      const wanted = await translateOffset(copy, Math.max(start, row.offset));
+      const metadata = isRedriveGroup(group) ? await translateRedriveMetadata(copy, row, wanted) : row.metadata;
+      return { row: { ...row, metadata }, copy, mayLoseRecords, wanted };
     });
     const hasCheckpoint = [...copies.values()].some(({ to }) => this.#checkpointsOf(to).has(key));
     // Read last, so that consumers at the target have little time to commit before the move does.
@@ -143,7 +135,7 @@ export class GroupMover {
 
   async #findTopicsInUse(): Promise<ReadonlySet<string>> {
     const { target } = this.#context;
-    const topics = new Set([...(await target.shareGroups()).values()].flat());
+    const topics = await topicsUsedByQueues(target);
     const ids = new Map<string, string>();
     for (const group of await target.groups())
       for (const row of isCheckpointsGroup(group) ? [] : await target.offsets(group)) {

@@ -21,6 +21,7 @@ async function backupOf(count: number, ageMs: number): Promise<Backup> {
     bounds: () => ({ start: 0, end: count }),
     read: (name, partition, from, to) => cluster.read({ topic: name, topicId: topic.id, partition }, from, to),
     groupOffsets: async () => new Map(),
+    queues: async () => new Map(),
   };
 }
 

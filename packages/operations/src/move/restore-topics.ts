@@ -6,6 +6,7 @@ import { type Cluster, firstRecords, type Topic } from "./cluster.ts";
 import { moveAll, type MoveOptions, type MoveResult } from "./move-all.ts";
 import { RelaxedSettings } from "./relaxed-settings.ts";
 import type { Report } from "./report.ts";
+import { checkSchemas, SCHEMAS_TOPIC } from "./required-schemas.ts";
 import { BY_ARRIVAL, isExpired, portableOverrides } from "./topic-settings.ts";
 
 /** A record that expires within this time, or within half of a shorter retention, is of little use after a restore. */
@@ -38,6 +39,7 @@ export async function restoreTopics(backup: Backup, target: Target, options: Res
         `restore it under another name with \`${command}\`, or delete it first`,
     );
   }
+  if (chosen.get(SCHEMAS_TOPIC)?.name !== SCHEMAS_TOPIC) await checkSchemas(backup, [...chosen.values()], target);
   for (const [name, topic] of chosen) {
     let copy = await target.topic(name);
     if (copy === null || checkpoints.get("copy", firstPartitionOf(copy)) === null) {

@@ -1,5 +1,5 @@
 /** Translates a source offset exactly. Where the offset map has dropped the gaps, it compares the records. */
-import { firstRecords, scan } from "./cluster.ts";
+import { boundsOf, firstRecords, scan, type Span } from "./cluster.ts";
 import type { PartitionCopy } from "./copy-partition.ts";
 import { isGapless, type OffsetWindow } from "./offset-map.ts";
 import { fingerprintOf, isSameRecord } from "./record-identity.ts";
@@ -26,6 +26,20 @@ export async function translateOffset(copy: PartitionCopy, offset: number): Prom
   let following = 0;
   await scan(copy.from, offset, window.to.source, () => void (following += 1));
   return window.to.copy - following;
+}
+
+/** Ascending spans in the copy. Those without a record there are dropped, and those that then touch are joined. */
+export async function translateSpans(copy: PartitionCopy, spans: readonly Span[]): Promise<Span[]> {
+  const start = spans.length === 0 ? 0 : (await boundsOf(copy.from)).start;
+  const translated: [number, number][] = [];
+  for (const span of spans) {
+    const from = await translateOffset(copy, Math.max(start, span[0]));
+    const to = await translateOffset(copy, Math.max(start, span[1]));
+    const last = translated.at(-1);
+    if (last?.[1] === from) last[1] = to;
+    else if (from < to) translated.push([from, to]);
+  }
+  return translated;
 }
 
 /**

@@ -16,6 +16,7 @@ import { ownerOf } from "../../data-directory/node-directory.ts";
 import { findNodes, type FoundNodes } from "../../verify/find-nodes.ts";
 import { BackupLogs } from "./backup-logs.ts";
 import { type CopyOptions, filesOf, NodeCopy } from "./node-copy.ts";
+import { readQueues } from "./read-queues.ts";
 
 /** Reads a temporary copy, which is deleted when `use` has finished. Throws a message for the user. */
 export async function withBackup<Result>(
@@ -67,6 +68,7 @@ async function backupOf(copies: ReadonlyMap<string, NodeCopy>, warn: CopyOptions
     bounds: (topic, partition) => logs.bounds(topic, partition),
     read: (topic, partition, from, to) => logs.read(topic, partition, from, to),
     groupOffsets: () => readGroupOffsets(image, logs),
+    queues: () => readQueues(image, logs),
   };
 }
 
