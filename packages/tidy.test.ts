@@ -9,7 +9,8 @@ import { isTest, ROOT, sources, text, withoutComments } from "../e2e/tools/repos
  * `protocol/types` and `protocol/batch` need no Node API.
  */
 const MAY_IMPORT: Readonly<Record<string, string>> = {
-  "apps/console": "api core formats/csv live-client live-client/queues protocol/murmur2 security/acl sql/language",
+  "apps/console": `api core core/running-time formats/csv live-client live-client/queues protocol/murmur2 security/acl
+    sql/language`,
   "packages/api": "core formats/decimal formats/json",
   "packages/broker": `api coordinators/group coordinators/share-partition coordinators/transaction core metadata
     protocol protocol/batch protocol/copy-into protocol/types raft replication security storage/log`,
@@ -28,23 +29,25 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "packages/coordinators/src/share-partition": "core protocol/types",
   "packages/coordinators/src/transaction": "core protocol/types",
   "packages/core": "",
+  "packages/core/src/running-time": "",
   "packages/formats": "core",
   "packages/http-api": `api api/rest core formats/csv formats/csv-titles formats/lines http-server http-server/process-limits
     kafka-client kafka-client/engine
     kafka-client/group-member live-client monitoring monitoring/live-state operations protocol protocol/batch
     protocol/types queues security security/authentication`,
   "packages/http-server": "api core security security/authentication security/certificates",
-  "packages/kafka-client": "core kafka-client/engine kafka-client/group-member protocol protocol/batch protocol/types",
+  "packages/kafka-client": `core core/running-time kafka-client/engine kafka-client/group-member protocol protocol/batch
+    protocol/types`,
   "packages/kafka-client/src/engine": "core protocol/types",
   "packages/kafka-client/src/group-member": "core protocol protocol/types",
   "packages/kafka-client/src/network-engine": `core kafka-client/engine kafka-connections protocol protocol/types
     security/certificates`,
   "packages/kafka-connections": "core protocol protocol/copy-into protocol/types",
-  "packages/live-client": "api core",
+  "packages/live-client": "api core core/running-time",
   "packages/metadata": "core protocol/types security",
   "packages/monitoring": "api core kafka-client kafka-client/engine monitoring/live-state operations queues",
-  "packages/monitoring/src/live-state": `api core kafka-client kafka-client/engine kafka-client/group-member operations
-    protocol/types`,
+  "packages/monitoring/src/live-state": `api core core/running-time kafka-client kafka-client/engine
+    kafka-client/group-member operations protocol/types`,
   "packages/operations": "api core kafka-client kafka-client/engine kafka-client/group-member protocol/types",
   // Some scenarios need their own connections to the Kafka ports.
   "packages/operations/src/lab": `api core kafka-client kafka-client/engine kafka-connections operations protocol
@@ -117,6 +120,7 @@ const NONDETERMINISTIC = [
   /\bset(?:Timeout|Interval|Immediate)\(/,
   /\bqueueMicrotask\(/,
   /\bperformance\.\w/,
+  /@vitrine\/core\/running-time/,
   /\b(?:globalThis\.)?crypto\.\w/,
   /\bprocess\.(?!exits)/,
   /\bnew Promise\b/,

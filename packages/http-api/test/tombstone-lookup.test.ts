@@ -19,6 +19,17 @@ const ANN = tombstone("ann");
 
 afterEach(() => void vi.useRealTimers());
 
+let delayedRequests = 0;
+
+/** Running all timers would go on to the deadlines of requests that have long completed. */
+async function runUntilSettled(work: Promise<unknown>): Promise<void> {
+  let isSettled = false;
+  void Promise.allSettled([work]).then(() => (isSettled = true));
+  const isBusy = () => !isSettled || delayedRequests > 0;
+  await vi.advanceTimersByTimeAsync(0);
+  while (isBusy()) await vi.advanceTimersToNextTimerAsync();
+}
+
 async function setUp(records: readonly { key: string; partition: number }[] = []) {
   const { engine, send } = await serve();
   await send("PUT", "/topics/t", { partitions: 3, config: { "cleanup.policy": "compact" } });
@@ -38,7 +49,9 @@ async function setUp(records: readonly { key: string; partition: number }[] = []
         row.offset = Math.min(row.offset, broker.highWatermarks.get(row.partitionIndex) ?? Infinity);
     else if ((body as ListOffsetsRequest).topics[0]!.partitions.some(({ partitionIndex }) => partitionIndex === 0)) {
       broker.lookups++;
+      delayedRequests++;
       if (broker.delayMs > 0) await new Promise((resolve) => setTimeout(resolve, broker.delayMs));
+      delayedRequests--;
     }
     return result;
   };
@@ -51,7 +64,7 @@ async function setUp(records: readonly { key: string; partition: number }[] = []
 
 /** Also ends the delayed requests, because they hold a turn that all tests share. */
 async function outcomeOf(planned: Promise<TombstonePlan>) {
-  await vi.runAllTimersAsync();
+  await runUntilSettled(planned);
   const plan = await planned;
   const failure = plan.firstProblem([ANN])?.detail;
   return failure === undefined ? { partitions: plan.partitionsOf(ANN) } : { failure };

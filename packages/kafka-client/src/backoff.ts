@@ -1,4 +1,5 @@
-/** Exponential backoff, bounded by a deadline and an abort signal. It loads nothing, so task threads can use it. */
+/** Exponential backoff, bounded by a deadline and an abort signal. It loads little, so task threads can use it. */
+import { runningDeadline, runningMs } from "@vitrine/core/running-time";
 import type { Engine } from "@vitrine/kafka-client/engine";
 
 /** Most transient conditions, such as pending transaction markers or a loading coordinator, last milliseconds. */
@@ -6,7 +7,7 @@ const BACKOFF_MS = 2;
 const BACKOFF_MAX_MS = 100;
 
 export interface RetryOptions {
-  /** No attempt starts later than this after the first. May be `Infinity`. */
+  /** No attempt starts later than this after the first, not counting pauses of the process. May be `Infinity`. */
   readonly timeoutMs: number;
   /** The first delay, which doubles after every attempt. */
   readonly backoffMs?: number;
@@ -31,7 +32,7 @@ export class Backoff {
 
   /** The time until the deadline, for the timeout of an attempt. */
   get remainingMs(): number {
-    return Math.max(0, this.#deadline - performance.now());
+    return Math.max(0, this.#deadline - runningMs());
   }
 
   /** Whether the deadline has passed or the signal has fired. */
@@ -41,7 +42,7 @@ export class Backoff {
 
   /** Restarts the timeout and the delays, after progress. */
   reset(): void {
-    this.#deadline = performance.now() + this.#options.timeoutMs;
+    this.#deadline = runningDeadline(this.#options.timeoutMs);
     this.#delayMs = this.#options.backoffMs ?? BACKOFF_MS;
   }
 

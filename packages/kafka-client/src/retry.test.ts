@@ -54,3 +54,16 @@ test("a metadata change or the signal ends a delay, and leaves no listener or ti
   expect(await backoff.wait()).toBe(false);
   expect([listeners.size, vi.getTimerCount()]).toEqual([0, 0]);
 });
+
+test.each([0, 1, 3])("a pause of the process during attempt %d does not end the retries", async (pausedAttempt) => {
+  const timersMs = performance.now.bind(performance);
+  let [attempts, pausedMs] = [0, 0];
+  using _clock = vi.spyOn(performance, "now").mockImplementation(() => timersMs() + pausedMs);
+  const attempt = () => {
+    if (attempts++ === pausedAttempt) pausedMs += 3_600_000;
+    return attempts < 6 ? Promise.reject(TRANSIENT) : Promise.resolve("done");
+  };
+  const result = retry(attempt, { timeoutMs: 30_000 }).catch((error: unknown) => error);
+  await vi.runAllTimersAsync();
+  expect(await result).toBe("done");
+});

@@ -25,6 +25,8 @@ export class ConnectionAttempt {
   silentChecks = 0;
   /** A late connection has requested one, and nothing has arrived since. */
   awaitsHeartbeat = false;
+  /** It has requested an echo, which has not arrived yet (FR9). */
+  awaitsEcho = false;
   transit = new TransitDelay();
   #onAuthed = () => {};
   #pacer: FramePacer | undefined;

@@ -1,4 +1,5 @@
 import type { ProduceReply } from "@vitrine/api";
+import { setRunningTimeout } from "@vitrine/core/running-time";
 import { definedFields } from "./defined-fields.ts";
 import { faultHeaders } from "./fault-exemption.ts";
 import { abortWith, newTextDecoder, platformFetch } from "./platform.ts";
@@ -67,10 +68,10 @@ export class HttpCalls {
   async #send(method: string, path: string, options: CallOptions, token: string | undefined): Promise<string> {
     const body = options.json === undefined ? options.body : JSON.stringify(options.json);
     const request = new AbortController();
-    let timer: ReturnType<typeof setTimeout> | undefined;
+    let cancelTimer: (() => void) | undefined;
     const restartTimer = () => {
-      clearTimeout(timer);
-      timer = setTimeout(() => request.abort(), this.#options.timeoutMs ?? TIMEOUT_MS);
+      cancelTimer?.();
+      cancelTimer = setRunningTimeout(() => request.abort(), this.#options.timeoutMs ?? TIMEOUT_MS);
     };
     const send = this.#options.fetch ?? platformFetch();
     restartTimer();
@@ -91,7 +92,7 @@ export class HttpCalls {
       if (options.signal?.aborted === true || (error as { digest?: string } | null)?.digest) throw error;
       throw new ProblemError(noResponse(method, path));
     } finally {
-      clearTimeout(timer);
+      cancelTimer?.();
       unlink();
     }
     if (!response.ok) throw new ProblemError(problemOf(response.status, text));

@@ -15,6 +15,11 @@ export class Lateness {
   /** When the unbroken series of late messages began. */
   #sinceMs: number | undefined;
 
+  /** Messages are late, or will be unless a young one arrives soon. */
+  get isSuspect(): boolean {
+    return this.isLate || this.#sinceMs !== undefined;
+  }
+
   sample(ageMs: number, nowMs: number): void {
     this.#sinceMs = ageMs > LATE_MS ? (this.#sinceMs ?? nowMs) : undefined;
     this.isLate = this.isLate ? ageMs >= ON_TIME_MS : nowMs - (this.#sinceMs ?? nowMs) >= LASTING_MS;
@@ -25,6 +30,9 @@ export class Lateness {
  * How long the messages of one connection are in transit. The two clocks have different origins, so the quickest
  * heartbeat so far counts as no delay. If the clock 500 arrived at 9,000, and 1,500 arrives at 14,000, the second
  * heartbeat took 4 s longer.
+ *
+ * Or the page's clock has jumped by 4 s, which would make every later message late. Only a round trip tells the two
+ * apart: a heartbeat that answers a request cannot have been in transit for longer than since that request (FR9).
  */
 export class TransitDelay extends Lateness {
   /** The server's clock in the last heartbeat. */
@@ -32,10 +40,11 @@ export class TransitDelay extends Lateness {
   /** The page's clock minus the server's, for the quickest heartbeat. */
   #offsetMs = Infinity;
 
-  onClock(clockMs: number, nowMs: number): void {
+  /** `requestedMs` is the page's clock when it requested this heartbeat, if it did. */
+  onClock(clockMs: number, nowMs: number, requestedMs = -Infinity): void {
     const driftMs = (clockMs - (this.#clockMs ?? clockMs)) * DRIFT_MAX;
     this.#clockMs = clockMs;
-    this.#offsetMs = Math.min(this.#offsetMs + driftMs, nowMs - clockMs);
+    this.#offsetMs = Math.min(Math.max(this.#offsetMs + driftMs, requestedMs - clockMs), nowMs - clockMs);
     this.sample(nowMs - clockMs - this.#offsetMs, nowMs);
   }
 

@@ -275,7 +275,9 @@ export class LiveConnection {
     attempt.silentChecks = isSilent || performance.now() > attempt.probeEndMs ? attempt.silentChecks + 1 : 0;
     // After the page was blocked or suspended, this timer can run before the messages that have arrived meanwhile.
     if (attempt.silentChecks > 1) return this.#lost(LOST, "the gateway stopped responding");
-    if (this.isLate && !attempt.awaitsHeartbeat && this.ageMs()! > DRAINED_MS) {
+    // The silence may only be a jump of the page's clock, and a working connection then responds before the next check.
+    const isInDoubt = (isSilent && this.offers("echo")) || (this.isLate && this.ageMs()! > DRAINED_MS);
+    if (isInDoubt && !attempt.awaitsHeartbeat) {
       attempt.awaitsHeartbeat = true;
       this.send({ t: "heartbeat" });
     }
@@ -292,21 +294,28 @@ export class LiveConnection {
     if (attempt.transit.isLate !== wasLate) this.#traffic.lateness?.();
   }
 
-  /** `clockMs` is that of a heartbeat. */
-  #onProgress(attempt: ConnectionAttempt, clockMs?: number): void {
+  #onProgress(attempt: ConnectionAttempt, heartbeat?: Extract<ServerFrame, { t: "heartbeat" }>): void {
+    const { clock_ms: clockMs, echo } = heartbeat ?? {};
     const nowMs = (this.#lastFrameAt = performance.now());
     this.contactMs = Date.now();
     attempt.probeEndMs = Infinity;
     attempt.silentChecks = 0;
     attempt.awaitsHeartbeat = false;
     const { transit } = attempt;
-    this.#measure(attempt, () => (clockMs === undefined ? transit.onMessage(nowMs) : transit.onClock(clockMs, nowMs)));
+    this.#measure(attempt, () =>
+      clockMs === undefined ? transit.onMessage(nowMs) : transit.onClock(clockMs, nowMs, echo),
+    );
+    if (echo !== undefined) attempt.awaitsEcho = false;
+    else if (transit.isSuspect && !attempt.awaitsEcho && this.offers("echo")) {
+      attempt.awaitsEcho = true;
+      attempt.send({ t: "heartbeat", echo: nowMs });
+    }
   }
 
   #onText(attempt: ConnectionAttempt, text: string, chars: number): void {
     const isRecords = text.startsWith('{"t":"records"');
     const frame = isRecords ? undefined : (JSON.parse(text) as Exclude<ServerFrame, { t: "records" }>);
-    this.#onProgress(attempt, frame?.t === "heartbeat" ? frame.clock_ms : undefined);
+    this.#onProgress(attempt, frame?.t === "heartbeat" ? frame : undefined);
     if (frame === undefined) return this.#traffic.records(text, chars);
     switch (frame.t) {
       case "welcome":

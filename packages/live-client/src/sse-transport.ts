@@ -22,6 +22,8 @@ const CONFIRM_MS = 5_000;
 /** A tab that may not keep its stream reads for at least the first period, and then waits for the second. */
 const POLL_MS = 500;
 const POLL_PAUSE_MS = 2_000;
+/** A timer that is this late may have seen the page's clock jump. */
+const JUMP_MS = 1_500;
 
 const NO_GROUPS = httpProblem({
   status: 501,
@@ -59,6 +61,8 @@ export function openSse(baseUrl: string, events: TransportEvents, token?: string
   /** The last chunk completed no message, so ending the request could prevent all progress on a slow network. */
   let isInMessage = true;
   let pauseEndMs = Infinity;
+  let polledMs = performance.now();
+  let mayHaveJumped = false;
   const ranking = joinTabRanking(baseUrl);
 
   const emit = (frame: object) => isClosed || events.frame(JSON.stringify(frame), 0);
@@ -70,6 +74,10 @@ export function openSse(baseUrl: string, events: TransportEvents, token?: string
 
   const pollTimer = setInterval(() => {
     const nowMs = performance.now();
+    // A stream cannot request an echo, so only a new request shows whether its messages are really late (FR9).
+    mayHaveJumped ||= hasProgress && nowMs - polledMs > JUMP_MS;
+    polledMs = nowMs;
+    if (mayHaveJumped && !isInMessage && pauseEndMs === Infinity) repeatSoon();
     if (nowMs - requestedMs >= CONFIRM_MS)
       for (const [id, sub] of subs) if (sub.isStreamed && !sub.isConfirmed) events.stalled?.(id!);
     if (pauseEndMs !== Infinity) {
@@ -138,7 +146,7 @@ export function openSse(baseUrl: string, events: TransportEvents, token?: string
   const stream = async () => {
     request?.abort();
     const { signal } = (request = new AbortController());
-    [requestedMs, pauseEndMs, isInMessage] = [performance.now(), Infinity, true];
+    [requestedMs, pauseEndMs, isInMessage, mayHaveJumped] = [performance.now(), Infinity, true, false];
     const frames: ClientFrame[] = [{ t: "heartbeat" }];
     for (const [id, sub] of subs) {
       const frame = isWanted(sub) ? events.continuation?.(id!) : undefined;

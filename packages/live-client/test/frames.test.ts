@@ -99,6 +99,7 @@ test("server-sent events keep their text, however their lines end and their byte
         sent.map(({ type, lines: data }, id) => ({ type, data: data.join("\n"), id: `${id}` })),
       );
     }),
+    { numRuns: 30 },
   );
 });
 

@@ -175,6 +175,14 @@ export async function around<Value>(ms: number, read: () => Value): Promise<Valu
   return [before, read()];
 }
 
+/** Returns a function that moves the clock without running a timer, as a sleep of the machine does. */
+export function skippableClock(): (ms: number) => void {
+  const timersMs = performance.now.bind(performance);
+  let skippedMs = 0;
+  vi.spyOn(performance, "now").mockImplementation(() => timersMs() + skippedMs);
+  return (ms) => void (skippedMs += ms);
+}
+
 export function problem(status: number, slug = "failed", fields: Partial<Problem> = {}): Problem {
   return { ...httpProblem({ status, slug, title: slug, detail: slug }), ...fields };
 }

@@ -1,5 +1,5 @@
 /** The exit codes are those of the commands' help: 1 failure, 2 not found, 3 cluster not reachable. */
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { ClusterApi, groupPath, isTransient, problemText, retrying, topicPath } from "./cluster-api.ts";
 import type { CommandError } from "./command-error.ts";
 
@@ -57,6 +57,17 @@ test("a status is retried only if it is transient or the caller names it", async
   const options = { signal: stop.signal, onRetry: () => stop.abort() };
   await expect(retrying(() => api.text("GET", "/a"), options)).rejects.toThrow("the detail");
   await expect(retrying(() => api.text("GET", "/a"), { ...options, alsoOn: 409 })).rejects.toThrow("aborted");
+});
+
+test("a request is retried although its first attempt, or a sleep, took longer than the retry period", async () => {
+  const realMs = performance.now.bind(performance);
+  let [skippedMs, attempts] = [0, 0];
+  using _clock = vi.spyOn(performance, "now").mockImplementation(() => realMs() + skippedMs);
+  const api = apiThat(() => {
+    skippedMs += 3_600_000;
+    return ++attempts < 3 ? problem(503, "no-leader", { retriable: true }) : Response.json("done");
+  });
+  expect(await retrying(() => api.json("GET", "/a"))).toBe("done");
 });
 
 test("a name is one path segment, and a hint about HTTP is left out", () => {

@@ -3,6 +3,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Problem } from "@vitrine/api";
 import { type CallOptions, HttpClient, noResponse, ProblemError, problemOf, sseEvents } from "@vitrine/live-client";
 import { errorMessageOf, isLoopback } from "@vitrine/core";
+import { RetryPeriod } from "@vitrine/core/running-time";
 import { errorCodeOf } from "../outcome.ts";
 import { CommandError, EXIT } from "./command-error.ts";
 
@@ -221,14 +222,14 @@ export async function retrying<Result>(
   request: () => Promise<Result>,
   { signal, onRetry, alsoOn = -1 }: RetryOptions = {},
 ): Promise<Result> {
-  const deadlineMs = performance.now() + RETRY_FOR_MS;
-  for (let attempt = 0; ; attempt++) {
+  const period = new RetryPeriod(RETRY_FOR_MS);
+  for (;;) {
     try {
       return await request();
     } catch (error) {
-      if (!(error instanceof ApiError) || performance.now() > deadlineMs) throw error;
-      if (error.problem.status !== alsoOn && !isTransient(error)) throw error;
-      if (attempt === 0) onRetry?.(error);
+      if (!(error instanceof ApiError) || (error.problem.status !== alsoOn && !isTransient(error))) throw error;
+      if (!period.hasStarted) onRetry?.(error);
+      if (!period.allowsRetry()) throw error;
       await delay(RETRY_PAUSE_MS, undefined, signal === undefined ? {} : { signal });
     }
   }

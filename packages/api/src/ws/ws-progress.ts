@@ -39,4 +39,5 @@ export const ServerHeartbeatFrame = Type.Object({
       description: "a monotonic clock. The messages up to the next clock_ms were sent less than a second after it",
     }),
   ),
+  echo: Type.Optional(Type.Number({ description: "that of the client's heartbeat to which this one responds" })),
 });

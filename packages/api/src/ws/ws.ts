@@ -104,7 +104,10 @@ export const UnsubFrame = strictObject({ t: Type.Literal("unsub"), id: SubId });
 export const PongFrame = strictObject({ t: Type.Literal("pong"), ts: Type.Optional(Type.Number()) });
 
 const HeartbeatFrame = Type.Object(
-  { t: Type.Literal("heartbeat") },
+  {
+    t: Type.Literal("heartbeat"),
+    echo: Type.Optional(Type.Number({ description: "is returned with clock_ms, which measures a round trip" })),
+  },
   {
     ...strict,
     description:

@@ -62,10 +62,10 @@ const VIOLATIONS = new Map<number, string>([
   [CLOSE.tooMany, "The client sent too many messages, or did not read the responses"],
 ]);
 
-const FEATURES =
-  "views records credits seek sample filter preview groups queues produce heartbeat versions progress key_forms".split(
-    " ",
-  );
+const FEATURES = [
+  ..."views records credits seek sample filter preview groups queues produce heartbeat versions progress".split(" "),
+  ..."key_forms echo".split(" "),
+];
 const HEARTBEAT = '{"t":"heartbeat"}';
 
 const CONNECTION_IDS = { count: 0 };
@@ -292,7 +292,8 @@ export class Session implements SessionConnection {
       case "heartbeat":
         this.#writer.showProgress();
         this.#heartbeat ??= setInterval(() => this.#beat(), this.#host.timing.heartbeatMs);
-        this.#beat();
+        if (frame.echo === undefined) this.#beat();
+        else this.sendJson({ t: "heartbeat", clock_ms: Math.floor(performance.now()), echo: frame.echo });
         return;
       case "pong":
         return;

@@ -4,6 +4,7 @@
  */
 import { randomInt } from "node:crypto";
 import { errorFromCode, type ErrorName, type NodeId, type SideEffects, type TopicPartition } from "@vitrine/core";
+import { runningDeadline, runningMs } from "@vitrine/core/running-time";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import {
   GroupMember,
@@ -144,7 +145,7 @@ export class MemberDriver {
   }
 
   async #commitWithRetries(offsets: readonly OffsetToCommit[]): Promise<CommitResult> {
-    const deadline = performance.now() + COMMIT_MS;
+    const deadline = runningDeadline(COMMIT_MS);
     const fence = this.member.commitFence(offsets);
     const attempts = new Attempts();
     for (;;) {
@@ -152,7 +153,7 @@ export class MemberDriver {
       const failed = await this.#commitOnce(newest, fence, attempts);
       if (failed === null) return { ok: true };
       const isRetriable = isRetriableCoordinatorError(failed.error) || failed.error === "STALE_MEMBER_EPOCH";
-      if (!isRetriable || this.member.state === "ended" || performance.now() >= deadline)
+      if (!isRetriable || this.member.state === "ended" || runningMs() >= deadline)
         return { ok: false, sideEffects: attempts.mayBeApplied ? "possible" : "none", ...failed };
       await sleep(RETRY_MS, undefined, this.#engine);
     }

@@ -1,4 +1,5 @@
 import { errorFromCode, type ErrorName } from "@vitrine/core";
+import { runningMs } from "@vitrine/core/running-time";
 import type { CallFailure, Engine } from "@vitrine/kafka-client/engine";
 import { ApiKey, missingProducersOf, newDescribeProducersRequest, withProducerFilter } from "@vitrine/protocol/types";
 import { pollUntil } from "../retry.ts";
@@ -21,7 +22,7 @@ export type ProducerLookup =
   | { readonly kind: "unavailable" }
   | { readonly kind: "timed-out" };
 
-/** The state that a partition's leader has for a producer. Retries until `deadline`, by `performance.now()`. */
+/** The state that a partition's leader has for a producer. Retries until `deadline`, by `runningMs()`. */
 export async function lookUpProducer(
   engine: Engine,
   { topic, partition }: Delivery,
@@ -32,7 +33,7 @@ export async function lookUpProducer(
   const request = withProducerFilter(newDescribeProducersRequest({ topics }), producerId);
   const attempt = async (): Promise<ProducerLookup | null> => {
     const node = engine.topicById(topic.topicId)?.partitions[partition]?.leader ?? -1;
-    const timeoutMs = Math.ceil(Math.min(REQUEST_MS_MAX, deadline - performance.now()));
+    const timeoutMs = Math.ceil(Math.min(REQUEST_MS_MAX, deadline - runningMs()));
     if (node < 0) engine.refreshMetadata?.([topic.name], "retry");
     if (node < 0 || timeoutMs <= 0) return null;
     const result = await engine.call(ApiKey.DescribeProducers, request, { to: { node }, timeoutMs });
@@ -45,6 +46,6 @@ export async function lookUpProducer(
       ? { kind: "known", epoch: found.producerEpoch, lastSequence: found.lastSequence }
       : { kind: "unknown", mayHaveForgotten: missingProducersOf(row).mayHaveForgotten };
   };
-  const options = { timeoutMs: deadline - performance.now(), backoffMs: RETRY_MS, wakeOn: engine };
+  const options = { timeoutMs: deadline - runningMs(), backoffMs: RETRY_MS, wakeOn: engine };
   return (await pollUntil(attempt, options)) ?? { kind: "timed-out" };
 }

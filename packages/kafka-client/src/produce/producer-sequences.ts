@@ -5,6 +5,7 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { LruMap } from "@vitrine/core";
+import { runningDeadline, runningMs, setRunningTimeout } from "@vitrine/core/running-time";
 import { failureOf } from "../failure.ts";
 import { lookUpProducer, type ProducerLookup } from "./look-up-producer.ts";
 import { mayHaveExpiredProducers } from "./producer-expiry.ts";
@@ -43,7 +44,7 @@ export class ProducerSequences {
         if (mayHaveExpired === null) return { ok: false, failure: notSentInTime(engine, delivery) };
         if (!mayHaveExpired) return gap(identity, delivery, state);
         // A producer that resumes is indistinguishable from one whose first request is late, so wait for that request.
-        await sleep(Math.max(0, Math.min(FIRST_REQUEST_WAIT_MS, (deadline - performance.now()) / 2)));
+        await sleep(Math.max(0, Math.min(FIRST_REQUEST_WAIT_MS, (deadline - runningMs()) / 2)));
       }
     }
     const sending = write.send({ producerId, producerEpoch: epoch, baseSequence: sequence }).then((outcome) => {
@@ -54,7 +55,7 @@ export class ProducerSequences {
     const outcome = await sending.finally(() => this.#first.get(key) === sending && this.#first.delete(key));
     const error = sequenceErrorOf(outcome);
     if (error === null) return outcome;
-    const state = await lookUpProducer(engine, delivery, producerId, performance.now() + DETAILS_MS);
+    const state = await lookUpProducer(engine, delivery, producerId, runningDeadline(DETAILS_MS));
     return (error === "INVALID_PRODUCER_EPOCH" ? fenced : gap)(identity, delivery, state);
   }
 }
@@ -62,10 +63,10 @@ export class ProducerSequences {
 function settledOrDue(work: Promise<unknown>, deadline: number): Promise<void> {
   return new Promise((resolve) => {
     const finish = () => {
-      clearTimeout(timer);
+      cancel();
       resolve();
     };
-    const timer = setTimeout(finish, Math.max(0, deadline - performance.now()));
+    const cancel = setRunningTimeout(finish, Math.max(0, deadline - runningMs()));
     work.then(finish, finish);
   });
 }

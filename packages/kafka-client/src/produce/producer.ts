@@ -18,6 +18,7 @@
  */
 import { randomInt, randomUUID } from "node:crypto";
 import { seededRandom } from "@vitrine/core";
+import { runningDeadline, runningMs } from "@vitrine/core/running-time";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { type Compression, partitionOfKey } from "@vitrine/protocol";
 import { fail, type Failure, failureOf, KafkaError } from "../failure.ts";
@@ -158,7 +159,7 @@ export class Producer {
   partitionFor(topic: TopicInfo, key: Uint8Array | null): number {
     if (topic.partitions.length === 1) return 0;
     if (key !== null) return partitionOfKey(key, topic.partitions.length);
-    return this.#sender.stickyPartition(topic, performance.now());
+    return this.#sender.stickyPartition(topic, runningMs());
   }
 
   /**
@@ -174,7 +175,7 @@ export class Producer {
     if (identity !== null && this.#transaction !== null) throw new TypeError("a transaction has its own identity");
     if (records.some(({ condition }) => !condition !== !records[0]!.condition))
       throw new TypeError("either all records of a call have a condition, or none has");
-    const deadlineMs = performance.now() + delivery.timeoutMs;
+    const deadlineMs = runningDeadline(delivery.timeoutMs);
     const send = (batchIdentity?: BatchIdentity, onEnd?: () => void) =>
       new Promise<ProduceOutcome>((resolve) => {
         const onOutcome: OutcomeListener = (_index, _count, outcome) => {
@@ -207,7 +208,7 @@ export class Producer {
       if ((remaining -= count) === 0) end();
       listener(index, count, outcome);
     };
-    const deadlineMs = performance.now() + delivery.timeoutMs;
+    const deadlineMs = runningDeadline(delivery.timeoutMs);
     this.#submit(delivery, { records, deadlineMs, isAtomic: false, onOutcome });
   }
 
@@ -296,7 +297,7 @@ export class Producer {
     };
     if (this.#waitingCount >= WAITING_CALLS_MAX)
       return report([...records.keys()], -1, { ok: false, failure: BUFFER_FULL });
-    const deadlineMs = performance.now() + this.#defaults.timeoutMs;
+    const deadlineMs = runningDeadline(this.#defaults.timeoutMs);
     const topics = new Map<string, TopicInfo | Failure | Promise<TopicInfo | Failure>>();
     let mustWait = this.#waitingCount > 0 || this.budget.isFull;
     for (const { topic: name } of records) {

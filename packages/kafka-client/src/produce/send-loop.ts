@@ -1,4 +1,5 @@
 /** Drives the `Sender`: supplies the time, sends its requests, and passes on responses, metadata and outcomes. */
+import { runningMs } from "@vitrine/core/running-time";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { ApiKey } from "@vitrine/protocol/types";
 import type { TransactionDriver } from "./transaction-driver.ts";
@@ -46,7 +47,7 @@ export class SendLoop {
     const { engine, sender, transaction, concurrentCalls } = this.#parts;
     this.#isScheduled = false;
     clearTimeout(this.#timer);
-    const nowMs = performance.now();
+    const nowMs = runningMs();
     const { requests, wakeAtMs, leaderless } = sender.poll(nowMs, concurrentCalls());
     if (wakeAtMs !== Infinity) this.#timer = setTimeout(() => this.#poll(), Math.ceil(wakeAtMs - nowMs));
     if (leaderless.length > 0) engine.refreshMetadata?.(leaderless, "retry");
@@ -63,7 +64,7 @@ export class SendLoop {
   async #send(request: SenderRequest, added: ReturnType<TransactionDriver["addPartitions"]> | undefined) {
     const { engine, sender, transaction } = this.#parts;
     const failure = added === undefined ? null : await added;
-    if (failure !== null) sender.onRequestRejected(request, failure, performance.now());
+    if (failure !== null) sender.onRequestRejected(request, failure, runningMs());
     else if (request.batches.size > 0) {
       const abort = new AbortController();
       this.#aborts.set(request, abort);
@@ -73,7 +74,7 @@ export class SendLoop {
         signal: abort.signal,
       });
       this.#aborts.delete(request);
-      sender.onResponse(request, result, performance.now());
+      sender.onResponse(request, result, runningMs());
     }
     if (!sender.isIdle) this.schedule();
     else this.#stopWatching();
@@ -87,7 +88,7 @@ export class SendLoop {
   }
 
   #onMetadata(): void {
-    for (const request of this.#parts.sender.onMetadata(performance.now())) this.#aborts.get(request)?.abort();
+    for (const request of this.#parts.sender.onMetadata(runningMs())) this.#aborts.get(request)?.abort();
     this.schedule();
   }
 

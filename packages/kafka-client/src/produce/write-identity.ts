@@ -36,7 +36,7 @@ export interface IdentifiedWrite {
   readonly engine: Engine;
   readonly delivery: Delivery;
   readonly records: readonly NewRecord[];
-  /** Milliseconds of performance.now(). */
+  /** Milliseconds of runningMs(). */
   readonly deadline: number;
   /** Sends them as one batch. */
   readonly send: (identity: BatchIdentity) => Promise<ProduceOutcome>;

@@ -3,6 +3,7 @@
  * values.
  */
 import { errorFromCode } from "@vitrine/core";
+import { runningDeadline, runningMs } from "@vitrine/core/running-time";
 import type { ErrorName } from "@vitrine/core";
 import type { CallFailure, Engine, Target } from "@vitrine/kafka-client/engine";
 import { apiName } from "@vitrine/protocol";
@@ -130,14 +131,14 @@ export async function brokerCall<K extends ApiKeyNumber>(
   to: Target | null,
   { isOnlyTarget = false } = {},
 ): Promise<ResponseOf<K>> {
-  const deadline = performance.now() + ADMIN_MS;
+  const deadline = runningDeadline(ADMIN_MS);
   const tried = new Set<number>();
   const untried = () => engine.brokers().find((broker) => !broker.fenced && !tried.has(broker.id));
-  for (let target = to; performance.now() < deadline;) {
+  for (let target = to; runningMs() < deadline;) {
     if (target !== null) {
       if (typeof target === "object") tried.add(target.node);
       // The short timeout only serves to try another broker, so the last one gets all the remaining time.
-      const remainingMs = untried() === undefined ? Math.ceil(deadline - performance.now()) : 0;
+      const remainingMs = untried() === undefined ? Math.ceil(deadline - runningMs()) : 0;
       const result = await engine.call(apiKey, body, { to: target, timeoutMs: Math.max(3_000, remainingMs) });
       if (result.ok) return result.body;
       if (result.reason === "unserved") fail(unserved(apiKey));

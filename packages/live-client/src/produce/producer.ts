@@ -2,6 +2,7 @@
  * Drives the `WriteQueue`: chooses between a WebSocket and HTTP, and opens a connection if it has none (WB5 to WB7).
  */
 import { httpProblem, type ProduceReply, type ServerFrame } from "@vitrine/api";
+import { runningMs } from "@vitrine/core/running-time";
 import { Backoff } from "../backoff.ts";
 import type { ProducedRange } from "../browser-types.ts";
 import { nextCallNumber } from "../call-order.ts";
@@ -94,7 +95,7 @@ export class Producer {
       this.#queue.add(topic, {
         write,
         ...flags,
-        startMs: performance.now(),
+        startMs: runningMs(),
         number: nextCallNumber(),
         mayRenew: this.#mayRenew,
         settle(result) {
@@ -140,9 +141,10 @@ export class Producer {
 
   #flush(): void {
     this.#isScheduled = false;
-    const nowMs = performance.now();
+    // The cool-off periods pass while the producer is idle too, when nothing keeps the running time going.
+    const [nowMs, elapsedMs] = [runningMs(), performance.now()];
     const isBusy = this.#pendingCalls > (this.#burstCalls >= BURST_CALLS ? 0 : 1);
-    if (!this.#connection && isBusy && nowMs >= this.#openAfterMs && typeof WebSocket !== "undefined") this.#open();
+    if (!this.#connection && isBusy && elapsedMs >= this.#openAfterMs && typeof WebSocket !== "undefined") this.#open();
     const connection = this.#connection;
     const hasSocket = connection?.offers("produce") === true;
     const retryDenied = this.#mayRenew && this.#queue.takeDenied();
@@ -152,7 +154,7 @@ export class Producer {
         .then(() => this.wake());
     if (!hasSocket && nowMs < (this.#waitUntilMs ??= nowMs + CONNECT_MS)) return;
     const heldFrom = (topic: string) => this.#host.heldFrom?.(topic) ?? Infinity;
-    const hasFramesRoute = nowMs >= this.#framesRouteAfterMs;
+    const hasFramesRoute = elapsedMs >= this.#framesRouteAfterMs;
     for (const framed of this.#queue.takeFrames(nowMs, {
       hasSocket,
       hasFramesRoute,
@@ -201,7 +203,7 @@ export class Producer {
       else this.#failedRequests++;
       this.#wasTokenRejected = needsToken;
       const delayMs = this.#backoff.nextMs();
-      this.#queue.retry(framed, problem?.side_effects !== "none", performance.now() + delayMs);
+      this.#queue.retry(framed, problem?.side_effects !== "none", runningMs() + delayMs);
       // Unlike the periodic check, this timer keeps Node from exiting with the call unsettled.
       setTimeout(() => this.#check(), delayMs + 2);
     } else {
@@ -235,7 +237,7 @@ export class Producer {
   #check(): void {
     if (this.#pendingCalls > 0) {
       this.#connection?.checkSilence(SILENT_MS);
-      this.#queue.expire(performance.now());
+      this.#queue.expire(runningMs());
       this.#flush();
     } else if (!this.#wasActive) {
       if (this.#isOwn) this.#connection?.stop();

@@ -1,5 +1,6 @@
 /** `load()` of both stores (PW11), and the same wait for a store that joins a running selection (SO7). */
 import { httpProblem, parseCursor } from "@vitrine/api";
+import { setRunningTimeout } from "@vitrine/core/running-time";
 import type { ConsumerRecord, Problem, Subscription } from "../browser-types.ts";
 import type { ProblemError } from "../problem-error.ts";
 import type { LatestSelection } from "./latest-selection.ts";
@@ -28,7 +29,7 @@ export async function awaitLoad<Snapshot extends SubscriptionState>(
   sourceOf: () => Source,
 ): Promise<Snapshot> {
   let stopListening: (() => void) | undefined;
-  let timer: ReturnType<typeof setInterval> | undefined;
+  let cancelTimer: (() => void) | undefined;
   let wait: ReturnType<typeof waitForRemainder> | undefined;
   try {
     return await new Promise<Snapshot>((resolve, reject) => {
@@ -45,16 +46,18 @@ export async function awaitLoad<Snapshot extends SubscriptionState>(
       };
       wait = waitForRemainder({ check, fail });
       let waitedMs = 0;
-      timer = setInterval(() => {
+      const onTimeout = () => {
         const snapshot = store.getSnapshot();
         waitedMs += WAIT_MS;
         const isDownloading = snapshot.staleReason === "loading" && snapshot.error === null;
         if (!isDownloading || waitedMs >= DOWNLOAD_MAX_MS) reject(timeoutOf(snapshot, waitedMs));
-      }, WAIT_MS);
+        else cancelTimer = setRunningTimeout(onTimeout, WAIT_MS);
+      };
+      cancelTimer = setRunningTimeout(onTimeout, WAIT_MS);
       stopListening = store.subscribe(check);
     });
   } finally {
-    clearInterval(timer);
+    cancelTimer?.();
     wait?.stop();
     stopListening?.();
   }

@@ -241,7 +241,7 @@ test("read() returns the server's value, and outlasts transient errors for 40 s"
   ]);
   const [late, startMs] = [outcomeOf(read("k")), Date.now()];
   for (; !late.error && requests.length < 100; await tick(1_000)) await request().reject(busy);
-  expect([late.error, Math.ceil((Date.now() - startMs) / 10_000)]).toEqual([busy, 4]);
+  expect([late.error, Math.floor((Date.now() - startMs) / 10_000)]).toEqual([busy, 4]);
 });
 
 test("load() waits until the store is current or behind a transaction, and then leaves (PW11)", async () => {

@@ -1,3 +1,4 @@
+import { RetryPeriod } from "@vitrine/core/running-time";
 import { Backoff } from "../backoff.ts";
 import type { ConsumerRecord, DecodeOptions, Problem, RecordsClient } from "../browser-types.ts";
 import { WAIT_MS } from "./write-model.ts";
@@ -19,16 +20,15 @@ export async function readKey<Value>(
 ): Promise<ConsumerRecord<Value> | undefined> {
   const options = { filter: { key }, valueFormat };
   const backoff = new Backoff(Math.random);
-  const endMs = performance.now() + WAIT_MS;
+  const period = new RetryPeriod(WAIT_MS);
   for (;;)
     try {
       const { records } = await client.latest<Value>(topic, options);
       return records.find((record) => record.key === key);
     } catch (error) {
-      const delayMs = backoff.nextMs();
       const isTransient = (error as { readonly problem?: Problem }).problem?.retriable === true;
-      if (!isTransient || performance.now() + delayMs >= endMs) throw error;
-      await new Promise((resolve) => setTimeout(resolve, delayMs));
+      if (!isTransient || !period.allowsRetry()) throw error;
+      await new Promise((resolve) => setTimeout(resolve, backoff.nextMs()));
       if (isWanted?.() === false) throw error;
     }
 }

@@ -2,6 +2,7 @@
  * The writes of one client to one topic, whichever store made them. It keeps a `KeyWrites` for each key that has
  * pending writes, performs their requests, and tells the stores what to show.
  */
+import { runningMs } from "@vitrine/core/running-time";
 import type { ProducerRecord, RecordsClient } from "../browser-types.ts";
 import { activityOf, type ClientActivity, DEFERRED, WITH_SCHEMA } from "../client-activity.ts";
 import { definedFields } from "../defined-fields.ts";
@@ -104,7 +105,7 @@ export class TopicWrites {
     pending.origins.add(origin);
     pending.hasSchema = origin.hasSchema;
     const result = new Promise<WriteResult>((resolve, reject) => {
-      const times = { startMs: performance.now(), userNumber: this.#userNumberOf(origin) };
+      const times = { startMs: runningMs(), userNumber: this.#userNumberOf(origin) };
       const attempt = pending.machine.add({ call, origin, ...times, resolve, reject, losses: 0, sharersMax: Infinity });
       if (attempt) void this.#perform(pending.machine, attempt);
     });
@@ -146,7 +147,7 @@ export class TopicWrites {
     for (const key of this.#areAllDue ? this.#keys.keys() : this.#dueKeys) {
       const pending = this.#keys.get(key);
       if (!pending) continue;
-      for (const attempt of pending.machine.step(performance.now())) void this.#perform(pending.machine, attempt);
+      for (const attempt of pending.machine.step(runningMs())) void this.#perform(pending.machine, attempt);
       this.#publishIfChanged(key, pending);
     }
     if (this.#keys.size === 0) this.#host.onDone();
@@ -224,7 +225,7 @@ export class TopicWrites {
     const request = attempt.state.name === "sent" ? this.#produce(attempt) : this.#read(machine, attempt);
     const response = await request.catch((error: unknown): Response => ({ type: "error", error }));
     this.#abandonEarlierUser();
-    machine.onResponse(attempt, response, performance.now(), Math.random());
+    machine.onResponse(attempt, response, runningMs(), Math.random());
     this.wake(attempt.key);
     // A current store retries when the next record arrives, because at any other moment a busy writer's next record is
     // already on its way, and the retry would lose. The other stores get no records, and need a timer.

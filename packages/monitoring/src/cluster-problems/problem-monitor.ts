@@ -65,6 +65,8 @@ const FIRST_READ_MS = 2_000;
 const PIPELINE_AGE_MAX_MS = 15_000;
 /** Applies to changes without an event, such as a group that was seen running. */
 const SAVE_INTERVAL_MS = 3_000;
+/** A shorter pause of this process is within what the rules tolerate. */
+const LONG_PAUSE_MS = 10_000;
 const PAUSED: GroupAlarm = { status: "paused", level: "ok", topic: "", partitions: [] };
 
 export class ProblemMonitor implements ProblemSource {
@@ -96,6 +98,8 @@ export class ProblemMonitor implements ProblemSource {
   /** The health that the listed problems describe. Null before the first evaluation, and during one. */
   #evaluatedHealth: string | null = null;
   #evaluatedMs = -Infinity;
+  /** The total of the pauses of this process at the last evaluation. */
+  #pausedMs = 0;
   #round = 0;
   #dueMs = 0;
   #watchers = 0;
@@ -189,7 +193,10 @@ export class ProblemMonitor implements ProblemSource {
     live.refresh();
     const health = healthOutline(live);
     const [startMs, nowMs] = [performance.now(), Date.now()];
-    if (isInFuture(this.#evaluatedMs, nowMs)) this.#restartRules();
+    const pauseMs = live.wakeUps.pausedMs() - this.#pausedMs;
+    this.#pausedMs += pauseMs;
+    this.#tracker.postpone(pauseMs);
+    if (isInFuture(this.#evaluatedMs, nowMs) || (pauseMs >= LONG_PAUSE_MS && this.#round > 0)) this.#restartRules();
     this.#evaluatedMs = nowMs;
     const findings = live.errors.run("view", "the problems", () => [...this.#findings(nowMs)]) ?? [
       unknown("error", "The problems cannot be evaluated", "See the server's log, and report the error."),
@@ -244,7 +251,10 @@ export class ProblemMonitor implements ProblemSource {
     this.#exits.restore(dismissedExits);
   }
 
-  /** The clock has been set back. The rules that measure durations begin again, with what a restart retains (PB112). */
+  /**
+   * The clock has been set back, or this process has been paused. The rules that measure durations begin again, with
+   * what a restart retains (PB112).
+   */
   #restartRules(): void {
     const saved = this.#state(this.#evaluatedMs);
     this.#groups = new GroupRules();

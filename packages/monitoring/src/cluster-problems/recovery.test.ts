@@ -74,3 +74,39 @@ test("PB112: a wait that began before the clock was set back becomes a stall", (
   vi.setSystemTime(Date.now() - 10 * 86_400_000);
   expect(pass(90)).toEqual(["warning group-stalled"]);
 });
+
+/** The machine sleeps for an hour. Linux stops the monotonic clock meanwhile, but macOS and SIGSTOP do not. */
+const SLEEPS: [string, () => unknown][] = [
+  ["both clocks", () => vi.advanceTimersByTime(3_600_000)],
+  ["the wall clock", () => vi.setSystemTime(Date.now() + 3_600_000)],
+];
+
+test.each(SLEEPS)("PB7: after a sleep that moves %s, only a lasting lack of a quorum is reported", (_name, sleep) => {
+  const { engine, live, pass, titles } = scene();
+  live.wakeUps.start();
+  const titlesWithoutQuorum = (seconds: number) => {
+    engine.quorum = false;
+    pass(seconds);
+    const listed = titles();
+    engine.quorum = true;
+    pass(20);
+    return listed;
+  };
+  pass(20);
+  sleep();
+  expect(titlesWithoutQuorum(4)).toEqual([]);
+  expect(titlesWithoutQuorum(4)).toContain("No controller quorum");
+  sleep();
+  expect(titlesWithoutQuorum(8)).toContain("No controller quorum");
+});
+
+test.each(SLEEPS)("PB112: a sleep that moves %s does not turn a wait into a stall", (_name, sleep) => {
+  const { live, pass, join } = scene();
+  live.wakeUps.start();
+  const group = join("g");
+  pass(20, (end) => group.commit(end, end));
+  pass(3);
+  sleep();
+  for (let second = 0; second < 20; second++) expect(pass(1)).toEqual([]);
+  expect(pass(90)).toEqual(["warning group-stalled"]);
+});

@@ -38,6 +38,7 @@ import type { LiveSource, ProblemSource } from "./source.ts";
 import { topicRates, TopicRows } from "./topics/topic-rows.ts";
 import { TransactionRows } from "./producers/transaction-rows.ts";
 import { everySecond } from "./every-second.ts";
+import { WakeUps } from "./wake-ups.ts";
 import { Disruptions } from "./nodes/disruptions.ts";
 import { ClientErrorRows } from "./nodes/client-error-rows.ts";
 
@@ -81,6 +82,7 @@ export class LiveCluster implements LiveSource {
   readonly #failovers: FailoverTracker;
   readonly #discards: DiscardEvents;
   readonly #processes = new ProcessStates();
+  readonly wakeUps = new WakeUps();
   readonly #quorumWatch = new QuorumWatch();
   readonly #nowMs: () => number;
   readonly #listeners = new Set<() => void>();
@@ -107,9 +109,10 @@ export class LiveCluster implements LiveSource {
     const voters = options.voters ?? (() => nodes.controllers());
     const hasQuorum = (nowMs: number) =>
       this.#quorumWatch.evaluate(
-        nowMs,
+        nowMs - this.wakeUps.pausedMs(),
         engine.hasQuorum() || engine.isQuorumUnknown?.() === true,
         voters().map((id) => nodes.stateOf(id)),
+        this.wakeUps.awakeMs,
       );
     const onlyLedBy = this.#isResting ? engine.selfId : null;
     this.#metadata = new MetadataRows({ engine, partitions, nodes, hasQuorum, onlyLedBy });
@@ -227,6 +230,7 @@ export class LiveCluster implements LiveSource {
     if (this.#stop !== null) return;
     const stopEngine = this.engine.onMetadata(() => this.#pacer.applySoon());
     const offsetMs = this.selfId === null ? GATEWAY_OFFSET_MS : 0;
+    if (ticks) this.wakeUps.start();
     const stopTimer = ticks ? everySecond(() => this.second(), offsetMs) : undefined;
     this.#stop = () => {
       stopEngine();
@@ -312,6 +316,7 @@ export class LiveCluster implements LiveSource {
 
   /** Updates rates, totals, chart samples and the health status, whose message includes elapsed times. */
   second(): void {
+    this.wakeUps.pausedMs();
     this.partitions.second();
     const nowMs = this.#nowMs();
     // A lost quorum causes no metadata change, so it must be polled for.

@@ -2,6 +2,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { type Cursor, formatCursor, mergeCursor, parseCursor, type ReadReply } from "@vitrine/api";
 import { ownValue } from "@vitrine/core";
+import { RetryPeriod } from "@vitrine/core/running-time";
 import type { CallOptions } from "@vitrine/live-client";
 import { ApiError, type ClusterApi, RETRY_FOR_MS, retrying, topicPath } from "@vitrine/app-server/cluster-api";
 import { CommandError } from "@vitrine/app-server/command-error";
@@ -39,7 +40,7 @@ export async function readPartitions(
   let firstOffset = /^\d+$/.test(start.offset ?? "") ? Number(start.offset) : -1;
   let text = await read("GET", "", { query: { ...start, ...printer.query, partitions, clamp: true } });
   let cursor: Cursor = new Map();
-  let stalledSinceMs: number | null = null;
+  const stall = new RetryPeriod(RETRY_FOR_MS);
   for (let round = 1; ; round++) {
     const { reply, records } = parseReply<ReadReply>(text, isDecoded);
     reportGaps(topic, reply, cursor, ends !== null);
@@ -55,12 +56,10 @@ export async function readPartitions(
     if (printer.isDone || open.length === 0) return;
 
     const failed = reply.unavailable?.find(({ partition }) => open.includes(partition))?.problem;
-    if (failed === undefined) stalledSinceMs = null;
+    if (failed === undefined) stall.reset();
     else if (records.length === 0) {
-      if (!failed.retriable || performance.now() - (stalledSinceMs ?? Infinity) > RETRY_FOR_MS)
-        throw new ApiError(failed);
-      if (stalledSinceMs === null) warnOfRetry(new ApiError(failed));
-      stalledSinceMs ??= performance.now();
+      if (failed.retriable && !stall.hasStarted) warnOfRetry(new ApiError(failed));
+      if (!failed.retriable || !stall.allowsRetry()) throw new ApiError(failed);
       await delay(UNAVAILABLE_PAUSE_MS, undefined, { signal });
     }
 

@@ -1,5 +1,6 @@
 /** Creates and removes the demo pipeline. Every step can be repeated, so both actions can resume after a failure. */
 import type { GroupLagReply, QueueDetail, TopicDetail } from "@vitrine/api";
+import { RetryPeriod } from "@vitrine/core/running-time";
 import { ProblemError } from "@vitrine/live-client";
 import { liveHttp } from "../../rest/http.ts";
 import { explain } from "../../rest/problem-error.ts";
@@ -180,12 +181,12 @@ function hasStatus(error: unknown, statuses: readonly number[]): boolean {
 }
 
 async function retrying(statuses: readonly number[], request: () => Promise<unknown>): Promise<unknown> {
-  const deadlineMs = performance.now() + RETRY_FOR_MS;
+  const period = new RetryPeriod(RETRY_FOR_MS);
   for (;;) {
     try {
       return await request();
     } catch (error) {
-      if (!hasStatus(error, statuses) || performance.now() > deadlineMs) throw error;
+      if (!hasStatus(error, statuses) || !period.allowsRetry()) throw error;
       await new Promise((resume) => setTimeout(resume, RETRY_BACKOFF_MS));
     }
   }

@@ -117,6 +117,11 @@ export class ProblemTracker {
     return events;
   }
 
+  /** A pause of this process does not count towards the pending times (PB112). */
+  postpone(pauseMs: number): void {
+    if (pauseMs > 0) for (const entry of this.#entries.values()) entry.foundMs += pauseMs;
+  }
+
   find(id: string, viewer: Visibility | undefined): Finding | undefined {
     return this.#entries.values().find((entry) => entry.id === id && isShown(entry.finding, viewer))?.finding;
   }

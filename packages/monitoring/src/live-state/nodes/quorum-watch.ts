@@ -19,7 +19,8 @@ export class QuorumWatch {
   #silentSinceMs: number | null = Number.NEGATIVE_INFINITY;
   #hasQuorum = false;
 
-  evaluate(nowMs: number, isReachable: boolean, voters: readonly (NodeState | null)[]): boolean {
+  /** `nowMs` omits the pauses of this process, and `awakeMs` is the time since the last one. */
+  evaluate(nowMs: number, isReachable: boolean, voters: readonly (NodeState | null)[], awakeMs: number): boolean {
     if (isReachable) this.#silentSinceMs = null;
     else this.#silentSinceMs ??= nowMs;
     const majority = Math.floor(voters.length / 2) + 1;
@@ -27,7 +28,9 @@ export class QuorumWatch {
     const awaitsTimeout =
       voters.some((state) => state === "frozen" || state === "isolated") &&
       voters.filter((state) => state === "online").length >= majority;
-    const electionMs = awaitsTimeout ? ELECTION_AFTER_TIMEOUT_MS : ELECTION_MS;
+    // Voters that have slept with this process all find their timeouts expired, and their first round is often split.
+    const followsPause = awakeMs - (nowMs - (this.#silentSinceMs ?? nowMs)) < ELECTION_AFTER_TIMEOUT_MS;
+    const electionMs = awaitsTimeout || followsPause ? ELECTION_AFTER_TIMEOUT_MS : ELECTION_MS;
     // A quorum that was reported as lost returns only with a contact.
     const isElecting = this.#hasQuorum && nowMs - (this.#silentSinceMs ?? nowMs) < electionMs;
     const lacksMajority = unreachable > 0 && voters.length - unreachable < majority;
