@@ -4,6 +4,7 @@ import {
   around,
   countingTokens,
   problem,
+  reconnect,
   recordsFrame,
   request,
   requests,
@@ -268,4 +269,17 @@ describe("a watched table", () => {
     await request().reject(problem(401));
     expect(onError.mock.calls).toEqual([[problem(401)]]);
   });
+});
+
+test.each([
+  [["replaces"], "m-2"],
+  [[], undefined],
+])("with the features %j, a member that joins again replaces %s", async (features, replaces) => {
+  connect(URL_A).joinGroup("g", "a", () => {});
+  await socket().welcome({ features });
+  expect(socket().take()[0]).not.toHaveProperty("replaces");
+  for (const member_id of ["m-1", "m-2"])
+    await socket().emit({ t: "assigned", id: 1, member_id, generation: 1, partitions: { a: [0] } });
+  await reconnect({ features });
+  expect(socket().take()[0]!["replaces"]).toBe(replaces);
 });

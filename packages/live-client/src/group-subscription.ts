@@ -27,16 +27,19 @@ class GroupSubscription extends Subscription<GroupRequest, GroupHandlers> {
   #ackTimer: ReturnType<typeof setTimeout> | null = null;
   /** Until the server has accepted it, an error is about the subscription itself. */
   #isConfirmed = false;
+  /** After a restart of the server, the group would wait for this member until its session expires. */
+  #memberId: string | undefined;
 
   subFrame(id: SubId): ClientFrame {
     this.processed.clear();
     this.#stopTimer();
     this.#isConfirmed = false;
     const { group, member, assignor, commit, from, graceMs, temporary } = this.request;
+    const replaces = this.channel.offers?.("replaces") ? this.#memberId : undefined;
     return {
       ...this.restart(id),
       group,
-      ...definedFields({ member, assignor, commit, from, grace_ms: graceMs, temporary }),
+      ...definedFields({ member, replaces, assignor, commit, from, grace_ms: graceMs, temporary }),
     };
   }
 
@@ -60,6 +63,7 @@ class GroupSubscription extends Subscription<GroupRequest, GroupHandlers> {
         return this.onCaughtUp(this.topicOf(frame));
       case "assigned": {
         const { generation, member_id: memberId } = frame;
+        this.#memberId = memberId;
         const partitions = objectOf(Object.entries(frame.partitions));
         this.learnTopicIds(frame.topic_ids);
         this.queue.add(() => this.handlers.assigned?.({ partitions, generation, memberId }));

@@ -24,6 +24,13 @@ export const SubGroupFrame = Type.Object(
           "the same partitions without a rebalance",
       }),
     ),
+    replaces: Type.Optional(
+      Type.String({
+        minLength: 1,
+        maxLength: 1_000,
+        description: "the member_id of this client's previous subscription, which is removed if it cannot be resumed",
+      }),
+    ),
     assignor: Type.Optional(AssignorSchema),
     commit: Type.Optional(CommitModeSchema),
     from: Type.Optional(StartSchema),

@@ -4,10 +4,14 @@
  */
 import type { SubGroupFrame } from "@vitrine/api";
 import { type Principal, principalText } from "@vitrine/core";
+import { Admin, retry } from "@vitrine/kafka-client";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import type { SharedLimit } from "../access/shared-limit.ts";
 import { leaveAll } from "../groups/hosted-member.ts";
 import { GroupMembership } from "./group-membership.ts";
+
+/** The default session timeout, after which the coordinator removes a lost member itself. */
+const REMOVAL_MS = 45_000;
 
 export class GroupMemberships {
   readonly #limit: SharedLimit;
@@ -42,7 +46,23 @@ export class GroupMemberships {
       release();
     });
     this.#memberships.set(created, { owner, session });
+    this.#removeReplaced(engine, frame);
     return created;
+  }
+
+  /**
+   * A Kafka consumer outlives a restart of its cluster, and continues under its member id. A hosted member ends with
+   * its process, often without a chance to leave, and the coordinator restores it with the group. Its successor's join
+   * would then wait for it until its session expires (HM10).
+   */
+  #removeReplaced(engine: Engine, { group, member, replaces }: SubGroupFrame): void {
+    // The coordinator replaces a static member by its name.
+    if (replaces === undefined || member !== undefined) return;
+    // One that is still hosted here would only join again.
+    if (this.#memberships.keys().some(({ memberId }) => memberId === replaces)) return;
+    const lost = [{ memberId: replaces, instanceId: null }];
+    const remove = () => new Admin(engine).removeGroupMembers(group, lost, "its client has joined again");
+    retry(remove, { timeoutMs: REMOVAL_MS, backoffMs: 100 }).catch(() => {});
   }
 
   closeAll(reason: string): Promise<void> {

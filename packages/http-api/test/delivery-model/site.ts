@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, onTestFinished, vi } from "vitest";
 import type { OffsetsByTopic } from "@vitrine/api";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { LiveCluster } from "@vitrine/monitoring/live-state";
 import { startBroker } from "../../../connect/test/one-broker.ts";
 import { liveServer } from "../live-server.ts";
@@ -16,7 +17,7 @@ export const eventually = <Result>(check: () => Result | Promise<Result>) =>
   vi.waitFor(check, { interval: 10, timeout: 30_000 });
 
 /** A real broker and an HTTP server in this process. They end with the test. */
-export async function startSite(): Promise<Site> {
+export async function startSite(): Promise<Site & { engine(): Engine }> {
   let node = await startBroker({ "log.cleaner.backoff.ms": "20", "offsets.topic.num.partitions": "1" });
   let runs = 0;
   const serve = () =>
@@ -28,6 +29,7 @@ export async function startSite(): Promise<Site> {
   });
   return {
     port: () => server.port,
+    engine: () => node.engine,
     async restart(includesBroker) {
       await server.close();
       if (includesBroker) node = await node.restart();

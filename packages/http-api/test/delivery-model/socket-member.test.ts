@@ -1,4 +1,5 @@
 /** Sequences of a WebSocket member that the model reaches only with the right timing. */
+import { Admin, Consumer } from "@vitrine/kafka-client";
 import { connect } from "@vitrine/live-client/browser";
 import { expect, onTestFinished, test } from "vitest";
 import { TestSocket } from "../live-server.ts";
@@ -48,5 +49,21 @@ test("HM3 the client acknowledges deleted records, which a rebalance would wait 
   await eventually(async () => {
     await topic.loadCommitted(group);
     expect(group.committed.get(topic.logs[0]!)).toBe(3);
+  });
+});
+
+test("HM10 a member that replaces a lost one does not wait for its session to expire", async () => {
+  const { site, topic, socket, sub } = await startMember();
+  // The lost member neither leaves nor takes part in a rebalance.
+  const lost = new Consumer(site.engine(), { groupId: "lost" });
+  onTestFinished(() => lost.close());
+  await new Promise((onAssigned) =>
+    lost.subscribe([topic.name], { onAssigned, onRevoked: () => new Promise(() => {}) }),
+  );
+  const replaces = lost.groupMetadata().memberId;
+  socket.send({ ...sub, id: 2, group: "lost", member: undefined, replaces });
+  await eventually(async () => {
+    const { members } = await new Admin(site.engine()).describeGroup("lost");
+    expect(members.map(({ memberId }) => memberId === replaces)).toEqual([false]);
   });
 });

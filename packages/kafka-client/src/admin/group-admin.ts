@@ -43,7 +43,11 @@ export class GroupAdmin {
   }
 
   /** Removes members of a classic group. Members that have already left are ignored, and live ones rejoin. */
-  removeGroupMembers(groupId: string, members: readonly MemberDescription[], reason: string) {
+  removeGroupMembers(
+    groupId: string,
+    members: readonly Pick<MemberDescription, "memberId" | "instanceId">[],
+    reason: string,
+  ) {
     return groups.removeGroupMembers(this.engine, groupId, members, reason);
   }
 
