@@ -125,3 +125,9 @@ test.each([
 test.each(["", "topic:", "partition:orders", "partition:orders/x", "group:"])("%j is an unknown view", (name) => {
   expect(parseView(name)).toBeNull();
 });
+
+test("the whole topic id may be appended to a cursor that has its prefix, but no other id", () => {
+  const id = "dW5kX2T7SlqN0bYcZ4hPRg";
+  expect(parseCursor(`0:1,1:2@3~dW5kX2~${id}`)).toEqual(parseCursor(`0:1,1:2@3~${id}`));
+  expect(parseCursor(`0:1~other1~${id}`)).toBeNull();
+});

@@ -130,7 +130,7 @@ test("a multi-topic subscription reports which topic was recreated", async () =>
     from: 5,
     to: 0,
     reason: "topic_recreated",
-    next: "0:0",
+    next: `0:0${engine.mark("fresh")}`,
     topic_id: engine.topic("fresh")!.topicId,
   });
   await line.next("caught_up", (frame) => frame["topic"] === "fresh");
@@ -139,6 +139,24 @@ test("a multi-topic subscription reports which topic was recreated", async () =>
     seen.flatMap((frame) => (frame["r"] as { o: number }[]).map(({ o }) => `${String(frame["topic"])}/${o}`)).sort(),
   ).toEqual([...all.map((o) => `fresh/${o}`), "steady/1"]);
   line.close();
+});
+
+test.each(["records", "caught_up"])("resuming at the next of a %s frame finds a recreated topic", async (type) => {
+  const name = `resumed-${type}`;
+  engine.create(name);
+  await produce(server, name, ["old", "old"]);
+  const first = await TestSocket.ready(server.port);
+  first.send({ t: "sub", id: 1, topics: [name], from: "earliest" });
+  const from = (await first.next(type))["next"];
+  first.close();
+  await h.send("DELETE", `/topics/${name}`);
+  engine.create(name);
+  await produce(server, name, all);
+  const second = await TestSocket.ready(server.port);
+  second.send({ t: "sub", id: 1, topics: [name], from });
+  expect(await second.next("gap")).toMatchObject({ from: 2, to: 0, reason: "topic_recreated" });
+  expect(await second.next("records")).toMatchObject({ r: all.map((o) => ({ o })) });
+  second.close();
 });
 
 test("an open tail continues in the recreated topic", async () => {
@@ -152,7 +170,7 @@ test("an open tail continues in the recreated topic", async () => {
   const { topicId } = engine.topic("open")!;
   expect(await line.next("gap")).toMatchObject({ p: 0, from: 3, to: 0, reason: "topic_recreated", topic_id: topicId });
   await produce(server, "open", [4]);
-  expect(await line.next("records")).toMatchObject({ p: 0, next: "0:1@0" });
+  expect(await line.next("records")).toMatchObject({ p: 0, next: `0:1@0${engine.mark("open")}` });
   line.close();
 });
 

@@ -51,7 +51,8 @@ export function parseCursor(text: string): Cursor | null {
 export function splitTopic(text: string): { readonly text: string | null; readonly topic?: string } {
   const at = text.indexOf("~");
   if (at < 0) return { text };
-  const topic = text.slice(at + 1);
+  // A program may append the whole topic id to a `next` that already ends with its prefix.
+  const topic = text.slice(at + 1).replace(/^([\w-]{6})~(?=\1[\w-])/, "");
   return ID.test(topic) ? { text: text.slice(0, at), topic } : { text: null };
 }
 

@@ -8,6 +8,7 @@ import type { SessionHost } from "./session.ts";
 const SUB = { t: "sub", id: 1, topics: [TOPIC], from: "earliest" };
 const wire = (o: number) => ({ o, ts: 9, k: null, v: 1 });
 const RECORD_CHARS = JSON.stringify(wire(0)).length;
+const cursorAt = (position: string): unknown => expect.stringMatching(`^${position}~[\\w-]{6}$`);
 const credit = (amounts: object) => ({ t: "credit", id: 1, ...amounts });
 
 describe.each(["its own consumer", "the shared tail"])("a subscription that reads from %s", (source) => {
@@ -29,12 +30,12 @@ describe.each(["its own consumer", "the shared tail"])("a subscription that read
   test("gets exactly its record credit, with the position and lag after each frame", async () => {
     const { client, frames, messages } = await subscribe({ credit: { records: 2, bytes: 9_999 } }, 3);
     const head = { t: "records", id: 1, p: 0, hw: 3 };
-    expect(frames).toEqual([{ ...head, r: [wire(0), wire(1)], next: "0:2@0", lag: 1 }]);
+    expect(frames).toEqual([{ ...head, r: [wire(0), wire(1)], next: cursorAt("0:2@0"), lag: 1 }]);
     expect(JSON.parse(messages[0]!)).toEqual(frames[0]);
     expect(await client.send(credit({ bytes: 1 }))).toEqual([]);
     expect(await client.send(credit({ records: 5 }))).toEqual([
-      { ...head, r: [wire(2)], next: "0:3@0", lag: 0 },
-      { t: "caught_up", id: 1, next: "0:3@0" },
+      { ...head, r: [wire(2)], next: cursorAt("0:3@0"), lag: 0 },
+      { t: "caught_up", id: 1, next: cursorAt("0:3@0") },
     ]);
   });
 
@@ -102,7 +103,7 @@ describe.each(["its own consumer", "the shared tail"])("a subscription that read
 
   test("gets a sample at its rate, and a gap from the first skipped record", async () => {
     const { frames, write } = await subscribe({ mode: "sample", max_rate: 8 }, 5);
-    expect(frames[0]).toEqual({ t: "gap", id: 1, p: 0, from: 2, to: 5, reason: "sampled", next: "0:5@0" });
+    expect(frames[0]).toEqual({ t: "gap", id: 1, p: 0, from: 2, to: 5, reason: "sampled", next: cursorAt("0:5@0") });
     expect(recordsOf(frames)).toEqual(["0:0", "0:1"]);
     await advance(125);
     expect(typesOf(await write(1))).toEqual(["records", "caught_up"]);
@@ -117,7 +118,7 @@ describe.each(["its own consumer", "the shared tail"])("a subscription that read
     await advance(999);
     expect(typesOf(await write(1))).not.toContain("records");
     await advance(1);
-    expect((await write(1))[0]).toMatchObject({ t: "records", r: [], next: "0:4@0" });
+    expect((await write(1))[0]).toMatchObject({ t: "records", r: [], next: cursorAt("0:4@0") });
   });
 
   test("gets the gen of its last seek in every frame, and the log start once records were deleted", async () => {

@@ -131,7 +131,7 @@ export class RecordPump implements Transport {
     this.#maxWaitMs = window.frame.max_wait_ms ?? null;
     this.#hasVersions = window.frame.versions === true;
     this.#head = frameHead(window.frame, topic);
-    this.#variant = `${this.#head}${this.#hasVersions}`;
+    this.#variant = `${this.#head}${this.#hasVersions}${"group" in window.frame}`;
   }
 
   /** Later frames carry `gen`, the client's number for this seek. */
@@ -308,11 +308,24 @@ export class RecordPump implements Transport {
 
   #recordsFrame(event: RecordsEvent, list: string, next: Position): string {
     const logStart = event.logStart > 0 ? `,"log_start":${event.logStart}` : "";
-    return `{"t":"records",${this.#head}"p":${event.partition},"r":[${list}],${progressFields(event, next)}${logStart}${this.#gen}}`;
+    return `{"t":"records",${this.#head}"p":${event.partition},"r":[${list}],${progressFields(event, this.#withTopic(next))}${logStart}${this.#gen}}`;
   }
 
   #sendGap(gap: Gap): void {
-    this.#window.socket.send(`{"t":"gap",${this.#head}${gapFields(gap, this.tail.topicId)}${this.#gen}}`);
+    const fields = gapFields({ ...gap, next: this.#withTopic(gap.next) }, this.tail.topicId);
+    this.#window.socket.send(`{"t":"gap",${this.#head}${fields}${this.#gen}}`);
+  }
+
+  /**
+   * The id for `next`. Without it, a client that resumes there would skip the first records of a recreated topic. A
+   * group member resumes at its committed offsets instead.
+   */
+  #cursorTopicId(): string {
+    return "group" in this.#window.frame ? "" : this.tail.topicId;
+  }
+
+  #withTopic(next: Position): Position {
+    return { topic: this.#cursorTopicId(), ...next };
   }
 
   #sendOther(event: Exclude<TailEvent, RecordsEvent>): void {
@@ -328,10 +341,12 @@ export class RecordPump implements Transport {
 
   #takeCaughtUp(): string {
     this.tail.take();
+    const topicId = this.#cursorTopicId();
+    const cursorOf = (positions: Positions) => CURSORS.of(positions, topicId, () => formatCursor(positions, topicId));
     return CAUGHT_UP_FRAMES.of(
       this.tail.positions(),
       this.#variant,
-      (positions) => `{"t":"caught_up",${this.#head}"next":"${CURSORS.of(positions, "", formatCursor)}"${this.#gen}}`,
+      (positions) => `{"t":"caught_up",${this.#head}"next":"${cursorOf(positions)}"${this.#gen}}`,
     );
   }
 }
