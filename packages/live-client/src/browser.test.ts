@@ -134,7 +134,7 @@ test("renewToken() reconnects, and resets the subscriptions if it fails (PC8)", 
 test("renewToken() does nothing without a token, and close() stops the batches that have arrived", async () => {
   const client = connect(URL_A);
   const onRecords = vi.fn(() => client.close());
-  client.subscribe("a", onRecords, { partitions: [0] });
+  client.subscribe("a", onRecords, { partitions: [0], onGap() {} });
   await client.renewToken();
   await socket().welcome();
   await socket().emit(
@@ -283,3 +283,28 @@ test.each([
   await reconnect({ features });
   expect(socket().take()[0]!["replaces"]).toBe(replaces);
 });
+
+test.each(["retention", "not_searched", "truncated", "topic_recreated"])(
+  "a gap of the reason %s ends a subscription without onGap, before the records behind it (PC19)",
+  async (reason) => {
+    const client = connect(URL_A);
+    const readers = [{}, { onGap() {} }].map((options) => {
+      const seen: unknown[] = [];
+      const onRecords = (records: readonly { offset: number }[]) =>
+        void seen.push(...records.map(({ offset }) => offset));
+      return {
+        seen,
+        subscription: client.subscribe("a", onRecords, { ...options, onError: ({ type }) => seen.push(type) }),
+      };
+    });
+    await socket().welcome();
+    for (const id of [1, 2]) {
+      const gap = { t: "gap", id, p: 0, from: 1, to: 5, reason, next: "0:5" };
+      await socket().emit({ t: "subbed", id, start: "0:0" }, recordsFrame(id, [0]), gap, recordsFrame(id, [5]));
+    }
+    expect(readers.map(({ seen, subscription }) => [...seen, subscription.cursor()])).toEqual([
+      [0, "/problems/unhandled-gap", "0:1"],
+      [0, 5, "0:6"],
+    ]);
+  },
+);

@@ -1,4 +1,5 @@
 import { httpProblem, type Problem } from "@vitrine/api";
+import type { Gap } from "./browser-types.ts";
 
 /** A failed request. Its problem document gives the reason and whether a retry is safe. */
 export class ProblemError extends Error {
@@ -73,6 +74,11 @@ export function handlerFailed(error: unknown, after: string): Problem {
     title: "Processing failed",
     detail: `a batch could not be processed: ${cause}; ${after}`,
   });
+}
+
+export function unhandledGap({ topic, partition, from, to, reason }: Gap): Problem {
+  const detail = `${topic}-${partition} has a gap from offset ${from} to ${to} (${reason}); pass onGap to continue past it`;
+  return httpProblem({ status: 0, slug: "unhandled-gap", title: "Unhandled gap", detail });
 }
 
 /** The default `onError`. */

@@ -5,6 +5,7 @@ import type {
   ConnectionStatus,
   ConnectOptions,
   ConsumerRecord,
+  Gap,
   OnRecords,
   RecordsClient,
   SubscribeOptions,
@@ -26,7 +27,7 @@ import { matchesAnyKeyForm } from "./key-forms.ts";
 import { LiveSocket } from "./live-socket.ts";
 import type { LiveStatus, RecordsEvent } from "./live-types.ts";
 import { notifyAll } from "./notify-listeners.ts";
-import { logProblem, type ProblemError } from "./problem-error.ts";
+import { logProblem, type ProblemError, unhandledGap } from "./problem-error.ts";
 import { Producer } from "./produce/producer.ts";
 import { writeOf } from "./produce-json.ts";
 import { wireFilter, wireFormat, wireFrom } from "./subscribe-options.ts";
@@ -122,7 +123,11 @@ export function openRecordsClient(address: string | undefined, given: ConnectOpt
   };
 
   const subscribe = <Value>(topics: readonly string[], onRecords: OnRecords<Value>, options: SubscribeOptions) => {
-    const { partitions, onStart, onCaughtUp, onCurrent, onGap, onReset, onError = logProblem } = options;
+    // The earlier records of a key that was just granted were never owed to the page (PC19).
+    const failAtGap = (gap: Gap): void => {
+      if (gap.reason !== "granted") subscription.fail(unhandledGap(gap));
+    };
+    const { partitions, onStart, onCaughtUp, onCurrent, onGap = failAtGap, onReset, onError = logProblem } = options;
     const observer = (options as { readonly [OBSERVER]?: Observer })[OBSERVER];
     const from = wireFrom(topics, options);
     const anyKeyForm = matchesAnyKeyForm(options.filter, from.values());

@@ -138,7 +138,8 @@ class Remainder {
     };
     this.#source = source;
     this.#unreadTopics = new Set(topics);
-    this.#subscription = client.subscribe(topics, onRecords, { ...selection, from, onCaughtUp, onError });
+    // The store's own subscription reports the gaps.
+    this.#subscription = client.subscribe(topics, onRecords, { ...selection, from, onCaughtUp, onGap() {}, onError });
   }
 
   get hasArrived(): boolean {

@@ -245,7 +245,7 @@ export abstract class RecordStore<Value, View extends object> {
       this.dropExpired?.();
     };
     const observer: Observer = { isProbe: true, logStart, retrying, missing: close };
-    const options = { ...this.#options, from: "latest", onStart, onError: close, [OBSERVER]: observer };
+    const options = { ...this.#options, from: "latest", onStart, onGap() {}, onError: close, [OBSERVER]: observer };
     const run = (isForLogStart: boolean) => {
       stop();
       const needsLogStart = isForLogStart && !activityOf(this.client).hasProgress;
