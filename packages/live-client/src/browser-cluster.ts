@@ -9,7 +9,7 @@ import { listOf, openRecordsClient, recordsHandler } from "./records-client.ts";
 import { wireFormat } from "./subscribe-options.ts";
 import { watchRows } from "./watch-rows.ts";
 import { watchTable } from "./watch-table.ts";
-import { checkOptions } from "./warnings.ts";
+import { checkOptions } from "./known-options.ts";
 
 const GROUP_HANDLERS = { onAssigned: 1, onCurrent: 1, onGap: 1, onError: 1 } as const;
 

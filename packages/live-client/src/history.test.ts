@@ -63,11 +63,11 @@ test("from release 0.3.0, the cursor follows each partition's newest record", as
   expect(await page).toMatchObject({ cursor: "0:7@1,10:26@2", earlier: null });
 });
 
-test("nothing precedes the oldest page, and the option from causes a warning", async () => {
-  const warn = vi.spyOn(console, "warn").mockReturnValue();
+test("nothing precedes the oldest page, and the option from is rejected", async () => {
   const options = { before: null, from: -5 };
-  expect(await client.history("t", options)).toMatchObject({ ...EMPTY, earlier: null });
-  expect([requests, warn.mock.calls.length]).toEqual([[], 1]);
+  expect(await client.history("t", { before: null })).toMatchObject({ ...EMPTY, earlier: null });
+  await expect(client.history("t", options)).rejects.toThrow("no option from");
+  expect(requests).toEqual([]);
 });
 
 test.each([

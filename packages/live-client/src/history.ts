@@ -9,7 +9,8 @@ import { scopeOf } from "./snapshot-scope.ts";
 import { storedJson } from "./stored-json.ts";
 import { reject, wireFilter, wireFormat } from "./subscribe-options.ts";
 import { addedFields, consumerRecordOf } from "./tail-record.ts";
-import { checkOptions, SELECTION, warnOnce } from "./warnings.ts";
+import { checkOptions, SELECTION } from "./known-options.ts";
+import { warnOnce } from "./warnings.ts";
 
 /** The server reads a long log for 10 s per request. */
 const LOADING_REQUESTS_MAX = 30;

@@ -60,6 +60,10 @@ export function noConditionalWrites(): Problem {
   return httpProblem({ status: 501, slug: "not-supported", title: "Not supported", detail });
 }
 
+export function invalidOption(detail: string): ProblemError {
+  return new ProblemError(httpProblem({ status: 422, slug: "invalid-option", title: "Invalid option", detail }));
+}
+
 export function userChanged(): Problem {
   const detail = "the user signed out or changed before the write was confirmed";
   return httpProblem({ status: 0, slug: "user-changed", title: "User changed", detail });

@@ -8,7 +8,7 @@ import { SocketQueue } from "./queues/socket-queue.ts";
 import { startWorker } from "./queues/worker.ts";
 import { Producer } from "./produce/producer.ts";
 import { envelopesJson } from "./produce-json.ts";
-import { checkOptions } from "./warnings.ts";
+import { checkOptions } from "./known-options.ts";
 
 export type { Problem, ProducedRange, ProducerRecord, Token } from "./browser-types.ts";
 export { RejectError, RetryError } from "./queues/job-errors.ts";

@@ -34,7 +34,7 @@ import { wireFilter, wireFormat, wireFrom } from "./subscribe-options.ts";
 import { consumerRecordOf } from "./tail-record.ts";
 import { TokenSource } from "./token-source.ts";
 import { WaitingSubscription } from "./waiting-subscription.ts";
-import { checkOptions, SELECTION } from "./warnings.ts";
+import { checkOptions, SELECTION } from "./known-options.ts";
 
 const HANDLERS = {
   onStart: 1,

@@ -1,12 +1,11 @@
 /**
  * Validates the options of callers, who may use plain JavaScript. A filter that is dropped would deliver everything.
  */
-import { httpProblem, parseCursor } from "@vitrine/api";
+import { parseCursor } from "@vitrine/api";
 import type { DecodeOptions, From, RecordFilter, SubscribeOptions } from "./browser-types.ts";
 import { definedFields } from "./defined-fields.ts";
 import { isDate } from "./platform.ts";
-import { ProblemError } from "./problem-error.ts";
-import { warnOnce } from "./warnings.ts";
+import { invalidOption } from "./problem-error.ts";
 
 /** The year 1973. A smaller number is more likely meant as an offset than as a time. */
 const TIME_MS_MIN = 1e11;
@@ -27,11 +26,11 @@ export function wireFilter(options: { readonly filter?: RecordFilter | undefined
   return definedFields({ key: filter.key, key_prefix: filter.keyPrefix ?? filter.key_prefix });
 }
 
-/** An unknown format is only a warning, because earlier releases ignored the option. */
+/** Throws a ProblemError. */
 export function wireFormat({ valueFormat }: DecodeOptions): "schema" | undefined {
   if (valueFormat === "schema") return valueFormat;
   if (valueFormat && valueFormat !== "auto")
-    warnOnce(`valueFormat ${String(valueFormat)} is ignored; use "auto" or "schema"`);
+    reject(`valueFormat ${String(valueFormat)} is unknown; use "auto" or "schema"`);
   return undefined;
 }
 
@@ -56,5 +55,5 @@ function positionOf(from: From | undefined): string {
 }
 
 export function reject(detail: string): never {
-  throw new ProblemError(httpProblem({ status: 422, slug: "invalid-option", title: "Invalid option", detail }));
+  throw invalidOption(detail);
 }

@@ -9,7 +9,7 @@ import { checkInteger, receiveRequest, TIMER_MS_MAX } from "./options.ts";
 import type { QueueCalls, ReceiveRequest } from "./queue-calls.ts";
 import type { Job, JobHandler, QueueWorker, WorkerOptions } from "./queue-types.ts";
 import { isTransient, isUnsupported, pause } from "./retry.ts";
-import { checkOptions } from "../warnings.ts";
+import { checkOptions } from "../known-options.ts";
 
 /** Below the idle timeouts of common proxies. */
 const WAIT_MS = 20_000;

@@ -5,7 +5,7 @@ import { awaitLoad } from "./await-load.ts";
 import { RecordList } from "./record-list.ts";
 import { RecordStore } from "./record-store.ts";
 import type { Feed, FeedStoreOptions, Loadable, Store, SubscriptionState } from "./store-types.ts";
-import { checkOptions, STORE_OPTIONS } from "../warnings.ts";
+import { checkOptions, STORE_OPTIONS } from "../known-options.ts";
 
 const KEEP_DEFAULT = 100;
 /** The default limit of `history()`. */

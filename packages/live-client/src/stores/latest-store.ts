@@ -6,7 +6,7 @@ import type { Problem, RecordsClient } from "../browser-types.ts";
 import { notifyAll } from "../notify-listeners.ts";
 import { logProblem } from "../problem-error.ts";
 import { withMatchingInitial } from "../snapshot-scope.ts";
-import { checkOptions, STORE_OPTIONS } from "../warnings.ts";
+import { checkOptions, STORE_OPTIONS } from "../known-options.ts";
 import { awaitJoin, awaitLoad } from "./await-load.ts";
 import { LatestSelection } from "./latest-selection.ts";
 import { readKey } from "./read-key.ts";

@@ -1,5 +1,5 @@
-import { expect, test, vi } from "vitest";
-import { scriptNetwork, tick, URL_A } from "../test/scripted-network.ts";
+import { expect, test } from "vitest";
+import { outcomeOf, scriptNetwork, tick, URL_A } from "../test/scripted-network.ts";
 import { type Cluster, connect, feedStore, latestStore } from "./browser.ts";
 import { openQueue, worker } from "./queues.ts";
 
@@ -7,10 +7,17 @@ scriptNetwork();
 
 const ignore = () => {};
 const url = URL_A;
+const subscribe = (client: Cluster, options: object) =>
+  new Promise((_resolve, reject) =>
+    client.subscribe("a", ignore, {
+      onError: (problem) => reject(Object.assign(new Error(), { problem })),
+      ...options,
+    }),
+  );
 
 test.each<[string, (client: Cluster, options: object) => unknown]>([
   ["connect", (_client, options) => connect(url, { faults: false, ...options })],
-  ["subscribe", (client, options) => client.subscribe("a", ignore, { onCurrent: ignore, ...options })],
+  ["subscribe", subscribe],
   ["history", (client, options) => client.history("a", { limit: 1, ...options })],
   ["latest", (client, options) => client.latest("a", { valueFormat: "schema", ...options })],
   ["produce", (client, options) => client.produce(...(["a", { value: 1 }, options] as unknown as ["a", []]))],
@@ -22,9 +29,20 @@ test.each<[string, (client: Cluster, options: object) => unknown]>([
   ["stop", (_client, options) => worker("q", ignore, { url }).stop(options)],
   ["openQueue", (_client, options) => openQueue("q", { url, ...options })],
   ["receive", (_client, options) => openQueue("q", { url }).receive({ max: 1, ...options })],
-])("%s() warns once about an unknown option (PC17)", async (name, call) => {
-  const warn = vi.spyOn(console, "warn").mockImplementation(ignore);
-  for (const toString of [1, 2]) call(connect(url), { toString, unset: undefined });
+])("%s() rejects an unknown option, unless it is undefined (PC17)", async (name, call) => {
+  const outcomeWith = (options: object) => outcomeOf(Promise.try(call, connect(url), options));
+  const [unknown, unset] = [outcomeWith({ toString: 1 }), outcomeWith({ unset: undefined })];
   await tick();
-  expect(warn.mock.calls).toEqual([[expect.stringContaining(`${name}() ignores the unknown option toString;`)]]);
+  const detail = expect.stringContaining(`${name}() has no option toString; it takes`) as unknown;
+  expect([unknown.error, unset.error]).toMatchObject([{ status: 422, detail }, undefined]);
+});
+
+test.each([
+  [{ form: "earliest" }, "did you mean from?"],
+  [{ ongap: ignore }, "did you mean onGap?"],
+  [{ valueFormat: "avro" }, 'use "auto" or "schema"'],
+])("the error for %j has the fix (PC17)", async (options, fix) => {
+  await expect(subscribe(connect(url), options)).rejects.toMatchObject({
+    problem: { detail: expect.stringContaining(fix) },
+  });
 });
