@@ -33,7 +33,7 @@ export async function waitForRecords(
       throw new CommandError(`the wait timed out after ${timeout} ms`);
     });
   if (api.warning) warn(api.warning);
-  await new RecordPrinter(topic, format, interruption()).print(parseReply(text, format.decode === true).records);
+  await new RecordPrinter(api, topic, format, interruption()).print(parseReply(text, format.decode === true).records);
 }
 
 export async function waitForGroup(

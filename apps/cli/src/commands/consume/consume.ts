@@ -23,13 +23,13 @@ export async function consume(api: ClusterApi, topic: string, options: ConsumeOp
   const start = since === undefined ? { offset: options.offset ?? from } : startAt(since);
   const partitions = options.partition?.join();
   const signal = interruption();
-  const printer = new RecordPrinter(topic, options, signal);
+  const printer = new RecordPrinter(api, topic, options, signal);
   // Fails at once on a wrong address or topic; later failures are retried.
   await api.json("GET", topicPath(topic), { signal });
   const ends = exitAtEnd ? await endOffsets(api, topic, partitions, signal) : null;
   if (process.stdout.isTTY && group === undefined && "offset" in start && start.offset === "latest" && !exitAtEnd)
     warn(`Waiting for new records in ${topic}. Use --from-beginning to include existing ones.`);
-  const plan = { api, topic, printer, isDecoded: options.decode ?? false, ends, signal };
+  const plan = { api, topic, printer, isDecoded: printer.readsDecoded, ends, signal };
   await (group === undefined ? readPartitions(plan, start, partitions) : readAsMember(plan, group, from));
 }
 

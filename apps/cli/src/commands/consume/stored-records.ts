@@ -1,0 +1,50 @@
+/** Gets the stored bytes of records that were decoded only for the filter. A read returns one form or the other. */
+import type { ReadReply } from "@vitrine/api";
+import { type ClusterApi, retrying, topicPath } from "@vitrine/app-server/cluster-api";
+import { warn } from "../run-command.ts";
+import { type ConsumedRecord, parseReply } from "./consumed-record.ts";
+
+interface Source {
+  readonly api: ClusterApi;
+  readonly topic: string;
+  readonly signal: AbortSignal;
+}
+
+const PAGE_RECORDS_MAX = 5_000;
+
+/** Maps each record to its stored form. One that has been deleted since it was read is reported, and left out. */
+export async function storedForms(
+  source: Source,
+  records: readonly ConsumedRecord[],
+): Promise<Map<ConsumedRecord, ConsumedRecord>> {
+  const forms = new Map<ConsumedRecord, ConsumedRecord>();
+  const decoded: ConsumedRecord[] = [];
+  for (const record of records) {
+    const { encoding: _encoding, schema_fault: _fault, key_schema_fault: _keyFault, ...plain } = record;
+    if (record.schema === undefined && record.keyJson === null) forms.set(record, plain);
+    else decoded.push(record);
+  }
+  for (const [partition, wanted] of Map.groupBy(decoded, (record) => record.partition)) {
+    let page = new Map<number, ConsumedRecord>();
+    let pageEnd = -1;
+    for (const record of wanted) {
+      const { offset, timestamp } = record;
+      if (offset > pageEnd) {
+        const read = await readPage(source, partition, offset, wanted.at(-1)!.offset - offset + 1);
+        page = new Map(read.map((one) => [one.offset, one]));
+        pageEnd = read.at(-1)?.offset ?? offset;
+      }
+      // A recreated topic has other records at the same offsets.
+      if (page.get(offset)?.timestamp === timestamp) forms.set(record, page.get(offset)!);
+      else warn(`Offset ${offset} of partition ${partition} was deleted before it could be printed.`);
+    }
+  }
+  return forms;
+}
+
+async function readPage({ api, topic, signal }: Source, partition: number, offset: number, count: number) {
+  const limit = Math.min(PAGE_RECORDS_MAX, count);
+  const query = { partitions: partition, offset, limit, value_format: "base64", clamp: true };
+  const text = await retrying(() => api.text("GET", `${topicPath(topic)}/records`, { query, signal }), { signal });
+  return parseReply<ReadReply>(text, false).records;
+}
