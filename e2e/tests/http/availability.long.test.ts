@@ -98,19 +98,16 @@ describe("three brokers", () => {
     await expectDeletion(cluster, "trimmed");
   });
 
-  test("the command in a retention warning ends the warning, and keeps the state", async () => {
-    const latest = () => cluster.json<{ warning?: string; records: unknown[] }>("/topics/cards/latest");
-    await cluster.fetch(
-      "/topics/cards/records",
-      json(
-        "POST",
-        [1, 2].map((value) => ({ key: "a", value })),
-      ),
-    );
+  test("the command in the error of a store's write makes it succeed, and keeps the state", async () => {
+    const client = connect(cluster.url);
+    onTestFinished(() => client.close());
+    await client.produce("cards", { key: "a", value: 1 });
+    const store = latestStore(client, "cards");
+    const message = await store.set("b", 2).then(() => "", String);
     const { run } = await commandLine(() => ({ env: { VITRINE_URL: cluster.url } }));
-    const command = /`npx vitrine (.*)`/.exec((await latest()).warning!)![1]!;
-    expect(await run(command.split(" "))).toMatchObject({ code: 0 });
-    expect(await latest()).toEqual({ records: [expect.objectContaining({ value: 2 })], end: expect.any(String) });
+    expect(await run(/`npx vitrine (.*)`/.exec(message)![1]!.split(" "))).toMatchObject({ code: 0 });
+    await store.set("b", 2);
+    expect(Object.fromEntries((await store.load()).values)).toEqual({ a: 1, b: 2 });
   });
 
   test.each([

@@ -46,9 +46,10 @@ export async function startSite(options: LiveEndpointsOptions = {}, allowedOrigi
     engine,
     headers,
     admin,
+    /** Its records do not expire, so that stores may write to it. */
     async newTopic(partitions = 1): Promise<string> {
       const name = `topic-${++topics}`;
-      await admin("PUT", `/topics/${name}`, { partitions });
+      await admin("PUT", `/topics/${name}`, { partitions, config: { "retention.ms": "-1" } });
       return name;
     },
     write: (topic: string, records: readonly object[]) => admin("POST", `/topics/${topic}/records`, records),

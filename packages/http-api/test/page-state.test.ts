@@ -1,9 +1,8 @@
 /** A page that loads a state and then follows it, on a real broker. */
 import { randomBelow, seededRandom } from "@vitrine/core";
-import { type ConsumerRecord, latestStore } from "@vitrine/live-client/browser";
-import { expect, onTestFinished, test, vi } from "vitest";
-import { until } from "./live-server.ts";
-import { startSite } from "./page-site.ts";
+import { connect, type ConsumerRecord, latestStore } from "@vitrine/live-client/browser";
+import { expect, onTestFinished, test } from "vitest";
+import { Network, startSite } from "./page-site.ts";
 
 const site = await startSite();
 const PIECES = ["a", "1", '"', "\\", "é", " ", "%", "+", "\ufffd", "\0", "😀", "null"];
@@ -67,35 +66,45 @@ test.each([0, 1, 2, 3, 4, 5])("calls that continue each other select the same ke
   expect([valuesOf(loose).slice(0, 3), loose.warning]).toEqual([[0, 1, 2], expect.stringContaining("key_match")]);
 });
 
+const WRITER = { topics: ["*"], operations: ["READ", "WRITE"] };
+const overridesOf = (topic: string) => Object.fromEntries(site.engine.topic(topic)!.config);
+
 test.each([
-  [{ "cleanup.policy": null }, "after 7 d,"],
+  [{}, "after 7 d,"],
   [{ "cleanup.policy": "compact,delete", "retention.ms": "60000" }, "after 60 s,"],
   [{ "retention.ms": "-1", "retention.bytes": "0" }, "records beyond 0 bytes"],
   [{ "retention.ms": "-1" }, undefined],
   [{ "cleanup.policy": "compact" }, undefined],
-])("the state of a topic with %j has the warning %j (LV8)", async (config, text) => {
-  const topic = await site.newTopic();
-  await site.admin("GET", `/topics/${topic}/latest`);
-  await site.admin("PATCH", `/topics/${topic}/config`, config);
-  const { warning } = await site.admin<Reply>("GET", `/topics/${topic}/latest`);
-  expect(warning).toEqual(text && expect.stringContaining(text));
+])("a store's writes to a topic with %j are rejected for %j, but no others (WP9, WB12)", async (config, text) => {
+  for (const blocksWebSockets of [false, true]) {
+    const topic = `state-${crypto.randomUUID()}`;
+    await site.admin("PUT", `/topics/${topic}`, { partitions: 1, config });
+    const { client } = await site.page(() => WRITER, { blocksWebSockets });
+    const store = latestStore(client, topic);
+    const writes = [store.set("a", 1), client.produce(topic, { key: "b", value: 2 }), store.tryUpdate("c", () => 3)];
+    const results = await Promise.allSettled(writes);
+    const problem = { status: 409, side_effects: "none", detail: expect.stringContaining(text ?? "") as unknown };
+    const ofStore = text ? { reason: { problem } } : { status: "fulfilled" };
+    expect(results).toMatchObject([ofStore, { status: "fulfilled" }, ofStore]);
+    const { records } = await client.latest(topic);
+    expect([records.length, overridesOf(topic)]).toEqual([text ? 1 : 3, config]);
+  }
 });
 
-test.each([false, true])("stores warn once about retention, with or without a load; SSE: %s (LV8)", async (isSse) => {
-  const warn = vi
-    .spyOn(console, "warn")
-    .mockImplementation(() => {})
-    .mockClear();
-  const { client } = await site.page(() => ({ topics: ["*"] }), { blocksWebSockets: isSse });
-  for (const kind of ["load", "initial", "key"]) {
-    const topic = `state-${kind}-${isSse}`;
-    const initial = kind === "initial" ? await client.latest(topic) : undefined;
-    await site.admin("PUT", `/topics/${topic}`, {});
-    const store = latestStore(client, topic, { initial, ...(kind === "key" && { filter: { key: "a" } }) });
-    onTestFinished(store.subscribe(() => {}));
-    await until(() => store.getSnapshot().status === "caught-up");
-    expect(warn.mock.calls.splice(0)).toEqual([[expect.stringContaining(`topics alter ${topic} `)]]);
-  }
+test.each([false, true])("only a store creates its topic compacted; SSE: %s (WP9)", async (blocksWebSockets) => {
+  // A page token cannot create a topic.
+  const { token } = await site.admin<{ token: string }>("POST", "/tokens", { name: `creator-${blocksWebSockets}` });
+  const network = new Network(Number(new URL(site.url).port), blocksWebSockets);
+  const client = connect(await network.listen(), { token });
+  onTestFinished(() => [client, network].forEach((one) => one.close()));
+  const [set, updated, produced] = ["set", "updated", "produced"].map((name) => `${name}-${blocksWebSockets}`);
+  await Promise.all([
+    latestStore(client, set!).set("a", 1),
+    latestStore(client, updated!).update("a", () => 1),
+    client.produce(produced!, { key: "a", value: 1 }),
+  ]);
+  const compacted = { "cleanup.policy": "compact" };
+  expect([set!, updated!, produced!].map(overridesOf)).toEqual([compacted, compacted, {}]);
 });
 
 test("a large state is compressed for a client that accepts gzip, and a single key is not", async () => {

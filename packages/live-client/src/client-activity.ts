@@ -25,12 +25,13 @@ export const DEFERRED = Symbol.for("vitrine.deferred");
 /** Marks a store's record whose value the server must encode with the topic's latest schema. */
 export const WITH_SCHEMA = Symbol.for("vitrine.withSchema");
 
+/** Marks a store's record, which must not expire (WB12). */
+export const STATE = Symbol.for("vitrine.state");
+
 /** What a subscription tells only a store. */
 export interface Observer {
   /** It needs no records, so writes do not wait for its start. */
   readonly isProbe?: boolean;
-  /** It needs the latest record of each key, so the server warns if retention deletes those. */
-  readonly isState?: boolean;
   /** The ids of the keys that the token reads, whenever the server confirms a topic. */
   keys?(topic: string, keyIds: readonly string[] | undefined): void;
   readonly logStart: (partition: number, offset: number) => void;

@@ -77,8 +77,6 @@ export interface RecordsRequest {
   readonly wantsProgress?: boolean;
   /** With `isForPage`: the filter's key also matches its quoted and decoded forms, as in `history()`. */
   readonly anyKeyForm?: boolean;
-  /** Logs a warning if retention deletes the latest records of keys. */
-  readonly isState?: boolean | undefined;
   /** With `valueFormat`: also decodes numbers and windowed keys. */
   readonly serdes?: SerdeParameters;
   readonly filter?: {

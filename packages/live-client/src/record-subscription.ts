@@ -29,7 +29,6 @@ import {
 import type { SubscriptionFrame } from "./live-connection.ts";
 import type { RecordsRequest } from "./live-types.ts";
 import { Subscription, wirePositions } from "./subscription.ts";
-import { warnOnce } from "./warnings.ts";
 
 export class RecordSubscription extends Subscription<RecordsRequest> {
   readonly afterFailure = "the cursor remains before that batch";
@@ -39,11 +38,10 @@ export class RecordSubscription extends Subscription<RecordsRequest> {
 
   /** The frame that starts the subscription on a new connection, after the last processed batch. */
   subFrame(id: SubId): ClientFrame {
-    const { partitions, isState } = this.request;
+    const { partitions } = this.request;
     this.#received = new Map(this.processed);
     this.#subFrame = {
       ...this.restart(id),
-      ...(isState && this.channel.offers?.("versions") && { check_retention: true }),
       ...(partitions === undefined ? {} : { partitions: [...partitions] }),
     };
     return this.continuation();
@@ -80,7 +78,6 @@ export class RecordSubscription extends Subscription<RecordsRequest> {
 
   /** Initializes the cursors from the start positions, and reapplies a pause. */
   #onSubbed(frame: SubbedFrame): void {
-    warnOnce(frame.warning);
     this.learnTopicIds(frame.topic_ids);
     const logStarts = new Map(this.#perTopic(frame.log_start));
     const withEarlier = new Set<string>();

@@ -18,6 +18,7 @@ import {
   OBSERVER,
   type Observer,
   type ScopeChange,
+  STATE,
   WITH_SCHEMA,
 } from "./client-activity.ts";
 import { definedFields } from "./defined-fields.ts";
@@ -135,7 +136,6 @@ export function openRecordsClient(address: string | undefined, given: ConnectOpt
       topics,
       from,
       anyKeyForm,
-      isState: observer?.isState,
       isForPage: true as const,
       wantsProgress: Boolean(onCurrent ?? options.onStaleReason),
       ...definedFields({ partitions, filter: wireFilter(options), valueFormat: wireFormat(options) }),
@@ -190,7 +190,11 @@ export function openRecordsClient(address: string | undefined, given: ConnectOpt
       checkOptions("produce", options, {});
       const write = writeOf(records);
       usedSocket();
-      return producer.write(topic, write, { isDeferred: DEFERRED in records, hasSchema: WITH_SCHEMA in records });
+      return producer.write(topic, write, {
+        isDeferred: DEFERRED in records,
+        hasSchema: WITH_SCHEMA in records,
+        isState: STATE in records,
+      });
     },
     async renewToken() {
       if (socket.status.state !== "stopped") tabs?.postMessage(null);

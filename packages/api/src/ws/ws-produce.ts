@@ -36,6 +36,11 @@ export const ProduceFrame = Type.Object(
         ),
       }),
     ),
+    state: Type.Optional(
+      Type.Boolean({
+        description: "the values must not expire: creates a missing topic compacted, and rejects one that deletes them",
+      }),
+    ),
     schema: SchemaOption,
     message: SchemaOption,
     key_schema: SchemaOption,

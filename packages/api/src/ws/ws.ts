@@ -51,9 +51,7 @@ export const SubRecordsFrame = Type.Object(
     partitions: Type.Optional(Type.Array(PartitionSchema, { minItems: 1, maxItems: 1_000 })),
     from: Type.Optional(From),
     filter: Type.Optional(RecordFilter),
-    check_retention: Type.Optional(
-      Type.Boolean({ description: "warn in subbed if retention deletes the latest records" }),
-    ),
+    check_retention: Type.Optional(Type.Boolean({ description: "has no effect" })),
     mode: Type.Optional(literals(["all", "sample"])),
     max_rate: Type.Optional(
       Type.Integer({ minimum: 1, maximum: 100_000, description: "records per second in sample mode" }),
@@ -198,7 +196,6 @@ export const SubbedFrame = Type.Object({
       description: "by topic, if the filter has no key: an id of each key and prefix to which the token is limited",
     }),
   ),
-  warning: Type.Optional(Type.String()),
   hz: Type.Optional(Type.Number()),
   sampled_ms: Type.Optional(Type.Integer({ description: "positions are polled at this interval, not pushed" })),
 });

@@ -17,7 +17,7 @@ test("concurrent writes share one creation, and continue when the metadata arriv
   const { engine, create, topics } = setUp();
   create.mockResolvedValue(true);
   const both = Promise.all([topics.topicFor("t", 30_000), topics.topicFor("t", 30_000)]);
-  expect([await after(999, both), create.mock.calls]).toEqual(["pending", [["t", 2_000]]]);
+  expect([await after(999, both), create.mock.calls]).toEqual(["pending", [["t", 2_000, {}]]]);
   engine.create("t");
   expect(await after(0, both)).toMatchObject([{ name: "t" }, { name: "t" }]);
 });

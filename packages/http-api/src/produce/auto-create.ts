@@ -15,6 +15,8 @@ const CREATE_TIMEOUT_MS = 2_000;
 const METADATA_WAIT_MS = 1_000;
 const PAUSE_MS = 100;
 
+type Configs = Readonly<Record<string, string>>;
+
 export class TopicAutoCreator {
   readonly #engine: Engine;
   readonly #settings: Engine;
@@ -36,9 +38,9 @@ export class TopicAutoCreator {
 
   /**
    * Creates the topic if necessary. Fails with the controller's reason, with 404 if creation is disabled, or with 503
-   * after `timeoutMs`. `caller` sends the request, so that the audit log names it.
+   * after `timeoutMs`. `caller` sends the request, so that the audit log names it. `configs` apply only to a new topic.
    */
-  async topicFor(name: string, timeoutMs: number, caller = this.#engine): Promise<TopicInfo> {
+  async topicFor(name: string, timeoutMs: number, caller = this.#engine, configs: Configs = {}): Promise<TopicInfo> {
     const engine = this.#engine;
     const known = engine.topic(name);
     if (known === undefined) checkName(name);
@@ -57,7 +59,9 @@ export class TopicAutoCreator {
         continue;
       }
       const creation = this.#creations.getOrInsertComputed(name, () =>
-        this.#create(name, Math.min(CREATE_TIMEOUT_MS, leftMs), caller).finally(() => this.#creations.delete(name)),
+        this.#create(name, Math.min(CREATE_TIMEOUT_MS, leftMs), caller, configs).finally(() =>
+          this.#creations.delete(name),
+        ),
       );
       const isCreated = await creation;
       const until = Math.min(deadline, performance.now() + METADATA_WAIT_MS);
@@ -67,7 +71,7 @@ export class TopicAutoCreator {
   }
 
   /** Returns whether the topic exists now. Fails if a retry cannot succeed. */
-  async #create(name: string, timeoutMs: number, caller: Engine): Promise<boolean> {
+  async #create(name: string, timeoutMs: number, caller: Engine, configs: Configs): Promise<boolean> {
     const engine = this.#engine;
     const hidden = await hiddenTopic(engine, name);
     if (hidden !== null) throwProblem(problemOf(hidden));
@@ -82,7 +86,7 @@ export class TopicAutoCreator {
         { topic: name, retriable: false, hint: `curl -X PUT .../topics/${name} creates it` },
       );
     }
-    return new Admin(caller).autoCreateTopic(name, timeoutMs).catch((error: unknown) => {
+    return new Admin(caller).autoCreateTopic(name, timeoutMs, configs).catch((error: unknown) => {
       if (!(error instanceof KafkaError)) throw error;
       const required = { operation: "CREATE", resource_type: "TOPIC", resource_name: name };
       if (error.failure.error === "TOPIC_AUTHORIZATION_FAILED") {

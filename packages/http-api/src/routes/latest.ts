@@ -16,7 +16,6 @@ import { readConsistently } from "../latest/consistent-read.ts";
 import type { LatestQuery as StateQuery } from "../latest/latest-reader.ts";
 import { LatestStates } from "../latest/latest-states.ts";
 import { type LatestRecord, reportHidden } from "../latest/latest-table.ts";
-import { retentionWarning } from "../latest/retention-warning.ts";
 import type { RequestContext } from "../options.ts";
 import type { ValueFormat } from "../read/format.ts";
 import { findTopicToRead, listedPartitions, ReadQuery } from "../read/read-options.ts";
@@ -54,7 +53,7 @@ const LatestReply = Type.Object({
     }),
   ),
   key_ids: ReadReply.properties.key_ids,
-  warning: Type.Optional(Type.String({ description: "retention will delete keys, or a key is in several partitions" })),
+  warning: Type.Optional(Type.String({ description: "a key is in several partitions" })),
   end: Type.String({ description: "the cursor from which a read or subscription gets every later change" }),
 });
 
@@ -99,13 +98,11 @@ export function latestRoute(routes: RouteList, gate: TailGate): void {
         keepsStored: format !== "auto",
       };
       return gate.hold(reply, async () => {
-        const retention = await retentionWarning(context.tails.engine, topic.name);
         const { records, positions, hidden: all } = await readState(context, wanted, query, gate.signalOf(reply));
         const { hidden, splitKey } = reportHidden(
           positions.size > 1 ? all.filter(({ key }) => keys === null || hasKey(keys, key)) : [],
         );
-        const split = splitKey !== undefined && splitKeyWarning(topic.name, splitKey);
-        const warning = [retention, split].filter(Boolean).join(". Also, ") || undefined;
+        const warning = splitKey === undefined ? undefined : splitKeyWarning(topic.name, splitKey);
         const hiddenPages = selectedJson(context, topic.name, format, hidden, null);
         const pages = selectedJson(context, topic.name, format, records, keys);
         // Read before the response starts, so that an unavailable registry gets an error status.

@@ -19,6 +19,7 @@ import { planTombstones } from "../tombstones/tombstone-plan.ts";
 import { hasCondition, type PartitionSender, sendConditionalParts } from "./conditional-parts.ts";
 import { planFrame, randomPartition } from "./frame-plan.ts";
 import { type Part, sendParts } from "./partition-batch.ts";
+import { requireRetainedState, STATE_CONFIGS } from "./state-topic.ts";
 
 export interface ProduceHost extends Pick<SubscriptionHost, "engine" | "context"> {
   readonly writerName: string;
@@ -152,7 +153,10 @@ export class SessionProduce {
     }
     const { hold } = this.#host.context;
     if (hold?.blocks(frame.topic, true)) await requireWritable(hold, frame.topic, remainingMs(deadlineMs));
-    const topic = await services.topics.topicFor(frame.topic, remainingMs(deadlineMs), engine);
+    const configs = frame.state ? STATE_CONFIGS : undefined;
+    const topic = await services.topics.topicFor(frame.topic, remainingMs(deadlineMs), engine, configs);
+    // The error of an empty frame would also fail the client's other writes to the topic.
+    if (frame.state && frame.writes.length > 0) await requireRetainedState(this.#host.context.tails.engine, topic);
     const count = topic.partitions.length;
     if (count === 0) rejectAs("LEADER_NOT_AVAILABLE", `${topic.name} has no partitions yet`);
     if ((earlierCount ?? count) !== count)

@@ -2,7 +2,6 @@ import { type SeekFrame, type SubRecordsFrame, WS_LIMITS, formatCursor } from "@
 import { Admin, EARLIEST, LATEST, type LogRecord, type TailStart } from "@vitrine/kafka-client";
 import { rejectRequest } from "@vitrine/operations";
 import { keyIdsOf, keyLimitOf } from "../access/key-limit.ts";
-import { retentionWarning } from "../latest/retention-warning.ts";
 import type { RequestContext } from "../options.ts";
 import type { LogBounds } from "../shared-tail/shared-tail.ts";
 import type { Positions } from "../reader/reader-state.ts";
@@ -55,8 +54,6 @@ export class RecordSubscription extends RecordFlow<SubRecordsFrame> {
       const limit = keyLimitOf(this.context, "READ", topic);
       return limit === undefined ? [] : [[topic, keyIdsOf(limit)] as const];
     });
-    const checked = this.frame.check_retention ? this.frame.topics : [];
-    const warnings = await Promise.all(checked.map((topic) => retentionWarning(this.context.tails.engine, topic)));
     if (this.isClosed) return;
     const subbed = {
       t: "subbed",
@@ -65,7 +62,6 @@ export class RecordSubscription extends RecordFlow<SubRecordsFrame> {
       end: this.#vectors((topic) => bounds.get(topic)![1]!),
       log_start: this.#vectors((topic) => bounds.get(topic)![0]!),
       topic_ids: Object.fromEntries(Array.from(this.pumps, ([topic, { tail }]) => [topic, tail.topicId])),
-      warning: warnings.find(Boolean),
       ...(keyIds.length > 0 && { key_ids: Object.fromEntries(keyIds) }),
     };
     this.socket.send(JSON.stringify(subbed));

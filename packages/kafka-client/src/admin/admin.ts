@@ -94,8 +94,8 @@ export class Admin extends GroupAdmin {
   }
 
   /** Makes one attempt to create a topic with the cluster's defaults. True if it exists; false if a retry may help. */
-  autoCreateTopic(name: string, timeoutMs: number) {
-    return topics.autoCreateTopic(this.engine, name, timeoutMs);
+  autoCreateTopic(name: string, timeoutMs: number, configs: Readonly<Record<string, string>> = {}) {
+    return topics.autoCreateTopic(this.engine, name, timeoutMs, configs);
   }
 
   /** Increases the partition count to `count`. */

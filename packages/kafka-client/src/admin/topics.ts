@@ -140,8 +140,13 @@ export async function ensureTopic(engine: Engine, spec: TopicSpec): Promise<Topi
   return findTopic(engine, spec.name);
 }
 
-export async function autoCreateTopic(engine: Engine, name: string, timeoutMs: number): Promise<boolean> {
-  const topics = [creatableTopic({ name, partitions: -1, replicationFactor: -1, configs: {} })];
+export async function autoCreateTopic(
+  engine: Engine,
+  name: string,
+  timeoutMs: number,
+  configs: Readonly<Record<string, string>>,
+): Promise<boolean> {
+  const topics = [creatableTopic({ name, partitions: -1, replicationFactor: -1, configs })];
   const request = newCreateTopicsRequest({ topics, timeoutMs });
   const result = await engine.call(ApiKey.CreateTopics, request, { to: "controller", timeoutMs });
   // Creation is idempotent, so a lost response does no harm.

@@ -13,7 +13,7 @@ import {
   URL_A,
 } from "../../test/scripted-network.ts";
 import { connectRecords } from "../browser.ts";
-import { DEFERRED } from "../client-activity.ts";
+import { DEFERRED, STATE } from "../client-activity.ts";
 
 scriptNetwork();
 
@@ -115,4 +115,17 @@ test.each([
   await reconnect({ features: ["produce"], caller: "ann" });
   await produced("p2", { offsets: [], problem: problem(status) });
   expect(outcome.error).toMatchObject({ side_effects: effects });
+});
+
+test("a store's frames have state, and are sent again without it to a server that rejects it (WB12)", async () => {
+  const outcome = (await open()).write({ [STATE]: true });
+  const rejection = problem(422, "invalid-frame", { detail: "/state is not a field of a produce frame" });
+  await tick();
+  for (const results of [[], [{ offsets }]]) {
+    const [{ state, ...frame }] = socket().take() as unknown as [ProduceFrame];
+    await socket().emit({ t: "error", id: frame.id, problem: rejection });
+    expect([state, socket().take()]).toEqual([true, [frame]]);
+    await produced(String(frame.id), ...results);
+  }
+  expect(outcome.value).toHaveLength(1);
 });

@@ -78,7 +78,11 @@ export class Producer {
     return this.write(topic, delayMs > 0 ? { body, delay_ms: delayMs } : { body });
   }
 
-  write(topic: string, write: Call["write"], flags?: Pick<Call, "isDeferred" | "hasSchema">): Promise<ProducedRange[]> {
+  write(
+    topic: string,
+    write: Call["write"],
+    flags?: Pick<Call, "isDeferred" | "hasSchema" | "isState">,
+  ): Promise<ProducedRange[]> {
     const { body, delay_ms: delayMs = 0 } = write;
     return new Promise((resolve, reject) => {
       if (this.#pendingBytes > PENDING_MIB_MAX * 2 ** 20) {

@@ -37,6 +37,8 @@ export interface Call {
   readonly isDeferred?: boolean;
   /** A schema applies to a whole frame, so such calls share none with others. */
   readonly hasSchema?: boolean;
+  /** It is a store's write. That also applies to a whole frame. */
+  readonly isState?: boolean;
   /** A 403 leads to a renewal of the token and a retry. */
   mayRenew: boolean;
   settle(result: ProducedFrame["results"][number] | Problem): void;
@@ -141,7 +143,12 @@ export class WriteQueue {
   onResponse(response: ProducedFrame | ErrorFrame): void {
     const framed = this.#frames.get(response.id);
     if (framed === undefined) return;
-    const { topic, calls } = framed;
+    const { topic, calls, frame } = framed;
+    // A server of an earlier release. Later frames have the field too, or they could overtake this one.
+    if (response.t === "error" && frame.state && /state is not a field/.test(response.problem.detail)) {
+      delete frame.state;
+      return this.retry(framed, false, 0);
+    }
     this.#end(framed);
     if (response.t === "error") {
       const problem = /_match is not a field/.test(response.problem.detail) ? noConditionalWrites() : response.problem;
@@ -235,6 +242,8 @@ export class WriteQueue {
     const writes = calls.map(({ write }) => write);
     const frame: ProduceFrame = { t: "produce", id: `p${++this.#lastId}`, topic: name, writes };
     if (calls[0]?.hasSchema) frame.schema = "latest";
+    // The first frame is empty, but it is the one that creates the topic.
+    if (layout ? calls[0]!.isState : topic.calls.some(({ isState }) => isState)) frame.state = true;
     if (layout) {
       frame.keyless_partition = layout.keyless_partition;
       frame.producer = this.#producers.pop() ?? { id: this.#newProducerId(), seq: 0 };
@@ -272,7 +281,7 @@ function countForFrame({ calls, hasVersions }: Topic, untilNumber: number): numb
   let [count, chars] = [0, 0];
   for (const call of calls) {
     const { write, number } = call;
-    if (call.hasSchema !== calls[0]!.hasSchema) break;
+    if (call.hasSchema !== calls[0]!.hasSchema || call.isState !== calls[0]!.isState) break;
     if (!hasVersions && isConditional(call) !== isConditional(calls[0]!)) break;
     chars += write.body.length;
     if (number >= untilNumber || count === PRODUCE_LIMITS.writes || (count > 0 && chars > FRAME_CHARS_MAX)) break;

@@ -4,7 +4,7 @@ import { expect, test, vi } from "vitest";
 import { ModelPage, ModelTopic } from "../../test/model-topic.ts";
 import { around, outcomeOf, problem, scriptNetwork, tick } from "../../test/scripted-network.ts";
 import type { LatestStoreOptions } from "../browser.ts";
-import { DEFERRED } from "../client-activity.ts";
+import { DEFERRED, STATE } from "../client-activity.ts";
 import { KeyWrites } from "./key-writes.ts";
 import type { Origin } from "./write-model.ts";
 
@@ -68,11 +68,11 @@ test("sets overlap in their key's partition, and other writes wait for their tur
   add();
   add();
   const sent = () => page.requests.map(({ record }) => record);
-  expect(sent()).toEqual([1, 2].map((value) => ({ key: "k", value, partition: 0 })));
+  expect(sent()).toEqual([1, 2].map((value) => ({ key: "k", value, partition: 0, [STATE]: true })));
   await page.roundTrip().then(() => page.roundTrip());
-  expect(sent()).toEqual([{ key: "k", value: null, [DEFERRED]: true }]);
+  expect(sent()).toEqual([{ key: "k", value: null, [DEFERRED]: true, [STATE]: true }]);
   await page.roundTrip();
-  expect(sent()).toEqual([{ key: "k", value: 2, ifNoneMatch: "*", [DEFERRED]: true }]);
+  expect(sent()).toEqual([{ key: "k", value: 2, ifNoneMatch: "*", [DEFERRED]: true, [STATE]: true }]);
 });
 
 test("an update without a listener loads the store, and then releases it (PW7)", async () => {

@@ -148,7 +148,6 @@ export abstract class RecordStore<Value, View extends object> {
     const signal = this.nextRun();
     const resumed = new Set(this.cursors.keys());
     const observer: Observer = {
-      isState: this.dropExpired !== undefined,
       keys: (topic, keyIds) => this.#onKeys(topic, keyIds, resumed.has(topic)),
       logStart: (partition, offset) => this.onLogStart?.(partition, offset),
       // During the first catch-up, `onCaughtUp` does it.

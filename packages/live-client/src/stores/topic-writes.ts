@@ -4,7 +4,7 @@
  */
 import { runningMs } from "@vitrine/core/running-time";
 import type { ProducerRecord, RecordsClient } from "../browser-types.ts";
-import { activityOf, type ClientActivity, DEFERRED, WITH_SCHEMA } from "../client-activity.ts";
+import { activityOf, type ClientActivity, DEFERRED, STATE, WITH_SCHEMA } from "../client-activity.ts";
 import { definedFields } from "../defined-fields.ts";
 import { ProblemError } from "../problem-error.ts";
 import { KeyWrites } from "./key-writes.ts";
@@ -255,10 +255,11 @@ export class TopicWrites {
   async #produce({ key, writes, record, isImmediate }: Attempt<WritingStore>): Promise<Response> {
     const { json, ifVersion } = record!;
     const { origin } = writes[0]!;
-    const produced: ProducerRecord = {
+    const produced: ProducerRecord & { readonly [STATE]: true } = {
       key,
       value: valueOf(json) ?? null,
       ...(ifVersion === undefined ? placementOf(key, json !== undefined, origin) : conditionOf(ifVersion)),
+      [STATE]: true,
       ...(!isImmediate && { [DEFERRED]: true }),
       ...(json && origin.hasSchema && { [WITH_SCHEMA]: true }),
     };
